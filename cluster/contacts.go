@@ -23,8 +23,9 @@ type contact struct {
 	lastLog uint64
 	// accepted is when the newest request was sent that reset the follower's election timer.
 	accepted time.Time
-	// outranked is the time of the last answer with a later term.
+	// outranked is the time of the last answer with a later term, and laterTerm that term.
 	outranked time.Time
+	laterTerm uint64
 	// asked is when a heartbeat last began or ended, inFlight how many are unanswered.
 	asked    time.Time
 	inFlight int
@@ -75,8 +76,11 @@ func (c *contacts) accepted(id raft.ServerID, sent time.Time) {
 	c.change(id, func(p *contact) { p.accepted = sent })
 }
 
-func (c *contacts) outranks(id raft.ServerID) {
-	c.change(id, func(p *contact) { p.outranked = time.Now() })
+func (c *contacts) outranks(id raft.ServerID, term uint64) {
+	c.change(id, func(p *contact) {
+		p.outranked = time.Now()
+		p.laterTerm = term
+	})
 }
 
 func (c *contacts) admitted(id raft.ServerID) {

@@ -16,38 +16,69 @@ const (
 	diskProbeInterval = 5 * time.Second
 	// diskLogInterval is how often the log repeats a problem that lasts.
 	diskLogInterval = time.Minute
+	// freshWrite is how long a finished write counts as a measurement of the present.
+	freshWrite = time.Second
 )
 
 // diskHealth takes the fastest of the recent writes, so that a burst of large ones raises no alarm.
 func (n *Node) diskHealth() health.Disk {
 	latency := n.disk.Latency()
-	return health.Disk{Fsync: latency.Min / storage.SyncsPerWrite, Writing: latency.Pending}
+	write := latency.Min
+	if latency.Last > health.HungWrite { // it was reported as hung, and its end is no recovery
+		write = latency.Last
+	}
+	return health.Disk{Fsync: write / storage.SyncsPerWrite, Writing: latency.Pending}
+}
+
+// measureDisk returns how long a write takes now. Unless one has just finished, it waits for the next, and starts one if
+// none is under way. So a hung disk gives an error when the context ends, and is left with one probe at most.
+func (n *Node) measureDisk(ctx context.Context) (time.Duration, error) {
+	written := n.writes.changed()
+	latency := n.disk.Latency()
+	idle := latency.Pending == 0
+	if idle && time.Since(latency.LastAt) < freshWrite {
+		return max(latency.Last, latency.Median), nil
+	}
+	if idle && !n.tasks.start(func() { _ = n.disk.Probe() }) { // a failed write already stops the node
+		return 0, ErrStopping
+	}
+	select {
+	case <-ctx.Done():
+		return 0, context.Cause(ctx)
+	case <-written:
+	}
+	latency = n.disk.Latency()
+	return max(latency.Last, latency.Median), n.disk.Failure()
+}
+
+// afterWrite runs after each write to the log or the votes, on the writer's goroutine.
+func (n *Node) afterWrite() {
+	n.adaptElectionTimeout()
+	n.writes.notify()
 }
 
 // monitorDisk logs when the disk is slow, hangs or recovers.
 func (n *Node) monitorDisk(ctx context.Context) error {
 	var probes sync.WaitGroup
 	defer probes.Wait()
-	var loggedCode string
-	var loggedAt time.Time
+	loggedAt := map[string]time.Time{} // by code: a very slow disk is slow and hung in turns
 	for clock.Tick(ctx, diskCheckInterval) {
 		n.adaptElectionTimeout() // a slow vote may have expired
 		if needsProbe(n.disk.Latency()) {
 			probes.Go(func() { _ = n.disk.Probe() }) // a failed write already stops the node
 		}
 		findings := n.diskHealth().Findings()
-		if len(findings) == 0 && loggedCode != "" {
+		if len(findings) == 0 && len(loggedAt) > 0 {
 			n.log.Info("this node's disk has recovered")
-			loggedCode = ""
+			clear(loggedAt)
 		}
 		for _, f := range findings {
-			if f.Code == loggedCode && time.Since(loggedAt) < diskLogInterval {
+			if time.Since(loggedAt[f.Code]) < diskLogInterval {
 				continue
 			}
 			n.log.Warn("this node's disk is slow or hangs", "code", f.Code, "problem", f.Message, "remedy", f.Remedy,
 				"directory", n.cfg.DataDirectory, "election_timeout", n.electionTimeout().Round(time.Millisecond))
-			loggedCode = f.Code
-			loggedAt = time.Now()
+			loggedAt[f.Code] = time.Now()
 		}
 	}
 	return nil
@@ -55,6 +86,6 @@ func (n *Node) monitorDisk(ctx context.Context) error {
 
 // needsProbe reports whether a slow write has to be confirmed or refuted, and raft writes nothing that would do so.
 func needsProbe(l storage.Latency) bool {
-	slow := max(l.Last, l.Median) >= storage.SyncsPerWrite*health.SlowFsync
+	slow := max(l.Last, l.Median) >= storage.SlowWrite
 	return slow && l.Pending == 0 && time.Since(l.LastAt) >= diskProbeInterval
 }

@@ -32,9 +32,14 @@ func (t *transport) receiveHeartbeat(request raft.RPC) {
 		}
 		return
 	}
+	arrived := time.Now()
 	for t.callers.inbox.Offer(request, heartbeatQueueTime) {
 		if response := t.busyResponse(args.Term); response != nil {
 			request.Respond(response, nil)
+			return
+		}
+		if time.Since(arrived) >= senderTimeout(request) {
+			refuseRequest(request, errAbandoned)
 			return
 		}
 	}

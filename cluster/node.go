@@ -51,6 +51,10 @@ type Node struct {
 	// reloading is held while raft's settings change.
 	reloading sync.Mutex
 	votes     voteLatency
+	// writes tells that a write to the log or the votes has ended.
+	writes signal
+	// holdDown keeps leadership from returning to this node soon after its disk made it yield.
+	holdDown holdDown
 	// time is the time that entries get while this node leads.
 	time leaderTime
 	// leading is the established term: its barrier is done. Nil if none is.
@@ -146,7 +150,7 @@ func newNode(cfg Config, disk *storage.Disk) (*Node, error) {
 		contacts: newContacts(), proposals: newProposals(), membershipLock: make(chan struct{}, 1),
 	}
 	n.fenced.Store(n.hasRemovalMarker())
-	disk.AfterWrite(n.adaptElectionTimeout)
+	disk.AfterWrite(n.afterWrite)
 	disk.Leads = func() bool {
 		r := n.raft.Load()
 		return r != nil && r.State() == raft.Leader

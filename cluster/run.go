@@ -73,7 +73,7 @@ func (n *Node) start(ctx, work context.Context, background *errgroup.Group) erro
 	}
 	for _, task := range []func(context.Context) error{
 		n.runTerms, n.observe, n.watchdog, n.announce, n.catchUp, n.rememberCluster, n.compareStates, n.rememberPeers, n.rememberReplaced, n.watchHistories, n.compact, n.eraseRemoved,
-		n.failover.Run, departures{n}.run, n.monitorDisk,
+		n.failover.Run, departures{n}.run, n.monitorDisk, n.yieldWhenSlow,
 	} {
 		background.Go(func() error { return task(work) })
 	}
@@ -226,14 +226,14 @@ func (n *Node) giveAway() {
 	ctx, cancel := context.WithTimeout(context.Background(), drainTimeout) //nolint:forbidigo // stopping begins when the context has ended
 	n.proposals.drain(ctx)
 	cancel()
-	for try := 0; try < transferTries && r.State() == raft.Leader && n.hasSuccessor(); try++ {
+	for try := 0; try < transferTries && r.State() == raft.Leader && !n.deposed() && n.hasSuccessor(); try++ {
 		ctx, cancel := context.WithTimeout(context.Background(), transferTimeout) //nolint:forbidigo // stopping begins when the context has ended
 		var err error
 		if try > 0 {
 			err = n.awaitCurrentVoter(ctx, r)
 		}
 		if err == nil {
-			err = n.handOver(ctx, r, "", "")
+			err = n.handOver(ctx, r)
 		}
 		if err != nil {
 			n.log.Warn("leadership not transferred", "try", try+1, "error", err)

@@ -62,6 +62,12 @@ func (s *peerService) GetPeerState(ctx context.Context, r *pb.GetPeerStateReques
 	if rival != nil {
 		state.Rival = rival.message()
 	}
+	if survey := r.GetDiskSurvey(); survey != nil {
+		state.Disk, err = s.n.reportDisk(ctx, survey)
+		if err != nil {
+			return nil, s.n.rpcError(err)
+		}
+	}
 	return state, nil
 }
 

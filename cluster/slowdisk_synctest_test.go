@@ -66,7 +66,7 @@ func slowDiskCases(t *testing.T, test func(l *lab, leader *machine, fsync time.D
 		first, last int
 	}{
 		{3, 50, 0, 2}, {3, 120, 0, 2}, {3, 250, 0, 2}, {3, 600, 0, 2}, {5, 250, 0, 4},
-		{3, 250, 0, 0}, {3, 250, 1, 1}, {3, 900, 1, 2},
+		{3, 250, 1, 1}, {3, 900, 1, 2},
 	} {
 		t.Run(fmt.Sprintf("%+v", c), func(t *testing.T) {
 			bubble(t, func(l *lab) {

@@ -230,7 +230,7 @@ func (t *transport) append(id raft.ServerID, target raft.ServerAddress, args *ra
 		t.contacts.answered(id, resp.LastLog)
 		t.acks.Acknowledge(string(id), args.Term, round)
 	} else {
-		t.contacts.outranks(id)
+		t.contacts.outranks(id, resp.Term)
 	}
 	if isBusy(resp) {
 		t.contacts.advance() // the watchdog must not blame this node for the follower's disk

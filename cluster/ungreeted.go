@@ -3,7 +3,6 @@ package cluster
 import (
 	"context"
 	"fmt"
-	"io"
 	"net"
 	"strings"
 	"sync"
@@ -121,13 +120,13 @@ func (c *callers) run(from <-chan raft.RPC) {
 func (c *callers) route(request raft.RPC) {
 	header := headerOf(request.Command)
 	if header == nil || greeted(header) {
-		c.inbox.Deliver(request)
+		c.deliver(request)
 		return
 	}
 	caller := targetOf(raft.ServerID(header.ID), raft.ServerAddress(header.Addr))
 	if c.isKnown(caller) {
 		header.Addr = []byte(caller)
-		c.inbox.Deliver(request)
+		c.deliver(request)
 		return
 	}
 	c.stream.tasks.Go(func() { c.check(request, header, caller) })
@@ -154,14 +153,11 @@ func (c *callers) check(request raft.RPC, header *raft.RPCHeader, caller raft.Se
 		if c.stream.refused.news(err.Error()) {
 			c.stream.log.Warn("raft request refused", "caller", string(caller), "error", err)
 		}
-		if request.Reader != nil { // what is left of a snapshot would be taken for the next request
-			_, _ = io.Copy(io.Discard, request.Reader)
-		}
-		request.Respond(nil, err)
+		refuseRequest(request, err)
 		return
 	}
 	header.Addr = []byte(caller)
-	c.inbox.Deliver(request)
+	c.deliver(request)
 }
 
 func (c *callers) ask(header *raft.RPCHeader, caller raft.ServerAddress, before uint64) error {

@@ -19,27 +19,54 @@ const (
 	stallElections = 5
 	// ticksPerElection is how finely the watchdog counts.
 	ticksPerElection = 5
+	// deposedGrace is how long a leader that was replaced may take to finish its write and step down. Until then it
+	// considers itself the leader, and runs the leader's tasks.
+	deposedGrace = 10 * time.Second
 )
 
-// watchdog ends the process of a leader whose own entries do not commit. A
-// leader whose disk hangs still sends heartbeats, so that no other node is
-// elected (https://github.com/hashicorp/raft/issues/503). After an interrupted
-// transfer, a leader may refuse writes for ever
-// (https://github.com/hashicorp/raft/issues/696). A transfer of leadership
-// would hang as well.
+// watchdog replaces a leader whose own entries do not commit. A leader whose disk hangs still sends heartbeats, so that
+// no other node is elected (https://github.com/hashicorp/raft/issues/503). After an interrupted transfer, a leader may
+// refuse writes for ever (https://github.com/hashicorp/raft/issues/696). The watchdog first tries a handover, and ends
+// the process if raft still leads after that.
 func (n *Node) watchdog(ctx context.Context) error {
 	r := n.raft.Load()
 	for n.awaitSuspicion(ctx, r) {
-		if r.State() != raft.Leader || n.probe(ctx, r) {
+		if r.State() != raft.Leader {
+			continue
+		}
+		term := r.CurrentTerm()
+		since := time.Now()
+		survey, stalled := n.probe(ctx, r)
+		if !stalled || n.abdicate(ctx, r, survey) {
 			continue
 		}
 		err := fmt.Errorf("%w: nothing was committed for %s in term %d, although the process ran and no peer was catching up: the disk may hang",
-			ErrStalled, n.stallLimit().Round(time.Millisecond), r.CurrentTerm())
+			ErrStalled, time.Since(since).Round(time.Millisecond), term)
 		n.log.Error("the watchdog ends this process", "error", err)
 		n.cfg.Exit(err)
 		return err
 	}
 	return nil
+}
+
+// abdicate tries to end the term of a stalled leader without ending its process, and reports whether that worked.
+func (n *Node) abdicate(ctx context.Context, r *raft.Raft, survey diskSurvey) bool {
+	term := r.CurrentTerm()
+	if successor, found := survey.best(); found {
+		n.yield(ctx, r, successor, survey)
+	}
+	// If another node has taken over, waiting holds up nobody, and a write that is merely slow gets the time to end.
+	grace := n.cfg.baseTimeout()
+	if n.deposed() {
+		grace = deposedGrace
+	}
+	tick := n.cfg.baseTimeout() / ticksPerElection
+	for spent := time.Duration(0); spent < grace; spent += tick {
+		if r.State() != raft.Leader || r.CurrentTerm() != term || !clock.Sleep(ctx, tick) {
+			return true
+		}
+	}
+	return false
 }
 
 // awaitSuspicion waits until commands fail or stand still, or the leader has written nothing for idleProbe. It returns
@@ -71,45 +98,54 @@ func (n *Node) awaitSuspicion(ctx context.Context, r *raft.Raft) bool {
 
 func (n *Node) stallLimit() time.Duration { return stallElections * n.electionTimeout() }
 
-// probe reports whether a barrier committed in time. It counts time in ticks,
-// so that a gap counts as one tick if the process was stopped or the machine
-// suspended. Time does not count while a peer catches up, or while exiting would not help.
-func (n *Node) probe(ctx context.Context, r *raft.Raft) bool {
+// probe waits for a barrier to commit. It reports a stall, with the state of the other voters, if that takes too long and
+// replacing this leader would help. It counts time in ticks, so that a gap counts as one tick if the process was stopped
+// or the machine suspended. Time does not count while a peer catches up.
+func (n *Node) probe(ctx context.Context, r *raft.Raft) (survey diskSurvey, stalled bool) {
 	tick := n.cfg.baseTimeout() / ticksPerElection
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	done := make(chan struct{})
 	if !n.tasks.start(func() {
-		defer close(done)
+		defer cancel()
 		n.commitBarrier(ctx, r)
 	}) {
-		return true
+		return diskSurvey{}, false
 	}
-	ticker := time.NewTicker(tick)
-	defer ticker.Stop()
 	progress := n.contacts.progress()
-	// The limit only rises, so that a disk that recovers is not charged for the time that it was granted.
-	for spent, limit := time.Duration(0), n.stallLimit(); spent < limit; limit = max(limit, n.stallLimit()) {
-		select {
-		case <-ctx.Done():
-			return true
-		case <-done:
-			return true
-		case <-ticker.C:
-		}
+	var spent, limit time.Duration
+	for clock.Sleep(ctx, tick) && r.State() == raft.Leader {
+		// The limit only rises, so that a disk that recovers is not charged for the time that it was granted.
+		limit = max(limit, n.stallLimit())
 		if now := n.contacts.progress(); now != progress {
 			progress = now
-		} else if n.exitHelps() {
-			spent += tick
+			continue
+		}
+		spent += tick
+		if spent < limit {
+			continue
+		}
+		spent = 0
+		quietSince := time.Now().Add(-n.cfg.baseTimeout())
+		survey = n.surveyDisks(ctx, r, nil)
+		latency := n.disk.Latency()
+		if latency.LastAt.After(quietSince) { // the disk has just returned, perhaps together with the others
+			continue
+		}
+		if ctx.Err() == nil && replacementHelps(survey, latency.Pending > 0) {
+			return survey, true
 		}
 	}
-	return r.State() != raft.Leader
+	return diskSurvey{}, false
 }
 
-// exitHelps reports whether a stalled leader gains anything by taking its layers offline (I14). A single voter has no
-// successor. With two, a restart ends a stuck transfer, but every majority still needs this node's disk.
-func (n *Node) exitHelps() bool {
-	return n.hasSuccessor() && (len(n.voters()) > 2 || n.disk.Latency().Pending == 0)
+// replacementHelps reports whether a stalled leader gains anything by giving up, which may take its layers offline (I14).
+// If it is writing, the others have to elect a leader without its disk. If its disk is idle, raft itself is stuck, as in
+// an interrupted transfer, and a restart ends that. A single voter has no transfers.
+func replacementHelps(survey diskSurvey, writing bool) bool {
+	if writing {
+		return survey.isQuorum(len(survey.answers))
+	}
+	return survey.voters > 1
 }
 
 // commitBarrier returns once a barrier committed, or this node leads no more.

@@ -98,7 +98,7 @@ func TestStalledLeaderExitsOnlyWithAnotherVoter(t *testing.T) {
 			bubble(t, func(l *lab) {
 				m, disk := l.hanging(voters)
 				defer disk.release()
-				_, err := m.propose(2500*time.Millisecond, poll("stalled"))
+				_, err := m.propose(5*time.Second, poll("stalled"))
 				if exited := len(l.exits) > 0; err == nil || exited != (voters > 1) {
 					l.t.Errorf("I14: exited %t after %v", exited, err)
 				}

@@ -27,17 +27,9 @@ func NewInbox(closed <-chan struct{}) *Inbox {
 // Requests returns the channel that raft consumes.
 func (i *Inbox) Requests() <-chan raft.RPC { return i.requests }
 
-// Deliver hands raft the request of another node.
-func (i *Inbox) Deliver(request raft.RPC) {
-	if i.acquire(nil) {
-		defer i.release()
-		i.send(nil, request)
-	}
-}
-
-// Offer is Deliver with a time limit. It reports whether raft was too busy to take the request.
+// Offer hands raft the request of another node, within a time limit. It reports whether raft was too busy to take it.
 func (i *Inbox) Offer(request raft.RPC, limit time.Duration) (busy bool) {
-	if i.deliverAtOnce(request) { // the usual case needs no timer, which would wake another thread
+	if i.TryDeliver(request) { // the usual case needs no timer, which would wake another thread
 		return false
 	}
 	expired := make(chan struct{})
@@ -57,7 +49,8 @@ func (i *Inbox) Offer(request raft.RPC, limit time.Duration) (busy bool) {
 	}
 }
 
-func (i *Inbox) deliverAtOnce(request raft.RPC) bool {
+// TryDeliver hands raft the request of another node if raft takes it at once, and reports whether it did.
+func (i *Inbox) TryDeliver(request raft.RPC) bool {
 	select {
 	case i.turn <- struct{}{}:
 		defer i.release()

@@ -36,7 +36,7 @@ func TestTimeoutNowSeesTheRequestThatRaftIsHandling(t *testing.T) {
 		var term, elections atomic.Uint64
 		go consume(inbox, closed, &term, &elections)
 
-		inbox.Deliver(localRequest(&raft.AppendEntriesRequest{}))
+		inbox.Offer(localRequest(&raft.AppendEntriesRequest{}), time.Hour)
 		if inbox.TimeoutNow(t.Context(), func() bool { return term.Load() == 0 }) {
 			t.Error("delivered although the term has changed")
 		}
@@ -59,7 +59,7 @@ func TestNothingPassesBetweenCheckAndDelivery(t *testing.T) {
 		go consume(inbox, closed, &term, &elections)
 
 		inbox.TimeoutNow(t.Context(), func() bool {
-			go func() { inbox.Deliver(localRequest(&raft.RequestVoteRequest{})); passed.Add(1) }()
+			go func() { inbox.Offer(localRequest(&raft.RequestVoteRequest{}), time.Hour); passed.Add(1) }()
 			go func() { inbox.AwaitTurn(); passed.Add(1) }()
 			synctest.Wait()
 			if passed.Load() > 0 {

@@ -4,10 +4,15 @@ import (
 	"slices"
 	"sync"
 	"time"
+
+	"github.com/honua-io/honua-gitops/internal/health"
 )
 
 // SyncsPerWrite is the number of fsyncs in a bbolt transaction: one for its pages, and one for the meta page.
 const SyncsPerWrite = 2
+
+// SlowWrite is the duration from which a write counts as slow.
+const SlowWrite = SyncsPerWrite * health.SlowFsync
 
 // Latency describes the recent writes to the log and the votes.
 type Latency struct {
@@ -17,6 +22,8 @@ type Latency struct {
 	Last, Median, Min time.Duration
 	// LastAt is when the newest write finished.
 	LastAt time.Time
+	// SlowFor is the time that the newest series of slow writes spans, or 0 if the newest finished write was fast.
+	SlowFor time.Duration
 }
 
 // writeTimer times writes. They can overlap, because raft compacts its log outside of its main loop.
@@ -25,6 +32,8 @@ type writeTimer struct {
 	pending []time.Time
 	recent  [3]time.Duration // the newest first
 	lastAt  time.Time
+	// slowSince is the start of the first slow write since the last fast one, or zero.
+	slowSince time.Time
 	// observer is called after each write. It may be nil.
 	observer func()
 }
@@ -58,6 +67,12 @@ func (t *writeTimer) end(start time.Time) {
 	t.lastAt = time.Now()
 	copy(t.recent[1:], t.recent[:])
 	t.recent[0] = t.lastAt.Sub(start)
+	switch {
+	case t.recent[0] < SlowWrite:
+		t.slowSince = time.Time{}
+	case t.slowSince.IsZero():
+		t.slowSince = start
+	}
 }
 
 // Latency never waits for the disk.
@@ -70,6 +85,9 @@ func (d *Disk) Latency() Latency {
 	latency := Latency{Last: t.recent[0], Median: sorted[len(sorted)/2], Min: sorted[0], LastAt: t.lastAt}
 	if len(t.pending) > 0 {
 		latency.Pending = time.Since(t.pending[0])
+	}
+	if !t.slowSince.IsZero() {
+		latency.SlowFor = t.lastAt.Sub(t.slowSince)
 	}
 	return latency
 }

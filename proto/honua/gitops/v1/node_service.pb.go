@@ -229,8 +229,10 @@ type GetPeerStateRequest struct {
 	// Who asks; empty from builds that name no identity.
 	Caller            *PeerIdentity `protobuf:"bytes,4,opt,name=caller,proto3" json:"caller,omitempty"`
 	CallerGrpcAddress string        `protobuf:"bytes,5,opt,name=caller_grpc_address,json=callerGrpcAddress,proto3" json:"caller_grpc_address,omitempty"`
-	unknownFields     protoimpl.UnknownFields
-	sizeCache         protoimpl.SizeCache
+	// Set by a leader that looks for a successor. The peer then answers once it knows how fast its disk is now.
+	DiskSurvey    *DiskSurvey `protobuf:"bytes,6,opt,name=disk_survey,json=diskSurvey,proto3" json:"disk_survey,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *GetPeerStateRequest) Reset() {
@@ -298,6 +300,114 @@ func (x *GetPeerStateRequest) GetCallerGrpcAddress() string {
 	return ""
 }
 
+func (x *GetPeerStateRequest) GetDiskSurvey() *DiskSurvey {
+	if x != nil {
+		return x.DiskSurvey
+	}
+	return nil
+}
+
+// DiskSurvey asks a voter to measure its disk.
+type DiskSurvey struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// How long a write to the leader's own Raft log takes. A successor may have to wait for the leader's vote.
+	LeaderWriteUs int64 `protobuf:"varint,1,opt,name=leader_write_us,json=leaderWriteUs,proto3" json:"leader_write_us,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *DiskSurvey) Reset() {
+	*x = DiskSurvey{}
+	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[3]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *DiskSurvey) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*DiskSurvey) ProtoMessage() {}
+
+func (x *DiskSurvey) ProtoReflect() protoreflect.Message {
+	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[3]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use DiskSurvey.ProtoReflect.Descriptor instead.
+func (*DiskSurvey) Descriptor() ([]byte, []int) {
+	return file_honua_gitops_v1_node_service_proto_rawDescGZIP(), []int{3}
+}
+
+func (x *DiskSurvey) GetLeaderWriteUs() int64 {
+	if x != nil {
+		return x.LeaderWriteUs
+	}
+	return 0
+}
+
+// DiskReport answers a DiskSurvey.
+type DiskReport struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// How long a write to the Raft log takes.
+	WriteUs int64 `protobuf:"varint,1,opt,name=write_us,json=writeUs,proto3" json:"write_us,omitempty"`
+	// The node recently gave up its leadership because of its disk.
+	RecentlyYielded bool `protobuf:"varint,2,opt,name=recently_yielded,json=recentlyYielded,proto3" json:"recently_yielded,omitempty"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
+}
+
+func (x *DiskReport) Reset() {
+	*x = DiskReport{}
+	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[4]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *DiskReport) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*DiskReport) ProtoMessage() {}
+
+func (x *DiskReport) ProtoReflect() protoreflect.Message {
+	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[4]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use DiskReport.ProtoReflect.Descriptor instead.
+func (*DiskReport) Descriptor() ([]byte, []int) {
+	return file_honua_gitops_v1_node_service_proto_rawDescGZIP(), []int{4}
+}
+
+func (x *DiskReport) GetWriteUs() int64 {
+	if x != nil {
+		return x.WriteUs
+	}
+	return 0
+}
+
+func (x *DiskReport) GetRecentlyYielded() bool {
+	if x != nil {
+		return x.RecentlyYielded
+	}
+	return false
+}
+
 // PeerIdentity says which process it is that speaks.
 type PeerIdentity struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -318,7 +428,7 @@ type PeerIdentity struct {
 
 func (x *PeerIdentity) Reset() {
 	*x = PeerIdentity{}
-	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[3]
+	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -330,7 +440,7 @@ func (x *PeerIdentity) String() string {
 func (*PeerIdentity) ProtoMessage() {}
 
 func (x *PeerIdentity) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[3]
+	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -343,7 +453,7 @@ func (x *PeerIdentity) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PeerIdentity.ProtoReflect.Descriptor instead.
 func (*PeerIdentity) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_node_service_proto_rawDescGZIP(), []int{3}
+	return file_honua_gitops_v1_node_service_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *PeerIdentity) GetClusterId() string {
@@ -407,7 +517,7 @@ type RaftHello struct {
 
 func (x *RaftHello) Reset() {
 	*x = RaftHello{}
-	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[4]
+	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -419,7 +529,7 @@ func (x *RaftHello) String() string {
 func (*RaftHello) ProtoMessage() {}
 
 func (x *RaftHello) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[4]
+	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -432,7 +542,7 @@ func (x *RaftHello) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RaftHello.ProtoReflect.Descriptor instead.
 func (*RaftHello) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_node_service_proto_rawDescGZIP(), []int{4}
+	return file_honua_gitops_v1_node_service_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *RaftHello) GetTo() *PeerIdentity {
@@ -461,7 +571,7 @@ type RaftWelcome struct {
 
 func (x *RaftWelcome) Reset() {
 	*x = RaftWelcome{}
-	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[5]
+	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -473,7 +583,7 @@ func (x *RaftWelcome) String() string {
 func (*RaftWelcome) ProtoMessage() {}
 
 func (x *RaftWelcome) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[5]
+	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -486,7 +596,7 @@ func (x *RaftWelcome) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RaftWelcome.ProtoReflect.Descriptor instead.
 func (*RaftWelcome) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_node_service_proto_rawDescGZIP(), []int{5}
+	return file_honua_gitops_v1_node_service_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *RaftWelcome) GetFrom() *PeerIdentity {
@@ -549,13 +659,15 @@ type GetPeerStateResponse struct {
 	// The peer leads, and the caller is no member: an operator removed it, or it expired. Neither is set before format 6.
 	CallerRemoved bool `protobuf:"varint,32,opt,name=caller_removed,json=callerRemoved,proto3" json:"caller_removed,omitempty"`
 	CallerExpired bool `protobuf:"varint,33,opt,name=caller_expired,json=callerExpired,proto3" json:"caller_expired,omitempty"`
+	// Only on request. Nodes before 0.8.0 never set it.
+	Disk          *DiskReport `protobuf:"bytes,34,opt,name=disk,proto3" json:"disk,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *GetPeerStateResponse) Reset() {
 	*x = GetPeerStateResponse{}
-	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[6]
+	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -567,7 +679,7 @@ func (x *GetPeerStateResponse) String() string {
 func (*GetPeerStateResponse) ProtoMessage() {}
 
 func (x *GetPeerStateResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[6]
+	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -580,7 +692,7 @@ func (x *GetPeerStateResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetPeerStateResponse.ProtoReflect.Descriptor instead.
 func (*GetPeerStateResponse) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_node_service_proto_rawDescGZIP(), []int{6}
+	return file_honua_gitops_v1_node_service_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *GetPeerStateResponse) GetNodeId() string {
@@ -765,6 +877,13 @@ func (x *GetPeerStateResponse) GetCallerExpired() bool {
 	return false
 }
 
+func (x *GetPeerStateResponse) GetDisk() *DiskReport {
+	if x != nil {
+		return x.Disk
+	}
+	return nil
+}
+
 type RaiseFormatRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Who asked for it, for the leader to check again.
@@ -775,7 +894,7 @@ type RaiseFormatRequest struct {
 
 func (x *RaiseFormatRequest) Reset() {
 	*x = RaiseFormatRequest{}
-	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[7]
+	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -787,7 +906,7 @@ func (x *RaiseFormatRequest) String() string {
 func (*RaiseFormatRequest) ProtoMessage() {}
 
 func (x *RaiseFormatRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[7]
+	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -800,7 +919,7 @@ func (x *RaiseFormatRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RaiseFormatRequest.ProtoReflect.Descriptor instead.
 func (*RaiseFormatRequest) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_node_service_proto_rawDescGZIP(), []int{7}
+	return file_honua_gitops_v1_node_service_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *RaiseFormatRequest) GetCaller() *Caller {
@@ -820,7 +939,7 @@ type RaiseFormatResponse struct {
 
 func (x *RaiseFormatResponse) Reset() {
 	*x = RaiseFormatResponse{}
-	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[8]
+	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -832,7 +951,7 @@ func (x *RaiseFormatResponse) String() string {
 func (*RaiseFormatResponse) ProtoMessage() {}
 
 func (x *RaiseFormatResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[8]
+	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -845,7 +964,7 @@ func (x *RaiseFormatResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RaiseFormatResponse.ProtoReflect.Descriptor instead.
 func (*RaiseFormatResponse) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_node_service_proto_rawDescGZIP(), []int{8}
+	return file_honua_gitops_v1_node_service_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *RaiseFormatResponse) GetResult() []byte {
@@ -865,7 +984,7 @@ type ProposeRequest struct {
 
 func (x *ProposeRequest) Reset() {
 	*x = ProposeRequest{}
-	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[9]
+	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -877,7 +996,7 @@ func (x *ProposeRequest) String() string {
 func (*ProposeRequest) ProtoMessage() {}
 
 func (x *ProposeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[9]
+	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -890,7 +1009,7 @@ func (x *ProposeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProposeRequest.ProtoReflect.Descriptor instead.
 func (*ProposeRequest) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_node_service_proto_rawDescGZIP(), []int{9}
+	return file_honua_gitops_v1_node_service_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *ProposeRequest) GetEnvelope() []byte {
@@ -911,7 +1030,7 @@ type ProposeResponse struct {
 
 func (x *ProposeResponse) Reset() {
 	*x = ProposeResponse{}
-	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[10]
+	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -923,7 +1042,7 @@ func (x *ProposeResponse) String() string {
 func (*ProposeResponse) ProtoMessage() {}
 
 func (x *ProposeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[10]
+	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -936,7 +1055,7 @@ func (x *ProposeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProposeResponse.ProtoReflect.Descriptor instead.
 func (*ProposeResponse) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_node_service_proto_rawDescGZIP(), []int{10}
+	return file_honua_gitops_v1_node_service_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *ProposeResponse) GetResult() []byte {
@@ -963,7 +1082,7 @@ type GetReadIndexRequest struct {
 
 func (x *GetReadIndexRequest) Reset() {
 	*x = GetReadIndexRequest{}
-	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[11]
+	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -975,7 +1094,7 @@ func (x *GetReadIndexRequest) String() string {
 func (*GetReadIndexRequest) ProtoMessage() {}
 
 func (x *GetReadIndexRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[11]
+	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -988,7 +1107,7 @@ func (x *GetReadIndexRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetReadIndexRequest.ProtoReflect.Descriptor instead.
 func (*GetReadIndexRequest) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_node_service_proto_rawDescGZIP(), []int{11}
+	return file_honua_gitops_v1_node_service_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *GetReadIndexRequest) GetApplied() uint64 {
@@ -1007,7 +1126,7 @@ type GetReadIndexResponse struct {
 
 func (x *GetReadIndexResponse) Reset() {
 	*x = GetReadIndexResponse{}
-	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[12]
+	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1019,7 +1138,7 @@ func (x *GetReadIndexResponse) String() string {
 func (*GetReadIndexResponse) ProtoMessage() {}
 
 func (x *GetReadIndexResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[12]
+	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1032,7 +1151,7 @@ func (x *GetReadIndexResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetReadIndexResponse.ProtoReflect.Descriptor instead.
 func (*GetReadIndexResponse) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_node_service_proto_rawDescGZIP(), []int{12}
+	return file_honua_gitops_v1_node_service_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *GetReadIndexResponse) GetIndex() uint64 {
@@ -1053,7 +1172,7 @@ type RemoveRequest struct {
 
 func (x *RemoveRequest) Reset() {
 	*x = RemoveRequest{}
-	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[13]
+	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1065,7 +1184,7 @@ func (x *RemoveRequest) String() string {
 func (*RemoveRequest) ProtoMessage() {}
 
 func (x *RemoveRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[13]
+	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1078,7 +1197,7 @@ func (x *RemoveRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveRequest.ProtoReflect.Descriptor instead.
 func (*RemoveRequest) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_node_service_proto_rawDescGZIP(), []int{13}
+	return file_honua_gitops_v1_node_service_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *RemoveRequest) GetNodeId() string {
@@ -1104,7 +1223,7 @@ type RemoveResponse struct {
 
 func (x *RemoveResponse) Reset() {
 	*x = RemoveResponse{}
-	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[14]
+	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1116,7 +1235,7 @@ func (x *RemoveResponse) String() string {
 func (*RemoveResponse) ProtoMessage() {}
 
 func (x *RemoveResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[14]
+	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1129,7 +1248,7 @@ func (x *RemoveResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveResponse.ProtoReflect.Descriptor instead.
 func (*RemoveResponse) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_node_service_proto_rawDescGZIP(), []int{14}
+	return file_honua_gitops_v1_node_service_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *RemoveResponse) GetIndex() uint64 {
@@ -1149,7 +1268,7 @@ type TransferRequest struct {
 
 func (x *TransferRequest) Reset() {
 	*x = TransferRequest{}
-	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[15]
+	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1161,7 +1280,7 @@ func (x *TransferRequest) String() string {
 func (*TransferRequest) ProtoMessage() {}
 
 func (x *TransferRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[15]
+	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1174,7 +1293,7 @@ func (x *TransferRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransferRequest.ProtoReflect.Descriptor instead.
 func (*TransferRequest) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_node_service_proto_rawDescGZIP(), []int{15}
+	return file_honua_gitops_v1_node_service_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *TransferRequest) GetNodeId() string {
@@ -1199,7 +1318,7 @@ type TransferResponse struct {
 
 func (x *TransferResponse) Reset() {
 	*x = TransferResponse{}
-	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[16]
+	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1211,7 +1330,7 @@ func (x *TransferResponse) String() string {
 func (*TransferResponse) ProtoMessage() {}
 
 func (x *TransferResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[16]
+	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1224,7 +1343,7 @@ func (x *TransferResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransferResponse.ProtoReflect.Descriptor instead.
 func (*TransferResponse) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_node_service_proto_rawDescGZIP(), []int{16}
+	return file_honua_gitops_v1_node_service_proto_rawDescGZIP(), []int{18}
 }
 
 type StageRequest struct {
@@ -1242,7 +1361,7 @@ type StageRequest struct {
 
 func (x *StageRequest) Reset() {
 	*x = StageRequest{}
-	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[17]
+	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1254,7 +1373,7 @@ func (x *StageRequest) String() string {
 func (*StageRequest) ProtoMessage() {}
 
 func (x *StageRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[17]
+	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1267,7 +1386,7 @@ func (x *StageRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StageRequest.ProtoReflect.Descriptor instead.
 func (*StageRequest) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_node_service_proto_rawDescGZIP(), []int{17}
+	return file_honua_gitops_v1_node_service_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *StageRequest) GetEnvironment() string {
@@ -1322,7 +1441,7 @@ type StageResponse struct {
 
 func (x *StageResponse) Reset() {
 	*x = StageResponse{}
-	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[18]
+	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1334,7 +1453,7 @@ func (x *StageResponse) String() string {
 func (*StageResponse) ProtoMessage() {}
 
 func (x *StageResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[18]
+	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1347,7 +1466,7 @@ func (x *StageResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StageResponse.ProtoReflect.Descriptor instead.
 func (*StageResponse) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_node_service_proto_rawDescGZIP(), []int{18}
+	return file_honua_gitops_v1_node_service_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *StageResponse) GetNodeId() string {
@@ -1411,7 +1530,7 @@ type VerifyRequest struct {
 
 func (x *VerifyRequest) Reset() {
 	*x = VerifyRequest{}
-	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[19]
+	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1423,7 +1542,7 @@ func (x *VerifyRequest) String() string {
 func (*VerifyRequest) ProtoMessage() {}
 
 func (x *VerifyRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[19]
+	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1436,7 +1555,7 @@ func (x *VerifyRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use VerifyRequest.ProtoReflect.Descriptor instead.
 func (*VerifyRequest) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_node_service_proto_rawDescGZIP(), []int{19}
+	return file_honua_gitops_v1_node_service_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *VerifyRequest) GetEnvironment() string {
@@ -1483,7 +1602,7 @@ type VerifyResponse struct {
 
 func (x *VerifyResponse) Reset() {
 	*x = VerifyResponse{}
-	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[20]
+	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1495,7 +1614,7 @@ func (x *VerifyResponse) String() string {
 func (*VerifyResponse) ProtoMessage() {}
 
 func (x *VerifyResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[20]
+	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1508,7 +1627,7 @@ func (x *VerifyResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use VerifyResponse.ProtoReflect.Descriptor instead.
 func (*VerifyResponse) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_node_service_proto_rawDescGZIP(), []int{20}
+	return file_honua_gitops_v1_node_service_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *VerifyResponse) GetNodeId() string {
@@ -1557,7 +1676,7 @@ type GetNodeStatusRequest struct {
 
 func (x *GetNodeStatusRequest) Reset() {
 	*x = GetNodeStatusRequest{}
-	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[21]
+	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1569,7 +1688,7 @@ func (x *GetNodeStatusRequest) String() string {
 func (*GetNodeStatusRequest) ProtoMessage() {}
 
 func (x *GetNodeStatusRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[21]
+	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1582,7 +1701,7 @@ func (x *GetNodeStatusRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetNodeStatusRequest.ProtoReflect.Descriptor instead.
 func (*GetNodeStatusRequest) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_node_service_proto_rawDescGZIP(), []int{21}
+	return file_honua_gitops_v1_node_service_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *GetNodeStatusRequest) GetSettingsDigest() string {
@@ -1619,7 +1738,7 @@ type ServedContent struct {
 
 func (x *ServedContent) Reset() {
 	*x = ServedContent{}
-	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[22]
+	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1631,7 +1750,7 @@ func (x *ServedContent) String() string {
 func (*ServedContent) ProtoMessage() {}
 
 func (x *ServedContent) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[22]
+	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1644,7 +1763,7 @@ func (x *ServedContent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ServedContent.ProtoReflect.Descriptor instead.
 func (*ServedContent) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_node_service_proto_rawDescGZIP(), []int{22}
+	return file_honua_gitops_v1_node_service_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *ServedContent) GetEnvironment() string {
@@ -1755,7 +1874,7 @@ type GetNodeStatusResponse struct {
 
 func (x *GetNodeStatusResponse) Reset() {
 	*x = GetNodeStatusResponse{}
-	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[23]
+	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1767,7 +1886,7 @@ func (x *GetNodeStatusResponse) String() string {
 func (*GetNodeStatusResponse) ProtoMessage() {}
 
 func (x *GetNodeStatusResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[23]
+	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1780,7 +1899,7 @@ func (x *GetNodeStatusResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetNodeStatusResponse.ProtoReflect.Descriptor instead.
 func (*GetNodeStatusResponse) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_node_service_proto_rawDescGZIP(), []int{23}
+	return file_honua_gitops_v1_node_service_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *GetNodeStatusResponse) GetNodeId() string {
@@ -2000,7 +2119,7 @@ type ServedCapture struct {
 
 func (x *ServedCapture) Reset() {
 	*x = ServedCapture{}
-	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[24]
+	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2012,7 +2131,7 @@ func (x *ServedCapture) String() string {
 func (*ServedCapture) ProtoMessage() {}
 
 func (x *ServedCapture) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[24]
+	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2025,7 +2144,7 @@ func (x *ServedCapture) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ServedCapture.ProtoReflect.Descriptor instead.
 func (*ServedCapture) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_node_service_proto_rawDescGZIP(), []int{24}
+	return file_honua_gitops_v1_node_service_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *ServedCapture) GetEnvironment() string {
@@ -2069,7 +2188,7 @@ type ChangeKeyringRequest struct {
 
 func (x *ChangeKeyringRequest) Reset() {
 	*x = ChangeKeyringRequest{}
-	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[25]
+	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2081,7 +2200,7 @@ func (x *ChangeKeyringRequest) String() string {
 func (*ChangeKeyringRequest) ProtoMessage() {}
 
 func (x *ChangeKeyringRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[25]
+	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2094,7 +2213,7 @@ func (x *ChangeKeyringRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeKeyringRequest.ProtoReflect.Descriptor instead.
 func (*ChangeKeyringRequest) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_node_service_proto_rawDescGZIP(), []int{25}
+	return file_honua_gitops_v1_node_service_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *ChangeKeyringRequest) GetOperation() string {
@@ -2128,7 +2247,7 @@ type ChangeKeyringResponse struct {
 
 func (x *ChangeKeyringResponse) Reset() {
 	*x = ChangeKeyringResponse{}
-	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[26]
+	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2140,7 +2259,7 @@ func (x *ChangeKeyringResponse) String() string {
 func (*ChangeKeyringResponse) ProtoMessage() {}
 
 func (x *ChangeKeyringResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[26]
+	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2153,7 +2272,7 @@ func (x *ChangeKeyringResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeKeyringResponse.ProtoReflect.Descriptor instead.
 func (*ChangeKeyringResponse) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_node_service_proto_rawDescGZIP(), []int{26}
+	return file_honua_gitops_v1_node_service_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *ChangeKeyringResponse) GetPrimary() string {
@@ -2179,7 +2298,7 @@ type InspectDriftRequest struct {
 
 func (x *InspectDriftRequest) Reset() {
 	*x = InspectDriftRequest{}
-	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[27]
+	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2191,7 +2310,7 @@ func (x *InspectDriftRequest) String() string {
 func (*InspectDriftRequest) ProtoMessage() {}
 
 func (x *InspectDriftRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[27]
+	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2204,7 +2323,7 @@ func (x *InspectDriftRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InspectDriftRequest.ProtoReflect.Descriptor instead.
 func (*InspectDriftRequest) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_node_service_proto_rawDescGZIP(), []int{27}
+	return file_honua_gitops_v1_node_service_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *InspectDriftRequest) GetEnvironment() string {
@@ -2231,7 +2350,7 @@ type InspectDriftResponse struct {
 
 func (x *InspectDriftResponse) Reset() {
 	*x = InspectDriftResponse{}
-	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[28]
+	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2243,7 +2362,7 @@ func (x *InspectDriftResponse) String() string {
 func (*InspectDriftResponse) ProtoMessage() {}
 
 func (x *InspectDriftResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[28]
+	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2256,7 +2375,7 @@ func (x *InspectDriftResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InspectDriftResponse.ProtoReflect.Descriptor instead.
 func (*InspectDriftResponse) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_node_service_proto_rawDescGZIP(), []int{28}
+	return file_honua_gitops_v1_node_service_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *InspectDriftResponse) GetNodeId() string {
@@ -2317,7 +2436,7 @@ type GetStateHashRequest struct {
 
 func (x *GetStateHashRequest) Reset() {
 	*x = GetStateHashRequest{}
-	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[29]
+	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2329,7 +2448,7 @@ func (x *GetStateHashRequest) String() string {
 func (*GetStateHashRequest) ProtoMessage() {}
 
 func (x *GetStateHashRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[29]
+	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2342,7 +2461,7 @@ func (x *GetStateHashRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetStateHashRequest.ProtoReflect.Descriptor instead.
 func (*GetStateHashRequest) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_node_service_proto_rawDescGZIP(), []int{29}
+	return file_honua_gitops_v1_node_service_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *GetStateHashRequest) GetIndex() uint64 {
@@ -2390,7 +2509,7 @@ type GetStateHashResponse struct {
 
 func (x *GetStateHashResponse) Reset() {
 	*x = GetStateHashResponse{}
-	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[30]
+	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2402,7 +2521,7 @@ func (x *GetStateHashResponse) String() string {
 func (*GetStateHashResponse) ProtoMessage() {}
 
 func (x *GetStateHashResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[30]
+	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2415,7 +2534,7 @@ func (x *GetStateHashResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetStateHashResponse.ProtoReflect.Descriptor instead.
 func (*GetStateHashResponse) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_node_service_proto_rawDescGZIP(), []int{30}
+	return file_honua_gitops_v1_node_service_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *GetStateHashResponse) GetHash() []byte {
@@ -2450,13 +2569,22 @@ const file_honua_gitops_v1_node_service_proto_rawDesc = "" +
 	"\fJoinResponse\x12\x1d\n" +
 	"\n" +
 	"cluster_id\x18\x01 \x01(\tR\tclusterId\x12\x1b\n" +
-	"\tleader_id\x18\x02 \x01(\tR\bleaderId\"\xda\x01\n" +
+	"\tleader_id\x18\x02 \x01(\tR\bleaderId\"\x98\x02\n" +
 	"\x13GetPeerStateRequest\x12\x17\n" +
 	"\anode_id\x18\x01 \x01(\tR\x06nodeId\x12!\n" +
 	"\fcluster_name\x18\x02 \x01(\tR\vclusterName\x12 \n" +
 	"\vincarnation\x18\x03 \x01(\tR\vincarnation\x125\n" +
 	"\x06caller\x18\x04 \x01(\v2\x1d.honua.gitops.v1.PeerIdentityR\x06caller\x12.\n" +
-	"\x13caller_grpc_address\x18\x05 \x01(\tR\x11callerGrpcAddress\"\xd6\x01\n" +
+	"\x13caller_grpc_address\x18\x05 \x01(\tR\x11callerGrpcAddress\x12<\n" +
+	"\vdisk_survey\x18\x06 \x01(\v2\x1b.honua.gitops.v1.DiskSurveyR\n" +
+	"diskSurvey\"4\n" +
+	"\n" +
+	"DiskSurvey\x12&\n" +
+	"\x0fleader_write_us\x18\x01 \x01(\x03R\rleaderWriteUs\"R\n" +
+	"\n" +
+	"DiskReport\x12\x19\n" +
+	"\bwrite_us\x18\x01 \x01(\x03R\awriteUs\x12)\n" +
+	"\x10recently_yielded\x18\x02 \x01(\bR\x0frecentlyYielded\"\xd6\x01\n" +
 	"\fPeerIdentity\x12\x1d\n" +
 	"\n" +
 	"cluster_id\x18\x01 \x01(\tR\tclusterId\x12\x17\n" +
@@ -2472,7 +2600,7 @@ const file_honua_gitops_v1_node_service_proto_rawDesc = "" +
 	"\x04from\x18\x02 \x01(\v2\x1d.honua.gitops.v1.PeerIdentityR\x04from\"Z\n" +
 	"\vRaftWelcome\x121\n" +
 	"\x04from\x18\x01 \x01(\v2\x1d.honua.gitops.v1.PeerIdentityR\x04from\x12\x18\n" +
-	"\arefusal\x18\x02 \x01(\tR\arefusal\"\xd3\a\n" +
+	"\arefusal\x18\x02 \x01(\tR\arefusal\"\x84\b\n" +
 	"\x14GetPeerStateResponse\x12\x17\n" +
 	"\anode_id\x18\x01 \x01(\tR\x06nodeId\x12 \n" +
 	"\vincarnation\x18\x02 \x01(\tR\vincarnation\x12\x1b\n" +
@@ -2503,7 +2631,8 @@ const file_honua_gitops_v1_node_service_proto_rawDesc = "" +
 	"\rlast_log_term\x18\x1e \x01(\x04R\vlastLogTerm\x12$\n" +
 	"\x0elast_log_index\x18\x1f \x01(\x04R\flastLogIndex\x12%\n" +
 	"\x0ecaller_removed\x18  \x01(\bR\rcallerRemoved\x12%\n" +
-	"\x0ecaller_expired\x18! \x01(\bR\rcallerExpired\"E\n" +
+	"\x0ecaller_expired\x18! \x01(\bR\rcallerExpired\x12/\n" +
+	"\x04disk\x18\" \x01(\v2\x1b.honua.gitops.v1.DiskReportR\x04disk\"E\n" +
 	"\x12RaiseFormatRequest\x12/\n" +
 	"\x06caller\x18\x01 \x01(\v2\x17.honua.gitops.v1.CallerR\x06caller\"-\n" +
 	"\x13RaiseFormatResponse\x12\x16\n" +
@@ -2674,100 +2803,104 @@ func file_honua_gitops_v1_node_service_proto_rawDescGZIP() []byte {
 	return file_honua_gitops_v1_node_service_proto_rawDescData
 }
 
-var file_honua_gitops_v1_node_service_proto_msgTypes = make([]protoimpl.MessageInfo, 35)
+var file_honua_gitops_v1_node_service_proto_msgTypes = make([]protoimpl.MessageInfo, 37)
 var file_honua_gitops_v1_node_service_proto_goTypes = []any{
 	(*JoinRequest)(nil),           // 0: honua.gitops.v1.JoinRequest
 	(*JoinResponse)(nil),          // 1: honua.gitops.v1.JoinResponse
 	(*GetPeerStateRequest)(nil),   // 2: honua.gitops.v1.GetPeerStateRequest
-	(*PeerIdentity)(nil),          // 3: honua.gitops.v1.PeerIdentity
-	(*RaftHello)(nil),             // 4: honua.gitops.v1.RaftHello
-	(*RaftWelcome)(nil),           // 5: honua.gitops.v1.RaftWelcome
-	(*GetPeerStateResponse)(nil),  // 6: honua.gitops.v1.GetPeerStateResponse
-	(*RaiseFormatRequest)(nil),    // 7: honua.gitops.v1.RaiseFormatRequest
-	(*RaiseFormatResponse)(nil),   // 8: honua.gitops.v1.RaiseFormatResponse
-	(*ProposeRequest)(nil),        // 9: honua.gitops.v1.ProposeRequest
-	(*ProposeResponse)(nil),       // 10: honua.gitops.v1.ProposeResponse
-	(*GetReadIndexRequest)(nil),   // 11: honua.gitops.v1.GetReadIndexRequest
-	(*GetReadIndexResponse)(nil),  // 12: honua.gitops.v1.GetReadIndexResponse
-	(*RemoveRequest)(nil),         // 13: honua.gitops.v1.RemoveRequest
-	(*RemoveResponse)(nil),        // 14: honua.gitops.v1.RemoveResponse
-	(*TransferRequest)(nil),       // 15: honua.gitops.v1.TransferRequest
-	(*TransferResponse)(nil),      // 16: honua.gitops.v1.TransferResponse
-	(*StageRequest)(nil),          // 17: honua.gitops.v1.StageRequest
-	(*StageResponse)(nil),         // 18: honua.gitops.v1.StageResponse
-	(*VerifyRequest)(nil),         // 19: honua.gitops.v1.VerifyRequest
-	(*VerifyResponse)(nil),        // 20: honua.gitops.v1.VerifyResponse
-	(*GetNodeStatusRequest)(nil),  // 21: honua.gitops.v1.GetNodeStatusRequest
-	(*ServedContent)(nil),         // 22: honua.gitops.v1.ServedContent
-	(*GetNodeStatusResponse)(nil), // 23: honua.gitops.v1.GetNodeStatusResponse
-	(*ServedCapture)(nil),         // 24: honua.gitops.v1.ServedCapture
-	(*ChangeKeyringRequest)(nil),  // 25: honua.gitops.v1.ChangeKeyringRequest
-	(*ChangeKeyringResponse)(nil), // 26: honua.gitops.v1.ChangeKeyringResponse
-	(*InspectDriftRequest)(nil),   // 27: honua.gitops.v1.InspectDriftRequest
-	(*InspectDriftResponse)(nil),  // 28: honua.gitops.v1.InspectDriftResponse
-	(*GetStateHashRequest)(nil),   // 29: honua.gitops.v1.GetStateHashRequest
-	(*GetStateHashResponse)(nil),  // 30: honua.gitops.v1.GetStateHashResponse
-	nil,                           // 31: honua.gitops.v1.GetNodeStatusResponse.OwnSettingsEntry
-	nil,                           // 32: honua.gitops.v1.GetNodeStatusResponse.LayerFilesEntry
-	nil,                           // 33: honua.gitops.v1.GetNodeStatusResponse.ShortagesEntry
-	nil,                           // 34: honua.gitops.v1.InspectDriftResponse.DataFilesEntry
-	(*Caller)(nil),                // 35: honua.gitops.v1.Caller
-	(*ServingFaultValue)(nil),     // 36: honua.gitops.v1.ServingFaultValue
-	(*BackupStatus)(nil),          // 37: honua.gitops.v1.BackupStatus
-	(*DriftFinding)(nil),          // 38: honua.gitops.v1.DriftFinding
-	(*RowReport)(nil),             // 39: honua.gitops.v1.RowReport
+	(*DiskSurvey)(nil),            // 3: honua.gitops.v1.DiskSurvey
+	(*DiskReport)(nil),            // 4: honua.gitops.v1.DiskReport
+	(*PeerIdentity)(nil),          // 5: honua.gitops.v1.PeerIdentity
+	(*RaftHello)(nil),             // 6: honua.gitops.v1.RaftHello
+	(*RaftWelcome)(nil),           // 7: honua.gitops.v1.RaftWelcome
+	(*GetPeerStateResponse)(nil),  // 8: honua.gitops.v1.GetPeerStateResponse
+	(*RaiseFormatRequest)(nil),    // 9: honua.gitops.v1.RaiseFormatRequest
+	(*RaiseFormatResponse)(nil),   // 10: honua.gitops.v1.RaiseFormatResponse
+	(*ProposeRequest)(nil),        // 11: honua.gitops.v1.ProposeRequest
+	(*ProposeResponse)(nil),       // 12: honua.gitops.v1.ProposeResponse
+	(*GetReadIndexRequest)(nil),   // 13: honua.gitops.v1.GetReadIndexRequest
+	(*GetReadIndexResponse)(nil),  // 14: honua.gitops.v1.GetReadIndexResponse
+	(*RemoveRequest)(nil),         // 15: honua.gitops.v1.RemoveRequest
+	(*RemoveResponse)(nil),        // 16: honua.gitops.v1.RemoveResponse
+	(*TransferRequest)(nil),       // 17: honua.gitops.v1.TransferRequest
+	(*TransferResponse)(nil),      // 18: honua.gitops.v1.TransferResponse
+	(*StageRequest)(nil),          // 19: honua.gitops.v1.StageRequest
+	(*StageResponse)(nil),         // 20: honua.gitops.v1.StageResponse
+	(*VerifyRequest)(nil),         // 21: honua.gitops.v1.VerifyRequest
+	(*VerifyResponse)(nil),        // 22: honua.gitops.v1.VerifyResponse
+	(*GetNodeStatusRequest)(nil),  // 23: honua.gitops.v1.GetNodeStatusRequest
+	(*ServedContent)(nil),         // 24: honua.gitops.v1.ServedContent
+	(*GetNodeStatusResponse)(nil), // 25: honua.gitops.v1.GetNodeStatusResponse
+	(*ServedCapture)(nil),         // 26: honua.gitops.v1.ServedCapture
+	(*ChangeKeyringRequest)(nil),  // 27: honua.gitops.v1.ChangeKeyringRequest
+	(*ChangeKeyringResponse)(nil), // 28: honua.gitops.v1.ChangeKeyringResponse
+	(*InspectDriftRequest)(nil),   // 29: honua.gitops.v1.InspectDriftRequest
+	(*InspectDriftResponse)(nil),  // 30: honua.gitops.v1.InspectDriftResponse
+	(*GetStateHashRequest)(nil),   // 31: honua.gitops.v1.GetStateHashRequest
+	(*GetStateHashResponse)(nil),  // 32: honua.gitops.v1.GetStateHashResponse
+	nil,                           // 33: honua.gitops.v1.GetNodeStatusResponse.OwnSettingsEntry
+	nil,                           // 34: honua.gitops.v1.GetNodeStatusResponse.LayerFilesEntry
+	nil,                           // 35: honua.gitops.v1.GetNodeStatusResponse.ShortagesEntry
+	nil,                           // 36: honua.gitops.v1.InspectDriftResponse.DataFilesEntry
+	(*Caller)(nil),                // 37: honua.gitops.v1.Caller
+	(*ServingFaultValue)(nil),     // 38: honua.gitops.v1.ServingFaultValue
+	(*BackupStatus)(nil),          // 39: honua.gitops.v1.BackupStatus
+	(*DriftFinding)(nil),          // 40: honua.gitops.v1.DriftFinding
+	(*RowReport)(nil),             // 41: honua.gitops.v1.RowReport
 }
 var file_honua_gitops_v1_node_service_proto_depIdxs = []int32{
-	3,  // 0: honua.gitops.v1.GetPeerStateRequest.caller:type_name -> honua.gitops.v1.PeerIdentity
-	3,  // 1: honua.gitops.v1.RaftHello.to:type_name -> honua.gitops.v1.PeerIdentity
-	3,  // 2: honua.gitops.v1.RaftHello.from:type_name -> honua.gitops.v1.PeerIdentity
-	3,  // 3: honua.gitops.v1.RaftWelcome.from:type_name -> honua.gitops.v1.PeerIdentity
-	3,  // 4: honua.gitops.v1.GetPeerStateResponse.identity:type_name -> honua.gitops.v1.PeerIdentity
-	3,  // 5: honua.gitops.v1.GetPeerStateResponse.rival:type_name -> honua.gitops.v1.PeerIdentity
-	35, // 6: honua.gitops.v1.RaiseFormatRequest.caller:type_name -> honua.gitops.v1.Caller
-	35, // 7: honua.gitops.v1.RemoveRequest.caller:type_name -> honua.gitops.v1.Caller
-	35, // 8: honua.gitops.v1.TransferRequest.caller:type_name -> honua.gitops.v1.Caller
-	36, // 9: honua.gitops.v1.ServedContent.faults:type_name -> honua.gitops.v1.ServingFaultValue
-	22, // 10: honua.gitops.v1.GetNodeStatusResponse.serves:type_name -> honua.gitops.v1.ServedContent
-	37, // 11: honua.gitops.v1.GetNodeStatusResponse.backup:type_name -> honua.gitops.v1.BackupStatus
-	31, // 12: honua.gitops.v1.GetNodeStatusResponse.own_settings:type_name -> honua.gitops.v1.GetNodeStatusResponse.OwnSettingsEntry
-	32, // 13: honua.gitops.v1.GetNodeStatusResponse.layer_files:type_name -> honua.gitops.v1.GetNodeStatusResponse.LayerFilesEntry
-	33, // 14: honua.gitops.v1.GetNodeStatusResponse.shortages:type_name -> honua.gitops.v1.GetNodeStatusResponse.ShortagesEntry
-	24, // 15: honua.gitops.v1.GetNodeStatusResponse.captures:type_name -> honua.gitops.v1.ServedCapture
-	38, // 16: honua.gitops.v1.InspectDriftResponse.findings:type_name -> honua.gitops.v1.DriftFinding
-	34, // 17: honua.gitops.v1.InspectDriftResponse.data_files:type_name -> honua.gitops.v1.InspectDriftResponse.DataFilesEntry
-	39, // 18: honua.gitops.v1.InspectDriftResponse.rows:type_name -> honua.gitops.v1.RowReport
-	0,  // 19: honua.gitops.v1.PeerService.Join:input_type -> honua.gitops.v1.JoinRequest
-	2,  // 20: honua.gitops.v1.PeerService.GetPeerState:input_type -> honua.gitops.v1.GetPeerStateRequest
-	9,  // 21: honua.gitops.v1.PeerService.Propose:input_type -> honua.gitops.v1.ProposeRequest
-	11, // 22: honua.gitops.v1.PeerService.GetReadIndex:input_type -> honua.gitops.v1.GetReadIndexRequest
-	13, // 23: honua.gitops.v1.PeerService.Remove:input_type -> honua.gitops.v1.RemoveRequest
-	15, // 24: honua.gitops.v1.PeerService.Transfer:input_type -> honua.gitops.v1.TransferRequest
-	7,  // 25: honua.gitops.v1.PeerService.RaiseFormat:input_type -> honua.gitops.v1.RaiseFormatRequest
-	25, // 26: honua.gitops.v1.PeerService.ChangeKeyring:input_type -> honua.gitops.v1.ChangeKeyringRequest
-	29, // 27: honua.gitops.v1.PeerService.GetStateHash:input_type -> honua.gitops.v1.GetStateHashRequest
-	17, // 28: honua.gitops.v1.NodeService.Stage:input_type -> honua.gitops.v1.StageRequest
-	19, // 29: honua.gitops.v1.NodeService.Verify:input_type -> honua.gitops.v1.VerifyRequest
-	21, // 30: honua.gitops.v1.NodeService.GetNodeStatus:input_type -> honua.gitops.v1.GetNodeStatusRequest
-	27, // 31: honua.gitops.v1.NodeService.InspectDrift:input_type -> honua.gitops.v1.InspectDriftRequest
-	1,  // 32: honua.gitops.v1.PeerService.Join:output_type -> honua.gitops.v1.JoinResponse
-	6,  // 33: honua.gitops.v1.PeerService.GetPeerState:output_type -> honua.gitops.v1.GetPeerStateResponse
-	10, // 34: honua.gitops.v1.PeerService.Propose:output_type -> honua.gitops.v1.ProposeResponse
-	12, // 35: honua.gitops.v1.PeerService.GetReadIndex:output_type -> honua.gitops.v1.GetReadIndexResponse
-	14, // 36: honua.gitops.v1.PeerService.Remove:output_type -> honua.gitops.v1.RemoveResponse
-	16, // 37: honua.gitops.v1.PeerService.Transfer:output_type -> honua.gitops.v1.TransferResponse
-	8,  // 38: honua.gitops.v1.PeerService.RaiseFormat:output_type -> honua.gitops.v1.RaiseFormatResponse
-	26, // 39: honua.gitops.v1.PeerService.ChangeKeyring:output_type -> honua.gitops.v1.ChangeKeyringResponse
-	30, // 40: honua.gitops.v1.PeerService.GetStateHash:output_type -> honua.gitops.v1.GetStateHashResponse
-	18, // 41: honua.gitops.v1.NodeService.Stage:output_type -> honua.gitops.v1.StageResponse
-	20, // 42: honua.gitops.v1.NodeService.Verify:output_type -> honua.gitops.v1.VerifyResponse
-	23, // 43: honua.gitops.v1.NodeService.GetNodeStatus:output_type -> honua.gitops.v1.GetNodeStatusResponse
-	28, // 44: honua.gitops.v1.NodeService.InspectDrift:output_type -> honua.gitops.v1.InspectDriftResponse
-	32, // [32:45] is the sub-list for method output_type
-	19, // [19:32] is the sub-list for method input_type
-	19, // [19:19] is the sub-list for extension type_name
-	19, // [19:19] is the sub-list for extension extendee
-	0,  // [0:19] is the sub-list for field type_name
+	5,  // 0: honua.gitops.v1.GetPeerStateRequest.caller:type_name -> honua.gitops.v1.PeerIdentity
+	3,  // 1: honua.gitops.v1.GetPeerStateRequest.disk_survey:type_name -> honua.gitops.v1.DiskSurvey
+	5,  // 2: honua.gitops.v1.RaftHello.to:type_name -> honua.gitops.v1.PeerIdentity
+	5,  // 3: honua.gitops.v1.RaftHello.from:type_name -> honua.gitops.v1.PeerIdentity
+	5,  // 4: honua.gitops.v1.RaftWelcome.from:type_name -> honua.gitops.v1.PeerIdentity
+	5,  // 5: honua.gitops.v1.GetPeerStateResponse.identity:type_name -> honua.gitops.v1.PeerIdentity
+	5,  // 6: honua.gitops.v1.GetPeerStateResponse.rival:type_name -> honua.gitops.v1.PeerIdentity
+	4,  // 7: honua.gitops.v1.GetPeerStateResponse.disk:type_name -> honua.gitops.v1.DiskReport
+	37, // 8: honua.gitops.v1.RaiseFormatRequest.caller:type_name -> honua.gitops.v1.Caller
+	37, // 9: honua.gitops.v1.RemoveRequest.caller:type_name -> honua.gitops.v1.Caller
+	37, // 10: honua.gitops.v1.TransferRequest.caller:type_name -> honua.gitops.v1.Caller
+	38, // 11: honua.gitops.v1.ServedContent.faults:type_name -> honua.gitops.v1.ServingFaultValue
+	24, // 12: honua.gitops.v1.GetNodeStatusResponse.serves:type_name -> honua.gitops.v1.ServedContent
+	39, // 13: honua.gitops.v1.GetNodeStatusResponse.backup:type_name -> honua.gitops.v1.BackupStatus
+	33, // 14: honua.gitops.v1.GetNodeStatusResponse.own_settings:type_name -> honua.gitops.v1.GetNodeStatusResponse.OwnSettingsEntry
+	34, // 15: honua.gitops.v1.GetNodeStatusResponse.layer_files:type_name -> honua.gitops.v1.GetNodeStatusResponse.LayerFilesEntry
+	35, // 16: honua.gitops.v1.GetNodeStatusResponse.shortages:type_name -> honua.gitops.v1.GetNodeStatusResponse.ShortagesEntry
+	26, // 17: honua.gitops.v1.GetNodeStatusResponse.captures:type_name -> honua.gitops.v1.ServedCapture
+	40, // 18: honua.gitops.v1.InspectDriftResponse.findings:type_name -> honua.gitops.v1.DriftFinding
+	36, // 19: honua.gitops.v1.InspectDriftResponse.data_files:type_name -> honua.gitops.v1.InspectDriftResponse.DataFilesEntry
+	41, // 20: honua.gitops.v1.InspectDriftResponse.rows:type_name -> honua.gitops.v1.RowReport
+	0,  // 21: honua.gitops.v1.PeerService.Join:input_type -> honua.gitops.v1.JoinRequest
+	2,  // 22: honua.gitops.v1.PeerService.GetPeerState:input_type -> honua.gitops.v1.GetPeerStateRequest
+	11, // 23: honua.gitops.v1.PeerService.Propose:input_type -> honua.gitops.v1.ProposeRequest
+	13, // 24: honua.gitops.v1.PeerService.GetReadIndex:input_type -> honua.gitops.v1.GetReadIndexRequest
+	15, // 25: honua.gitops.v1.PeerService.Remove:input_type -> honua.gitops.v1.RemoveRequest
+	17, // 26: honua.gitops.v1.PeerService.Transfer:input_type -> honua.gitops.v1.TransferRequest
+	9,  // 27: honua.gitops.v1.PeerService.RaiseFormat:input_type -> honua.gitops.v1.RaiseFormatRequest
+	27, // 28: honua.gitops.v1.PeerService.ChangeKeyring:input_type -> honua.gitops.v1.ChangeKeyringRequest
+	31, // 29: honua.gitops.v1.PeerService.GetStateHash:input_type -> honua.gitops.v1.GetStateHashRequest
+	19, // 30: honua.gitops.v1.NodeService.Stage:input_type -> honua.gitops.v1.StageRequest
+	21, // 31: honua.gitops.v1.NodeService.Verify:input_type -> honua.gitops.v1.VerifyRequest
+	23, // 32: honua.gitops.v1.NodeService.GetNodeStatus:input_type -> honua.gitops.v1.GetNodeStatusRequest
+	29, // 33: honua.gitops.v1.NodeService.InspectDrift:input_type -> honua.gitops.v1.InspectDriftRequest
+	1,  // 34: honua.gitops.v1.PeerService.Join:output_type -> honua.gitops.v1.JoinResponse
+	8,  // 35: honua.gitops.v1.PeerService.GetPeerState:output_type -> honua.gitops.v1.GetPeerStateResponse
+	12, // 36: honua.gitops.v1.PeerService.Propose:output_type -> honua.gitops.v1.ProposeResponse
+	14, // 37: honua.gitops.v1.PeerService.GetReadIndex:output_type -> honua.gitops.v1.GetReadIndexResponse
+	16, // 38: honua.gitops.v1.PeerService.Remove:output_type -> honua.gitops.v1.RemoveResponse
+	18, // 39: honua.gitops.v1.PeerService.Transfer:output_type -> honua.gitops.v1.TransferResponse
+	10, // 40: honua.gitops.v1.PeerService.RaiseFormat:output_type -> honua.gitops.v1.RaiseFormatResponse
+	28, // 41: honua.gitops.v1.PeerService.ChangeKeyring:output_type -> honua.gitops.v1.ChangeKeyringResponse
+	32, // 42: honua.gitops.v1.PeerService.GetStateHash:output_type -> honua.gitops.v1.GetStateHashResponse
+	20, // 43: honua.gitops.v1.NodeService.Stage:output_type -> honua.gitops.v1.StageResponse
+	22, // 44: honua.gitops.v1.NodeService.Verify:output_type -> honua.gitops.v1.VerifyResponse
+	25, // 45: honua.gitops.v1.NodeService.GetNodeStatus:output_type -> honua.gitops.v1.GetNodeStatusResponse
+	30, // 46: honua.gitops.v1.NodeService.InspectDrift:output_type -> honua.gitops.v1.InspectDriftResponse
+	34, // [34:47] is the sub-list for method output_type
+	21, // [21:34] is the sub-list for method input_type
+	21, // [21:21] is the sub-list for extension type_name
+	21, // [21:21] is the sub-list for extension extendee
+	0,  // [0:21] is the sub-list for field type_name
 }
 
 func init() { file_honua_gitops_v1_node_service_proto_init() }
@@ -2783,7 +2916,7 @@ func file_honua_gitops_v1_node_service_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_honua_gitops_v1_node_service_proto_rawDesc), len(file_honua_gitops_v1_node_service_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   35,
+			NumMessages:   37,
 			NumExtensions: 0,
 			NumServices:   2,
 		},

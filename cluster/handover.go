@@ -1,0 +1,95 @@
+package cluster
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/hashicorp/raft"
+
+	"github.com/honua-io/honua-gitops/cluster/internal/storage"
+	"github.com/honua-io/honua-gitops/internal/platform/clock"
+)
+
+// handOver transfers the leadership to a current voter with a good disk. If none answers within half of the time that is
+// left, raft chooses by the length of the logs.
+func (n *Node) handOver(ctx context.Context, r *raft.Raft) error {
+	surveying := ctx
+	if deadline, ok := ctx.Deadline(); ok {
+		var cancel context.CancelFunc
+		surveying, cancel = context.WithTimeout(ctx, time.Until(deadline)/2)
+		defer cancel()
+	}
+	successor, found := n.surveyDisks(surveying, r, voterDisk.ideal).best()
+	if !found {
+		return transferError(n.await(ctx, r.LeadershipTransfer))
+	}
+	return n.transferTo(ctx, r, successor.server, n.othersInContact())
+}
+
+// transferTo transfers the leadership to a voter. othersElect means that the other voters can elect it without this node.
+func (n *Node) transferTo(ctx context.Context, r *raft.Raft, successor raft.Server, othersElect bool) error {
+	blocked := n.disk.Latency().Pending >= storage.SlowWrite
+	if blocked && othersElect && n.hasEntry(successor.ID, r.LastIndex()) {
+		return transferError(n.startElectionAt(ctx, r, successor))
+	}
+	return transferError(n.await(ctx, func() raft.Future { return r.LeadershipTransferToServer(successor.ID, successor.Address) }))
+}
+
+// startElectionAt does the last step of raft's transfer, without raft's main loop, which is waiting for the disk. No
+// follower gets a further entry meanwhile, so the successor's log is as long as any other voter's. The entries that this
+// node is writing were sent to nobody, and end with an unknown outcome (I3). The election itself is raft's (I15).
+func (n *Node) startElectionAt(ctx context.Context, r *raft.Raft, successor raft.Server) error {
+	request := &raft.TimeoutNowRequest{RPCHeader: raft.RPCHeader{
+		ProtocolVersion: raft.ProtocolVersionMax, ID: []byte(n.cfg.NodeID), Addr: n.transport.candidate,
+	}}
+	err := n.await(ctx, func() raft.Future {
+		return finished{n.transport.TimeoutNow(successor.ID, successor.Address, request, &raft.TimeoutNowResponse{})}
+	})
+	if err != nil {
+		return err
+	}
+	for r.State() == raft.Leader && !n.deposed() {
+		if !clock.Sleep(ctx, contactPoll) {
+			return context.Cause(ctx)
+		}
+	}
+	return nil
+}
+
+// finished is a future whose result is known.
+type finished struct{ err error }
+
+// Error returns the result.
+func (f finished) Error() error { return f.err }
+
+func transferError(err error) error {
+	if err != nil {
+		return fmt.Errorf("%w: the leadership did not move: %w", ErrUnknownOutcome, err)
+	}
+	return nil
+}
+
+// hasEntry reports whether a follower is in contact, in this leader's term, and has the log up to an index.
+func (n *Node) hasEntry(id raft.ServerID, index uint64) bool {
+	return n.inContact(string(id)) && !n.deposed() && n.contacts.get(id).lastLog >= index
+}
+
+// deposed reports whether a voter has answered with a later term. Raft does not act on that while it waits for the disk.
+func (n *Node) deposed() bool {
+	term := n.raft.Load().CurrentTerm()
+	return slices.ContainsFunc(n.voters(), func(id string) bool { return n.contacts.get(raft.ServerID(id)).laterTerm > term })
+}
+
+// othersInContact reports whether the voters that answer this leader form a quorum without it.
+func (n *Node) othersInContact() bool {
+	voters := n.voters()
+	others := 0
+	for _, id := range voters {
+		if id != n.cfg.NodeID && n.inContact(id) {
+			others++
+		}
+	}
+	return others > len(voters)/2
+}

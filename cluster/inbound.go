@@ -1,0 +1,41 @@
+package cluster
+
+import (
+	"errors"
+	"io"
+	"time"
+
+	"github.com/hashicorp/raft"
+)
+
+// errAbandoned answers a request whose sender no longer waits for it.
+var errAbandoned = errors.New("raft did not take the request in time: the disk may hang")
+
+// deliver hands a request to raft without blocking. While raft's main loop waits for the disk, each request holds a
+// connection and its buffer, and senders keep opening new ones. So a request is dropped once its sender has given up.
+func (c *callers) deliver(request raft.RPC) {
+	if c.inbox.TryDeliver(request) {
+		return
+	}
+	c.stream.tasks.Go(func() {
+		if busy := c.inbox.Offer(request, senderTimeout(request)); busy {
+			refuseRequest(request, errAbandoned)
+		}
+	})
+}
+
+// senderTimeout returns how long raft's transport waits for the response to a request.
+func senderTimeout(request raft.RPC) time.Duration {
+	if snapshot, ok := request.Command.(*raft.InstallSnapshotRequest); ok {
+		return rpcTimeout * time.Duration(max(1, snapshot.Size/raft.DefaultTimeoutScale))
+	}
+	return rpcTimeout
+}
+
+// refuseRequest answers a request that raft never sees.
+func refuseRequest(request raft.RPC, reason error) {
+	if request.Reader != nil { // what is left of a snapshot would be taken for the next request
+		_, _ = io.Copy(io.Discard, request.Reader)
+	}
+	request.Respond(nil, reason)
+}

@@ -1,0 +1,218 @@
+package cluster
+
+import (
+	"context"
+	"fmt"
+	"log/slog"
+	"testing"
+	"time"
+)
+
+// writeFor proposes one command after the other, and returns how long the last one took.
+func (l *lab) writeFor(period time.Duration, m *machine) (last time.Duration) {
+	l.t.Helper()
+	for start := time.Now(); time.Since(start) < period; time.Sleep(250 * time.Millisecond) {
+		began := time.Now()
+		l.commitsWithin(30*time.Second, m, fmt.Sprint("at ", began.UnixNano()))
+		last = time.Since(began)
+	}
+	return last
+}
+
+func (l *lab) wantTerm(m *machine, want uint64) {
+	l.t.Helper()
+	if term := m.node.Status().Term; term != want {
+		l.t.Errorf("the term is %d, want %d", term, want)
+	}
+}
+
+func TestSlowLeaderYieldsOnce(t *testing.T) {
+	for _, steps := range [][]time.Duration{{300}, {1000}, {2500}, {40, 1000, 2500}} {
+		t.Run(fmt.Sprintf("%d", steps), func(t *testing.T) {
+			bubble(t, func(l *lab) {
+				ms := l.onFrailDisks(3)
+				leader, client := l.awaitLeader(), l.followers()[0]
+				term := leader.node.Status().Term
+				for _, fsyncMs := range steps {
+					setFsync(fsyncMs*time.Millisecond, leader)
+					l.writeFor(time.Millisecond, client)
+				}
+				if took := l.writeFor(10*time.Second, client); took > 10*time.Millisecond {
+					l.t.Errorf("I14: a write still takes %s", took)
+				}
+				l.writeFor(20*time.Second, client)
+				l.wantTerm(client, term+1)
+				l.wantNoExit(ms)
+				setFsync(0, ms...)
+			})
+		})
+	}
+}
+
+func TestIdleSlowLeaderYields(t *testing.T) {
+	bubble(t, func(l *lab) {
+		l.onFrailDisks(3)
+		leader, follower := l.awaitLeader(), l.followers()[0]
+		setFsync(300*time.Millisecond, leader)
+		leader.mustPropose("the only write")
+		l.eventually(30*time.Second, "another node leads", func() bool {
+			id := follower.node.Status().LeaderID
+			return id != "" && id != leader.cfg.NodeID
+		})
+	})
+}
+
+func TestLeaderStaysIfAllDisksAreSlow(t *testing.T) {
+	for _, steps := range [][]time.Duration{{50}, {250}, {20, 120, 600, 900}} {
+		t.Run(fmt.Sprintf("%d", steps), func(t *testing.T) {
+			bubble(t, func(l *lab) {
+				ms := l.onFrailDisks(3)
+				leader := l.awaitLeader()
+				term := leader.node.Status().Term
+				for _, fsyncMs := range steps {
+					setFsync(fsyncMs*time.Millisecond, ms...)
+					l.writeFor(10*time.Second, leader)
+					time.Sleep(10 * time.Second)
+				}
+				setFsync(0, ms...)
+				time.Sleep(15 * time.Second) // the leader's measurements are out of date, and the others' disks are fast
+				l.wantTerm(leader, term)
+				l.wantNoExit(ms)
+			})
+		})
+	}
+}
+
+func TestOnlyGoodDiskGetsTheLeadership(t *testing.T) {
+	for _, voters := range []int{2, 3} {
+		t.Run(fmt.Sprint(voters), func(t *testing.T) {
+			bubble(t, func(l *lab) {
+				ms := l.onFrailDisks(voters)
+				leader, followers := l.awaitLeader(), l.followers()
+				good, term := followers[0], leader.node.Status().Term
+				setFsync(300*time.Millisecond, append(followers[1:], leader)...)
+				l.writeFor(40*time.Second, good)
+				if l.leader() != good {
+					l.t.Errorf("%s does not lead", good.cfg.NodeID)
+				}
+				l.wantTerm(good, term+1)
+				l.wantNoExit(ms)
+			})
+		})
+	}
+}
+
+// Each disk is slow only while its node leads.
+func TestLeadershipDoesNotCircle(t *testing.T) {
+	bubble(t, func(l *lab) {
+		ms := l.onFrailDisks(3)
+		term := l.awaitLeader().node.Status().Term
+		for start := time.Now(); time.Since(start) < minHoldDown; {
+			leader := l.awaitLeader()
+			setFsync(0, ms...)
+			setFsync(300*time.Millisecond, leader)
+			l.writeFor(time.Second, leader)
+		}
+		l.wantTerm(ms[0], term+2)
+	})
+}
+
+func TestHandoversAvoidTheSlowDisk(t *testing.T) {
+	for name, handOver := range map[string]func(*machine) error{
+		"transfer": func(m *machine) error { return m.node.Transfer(context.Background(), nil, "") },
+		"stop":     (*machine).stop,
+	} {
+		for slow := range 2 {
+			t.Run(fmt.Sprint(name, slow), func(t *testing.T) {
+				bubble(t, func(l *lab) {
+					l.onFrailDisks(3)
+					leader, followers := l.awaitLeader(), l.followers()
+					good := followers[1-slow]
+					setFsync(300*time.Millisecond, followers[slow]) // nothing is written, so nobody knows
+					if err := handOver(leader); err != nil {
+						l.t.Error(err)
+					}
+					l.eventually(200*time.Millisecond, "the good disk leads", func() bool { return l.leader() == good })
+				})
+			})
+		}
+	}
+}
+
+func TestStalledLeaderStaysIfNobodyCanSucceedIt(t *testing.T) {
+	for name, prepare := range map[string]func(followers []*machine){
+		"a voter is down":        func(followers []*machine) { followers[0].kill() },
+		"a voter's disk hangs":   func(followers []*machine) { stall(followers[0]) },
+		"the same storage hangs": func(followers []*machine) { stall(followers...) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			bubble(t, func(l *lab) {
+				ms := l.onFrailDisks(3)
+				leader := l.awaitLeader()
+				prepare(l.followers())
+				stall(leader)
+				if _, err := leader.propose(10*time.Second, poll("stalled")); err == nil {
+					l.t.Error("I3: a write was acknowledged before it was stored")
+				}
+				setFsync(0, ms...)
+				l.commitsWithin(30*time.Second, leader, "afterwards")
+				l.wantNoExit(ms)
+			})
+		})
+	}
+}
+
+func TestHungLeaderHandsOverBeforeItExits(t *testing.T) {
+	bubble(t, func(l *lab) {
+		l.onFrailDisks(3)
+		leader, follower := l.awaitLeader(), l.followers()[0]
+		term := leader.node.Status().Term
+		stall(leader)
+		l.commitsWithin(3*time.Second, follower, "stalled")
+		if leader.disk.gaveUp.Load() {
+			l.t.Error("the process ended before the handover")
+		}
+		l.eventually(2*deposedGrace, "the replaced leader exits", leader.disk.gaveUp.Load)
+		l.wantTerm(follower, term+1)
+		leader.disk.crash()
+		time.Sleep(30 * time.Second) // until its write has ended
+	})
+}
+
+func TestHungFollowerDropsAbandonedRequests(t *testing.T) {
+	bubble(t, func(l *lab) {
+		l.onFrailDisks(3)
+		leader, hung := l.awaitLeader(), l.followers()[0]
+		stream := hung.node.transport.stream
+		setFsync(time.Minute, hung)
+		leader.mustPropose("never stored")
+		setFsync(0, hung)
+		for range 9 {
+			time.Sleep(10 * time.Second)
+			stream.mu.Lock()
+			open := len(stream.conns)
+			stream.mu.Unlock()
+			if open > 2*pooledConns {
+				l.t.Fatalf("%d connections are open", open)
+			}
+		}
+		time.Sleep(time.Minute)
+		if _, err := hung.linear(time.Second); err != nil {
+			l.t.Errorf("after the stall: %v", err)
+		}
+	})
+}
+
+func TestVerySlowDiskDoesNotRecoverBetweenWrites(t *testing.T) {
+	bubble(t, func(l *lab) {
+		var log logBuffer
+		m := l.onFrailDisks(1, func(c *Config) { c.Logger = slog.New(slog.NewTextHandler(&log, nil)) })[0]
+		setFsync(2500*time.Millisecond, m)
+		l.writeFor(30*time.Second, m)
+		if log.count("its disk hangs") != 1 || log.count("disk has recovered") != 0 {
+			l.t.Errorf("the log is:\n%s", &log.lines)
+		}
+		setFsync(0, m)
+		time.Sleep(10 * time.Second)
+	})
+}

@@ -1,0 +1,134 @@
+package cluster
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/hashicorp/raft"
+
+	"github.com/honua-io/honua-gitops/cluster/internal/storage"
+	"github.com/honua-io/honua-gitops/internal/health"
+	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
+)
+
+// diskSurvey is what the other voters told their leader about their disks. They measure on request, because raft sends
+// them nothing while the leader's own write is unfinished, and all nodes may be on the same storage.
+type diskSurvey struct {
+	// voters is the number of voters, with the leader.
+	voters int
+	// answers has the other voters that are reachable and whose disks work.
+	answers []voterDisk
+}
+
+// voterDisk is one voter's answer to a survey.
+type voterDisk struct {
+	server raft.Server
+	// write is how long a write to its log takes. It is unknown unless measured is set: older builds do not say.
+	write    time.Duration
+	measured bool
+	// current means that it has every entry that was committed when the survey began.
+	current bool
+	// heldDown means that it recently yielded because of its disk.
+	heldDown bool
+}
+
+// ideal reports whether no other voter could be a notably better leader.
+func (v voterDisk) ideal() bool {
+	return v.current && v.measured && v.write < storage.SlowWrite && !v.heldDown
+}
+
+// cost orders voters by their disks. One that is in doubt comes after the fast ones, and before the slow ones.
+func (v voterDisk) cost() time.Duration {
+	if !v.measured || v.heldDown {
+		return max(v.write, storage.SlowWrite)
+	}
+	return v.write
+}
+
+// best returns the current voter with the best disk.
+func (s diskSurvey) best() (successor voterDisk, found bool) {
+	current := slices.DeleteFunc(slices.Clone(s.answers), func(v voterDisk) bool { return !v.current })
+	if len(current) == 0 {
+		return voterDisk{}, false
+	}
+	return slices.MinFunc(current, func(a, b voterDisk) int { return cmp.Compare(a.cost(), b.cost()) }), true
+}
+
+func (s diskSurvey) isQuorum(voters int) bool { return voters > s.voters/2 }
+
+// surveyDisks asks the other voters to measure their disks. It returns when all have answered or count as hung, or at the
+// first answer that is sufficient. sufficient may be nil.
+func (n *Node) surveyDisks(ctx context.Context, r *raft.Raft, sufficient func(voterDisk) bool) diskSurvey {
+	ctx, cancel := context.WithTimeout(ctx, health.HungWrite)
+	defer cancel()
+	committed := r.CommitIndex()
+	var (
+		survey diskSurvey
+		mu     sync.Mutex
+		asking sync.WaitGroup
+	)
+	for _, server := range n.configuration() {
+		if server.Suffrage != raft.Voter {
+			continue
+		}
+		survey.voters++
+		if string(server.ID) == n.cfg.NodeID {
+			continue
+		}
+		asking.Go(func() {
+			answer, ok := n.askDisk(ctx, server)
+			if !ok {
+				return
+			}
+			answer.current = n.hasEntry(server.ID, committed)
+			mu.Lock()
+			defer mu.Unlock()
+			survey.answers = append(survey.answers, answer)
+			if sufficient != nil && sufficient(answer) {
+				cancel()
+			}
+		})
+	}
+	asking.Wait()
+	return survey
+}
+
+// askDisk asks one voter. It returns false if that cannot take part in an election.
+func (n *Node) askDisk(ctx context.Context, server raft.Server) (voterDisk, bool) {
+	id := string(server.ID)
+	own := n.disk.Latency()
+	question := n.peerQuestion()
+	question.DiskSurvey = &pb.DiskSurvey{LeaderWriteUs: max(own.Last, own.Median).Microseconds()}
+	reply, err := n.peers.ask(ctx, id, id, n.grpcAddress(id), question)
+	if err != nil || reply.GetNodeId() != id || !reply.GetHasState() {
+		return voterDisk{}, false
+	}
+	disk := reply.GetDisk()
+	return voterDisk{
+		server: server, write: time.Duration(disk.GetWriteUs()) * time.Microsecond, measured: disk != nil,
+		heldDown: disk.GetRecentlyYielded(),
+	}, true
+}
+
+// reportDisk answers a survey.
+func (n *Node) reportDisk(ctx context.Context, survey *pb.DiskSurvey) (*pb.DiskReport, error) {
+	if err := n.usable(); err != nil {
+		return nil, err
+	}
+	if !n.takesPart() {
+		return nil, errDiskNotChecked
+	}
+	write, err := n.measureDisk(ctx)
+	if err != nil {
+		return nil, err
+	}
+	// An election may follow, which must not time out while the leader stores its vote.
+	leaderWrite := time.Duration(survey.GetLeaderWriteUs()) * time.Microsecond
+	if leaderWrite >= storage.SlowWrite && leaderWrite <= maxVoterWrite {
+		n.voteGranted(writesPerVote * leaderWrite)
+	}
+	return &pb.DiskReport{WriteUs: write.Microseconds(), RecentlyYielded: n.holdDown.active(time.Now())}, nil
+}
