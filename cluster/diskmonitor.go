@@ -2,8 +2,11 @@ package cluster
 
 import (
 	"context"
+	"errors"
 	"sync"
 	"time"
+
+	"github.com/hashicorp/raft"
 
 	"github.com/honua-io/honua-gitops/cluster/internal/storage"
 	"github.com/honua-io/honua-gitops/internal/health"
@@ -19,6 +22,8 @@ const (
 	// freshWrite is how long a finished write counts as a measurement of the present.
 	freshWrite = time.Second
 )
+
+var errDiskHangs = errors.New("this node's disk hangs")
 
 // diskHealth takes the fastest of the recent writes, so that a burst of large ones raises no alarm.
 func (n *Node) diskHealth() health.Disk {
@@ -49,6 +54,34 @@ func (n *Node) measureDisk(ctx context.Context) (time.Duration, error) {
 	}
 	latency = n.disk.Latency()
 	return max(latency.Last, latency.Median), n.disk.Failure()
+}
+
+// DiskError returns an error if this node's disk hangs, and callers are better served by another node. That is not so while
+// it leads: it either hands over, or every other node depends on it.
+func (n *Node) DiskError() error {
+	if !n.diskHealth().Hangs() || !n.follows() {
+		return nil
+	}
+	return errDiskHangs
+}
+
+// ProbeDisk is like DiskError, but waits for a write to succeed.
+func (n *Node) ProbeDisk(ctx context.Context) error {
+	if err := n.DiskError(); err != nil || !n.follows() {
+		return err
+	}
+	ctx, cancel := context.WithTimeoutCause(ctx, health.HungWrite, errDiskHangs)
+	defer cancel()
+	if _, err := n.measureDisk(ctx); errors.Is(err, errDiskHangs) {
+		return err
+	}
+	return nil // the call itself reports any other failure
+}
+
+// follows reports whether raft runs, and this node is not the cluster's leader.
+func (n *Node) follows() bool {
+	r := n.raft.Load()
+	return r != nil && (r.State() != raft.Leader || n.deposed())
 }
 
 // afterWrite runs after each write to the log or the votes, on the writer's goroutine.

@@ -216,3 +216,25 @@ func TestVerySlowDiskDoesNotRecoverBetweenWrites(t *testing.T) {
 		time.Sleep(10 * time.Second)
 	})
 }
+
+func TestOnlyAHungFollowerSendsCallersAway(t *testing.T) {
+	bubble(t, func(l *lab) {
+		l.onFrailDisks(3)
+		leader, followers := l.awaitLeader(), l.followers()
+		hung := followers[0].node
+		if err := hung.ProbeDisk(context.Background()); err != nil {
+			l.t.Errorf("a good disk: %v", err)
+		}
+		time.Sleep(freshWrite)
+		stall(leader, followers[0])
+		if hung.DiskError() != nil || hung.ProbeDisk(context.Background()) == nil {
+			l.t.Error("only a probe can find that an idle disk hangs")
+		}
+		_, _ = leader.propose(3*time.Second, poll("stalled"))
+		if hung.DiskError() == nil || leader.node.DiskError() != nil || leader.node.ProbeDisk(context.Background()) != nil {
+			l.t.Errorf("the follower says %v, and the leader %v", hung.DiskError(), leader.node.DiskError())
+		}
+		setFsync(0, leader, followers[0])
+		time.Sleep(time.Minute)
+	})
+}

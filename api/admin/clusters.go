@@ -130,6 +130,9 @@ func (s *clusters) TransferLeadership(ctx context.Context, r *pb.TransferLeaders
 	if err := s.permit(ctx, "", Admin); err != nil {
 		return nil, err
 	}
+	if err := s.probeDisk(ctx); err != nil {
+		return nil, err
+	}
 	before := s.Membership.Status()
 	if r.GetId() != "" && r.GetId() == before.LeaderID {
 		return &pb.TransferLeadershipResponse{LeaderId: before.LeaderID, Term: before.Term}, nil

@@ -24,6 +24,9 @@ func (s *environments) CheckDrift(ctx context.Context, r *pb.CheckDriftRequest) 
 	if _, err := s.mayRead(ctx, r.GetEnvironment()); err != nil {
 		return nil, err
 	}
+	if err := s.catchUpForDrift(ctx); err != nil {
+		return nil, err
+	}
 	if _, err := findEnvironment(s.Store.State(), r.GetEnvironment()); err != nil {
 		return nil, err
 	}
@@ -34,6 +37,16 @@ func (s *environments) CheckDrift(ctx context.Context, r *pb.CheckDriftRequest) 
 		return nil, err
 	}
 	return &pb.CheckDriftResponse{Environment: environmentMessage(state, e), AppliedIndex: state.Index(), Nodes: nodes, Rows: rows}, nil
+}
+
+// catchUpForDrift makes this node's state current, or it would blame the nodes that are ahead of it. Without a quorum
+// nothing is deployed, and drift is checked against the state that this node has.
+func (c *core) catchUpForDrift(ctx context.Context) error {
+	if !c.Membership.Status().HasQuorum {
+		return c.checkDisk()
+	}
+	_, err := c.read(ctx, pb.Consistency_CONSISTENCY_LINEARIZABLE)
+	return err
 }
 
 // inspectDrift asks all nodes at once. A node that does not answer is in the answer with the reason. Only the leader

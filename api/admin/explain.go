@@ -31,10 +31,11 @@ func (c *core) changeFailed(err error, requestID string) error {
 	p := c.recognise(err)
 	if p == nil || p.failure == UnknownOutcome {
 		c.Logger.Warn("outcome of a change is unknown", "request_id", requestID, "error", err)
-		p = c.hint(&problem{
-			failure: UnknownOutcome,
-			message: "the outcome is unknown: retry with the same request id " + requestID,
-		})
+		remedy := "retry with the same request id " + requestID
+		if requestID == "" { // a transfer of the leadership has none
+			remedy = "see honua cluster status, and try again if necessary"
+		}
+		p = c.hint(&problem{failure: UnknownOutcome, message: "the outcome is unknown: " + remedy})
 	}
 	return p.with(metaRequestID, requestID)
 }

@@ -20,6 +20,9 @@ const (
 	avoidUnhelpful   = 20 * time.Millisecond
 )
 
+// reasonDiskHangs is the refusal of a node that will not be able to help soon.
+const reasonDiskHangs = "disk_hangs"
+
 // lastAttempt is the remaining time below which a change is not attempted again.
 const lastAttempt = 250 * time.Millisecond
 
@@ -156,15 +159,10 @@ func (a *attempts) failed(ctx context.Context, node *endpoint, silent bool, err 
 	}
 	now := time.Now()
 	a.answered = a.answered || (opinion == elsewhere && status.Code(err) != codes.ResourceExhausted)
-	rest := avoidUnhelpful
 	if silent {
-		rest = avoidSilent
 		a.silence *= 2
 	}
-	a.client.pool.avoid(node, now.Add(rest))
-	if leader := leaderHint(err); leader != "" && leader != node.address && a.client.config.mayFollow(leader) {
-		a.client.pool.hint(leader, now)
-	}
+	a.client.moveOn(node, silent, err)
 	a.client.config.Logger.Debug("trying again", "method", a.call.method, "address", node.address, "error", err)
 	// A node whose process exits is replaced within milliseconds, and the other nodes hold the call until then.
 	firstBreak := opinion == unclear && !a.interrupted
@@ -173,6 +171,19 @@ func (a *attempts) failed(ctx context.Context, node *endpoint, silent bool, err 
 		pause(ctx, now.Sub(a.started))
 	}
 	return false, nil
+}
+
+// moveOn avoids a node that could not help, and turns to the leader if the node's answer names one.
+func (c *Client) moveOn(node *endpoint, silent bool, err error) {
+	now := time.Now()
+	rest := avoidUnhelpful
+	if silent || ReasonOf(err) == reasonDiskHangs {
+		rest = avoidSilent
+	}
+	c.pool.avoid(node, now.Add(rest))
+	if leader := leaderHint(err); leader != "" && leader != node.address && c.config.mayFollow(leader) {
+		c.pool.hint(leader, now)
+	}
 }
 
 // ended returns the error of a call whose context ended.

@@ -12,7 +12,7 @@ import (
 )
 
 // NewStream opens a stream on a node that can be reached. The caller has to open a broken stream again, as
-// WatchDeployments and WatchEnvironments do.
+// WatchDeployments and WatchEnvironments do. After a node has ended a stream as unavailable, the next one goes to another node.
 func (c *Client) NewStream(ctx context.Context, desc *grpc.StreamDesc, method string, opts ...grpc.CallOption) (grpc.ClientStream, error) {
 	conn, node, err := c.reach(ctx, method)
 	if err != nil {
@@ -27,7 +27,7 @@ func (c *Client) NewStream(ctx context.Context, desc *grpc.StreamDesc, method st
 	opts = append(slices.Clip(opts), grpc.OnFinish(func(err error) {
 		release()
 		if status.Code(err) == codes.Unavailable { // it may still accept streams, for example without a quorum
-			c.pool.avoid(node, time.Now().Add(avoidUnhelpful))
+			c.moveOn(node, false, err)
 		}
 	}))
 	stream, err := conn.NewStream(ctx, desc, method, opts...)

@@ -12,7 +12,10 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
 
+	"github.com/honua-io/honua-gitops/api/client"
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/cli"
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/terminal"
 	"github.com/honua-io/honua-gitops/fsm"
@@ -58,7 +61,7 @@ configuration, so protect it like the repository.`,
 			if err := s.CheckFormat(); err != nil {
 				return err
 			}
-			if err := saveSnapshot(cmd.Context(), s, args[0], read); err != nil {
+			if err := onAnyNode(s, func() error { return saveSnapshot(cmd.Context(), s, args[0], read) }); err != nil {
 				return err
 			}
 			if err := inspectSnapshot(s, args[0]); !errors.Is(err, fsm.ErrSnapshotFormat) {
@@ -69,6 +72,25 @@ configuration, so protect it like the repository.`,
 	}
 	read.Register(command.Flags())
 	return command
+}
+
+// onAnyNode repeats the transfer of a snapshot while nodes refuse it as unavailable, for example because their disks hang.
+// The client then opens the stream at the next node, or at the leader. A late refusal is final: that node has waited for a
+// leader in vain.
+func onAnyNode(s *cli.Session, transfer func() error) error {
+	target, err := s.Target()
+	if err != nil {
+		return err
+	}
+	start := time.Now()
+	for range target.Addresses {
+		err := transfer()
+		refused := status.Code(err) == codes.Unavailable && client.ReasonOf(err) != "" // a broken connection has no reason
+		if !refused || time.Since(start) > s.Flags.ForCall()/2 {
+			return err
+		}
+	}
+	return transfer()
 }
 
 func saveSnapshot(ctx context.Context, s *cli.Session, path string, read cli.ReadFlags) error {

@@ -1,0 +1,79 @@
+package admin
+
+import (
+	"context"
+	"time"
+
+	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/internal/health"
+	"github.com/honua-io/honua-gitops/internal/platform/clock"
+)
+
+// diskCheckInterval is how often a waiting read checks whether this node's disk has begun to hang.
+const diskCheckInterval = 250 * time.Millisecond
+
+// diskGuard is a Membership that knows when this node's disk hangs. Such a node applies no log entries, so it refuses the
+// calls that need them, and the client moves on.
+type diskGuard interface {
+	DiskError() error
+	ProbeDisk(ctx context.Context) error
+}
+
+// checkDisk returns a refusal if this node's disk is known to hang.
+func (c *core) checkDisk() error {
+	if guard, ok := c.Membership.(diskGuard); ok {
+		return c.diskRefusal(guard.DiskError())
+	}
+	return nil
+}
+
+// probeDisk is like checkDisk, but tries a write, because an idle node does not know yet that its disk hangs. It precedes
+// the calls that a client cannot repeat at another node once they have begun.
+func (c *core) probeDisk(ctx context.Context) error {
+	if guard, ok := c.Membership.(diskGuard); ok {
+		return c.diskRefusal(guard.ProbeDisk(ctx))
+	}
+	return nil
+}
+
+func (c *core) diskRefusal(err error) error {
+	if err == nil {
+		return nil
+	}
+	return c.hint(&problem{failure: NoQuorum, reason: health.DiskHangs.Code, message: err.Error() + "; ask another node"})
+}
+
+// linearize returns a current state (I8). It gives up as soon as this node's disk hangs.
+func (c *core) linearize(ctx context.Context) (*fsm.State, error) {
+	if err := c.checkDisk(); err != nil {
+		return nil, err
+	}
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	refusal := make(chan error, 1)
+	watcher := time.AfterFunc(diskCheckInterval, func() { // most reads end before they need a goroutine
+		refusal <- c.awaitHungDisk(ctx)
+		cancel()
+	})
+	state, err := c.Reader.Linearize(ctx)
+	cancel()
+	if watcher.Stop() {
+		return state, err
+	}
+	if hung := <-refusal; hung != nil && err != nil {
+		return nil, hung
+	}
+	return state, err
+}
+
+// awaitHungDisk returns a refusal once this node's disk hangs, or nil when the context ends.
+func (c *core) awaitHungDisk(ctx context.Context) error {
+	for {
+		if err := c.checkDisk(); err != nil {
+			return err
+		}
+		if !clock.Sleep(ctx, diskCheckInterval) {
+			return nil
+		}
+	}
+}

@@ -1,0 +1,99 @@
+package admin
+
+import (
+	"context"
+	"errors"
+	"sync/atomic"
+	"testing"
+
+	"google.golang.org/grpc/codes"
+
+	"github.com/honua-io/honua-gitops/fsm"
+	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
+)
+
+// hungNode is a node whose disk hangs. It finds that out at its next write, which a probe or a current read causes.
+type hungNode struct {
+	Membership
+	noticed atomic.Bool
+}
+
+func (n *hungNode) DiskError() error {
+	if n.noticed.Load() {
+		return errors.New("this node's disk hangs")
+	}
+	return nil
+}
+
+func (n *hungNode) ProbeDisk(context.Context) error {
+	n.noticed.Store(true)
+	return n.DiskError()
+}
+
+func (n *hungNode) Linearize(ctx context.Context) (*fsm.State, error) {
+	n.noticed.Store(true)
+	<-ctx.Done()
+	return nil, ctx.Err()
+}
+
+func serveHung(t *testing.T) *api {
+	t.Helper()
+	node := &hungNode{}
+	return serve(t, func(c *Config) {
+		node.Membership = c.Membership
+		c.Membership = node
+		c.Reader = node
+	})
+}
+
+func wantDiskRefusal(t *testing.T, call string, err error) {
+	t.Helper()
+	if got := tell(t, err); got.code != codes.Unavailable || got.reason != "DISK_HANGS" || got.metadata[metaOutcome] != outcomeNotExecuted {
+		t.Errorf("%s: %+v", call, got)
+	}
+}
+
+func TestNodeNoticesItsHungDiskDuringACall(t *testing.T) {
+	for name, call := range map[string]func(*api) error{
+		"drift": func(a *api) error {
+			_, err := a.environments.CheckDrift(t.Context(), &pb.CheckDriftRequest{Environment: "development"})
+			return err
+		},
+		"transfer": func(a *api) error {
+			_, err := a.clusters.TransferLeadership(t.Context(), &pb.TransferLeadershipRequest{})
+			return err
+		},
+		"save": func(a *api) error {
+			_, err := must(a.clusters.SaveSnapshot(t.Context(), &pb.SaveSnapshotRequest{}))(t).Recv()
+			return err
+		},
+		"restore": func(a *api) error {
+			_, err := must(a.clusters.RestoreSnapshot(t.Context()))(t).CloseAndRecv()
+			return err
+		},
+	} {
+		wantDiskRefusal(t, name, call(serveHung(t)))
+	}
+}
+
+func TestHungNodeEndsWatchesAndRefusesChanges(t *testing.T) {
+	node := &hungNode{}
+	a := serve(t, func(c *Config) {
+		node.Membership = c.Membership
+		c.Membership = node
+	})
+	watch := must(a.environments.WatchEnvironments(t.Context(), &pb.WatchEnvironmentsRequest{Name: "development"}))(t)
+	must(watch.Recv())(t)
+	node.noticed.Store(true)
+	_, err := watch.Recv()
+	wantDiskRefusal(t, "watch", err)
+
+	before := a.state().Index()
+	_, err = a.environments.PauseEnvironment(t.Context(), &pb.PauseEnvironmentRequest{Environment: "development", Reason: "test"})
+	wantDiskRefusal(t, "pause", err)
+	if a.state().Index() != before {
+		t.Error("I3: a change that was reported as not executed is in the log")
+	}
+	must(a.clusters.GetStatus(t.Context(), &pb.GetStatusRequest{}))(t)
+	must(a.environments.ListEnvironments(t.Context(), &pb.ListEnvironmentsRequest{Consistency: pb.Consistency_CONSISTENCY_STALE}))(t)
+}
