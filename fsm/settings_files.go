@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/honua-io/honua-gitops/internal/format"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -15,7 +16,7 @@ type SettingsFile struct {
 	Digest string
 	// Settings is an encoded SettingsValue.
 	Settings []byte
-	// Changes has the keys that changed in the file and are not followed yet. Only the leader reads the values.
+	// Changes has the keys that are new in the file and not in effect. The state machine does not interpret the values.
 	Changes map[string]string
 }
 
@@ -46,7 +47,7 @@ func (c *change) recordSettingsFile(command *pb.RecordSettingsFile) (Result, err
 		return Result{}, refuse(ClassAborted, "stale_base", "the file of node %q was not compared with its last report", n.ID)
 	}
 	file := &SettingsFile{NodeID: n.ID, Digest: command.GetDigest(), Settings: command.GetSettings()}
-	if previous != "" {
+	if previous != "" || c.meta.Format >= format.UnappliedSettings {
 		file.Changes = command.GetChanges()
 	}
 	c.settingsFiles.put(file)

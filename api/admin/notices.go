@@ -65,8 +65,12 @@ func (v serverView) problems() (found []health.Finding, reachable bool) {
 	keys, known := v.ownFile()
 	switch {
 	case v.state.Meta().SettingsRevision > 0:
-		if pending := sharedsettings.Pending(v.state, v.member.ID); len(pending) > 0 {
+		pending, unapplied := sharedsettings.OpenKeys(v.state, v.member.ID)
+		if len(pending) > 0 {
 			report(health.SettingsDiffer.With(quantity.List(pending, shownKeys)))
+		}
+		if len(unapplied) > 0 {
+			report(health.SettingsNotApplied.With(quantity.List(unapplied, shownKeys)))
 		}
 	case v.followed() || (known && len(keys) == 0):
 	case known:

@@ -10,6 +10,8 @@ import (
 
 	"github.com/honua-io/honua-gitops/api/admin/admintest"
 	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/internal/format"
+	"github.com/honua-io/honua-gitops/internal/sharedsettings"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -138,5 +140,26 @@ func TestSettingsFilesThatAreNotKnown(t *testing.T) {
 		if keys, known := (serverView{state: state, answer: &pb.GetNodeStatusResponse{Settings: encoded}}).ownFile(); known {
 			t.Errorf("%s differs in %q", name, keys)
 		}
+	}
+}
+
+func TestStatusNamesAKeyThatIsNotApplied(t *testing.T) {
+	a := serve(t)
+	a.node.Raise(format.UnappliedSettings)
+	file := sharedsettings.ValueOf(a.state().Settings())
+	file.HistoryLimit = 7
+	encoded := must(proto.Marshal(file))(t)
+	a.node.Lead(&pb.Payload{Command: &pb.Payload_RecordSettingsFile{RecordSettingsFile: &pb.RecordSettingsFile{
+		NodeId: "n1", Incarnation: "i1", Digest: "d2", Settings: encoded,
+		Changes: must(sharedsettings.Changes(a.state(), "n1", "d2", encoded))(t),
+	}}})
+	entries := must(a.clusters.GetStatus(t.Context(), &pb.GetStatusRequest{}))(t).GetAttention().GetEntries()
+	named := slices.ContainsFunc(entries, func(e *pb.AttentionEntry) bool {
+		// The prefix keeps the notice from blocking a rolling restart.
+		return e.GetCode() == "settings_not_applied" && !e.GetInformational() &&
+			strings.HasPrefix(e.GetMessage(), SettingsNotice) && strings.Contains(e.GetMessage(), "GitOps.HistoryLimit")
+	})
+	if !named {
+		t.Errorf("the entries are %v", entries)
 	}
 }

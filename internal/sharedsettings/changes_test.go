@@ -1,6 +1,7 @@
 package sharedsettings
 
 import (
+	"slices"
 	"testing"
 
 	"google.golang.org/protobuf/proto"
@@ -42,5 +43,71 @@ func TestKeyChangesOnlyIfAMajorityOfTheVotersAgrees(t *testing.T) {
 		if (source != nil) != test.want || (source != nil && source.settings.GetHistoryLimit() != 5) {
 			t.Errorf("%s: the key follows %v, want a change: %t", name, source, test.want)
 		}
+	}
+}
+
+func gated(t *testing.T, rules string) *pb.SettingsValue {
+	t.Helper()
+	return &pb.SettingsValue{
+		MaxDataBytes: fsm.InitialMaxDataBytes,
+		Environments: []*pb.EnvironmentValue{environment(t, "a", rules), environment(t, "b", "")},
+	}
+}
+
+func reportOf(t *testing.T, v *pb.SettingsValue) *fsm.SettingsFile {
+	t.Helper()
+	encoded, err := proto.Marshal(v)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return &fsm.SettingsFile{Settings: encoded}
+}
+
+func TestEditOfOneFieldKeepsTheOtherFieldsOfARule(t *testing.T) {
+	for key, test := range map[string]struct{ before, edited, inEffect, want string }{
+		"After.Feeds": {
+			"after: {environment: b, healthyFor: 1h}", "after: {environment: b, healthyFor: 1h, feeds: [x]}",
+			"after: {environment: b, healthyFor: 24h}", "after: {environment: b, healthyFor: 24h, feeds: [x]}",
+		},
+		"RemovedFeaturesRisk.Share": {
+			"removedFeaturesRisk: {share: 0.2, risk: Medium}", "removedFeaturesRisk: {share: 0.1, risk: Medium}",
+			"removedFeaturesRisk: {share: 0.2, risk: Critical}", "removedFeaturesRisk: {share: 0.1, risk: Critical}",
+		},
+		"AllowedHours.End": {
+			`allowedHours: {start: "08:00", end: "16:00"}`, `allowedHours: {start: "08:00", end: "15:00"}`,
+			`allowedHours: {start: "10:00", end: "16:00"}`, `allowedHours: {start: "10:00", end: "15:00"}`,
+		},
+	} {
+		key = "GitOps.DeploymentPolicies.a." + key
+		if edited := Diff(gated(t, test.before), gated(t, test.edited)); !slices.Equal(edited, []string{key}) {
+			t.Fatalf("%s: the edit changes %q", key, edited)
+		}
+		merged, err := merge(fileOf(gated(t, test.inEffect)), map[string]*file{key: fileOf(gated(t, test.edited))})
+		if err != nil || len(Diff(merged, gated(t, test.want))) > 0 {
+			t.Errorf("%s: %v, %v", key, merged, err)
+		}
+	}
+}
+
+func TestEditThatDoesNotFitTheSettingsIsUnapplied(t *testing.T) {
+	const short, long = "after: {environment: b, healthyFor: 1h}", "after: {environment: b, healthyFor: 24h}"
+	for key, test := range map[string]struct{ before, edited, inEffect string }{
+		"After":            {short, long, ""},
+		"After.HealthyFor": {"", short, long},
+	} {
+		origins, err := editOrigins(fileOf(gated(t, test.inEffect)), fileOf(gated(t, test.edited)), reportOf(t, gated(t, test.before)))
+		if err != nil || origins["GitOps.DeploymentPolicies.a."+key] != unapplied {
+			t.Errorf("%s: %v, %v", key, origins, err)
+		}
+	}
+}
+
+func TestEditThatAnEarlierReleaseRecordedStaysPending(t *testing.T) {
+	const rule = "GitOps.DeploymentPolicies.a.After"
+	inEffect := fileOf(gated(t, "after: {environment: b, healthyFor: 1h}"))
+	own := fileOf(gated(t, "after: {environment: b, healthyFor: 2h}"))
+	edits, _ := openKeys(inEffect, own, map[string]string{rule: encodeChange(inEffect.hash(rule), inEffect.hash(rule))})
+	if !slices.Equal(edits, []string{rule + ".HealthyFor"}) {
+		t.Errorf("pending: %q", edits)
 	}
 }

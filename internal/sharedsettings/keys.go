@@ -5,10 +5,11 @@
 //
 // Files change shared settings key by key. The state has the last report of each voter's file, and only a difference
 // between two reports of one incarnation is a change. So a machine that is replaced from an old archive changes
-// nothing.
+// nothing. A new value that is no change is recorded as unapplied, so that status can name it.
 package sharedsettings
 
 import (
+	"bytes"
 	"encoding/json"
 	"fmt"
 	"maps"
@@ -26,9 +27,9 @@ import (
 type entry struct {
 	// value is only compared. It may hold a secret.
 	value string
-	// parent is the key of the environment or notification target to which this key belongs, or "".
+	// parent is the key of the environment, notification target or rule to which this key belongs, or "".
 	parent string
-	// whole marks the key of an environment or a target itself. It differs only if one side lacks it.
+	// whole marks the key of a parent. It differs only if one side lacks it.
 	whole bool
 	// copy gives the key in dst the value that it has in src.
 	copy func(dst, src *pb.SettingsValue)
@@ -104,7 +105,25 @@ func (all entries) addEnvironment(e *pb.EnvironmentValue) {
 		add(policyKey, string(e.GetPolicy().GetCanonical()), func(dst, src *pb.EnvironmentValue) { dst.Policy = proto.CloneOf(src.GetPolicy()) })
 	}
 	for rule, value := range rules {
-		add(policyKey+"."+capitalize(rule), string(value), func(dst, src *pb.EnvironmentValue) { copyRule(dst, src, rule) })
+		key := policyKey + "." + capitalize(rule)
+		add(key, string(value), func(dst, src *pb.EnvironmentValue) { copyRule(dst, src, rule) })
+		all.addFields(key, name, rule)
+	}
+}
+
+// addFields gives each field of a rule that is an object, such as After, a key of its own.
+func (all entries) addFields(key, environment, rule string) {
+	whole := all[key]
+	fields, isObject := membersOf([]byte(whole.value))
+	if !isObject {
+		return
+	}
+	whole.whole = true
+	all[key] = whole
+	for field, value := range fields {
+		all[key+"."+capitalize(field)] = entry{value: string(value), parent: key, copy: func(dst, src *pb.SettingsValue) {
+			copyRuleField(named(dst.GetEnvironments(), environment), named(src.GetEnvironments(), environment), rule, field)
+		}}
 	}
 }
 
@@ -124,8 +143,8 @@ func (all entries) addNotification(n *pb.NotificationValue) {
 	})
 }
 
-// Diff returns the keys in which two settings differ, sorted. An environment or a notification target that only one side has
-// is one key.
+// Diff returns the keys in which two settings differ, sorted. An environment, a notification target or a rule that only one
+// side has is one key.
 func Diff(a, b *pb.SettingsValue) []string {
 	equal := equalEnvironments(a, b) // there may be a thousand
 	return diff(entriesOf(a, equal), entriesOf(b, equal))
@@ -160,9 +179,14 @@ func equalEnvironments(a, b *pb.SettingsValue) map[string]bool {
 
 // rulesOf returns the keys of an environment's policy, and false if that is no JSON object.
 func rulesOf(e *pb.EnvironmentValue) (map[string]json.RawMessage, bool) {
-	rules := map[string]json.RawMessage{}
-	err := json.Unmarshal(e.GetPolicy().GetCanonical(), &rules)
-	return rules, err == nil
+	return membersOf(e.GetPolicy().GetCanonical())
+}
+
+// membersOf returns the members of a JSON object, and false for any other text.
+func membersOf(text []byte) (map[string]json.RawMessage, bool) {
+	members := map[string]json.RawMessage{}
+	isObject := bytes.HasPrefix(text, []byte("{")) && json.Unmarshal(text, &members) == nil
+	return members, isObject
 }
 
 func capitalize(name string) string {

@@ -120,12 +120,26 @@ func setVerification(e *pb.EnvironmentValue, mode string, everyCommit bool) {
 
 // copyRule changes only the text of a policy. normalisePolicy has to follow.
 func copyRule(dst, src *pb.EnvironmentValue, rule string) {
+	dst.Policy = &pb.PolicyValue{Canonical: copyMember(dst.GetPolicy().GetCanonical(), src.GetPolicy().GetCanonical(), rule)}
+}
+
+// copyRuleField is like copyRule, for one field of a rule that both policies have.
+func copyRuleField(dst, src *pb.EnvironmentValue, rule, field string) {
 	rules, _ := rulesOf(dst)
 	wanted, _ := rulesOf(src)
-	delete(rules, rule)
-	if value, found := wanted[rule]; found {
-		rules[rule] = value
-	}
+	rules[rule] = copyMember(rules[rule], wanted[rule], field)
 	text, _ := json.Marshal(rules) // the values were parsed as JSON
 	dst.Policy = &pb.PolicyValue{Canonical: text}
+}
+
+// copyMember returns the JSON object dst with one member as it is in src.
+func copyMember(dst, src []byte, name string) []byte {
+	members, _ := membersOf(dst)
+	wanted, _ := membersOf(src)
+	delete(members, name)
+	if value, found := wanted[name]; found {
+		members[name] = value
+	}
+	text, _ := json.Marshal(members) // the values were parsed as JSON
+	return text
 }

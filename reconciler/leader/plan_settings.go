@@ -90,7 +90,7 @@ func newFileReport(in Inputs, id string) *pb.RecordSettingsFile {
 	if len(status.GetSettings()) == 0 || status.GetSettingsDigest() == recorded {
 		return nil
 	}
-	changes, err := sharedsettings.Changes(in.State, id, status.GetSettings())
+	changes, err := sharedsettings.Changes(in.State, id, status.GetSettingsDigest(), status.GetSettings())
 	if err != nil {
 		return nil
 	}

@@ -14,6 +14,7 @@ import (
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/fsm/bundle"
 	"github.com/honua-io/honua-gitops/internal/format"
+	"github.com/honua-io/honua-gitops/internal/sharedsettings"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 	"github.com/honua-io/honua-gitops/reconciler/policy"
 )
@@ -176,7 +177,7 @@ func (r *settingsRig) editors(key string, value int) (count int) {
 func TestSettingsChangeOnlyWhenSomebodyChangesThem(t *testing.T) {
 	for seed := range uint64(40) {
 		random := rand.New(rand.NewPCG(seed, 0))
-		r := newSettingsRig(t, defaultChoices(), format.SettingsByKey)
+		r := newSettingsRig(t, defaultChoices(), format.UnappliedSettings)
 		r.restore(r.store.State()) // from now on, it is not pristine
 		archives, backups := []choices{defaultChoices()}, []*fsm.State{r.store.State()}
 		for step := range 60 {
@@ -212,7 +213,7 @@ func TestSettingsChangeOnlyWhenSomebodyChangesThem(t *testing.T) {
 			case "restore":
 				r.restore(backup)
 			case "reinstall":
-				r = newSettingsRig(t, archive, format.SettingsByKey)
+				r = newSettingsRig(t, archive, format.UnappliedSettings)
 				r.restore(backup)
 				want = choicesOf(backup.Settings())
 				want["repository"] = archive["repository"]
@@ -272,6 +273,85 @@ func TestFormat7KeepsAppliedSettingsAndFollowsPendingFiles(t *testing.T) {
 		r.settle()
 		if got := r.inEffect(); !maps.Equal(got, want) || r.store.State().SettingsFile("c") == nil {
 			t.Errorf("pending: %t: %v, want %v", pending, got, want)
+		}
+	}
+}
+
+// unapplied returns the voters whose files have a key that status names as not applied.
+func (r *settingsRig) unapplied(key string) (nodes []string) {
+	for _, id := range r.in.Voters {
+		if _, keys := sharedsettings.OpenKeys(r.store.State(), id); slices.Contains(keys, key) {
+			nodes = append(nodes, id)
+		}
+	}
+	return nodes
+}
+
+func TestReplacedMachinesNameTheKeysThatTheyDoNotApply(t *testing.T) {
+	const key = "GitOps.DeploymentPolicies.prod.MinimumApprovers"
+	stricter, otherKey := defaultChoices(), defaultChoices()
+	stricter["approvers"] = 1
+	otherKey["history"] = 1
+	replaceAll := func(r *settingsRig, archive choices) {
+		for _, id := range r.in.Voters {
+			r.replace(id, archive)
+			r.settle()
+		}
+	}
+	for name, test := range map[string]struct {
+		// then follows the replacement of all machines with the stricter file.
+		then      func(*settingsRig)
+		unapplied []string
+		approvers int
+	}{
+		"nothing":                {func(*settingsRig) {}, []string{"a", "b", "c"}, 0},
+		"replaced again":         {func(r *settingsRig) { replaceAll(r, stricter) }, []string{"a", "b", "c"}, 0},
+		"another key is applied": {func(r *settingsRig) { r.applySettings(otherKey) }, []string{"a", "b", "c"}, 0},
+		"another key is edited":  {func(r *settingsRig) { r.edit("a", "history", 1) }, []string{"a", "b", "c"}, 0},
+		"the key is applied":     {func(r *settingsRig) { r.applySettings(stricter) }, nil, 1},
+		"one file is corrected":  {func(r *settingsRig) { r.edit("a", "approvers", 0) }, []string{"b", "c"}, 0},
+		"a majority is edited": {func(r *settingsRig) {
+			r.edit("a", "approvers", 2)
+			r.edit("b", "approvers", 2)
+		}, nil, 2},
+		"applied, overruled and replaced": {func(r *settingsRig) {
+			r.applySettings(choices{"approvers": 2})
+			replaceAll(r, stricter)
+		}, nil, 2},
+	} {
+		r := newSettingsRig(t, defaultChoices(), format.UnappliedSettings)
+		replaceAll(r, stricter)
+		test.then(r)
+		r.settle()
+		if got := r.unapplied(key); !slices.Equal(got, test.unapplied) || r.inEffect()["approvers"] != test.approvers {
+			t.Errorf("%s: not applied on %q, in effect %v", name, got, r.inEffect())
+		}
+	}
+}
+
+func TestReplacedMachineIsComparedWithWhatFilesSaidBefore(t *testing.T) {
+	const key = "GitOps.HistoryLimit"
+	longer := defaultChoices()
+	longer["history"] = 1
+	for name, test := range map[string]struct {
+		enabled uint32
+		before  func(*settingsRig)
+		archive choices
+		named   bool
+	}{
+		"the file that an admin overruled": {format.UnappliedSettings, func(r *settingsRig) { r.applySettings(longer) }, defaultChoices(), false},
+		"the file that an admin applied":   {format.UnappliedSettings, func(r *settingsRig) { r.applySettings(longer) }, longer, false},
+		"an edit of one other file":        {format.UnappliedSettings, func(r *settingsRig) { r.edit("b", "history", 1) }, longer, true},
+		"a leader that would follow it":    {format.SettingsByKey, func(*settingsRig) {}, longer, false},
+	} {
+		r := newSettingsRig(t, defaultChoices(), test.enabled)
+		test.before(r)
+		r.settle()
+		want := r.inEffect()
+		r.replace("a", test.archive)
+		r.settle()
+		if named := len(r.unapplied(key)) > 0; named != test.named || !maps.Equal(r.inEffect(), want) {
+			t.Errorf("%s: named %t, in effect %v", name, named, r.inEffect())
 		}
 	}
 }
