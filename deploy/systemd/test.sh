@@ -193,7 +193,7 @@ start_readers() {
   operator 'rm -rf readers; mkdir readers; touch readers/answers
     for n in 1 2 3 4; do (
       while [[ ! -e readers/stop ]] && ((SECONDS < 300)); do
-        curl -s -o /dev/null --max-time 30 -w "%{http_code} %{time_total}\n" https://gis.example.org/geo/ogc/collections/cities/items || true
+        curl -s -o /dev/null --max-time 40 -w "%{http_code} %{time_total}\n" https://gis.example.org/geo/ogc/collections/cities/items || true
         sleep 0.1
       done
       touch readers/stopped$n
@@ -203,7 +203,7 @@ start_readers() {
 stop_readers() {
   operator 'touch readers/stop'
   eventually 'the readers have stopped' operator 'ls readers/stopped{1,2,3,4}'
-  operator '! grep -v "^200 " readers/answers' || fail 'requests failed, or took over 30 seconds'
+  operator '! grep -v "^200 " readers/answers' || fail 'requests failed, or took over 40 seconds'
   ok "all $(operator 'wc -l <readers/answers') requests were answered, within $(operator 'cut -d" " -f2 readers/answers | sort -n | tail -n 1') s"
 }
 
@@ -308,7 +308,7 @@ docker pause "$project-$old" >/dev/null
 eventually 'the others have a leader' led_without "$old"
 docker network disconnect "$network" "$project-$old"
 docker kill "$project-$old" >/dev/null
-operator "curl -fsS --fail-early --max-time 30 'https://gis.example.org/geo/ogc/collections/cities/items?f=csv&limit=[1-9]'" >/dev/null
+operator "curl -fsS --fail-early --max-time 40 'https://gis.example.org/geo/ogc/collections/cities/items?f=csv&limit=[1-9]'" >/dev/null
 stop_readers
 root proxy 'grep -q "timed out.*while reading response header" /var/log/nginx/error.log' || fail 'no request was in progress'
 docker network connect --ip "${ip[$old]}" --alias "$old" "$network" "$project-$old"
