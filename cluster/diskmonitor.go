@@ -65,18 +65,22 @@ func (n *Node) DiskError() error {
 	return errDiskHangs
 }
 
-// ProbeDisk is like DiskError, but waits for a write to succeed.
+// ProbeDisk is like DiskError, but waits for a new write to end.
 func (n *Node) ProbeDisk(ctx context.Context) error {
 	if err := n.DiskError(); err != nil || !n.follows() {
 		return err
 	}
 	ctx, cancel := context.WithTimeoutCause(ctx, health.HungWrite, errDiskHangs)
 	defer cancel()
-	if _, err := n.measureDisk(ctx); errors.Is(err, errDiskHangs) {
+	err := n.await(ctx, func() raft.Future { return finished{n.disk.Probe()} })
+	if errors.Is(err, errDiskHangs) {
 		return err
 	}
 	return nil // the call itself reports any other failure
 }
+
+// DiskSlow reports whether this node follows with a slow disk, so that the leader answers changes sooner.
+func (n *Node) DiskSlow() bool { return n.diskHealth().Slow() && n.follows() }
 
 // follows reports whether raft runs, and this node is not the cluster's leader.
 func (n *Node) follows() bool {

@@ -225,7 +225,6 @@ func TestOnlyAHungFollowerSendsCallersAway(t *testing.T) {
 		if err := hung.ProbeDisk(context.Background()); err != nil {
 			l.t.Errorf("a good disk: %v", err)
 		}
-		time.Sleep(freshWrite)
 		stall(leader, followers[0])
 		if hung.DiskError() != nil || hung.ProbeDisk(context.Background()) == nil {
 			l.t.Error("only a probe can find that an idle disk hangs")

@@ -4,8 +4,12 @@ import (
 	"context"
 	"time"
 
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/metadata"
+
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/internal/health"
+	"github.com/honua-io/honua-gitops/internal/network/connection"
 	"github.com/honua-io/honua-gitops/internal/platform/clock"
 )
 
@@ -17,6 +21,7 @@ const diskCheckInterval = 250 * time.Millisecond
 type diskGuard interface {
 	DiskError() error
 	ProbeDisk(ctx context.Context) error
+	DiskSlow() bool
 }
 
 // checkDisk returns a refusal if this node's disk is known to hang.
@@ -34,6 +39,17 @@ func (c *core) probeDisk(ctx context.Context) error {
 		return c.diskRefusal(guard.ProbeDisk(ctx))
 	}
 	return nil
+}
+
+// recommendLeader tells the client of a follower with a slow disk where to send its next calls. The follower answers a
+// change only once it has stored it, although the cluster does not wait for that.
+func (c *core) recommendLeader(ctx context.Context) {
+	if guard, ok := c.Membership.(diskGuard); !ok || !guard.DiskSlow() {
+		return
+	}
+	if leader := c.Membership.Status().LeaderAddress; leader != "" {
+		_ = grpc.SetTrailer(ctx, metadata.Pairs(connection.PreferTrailer, leader)) // it fails only outside of a gRPC call
+	}
 }
 
 func (c *core) diskRefusal(err error) error {

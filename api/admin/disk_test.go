@@ -3,12 +3,16 @@ package admin
 import (
 	"context"
 	"errors"
+	"slices"
 	"sync/atomic"
 	"testing"
 
+	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/metadata"
 
 	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/internal/network/connection"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -29,6 +33,8 @@ func (n *hungNode) ProbeDisk(context.Context) error {
 	n.noticed.Store(true)
 	return n.DiskError()
 }
+
+func (*hungNode) DiskSlow() bool { return false }
 
 func (n *hungNode) Linearize(ctx context.Context) (*fsm.State, error) {
 	n.noticed.Store(true)
@@ -57,6 +63,10 @@ func TestNodeNoticesItsHungDiskDuringACall(t *testing.T) {
 	for name, call := range map[string]func(*api) error{
 		"drift": func(a *api) error {
 			_, err := a.environments.CheckDrift(t.Context(), &pb.CheckDriftRequest{Environment: "development"})
+			return err
+		},
+		"lookup": func(a *api) error {
+			_, err := a.deployments.RetryDeployment(t.Context(), &pb.RetryDeploymentRequest{Id: "newer-than-this-node"})
 			return err
 		},
 		"transfer": func(a *api) error {
@@ -96,4 +106,26 @@ func TestHungNodeEndsWatchesAndRefusesChanges(t *testing.T) {
 	}
 	must(a.clusters.GetStatus(t.Context(), &pb.GetStatusRequest{}))(t)
 	must(a.environments.ListEnvironments(t.Context(), &pb.ListEnvironmentsRequest{Consistency: pb.Consistency_CONSISTENCY_STALE}))(t)
+}
+
+// slowNode is a follower whose disk is slow if it says so.
+type slowNode struct {
+	hungNode
+	slow bool
+}
+
+func (n *slowNode) DiskSlow() bool { return n.slow }
+
+func (*slowNode) Status() Status { return Status{LeaderID: "n2", LeaderAddress: "127.0.0.2:7700"} }
+
+func TestSlowFollowerRecommendsTheLeader(t *testing.T) {
+	for slow, want := range map[bool][]string{true: {"127.0.0.2:7700"}, false: nil} {
+		a := serve(t, func(c *Config) { c.Membership = &slowNode{slow: slow} })
+		var trailer metadata.MD
+		request := &pb.PauseEnvironmentRequest{Environment: "development", Reason: "test"}
+		must(a.environments.PauseEnvironment(t.Context(), request, grpc.Trailer(&trailer)))(t)
+		if got := trailer.Get(connection.PreferTrailer); !slices.Equal(got, want) {
+			t.Errorf("slow %t: the trailer is %q", slow, got)
+		}
+	}
 }

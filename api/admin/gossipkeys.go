@@ -64,6 +64,9 @@ func (s *clusters) ChangeGossipKey(ctx context.Context, r *pb.ChangeGossipKeyReq
 	if s.GossipKeys == nil {
 		return nil, errNoGossipKeys()
 	}
+	if err := s.probeDisk(ctx); err != nil {
+		return nil, err
+	}
 	nodes, err := s.GossipKeys.Change(ctx, operation, r.GetKey(), r.GetFingerprint())
 	fingerprint := r.GetFingerprint()
 	if fingerprint == "" {

@@ -15,7 +15,7 @@ func (c *core) deployment(ctx context.Context, id string) (*fsm.Deployment, erro
 	if d := c.Store.State().Deployment(id); d != nil {
 		return d, nil
 	}
-	state, err := c.Reader.Linearize(ctx)
+	state, err := c.linearize(ctx)
 	if err != nil {
 		return nil, c.readFailed(err)
 	}
@@ -27,7 +27,7 @@ func (c *core) hasEnvironment(ctx context.Context, name string) error {
 	if c.Store.State().Environment(name) != nil {
 		return nil
 	}
-	state, err := c.Reader.Linearize(ctx)
+	state, err := c.linearize(ctx)
 	if err != nil {
 		return c.readFailed(err)
 	}

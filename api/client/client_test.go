@@ -12,8 +12,10 @@ import (
 
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/metadata"
 	"google.golang.org/grpc/status"
 
+	"github.com/honua-io/honua-gitops/internal/network/connection"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 	"github.com/honua-io/honua-gitops/test/wait"
 )
@@ -338,5 +340,31 @@ func TestDeadlineBeforeThereIsAConnection(t *testing.T) {
 	c := newTestClient(t, Config{Addresses: []string{silent.Addr().String()}, ConnectTimeout: time.Minute})
 	if _, err := c.Deployments().ListDeployments(withDeadline(t, 20*time.Millisecond), &pb.ListDeploymentsRequest{}); !errors.Is(err, ErrTimeout) {
 		t.Errorf("%v", err)
+	}
+}
+
+func TestTurnsToTheNodeThatASlowOneRecommends(t *testing.T) {
+	leader, unlisted := startNode(t, &fakeNode{}), startNode(t, &fakeNode{})
+	for recommended, want := range map[*fakeNode]int{leader: 1, unlisted: 0} {
+		slow := startNode(t, &fakeNode{list: func(ctx context.Context) (*pb.ListDeploymentsResponse, error) {
+			return &pb.ListDeploymentsResponse{}, grpc.SetTrailer(ctx, metadata.Pairs(connection.PreferTrailer, recommended.address))
+		}})
+		c := newTestClient(t, Config{Addresses: []string{slow.address, leader.address}, ConnectTimeout: wait.Limit})
+		for range 2 {
+			if _, err := c.Deployments().ListDeployments(t.Context(), &pb.ListDeploymentsRequest{}); err != nil {
+				t.Fatal(err)
+			}
+		}
+		if calls, _ := recommended.seen(); calls != want {
+			t.Errorf("the recommended node got %d calls, want %d", calls, want)
+		}
+	}
+}
+
+func TestChangeThatCannotBeRepeatedOutlastsTheAttemptTimeout(t *testing.T) {
+	node := startNode(t, &fakeNode{transfer: func(context.Context) error { return nil }})
+	c := newTestClient(t, Config{Addresses: []string{node.address}, AttemptTimeout: time.Nanosecond})
+	if _, err := c.Cluster().TransferLeadership(t.Context(), &pb.TransferLeadershipRequest{}); err != nil {
+		t.Error(err)
 	}
 }

@@ -36,7 +36,7 @@ type Config struct {
 	// ConnectTimeout limits one connection attempt. Default 200 ms, or 2 s with TLS.
 	ConnectTimeout time.Duration
 	// AttemptTimeout is how long a connected node may take to answer before another one is asked. It doubles each time
-	// that a node does not answer within one call. Default 3 s.
+	// that a node does not answer within one call. It does not limit a change that cannot be repeated. Default 3 s.
 	AttemptTimeout time.Duration
 	// GiveUp is the time after which a call fails if no node can be reached. Default 2 s. With a negative value, the
 	// client tries until the call's deadline.

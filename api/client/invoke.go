@@ -3,10 +3,12 @@ package client
 import (
 	"context"
 	"errors"
+	"slices"
 	"time"
 
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/metadata"
 	"google.golang.org/grpc/status"
 
 	"github.com/honua-io/honua-gitops/internal/network/connection"
@@ -89,12 +91,16 @@ func (a *attempts) next(ctx context.Context, reply any) (done bool, err error) {
 		a.last = err
 		return true, a.failure(ErrRefused)
 	}
-	attempt, cancel := context.WithTimeout(authorized, a.silence)
-	err = conn.Invoke(attempt, a.call.method, a.call.message, reply, a.options...)
+	attempt, cancel := a.limit(authorized)
+	var trailer metadata.MD
+	err = conn.Invoke(attempt, a.call.method, a.call.message, reply, append(slices.Clip(a.options), grpc.Trailer(&trailer))...)
 	silent := attempt.Err() != nil && ctx.Err() == nil
 	cancel()
 	if err == nil {
 		a.client.pool.prefer(node)
+		if faster := trailer.Get(connection.PreferTrailer); len(faster) > 0 && slices.Contains(a.client.config.Addresses, faster[0]) {
+			a.client.pool.hint(faster[0], time.Now())
+		}
 		return true, nil
 	}
 	if done, err := a.failed(ctx, node, silent, err); done {
@@ -105,6 +111,14 @@ func (a *attempts) next(ctx context.Context, reply any) (done bool, err error) {
 		node.retire(conn)
 	}
 	return false, nil
+}
+
+// limit bounds one attempt. A change that cannot be repeated gets all the time, because no other node could be asked.
+func (a *attempts) limit(ctx context.Context) (context.Context, context.CancelFunc) {
+	if a.call.effect == once {
+		return context.WithCancel(ctx)
+	}
+	return context.WithTimeout(ctx, a.silence)
 }
 
 // tooLate reports whether the deadline would probably end another attempt. If it is certain until now that nothing was

@@ -1291,7 +1291,7 @@ func (x *RemoveServerResponse) GetAppliedIndex() uint64 {
 
 type TransferLeadershipRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Empty: raft chooses the most up-to-date voter.
+	// Empty: the leader chooses a current voter with a good disk.
 	Id            string `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

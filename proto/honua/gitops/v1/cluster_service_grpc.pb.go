@@ -45,7 +45,7 @@ type ClusterServiceClient interface {
 	AddServer(ctx context.Context, in *AddServerRequest, opts ...grpc.CallOption) (*AddServerResponse, error)
 	// RemoveServer takes a node out of the raft configuration.
 	RemoveServer(ctx context.Context, in *RemoveServerRequest, opts ...grpc.CallOption) (*RemoveServerResponse, error)
-	// TransferLeadership hands leadership to a node, or to the most up-to-date one.
+	// TransferLeadership hands leadership to a node, or to a current one with a good disk.
 	TransferLeadership(ctx context.Context, in *TransferLeadershipRequest, opts ...grpc.CallOption) (*TransferLeadershipResponse, error)
 	// FinishUpgrade takes into use what a new version brings, once every node
 	// runs it. There is no way back to the version before.
@@ -195,7 +195,7 @@ type ClusterServiceServer interface {
 	AddServer(context.Context, *AddServerRequest) (*AddServerResponse, error)
 	// RemoveServer takes a node out of the raft configuration.
 	RemoveServer(context.Context, *RemoveServerRequest) (*RemoveServerResponse, error)
-	// TransferLeadership hands leadership to a node, or to the most up-to-date one.
+	// TransferLeadership hands leadership to a node, or to a current one with a good disk.
 	TransferLeadership(context.Context, *TransferLeadershipRequest) (*TransferLeadershipResponse, error)
 	// FinishUpgrade takes into use what a new version brings, once every node
 	// runs it. There is no way back to the version before.

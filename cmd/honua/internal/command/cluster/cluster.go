@@ -126,7 +126,7 @@ func listMembers(ctx context.Context, s *cli.Session) (list view.MemberList, err
 func newClusterTransferCommand(s *cli.Session) *cobra.Command {
 	return &cobra.Command{
 		Use:         "transfer-leader [NODE]",
-		Short:       "Transfer leadership to a node, or to the most up-to-date one",
+		Short:       "Transfer leadership to a node, or to a current one with a good disk",
 		Example:     "  honua cluster transfer-leader node2",
 		Args:        cobra.MaximumNArgs(1),
 		Annotations: cli.MarkChangesCluster(),
