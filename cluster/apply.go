@@ -92,14 +92,12 @@ func (n *Node) apply(ctx context.Context, r *raft.Raft, data []byte) (fsm.Result
 		defer n.informOfAwaited()
 		defer n.proposals.leave(start)
 		failpoint.Reach(failpoint.BeforePropose)
-		committed := r.CommitIndex()
 		future := r.ApplyLog(storage.Seal(data), n.electionTimeout())
 		if err := future.Error(); err != nil {
 			n.proposals.alarm()
 			done <- outcome{err: raftError(err)}
 			return
 		}
-		n.commits.sent(committed)
 		a, _ := future.Response().(applied)
 		if a.err != nil {
 			// The entry is in the log: other nodes may execute it.

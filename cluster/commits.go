@@ -1,54 +1,83 @@
 package cluster
 
 import (
-	"sync"
+	"sync/atomic"
+
+	"github.com/hashicorp/raft"
 )
 
-// commitNotices tracks which commits the followers know. Raft tells them with the next entry, or after commitTimeout. If
-// somebody waits at a follower, the leader sends an empty entry, so that the follower learns of the commit at once.
-type commitNotices struct {
-	mu sync.Mutex
-	// awaited is the newest index for which a follower waits. told is the newest committed index that the followers
-	// were told.
-	awaited, told uint64
-}
+// Raft tells followers of a commit with the next entry, or after commitTimeout. If somebody waits at a follower, the
+// leader sends a commit notice at once: the request without entries that raft would send later. No node writes for it.
 
-// await notes an index that a follower waits for.
-func (c *commitNotices) await(index uint64) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	c.awaited = max(c.awaited, index)
-}
+// awaitedIndex is the newest index for which somebody waits at a follower.
+type awaitedIndex struct{ atomic.Uint64 }
 
-// sent notes that an entry left when an index was committed.
-func (c *commitNotices) sent(committed uint64) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	c.told = max(c.told, committed)
-}
-
-// claim reports whether an entry has to be sent for what is awaited. Whoever is told so sends it.
-func (c *commitNotices) claim() bool {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if c.awaited <= c.told {
-		return false
+func (a *awaitedIndex) raise(index uint64) {
+	for old := a.Load(); old < index && !a.CompareAndSwap(old, index); {
+		old = a.Load()
 	}
-	c.told = c.awaited
-	return true
 }
 
-// inform tells the followers at once that an index is committed. While commands are in flight, their entries do that,
-// and the last command sends another entry if necessary.
+// inform tells the followers at once that an index is committed.
 func (n *Node) inform(index uint64) {
-	n.commits.await(index)
+	n.awaited.raise(index)
 	n.informOfAwaited()
 }
 
 func (n *Node) informOfAwaited() {
+	for _, server := range n.configuration() {
+		n.sendCommitNotice(server.ID, server.Address)
+	}
+}
+
+// sendCommitNotice tells a follower of the awaited commit, if it has the entry and does not know. While commands are in
+// flight, their entries do that, and the last command sends the notices if necessary. If a notice is lost, raft's own
+// request follows.
+func (n *Node) sendCommitNotice(id raft.ServerID, address raft.ServerAddress) {
 	lead := n.leading.Load()
-	if lead == nil || len(n.proposals.slots) > 0 || !n.commits.claim() {
+	if lead == nil || len(n.proposals.slots) > 0 {
 		return
 	}
-	n.tasks.start(func() { _ = lead.raft.Barrier(n.electionTimeout()).Error() })
+	committed := lead.raft.CommitIndex()
+	if lead.raft.CurrentTerm() != lead.number { // the index may be a later leader's, whose entries the follower lacks (I11)
+		return
+	}
+	if notice := n.contacts.claimNotice(id, lead.number, n.awaited.Load(), committed); notice != nil {
+		n.tasks.start(func() { _ = n.transport.append(id, address, notice, &raft.AppendEntriesResponse{}) })
+	}
+}
+
+// replicated records that a follower has accepted a request other than a heartbeat.
+func (c *contacts) replicated(id raft.ServerID, args *raft.AppendEntriesRequest) {
+	next := *args
+	if count := len(args.Entries); count > 0 {
+		next.PrevLogEntry = args.Entries[count-1].Index
+		next.PrevLogTerm = args.Entries[count-1].Term
+		next.Entries = nil
+	}
+	next.LeaderCommitIndex = min(next.LeaderCommitIndex, next.PrevLogEntry)
+	c.change(id, func(p *contact) {
+		if p.matched.Term == next.Term {
+			next.LeaderCommitIndex = min(max(next.LeaderCommitIndex, p.matched.LeaderCommitIndex), next.PrevLogEntry)
+		}
+		p.matched = next
+	})
+}
+
+// claimNotice returns the notice that a follower needs, or nil. Whoever gets it sends it.
+func (c *contacts) claimNotice(id raft.ServerID, term, awaited, committed uint64) *raft.AppendEntriesRequest {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	p := c.peers[id]
+	if p == nil || p.matched.Term != term {
+		return nil
+	}
+	// What the follower has beyond the matched entry may be from another term, and must not count as committed.
+	known := min(committed, p.matched.PrevLogEntry)
+	if known < awaited || p.matched.LeaderCommitIndex >= awaited {
+		return nil
+	}
+	p.matched.LeaderCommitIndex = known
+	notice := p.matched
+	return &notice
 }

@@ -21,6 +21,9 @@ type contact struct {
 	// at is the time of the last answer, lastLog the log it told of.
 	at      time.Time
 	lastLog uint64
+	// matched is a request without entries that continues the last accepted one. The follower has the leader's log up to
+	// its PrevLogEntry, and was told of the commits up to its LeaderCommitIndex.
+	matched raft.AppendEntriesRequest
 	// accepted is when the newest request was sent that reset the follower's election timer.
 	accepted time.Time
 	// outranked is the time of the last answer with a later term, and laterTerm that term.

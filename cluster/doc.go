@@ -4,8 +4,8 @@
 // # One command
 //
 // [Node.Propose] can be called on any node. A node that does not lead sends the command to
-// the leader. The leader first tries it on its own state, and passes it to raft. When a
-// majority has the entry on disk, every node applies it to its state machine
+// the leader. The leader first tries it on its own state, and passes it to raft. It writes the entry while it
+// sends it. When it and a majority have the entry on disk, every node applies it to its state machine
 // (the type adapter), and Propose returns the result. If the leader is lost meanwhile, the
 // outcome is unknown, and a repetition with the same request id finds it out.
 //

@@ -5,10 +5,13 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"reflect"
 	"strings"
 	"sync/atomic"
 	"testing"
 	"time"
+
+	"github.com/hashicorp/raft"
 
 	"github.com/honua-io/honua-gitops/fsm"
 )
@@ -109,18 +112,29 @@ func TestReadAtAFollowerDoesNotWaitForACommitInterval(t *testing.T) {
 	})
 }
 
-// A commit that several callers wait for is announced only once, and not at all if a later one was announced already.
-func TestNewsIsToldOnce(t *testing.T) {
-	var n commitNotices
-	n.await(7)
-	n.await(5)
-	if !n.claim() || n.claim() {
-		t.Error("index 7 has to be told once")
+func TestCommitNoticeIsSentOnceAndOnlyForMatchedEntries(t *testing.T) {
+	const term = 3
+	c := newContacts()
+	c.replicated("a", &raft.AppendEntriesRequest{
+		Term: term, PrevLogEntry: 6, PrevLogTerm: 1, LeaderCommitIndex: 6, Entries: []*raft.Log{{Index: 7, Term: 2}},
+	})
+	for name, notice := range map[string]*raft.AppendEntriesRequest{
+		"I11: another term":           c.claimNotice("a", term+1, 7, 9),
+		"an entry that it lacks":      c.claimNotice("a", term, 8, 9),
+		"a commit that it knows":      c.claimNotice("a", term, 6, 9),
+		"an entry that may be undone": c.claimNotice("a", term, 7, 6),
+		"a follower that never spoke": c.claimNotice("b", term, 7, 9),
+	} {
+		if notice != nil {
+			t.Errorf("%s: %+v", name, notice)
+		}
 	}
-	n.sent(9)
-	n.await(9)
-	if n.claim() {
-		t.Error("the entry after index 9 told it")
+	want := &raft.AppendEntriesRequest{Term: term, PrevLogEntry: 7, PrevLogTerm: 2, LeaderCommitIndex: 7}
+	if notice := c.claimNotice("a", term, 7, 9); !reflect.DeepEqual(notice, want) {
+		t.Errorf("I11: the notice is %+v", notice)
+	}
+	if c.claimNotice("a", term, 7, 9) != nil {
+		t.Error("the notice is sent twice")
 	}
 }
 

@@ -63,7 +63,7 @@ type Node struct {
 	leaders signal
 
 	proposals *proposals
-	commits   commitNotices
+	awaited   awaitedIndex
 	// verified groups the reads that this node verifies as the leader, and asked those that it verifies by asking the
 	// leader.
 	verified, asked reads
@@ -155,6 +155,7 @@ func newNode(cfg Config, disk *storage.Disk) (*Node, error) {
 		r := n.raft.Load()
 		return r != nil && r.State() == raft.Leader
 	}
+	disk.Replicates = func() bool { return disk.Leads() && len(n.voters()) > 1 }
 	n.progress, err = identity.OpenProgress(cfg.DataDirectory, n.log)
 	if err != nil {
 		return nil, err

@@ -96,6 +96,7 @@ func (n *Node) startRaftWith(diskChecked bool) (err error) {
 	stream.diskChecked.Store(diskChecked)
 	logger := raftlog.New(n.log)
 	n.transport = newTransport(stream, n.contacts, n, logger)
+	n.transport.hooks = replicationHooks{awaitStored: n.disk.AwaitStored, accepted: n.sendCommitNotice}
 	defer func() {
 		if cause := recover(); cause != nil { // raft panics on a log that it cannot read, or a term that it cannot store
 			if err = n.disk.Failure(); err == nil {
@@ -274,6 +275,7 @@ func (n *Node) shutdownRaft() bool {
 		if err := future.Error(); err != nil {
 			n.log.Warn("raft not ended in order", "error", err)
 		}
+		n.disk.Flush()
 	})
 }
 

@@ -260,3 +260,44 @@ func TestLeaderStopsWhileItsFollowersWrite(t *testing.T) {
 		})
 	}
 }
+
+// The leader and its followers write at the same time, and the followers learn of the commit without another entry.
+func TestForwardedCommandWaitsForOneWrite(t *testing.T) {
+	bubble(t, func(l *lab) {
+		const write = 40 * time.Millisecond
+		ms := l.onFrailDisks(3)
+		leader := l.awaitLeader()
+		setFsync(write/storage.SyncsPerWrite, ms...)
+		for i, follower := range l.followers() {
+			start, before := time.Now(), leader.node.Stats().LastLogIndex
+			result := follower.mustPropose(fmt.Sprint("forwarded ", i))
+			for _, m := range ms {
+				if _, err := m.node.Store().Wait(l.t.Context(), result.Index); err != nil {
+					l.t.Fatal(err)
+				}
+			}
+			if took, entries := time.Since(start), leader.node.Stats().LastLogIndex-before; took != write || entries != 1 {
+				l.t.Errorf("all nodes have applied it after %s and %d entries", took, entries)
+			}
+		}
+	})
+}
+
+// Raft counts the leader's copy from the start, so one follower would complete its majority.
+func TestCommandIsNotAcknowledgedBeforeTheLeaderHasStoredIt(t *testing.T) {
+	bubble(t, func(l *lab) {
+		l.onFrailDisks(3)
+		leader, followers := l.awaitLeader(), l.followers()
+		followers[0].kill()
+		before := leader.node.Status().CommitIndex
+		setFsync(500*time.Millisecond, leader)
+		if _, err := leader.propose(900*time.Millisecond, poll("on one disk")); err == nil || leader.node.Status().CommitIndex != before {
+			l.t.Errorf("I3: a write that only one disk has is committed: %v", err)
+		}
+		if followers[1].node.Stats().LastLogIndex <= before {
+			l.t.Error("the follower did not get the entry while the leader was writing")
+		}
+		setFsync(0, leader)
+		l.commitsWithin(time.Second, leader, "afterwards")
+	})
+}

@@ -50,6 +50,10 @@ type transport struct {
 	candidate []byte
 	// moving is the server whose address changes just now, nil if none does.
 	moving atomic.Pointer[move]
+	// lastToSend limits the replication during a handover that bypasses raft. It is nil otherwise.
+	lastToSend atomic.Pointer[uint64]
+	// hooks are set before raft starts.
+	hooks replicationHooks
 	directory
 }
 
@@ -60,6 +64,14 @@ type directory interface {
 	heard(id raft.ServerID, s identity.Position)
 	voteGranted(took time.Duration)
 	busyResponse(term uint64) *raft.AppendEntriesResponse
+}
+
+// replicationHooks connect the replication to the leader's own log.
+type replicationHooks struct {
+	// awaitStored waits until the leader's own copy of the log is durable up to an index.
+	awaitStored func(index uint64, stop <-chan struct{}) error
+	// accepted is called after a follower has accepted entries.
+	accepted func(raft.ServerID, raft.ServerAddress)
 }
 
 // identified gives raft's transport the addresses together with whom they are for.
@@ -184,9 +196,23 @@ func (t *transport) AppendEntries(id raft.ServerID, target raft.ServerAddress, a
 	if t.defersReplication(id, target) {
 		return errMoving
 	}
-	return sendInBatches(args, resp, func(batch *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) error {
+	last := args.PrevLogEntry + uint64(len(args.Entries))
+	if limit := t.lastToSend.Load(); limit != nil && last > *limit {
+		return errHandingOver
+	}
+	err := sendInBatches(args, resp, func(batch *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) error {
 		return t.replicate(id, target, batch, resp)
 	})
+	if err != nil || !resp.Success {
+		return err
+	}
+	t.contacts.replicated(id, args)
+	if len(args.Entries) == 0 {
+		return nil
+	}
+	t.hooks.accepted(id, target)
+	// Raft has counted the leader's copy already, so this answer may commit the entries (I3).
+	return t.hooks.awaitStored(last, t.stream.closing)
 }
 
 func (t *transport) replicate(id raft.ServerID, target raft.ServerAddress, args *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) error {

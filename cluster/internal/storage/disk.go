@@ -39,10 +39,14 @@ type Disk struct {
 	// Leads reports whether the node of this disk leads. It is set before raft starts, and nil if there is no node, as
 	// in a recovery.
 	Leads func() bool
+	// Replicates reports whether it leads, and needs a follower for each commit. If so, its transport has to call
+	// AwaitStored: see backgroundLog. It is set like Leads.
+	Replicates func() bool
 
-	checked   *checkedLog
-	snapshots *checkedSnapshots
-	file      *logFile
+	checked    *checkedLog
+	background *backgroundLog
+	snapshots  *checkedSnapshots
+	file       *logFile
 }
 
 // Open reads everything in a directory, and makes missing files. After that, it calls end when a write fails or a read
@@ -74,7 +78,8 @@ func OpenWith(entries raft.LogStore, votes raft.StableStore, directory string, l
 	if err := errors.Join(checked.verify(), d.checked.verify()); err != nil {
 		return nil, err
 	}
-	d.Votes = withWindows(&anonymousVotes{StableStore: checked})
+	d.background = &backgroundLog{LogStore: d.checked, allowed: d.replicates}
+	d.Votes = withWindows(&anonymousVotes{StableStore: flushedVotes{StableStore: checked, log: d.background}})
 	if err := d.openSnapshots(directory, log, stop); err != nil {
 		return nil, err
 	}
@@ -93,7 +98,7 @@ func (d *Disk) openSnapshots(directory string, log *slog.Logger, stop *failStop)
 	if err != nil {
 		return fmt.Errorf("%w: %w", failure.ErrDamagedLog, err)
 	}
-	cache, err := raft.NewLogCache(cachedEntries, d.checked)
+	cache, err := raft.NewLogCache(cachedEntries, d.background)
 	if err != nil {
 		return err
 	}
@@ -124,6 +129,8 @@ func (d *Disk) Failure() error { return d.checked.failStop.failure() }
 func None() *Disk { return &Disk{HasState: true, checked: &checkedLog{failStop: &failStop{}}} }
 
 func (d *Disk) leads() bool { return d.Leads != nil && d.Leads() }
+
+func (d *Disk) replicates() bool { return d.Replicates != nil && d.Replicates() }
 
 // currentTermKey is raft's own.
 const currentTermKey = "CurrentTerm"
