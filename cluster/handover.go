@@ -2,13 +2,13 @@ package cluster
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"time"
 
 	"github.com/hashicorp/raft"
 
-	"github.com/honua-io/honua-gitops/cluster/internal/storage"
 	"github.com/honua-io/honua-gitops/internal/platform/clock"
 )
 
@@ -30,17 +30,32 @@ func (n *Node) handOver(ctx context.Context, r *raft.Raft) error {
 
 // transferTo transfers the leadership to a voter. othersElect means that the other voters can elect it without this node.
 func (n *Node) transferTo(ctx context.Context, r *raft.Raft, successor raft.Server, othersElect bool) error {
-	blocked := n.disk.Latency().Pending >= storage.SlowWrite
-	if blocked && othersElect && n.hasEntry(successor.ID, r.LastIndex()) {
-		return transferError(n.startElectionAt(ctx, r, successor))
+	// Raft's transfer waits for this node's disk. In return this node can vote, and so starts no election of its own.
+	own := n.disk.Latency()
+	blocked := own.Pending > 0 && max(own.Last, own.Pending) > maxVoterWrite
+	if blocked && othersElect {
+		if err := n.startElectionAt(ctx, r, successor); !errors.Is(err, errSuccessorLags) {
+			return transferError(err)
+		}
 	}
 	return transferError(n.await(ctx, func() raft.Future { return r.LeadershipTransferToServer(successor.ID, successor.Address) }))
 }
 
-// startElectionAt does the last step of raft's transfer, without raft's main loop, which is waiting for the disk. No
-// follower gets a further entry meanwhile, so the successor's log is as long as any other voter's. The entries that this
-// node is writing were sent to nobody, and end with an unknown outcome (I3). The election itself is raft's (I15).
+var (
+	errSuccessorLags = errors.New("the successor lacks entries")
+	errHandingOver   = errors.New("this leader is handing over")
+)
+
+// startElectionAt does the last step of raft's transfer, without raft's loops, which wait for the disk. No follower gets a
+// further entry meanwhile, so the successor's log is as long as any other voter's. The commands that this node is writing
+// end with an unknown outcome (I3). The election itself is raft's (I15).
 func (n *Node) startElectionAt(ctx context.Context, r *raft.Raft, successor raft.Server) error {
+	last := r.LastIndex()
+	n.transport.lastToSend.Store(&last)
+	defer n.transport.lastToSend.CompareAndSwap(&last, nil)
+	if !n.hasEntry(successor.ID, r.LastIndex()) { // read again, because an entry may have left just before the limit was set
+		return errSuccessorLags
+	}
 	request := &raft.TimeoutNowRequest{RPCHeader: raft.RPCHeader{
 		ProtocolVersion: raft.ProtocolVersionMax, ID: []byte(n.cfg.NodeID), Addr: n.transport.candidate,
 	}}
@@ -73,7 +88,8 @@ func transferError(err error) error {
 
 // hasEntry reports whether a follower is in contact, in this leader's term, and has the log up to an index.
 func (n *Node) hasEntry(id raft.ServerID, index uint64) bool {
-	return n.inContact(string(id)) && !n.deposed() && n.contacts.get(id).lastLog >= index
+	matched := n.contacts.get(id).matched
+	return n.inContact(string(id)) && !n.deposed() && matched.Term == n.raft.Load().CurrentTerm() && matched.PrevLogEntry >= index
 }
 
 // deposed reports whether a voter has answered with a later term. Raft does not act on that while it waits for the disk.

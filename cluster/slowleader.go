@@ -10,9 +10,10 @@ import (
 
 	"github.com/honua-io/honua-gitops/cluster/internal/storage"
 	"github.com/honua-io/honua-gitops/internal/platform/clock"
+	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
-// Raft stores each entry on the leader's disk before it sends it, so that disk delays every command, where a majority
+// A command commits only once it is on the leader's disk, so that disk delays every command, where a majority
 // hides a slow follower. A leader with a slow disk therefore yields to a voter with a much faster one.
 
 const (
@@ -34,7 +35,8 @@ func (n *Node) yieldWhenSlow(ctx context.Context) error {
 	r := n.raft.Load()
 	period := slowTimeouts * n.cfg.baseTimeout()
 	for clock.Tick(ctx, time.Second) {
-		if r.State() != raft.Leader || n.deposed() || sustainedWrite(n.disk.Latency(), period) == 0 {
+		established := n.leading.Load() != nil && !n.follows() // until then, the followers may lack this term's entries
+		if !established || sustainedWrite(n.disk.Latency(), period) == 0 {
 			continue
 		}
 		survey := n.surveyDisks(ctx, r, nil)
@@ -62,16 +64,7 @@ func sustainedWrite(l storage.Latency, period time.Duration) time.Duration {
 // fasterVoter returns the voter to which a leader should yield whose writes take own.
 func fasterVoter(survey diskSurvey, own time.Duration) (successor voterDisk, found bool) {
 	// A slow leader is better than an election that cannot end, so a quorum has to be able to store its votes in time.
-	quick := 0
-	if own <= maxVoterWrite {
-		quick++
-	}
-	for _, v := range survey.answers {
-		if v.write <= maxVoterWrite {
-			quick++
-		}
-	}
-	if !survey.isQuorum(quick) {
+	if write, found := survey.quorumWrite(own); !found || write > maxVoterWrite {
 		return voterDisk{}, false
 	}
 	survey.answers = slices.DeleteFunc(slices.Clone(survey.answers), func(v voterDisk) bool {
@@ -82,11 +75,15 @@ func fasterVoter(survey diskSurvey, own time.Duration) (successor voterDisk, fou
 
 // yield hands over the leadership because this node cannot commit, or only slowly.
 func (n *Node) yield(ctx context.Context, r *raft.Raft, successor voterDisk, survey diskSurvey) {
-	own := n.disk.Latency()
+	latency := n.disk.Latency()
+	own := max(latency.Last, latency.Pending)
 	n.log.Warn("this leader's writes are slow or stalled: it hands over", "successor", string(successor.server.ID),
-		"write", max(own.Last, own.Pending).Round(time.Millisecond), "successor_write", successor.write.Round(time.Millisecond))
+		"write", own.Round(time.Millisecond), "successor_write", successor.write.Round(time.Millisecond))
 	ctx, cancel := context.WithTimeout(ctx, n.stallLimit())
 	defer cancel()
+	if write, _ := survey.quorumWrite(own); write >= storage.SlowWrite {
+		n.askDisk(ctx, successor.server, &pb.DiskSurvey{VoterWriteUs: write.Microseconds()})
+	}
 	n.holdDown.begin(time.Now())
 	if err := n.transferTo(ctx, r, successor.server, survey.isQuorum(len(survey.answers))); err != nil {
 		n.log.Warn("leadership not transferred", "error", err)

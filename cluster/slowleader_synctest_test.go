@@ -4,9 +4,30 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
+	"sync"
 	"testing"
 	"time"
+
+	"github.com/honua-io/honua-gitops/internal/platform/clock"
+	"github.com/honua-io/honua-gitops/test/wait"
 )
+
+// busy keeps the leader writing from a machine, until stop is called.
+func (l *lab) busy(m *machine) (stop func()) {
+	ctx, cancel := context.WithCancel(context.Background())
+	var clients sync.WaitGroup
+	for client := range 3 {
+		clients.Go(func() {
+			for i := 0; clock.Sleep(ctx, time.Duration(300+70*client)*time.Millisecond); i++ {
+				l.commitsWithin(30*time.Second, m, fmt.Sprint("busy ", client, " ", i))
+			}
+		})
+	}
+	return func() {
+		cancel()
+		wait.Done(l.t, clients.Wait)
+	}
+}
 
 // writeFor proposes one command after the other, and returns how long the last one took.
 func (l *lab) writeFor(period time.Duration, m *machine) (last time.Duration) {
@@ -83,20 +104,25 @@ func TestLeaderStaysIfAllDisksAreSlow(t *testing.T) {
 	}
 }
 
+// The election needs the vote of a slow node, which is busy with entries.
 func TestOnlyGoodDiskGetsTheLeadership(t *testing.T) {
-	for _, voters := range []int{2, 3} {
-		t.Run(fmt.Sprint(voters), func(t *testing.T) {
+	for _, c := range []struct{ voters, leaderMs, followerMs int }{{2, 300, 0}, {3, 200, 200}, {3, 500, 300}, {3, 1000, 200}} {
+		t.Run(fmt.Sprintf("%+v", c), func(t *testing.T) {
 			bubble(t, func(l *lab) {
-				ms := l.onFrailDisks(voters)
+				ms := l.onFrailDisks(c.voters)
 				leader, followers := l.awaitLeader(), l.followers()
 				good, term := followers[0], leader.node.Status().Term
-				setFsync(300*time.Millisecond, append(followers[1:], leader)...)
-				l.writeFor(40*time.Second, good)
+				setFsync(time.Duration(c.leaderMs)*time.Millisecond, leader)
+				setFsync(time.Duration(c.followerMs)*time.Millisecond, followers[1:]...)
+				stop := l.busy(good)
+				time.Sleep(30 * time.Second)
+				stop()
 				if l.leader() != good {
 					l.t.Errorf("%s does not lead", good.cfg.NodeID)
 				}
 				l.wantTerm(good, term+1)
 				l.wantNoExit(ms)
+				setFsync(0, ms...)
 			})
 		})
 	}
@@ -111,7 +137,8 @@ func TestLeadershipDoesNotCircle(t *testing.T) {
 			leader := l.awaitLeader()
 			setFsync(0, ms...)
 			setFsync(300*time.Millisecond, leader)
-			l.writeFor(time.Second, leader)
+			_, _ = leader.propose(time.Second, poll(time.Now().String())) // a node that has just yielded may refuse
+			time.Sleep(100 * time.Millisecond)
 		}
 		l.wantTerm(ms[0], term+2)
 	})

@@ -15,7 +15,7 @@ import (
 )
 
 // diskSurvey is what the other voters told their leader about their disks. They measure on request, because raft sends
-// them nothing while the leader's own write is unfinished, and all nodes may be on the same storage.
+// them nothing more while the leader's own write is unfinished, and all nodes may be on the same storage.
 type diskSurvey struct {
 	// voters is the number of voters, with the leader.
 	voters int
@@ -59,6 +59,19 @@ func (s diskSurvey) best() (successor voterDisk, found bool) {
 
 func (s diskSurvey) isQuorum(voters int) bool { return voters > s.voters/2 }
 
+// quorumWrite returns the slowest write of the fastest quorum, which may include the leader, whose writes take own.
+func (s diskSurvey) quorumWrite(own time.Duration) (write time.Duration, found bool) {
+	writes := []time.Duration{own}
+	for _, v := range s.answers {
+		writes = append(writes, v.write)
+	}
+	if !s.isQuorum(len(writes)) {
+		return 0, false
+	}
+	slices.Sort(writes)
+	return writes[s.voters/2], true
+}
+
 // surveyDisks asks the other voters to measure their disks. It returns when all have answered or count as hung, or at the
 // first answer that is sufficient. sufficient may be nil.
 func (n *Node) surveyDisks(ctx context.Context, r *raft.Raft, sufficient func(voterDisk) bool) diskSurvey {
@@ -79,7 +92,7 @@ func (n *Node) surveyDisks(ctx context.Context, r *raft.Raft, sufficient func(vo
 			continue
 		}
 		asking.Go(func() {
-			answer, ok := n.askDisk(ctx, server)
+			answer, ok := n.askDisk(ctx, server, &pb.DiskSurvey{})
 			if !ok {
 				return
 			}
@@ -97,11 +110,10 @@ func (n *Node) surveyDisks(ctx context.Context, r *raft.Raft, sufficient func(vo
 }
 
 // askDisk asks one voter. It returns false if that cannot take part in an election.
-func (n *Node) askDisk(ctx context.Context, server raft.Server) (voterDisk, bool) {
+func (n *Node) askDisk(ctx context.Context, server raft.Server, survey *pb.DiskSurvey) (voterDisk, bool) {
 	id := string(server.ID)
-	own := n.disk.Latency()
 	question := n.peerQuestion()
-	question.DiskSurvey = &pb.DiskSurvey{LeaderWriteUs: max(own.Last, own.Median).Microseconds()}
+	question.DiskSurvey = survey
 	reply, err := n.peers.ask(ctx, id, id, n.grpcAddress(id), question)
 	if err != nil || reply.GetNodeId() != id || !reply.GetHasState() {
 		return voterDisk{}, false
@@ -121,14 +133,12 @@ func (n *Node) reportDisk(ctx context.Context, survey *pb.DiskSurvey) (*pb.DiskR
 	if !n.takesPart() {
 		return nil, errDiskNotChecked
 	}
+	if write := time.Duration(survey.GetVoterWriteUs()) * time.Microsecond; write > 0 {
+		n.voteGranted(writesPerVote * write) // this node's own disk is no sign of how long its election takes
+	}
 	write, err := n.measureDisk(ctx)
 	if err != nil {
 		return nil, err
-	}
-	// An election may follow, which must not time out while the leader stores its vote.
-	leaderWrite := time.Duration(survey.GetLeaderWriteUs()) * time.Microsecond
-	if leaderWrite >= storage.SlowWrite && leaderWrite <= maxVoterWrite {
-		n.voteGranted(writesPerVote * leaderWrite)
 	}
 	return &pb.DiskReport{WriteUs: write.Microseconds(), RecentlyYielded: n.holdDown.active(time.Now())}, nil
 }

@@ -310,8 +310,8 @@ func (x *GetPeerStateRequest) GetDiskSurvey() *DiskSurvey {
 // DiskSurvey asks a voter to measure its disk.
 type DiskSurvey struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// How long a write to the leader's own Raft log takes. A successor may have to wait for the leader's vote.
-	LeaderWriteUs int64 `protobuf:"varint,1,opt,name=leader_write_us,json=leaderWriteUs,proto3" json:"leader_write_us,omitempty"`
+	// Set if the peer is about to stand for election: how long a write takes at the slowest voter whose vote it needs.
+	VoterWriteUs  int64 `protobuf:"varint,1,opt,name=voter_write_us,json=voterWriteUs,proto3" json:"voter_write_us,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -346,9 +346,9 @@ func (*DiskSurvey) Descriptor() ([]byte, []int) {
 	return file_honua_gitops_v1_node_service_proto_rawDescGZIP(), []int{3}
 }
 
-func (x *DiskSurvey) GetLeaderWriteUs() int64 {
+func (x *DiskSurvey) GetVoterWriteUs() int64 {
 	if x != nil {
-		return x.LeaderWriteUs
+		return x.VoterWriteUs
 	}
 	return 0
 }
@@ -2577,10 +2577,10 @@ const file_honua_gitops_v1_node_service_proto_rawDesc = "" +
 	"\x06caller\x18\x04 \x01(\v2\x1d.honua.gitops.v1.PeerIdentityR\x06caller\x12.\n" +
 	"\x13caller_grpc_address\x18\x05 \x01(\tR\x11callerGrpcAddress\x12<\n" +
 	"\vdisk_survey\x18\x06 \x01(\v2\x1b.honua.gitops.v1.DiskSurveyR\n" +
-	"diskSurvey\"4\n" +
+	"diskSurvey\"2\n" +
 	"\n" +
-	"DiskSurvey\x12&\n" +
-	"\x0fleader_write_us\x18\x01 \x01(\x03R\rleaderWriteUs\"R\n" +
+	"DiskSurvey\x12$\n" +
+	"\x0evoter_write_us\x18\x01 \x01(\x03R\fvoterWriteUs\"R\n" +
 	"\n" +
 	"DiskReport\x12\x19\n" +
 	"\bwrite_us\x18\x01 \x01(\x03R\awriteUs\x12)\n" +
