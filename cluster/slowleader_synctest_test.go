@@ -264,3 +264,18 @@ func TestOnlyAHungFollowerSendsCallersAway(t *testing.T) {
 		time.Sleep(time.Minute)
 	})
 }
+
+// Nothing but the watchdog's own barrier is being written, so raft's main loop is free to hear of the election.
+func TestIdleHungLeaderStepsDownAndKeepsRunning(t *testing.T) {
+	bubble(t, func(l *lab) {
+		ms := l.onFrailDisks(3)
+		leader, follower := l.awaitLeader(), l.followers()[0]
+		stall(leader)
+		leader.node.proposals.alarm()
+		l.eventually(3*time.Second, "I15: its tasks end", func() bool { return leader.node.leading.Load() == nil })
+		setFsync(0, leader)
+		l.commitsWithin(time.Second, follower, "elsewhere")
+		time.Sleep(time.Minute)
+		l.wantNoExit(ms)
+	})
+}
