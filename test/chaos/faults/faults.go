@@ -149,6 +149,8 @@ func (d *Doer) do(ctx context.Context, a *history.Applied) error {
 		return d.remove(ctx, a)
 	case plan.SlowDisks:
 		return d.slowDisks(ctx, a)
+	case plan.Degrade:
+		return d.degrade(ctx, a)
 	case plan.Webhook:
 		return d.storm(ctx, a)
 	default:

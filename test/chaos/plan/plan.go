@@ -55,15 +55,17 @@ const (
 	Remove Kind = "remove"
 	// SlowDisks delays each fsync on one node, then on all, and then kills the leader.
 	SlowDisks Kind = "slowdisks"
+	// Degrade slows the disks of the leader, a follower, two and all nodes, and expects the leadership to settle.
+	Degrade Kind = "degrade"
 )
 
 // ChecksProgress reports whether a kind of fault expects deployments to complete. Other faults and the clients' pauses
 // would excuse a standstill, so it is done once in each round, after the schedule.
-func (k Kind) ChecksProgress() bool { return k == Lag || k == Remove || k == SlowDisks }
+func (k Kind) ChecksProgress() bool { return k == Lag || k == Remove || k == SlowDisks || k == Degrade }
 
 // Kinds are all kinds, in the order in which they are shown.
 func Kinds() []Kind {
-	return []Kind{Kill, Leader, Pause, Partition, Loss, Delay, Disk, Power, Clock, Git, Restart, Webhook, Window, Transfer, Replica, Child, Throttle, Lag, Remove, SlowDisks}
+	return []Kind{Kill, Leader, Pause, Partition, Loss, Delay, Disk, Power, Clock, Git, Restart, Webhook, Window, Transfer, Replica, Child, Throttle, Lag, Remove, SlowDisks, Degrade}
 }
 
 // ParseKinds reads a comma-separated list; "all" is all of them.
