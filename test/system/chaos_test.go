@@ -10,12 +10,14 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/honua-io/honua-gitops/internal/platform/failpoint"
+	"github.com/honua-io/honua-gitops/test/chaos/plan"
 	"github.com/honua-io/honua-gitops/test/harness"
 )
 
@@ -49,8 +51,14 @@ func TestChaosKilledChildrenAndThrottling(t *testing.T) {
 	chaos(t, "--minutes", "1", "--faults", "child,throttle", "--least", "child=5,throttle=3")
 }
 
+func TestChaosLeadersOnDegradedDisks(t *testing.T) {
+	chaos(t, "--minutes", "0.1", "--faults", "degrade")
+}
+
+// Degraded disks take minutes, and have their own test among the runs in bulk.
 func TestChaosEverything(t *testing.T) {
-	chaos(t, "--minutes", "0.6", "--least", "child=1,throttle=1,lag=1,remove=1")
+	kinds := slices.DeleteFunc(plan.Kinds(), func(k plan.Kind) bool { return k == plan.Degrade })
+	chaos(t, "--minutes", "0.6", "--faults", plan.Join(kinds), "--least", "child=1,throttle=1,lag=1,remove=1")
 }
 
 // chaos runs the chaos program on real clusters, and expects that every promise held.

@@ -168,7 +168,7 @@ func TestFailingDisk(t *testing.T) {
 	})
 }
 
-// If its disk hangs, a leader ends, and a follower falls behind and says why. A process or a machine that stands
+// If its disk hangs, a leader hands over, and a follower falls behind and says why. A process or a machine that stands
 // still for a while is not taken for a hanging disk.
 func TestHangingDisk(t *testing.T) {
 	c := harness.Start(t, harness.Options{})
@@ -191,13 +191,18 @@ func TestHangingDisk(t *testing.T) {
 		fault := inject(t, n, faults.HangSync(logOf(n), time.Hour))
 		c.Repo.SetTitle(development, "while the leader hangs")
 		harness.Eventually(t, harness.StartWithin, func() error {
-			if !strings.Contains(n.Log(), "ends its process") {
+			// Whether it has to exit after its handover depends on how many writes wait for the disk.
+			status, err := n.Status(t.Context())
+			steppedDown := err == nil && status.GetLeaderId() != n.ID
+			if !steppedDown && !strings.Contains(n.Log(), "ends its process") {
 				return fmt.Errorf("%s goes on leading", n.ID)
 			}
 			return nil
 		})
 		must(t, fault.Stop())
-		ends(t, n, "the leader's log is stalled", "the disk may hang")
+		if strings.Contains(n.Log(), "ends its process") {
+			ends(t, n, "it hands over", "the leader's log is stalled", "the disk may hang")
+		}
 		goesOn(t, c, n, func() {})
 	})
 	t.Run("a stopped process is none", func(t *testing.T) {
