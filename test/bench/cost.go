@@ -16,9 +16,10 @@ import (
 
 // These name the two sides of a comparison with a release.
 const (
-	thisBuild    = "this"
-	lastRelease  = "0.5.0"
-	sixthRelease = "0.6.0"
+	thisBuild      = "this"
+	lastRelease    = "0.5.0"
+	sixthRelease   = "0.6.0"
+	seventhRelease = "0.7.0"
 )
 
 // noWorse is the goal of a ratio that should be 1 at most. It allows for the noise between two equal clusters.

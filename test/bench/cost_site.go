@@ -104,7 +104,7 @@ func (b *bench) withSites(ctx context.Context, specs []siteSpec, use func([]*sit
 		defer repo.close() //nolint:revive // all sites run until the measurement ends
 		cluster, err := startCluster(ctx, spec.program, plan{
 			dir: filepath.Join(dir, "cluster"), repository: repo.httpURL(), environments: names,
-			pollSeconds: neverSeconds, webhookSecret: hookSecret,
+			pollSeconds: neverSeconds, webhookSecret: hookSecret, policy: section{"AfterRollback": "auto"},
 		})
 		if err != nil {
 			return err

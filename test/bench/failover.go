@@ -68,9 +68,9 @@ func (b *bench) small(ctx context.Context, pollSeconds int) (*running, func(), e
 	return b.smallOf(ctx, pollSeconds, fileExample)
 }
 
-// smallRelease starts the same cluster as small, with the binary of 0.6.0.
-func (b *bench) smallRelease(ctx context.Context, pollSeconds int) (*running, func(), error) {
-	release, err := released.Prepare(released.Sixth)
+// smallRelease starts the same cluster as small, with the binary of a released commit.
+func (b *bench) smallRelease(ctx context.Context, commit string, pollSeconds int) (*running, func(), error) {
+	release, err := released.Prepare(commit)
 	if err != nil {
 		return nil, nil, err
 	}

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"syscall"
 
+	"github.com/honua-io/honua-gitops/test/compat/released"
 	"github.com/honua-io/honua-gitops/test/harness"
 )
 
@@ -32,7 +33,7 @@ func leaderLoss(ctx context.Context, b *bench) error {
 		return err
 	}
 	defer peer.stop()
-	old, endOld, err := b.smallRelease(ctx, neverSeconds)
+	old, endOld, err := b.smallRelease(ctx, released.Sixth, neverSeconds)
 	if err != nil {
 		return err
 	}

@@ -27,7 +27,10 @@ func measurements() []measurement {
 	return []measurement{
 		{"failover", "kill -9 of the leader to the next accepted write, against bare raft", 20, failover},
 		{"leaderloss", "killed and frozen leaders, in turns with 0.6.0 and etcd, if that is on the PATH", 50, leaderLoss},
-		{"slowdisks", "a write, a deployment and a killed leader at 50, 120 and 250 ms per fsync, in turns with etcd; etcd and strace needed", 5, slowDisks},
+		{"gooddisks", "killed and frozen leaders, and idle CPU, in turns with 0.7.0 and etcd; etcd needed", 30, goodDisks},
+		{"slowleader", "steady writes 15 s after the leader's disk became slow, in turns with 0.7.0 and etcd; etcd and strace needed", 3, slowLeader},
+		{"slowdisks", "a write, a deployment, a rollback and a killed leader at 50, 120 and 250 ms per fsync, in turns with 0.7.0 and etcd; etcd and strace needed", 5, slowDisks},
+		{"slowstable", "elections under steady writes at 50, 120 and 250 ms per fsync, beside 0.7.0 and etcd; a round is a minute; etcd and strace needed", 5, slowStable},
 		{"graceful", "SIGTERM to the leader: the longest gap between two accepted writes", 10, graceful},
 		{"deploy", "environment sync to served on all nodes: 1 and 100 layers, 3 and 5 nodes", 20, deploy},
 		{"webhook", "a webhook at any node to served on all nodes: 1 layer on 3 and 5 nodes, 100 layers on 3", 20, webhook},

@@ -81,13 +81,18 @@ func (n *node) awaitReady(ctx context.Context) error {
 
 // awaitServed waits until the node serves a path.
 func (n *node) awaitServed(ctx context.Context, path string) error {
+	return n.awaitStatus(ctx, path, http.StatusOK)
+}
+
+// awaitStatus waits until the node answers a path with a status code.
+func (n *node) awaitStatus(ctx context.Context, path string, want int) error {
 	for {
 		status, err := get(ctx, "http://"+n.http+path)
-		if err == nil && status == http.StatusOK {
+		if err == nil && status == want {
 			return nil
 		}
 		if !clock.Sleep(ctx, time.Millisecond) {
-			return fmt.Errorf("%s does not serve %s: status %d, %w", n.id, path, status, errors.Join(err, ctx.Err()))
+			return fmt.Errorf("%s answers %s with %d, not %d: %w", n.id, path, status, want, errors.Join(err, ctx.Err()))
 		}
 	}
 }

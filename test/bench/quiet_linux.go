@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/honua-io/honua-gitops/internal/platform/clock"
+	"github.com/honua-io/honua-gitops/test/compat/released"
 	"github.com/honua-io/honua-gitops/test/faults"
 )
 
@@ -41,7 +42,7 @@ func quiet(ctx context.Context, b *bench) (err error) {
 		}
 		disks[name] = disk
 	}
-	old, endOld, err := b.on(disks[sixthRelease]).smallRelease(ctx, defaultPollSeconds)
+	old, endOld, err := b.on(disks[sixthRelease]).smallRelease(ctx, released.Sixth, defaultPollSeconds)
 	if err != nil {
 		return err
 	}

@@ -4,24 +4,48 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net/http"
 	"os/exec"
+	"path/filepath"
 	"slices"
+	"strconv"
 	"syscall"
 	"time"
 
+	"golang.org/x/sync/errgroup"
+
+	"github.com/honua-io/honua-gitops/api/client"
+	"github.com/honua-io/honua-gitops/internal/platform/clock"
+	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
+	"github.com/honua-io/honua-gitops/test/compat/released"
 	"github.com/honua-io/honua-gitops/test/faults"
 )
 
-// slowRoundWithin limits one round on slow disks.
-const slowRoundWithin = 3 * time.Minute
+const (
+	// slowRoundWithin limits one round on slow disks.
+	slowRoundWithin = 3 * time.Minute
+	// slowAfterwork is the time that nodes get to write their files after an operation.
+	slowAfterwork = 2 * time.Second
+)
 
-// slowDisks delays each fsync of all nodes, in turns with etcd.
-func slowDisks(ctx context.Context, b *bench) error {
+// slowDisks delays each fsync of all nodes, in turns with 0.7.0 and etcd.
+func slowDisks(ctx context.Context, b *bench) error { return b.atEachLatency(ctx, b.slowBeside) }
+
+// slowStable counts elections while all disks are slow. The three clusters run at the same time.
+func slowStable(ctx context.Context, b *bench) error { return b.atEachLatency(ctx, b.stableBeside) }
+
+// atEachLatency starts this build, 0.7.0 and etcd, and calls measure for each latency of an fsync.
+func (b *bench) atEachLatency(ctx context.Context, measure func(context.Context, []*site, *etcdCluster, time.Duration) error) error {
 	etcd, err := exec.LookPath(etcdProgram)
 	if err != nil {
 		return err
 	}
-	return b.withSites(ctx, []siteSpec{{thisBuild, b.program, 1, 1}}, func(sites []*site) error {
+	release, err := released.Prepare(released.Seventh)
+	if err != nil {
+		return err
+	}
+	specs := []siteSpec{{thisBuild, b.program, 1, 1}, {seventhRelease, filepath.Join(release, "honua"), 1, 1}}
+	return b.withSites(ctx, specs, func(sites []*site) error {
 		peer, err := startEtcd(ctx, etcd, b.scratch)
 		if err != nil {
 			return err
@@ -29,7 +53,7 @@ func slowDisks(ctx context.Context, b *bench) error {
 		defer peer.stop()
 		peer.patience = time.Second
 		for _, fsync := range []time.Duration{50 * time.Millisecond, 120 * time.Millisecond, 250 * time.Millisecond} {
-			if err := b.slowBeside(ctx, sites[0], peer, fsync); err != nil {
+			if err := measure(ctx, sites, peer, fsync); err != nil {
 				return fmt.Errorf("%s per fsync: %w", fsync, err)
 			}
 		}
@@ -37,28 +61,113 @@ func slowDisks(ctx context.Context, b *bench) error {
 	})
 }
 
-// slowTimes has the milliseconds of each round. A failover lasts from the kill until the next accepted write.
-type slowTimes struct{ write, deployment, failover []float64 }
+// slowTimes has the milliseconds of each round. A deployment and a rollback last from the request until every node serves
+// the version, and a failover from the kill until the next accepted write.
+type slowTimes struct{ write, deployment, rollback, failover []float64 }
 
-func (b *bench) slowBeside(ctx context.Context, s *site, peer *etcdCluster, fsync time.Duration) error {
-	var own, others slowTimes
+func (b *bench) slowBeside(ctx context.Context, sites []*site, peer *etcdCluster, fsync time.Duration) error {
+	var times [2]slowTimes
+	var others slowTimes
 	for range b.rounds {
-		err := b.whileSlow(ctx, s.cluster.pids(), fsync, func(ctx context.Context) error { return own.ofSite(ctx, s) })
-		if err != nil {
-			return err
+		for side, s := range sites {
+			err := b.whileSlow(ctx, s.cluster.pids(), fsync, func(ctx context.Context) error { return times[side].ofSite(ctx, s) })
+			if err != nil {
+				return fmt.Errorf("%s: %w", s.name, err)
+			}
 		}
-		err = b.whileSlow(ctx, peer.pids(), fsync, func(ctx context.Context) error { return others.ofEtcd(ctx, peer) })
+		err := b.whileSlow(ctx, peer.pids(), fsync, func(ctx context.Context) error { return others.ofEtcd(ctx, peer) })
 		if err != nil {
 			return err
 		}
 	}
 	name := fmt.Sprint("slowdisks/", fsync)
-	b.add(name+"/write/honua", "ms", goal{}, own.write...)
+	sides, own, old := [2]string{thisBuild, seventhRelease}, times[0], times[1]
+	var faster goal
+	if fsync == 50*time.Millisecond {
+		faster = atMost(0.6)
+	}
+	b.addRatio(name+"/write", "ms", sides, [2][]float64{own.write, old.write}, goal{})
 	b.add(name+"/write/etcd", "ms", goal{}, others.write...)
-	b.add(name+"/deployment/honua", "ms", goal{}, own.deployment...)
-	b.add(name+"/failover/honua", "ms", always(15_000), own.failover...)
+	b.addRatio(name+"/deployment", "ms", sides, [2][]float64{own.deployment, old.deployment}, faster)
+	b.addRatio(name+"/rollback", "ms", sides, [2][]float64{own.rollback, old.rollback}, faster)
+	b.addRatio(name+"/failover", "ms", sides, [2][]float64{own.failover, old.failover}, atMost(1.2))
+	b.add(name+"/failover/slowest", "ms", always(15_000), slices.Max(own.failover))
 	b.add(name+"/failover/etcd", "ms", goal{}, others.failover...)
 	return nil
+}
+
+func (b *bench) stableBeside(ctx context.Context, sites []*site, peer *etcdCluster, fsync time.Duration) error {
+	names := []string{thisBuild, seventhRelease, etcdProgram}
+	leaders := []func(context.Context) (string, error){sites[0].cluster.leaderAndTerm, sites[1].cluster.leaderAndTerm, peer.leaderPID}
+	writers := []func(context.Context) error{sites[0].cluster.writeOnce, sites[1].cluster.writeOnce, peer.write}
+	changes := make([]float64, len(names))
+	pids := slices.Concat(sites[0].cluster.pids(), sites[1].cluster.pids(), peer.pids())
+	for range b.rounds {
+		err := b.whileSlow(ctx, pids, fsync, func(ctx context.Context) error {
+			group, ctx := errgroup.WithContext(ctx)
+			for side := range names {
+				group.Go(func() error {
+					count, err := leaderChanges(ctx, leaders[side], writers[side])
+					changes[side] += float64(count)
+					return err
+				})
+			}
+			return group.Wait()
+		})
+		if err != nil {
+			return err
+		}
+	}
+	goals := []goal{always(0.5), {}, {}} // none: a limit of 0 would be no goal
+	for side, name := range names {
+		b.add(fmt.Sprint("slowstable/", fsync, "/", name), "leader-changes", goals[side], changes[side])
+	}
+	return nil
+}
+
+// leaderChanges writes about once a second for a minute, and counts how often the leader is another one afterwards.
+func leaderChanges(ctx context.Context, leader func(context.Context) (string, error), write func(context.Context) error) (int, error) {
+	last, err := leader(ctx)
+	changes := 0
+	for start := time.Now(); err == nil && time.Since(start) < time.Minute; clock.Sleep(ctx, time.Second) {
+		if err := write(ctx); err != nil {
+			return 0, err
+		}
+		var now string
+		now, err = leader(ctx)
+		if now != last {
+			changes++
+		}
+		last = now
+	}
+	return changes, err
+}
+
+func (c *running) leaderAndTerm(ctx context.Context) (string, error) {
+	all, err := c.client(0)
+	if err != nil {
+		return "", err
+	}
+	defer all.Close()
+	status, err := all.Cluster().GetStatus(ctx, &pb.GetStatusRequest{Consistency: pb.Consistency_CONSISTENCY_LINEARIZABLE})
+	return fmt.Sprint(status.GetLeaderId(), "/", status.GetTerm()), err
+}
+
+func (c *running) writeOnce(ctx context.Context) error {
+	all, err := c.client(0)
+	if err != nil {
+		return err
+	}
+	defer all.Close()
+	return write(ctx, all, "development", 0)
+}
+
+func (c *etcdCluster) leaderPID(ctx context.Context) (string, error) {
+	leader, err := c.leader(ctx)
+	if err != nil {
+		return "", err
+	}
+	return strconv.Itoa(leader.PID), nil
 }
 
 func (b *bench) whileSlow(ctx context.Context, pids []int, fsync time.Duration, run func(context.Context) error) error {
@@ -93,14 +202,55 @@ func (t *slowTimes) ofSite(ctx context.Context, s *site) error {
 	if err := write(ctx, all, "development", 1); err != nil { // ends the pause
 		return err
 	}
-	cost, err := s.push(ctx, addRow, false)
+	if err := t.deployAndRollBack(ctx, s, all); err != nil {
+		return err
+	}
+	took, err := loseLeader(ctx, s.cluster, 0, syscall.SIGKILL)
+	t.failover = append(t.failover, milliseconds(took))
+	return err
+}
+
+// deployAndRollBack begins each measurement on a cluster that has nothing left to write.
+func (t *slowTimes) deployAndRollBack(ctx context.Context, s *site, all *client.Client) error {
+	var added string
+	clock.Sleep(ctx, slowAfterwork)
+	cost, err := s.push(ctx, func(s *site) string {
+		added = addRow(s)
+		return added
+	}, true)
 	if err != nil {
 		return err
 	}
 	t.deployment = append(t.deployment, cost.latency)
-	took, err := loseLeader(ctx, s.cluster, 0, syscall.SIGKILL)
-	t.failover = append(t.failover, milliseconds(took))
-	return err
+	if err := awaitNoOperation(ctx, all); err != nil {
+		return err
+	}
+	begun := time.Now()
+	_, err = all.Deployments().RollbackDeployment(ctx, &pb.RollbackDeploymentRequest{Environment: "development", Reason: reason, Actor: "bench"})
+	if err != nil {
+		return err
+	}
+	for _, n := range s.cluster.nodes {
+		if err := n.awaitStatus(ctx, added, http.StatusNotFound); err != nil {
+			return err
+		}
+	}
+	t.rollback = append(t.rollback, milliseconds(time.Since(begun)))
+	return awaitNoOperation(ctx, all)
+}
+
+func awaitNoOperation(ctx context.Context, all *client.Client) error {
+	for {
+		answer, err := all.Environments().GetEnvironment(ctx, &pb.GetEnvironmentRequest{Name: "development"})
+		if err != nil {
+			return err
+		}
+		if answer.GetEnvironment().GetOperation() == nil {
+			clock.Sleep(ctx, slowAfterwork)
+			return nil
+		}
+		clock.Sleep(ctx, 100*time.Millisecond)
+	}
 }
 
 func (t *slowTimes) ofEtcd(ctx context.Context, c *etcdCluster) error {
