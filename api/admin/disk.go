@@ -8,7 +8,6 @@ import (
 	"google.golang.org/grpc/metadata"
 
 	"github.com/honua-io/honua-gitops/fsm"
-	"github.com/honua-io/honua-gitops/internal/health"
 	"github.com/honua-io/honua-gitops/internal/network/connection"
 	"github.com/honua-io/honua-gitops/internal/platform/clock"
 )
@@ -56,7 +55,7 @@ func (c *core) diskRefusal(err error) error {
 	if err == nil {
 		return nil
 	}
-	return c.hint(&problem{failure: NoQuorum, reason: health.DiskHangs.Code, message: err.Error() + "; ask another node"})
+	return c.hint(&problem{failure: NoQuorum, reason: "disk_hangs", message: err.Error() + "; ask another node"})
 }
 
 // linearize returns a current state (I8). It gives up as soon as this node's disk hangs.
