@@ -22,7 +22,7 @@ func (c *change) activateCaptures(env *Environment, op *Operation, command *pb.A
 	}
 	for known := range c.capturedTables.all(env.Name + "\x00") {
 		use := uses[known.Name]
-		t := c.base.withProtection(*known, use.GetPredecessors())
+		t := c.base.asSuccessor(*known, use.GetPredecessors())
 		if use != nil && use.GetCaptureId() == t.Waiting {
 			capture := *c.captures.get(t.Waiting)
 			c.audit("capture.publish", env.Name, capture.ID, "", capture.auditDetail()+" deployment="+op.TargetID)
@@ -69,6 +69,7 @@ func (c *change) useTable(t *CapturedTable, use *pb.CaptureUse) {
 		t.Failed = ""
 		t.Failure = ""
 		t.FailedSince = 0
+		t.LockedSince = 0
 		t.answer(t.Requested, "", "the table is no longer captured")
 	}
 	for known := range c.capturesOf(t.Environment, t.Name) {
@@ -82,6 +83,7 @@ func (c *change) useTable(t *CapturedTable, use *pb.CaptureUse) {
 		c.endCapture(t, CaptureSuperseded, "it does not serve the new version")
 	}
 	if t.Use == nil && t.Previous == nil && t.Waiting == "" {
+		c.moveHistory(t)
 		c.dropTable(t)
 		return
 	}

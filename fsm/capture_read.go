@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"cmp"
 	"slices"
 	"strconv"
 	"strings"
@@ -40,18 +41,22 @@ func (c *change) requestCapture(command *pb.RequestCapture) (Result, error) {
 			return Result{}, refuse(ClassNotFound, "not_captured", "environment %q does not capture table %s", env.Name, name)
 		}
 		t := *known
-		t.Requested = c.entry.Index
-		if c.meta.Format >= format.RestoredRequests { // a backup has the indexes of another log, which may be longer
-			t.Answered = min(t.Answered, c.entry.Index-1)
-		}
-		if !slices.Contains(t.Requesters, c.actor()) {
-			t.Requesters = append(slices.Clip(t.Requesters), c.actor())
-		}
+		c.requestRead(&t)
 		c.capturedTables.put(&t) // the sequence stays, so that a read under way is not wasted
 	}
 	c.touchByName(env.Name)
 	c.audit("capture.take", env.Name, env.Name, "", shorten(strings.Join(command.GetTables(), " ")))
 	return Result{Environment: env.Name, Value: c.entry.Index}, nil
+}
+
+func (c *change) requestRead(t *CapturedTable) {
+	t.Requested = c.entry.Index
+	if c.meta.Format >= format.RestoredRequests { // a backup has the indexes of another log, which may be longer
+		t.Answered = min(t.Answered, c.entry.Index-1)
+	}
+	if !slices.Contains(t.Requesters, c.actor()) {
+		t.Requesters = append(slices.Clip(t.Requesters), c.actor())
+	}
 }
 
 // recordRead records a read that failed, or that found rows which are on record already.
@@ -60,14 +65,26 @@ func (c *change) recordRead(command *pb.RecordRead) (Result, error) {
 	if err != nil {
 		return Result{}, err
 	}
-	t.answer(command.GetRequest(), command.GetCaptureId(), command.GetError())
-	if command.GetError() != "" {
+	switch {
+	case command.GetPassesChecksOf() != "":
+		t.CheckedFor = command.GetPassesChecksOf()
+	case command.GetLocked():
+		t.LockedSince = cmp.Or(t.LockedSince, c.now())
+	case command.GetError() != "":
+		t.answer(command.GetRequest(), command.GetCaptureId(), command.GetError())
+		t.LockedSince = 0
 		if command.GetRepeated() {
 			c.raiseReadFailure(t, command.GetError())
 		}
-		c.decideTable(t)
-		return Result{Environment: t.Environment}, nil
+	default:
+		c.recordKnownRows(t, command)
 	}
+	c.decideTable(t)
+	return Result{Environment: t.Environment}, nil
+}
+
+func (c *change) recordKnownRows(t *CapturedTable, command *pb.RecordRead) {
+	t.answer(command.GetRequest(), command.GetCaptureId(), "")
 	c.noteRead(t, command.GetCaptureId())
 	if command.GetCaptureId() != t.Failed {
 		t.Failed = ""
@@ -77,9 +94,8 @@ func (c *change) recordRead(command *pb.RecordRead) (Result, error) {
 	}
 	if command.GetCaptureId() == t.Published() {
 		t.forgetRejection()
+		c.renewCapture(t, command)
 	}
-	c.decideTable(t)
-	return Result{Environment: t.Environment}, nil
 }
 
 func (t *CapturedTable) answer(request uint64, captureID, failure string) {
@@ -107,6 +123,7 @@ func (c *change) raiseReadFailure(t *CapturedTable, failure string) {
 // noteRead records a successful read, which clears the table's finding, and completes a request that had failed.
 func (c *change) noteRead(t *CapturedTable, captureID string) {
 	t.ReadAt = c.now()
+	t.LockedSince = 0
 	if t.AnswerError != "" {
 		t.Answer = captureID
 		t.AnswerError = ""
@@ -151,14 +168,24 @@ func (c *change) captureObstacle(env *Environment, t *CapturedTable, command *pb
 	if refused := c.refusedCapture(t, command); refused != nil {
 		return refused
 	}
-	undecided := waiting != nil && waiting.Required > 0 && waiting.DeploymentID == owner && now < waiting.Created+captureDay
-	if !undecided || command.GetComparison() == nil {
+	if waiting == nil || command.GetComparison() == nil {
+		return nil
+	}
+	undecided := waiting.Required > 0 && waiting.DeploymentID == owner && now < waiting.Created+captureDay
+	// Otherwise scheduled reads could starve a commit that may start only at night.
+	ofDeployment := waiting.DeploymentID != "" && owner == "" && c.meta.Format >= format.FreshCaptures
+	if !undecided && !ofDeployment {
 		return nil
 	}
 	proposed := &Capture{Comparison: comparisonOf(command.GetComparison())}
 	protected := c.base.withProtection(*t, proposed.Comparison.Predecessors)
 	needsApproval := len(captureApprovalReasons(policyInForce(c.meta.Settings, env, env.Name), &protected, proposed)) > 0
-	if needsApproval || len(proposed.Comparison.Problems) > 0 {
+	failed := len(proposed.Comparison.Problems) > 0
+	paused := env.Pause != nil || c.meta.Freeze != nil || c.meta.Settings.DryRun
+	switch {
+	case undecided && (needsApproval || failed):
+		return waiting
+	case ofDeployment && !failed && (needsApproval || paused): // a failed capture displaces nothing
 		return waiting
 	}
 	return nil
@@ -192,11 +219,16 @@ func (c *change) createCapture(command *pb.CreateCapture) (Result, error) {
 	if err := c.mayCreateCapture(env, t, command); err != nil {
 		return Result{}, err
 	}
+	taken, err := c.readTime(t.Name, command.GetScope(), command.GetTakenMs(), command.GetOrdinal())
+	if err != nil {
+		return Result{}, err
+	}
+	c.noteOrigin(t, command.GetScope())
 	capture := c.newCapture(t, command.GetSha256())
 	capture.Size = command.GetSize()
 	capture.Rows = command.GetRows()
 	capture.Scope = command.GetScope()
-	capture.Taken = command.GetTakenMs()
+	capture.Taken = taken
 	capture.DeploymentID = command.GetDeploymentId()
 	capture.Serves = capture.DeploymentID == ""
 	capture.Comparison = comparisonOf(command.GetComparison())

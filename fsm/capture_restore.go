@@ -37,7 +37,7 @@ func (c *change) restoreCaptures(before *State, chosen []*pb.CaptureUse) error {
 	}
 	for known := range c.capturedTables.all("") {
 		use := uses[join(known.Environment, known.Name)]
-		t := before.withProtection(*known, use.GetPredecessors())
+		t := before.asSuccessor(*known, use.GetPredecessors())
 		c.endCapture(&t, CaptureSuperseded, "a backup was restored")
 		t.answer(t.Requested, "", "a backup was restored")
 		c.useTable(&t, use)
@@ -95,6 +95,9 @@ func (c *change) adoptChosen(before, saved *State, use *pb.CaptureUse) error {
 	}
 	if !usable(c.captures.get(id)) {
 		return refuse(ClassAborted, "no_capture", "table %s has no published capture %q", t.Name, id)
+	}
+	if c.erased(c.captures.get(id)) && id != before.CapturedTable(t.Environment, t.Name).Published() {
+		return refuse(ClassAborted, ReasonErased, "capture %s was read before an erasure", id)
 	}
 	return nil
 }

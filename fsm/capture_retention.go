@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"iter"
 	"slices"
+
+	"github.com/honua-io/honua-gitops/internal/format"
 )
 
 // Beside the captures that it needs, a table retains the files of its newest published ones, and of one for each day of
@@ -71,6 +73,11 @@ func keepReasons(t *CapturedTable, captures []*Capture, now int64) []keepReason 
 
 // retainCaptures releases the files and drops the records that a table no longer keeps.
 func (c *change) retainCaptures(t *CapturedTable) {
+	for _, capture := range slices.Collect(c.capturesOf(t.Environment, t.Name)) {
+		if capture.ID != t.Published() && capture.ID != t.Waiting && c.erased(capture) {
+			c.releaseCapture(capture)
+		}
+	}
 	captures := slices.Collect(c.capturesOf(t.Environment, t.Name))
 	for i, reason := range keepReasons(t, captures, c.now()) {
 		switch reason {
@@ -96,6 +103,7 @@ func (c *change) releaseCapture(known *Capture) {
 	if !known.Retained {
 		return
 	}
+	c.cleanDisksIfErased(known)
 	capture := *known
 	capture.Retained = false
 	capture.Scope = nil
@@ -158,6 +166,16 @@ func (c *change) removeCaptures(hash, reason string) error {
 		}
 		inUse[capture.SHA256] = true
 	}
+	if c.meta.Format >= format.Erasures {
+		c.eraseThroughFile(hash)
+		return nil
+	}
+	c.banEarlierCaptures(hash, reason, inUse)
+	return nil
+}
+
+// banEarlierCaptures is the rule of format 7, which also refuses the earlier files from then on.
+func (c *change) banEarlierCaptures(hash, reason string, inUse map[string]bool) {
 	var earlier []string
 	for t := range c.capturedTables.all("") {
 		found := false
@@ -185,7 +203,6 @@ func (c *change) removeCaptures(hash, reason string) error {
 			c.touchByName(capture.Environment)
 		}
 	}
-	return nil
 }
 
 // CapturesInUse yields the captures of all environments that are served or wait.

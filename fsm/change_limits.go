@@ -1,7 +1,6 @@
 package fsm
 
 import (
-	"slices"
 	"strings"
 
 	"github.com/honua-io/honua-gitops/internal/format"
@@ -39,6 +38,5 @@ func (a *Active) keepChangeLimits(saved, present *Environment) {
 // mergeLines returns the distinct lines of some texts, sorted.
 func mergeLines(texts ...string) string {
 	lines := strings.FieldsFunc(strings.Join(texts, "\n"), func(r rune) bool { return r == '\n' })
-	slices.Sort(lines)
-	return strings.Join(slices.Compact(lines), "\n")
+	return strings.Join(union(lines), "\n")
 }

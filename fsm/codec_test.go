@@ -54,6 +54,7 @@ func recordKinds() []recordKind {
 		kindOf(outageCodec, &pb.OutageRecord{}),
 		kindOf(capturedTableCodec, &pb.CapturedTableRecord{}),
 		kindOf(captureCodec, &pb.CaptureRecord{}),
+		kindOf(erasureCodec, &pb.ErasureRecord{}),
 		kindOf(settingsFileCodec, &pb.SettingsFileRecord{}),
 	}
 }

@@ -200,6 +200,8 @@ func commandOf(payload *pb.Payload) command {
 		return asked(m.RejectCapture, (*change).rejectCapture).since(format.Captures)
 	case *pb.Payload_RollbackCapture:
 		return asked(m.RollbackCapture, (*change).rollbackCapture).since(format.Captures).awaitedByNodes()
+	case *pb.Payload_EraseCaptures:
+		return asked(m.EraseCaptures, (*change).eraseCaptures).since(format.Erasures)
 	case *pb.Payload_RecordProgress:
 		return asked(m.RecordProgress, (*change).recordProgress).since(format.StagingProgress)
 	default:

@@ -31,6 +31,13 @@ type CapturedTable struct {
 	// published or the table has the published rows again.
 	Rejected   string
 	RejectedAt int64
+	// Origins are the database tables from which its layers were ever captured, and Predecessors the captured tables from which
+	// it has taken over layers. Both are sorted.
+	Origins, Predecessors []string
+	// LockedSince is when reads began to meet a lock, or 0.
+	LockedSince int64
+	// CheckedFor is the last deployment whose new checks the published capture has passed.
+	CheckedFor string
 }
 
 var capturedTableCodec = codec[CapturedTable]{
@@ -52,6 +59,10 @@ var capturedTableCodec = codec[CapturedTable]{
 	textField(16, func(t *CapturedTable) *string { return &t.Failed }),
 	textField(17, func(t *CapturedTable) *string { return &t.Rejected }),
 	numberField(18, func(t *CapturedTable) *int64 { return &t.RejectedAt }),
+	textsField(19, func(t *CapturedTable) *[]string { return &t.Origins }),
+	textsField(20, func(t *CapturedTable) *[]string { return &t.Predecessors }),
+	numberField(21, func(t *CapturedTable) *int64 { return &t.LockedSince }),
+	textField(22, func(t *CapturedTable) *string { return &t.CheckedFor }),
 }
 
 // Published returns the id of the capture that readers get, or "". t may be nil.
@@ -112,7 +123,7 @@ type Capture struct {
 	SHA256 string
 	Size   int64
 	Rows   uint64
-	// Scope describes the database, the columns and the audiences for which the table was read. Only the leader interprets it.
+	// Scope describes the database, the columns and the audiences for which the table was read. The state machine reads only the database.
 	Scope []byte
 	// Retained means that the cluster keeps the file for this capture.
 	Retained bool

@@ -55,6 +55,7 @@ func populated(records int) *State {
 		c.outages.put(filled[outage](from))
 		c.capturedTables.put(filled[CapturedTable](from))
 		c.captures.put(filled[Capture](from))
+		c.erasures.put(filled[Erasure](from))
 		c.settingsFiles.put(filled[SettingsFile](from))
 		c.sessions.put(filled[SessionRecord](from))
 		c.events.put(filled[Event](from))
@@ -201,7 +202,7 @@ var goldenHashes = map[string]string{
 	"v5.snap": "24bc5cf31715439d0468551d1d48b002a337b82e8cd7c0bff754433abe8b3396",
 	"v6.snap": "f4aeb4ed0495479a7d10a8bff2e475f6c2210d1579a0b46581c1f63f6af3ddb2",
 	"v7.snap": "fbd07abe70ecd917cb884e38164378eb70923346dcb42ed30939bae6174649cc",
-	"v8.snap": "577f67c0acc29bf0176698139b7139dda00ea9ece7cb7cdf3c09265c316106ae",
+	"v8.snap": "ad05575ad03bd5d43c9f4e8c37050006f828b8d598613c79f2f61cee0e740f9b",
 }
 
 func TestSnapshotInfo(t *testing.T) {

@@ -32,6 +32,7 @@ type tables struct {
 	settingsFiles  table[SettingsFile]
 	capturedTables table[CapturedTable]
 	captures       table[Capture]
+	erasures       table[Erasure]
 }
 
 // The indexes of deployments, and the one of requests, in the order in which they are declared.
@@ -149,6 +150,10 @@ var declarations = []declaration{
 		id: 71, kind: pb.SnapshotKind_SNAPSHOT_KIND_CAPTURE, codec: captureCodec,
 		key:     func(c *Capture) string { return c.ID },
 		indexes: []func(*Capture) string{byAge: captureAge},
+	}),
+	declare(func(t *tables) *table[Erasure] { return &t.erasures }, schema[Erasure]{
+		id: 72, kind: pb.SnapshotKind_SNAPSHOT_KIND_ERASURE, codec: erasureCodec,
+		key: func(e *Erasure) string { return e.Origin },
 	}),
 }
 

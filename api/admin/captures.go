@@ -1,6 +1,7 @@
 package admin
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"sync"
@@ -180,12 +181,24 @@ func (s *captures) ListCaptures(ctx context.Context, r *pb.ListCapturesRequest) 
 	for _, layer := range layers {
 		answer.Limits = append(answer.Limits, layer.messages()...)
 	}
-	for one := range state.Captures(r.GetEnvironment(), table) {
+	for _, one := range captureHistory(state, state.CapturedTable(r.GetEnvironment(), table)) {
 		m := captureMessage(state, one)
 		m.Changes = changeMessages(one, layers)
 		answer.Captures = append(answer.Captures, m)
 	}
 	return answer, nil
+}
+
+// captureHistory returns the captures of a table and of those that it has replaced, the newest first.
+func captureHistory(state *fsm.State, t *fsm.CapturedTable) []*fsm.Capture {
+	all := slices.Collect(state.Captures(t.Environment, t.Name))
+	for _, name := range t.Predecessors {
+		if state.CapturedTable(t.Environment, name).Published() == "" { // otherwise it is the history of other layers by now
+			all = slices.AppendSeq(all, state.Captures(t.Environment, name))
+		}
+	}
+	slices.SortFunc(all, func(a, b *fsm.Capture) int { return cmp.Compare(b.Ordinal, a.Ordinal) })
+	return all
 }
 
 // GetCapture returns a capture with its plan.

@@ -18,8 +18,11 @@ func capturedTableMessage(state *fsm.State, t *fsm.CapturedTable) *pb.CapturedTa
 		Failed:    captureMessage(state, state.Capture(t.Failed)),
 		Failure:   t.Failure, FailedSince: timestamp(t.FailedSince),
 		Answered: t.Answered, Answer: captureMessage(state, state.Capture(t.Answer)), AnswerError: t.AnswerError,
-		AfterRejection: t.Rejected != "",
+		AfterRejection: t.Rejected != "", ErasurePending: state.Erased(state.Capture(t.Published())),
 	}
+	lag := capture.LagOf(state, t)
+	m.BehindReason = lag.Reason
+	m.BehindSince = timestamp(lag.Since)
 	if t.Use != nil {
 		m.EverySeconds = uint64(t.Use.Every / 1000)
 		m.ApproveAlways = t.Use.ApproveAlways
@@ -102,6 +105,8 @@ func waitForCaptures(state *fsm.State, d *fsm.Deployment) wait {
 		case own && newest.State == fsm.CaptureRejected:
 			return wait{code: "capture", words: fmt.Sprintf("its capture of table %s was rejected: correct the table, and run honua capture take %[1]s -e %s",
 				t.Name, d.Environment)}
+		case t.LockedSince != 0 && needsCapture(state, d, t.Name):
+			return wait{code: "capture", words: fmt.Sprintf("table %s is locked in the database", t.Name)}
 		case t.Failure != "" && needsCapture(state, d, t.Name):
 			return wait{code: fsm.ReasonCaptureFailed, words: fmt.Sprintf("table %s cannot be captured: %s", t.Name, t.Failure)}
 		}

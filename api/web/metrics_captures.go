@@ -6,6 +6,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/internal/capture"
 )
 
 // captureCollector reports the captured tables of the replicated state.
@@ -13,7 +14,7 @@ type captureCollector struct {
 	node Node
 	now  func() time.Time
 
-	awaiting, age, stillServed, failed, published *prometheus.Desc
+	awaiting, age, stillServed, failed, published, behind *prometheus.Desc
 }
 
 func newCaptureCollector(node Node, now func() time.Time) *captureCollector {
@@ -27,12 +28,14 @@ func newCaptureCollector(node Node, now func() time.Time) *captureCollector {
 		stillServed: d("removed_features", "Features that the waiting capture lacks, and that are still served."),
 		failed:      d("failed", "1 while the table cannot be read, or its newest capture has failed."),
 		published:   d("published_timestamp_seconds", "Unix time at which the published capture was published."),
+		behind: prometheus.NewDesc("honua_gitops_capture_behind_seconds", "How long the table has been behind its database, and why; absent if it is not.",
+			[]string{"environment", "table", "reason"}, nil),
 	}
 }
 
 // Describe sends the descriptions.
 func (c *captureCollector) Describe(out chan<- *prometheus.Desc) {
-	for _, d := range []*prometheus.Desc{c.awaiting, c.age, c.stillServed, c.failed, c.published} {
+	for _, d := range []*prometheus.Desc{c.awaiting, c.age, c.stillServed, c.failed, c.published, c.behind} {
 		out <- d
 	}
 }
@@ -63,6 +66,9 @@ func (c *captureCollector) table(out chan<- prometheus.Metric, state *fsm.State,
 	gauge(out, c.age, age, t.Environment, t.Name)
 	gauge(out, c.stillServed, removed, t.Environment, t.Name)
 	gauge(out, c.failed, truth(t.Failure != "" || t.Failed != ""), t.Environment, t.Name)
+	if lag := capture.LagOf(state, t); lag.Reason != "" {
+		gauge(out, c.behind, max(0, c.now().Sub(moment(lag.Since)).Seconds()), t.Environment, t.Name, lag.Reason)
+	}
 	if published := state.Capture(t.Published()); published != nil {
 		gauge(out, c.published, float64(published.PublishedAt)/1000, t.Environment, t.Name)
 	}

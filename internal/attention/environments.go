@@ -24,6 +24,10 @@ type Environment struct {
 	UnrestoredControls []string
 	// Notices are about the waiting deployments.
 	Notices []health.Finding
+	// OutdatedTables are behind their database, or serve a capture from before an erasure.
+	OutdatedTables []*pb.CapturedTable
+	// UncapturedSources are the data sources whose key capture is not in effect.
+	UncapturedSources []string
 
 	// explained means that an entry of a node already says why the environment is degraded.
 	explained bool
@@ -36,7 +40,7 @@ type environmentRule func(Environment) []health.Finding
 func environmentRules() []environmentRule {
 	return []environmentRule{
 		failedRollback, reexposedData, weakerPolicy, dataProblems, pollError, poorHealth, rowFindings, failedCaptures,
-		keptPrivate, unlistedChanges, paused, failedDeployment, closedGates, onHold, notices, planning,
+		pendingErasures, uncapturedSources, laggingTables, keptPrivate, unlistedChanges, paused, failedDeployment, closedGates, onHold, notices, planning,
 	}
 }
 

@@ -17,6 +17,9 @@ type Choice struct {
 	// Captures lacks the tables that have to be captured first.
 	Captures map[string]*fsm.Capture
 
+	// Unchecked names those of them whose published capture serves once it has passed the version's new checks.
+	Unchecked []string
+
 	environment string
 	// states have the captures among which it was made, the present one first.
 	states []*fsm.State
@@ -79,7 +82,12 @@ func ForDeployment(versions *planning.Versions, state *fsm.State, d *fsm.Deploym
 		record := state.CapturedTable(d.Environment, t.Name)
 		published := state.Capture(record.Published())
 		// The published capture may be from a time when the layers showed more, and have rows that were hidden and then deleted.
-		if now := Named(c.active, t.Name); now != nil && t.showsMoreThan(now.scope()) {
+		now := Named(c.active, t.Name)
+		if now != nil && t.showsMoreThan(now.scope()) {
+			published = nil
+		}
+		if now != nil && t.addsChecksTo(now) && record.CheckedFor != d.ID && t.ServedBy(published) {
+			c.Unchecked = append(c.Unchecked, t.Name)
 			published = nil
 		}
 		c.choose(t, published, ownCapture(state, record, d.ID))
@@ -139,14 +147,16 @@ func forRollback(versions *planning.Versions, state *fsm.State, env *fsm.Environ
 	if len(c.Tables) > 0 { // restrictions are expensive, and most versions need none for this
 		c.Tables = tablesOf(next.Model.Restricted(versions.RestrictionsAfterRollback(state, env, target.Digest)), kept)
 	}
+	if err := c.loadActive(versions); err != nil {
+		return c, err
+	}
 	for _, t := range c.Tables {
 		candidates := slices.DeleteFunc(publishedCaptures(state, env.Name, t.Name), func(earlier *fsm.Capture) bool {
 			return failed != "" && earlier.DeploymentID == failed
 		})
 		c.choose(t, append(candidates, ownCapture(state, state.CapturedTable(env.Name, t.Name), target.ID))...)
 	}
-	err = c.loadActive(versions)
-	return c, err
+	return c, nil
 }
 
 // ForRestore chooses for the active version of an environment in a backup: a present capture if one serves, and otherwise one
@@ -168,6 +178,9 @@ func ForRestore(versions *planning.Versions, state, saved *fsm.State, env *fsm.E
 		}
 		return present(layer)
 	})
+	if err := c.loadActive(versions); err != nil {
+		return c, err
+	}
 	for _, t := range c.Tables {
 		fromBackup := slices.DeleteFunc(publishedCaptures(saved, env.Name, t.Name), func(earlier *fsm.Capture) bool {
 			known := state.Capture(earlier.ID)
@@ -176,8 +189,7 @@ func ForRestore(versions *planning.Versions, state, saved *fsm.State, env *fsm.E
 		})
 		c.choose(t, append(publishedCaptures(state, env.Name, t.Name), fromBackup...)...)
 	}
-	err = c.loadActive(versions)
-	return c, err
+	return c, nil
 }
 
 func newChoice(environment string, states ...*fsm.State) Choice {
@@ -185,6 +197,7 @@ func newChoice(environment string, states ...*fsm.State) Choice {
 }
 
 func (c *Choice) choose(t *Table, candidates ...*fsm.Capture) {
+	candidates = c.withoutErased(t, candidates)
 	if at := slices.IndexFunc(candidates, t.ServedBy); at >= 0 {
 		c.Captures[t.Name] = candidates[at]
 	}

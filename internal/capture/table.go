@@ -135,3 +135,15 @@ func (t *Table) Predecessors(active []*Table) (names []string) {
 	}
 	return names
 }
+
+// addsChecksTo reports whether a layer has a check of its rows that it lacks in another version of the table.
+func (t *Table) addsChecksTo(before *Table) bool {
+	for _, layer := range t.Layers {
+		_, old := TableOf([]*Table{before}, layer.ID)
+		isNew := func(check catalog.Check) bool { return check.Fresh == nil && (old == nil || !old.HasCheck(check)) }
+		if slices.ContainsFunc(layer.Checks, isNew) {
+			return true
+		}
+	}
+	return false
+}

@@ -11,6 +11,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/honua-io/honua-gitops/internal/fileformat"
 	"github.com/honua-io/honua-gitops/internal/platform/durable"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
@@ -48,6 +49,31 @@ func (c *Cache) Prune(keep []Kept, removed func(sha256 string) bool) error {
 		err = errors.Join(err, durable.SyncDirectory(c.config.Directory))
 	}
 	return err
+}
+
+// EvictCaptures revokes the indexes of the captures that are not retained, and ends their imports. The next Prune deletes
+// them. Unlike a removed file, such a capture may be imported again.
+func (c *Cache) EvictCaptures(retained func(sha256 string) bool) {
+	isErased := func(e *entry) bool {
+		return e.spec.Type == fileformat.Capture && e.spec.has(func(hash string) bool { return !retained(hash) })
+	}
+	var ends []<-chan struct{}
+	c.mu.Lock()
+	for _, e := range c.entries {
+		if e.building() && isErased(e) {
+			e.cancel(errRemoved)
+			ends = append(ends, e.done)
+		}
+	}
+	c.mu.Unlock()
+	for _, done := range ends {
+		<-done
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	evict := func(e *entry) bool { return isErased(e) && e.evict(true, false) }
+	maps.DeleteFunc(c.entries, func(_ string, e *entry) bool { return evict(e) })
+	c.retired = slices.DeleteFunc(c.retired, evict)
 }
 
 // evictUnused drops the entries that Prune does not retain, and returns the files to delete. Deleting a large file takes

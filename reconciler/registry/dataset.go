@@ -157,3 +157,10 @@ func (r *Registry) Prune(keep []*catalog.Model, removed func(sha256 string) bool
 	}
 	return r.config.Importer.Prune(kept, removed)
 }
+
+// EvictCaptures gives up the indexes of the captures that are not retained, even if they are in use. Prune deletes them.
+func (r *Registry) EvictCaptures(retained func(sha256 string) bool) {
+	if importer, ok := r.config.Importer.(interface{ EvictCaptures(func(string) bool) }); ok {
+		importer.EvictCaptures(retained)
+	}
+}

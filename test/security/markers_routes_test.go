@@ -73,7 +73,7 @@ const (
 		RemoveDataFile CreateToken RevokeToken ApplySettings TestNotification RetryNotification SkipNotification RenewSession EndSession Join
 		GetPeerState Propose GetReadIndex Remove GetStateHash Transfer RaiseFormat ChangeKeyring Stage Verify GetNodeStatus InspectDrift FetchBlob
 		ConfirmLeaderLoss EndorseCandidate Leave
-		TakeCaptures ApproveCapture RejectCapture RollbackCapture RemoveEnvironment`
+		TakeCaptures ApproveCapture RejectCapture RollbackCapture EraseCaptures RemoveEnvironment`
 )
 
 // everyMethod returns the methods of all services, and fails for one that the lists above lack.

@@ -20,6 +20,11 @@ type CapturedTable struct {
 	Failure      string   `json:"failure"`
 	LastReadAt   *Time    `json:"lastReadAt"`
 	LaggingNodes []string `json:"laggingNodes"`
+	// BehindReason is locked, failed, waiting, rejected or rolled_back if the table is behind its database.
+	BehindReason string `json:"behindReason,omitempty"`
+	BehindSince  *Time  `json:"behindSince,omitempty"`
+	// ErasurePending means that the published capture was read before an erasure.
+	ErasurePending bool `json:"erasurePending,omitempty"`
 }
 
 // Capture is one copy of the rows of a table.
@@ -110,6 +115,7 @@ func NewCapturedTable(t *pb.CapturedTable) CapturedTable {
 		AfterRejection: t.GetAfterRejection(),
 		Published:      NewCapture(t.GetPublished()), Waiting: NewCapture(t.GetWaiting()), Failed: NewCapture(t.GetFailed()),
 		Failure: t.GetFailure(), LastReadAt: moment(t.GetLastReadAt()), LaggingNodes: texts(t.GetLaggingNodes()),
+		BehindReason: t.GetBehindReason(), BehindSince: moment(t.GetBehindSince()), ErasurePending: t.GetErasurePending(),
 	}
 }
 

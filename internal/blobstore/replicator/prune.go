@@ -14,6 +14,9 @@ const reservationGrace = 5 * time.Minute
 // up.
 func (r *Replicator) Prune() error { return r.prune(reservationGrace) }
 
+// PruneNow is Prune without the grace for files that were reserved recently.
+func (r *Replicator) PruneNow() error { return r.prune(0) }
+
 func (r *Replicator) prune(grace time.Duration) error {
 	recent, served := r.recentlyReserved(grace), sync.OnceValue(r.config.Served)
 	if !r.config.Ephemeral && r.blobs.HasOnly(r.retained) { // as after nearly every entry of the log

@@ -48,6 +48,8 @@ type version struct {
 	legacy bool
 	// renamed gives the data source another id.
 	renamed bool
+	// check is a check of both layers, as JSON, or "".
+	check string
 }
 
 func (v version) source() string {
@@ -64,6 +66,9 @@ func (v version) files() []catalog.File {
 	}
 	if v.limits != "" {
 		keys += `, "changeLimits": ` + v.limits
+	}
+	if v.check != "" {
+		keys += `, "checks": [` + v.check + "]"
 	}
 	layer := func(id string) string {
 		return fmt.Sprintf(`{"id": %q, "title": "%[2]d", "datasource": %[4]q, "table": %[1]q, "geometryColumn": "geom", "geometryType": "Point",

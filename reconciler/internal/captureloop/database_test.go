@@ -51,6 +51,8 @@ type database struct {
 	// files has the rows of each file that was written, and unfiltered whether a layer without a filter asked for it.
 	files      map[string][]row
 	unfiltered map[string]bool
+	// readNumbers has for each file the number of the last read of its table that gave it.
+	readNumbers map[string]int
 	// onRead is told of each read, and may be nil.
 	onRead func(layer *catalog.Layer)
 }
@@ -58,7 +60,7 @@ type database struct {
 func newDatabase() *database {
 	return &database{
 		tables: map[string][]row{"a": places(100), "b": places(100)}, reads: map[string]int{},
-		files: map[string][]row{}, unfiltered: map[string]bool{},
+		files: map[string][]row{}, unfiltered: map[string]bool{}, readNumbers: map[string]int{},
 	}
 }
 
@@ -82,6 +84,11 @@ func (d *database) rows(table string) (rows []row) {
 func (d *database) readsOf(table string) (count int) {
 	d.locked(func() { count = d.reads[table] })
 	return count
+}
+
+func (d *database) readNumber(hash string) (number int) {
+	d.locked(func() { number = d.readNumbers[hash] })
+	return number
 }
 
 func (d *database) file(hash string) (rows []row, unfiltered bool) {
@@ -119,6 +126,7 @@ func (d *database) Capture(_ context.Context, request capturefile.Request, to io
 	}
 	hash := hex.EncodeToString(sum.Sum(nil))
 	d.files[hash] = slices.Clone(rows)
+	d.readNumbers[hash] = d.reads[layer.Table]
 	d.unfiltered[hash] = d.unfiltered[hash] || layer.Filter == ""
 	return capturefile.Result{Header: header, Rows: uint64(len(rows)), Definition: "digest of " + d.definition}, nil
 }

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/internal/capture"
 )
 
 // dueReason says why a table is read, or why it is not.
@@ -59,7 +60,7 @@ func (t *target) replicated(state *fsm.State) tableState {
 		record:    record,
 		published: state.Capture(record.Published()),
 		waiting:   state.Capture(record.Waiting),
-		paused:    state.Environment(t.environment).Pause != nil || state.Meta().Freeze != nil || state.Settings().DryRun,
+		paused:    capture.Paused(state, t.environment),
 		older:     servesOlderCapture(state, record),
 	}
 }

@@ -13,7 +13,6 @@ import (
 	"github.com/honua-io/honua-gitops/internal/capture"
 	"github.com/honua-io/honua-gitops/internal/dataset/reader/capturefile"
 	"github.com/honua-io/honua-gitops/internal/geo"
-	"github.com/honua-io/honua-gitops/internal/syntax/connstring"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 	"github.com/honua-io/honua-gitops/reconciler/registry/compare"
 )
@@ -33,6 +32,12 @@ type rowSet struct {
 	misfits []string
 }
 
+// rowsOf returns the rows of a retained capture.
+func rowsOf(c *fsm.Capture) rowSet {
+	scope := capture.ScopeOf(c)
+	return rowSet{file: capture.FileOf(c), header: scope.Header, definition: scope.Definition, count: c.Rows}
+}
+
 // errMisfit discards the file of a table that does not fit its layers.
 var errMisfit = errors.New("the table does not fit its layers")
 
@@ -40,7 +45,15 @@ var errMisfit = errors.New("the table does not fit its layers")
 var errUnrested = errors.New("the table has not rested")
 
 // read reads a table, and records the result. It returns a settling if that has to be confirmed by another read.
+// It cancels a read that does not count as one, so that the next step decides anew.
 func (t *tenure) read(ctx context.Context, r *reading) (*settling, error) {
+	kept, err := t.keepPublished(ctx, r.target)
+	if kept {
+		r.cancel()
+	}
+	if kept || err != nil {
+		return nil, err
+	}
 	lease := t.config.Files.Blobs().Lease()
 	defer lease.Release()
 	rows, err := t.copyTable(ctx, r.target, lease)
@@ -54,8 +67,14 @@ func (t *tenure) read(ctx context.Context, r *reading) (*settling, error) {
 	if errors.Is(err, errUnrested) {
 		return r.settling.restart(rows, t.config.Now()), nil
 	}
-	waitsForLock := errors.Is(err, registry.ErrLocked) && !r.failLock
-	if err != nil && ctx.Err() == nil && !waitsForLock {
+	refusal := fsm.AsRefusal(err)
+	switch {
+	case err == nil || ctx.Err() != nil:
+	case refusal != nil && refusal.Reason == fsm.ReasonErased:
+		r.cancel()
+	case errors.Is(err, registry.ErrLocked) && !r.failLock:
+		t.recordLock(ctx, r)
+	default:
 		t.recordFailure(ctx, r, err)
 	}
 	return nil, err
@@ -99,14 +118,11 @@ func (r *reading) needsRest(rows rowSet, now time.Time) bool {
 
 // copyTable writes the rows of a table to this node's disk, where the lease keeps them.
 func (t *tenure) copyTable(ctx context.Context, on *target, lease *blobstore.Lease) (rowSet, error) {
-	known, _ := t.databases.LoadOrStore(connstring.Digest(on.Source.ConnectionString), make(chan struct{}, 1))
-	turn := known.(chan struct{})
-	select {
-	case turn <- struct{}{}:
-		defer func() { <-turn }()
-	case <-ctx.Done():
-		return rowSet{}, ctx.Err()
+	endTurn, err := t.awaitTurn(ctx, on.Source.ConnectionString)
+	if err != nil {
+		return rowSet{}, err
 	}
+	defer endTurn()
 	live := on.Live(on.environment)
 	layers, release := compare.Bind(ctx, t.config.Comparer.Registry, live, live.Services[0].Layers)
 	defer release()
@@ -147,6 +163,7 @@ func (t *tenure) copyTable(ctx context.Context, on *target, lease *blobstore.Lea
 // active, so that the comparison can leave out the rows which those hide.
 func (t *target) request(state *fsm.State) capturefile.Request {
 	request := capturefile.Request{Layers: t.Layers, Key: capture.ScopeOf(state.Capture(t.record(state).Published())).Header.Key}
+	request.IDProperties = t.Limited()
 	for _, layer := range t.Layers {
 		if live := state.LayerRows(t.environment, layer.ID); request.Key == "" && live != nil && live.KeyTable == layer.Table {
 			request.Key = live.Key

@@ -9,6 +9,7 @@ import (
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/fsm/bundle"
 	"github.com/honua-io/honua-gitops/internal/capture"
+	"github.com/honua-io/honua-gitops/internal/format"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -34,13 +35,12 @@ func (t *tenure) record(ctx context.Context, r *reading, rows rowSet) (err error
 
 func (t *tenure) recordOnce(ctx context.Context, state *fsm.State, on *target, r *reading, rows rowSet) error {
 	record := on.record(state)
-	request := r.request
 	m := &pb.CreateCapture{
-		Fence: on.fence(state), Request: request, DeploymentId: on.owner, Sha256: rows.file.SHA256, Size: rows.file.Size,
+		Fence: on.fence(state), Request: r.request, Ordinal: r.ordinal, DeploymentId: on.owner, Sha256: rows.file.SHA256, Size: rows.file.Size,
 		Rows: rows.count, Scope: on.Scope(rows.header, rows.definition), TakenMs: rows.taken.UnixMilli(), Voters: t.config.Voters(),
 	}
 	if known := t.knownCapture(state, on, m, rows.definition); known != nil {
-		return t.recordKnown(ctx, state, on, request, known)
+		return t.recordKnown(ctx, state, on, m, known)
 	}
 	if len(rows.misfits) == 0 && record.Waiting == "" && record.Failed == "" { // the nodes fetch it while it is compared
 		if err := t.reserve(ctx, on, rows); err != nil {
@@ -53,7 +53,7 @@ func (t *tenure) recordOnce(ctx context.Context, state *fsm.State, on *target, r
 		return err
 	}
 	if obstacle := state.CaptureObstacle(m, t.config.Now().UnixMilli()); obstacle != nil {
-		return t.recordKnown(ctx, state, on, request, obstacle)
+		return t.recordKnown(ctx, state, on, m, obstacle)
 	}
 	failed := len(m.GetComparison().GetProblems()) > 0
 	needsPerson := failed || state.CaptureNeedsApproval(on.environment, on.Name, m.GetComparison())
@@ -92,15 +92,21 @@ func (t *tenure) knownCapture(state *fsm.State, on *target, m *pb.CreateCapture,
 	return state.CaptureObstacle(m, t.config.Now().UnixMilli())
 }
 
-// recordKnown records a read without new rows, if it answers a request, or ends a wait, a rejection or a finding.
-func (t *tenure) recordKnown(ctx context.Context, state *fsm.State, on *target, request uint64, known *fsm.Capture) error {
+// recordKnown records a read without new rows, if it answers a request, renews an erased capture, or ends a wait, a lag or a finding.
+func (t *tenure) recordKnown(ctx context.Context, state *fsm.State, on *target, read *pb.CreateCapture, known *fsm.Capture) error {
 	record := on.record(state)
 	endsWait := known.ID == record.Published() && (state.Capture(record.Waiting).Scheduled() || record.Rejected != "")
 	endsFinding := record.Failure != "" || record.AnswerError != "" || (record.Failed != "" && record.Failed != known.ID)
-	if request == 0 && !endsWait && !endsFinding {
+	endsLag := record.LockedSince != 0 || (known.ID == record.Published() && known.RollbackTo != "" && record.ReadAt <= known.PublishedAt)
+	renews := state.Erased(known)
+	if read.GetRequest() == 0 && !endsWait && !endsFinding && !endsLag && !renews {
 		return nil
 	}
-	m := &pb.RecordRead{Fence: on.fence(state), Request: request, CaptureId: known.ID}
+	m := &pb.RecordRead{Fence: on.fence(state), Request: read.GetRequest(), CaptureId: known.ID}
+	if renews {
+		m.TakenMs = read.GetTakenMs()
+		m.Ordinal = read.GetOrdinal()
+	}
 	return t.propose(ctx, &pb.Payload{Command: &pb.Payload_RecordRead{RecordRead: m}})
 }
 
@@ -119,6 +125,18 @@ func (t *tenure) recordFailure(ctx context.Context, r *reading, cause error) {
 	}
 	if err := t.propose(ctx, &pb.Payload{Command: &pb.Payload_RecordRead{RecordRead: m}}); err != nil {
 		t.config.Logger.DebugContext(ctx, "a failed read was not recorded", "table", on.Name, "error", err) // the next one is
+	}
+}
+
+// recordLock says that a table is locked, once two reads in a row have met a lock. Most locks are shorter.
+func (t *tenure) recordLock(ctx context.Context, r *reading) {
+	state := t.config.Store.State()
+	if !r.wasLocked || !state.FormatEnabled(format.LockedTables) || r.target.record(state).LockedSince != 0 || t.refreshed(state, r.target) == nil {
+		return
+	}
+	m := &pb.RecordRead{Fence: r.target.fence(state), Locked: true}
+	if err := t.propose(ctx, &pb.Payload{Command: &pb.Payload_RecordRead{RecordRead: m}}); err != nil {
+		t.config.Logger.DebugContext(ctx, "a lock was not recorded", "table", r.target.Name, "error", err) // the next read does that
 	}
 }
 

@@ -39,6 +39,8 @@ type model struct {
 	limits   limitModel
 	// displaced has, by table, the capture in whose place the last activation put an earlier one.
 	displaced map[string]*fsm.Capture
+	// erasedReads has, by table, the number of reads before its last erasure.
+	erasedReads map[string]int
 	// approved has the serials of the versions that were ever allowed to start.
 	approved sync.Map
 }
@@ -58,7 +60,10 @@ func (m *model) observe(before, after *fsm.State, payload *pb.Payload, who strin
 		m.rollbacks[result.Message] = true
 	case payload.GetRejectCapture() != nil && !m.rollbacks[result.Message]:
 		m.rejected[strings.TrimPrefix(after.Capture(result.Message).Table, "db:")] = true
-	case payload.GetRecordRead() != nil:
+	case payload.GetEraseCaptures() != nil:
+		name := payload.GetEraseCaptures().GetLayer()
+		m.erasedReads[name] = m.db.readsOf(name)
+	case payload.GetRecordRead().GetCaptureId() != "":
 		table := payload.GetRecordRead().GetFence().GetTable()
 		if payload.GetRecordRead().GetCaptureId() == after.CapturedTable(production, table).Published() {
 			delete(m.rejected, strings.TrimPrefix(table, "db:"))
@@ -75,6 +80,7 @@ func (m *model) observe(before, after *fsm.State, payload *pb.Payload, who strin
 	}
 	for _, name := range tableNames() {
 		m.checkTable(before, after, name, payload.GetRestoreBackup() != nil)
+		m.checkErasure(before, after, name)
 	}
 	m.checkSettings(before.Environment(production), after, payload)
 	m.followLimits(before.Environment(production), after, payload)
@@ -134,6 +140,18 @@ func (m *model) checkTable(before, after *fsm.State, name string, restored bool)
 		filtered := m.activeVersion(before).filtered
 		m.checkHarmless(name, now.ID, visible(oldRows, filtered), visible(rows, filtered))
 		m.rejected[name] = m.rejected[name] && now.DeploymentID != ""
+	}
+}
+
+// checkErasure checks that rows which were read before an erasure are kept only while they are served, and gain no audience.
+func (m *model) checkErasure(before, after *fsm.State, name string) {
+	served := before.CapturedTable(production, "db:"+name).Published()
+	showsMore := m.activeVersion(before).filtered && !m.activeVersion(after).filtered
+	for c := range after.Captures(production, "db:"+name) {
+		stays := c.ID == served && c.ID == after.CapturedTable(production, c.Table).Published() && !showsMore
+		if c.Retained && m.db.readNumber(c.SHA256) <= m.erasedReads[name] && !stays {
+			m.fail("I30: capture %s of table %s outlasts an erasure", c.ID, name)
+		}
 	}
 }
 
@@ -213,13 +231,13 @@ type simulation struct {
 	backups [][]byte
 }
 
-// I27 to I30: random loads, decisions, limits, deployments, rollbacks, restores and lost leaders.
+// I27 to I30: random loads, decisions, limits, deployments, erasures, rollbacks, restores and lost leaders.
 func TestCapturesAgainstModel(t *testing.T) {
 	seed.Run(t, 12, func(t *testing.T, random *rand.Rand) {
 		inCluster(t, func(c *cluster) {
 			m := &model{
 				cluster: c, approvers: map[string][]string{}, rollbacks: map[string]bool{}, published: map[string]bool{}, afterRollback: map[string]bool{},
-				rejected: map[string]bool{}, displaced: map[string]*fsm.Capture{},
+				rejected: map[string]bool{}, displaced: map[string]*fsm.Capture{}, erasedReads: map[string]int{},
 			}
 			c.mu.Lock()
 			c.observe = m.observe
@@ -262,6 +280,11 @@ func (s *simulation) step() {
 			s.ask("ann", &pb.RollbackCaptureCommand{Environment: production, Table: "db:" + name, Reason: "wrong"})
 		},
 		s.commitRandom,
+		func() {
+			if s.table(name) != nil && s.random.IntN(3) == 0 {
+				s.erase(name)
+			}
+		},
 		s.decideDeployment,
 		s.disturb,
 	)()

@@ -22,6 +22,8 @@ type target struct {
 	active []*capture.Table
 	// definition identifies what a comparison depends on, beside the table's published capture and the policy.
 	definition string
+	// unchecked means that the published capture serves the version if it passes its new checks.
+	unchecked bool
 }
 
 // tableTargets are the versions that need one table. At least one is set.
@@ -87,6 +89,7 @@ func findTargets(versions *planning.Versions, state *fsm.State, env *fsm.Environ
 		}
 		if needsCapture {
 			found[at].upcoming = newOwnedTarget(state, env.Name, table, owner, active)
+			found[at].upcoming.unchecked = slices.Contains(choice.Unchecked, table.Name)
 		}
 	}
 	return found, err

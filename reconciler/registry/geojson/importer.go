@@ -48,6 +48,11 @@ func (d *Driver) Prune(keep []registry.Dataset, removed func(sha256 string) bool
 	return d.indexes().Prune(kept, removed)
 }
 
+// EvictCaptures gives up the indexes of the captures that are not retained.
+func (d *Driver) EvictCaptures(retained func(sha256 string) bool) {
+	d.indexes().EvictCaptures(retained)
+}
+
 // indexes returns the cache of the configuration, or else one in memory that goes when its user does.
 func (d *Driver) indexes() *dataset.Cache {
 	if d.config.Indexes != nil {

@@ -204,6 +204,7 @@ func (r *captureRead) chooseColumns(ctx context.Context, q rowQuerier, layers []
 	t := r.table
 	types := map[string][]string{} // the property types of each column
 	natural := slices.Clone(request.Optional)
+	r.header.All = slices.ContainsFunc(layers, func(layer *catalog.Layer) bool { return len(layer.Properties) == 0 })
 	for i, layer := range layers {
 		p, err := t.newPlan(layer)
 		if err != nil {
@@ -213,6 +214,9 @@ func (r *captureRead) chooseColumns(ctx context.Context, q rowQuerier, layers []
 			r.header.Key = p.id.name
 		}
 		r.addID(p)
+		if request.IDProperties && !r.header.All {
+			natural = append(natural, p.id.name)
+		}
 		var skipped *unconvertible
 		if r.skipped != nil {
 			skipped = r.skipped[i]
@@ -220,7 +224,6 @@ func (r *captureRead) chooseColumns(ctx context.Context, q rowQuerier, layers []
 		if err := r.addGeometry(ctx, q, p, skipped); err != nil {
 			return err
 		}
-		r.header.All = r.header.All || len(layer.Properties) == 0
 		for _, shown := range p.properties {
 			types[shown.column.name] = append(types[shown.column.name], shown.declared)
 		}

@@ -208,7 +208,8 @@ func (r *tour) administration() {
 		{"id": "production-20251023-143022", "commit": "abcdef0123", "state": "Completed", "startedAt": "2025-10-23T14:30:22Z"}]}`), 0o600))
 	r.ok("environment import", history)
 
-	// Without --async, the command waits for every node.
+	// Without --dry-run and --async, these commands wait for every node.
+	r.ok("capture erase", "places", "-e", production, "--reason", "test", "--dry-run")
 	r.ok("data remove", strings.Repeat("ab", 32), "--reason", "test", "--async")
 }
 

@@ -34,7 +34,8 @@ import { count, number, riskOf, word } from '../text.js';
  * @property {string[]} [approvalReasons]
  * @property {number} [requiredApprovers]
  * @property {{approver: string, comment?: string}[]} [approvals]
- * @typedef {{name: string, layers?: string[], published?: Capture, waiting?: Capture, failed?: Capture, failure?: string}} CapturedTable
+ * @typedef {{name: string, layers?: string[], published?: Capture, waiting?: Capture, failed?: Capture, failure?: string,
+ *   behindReason?: string, behindSince?: string}} CapturedTable
  * @typedef {(key: unknown, read: () => Promise<unknown>, redraw: () => void) => {value?: any, error?: Error & {status: number}}} Loader
  * @typedef {{name: string, capturedTables?: number, heldTables?: CapturedTable[]}} Environment
  */
@@ -107,9 +108,10 @@ export function capturedTables(redraw) {
     const rows = tables.map((t) => {
       const held = t.waiting ?? t.failed;
       return [t.name, t.layers?.join(', '), t.published && [link(t.published), ', ', when(t.published.publishedAt)],
-        t.failure ?? (held && [captureBadge(held), ' ', link(held)])];
+        t.failure ?? (held && [captureBadge(held), ' ', link(held)]),
+        t.behindReason && [`${t.behindReason.replace('_', ' ')}, `, when(t.behindSince)]];
     });
-    return section('Captured tables', table(['Table', 'Layers', 'Published', 'Held back'], rows, answer.error?.message ?? 'Reading …'));
+    return section('Captured tables', table(['Table', 'Layers', 'Published', 'Held back', 'Behind the database'], rows, answer.error?.message ?? 'Reading …'));
   };
 }
 

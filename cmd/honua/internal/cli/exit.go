@@ -32,6 +32,8 @@ var (
 	ErrReported = errors.New("failed")
 	// ErrTimeout means that the outcome for which a command waits did not come in time.
 	ErrTimeout = errors.New("timed out")
+	// ErrUnfinished means that the outcome depends on something for which the command does not wait.
+	ErrUnfinished = errors.New("not finished")
 )
 
 // exitRow pairs an error with its exit code.
@@ -47,6 +49,7 @@ func exitRows() []exitRow {
 		{client.ErrNoLeader, ExitNoLeader},
 		{client.ErrUndecided, ExitUnknown},
 		{ErrTimeout, ExitTimeout},
+		{ErrUnfinished, ExitTimeout},
 		{client.ErrTimeout, ExitTimeout},
 		{context.DeadlineExceeded, ExitTimeout},
 		{client.ErrUnreachable, ExitError},

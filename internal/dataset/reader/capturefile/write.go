@@ -20,6 +20,8 @@ type Request struct {
 	Key string
 	// Optional are further columns, which are left out if the table lacks them.
 	Optional []string
+	// IDProperties also stores each id column as a property, so that a later filter can withdraw a feature without a new read.
+	IDProperties bool
 	// SkipUnconvertible stores no geometry for the rows that cannot be converted to WGS 84. Finding them takes more reads.
 	SkipUnconvertible bool
 }

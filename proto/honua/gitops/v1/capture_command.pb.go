@@ -282,7 +282,9 @@ type CreateCapture struct {
 	TakenMs    int64              `protobuf:"varint,8,opt,name=taken_ms,json=takenMs,proto3" json:"taken_ms,omitempty"`
 	Comparison *CaptureComparison `protobuf:"bytes,9,opt,name=comparison,proto3" json:"comparison,omitempty"`
 	// A majority of these has to hold the file (I20).
-	Voters        []string `protobuf:"bytes,10,rep,name=voters,proto3" json:"voters,omitempty"`
+	Voters []string `protobuf:"bytes,10,rep,name=voters,proto3" json:"voters,omitempty"`
+	// From format 8 on: the newest ordinal in the state when the read began. It tells whether that was before an erasure.
+	Ordinal       uint64 `protobuf:"varint,11,opt,name=ordinal,proto3" json:"ordinal,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -387,6 +389,13 @@ func (x *CreateCapture) GetVoters() []string {
 	return nil
 }
 
+func (x *CreateCapture) GetOrdinal() uint64 {
+	if x != nil {
+		return x.Ordinal
+	}
+	return 0
+}
+
 // RecordRead records a read that produced no new capture.
 type RecordRead struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
@@ -395,10 +404,17 @@ type RecordRead struct {
 	// The capture that has the same rows, or that keeps these from being proposed.
 	CaptureId string `protobuf:"bytes,3,opt,name=capture_id,json=captureId,proto3" json:"capture_id,omitempty"`
 	// Why the read failed, and whether the one before it failed too.
-	Error         string `protobuf:"bytes,4,opt,name=error,proto3" json:"error,omitempty"`
-	Repeated      bool   `protobuf:"varint,5,opt,name=repeated,proto3" json:"repeated,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Error    string `protobuf:"bytes,4,opt,name=error,proto3" json:"error,omitempty"`
+	Repeated bool   `protobuf:"varint,5,opt,name=repeated,proto3" json:"repeated,omitempty"`
+	// From format 8 on: as in CreateCapture. They renew a published capture from before an erasure.
+	TakenMs int64  `protobuf:"varint,6,opt,name=taken_ms,json=takenMs,proto3" json:"taken_ms,omitempty"`
+	Ordinal uint64 `protobuf:"varint,7,opt,name=ordinal,proto3" json:"ordinal,omitempty"`
+	// From format 8 on: the read met a lock, and is tried again.
+	Locked bool `protobuf:"varint,8,opt,name=locked,proto3" json:"locked,omitempty"`
+	// From format 8 on: no read was needed, because the published capture passes the new checks of this deployment.
+	PassesChecksOf string `protobuf:"bytes,9,opt,name=passes_checks_of,json=passesChecksOf,proto3" json:"passes_checks_of,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *RecordRead) Reset() {
@@ -464,6 +480,34 @@ func (x *RecordRead) GetRepeated() bool {
 		return x.Repeated
 	}
 	return false
+}
+
+func (x *RecordRead) GetTakenMs() int64 {
+	if x != nil {
+		return x.TakenMs
+	}
+	return 0
+}
+
+func (x *RecordRead) GetOrdinal() uint64 {
+	if x != nil {
+		return x.Ordinal
+	}
+	return 0
+}
+
+func (x *RecordRead) GetLocked() bool {
+	if x != nil {
+		return x.Locked
+	}
+	return false
+}
+
+func (x *RecordRead) GetPassesChecksOf() string {
+	if x != nil {
+		return x.PassesChecksOf
+	}
+	return ""
 }
 
 // RecompareCapture replaces the comparison of the waiting capture.
@@ -896,6 +940,77 @@ func (x *RollbackCaptureCommand) GetToId() string {
 	return ""
 }
 
+// EraseCapturesCommand forgets the captures of some tables. It exists from format 8 on.
+type EraseCapturesCommand struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// What the caller named, for the audit.
+	Environment string `protobuf:"bytes,1,opt,name=environment,proto3" json:"environment,omitempty"`
+	Layer       string `protobuf:"bytes,2,opt,name=layer,proto3" json:"layer,omitempty"`
+	Reason      string `protobuf:"bytes,3,opt,name=reason,proto3" json:"reason,omitempty"`
+	// Each is a table, an at sign, and the digest of its database.
+	Origins       []string `protobuf:"bytes,4,rep,name=origins,proto3" json:"origins,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *EraseCapturesCommand) Reset() {
+	*x = EraseCapturesCommand{}
+	mi := &file_honua_gitops_v1_capture_command_proto_msgTypes[11]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *EraseCapturesCommand) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*EraseCapturesCommand) ProtoMessage() {}
+
+func (x *EraseCapturesCommand) ProtoReflect() protoreflect.Message {
+	mi := &file_honua_gitops_v1_capture_command_proto_msgTypes[11]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use EraseCapturesCommand.ProtoReflect.Descriptor instead.
+func (*EraseCapturesCommand) Descriptor() ([]byte, []int) {
+	return file_honua_gitops_v1_capture_command_proto_rawDescGZIP(), []int{11}
+}
+
+func (x *EraseCapturesCommand) GetEnvironment() string {
+	if x != nil {
+		return x.Environment
+	}
+	return ""
+}
+
+func (x *EraseCapturesCommand) GetLayer() string {
+	if x != nil {
+		return x.Layer
+	}
+	return ""
+}
+
+func (x *EraseCapturesCommand) GetReason() string {
+	if x != nil {
+		return x.Reason
+	}
+	return ""
+}
+
+func (x *EraseCapturesCommand) GetOrigins() []string {
+	if x != nil {
+		return x.Origins
+	}
+	return nil
+}
+
 // CaptureUse says how a version that is being activated reads one table.
 type CaptureUse struct {
 	state       protoimpl.MessageState `protogen:"open.v1"`
@@ -916,7 +1031,7 @@ type CaptureUse struct {
 
 func (x *CaptureUse) Reset() {
 	*x = CaptureUse{}
-	mi := &file_honua_gitops_v1_capture_command_proto_msgTypes[11]
+	mi := &file_honua_gitops_v1_capture_command_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -928,7 +1043,7 @@ func (x *CaptureUse) String() string {
 func (*CaptureUse) ProtoMessage() {}
 
 func (x *CaptureUse) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_capture_command_proto_msgTypes[11]
+	mi := &file_honua_gitops_v1_capture_command_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -941,7 +1056,7 @@ func (x *CaptureUse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CaptureUse.ProtoReflect.Descriptor instead.
 func (*CaptureUse) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_capture_command_proto_rawDescGZIP(), []int{11}
+	return file_honua_gitops_v1_capture_command_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *CaptureUse) GetEnvironment() string {
@@ -1030,7 +1145,7 @@ const file_honua_gitops_v1_capture_command_proto_rawDesc = "" +
 	"\alimited\x18\f \x01(\bR\alimited\x12\x16\n" +
 	"\x06counts\x18\r \x01(\fR\x06counts\x12\x16\n" +
 	"\x06advice\x18\x0e \x01(\tR\x06advice\x12\"\n" +
-	"\fpredecessors\x18\x0f \x03(\tR\fpredecessors\"\xd0\x02\n" +
+	"\fpredecessors\x18\x0f \x03(\tR\fpredecessors\"\xea\x02\n" +
 	"\rCreateCapture\x123\n" +
 	"\x05fence\x18\x01 \x01(\v2\x1d.honua.gitops.v1.CaptureFenceR\x05fence\x12\x18\n" +
 	"\arequest\x18\x02 \x01(\x04R\arequest\x12#\n" +
@@ -1044,7 +1159,8 @@ const file_honua_gitops_v1_capture_command_proto_rawDesc = "" +
 	"comparison\x18\t \x01(\v2\".honua.gitops.v1.CaptureComparisonR\n" +
 	"comparison\x12\x16\n" +
 	"\x06voters\x18\n" +
-	" \x03(\tR\x06voters\"\xac\x01\n" +
+	" \x03(\tR\x06voters\x12\x18\n" +
+	"\aordinal\x18\v \x01(\x04R\aordinal\"\xa3\x02\n" +
 	"\n" +
 	"RecordRead\x123\n" +
 	"\x05fence\x18\x01 \x01(\v2\x1d.honua.gitops.v1.CaptureFenceR\x05fence\x12\x18\n" +
@@ -1052,7 +1168,11 @@ const file_honua_gitops_v1_capture_command_proto_rawDesc = "" +
 	"\n" +
 	"capture_id\x18\x03 \x01(\tR\tcaptureId\x12\x14\n" +
 	"\x05error\x18\x04 \x01(\tR\x05error\x12\x1a\n" +
-	"\brepeated\x18\x05 \x01(\bR\brepeated\"\x8b\x01\n" +
+	"\brepeated\x18\x05 \x01(\bR\brepeated\x12\x19\n" +
+	"\btaken_ms\x18\x06 \x01(\x03R\atakenMs\x12\x18\n" +
+	"\aordinal\x18\a \x01(\x04R\aordinal\x12\x16\n" +
+	"\x06locked\x18\b \x01(\bR\x06locked\x12(\n" +
+	"\x10passes_checks_of\x18\t \x01(\tR\x0epassesChecksOf\"\x8b\x01\n" +
 	"\x10RecompareCapture\x123\n" +
 	"\x05fence\x18\x01 \x01(\v2\x1d.honua.gitops.v1.CaptureFenceR\x05fence\x12B\n" +
 	"\n" +
@@ -1087,7 +1207,12 @@ const file_honua_gitops_v1_capture_command_proto_rawDesc = "" +
 	"\x05table\x18\x02 \x01(\tR\x05table\x12\x16\n" +
 	"\x06reason\x18\x03 \x01(\tR\x06reason\x12\x17\n" +
 	"\afrom_id\x18\x04 \x01(\tR\x06fromId\x12\x13\n" +
-	"\x05to_id\x18\x05 \x01(\tR\x04toId\"\xff\x01\n" +
+	"\x05to_id\x18\x05 \x01(\tR\x04toId\"\x80\x01\n" +
+	"\x14EraseCapturesCommand\x12 \n" +
+	"\venvironment\x18\x01 \x01(\tR\venvironment\x12\x14\n" +
+	"\x05layer\x18\x02 \x01(\tR\x05layer\x12\x16\n" +
+	"\x06reason\x18\x03 \x01(\tR\x06reason\x12\x18\n" +
+	"\aorigins\x18\x04 \x03(\tR\aorigins\"\xff\x01\n" +
 	"\n" +
 	"CaptureUse\x12 \n" +
 	"\venvironment\x18\x01 \x01(\tR\venvironment\x12\x14\n" +
@@ -1112,7 +1237,7 @@ func file_honua_gitops_v1_capture_command_proto_rawDescGZIP() []byte {
 	return file_honua_gitops_v1_capture_command_proto_rawDescData
 }
 
-var file_honua_gitops_v1_capture_command_proto_msgTypes = make([]protoimpl.MessageInfo, 12)
+var file_honua_gitops_v1_capture_command_proto_msgTypes = make([]protoimpl.MessageInfo, 13)
 var file_honua_gitops_v1_capture_command_proto_goTypes = []any{
 	(*CaptureFence)(nil),           // 0: honua.gitops.v1.CaptureFence
 	(*CaptureComparison)(nil),      // 1: honua.gitops.v1.CaptureComparison
@@ -1125,7 +1250,8 @@ var file_honua_gitops_v1_capture_command_proto_goTypes = []any{
 	(*ApproveCaptureCommand)(nil),  // 8: honua.gitops.v1.ApproveCaptureCommand
 	(*RejectCaptureCommand)(nil),   // 9: honua.gitops.v1.RejectCaptureCommand
 	(*RollbackCaptureCommand)(nil), // 10: honua.gitops.v1.RollbackCaptureCommand
-	(*CaptureUse)(nil),             // 11: honua.gitops.v1.CaptureUse
+	(*EraseCapturesCommand)(nil),   // 11: honua.gitops.v1.EraseCapturesCommand
+	(*CaptureUse)(nil),             // 12: honua.gitops.v1.CaptureUse
 }
 var file_honua_gitops_v1_capture_command_proto_depIdxs = []int32{
 	0, // 0: honua.gitops.v1.CreateCapture.fence:type_name -> honua.gitops.v1.CaptureFence
@@ -1152,7 +1278,7 @@ func file_honua_gitops_v1_capture_command_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_honua_gitops_v1_capture_command_proto_rawDesc), len(file_honua_gitops_v1_capture_command_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   12,
+			NumMessages:   13,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -65,9 +65,11 @@ type ListDataFilesResponse struct {
 	Bytes        int64  `protobuf:"varint,3,opt,name=bytes,proto3" json:"bytes,omitempty"`
 	AppliedIndex uint64 `protobuf:"varint,4,opt,name=applied_index,json=appliedIndex,proto3" json:"applied_index,omitempty"`
 	// The nodes that still have files which were removed, or do not answer.
-	Remains       []*RemovedDataPlaces `protobuf:"bytes,5,rep,name=remains,proto3" json:"remains,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Remains []*RemovedDataPlaces `protobuf:"bytes,5,rep,name=remains,proto3" json:"remains,omitempty"`
+	// The captures from before an erasure that are still served.
+	ErasedCaptures []*Capture `protobuf:"bytes,6,rep,name=erased_captures,json=erasedCaptures,proto3" json:"erased_captures,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *ListDataFilesResponse) Reset() {
@@ -131,6 +133,13 @@ func (x *ListDataFilesResponse) GetAppliedIndex() uint64 {
 func (x *ListDataFilesResponse) GetRemains() []*RemovedDataPlaces {
 	if x != nil {
 		return x.Remains
+	}
+	return nil
+}
+
+func (x *ListDataFilesResponse) GetErasedCaptures() []*Capture {
+	if x != nil {
+		return x.ErasedCaptures
 	}
 	return nil
 }
@@ -445,14 +454,15 @@ var File_honua_gitops_v1_data_service_proto protoreflect.FileDescriptor
 
 const file_honua_gitops_v1_data_service_proto_rawDesc = "" +
 	"\n" +
-	"\"honua/gitops/v1/data_service.proto\x12\x0fhonua.gitops.v1\"\x16\n" +
-	"\x14ListDataFilesRequest\"\xde\x01\n" +
+	"\"honua/gitops/v1/data_service.proto\x12\x0fhonua.gitops.v1\x1a\x1bhonua/gitops/v1/types.proto\"\x16\n" +
+	"\x14ListDataFilesRequest\"\xa1\x02\n" +
 	"\x15ListDataFilesResponse\x12/\n" +
 	"\x05files\x18\x01 \x03(\v2\x19.honua.gitops.v1.DataFileR\x05files\x12\x1b\n" +
 	"\tmax_bytes\x18\x02 \x01(\x03R\bmaxBytes\x12\x14\n" +
 	"\x05bytes\x18\x03 \x01(\x03R\x05bytes\x12#\n" +
 	"\rapplied_index\x18\x04 \x01(\x04R\fappliedIndex\x12<\n" +
-	"\aremains\x18\x05 \x03(\v2\".honua.gitops.v1.RemovedDataPlacesR\aremains\"Z\n" +
+	"\aremains\x18\x05 \x03(\v2\".honua.gitops.v1.RemovedDataPlacesR\aremains\x12A\n" +
+	"\x0ferased_captures\x18\x06 \x03(\v2\x18.honua.gitops.v1.CaptureR\x0eerasedCaptures\"Z\n" +
 	"\x11RemovedDataPlaces\x12\x17\n" +
 	"\anode_id\x18\x01 \x01(\tR\x06nodeId\x12\x16\n" +
 	"\x06places\x18\x02 \x03(\tR\x06places\x12\x14\n" +
@@ -503,19 +513,21 @@ var file_honua_gitops_v1_data_service_proto_goTypes = []any{
 	(*DataFile)(nil),               // 3: honua.gitops.v1.DataFile
 	(*RemoveDataFileRequest)(nil),  // 4: honua.gitops.v1.RemoveDataFileRequest
 	(*RemoveDataFileResponse)(nil), // 5: honua.gitops.v1.RemoveDataFileResponse
+	(*Capture)(nil),                // 6: honua.gitops.v1.Capture
 }
 var file_honua_gitops_v1_data_service_proto_depIdxs = []int32{
 	3, // 0: honua.gitops.v1.ListDataFilesResponse.files:type_name -> honua.gitops.v1.DataFile
 	2, // 1: honua.gitops.v1.ListDataFilesResponse.remains:type_name -> honua.gitops.v1.RemovedDataPlaces
-	0, // 2: honua.gitops.v1.DataService.ListDataFiles:input_type -> honua.gitops.v1.ListDataFilesRequest
-	4, // 3: honua.gitops.v1.DataService.RemoveDataFile:input_type -> honua.gitops.v1.RemoveDataFileRequest
-	1, // 4: honua.gitops.v1.DataService.ListDataFiles:output_type -> honua.gitops.v1.ListDataFilesResponse
-	5, // 5: honua.gitops.v1.DataService.RemoveDataFile:output_type -> honua.gitops.v1.RemoveDataFileResponse
-	4, // [4:6] is the sub-list for method output_type
-	2, // [2:4] is the sub-list for method input_type
-	2, // [2:2] is the sub-list for extension type_name
-	2, // [2:2] is the sub-list for extension extendee
-	0, // [0:2] is the sub-list for field type_name
+	6, // 2: honua.gitops.v1.ListDataFilesResponse.erased_captures:type_name -> honua.gitops.v1.Capture
+	0, // 3: honua.gitops.v1.DataService.ListDataFiles:input_type -> honua.gitops.v1.ListDataFilesRequest
+	4, // 4: honua.gitops.v1.DataService.RemoveDataFile:input_type -> honua.gitops.v1.RemoveDataFileRequest
+	1, // 5: honua.gitops.v1.DataService.ListDataFiles:output_type -> honua.gitops.v1.ListDataFilesResponse
+	5, // 6: honua.gitops.v1.DataService.RemoveDataFile:output_type -> honua.gitops.v1.RemoveDataFileResponse
+	5, // [5:7] is the sub-list for method output_type
+	3, // [3:5] is the sub-list for method input_type
+	3, // [3:3] is the sub-list for extension type_name
+	3, // [3:3] is the sub-list for extension extendee
+	0, // [0:3] is the sub-list for field type_name
 }
 
 func init() { file_honua_gitops_v1_data_service_proto_init() }
@@ -523,6 +535,7 @@ func file_honua_gitops_v1_data_service_proto_init() {
 	if File_honua_gitops_v1_data_service_proto != nil {
 		return
 	}
+	file_honua_gitops_v1_types_proto_init()
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{

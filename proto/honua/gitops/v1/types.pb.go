@@ -4227,6 +4227,11 @@ type CapturedTable struct {
 	AnswerError string   `protobuf:"bytes,16,opt,name=answer_error,json=answerError,proto3" json:"answer_error,omitempty"`
 	// Every changed capture needs approval until one is approved, or the table has the published rows again.
 	AfterRejection bool `protobuf:"varint,17,opt,name=after_rejection,json=afterRejection,proto3" json:"after_rejection,omitempty"`
+	// Why the table is behind its database: locked, failed, waiting, rejected or rolled_back. Empty if it is not known to be.
+	BehindReason string                 `protobuf:"bytes,18,opt,name=behind_reason,json=behindReason,proto3" json:"behind_reason,omitempty"`
+	BehindSince  *timestamppb.Timestamp `protobuf:"bytes,19,opt,name=behind_since,json=behindSince,proto3" json:"behind_since,omitempty"`
+	// The published capture was read before an erasure.
+	ErasurePending bool `protobuf:"varint,20,opt,name=erasure_pending,json=erasurePending,proto3" json:"erasure_pending,omitempty"`
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -4376,6 +4381,27 @@ func (x *CapturedTable) GetAnswerError() string {
 func (x *CapturedTable) GetAfterRejection() bool {
 	if x != nil {
 		return x.AfterRejection
+	}
+	return false
+}
+
+func (x *CapturedTable) GetBehindReason() string {
+	if x != nil {
+		return x.BehindReason
+	}
+	return ""
+}
+
+func (x *CapturedTable) GetBehindSince() *timestamppb.Timestamp {
+	if x != nil {
+		return x.BehindSince
+	}
+	return nil
+}
+
+func (x *CapturedTable) GetErasurePending() bool {
+	if x != nil {
+		return x.ErasurePending
 	}
 	return false
 }
@@ -5454,7 +5480,7 @@ const file_honua_gitops_v1_types_proto_rawDesc = "" +
 	"\n" +
 	"checked_at\x18\x01 \x01(\v2\x1a.google.protobuf.TimestampR\tcheckedAt\x127\n" +
 	"\bfindings\x18\x02 \x03(\v2\x1b.honua.gitops.v1.RowFindingR\bfindings\x12\x16\n" +
-	"\x06unread\x18\x03 \x03(\tR\x06unread\"\xc4\x05\n" +
+	"\x06unread\x18\x03 \x03(\tR\x06unread\"\xd1\x06\n" +
 	"\rCapturedTable\x12 \n" +
 	"\venvironment\x18\x01 \x01(\tR\venvironment\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x16\n" +
@@ -5474,7 +5500,10 @@ const file_honua_gitops_v1_types_proto_rawDesc = "" +
 	"\banswered\x18\x0e \x01(\x04R\banswered\x120\n" +
 	"\x06answer\x18\x0f \x01(\v2\x18.honua.gitops.v1.CaptureR\x06answer\x12!\n" +
 	"\fanswer_error\x18\x10 \x01(\tR\vanswerError\x12'\n" +
-	"\x0fafter_rejection\x18\x11 \x01(\bR\x0eafterRejection\"\xd2\b\n" +
+	"\x0fafter_rejection\x18\x11 \x01(\bR\x0eafterRejection\x12#\n" +
+	"\rbehind_reason\x18\x12 \x01(\tR\fbehindReason\x12=\n" +
+	"\fbehind_since\x18\x13 \x01(\v2\x1a.google.protobuf.TimestampR\vbehindSince\x12'\n" +
+	"\x0ferasure_pending\x18\x14 \x01(\bR\x0eerasurePending\"\xd2\b\n" +
 	"\aCapture\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12 \n" +
 	"\venvironment\x18\x02 \x01(\tR\venvironment\x12\x14\n" +
@@ -5728,19 +5757,20 @@ var file_honua_gitops_v1_types_proto_depIdxs = []int32{
 	48, // 73: honua.gitops.v1.CapturedTable.failed_since:type_name -> google.protobuf.Timestamp
 	48, // 74: honua.gitops.v1.CapturedTable.last_read_at:type_name -> google.protobuf.Timestamp
 	40, // 75: honua.gitops.v1.CapturedTable.answer:type_name -> honua.gitops.v1.Capture
-	6,  // 76: honua.gitops.v1.Capture.state:type_name -> honua.gitops.v1.CaptureState
-	48, // 77: honua.gitops.v1.Capture.taken_at:type_name -> google.protobuf.Timestamp
-	48, // 78: honua.gitops.v1.Capture.created_at:type_name -> google.protobuf.Timestamp
-	48, // 79: honua.gitops.v1.Capture.published_at:type_name -> google.protobuf.Timestamp
-	4,  // 80: honua.gitops.v1.Capture.risk:type_name -> honua.gitops.v1.RiskLevel
-	8,  // 81: honua.gitops.v1.Capture.approvals:type_name -> honua.gitops.v1.Approval
-	41, // 82: honua.gitops.v1.Capture.changes:type_name -> honua.gitops.v1.LayerChanges
-	47, // 83: honua.gitops.v1.LayerLimits.columns:type_name -> honua.gitops.v1.LayerLimits.ColumnsEntry
-	84, // [84:84] is the sub-list for method output_type
-	84, // [84:84] is the sub-list for method input_type
-	84, // [84:84] is the sub-list for extension type_name
-	84, // [84:84] is the sub-list for extension extendee
-	0,  // [0:84] is the sub-list for field type_name
+	48, // 76: honua.gitops.v1.CapturedTable.behind_since:type_name -> google.protobuf.Timestamp
+	6,  // 77: honua.gitops.v1.Capture.state:type_name -> honua.gitops.v1.CaptureState
+	48, // 78: honua.gitops.v1.Capture.taken_at:type_name -> google.protobuf.Timestamp
+	48, // 79: honua.gitops.v1.Capture.created_at:type_name -> google.protobuf.Timestamp
+	48, // 80: honua.gitops.v1.Capture.published_at:type_name -> google.protobuf.Timestamp
+	4,  // 81: honua.gitops.v1.Capture.risk:type_name -> honua.gitops.v1.RiskLevel
+	8,  // 82: honua.gitops.v1.Capture.approvals:type_name -> honua.gitops.v1.Approval
+	41, // 83: honua.gitops.v1.Capture.changes:type_name -> honua.gitops.v1.LayerChanges
+	47, // 84: honua.gitops.v1.LayerLimits.columns:type_name -> honua.gitops.v1.LayerLimits.ColumnsEntry
+	85, // [85:85] is the sub-list for method output_type
+	85, // [85:85] is the sub-list for method input_type
+	85, // [85:85] is the sub-list for extension type_name
+	85, // [85:85] is the sub-list for extension extendee
+	0,  // [0:85] is the sub-list for field type_name
 }
 
 func init() { file_honua_gitops_v1_types_proto_init() }

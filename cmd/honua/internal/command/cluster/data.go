@@ -2,7 +2,6 @@ package cluster
 
 import (
 	"cmp"
-	"context"
 	"fmt"
 	"io"
 	"slices"
@@ -11,7 +10,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/honua-io/honua-gitops/api/client"
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/cli"
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/terminal"
 	"github.com/honua-io/honua-gitops/cmd/honua/view"
@@ -32,14 +30,6 @@ type dataRemainsView struct {
 	NodeID string   `json:"nodeId"`
 	Places []string `json:"places"`
 	Error  string   `json:"error,omitempty"`
-}
-
-// String says in words what a node still has.
-func (r dataRemainsView) String() string {
-	if r.Error != "" {
-		return fmt.Sprintf("node %s may still have removed files: %s", r.NodeID, r.Error)
-	}
-	return fmt.Sprintf("node %s still has removed files in %s", r.NodeID, strings.Join(r.Places, ", "))
 }
 
 type dataFileView struct {
@@ -73,7 +63,7 @@ func newDataListCommand(s *cli.Session) *cobra.Command {
 			if err := s.CheckFormat(); err != nil {
 				return err
 			}
-			answer, err := listData(cmd.Context(), s)
+			answer, err := s.ListDataFiles(cmd.Context())
 			if err != nil {
 				return err
 			}
@@ -86,8 +76,8 @@ func newDataListCommand(s *cli.Session) *cobra.Command {
 				if _, err := fmt.Fprintf(w, "%s in use (GitOps.Limits.MaxDataBytes)\n", used); err != nil {
 					return err
 				}
-				for _, r := range list.Remains {
-					if _, err := fmt.Fprintln(w, terminal.Sanitize(r.String())); err != nil {
+				for _, r := range answer.GetRemains() {
+					if _, err := fmt.Fprintln(w, terminal.Sanitize(cli.DescribeRemains(r))); err != nil {
 						return err
 					}
 				}
@@ -111,14 +101,6 @@ func printDataFiles(w io.Writer, files []dataFileView) error {
 			terminal.Sanitize(strings.Join(f.Environments, ",")), fmt.Sprint(len(f.Nodes)))
 	}
 	return t.Flush()
-}
-
-func listData(ctx context.Context, s *cli.Session) (answer *pb.ListDataFilesResponse, err error) {
-	err = s.Call(ctx, func(ctx context.Context, c *client.Client) (err error) {
-		answer, err = c.DataFiles().ListDataFiles(ctx, &pb.ListDataFilesRequest{})
-		return err
-	})
-	return answer, err
 }
 
 func remainsOf(answer *pb.ListDataFilesResponse) []dataRemainsView {

@@ -5,13 +5,13 @@ import (
 	"fmt"
 	"io"
 	"slices"
-	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/honua-io/honua-gitops/api/client"
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/cli"
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/terminal"
+	"github.com/honua-io/honua-gitops/cmd/honua/view"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -22,6 +22,8 @@ type removedDataView struct {
 	Unknown bool `json:"unknown,omitempty"`
 	// Remains are the nodes that still have the file. It is empty unless the command did not wait for them.
 	Remains []dataRemainsView `json:"remains"`
+	// StillServed are the captures from before an erasure that readers still get.
+	StillServed []*view.Capture `json:"stillServed,omitempty"`
 }
 
 // notErased is what the command says of the copies that it cannot reach.
@@ -51,16 +53,15 @@ replaced first. Deployments that had the file cannot be rolled back to any more.
 				return err
 			}
 			request := &pb.RemoveDataFileRequest{RequestId: write.ID(), Sha256: args[0], Reason: write.Reason}
-			unknown := false
-			err := s.Call(cmd.Context(), func(ctx context.Context, c *client.Client) error {
-				answer, err := c.DataFiles().RemoveDataFile(ctx, request)
-				unknown = answer.GetUnknown()
+			var answer *pb.RemoveDataFileResponse
+			err := s.Call(cmd.Context(), func(ctx context.Context, c *client.Client) (err error) {
+				answer, err = c.DataFiles().RemoveDataFile(ctx, request)
 				return err
 			})
 			if err != nil {
 				return err
 			}
-			return removedData(cmd.Context(), s, args[0], write.Async, unknown)
+			return removedData(cmd.Context(), s, args[0], write.Async, answer)
 		},
 	}
 	command.Flags().StringVar(&write.Reason, "reason", "", "why the file is removed (required)")
@@ -70,66 +71,42 @@ replaced first. Deployments that had the file cannot be rolled back to any more.
 	return command
 }
 
-// erasePoll is the pause between two questions to the nodes.
-const erasePoll = 500 * time.Millisecond
-
 // removedData waits until no member has the file any more, and says what the command cannot reach.
-func removedData(ctx context.Context, s *cli.Session, hash string, async, unknown bool) error {
-	var remains []dataRemainsView
-	if !async {
-		if err := untilErased(ctx, s, hash); err != nil {
-			return err
-		}
-	} else if answer, err := listData(ctx, s); err == nil {
-		remains = remainsOf(answer)
+func removedData(ctx context.Context, s *cli.Session, hash string, async bool, removal *pb.RemoveDataFileResponse) (err error) {
+	var files *pb.ListDataFilesResponse
+	done := "the nodes take it off their disks (honua data list)"
+	if async {
+		files, _ = s.ListDataFiles(ctx) // the file is removed in any case
+	} else {
+		done = "no member of the cluster has it any more"
+		files, err = s.AwaitRemoval(ctx, "removing "+hash, removal.GetAppliedIndex())
 	}
-	return s.Print(removedDataView{SHA256: hash, Unknown: unknown, Remains: append([]dataRemainsView{}, remains...)}, func(w io.Writer) error {
-		if unknown {
+	if err != nil {
+		return err
+	}
+	shown := removedDataView{SHA256: hash, Unknown: removal.GetUnknown(), Remains: remainsOf(files)}
+	var served []string
+	for _, c := range files.GetErasedCaptures() {
+		shown.StillServed = append(shown.StillServed, view.NewCapture(c))
+		served = append(served, cli.ServedAfterErasure(c))
+	}
+	return s.Print(shown, func(w io.Writer) error {
+		if shown.Unknown {
 			return printUnknownData(ctx, s, w, hash)
 		}
-		done := "no member of the cluster has it any more"
-		if async {
-			done = "the nodes take it off their disks (honua data list)"
-		}
 		_, err := fmt.Fprintf(w, "Removed %s: it is refused from now on, and %s.\n%s", terminal.Sanitize(hash), done, notErased)
+		cli.PrintLines(w, "Earlier captures of the table are removed as soon as they are no longer served:\n", "  ", served)
 		return err
 	})
 }
 
 // printUnknownData helps to find the right hash. That of a working copy differs if Git changed its line endings.
 func printUnknownData(ctx context.Context, s *cli.Session, w io.Writer, hash string) error {
-	answer, err := listData(ctx, s)
+	answer, err := s.ListDataFiles(ctx)
 	if err != nil {
 		return err
 	}
 	fmt.Fprintf(w, "Nothing was removed: the cluster keeps no file with the SHA-256 %s. Such a file is refused from now on.\n"+
 		"A working copy may have other line endings than the commit. The cluster keeps these files:\n", terminal.Sanitize(hash))
 	return printDataFiles(w, slices.DeleteFunc(newDataView(answer).Files, func(f dataFileView) bool { return f.RemovedAt != "" }))
-}
-
-func untilErased(ctx context.Context, s *cli.Session, hash string) error {
-	bounded, cancel := context.WithTimeout(ctx, s.Flags.ForOutcome())
-	defer cancel()
-	display := s.NewProgress()
-	defer display.Close()
-	state := "the file is refused from now on"
-	for {
-		answer, err := listData(bounded, s)
-		if err == nil {
-			lines := []string{"removing " + hash}
-			for _, r := range remainsOf(answer) {
-				lines = append(lines, "  "+terminal.Sanitize(r.String()))
-			}
-			if len(lines) == 1 {
-				return nil
-			}
-			display.Show(lines)
-			state = lines[1][2:]
-		}
-		select {
-		case <-bounded.Done():
-			return cli.WatchError(ctx, s, bounded.Err(), state)
-		case <-time.After(erasePoll):
-		}
-	}
 }

@@ -19,13 +19,14 @@ import (
 
 // NewCaptureCommand returns `honua capture`.
 func NewCaptureCommand(s *cli.Session) *cobra.Command {
-	group := cli.NewGroup("capture", "Show captured tables; take, approve, reject and roll back their captures",
+	group := cli.NewGroup("capture", "Show captured tables; take, approve, reject, roll back and erase their captures",
 		newCaptureListCommand(s),
 		newCaptureShowCommand(s),
 		newCaptureTakeCommand(s),
 		newCaptureApproveCommand(s),
 		newCaptureRejectCommand(s),
 		newCaptureRollbackCommand(s),
+		newCaptureEraseCommand(s),
 	)
 	group.Aliases = []string{"captures"}
 	return group
@@ -110,6 +111,12 @@ func printCapturedTables(w io.Writer, tables []view.CapturedTable) error {
 }
 
 func captureNotes(t view.CapturedTable) (notes []string) {
+	if t.BehindReason != "" {
+		notes = append(notes, t.Table+" is behind its database since "+cli.UTC(t.BehindSince)+": "+strings.ReplaceAll(t.BehindReason, "_", " "))
+	}
+	if t.ErasurePending {
+		notes = append(notes, t.Table+": the published capture is from before an erasure")
+	}
 	if t.Waiting != nil && t.Waiting.State == "AwaitingApproval" {
 		notes = append(notes, t.Table+": "+heldBack(t.Waiting))
 	}

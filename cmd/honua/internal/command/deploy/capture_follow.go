@@ -48,7 +48,7 @@ func isMoving(c *pb.Capture) bool {
 }
 
 // followTables calls settled for each new state of an environment's tables, until that returns true.
-func followTables(ctx context.Context, s *cli.Session, environment string, settled func(context.Context, []*pb.CapturedTable) (bool, error)) error {
+func followTables(ctx context.Context, s *cli.Session, environment string, settled func(context.Context, *pb.ListCapturedTablesResponse) (bool, error)) error {
 	bounded, cancel := context.WithTimeout(ctx, s.Flags.ForOutcome())
 	defer cancel()
 	request := &pb.ListCapturedTablesRequest{Environment: environment}
@@ -56,7 +56,7 @@ func followTables(ctx context.Context, s *cli.Session, environment string, settl
 		answer, err := getCapturedTables(bounded, s, request)
 		done := false
 		if err == nil {
-			done, err = settled(bounded, answer.GetTables())
+			done, err = settled(bounded, answer)
 		}
 		switch {
 		case done:
@@ -96,18 +96,22 @@ func followTake(ctx context.Context, s *cli.Session, write *cli.WriteFlags, envi
 		}
 		return printTake(s, shown, false)
 	}
-	err := followTables(ctx, s, environment, func(_ context.Context, tables []*pb.CapturedTable) (bool, error) {
+	locked := map[string]bool{}
+	err := followTables(ctx, s, environment, func(_ context.Context, now *pb.ListCapturedTablesResponse) (bool, error) {
 		shown.Tables = shown.Tables[:0]
-		for _, t := range tables {
+		done := true
+		for _, t := range now.GetTables() {
 			if !slices.Contains(request.GetTables(), t.GetName()) {
 				continue
 			}
-			if t.GetAnswered() < request.GetRequest() || isMoving(answerOf(t)) {
-				return false, nil
+			if t.GetBehindReason() == "locked" && !locked[t.GetName()] {
+				locked[t.GetName()] = true
+				s.Warn([]string{t.GetName() + " is locked in the database; waiting for the lock to end"})
 			}
+			done = done && t.GetAnswered() >= request.GetRequest() && !isMoving(answerOf(t))
 			shown.Tables = append(shown.Tables, takenOf(t))
 		}
-		return true, nil
+		return done, nil
 	})
 	if err != nil {
 		return err
@@ -215,10 +219,10 @@ func decideCapture(ctx context.Context, s *cli.Session, write *cli.WriteFlags, c
 
 func followCapture(ctx context.Context, s *cli.Session, c *pb.Capture) (*pb.Capture, error) {
 	id, environment := c.GetId(), c.GetEnvironment()
-	err := followTables(ctx, s, environment, func(ctx context.Context, tables []*pb.CapturedTable) (bool, error) {
+	err := followTables(ctx, s, environment, func(ctx context.Context, now *pb.ListCapturedTablesResponse) (bool, error) {
 		answer, err := getCapture(ctx, s, id, cli.ReadFlags{})
 		c = answer.GetCapture()
-		waitsForOthers := slices.ContainsFunc(tables, func(t *pb.CapturedTable) bool {
+		waitsForOthers := slices.ContainsFunc(now.GetTables(), func(t *pb.CapturedTable) bool {
 			other := t.GetWaiting()
 			return c.GetDeploymentId() != "" && other.GetDeploymentId() == c.GetDeploymentId() && !isMoving(other)
 		})

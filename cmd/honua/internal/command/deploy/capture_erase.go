@@ -1,0 +1,167 @@
+package deploy
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/honua-io/honua-gitops/api/client"
+	"github.com/honua-io/honua-gitops/cmd/honua/internal/cli"
+	"github.com/honua-io/honua-gitops/cmd/honua/internal/terminal"
+	"github.com/honua-io/honua-gitops/cmd/honua/view"
+	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
+)
+
+const (
+	erasureDone = `No member of the cluster has a capture from before the erasure any more.
+This command does not reach backups, nodes that were removed, or copies in browsers, proxies and API clients.`
+	withdrawAtOnce = `
+To withdraw a row at once, even without the database, commit a filter for its layer, such as:
+  "filter": "id <> 17"`
+)
+
+// erasureView is the answer of `capture erase`.
+type erasureView struct {
+	DryRun bool          `json:"dryRun"`
+	Tables []erasedTable `json:"tables"`
+	// Removed are the hashes of the captures that are gone. In a dry run, they include those that a read may renew.
+	Removed []string `json:"removed"`
+	// StillServed are the captures from before the erasure that readers still get.
+	StillServed []*view.Capture `json:"stillServed"`
+	// OtherEnvironments have a layer of the same id that the erasure does not cover.
+	OtherEnvironments []string `json:"otherEnvironments"`
+
+	warnings []string
+}
+
+// erasedTable says what has become of one table.
+type erasedTable struct {
+	Environment string `json:"environment"`
+	Table       string `json:"table"`
+	Message     string `json:"message"`
+}
+
+func newCaptureEraseCommand(s *cli.Session) *cobra.Command {
+	var write cli.WriteFlags
+	request := &pb.EraseCapturesRequest{}
+	command := &cobra.Command{
+		Use:   "erase LAYER -e ENVIRONMENT --reason WHY",
+		Short: "Forget rows that were deleted from a layer's table",
+		Long: `Remove all earlier captures of a layer's present and former tables from every node, in every environment that captures
+the same table. Delete the rows from the database first: the tables are read again. No rollback or restore serves an
+earlier capture afterwards. The command exits with 3 while one is still served.`,
+		Example: `  honua capture erase owners -e production --reason "a request to be forgotten"`,
+		Args:    cobra.ExactArgs(1),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if err := s.CheckFormat(); err != nil {
+				return err
+			}
+			request.RequestId = write.ID()
+			request.Layer = args[0]
+			request.Reason = write.Reason
+			request.Actor = write.Approver
+			return eraseCaptures(cmd.Context(), s, request)
+		},
+	}
+	command.Flags().StringVarP(&request.Environment, "environment", "e", "", "the environment (required)")
+	command.Flags().BoolVar(&request.DryRun, "dry-run", false, "only show what would be erased")
+	cli.RequireFlag(command, "environment")
+	write.RequireReason(command)
+	write.Register(command.Flags())
+	return command
+}
+
+func eraseCaptures(ctx context.Context, s *cli.Session, request *pb.EraseCapturesRequest) error {
+	var answer *pb.EraseCapturesResponse
+	err := s.Call(ctx, func(ctx context.Context, c *client.Client) (err error) {
+		answer, err = c.Captures().EraseCaptures(ctx, request)
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	shown := &erasureView{
+		DryRun: request.GetDryRun(), Tables: []erasedTable{}, Removed: []string{}, StillServed: []*view.Capture{},
+		OtherEnvironments: append([]string{}, answer.GetOtherEnvironments()...),
+	}
+	for _, t := range answer.GetTables() {
+		shown.Tables = append(shown.Tables, erasedTable{Environment: t.GetEnvironment(), Table: t.GetName(), Message: "covered"})
+		shown.Removed = append(shown.Removed, t.GetFiles()...)
+	}
+	slices.Sort(shown.Removed)
+	shown.Removed = slices.Compact(shown.Removed)
+	if !shown.DryRun {
+		if err := shown.follow(ctx, s, answer); err != nil {
+			return err
+		}
+	}
+	if err := s.Print(shown, shown.print); err != nil {
+		return err
+	}
+	if len(shown.StillServed) > 0 {
+		return fmt.Errorf("%w: it finishes by itself when a new capture is published", cli.ErrUnfinished)
+	}
+	return nil
+}
+
+// follow waits for the reads of an erasure, and then for the nodes.
+func (v *erasureView) follow(ctx context.Context, s *cli.Session, erasure *pb.EraseCapturesResponse) error {
+	index := erasure.GetAppliedIndex()
+	err := followTables(ctx, s, "", func(_ context.Context, now *pb.ListCapturedTablesResponse) (bool, error) {
+		index = now.GetAppliedIndex()
+		for i, erased := range erasure.GetTables() {
+			at := slices.IndexFunc(now.GetTables(), func(t *pb.CapturedTable) bool {
+				return t.GetEnvironment() == erased.GetEnvironment() && t.GetName() == erased.GetName()
+			})
+			if at < 0 || !erased.GetReading() || now.GetTables()[at].GetPublished() == nil {
+				continue
+			}
+			t := now.GetTables()[at]
+			if t.GetAnswered() < erasure.GetRequest() || (isMoving(answerOf(t)) && answerOf(t).GetDeploymentId() == "") {
+				return false, nil
+			}
+			v.Tables[i].Message = takenOf(t).Message
+		}
+		return true, nil
+	})
+	if err != nil {
+		return err
+	}
+	files, err := s.AwaitRemoval(ctx, "erasing captures", index)
+	if err != nil {
+		return err
+	}
+	v.Removed = slices.DeleteFunc(v.Removed, func(hash string) bool {
+		return slices.ContainsFunc(files.GetFiles(), func(f *pb.DataFile) bool { return f.GetSha256() == hash && f.GetRemovedAtMs() == 0 })
+	})
+	for _, c := range files.GetErasedCaptures() {
+		if slices.ContainsFunc(v.Tables, func(t erasedTable) bool { return t.Environment == c.GetEnvironment() && t.Table == c.GetTable() }) {
+			v.StillServed = append(v.StillServed, view.NewCapture(c))
+			v.warnings = append(v.warnings, cli.ServedAfterErasure(c))
+		}
+	}
+	return nil
+}
+
+func (v *erasureView) print(w io.Writer) error {
+	for _, t := range v.Tables {
+		fmt.Fprintln(w, terminal.Sanitize(t.Environment+": "+t.Table+": "+t.Message))
+	}
+	title := "\nRemoved. Before you restore an older backup into a new cluster, run honua data remove there for each:\n"
+	summary := erasureDone
+	switch {
+	case v.DryRun:
+		title = "\nWould be removed, except those that still have the table's rows:\n"
+		summary = "Nothing was changed."
+	case len(v.StillServed) > 0:
+		summary = strings.Join(v.warnings, "\n") + withdrawAtOnce
+	}
+	cli.PrintLines(w, title, "  ", v.Removed)
+	cli.PrintLines(w, "\nThese environments have a layer of that id, but do not capture the same table. Erase them separately:\n", "  ", v.OtherEnvironments)
+	_, err := fmt.Fprintf(w, "\n%s\n", summary)
+	return err
+}

@@ -1,0 +1,183 @@
+package fsm
+
+import (
+	"iter"
+	"math"
+	"slices"
+	"strings"
+
+	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
+)
+
+// ReasonErased refuses rows that were read before an erasure.
+const ReasonErased = "erased"
+
+// Erased reports whether a retained capture was read before an erasure of its table. c may be nil, or from another state.
+func (s *State) Erased(c *Capture) bool { return tablesOf(s).erased(c) }
+
+func (t *tables) erased(c *Capture) bool {
+	if c == nil || !c.Retained {
+		return false
+	}
+	e := t.erasureOf(c.Table, c.Scope)
+	return e != nil && c.Taken <= e.Through
+}
+
+// erasureOf returns the erasure of the origin of some rows, or nil. It parses their scope only if the table has any.
+func (t *tables) erasureOf(name string, scope []byte) *Erasure {
+	for range t.erasures.all(originOf(name, nil)) {
+		return t.erasures.get(originOf(name, scope))
+	}
+	return nil
+}
+
+// Erasures yields the erasures, sorted by origin.
+func (s *State) Erasures() iter.Seq[*Erasure] { return tablesOf(s).erasures.all("") }
+
+// CapturesFrom returns the captures of all environments that have one of some origins. A capture without a file has no scope,
+// and counts if its table ever had one.
+func (s *State) CapturesFrom(origins []string) []*Capture { return tablesOf(s).capturesFrom(origins) }
+
+func (t *tables) capturesFrom(origins []string) (found []*Capture) {
+	isWanted := func(origin string) bool { return slices.Contains(origins, origin) }
+	for table := range t.capturedTables.all("") {
+		if !slices.ContainsFunc(t.originsOf(table), isWanted) {
+			continue
+		}
+		for capture := range t.capturesOf(table.Environment, table.Name) {
+			if capture.SHA256 != "" && (!capture.Retained || isWanted(originOf(capture.Table, capture.Scope))) {
+				found = append(found, capture)
+			}
+		}
+	}
+	return found
+}
+
+// eraseCaptures removes every capture of some origins that is not served, and asks for reads that replace or renew the
+// others (I30). Value is the number that CapturedTable.Answered reaches afterwards.
+func (c *change) eraseCaptures(command *pb.EraseCapturesCommand) (Result, error) {
+	env, err := c.environment(command.GetEnvironment())
+	if err != nil {
+		return Result{}, err
+	}
+	reason := strings.TrimSpace(command.GetReason())
+	switch {
+	case reason == "":
+		return Result{}, refuse(ClassInvalid, "no_reason", "an erasure needs a reason")
+	case len(command.GetOrigins()) == 0:
+		return Result{}, refuse(ClassInvalid, "not_captured", "an erasure needs a table")
+	}
+	c.recordErasure(command.GetOrigins(), math.MaxInt64)
+	for _, t := range c.tablesWithErasedCaptures() {
+		needsRead := c.erased(c.captures.get(t.Published())) || c.erased(c.captures.get(t.Waiting))
+		if needsRead && !c.environments.get(t.Environment).Retired {
+			c.requestRead(&t)
+		}
+		c.dropErased(&t)
+	}
+	c.audit("capture.erase", env.Name, command.GetLayer(), reason, shorten(strings.Join(command.GetOrigins(), " ")))
+	return Result{Environment: env.Name, Value: c.entry.Index}, nil
+}
+
+// eraseThroughFile erases the tables that had a data file, up to the time of its capture.
+func (c *change) eraseThroughFile(hash string) {
+	for _, capture := range slices.Collect(c.captures.all("")) {
+		if capture.SHA256 == hash {
+			c.recordErasure(c.originsOf(c.capturedTables.get(join(capture.Environment, capture.Table))), capture.Taken)
+		}
+	}
+	for _, t := range c.tablesWithErasedCaptures() {
+		c.dropErased(&t)
+	}
+}
+
+// recordErasure covers the captures of some origins that were taken up to a time, and all reads that are under way.
+func (c *change) recordErasure(origins []string, limit int64) {
+	through := min(limit, c.now())
+	var files []string
+	for _, capture := range c.capturesFrom(origins) {
+		if capture.Taken <= limit {
+			through = max(through, capture.Taken) // the clock of its leader may have been ahead
+			files = append(files, capture.SHA256)
+		}
+	}
+	ordinal := c.ordinal()
+	for _, origin := range origins {
+		c.mergeErasure(Erasure{Origin: origin, Through: through, Ordinal: ordinal, Files: union(files)})
+	}
+	c.dropBackups() // one may have the files
+}
+
+// mergeErasure stores an erasure, which never covers less than the one that it replaces.
+func (c *change) mergeErasure(e Erasure) {
+	if known := c.erasures.get(e.Origin); known != nil {
+		e.Through = max(e.Through, known.Through)
+		e.Ordinal = max(e.Ordinal, known.Ordinal)
+	}
+	e.Index = c.entry.Index
+	c.erasures.put(&e)
+}
+
+// tablesWithErasedCaptures returns copies of the tables that retain a capture from before an erasure.
+func (c *change) tablesWithErasedCaptures() (found []CapturedTable) {
+	for t := range c.capturedTables.all("") {
+		if slices.ContainsFunc(slices.Collect(c.capturesOf(t.Environment, t.Name)), c.erased) {
+			found = append(found, *t)
+		}
+	}
+	return found
+}
+
+// dropErased stores a table without its erased captures, except for the one that is served.
+func (c *change) dropErased(t *CapturedTable) {
+	if c.erased(c.captures.get(t.Waiting)) {
+		c.endCapture(t, CaptureSuperseded, "its rows were read before an erasure")
+	}
+	c.decideTable(t)
+}
+
+// readTime returns the Taken of rows, or refuses them if their read began before an erasure. It goes by the ordinal that the
+// leader knew then, so that no clock decides.
+func (c *change) readTime(name string, scope []byte, taken int64, ordinal uint64) (int64, error) {
+	e := c.erasureOf(name, scope)
+	switch {
+	case e == nil:
+		return taken, nil
+	case ordinal < e.Ordinal:
+		return 0, refuse(ClassPrecondition, ReasonErased, "the read of table %s began before an erasure", name)
+	}
+	return max(taken, e.Through+1), nil
+}
+
+// renewCapture lets the published capture outlast an erasure, because a later read has found the same rows.
+func (c *change) renewCapture(t *CapturedTable, command *pb.RecordRead) {
+	known := c.captures.get(t.Published())
+	if !c.erased(known) {
+		return
+	}
+	taken, err := c.readTime(t.Name, known.Scope, command.GetTakenMs(), command.GetOrdinal())
+	if err != nil {
+		return // the requested read follows
+	}
+	c.cleanDisksIfErased(known)
+	renewed := *known
+	renewed.Taken = taken
+	c.captures.put(&renewed)
+}
+
+// cleanDisksIfErased makes the nodes clean their disks again when an erased capture is released or renewed.
+func (c *change) cleanDisksIfErased(capture *Capture) {
+	if c.erased(capture) {
+		c.mergeErasure(*c.erasureOf(capture.Table, capture.Scope))
+	}
+}
+
+// keepErasures gives a restored state the erasures of the backup and the present ones. The files of the backup are on the
+// nodes now, so these clean their disks again.
+func (c *change) keepErasures(before *State) {
+	for _, state := range []*State{c.base, before} {
+		for e := range state.Erasures() {
+			c.mergeErasure(*e)
+		}
+	}
+}

@@ -1,0 +1,79 @@
+package fsm
+
+import (
+	"encoding/json"
+	"slices"
+	"strings"
+
+	"github.com/honua-io/honua-gitops/internal/format"
+)
+
+// CaptureOrigin names a table of a database, whichever data source reads it. database is the digest in a capture's scope.
+func CaptureOrigin(table, database string) string { return table + "@" + database }
+
+// originOf returns the origin of rows that were read for a captured table, which has its data source in its name.
+func originOf(name string, scope []byte) string {
+	var read struct {
+		Database string `json:"database"`
+	}
+	_ = json.Unmarshal(scope, &read) // without a scope, the database is unknown
+	_, table, _ := strings.Cut(name, ":")
+	return CaptureOrigin(table, read.Database)
+}
+
+// CaptureOrigins returns everything that the layers of a captured table were ever read from, sorted.
+func (s *State) CaptureOrigins(t *CapturedTable) []string { return tablesOf(s).originsOf(t) }
+
+func (t *tables) originsOf(table *CapturedTable) []string {
+	var retained []string // 0.7.0 recorded no origins
+	for capture := range t.capturesOf(table.Environment, table.Name) {
+		if capture.Retained {
+			retained = append(retained, originOf(capture.Table, capture.Scope))
+		}
+	}
+	return union(table.Origins, retained)
+}
+
+// noteOrigin remembers where new rows of a table come from, because backups outlast the records of captures.
+func (c *change) noteOrigin(t *CapturedTable, scope []byte) {
+	if c.meta.Format < format.Erasures {
+		return
+	}
+	if origin := originOf(t.Name, scope); !slices.Contains(t.Origins, origin) {
+		t.Origins = union(c.originsOf(t), []string{origin})
+	}
+}
+
+// union returns the distinct texts of some lists, sorted.
+func union(lists ...[]string) []string {
+	all := slices.Concat(lists...)
+	slices.Sort(all)
+	return slices.Compact(all)
+}
+
+// asSuccessor returns a table with the protection and the history of the tables whose layers it takes over.
+func (s *State) asSuccessor(t CapturedTable, predecessors []string) CapturedTable {
+	for _, name := range predecessors {
+		if former := s.CapturedTable(t.Environment, name); former != nil {
+			t.Origins = union(t.Origins, s.CaptureOrigins(former))
+			t.Predecessors = slices.DeleteFunc(union(t.Predecessors, former.Predecessors, []string{name}), func(n string) bool { return n == t.Name })
+		}
+	}
+	return s.withProtection(t, predecessors)
+}
+
+// moveHistory gives the records of a table's captures to the table that has taken over its layers, if there is one.
+func (c *change) moveHistory(t *CapturedTable) {
+	for successor := range c.capturedTables.all(t.Environment + "\x00") {
+		if !slices.Contains(successor.Predecessors, t.Name) {
+			continue
+		}
+		for _, known := range slices.Collect(c.capturesOf(t.Environment, t.Name)) {
+			c.releaseCapture(known)
+			moved := *c.captures.get(known.ID)
+			moved.Table = successor.Name
+			c.captures.put(&moved)
+		}
+		return
+	}
+}

@@ -1,0 +1,156 @@
+package captureloop_test
+
+import (
+	"slices"
+	"testing"
+
+	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/internal/geo"
+	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
+	"github.com/honua-io/honua-gitops/reconciler/catalog"
+)
+
+// person is the row that has to be forgotten.
+const person = 17
+
+func withoutPerson() []row {
+	return slices.DeleteFunc(places(100), func(r row) bool { return r.id == person })
+}
+
+func (c *cluster) erase(name string) fsm.Result {
+	origins := c.store.State().CaptureOrigins(c.table(name))
+	return c.ask("ann", &pb.EraseCapturesCommand{Environment: production, Layer: name, Origins: origins, Reason: "a request"})
+}
+
+// wantForgotten checks that no file of the table a has the person. The table b has to be without that row too.
+func (c *cluster) wantForgotten() {
+	c.t.Helper()
+	for f := range c.store.State().DataFiles() {
+		rows, _ := c.db.file(f.SHA256)
+		if f.RemovedAtMs == 0 && slices.ContainsFunc(rows, func(r row) bool { return r.id == person }) {
+			c.t.Errorf("I30: the cluster keeps the person in %s", f.Path)
+		}
+	}
+}
+
+func withPersonOnlyInA(t *testing.T, test func(*cluster)) {
+	t.Helper()
+	inCluster(t, func(c *cluster) {
+		c.db.load("b", withoutPerson())
+		c.deploy(version{serial: 1, capture: `{}`})
+		test(c)
+	})
+}
+
+func TestErasureOutlastsRenamesRollbacksAndRestores(t *testing.T) {
+	withPersonOnlyInA(t, func(c *cluster) {
+		backup := c.backup()
+		c.deploy(version{serial: 2, capture: `{}`, renamed: true})
+		c.deploy(version{serial: 3, capture: `{}`, renamed: true})
+		c.db.load("a", withoutPerson())
+		c.must(c.erase("a").Err())
+		c.settle()
+		c.want("a", 99, -1)
+		c.wantForgotten()
+
+		c.db.fail(geo.ErrUnavailable)
+		if c.ask("ann", &pb.RollbackCaptureCommand{Environment: production, Table: "gis:a", Reason: "wrong"}).Err() == nil {
+			t.Error("a capture from before the erasure can be rolled back to")
+		}
+		c.must(c.restore(backup).Err())
+		c.settle()
+		c.wantForgotten()
+	})
+}
+
+func TestErasureRenewsACaptureWithTheSameRows(t *testing.T) {
+	withPersonOnlyInA(t, func(c *cluster) {
+		c.loadAndTake("a", withoutPerson())
+		served := c.table("a").Published()
+		c.must(c.erase("a").Err())
+		c.settle()
+		state := c.store.State()
+		if c.table("a").Published() != served || state.Erased(state.Capture(served)) {
+			t.Errorf("capture %s was not renewed: %+v", served, c.table("a"))
+		}
+		c.wantForgotten()
+
+		c.loadAndTake("a", places(100)) // no bytes are banned
+		c.want("a", 100, -1)
+	})
+}
+
+func TestErasedCaptureIsServedUntilItsSuccessorIsApproved(t *testing.T) {
+	withPersonOnlyInA(t, func(c *cluster) {
+		c.loadAndTake("a", places(50))
+		c.db.load("a", places(10))
+		c.must(c.erase("a").Err())
+		c.settle()
+		c.want("a", 100, 10)
+		before := c.store.State()
+		if !before.Erased(before.Capture(c.table("a").Published())) {
+			t.Error("the served capture counts as renewed")
+		}
+		c.approve("a", "ann", "bob")
+		c.wantForgotten()
+		if c.store.State().DataRemovedAt() <= before.DataRemovedAt() {
+			t.Error("the nodes are not told to clean their disks again")
+		}
+	})
+}
+
+func TestReadThatBeganBeforeAnErasureIsDiscarded(t *testing.T) {
+	for name, rows := range map[string][]row{"new rows": places(101), "the served rows": places(100)} {
+		withPersonOnlyInA(t, func(c *cluster) {
+			c.db.load("a", rows)
+			reads := 0
+			c.db.onRead = func(*catalog.Layer) {
+				reads++
+				if reads == 1 { // the read has its snapshot when the row is deleted and erased
+					c.erase("a")
+				} else {
+					c.db.fail(geo.ErrUnavailable)
+				}
+			}
+			c.take("a")
+			c.settle()
+			c.want("a", 100, -1)
+			if state := c.store.State(); !state.Erased(state.Capture(c.table("a").Published())) {
+				t.Errorf("%s: the read has finished the erasure", name)
+			}
+		})
+	}
+}
+
+func TestRemovingACaptureBansOnlyItsOwnFile(t *testing.T) {
+	inCluster(t, func(c *cluster) {
+		c.deploy(version{serial: 1, capture: `{}`})
+		first := c.table("a").Published()
+		c.loadAndTake("a", places(102))
+		leaked := c.store.State().Capture(c.table("a").Published())
+		c.loadAndTake("a", places(101))
+		later := c.table("a").Published()
+		reads := c.db.readsOf("a")
+		c.must(c.ask("ann", &pb.RemoveData{Sha256: leaked.SHA256, Reason: "personal data"}).Err())
+		c.settle()
+		state := c.store.State()
+		if state.Capture(first).Retained || state.Capture(leaked.ID).Retained || state.Erased(state.Capture(later)) || c.db.readsOf("a") != reads {
+			t.Errorf("the removal keeps an earlier capture, erases a later one, or reads the table")
+		}
+		c.loadAndTake("a", places(100))
+		c.want("a", 100, -1)
+	})
+}
+
+func TestHistoryFollowsARenamedSource(t *testing.T) {
+	inCluster(t, func(c *cluster) {
+		c.deploy(version{serial: 1, capture: `{}`})
+		first := c.table("a").Published()
+		for serial := 2; serial <= 3; serial++ {
+			c.deploy(version{serial: serial, capture: `{}`, renamed: true})
+		}
+		if got := c.store.State().Capture(first); got == nil || got.Table != "gis:a" || got.Retained {
+			t.Errorf("the first capture is %+v", got)
+		}
+	})
+}

@@ -1,0 +1,103 @@
+package captureloop_test
+
+import (
+	"testing"
+	"time"
+
+	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/internal/capture"
+	"github.com/honua-io/honua-gitops/internal/geo"
+	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
+	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/reconciler/registry"
+)
+
+func TestNewCheckNeedsNoDatabaseIfThePublishedCapturePasses(t *testing.T) {
+	inCluster(t, func(c *cluster) {
+		c.deploy(version{serial: 1, capture: `{}`})
+		c.loadAndTake("a", places(10))
+		c.db.fail(geo.ErrUnavailable)
+		c.deploy(version{serial: 2, capture: `{}`, check: `{"count": {"max": 100}}`})
+		c.want("a", 100, 10)
+	})
+}
+
+func TestChangedCheckGetsItsOwnCapture(t *testing.T) {
+	inCluster(t, func(c *cluster) {
+		c.deploy(version{serial: 1, capture: `{}`, check: `{"count": {"max": 100}}`})
+		for _, name := range tableNames() {
+			c.loadAndTake(name, places(101))
+		}
+		c.want("a", 100, -1)
+		c.deploy(version{serial: 2, capture: `{}`, check: `{"count": {"min": 101}}`})
+		c.want("a", 101, -1)
+	})
+}
+
+func TestScheduledReadKeepsTheCaptureOfAPausedDeployment(t *testing.T) {
+	inCluster(t, func(c *cluster) {
+		c.deploy(version{serial: 1, filtered: true, capture: alwaysApproved})
+		c.db.load("a", places(101))
+		c.commit(version{serial: 2, capture: alwaysApproved}, false)
+		c.settle()
+		own := c.waiting("a")
+		c.must(c.ask("ann", &pb.PauseCommand{Environment: production, Reason: "until tonight"}).Err())
+		c.settle()
+		reads := c.db.readsOf("a")
+		time.Sleep(2 * time.Hour)
+		if now := c.waiting("a"); own.DeploymentID == "" || now.ID != own.ID || c.db.readsOf("a") == reads {
+			t.Errorf("the deployment had %+v, and now %+v waits", own, now)
+		}
+	})
+}
+
+func TestSlowTableHoldsUpOthersOnlyForTheCommandTimeout(t *testing.T) {
+	inCluster(t, func(c *cluster) {
+		c.deploy(version{serial: 1, capture: `{}`})
+		slow := make(chan struct{})
+		defer close(slow)
+		c.db.onRead = func(layer *catalog.Layer) {
+			if layer.Table == "a" {
+				<-slow
+			}
+		}
+		c.take("a")
+		c.settle()
+		c.loadAndTake("b", places(101))
+		c.want("b", 100, -1)
+		time.Sleep(30 * time.Second)
+		c.want("b", 101, -1)
+	})
+}
+
+func TestTableSaysWhyItIsBehind(t *testing.T) {
+	failWith := func(err error) func(*cluster) {
+		return func(c *cluster) {
+			c.db.fail(err)
+			c.take("a")
+		}
+	}
+	for reason, cause := range map[string]func(*cluster){
+		capture.LagLocked:     failWith(registry.ErrLocked),
+		capture.LagFailed:     failWith(geo.ErrUnavailable),
+		capture.LagWaiting:    func(c *cluster) { c.loadAndTake("a", places(10)) },
+		capture.LagRejected:   refusals()["after_rejection"],
+		capture.LagRolledBack: refusals()[fsm.ReasonAfterRollback],
+	} {
+		inCluster(t, func(c *cluster) {
+			c.deploy(version{serial: 1, capture: `{"every": "1h"}`})
+			start := time.Now()
+			cause(c)
+			time.Sleep(time.Minute)
+			if lag := capture.LagOf(c.store.State(), c.table("a")); lag.Reason != reason || lag.Since < start.UnixMilli() {
+				t.Errorf("got %+v, want %s", lag, reason)
+			}
+			c.db.fail(nil)
+			c.db.load("a", places(100))
+			time.Sleep(2 * time.Hour)
+			if lag := capture.LagOf(c.store.State(), c.table("a")); lag.Reason != "" {
+				t.Errorf("%s: the table has the published rows, and is behind: %+v", reason, lag)
+			}
+		})
+	}
+}
