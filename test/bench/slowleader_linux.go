@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
 	"os/exec"
 	"path/filepath"
 	"slices"
@@ -121,6 +122,9 @@ func withHonuaLeader(program string) slowLeaderSide {
 func withEtcdLeader(ctx context.Context, b *bench, measure func(int, func(context.Context) error) error) error {
 	etcd, err := exec.LookPath(etcdProgram)
 	if err != nil {
+		return err
+	}
+	if err := os.MkdirAll(b.scratch, 0o700); err != nil {
 		return err
 	}
 	peer, err := startEtcd(ctx, etcd, b.scratch)
