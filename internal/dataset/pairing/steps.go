@@ -1,6 +1,7 @@
 package pairing
 
 import (
+	"strconv"
 	"bytes"
 	"cmp"
 	"context"
@@ -18,7 +19,7 @@ const (
 	maxKeys = 3
 )
 
-// match pairs by content, and by id if that gives no more differences.
+// match pairs by content, and by id if that gives no more differences. Row numbers never separate an unchanged feature.
 func match(ctx context.Context, before, after Side, renamed []catalog.RenamedColumn, seed maphash.Seed) *matcher {
 	fresh := func() *matcher { return newMatcher(before, after, renamed, seed) }
 	m := fresh()
@@ -34,6 +35,9 @@ func match(ctx context.Context, before, after Side, renamed []catalog.RenamedCol
 	byID := fresh()
 	byID.by = catalog.MatchedByID
 	byID.pairBy(ctx, rule{key: byID.idKey})
+	if after.dialect() >= format.DialectRowNumberIDs && m.old.idsCountRows() && m.next.idsCountRows() && m.keepsUnchanged(byID) {
+		return m
+	}
 	if byContent := m.differences(byID, math.MaxInt); byID.differences(m, byContent) <= byContent {
 		return byID
 	}
@@ -168,6 +172,32 @@ func (m *matcher) unlikeness(i, j int32) float64 {
 		way = far
 	}
 	return float64(len(m.diffValues(i, j))) + way/(2*far)
+}
+
+// idsCountRows reports whether the ids are the numbers of the rows, as an export assigns them.
+func (s *side) idsCountRows() bool {
+	var expected []byte
+	for i, row := range s.Rows {
+		expected = strconv.AppendInt(expected[:0], int64(row)+1, 10)
+		if !bytes.Equal(s.id(int32(i)), expected) {
+			return false
+		}
+	}
+	return true
+}
+
+// keepsUnchanged reports whether a feature is unchanged here, but not for another matcher.
+func (m *matcher) keepsUnchanged(other *matcher) bool {
+	for i, j := range m.old.partner {
+		theirs := other.old.partner[i]
+		if j == none || j == theirs || m.pairDifferences(int32(i), j) > 0 {
+			continue
+		}
+		if theirs == none || m.pairDifferences(int32(i), theirs) > 0 {
+			return true
+		}
+	}
+	return false
 }
 
 // differences counts the geometries and values that differ, come or go, where another matcher has chosen other partners.
