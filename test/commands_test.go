@@ -80,6 +80,9 @@ func parsed() map[string][]string {
 		"it needs an issuer and a browser; test/acceptance/login_test.go signs in at one of its own": {
 			"honua login node1,node2,node3 --ca ca.pem --name production", "honua context use staging", "honua whoami",
 		},
+		"it needs a history of loads; test/system/captures types the same for its own tables": {
+			`honua capture rollback cities -e development --reason "wrong year"`, `honua capture erase owners -e production --reason "request of 12 March"`,
+		},
 		"README.md has it too, where it is typed": {"make run"},
 		"the program comes from an archive; other tests type the same": {
 			"./honua cluster snapshot inspect before-the-upgrade.snap", "./honua config check appsettings.Production.json",

@@ -103,7 +103,7 @@ func TestCaptureMetrics(t *testing.T) {
 		got[strings.TrimPrefix(f.GetName(), "honua_gitops_capture_")] = f.GetMetric()[0].GetGauge().GetValue()
 	}
 	want := map[string]float64{
-		"awaiting_approval": 1, "approval_age_seconds": 60, "removed_features": 40, "failed": 0,
+		"awaiting_approval": 1, "approval_age_seconds": 60, "removed_features": 40, "failed": 0, "behind_seconds": 60,
 		"published_timestamp_seconds": float64(admintest.Epoch.Unix() + 1),
 	}
 	if !maps.Equal(got, want) {
