@@ -167,7 +167,10 @@ func (x *exchange) layers() []*registry.Layer {
 
 // pageKey returns the key of the requested document. Senders share a document only if they see the same layers.
 func (x *exchange) pageKey() pageKey {
-	return pageKey{base: x.base, route: x.at.route, collection: x.collection, audience: strings.Join(x.view.readable, " "), login: x.view.login}
+	return pageKey{
+		base: x.base, route: x.at.route, collection: x.collection, audience: strings.Join(x.view.readable, " "), login: x.view.login,
+		language: x.locale.tag, forPage: x.locale.varies && x.isForPage(),
+	}
 }
 
 // withLogin makes the links of a landing page to the lists of layers ask for credentials, if the page itself did.
@@ -194,7 +197,7 @@ func (x *exchange) offerSignIn(data *pageData, w http.ResponseWriter, r *http.Re
 		return
 	}
 	data.Private = x.view.private
-	x.w.Header()["Vary"] = x.documents.varyByReader
+	x.setVary(x.documents.varyByReader)
 	if x.view.reader != nil || len(w.Header()["Set-Cookie"]) > 0 {
 		x.w.Header().Set("Cache-Control", noStore)
 	}

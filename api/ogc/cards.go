@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/honua-io/honua-gitops/internal/datasetinfo"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 )
 
@@ -32,6 +33,8 @@ type card struct {
 	Updated time.Time
 	// Box is the extent as west, south, east and north, or nil.
 	Box []float64
+
+	translation datasetinfo.Translation // from which its texts come
 }
 
 // collectCards describes some layers if the response is for an HTML page. The layers must be visible to the sender.
@@ -42,11 +45,11 @@ func (x *exchange) collectCards(ctx context.Context, layers ...*registry.Layer) 
 	ctx, cancel := context.WithTimeout(ctx, countPatience)
 	defer cancel()
 	for _, layer := range layers {
-		d, summary := layer.Definition(), x.summarize(ctx, layer)
+		d, summary := x.localized(layer.Definition()), x.summarize(ctx, layer)
 		_, private := x.documents.private[layer]
 		c := card{
 			ID: d.ID, Title: titleOf(d), Description: d.Description, Keywords: d.Keywords(), Private: private,
-			Geometry: geometryLabel(summary.GeometryType), Updated: updatedOf(layer),
+			Geometry: geometryLabel(summary.GeometryType), Updated: updatedOf(layer), translation: d.Info.In(x.locale.tag),
 		}
 		if summary.Count >= 0 {
 			c.Count = countText(summary.Count, "feature")

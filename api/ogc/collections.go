@@ -41,7 +41,7 @@ func (x *exchange) collections(ctx context.Context) {
 		layers, whole = matching(layers, words), false
 	}
 	if whole {
-		x.located(ctx, func() any { return collectionsDocument(x.base, layers) }, layers...)
+		x.located(ctx, func() any { return x.collectionsDocument(layers) }, layers...)
 		return
 	}
 	if !x.onlyParams("limit", "offset", searchParameter) {
@@ -60,12 +60,17 @@ func (x *exchange) collections(ctx context.Context) {
 	})
 }
 
-// matching returns the layers that have each of some lower-case words in their id, title, description or keywords.
+// matching returns the layers that have each of some lower-case words in their id, title, description or keywords, in
+// any language.
 func matching(layers []*registry.Layer, words []string) []*registry.Layer {
 	var found []*registry.Layer
 	for _, layer := range layers {
 		d := layer.Definition()
-		text := strings.ToLower(strings.Join(append([]string{d.ID, d.Title, d.Description}, d.Keywords()...), " "))
+		texts := append([]string{d.ID, d.Title, d.Description}, d.Keywords()...)
+		for _, t := range d.Info.Translations {
+			texts = slices.Concat(texts, []string{t.Title, t.Description}, t.Keywords)
+		}
+		text := strings.ToLower(strings.Join(texts, " "))
 		if !slices.ContainsFunc(words, func(word string) bool { return !strings.Contains(text, word) }) {
 			found = append(found, layer)
 		}
@@ -76,7 +81,7 @@ func matching(layers []*registry.Layer, words []string) []*registry.Layer {
 // collectionsPart returns a part of the list of layers, with links to the parts before and after it.
 func (x *exchange) collectionsPart(part []*registry.Layer, offset, limit, total int) collections {
 	from := min(offset, total)
-	document := collectionsDocument(x.base, part)
+	document := x.collectionsDocument(part)
 	document.NumberMatched = &total
 	at := func(offset int) string {
 		return string(x.params.without("f").appendWith([]byte(x.base+"/collections"), "offset", strconv.Itoa(offset)))

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/honua-io/honua-gitops/internal/geo"
+	"github.com/honua-io/honua-gitops/internal/geo/projection"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
@@ -16,14 +17,15 @@ const crs84 = "http://www.opengis.net/def/crs/OGC/1.3/CRS84"
 const epsgPrefix = "http://www.opengis.net/def/crs/EPSG/0/"
 
 // systems returns the identifiers of the reference systems in which a layer can be read: the default, the two that
-// every source knows, and the layer's own.
+// every source knows, the layer's own, and those that it adds.
 func systems(layer *catalog.Layer) []string {
 	codes := []int{geo.WGS84, geo.WebMercator}
 	if layer.SRID > 0 && !slices.Contains(codes, layer.SRID) {
 		codes = append(codes, layer.SRID)
 	}
+	additional, _ := projection.AdditionalCRS(layer)
 	list := []string{crs84}
-	for _, code := range codes {
+	for _, code := range slices.Concat(codes, additional) {
 		list = append(list, epsgPrefix+strconv.Itoa(code))
 	}
 	return list

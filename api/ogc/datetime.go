@@ -4,8 +4,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/honua-io/honua-gitops/internal/datasetinfo"
 	"github.com/honua-io/honua-gitops/internal/geo/cql"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
 // parseInterval reads the parameter datetime: one instant, or start/end, of which at most one is open (".." or empty).
@@ -59,15 +59,30 @@ func parseInstant(text string) (from, to time.Time, ok bool) {
 	return at, at, err == nil
 }
 
-// temporalProperty returns the name of the property that the parameter datetime selects by: the layer's first
-// date-time, otherwise its first date, otherwise empty.
-func temporalProperty(layer *catalog.Layer) string {
-	for _, wanted := range []string{"datetime", "date"} {
-		for _, p := range layer.Properties {
-			if p.Type == wanted {
-				return p.Name
-			}
-		}
+// during returns the conditions under which the time of a feature intersects an interval.
+func during(interval cql.During, columns datasetinfo.Time) (conditions []cql.Node) {
+	if columns.Start != "" && columns.Start == columns.End {
+		interval.Property = columns.Start
+		return []cql.Node{&interval}
+	}
+	if columns.Start != "" && !interval.To.IsZero() {
+		conditions = append(conditions, &cql.During{Property: columns.Start, To: interval.To})
+	}
+	if columns.End != "" && !interval.From.IsZero() {
+		conditions = append(conditions, &cql.During{Property: columns.End, From: interval.From})
+	}
+	return conditions
+}
+
+// timeRole returns the role of a property in the schema of a collection (OGC 23-058r1), or "".
+func timeRole(name string, columns datasetinfo.Time) string {
+	switch {
+	case name == columns.Start && columns.Start == columns.End:
+		return "primary-instant"
+	case name == columns.Start:
+		return "primary-interval-start"
+	case name == columns.End:
+		return "primary-interval-end"
 	}
 	return ""
 }

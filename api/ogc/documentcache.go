@@ -22,12 +22,13 @@ const (
 
 // documentCache holds the headers and rendered documents that are made once for a catalog.
 type documentCache struct {
-	catalog *registry.Catalog
-	digest  []string // header values, shared by all responses
-	vary    []string
-	control []string // Cache-Control of successful responses; nil for none
-	cors    cors
-	pages   *lru.Cache[pageKey, *page]
+	catalog   *registry.Catalog
+	digest    []string // header values, shared by all responses
+	vary      []string
+	control   []string // Cache-Control of successful responses; nil for none
+	cors      cors
+	languages languages
+	pages     *lru.Cache[pageKey, *page]
 
 	privacy
 	varyByReader []string
@@ -38,6 +39,9 @@ type pageKey struct {
 	base, route, collection string
 	audience                string // the services whose private layers it has
 	login                   bool
+	language                string
+	// forPage sets apart the documents of HTML pages, which may be offered in more languages.
+	forPage bool
 }
 
 // documentCacheOf returns the cache of a catalog and keeps it as the latest of the environment. A request that began before an
@@ -58,6 +62,7 @@ func (h *Handler) documentCacheOf(c *registry.Catalog, restrictions []string) *d
 	} else {
 		e.privacy = newPrivacy(c, restrictions)
 	}
+	e.languages = newLanguages(c, e.private)
 	if len(e.private) > 0 {
 		e.cors.allowAuthorization()
 	}

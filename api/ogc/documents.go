@@ -2,16 +2,18 @@ package ogc
 
 import (
 	"cmp"
+	"slices"
 	"time"
 
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 )
 
 type landing struct {
-	Title       string `json:"title"`
-	Description string `json:"description"`
-	Attribution string `json:"attribution,omitempty"`
-	Links       []link `json:"links"`
+	Title       string    `json:"title"`
+	Description string    `json:"description"`
+	Attribution string    `json:"attribution,omitempty"`
+	Contacts    []contact `json:"contacts,omitempty"`
+	Links       []link    `json:"links"`
 }
 
 type conformance struct {
@@ -32,6 +34,7 @@ type collection struct {
 	Attribution string    `json:"attribution,omitempty"`
 	License     string    `json:"license,omitempty"`
 	Keywords    []string  `json:"keywords,omitempty"`
+	Contacts    []contact `json:"contacts,omitempty"`
 	Updated     time.Time `json:"updated,omitzero"`
 	Links       []link    `json:"links"`
 	Extent      *extent   `json:"extent,omitempty"`
@@ -44,7 +47,7 @@ type collection struct {
 const gregorian = "http://www.opengis.net/def/uom/ISO-8601/0/Gregorian"
 
 type extent struct {
-	Spatial  spatial   `json:"spatial"`
+	Spatial  spatial   `json:"spatial,omitzero"`
 	Temporal *temporal `json:"temporal,omitempty"`
 }
 
@@ -58,19 +61,22 @@ type spatial struct {
 	CRS  string      `json:"crs"`
 }
 
-func landingDocument(base string, c *registry.Catalog) landing {
-	about := c.Model().About
+func (x *exchange) landingDocument() landing {
+	about, base := x.about(), x.base
+	info := about.Info.OrZero()
+	own := []link{
+		{Href: base, Rel: "self", Type: typeJSON, Title: "This document"},
+		{Href: base + "/api", Rel: "service-desc", Type: typeOpenAPI, Title: "API definition"},
+		{Href: base + "/conformance", Rel: "conformance", Type: typeJSON, Title: "Conformance classes"},
+		{Href: base + "/collections", Rel: "data", Type: typeJSON, Title: "Collections"},
+		{Href: base + "/tileMatrixSets", Rel: relTilingSchemes, Type: typeJSON, Title: "Tile matrix sets"},
+	}
 	return landing{
-		Title:       titleOfCatalog(c),
-		Description: cmp.Or(about.Description, "Features of the environment "+c.Environment()+" over OGC API - Features."),
+		Title:       x.catalogTitle(),
+		Description: cmp.Or(about.Description, "Features of the environment "+x.documents.catalog.Environment()+" over OGC API - Features."),
 		Attribution: attributionOf(about.Terms),
-		Links: append([]link{
-			{Href: base, Rel: "self", Type: typeJSON, Title: "This document"},
-			{Href: base + "/api", Rel: "service-desc", Type: typeOpenAPI, Title: "API definition"},
-			{Href: base + "/conformance", Rel: "conformance", Type: typeJSON, Title: "Conformance classes"},
-			{Href: base + "/collections", Rel: "data", Type: typeJSON, Title: "Collections"},
-			{Href: base + "/tileMatrixSets", Rel: relTilingSchemes, Type: typeJSON, Title: "Tile matrix sets"},
-		}, licenseLinks(about.Terms.License)...),
+		Contacts:    contactsOf(info.Contact),
+		Links:       slices.Concat(own, licenseLinks(about.Terms.License), publisherLinks(info.Links), x.languageLinks(base)),
 	}
 }
 
@@ -97,23 +103,35 @@ func conformanceDocument() conformance {
 	}}
 }
 
-func collectionsDocument(base string, layers []*registry.Layer) collections {
+func (x *exchange) collectionsDocument(layers []*registry.Layer) collections {
+	at := x.base + "/collections"
 	document := collections{
-		Links:       []link{{Href: base + "/collections", Rel: "self", Type: typeJSON, Title: "This document"}},
+		Links:       []link{{Href: at, Rel: "self", Type: typeJSON, Title: "This document"}},
 		Collections: make([]collection, 0, len(layers)),
 	}
+	if about := x.about(); about.Info != nil {
+		document.Links = slices.Concat(document.Links, licenseLinks(about.Terms.License), publisherLinks(about.Info.Links))
+	}
 	for _, layer := range layers {
-		document.Collections = append(document.Collections, collectionDocument(base, layer))
+		document.Collections = append(document.Collections, x.collectionDocument(layer))
 	}
 	return document
 }
 
-func collectionDocument(base string, served *registry.Layer) collection {
-	layer := served.Definition()
-	at := collectionURL(base, layer.ID)
+// collectionPage returns the document of a collection at its own URL.
+func (x *exchange) collectionPage(served *registry.Layer) collection {
+	document := x.collectionDocument(served)
+	document.Links = append(document.Links, x.languageLinks(collectionURL(x.base, document.ID))...)
+	return document
+}
+
+func (x *exchange) collectionDocument(served *registry.Layer) collection {
+	layer := x.localized(served.Definition())
+	at := collectionURL(x.base, layer.ID)
 	document := collection{
 		ID: layer.ID, Title: titleOf(layer), Description: layer.Description, Keywords: layer.Keywords(), ItemType: "feature", Updated: updatedOf(served),
 		CRS: systems(layer), StorageCRS: storageSystem(layer), Attribution: attributionOf(layer.Terms), License: layer.Terms.License.Name,
+		Contacts: contactsOf(layer.Info.Contact), Extent: extentOf(served),
 		Links: []link{
 			{Href: at, Rel: "self", Type: typeJSON, Title: "This collection"},
 			{Href: at + "/items", Rel: "items", Type: typeGeoJSON, Title: titleOf(layer)},
@@ -128,17 +146,40 @@ func collectionDocument(base string, served *registry.Layer) collection {
 			{Href: at + "/schema/feature", Rel: relDescribedBy, Type: typeSchema, Title: "Schema of a feature in GeoJSON"},
 		},
 	}
-	if box := boxOf(served); box != nil {
-		document.Extent = &extent{Spatial: spatial{BBox: [][]float64{box}, CRS: crs84}}
-		if intervals := layer.Intervals(); len(intervals) > 0 {
-			document.Extent.Temporal = &temporal{Interval: intervals, TRS: gregorian}
-		}
-	}
-	document.Links = append(document.Links, licenseLinks(layer.Terms.License)...)
-	for _, l := range layer.Links() {
-		document.Links = append(document.Links, link{Href: l.Href, Rel: l.Rel, Type: l.Type, Title: l.Title})
-	}
+	document.Links = slices.Concat(document.Links, licenseLinks(layer.Terms.License), publisherLinks(layer.Links()))
 	return document
+}
+
+// extentOf returns the known extent of a layer, or nil.
+func extentOf(layer *registry.Layer) *extent {
+	var e extent
+	box := boxOf(layer)
+	if box != nil {
+		e.Spatial = spatial{BBox: [][]float64{box}, CRS: crs84}
+	}
+	if intervals := intervalsOf(layer); len(intervals) > 0 {
+		e.Temporal = &temporal{Interval: intervals, TRS: gregorian}
+	}
+	timeAlone := e.Temporal != nil && layer.Definition().Time != nil // a layer with a filter has no box
+	if box == nil && !timeAlone {
+		return nil
+	}
+	return &e
+}
+
+// intervalsOf returns the temporal extent of a layer: the one in its configuration, otherwise that of its time columns.
+func intervalsOf(layer *registry.Layer) [][]*string {
+	from, to := layer.Period()
+	if from.IsZero() && to.IsZero() {
+		return layer.Definition().Intervals()
+	}
+	text := func(at time.Time) *string {
+		if at.IsZero() {
+			return nil
+		}
+		return new(at.Format(time.RFC3339Nano))
+	}
+	return [][]*string{{text(from), text(to)}}
 }
 
 // updatedOf returns when a layer last changed. It is zero for data outside the repository, which change without a deployment.

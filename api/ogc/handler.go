@@ -57,6 +57,7 @@ type exchange struct {
 	params      params
 	documents   *documentCache
 	view        view
+	locale      locale
 	collection  string
 	title       string          // of the collection
 	columns     map[string]bool // the properties that features have in the response; nil: all
@@ -168,6 +169,7 @@ func (x *exchange) answerFrom(ctx context.Context, catalog *registry.Catalog, ha
 	}
 	x.params = params
 	if x.authorize() {
+		x.chooseLanguage(ctx)
 		handle(ctx)
 	}
 }
@@ -178,10 +180,10 @@ func (x *exchange) dispatch(ctx context.Context) {
 	case routeCollection, routeQueryables, routeSortables, routeSchema, routeFeatureSchema, routeItems, routeItem,
 		routeTilesets, routeTileset, routeTile:
 		layer := x.view.layer
-		x.collection, x.title = layer.Definition().ID, titleOf(layer.Definition())
+		x.collection, x.title = layer.Definition().ID, titleOf(x.localized(layer.Definition()))
 		switch x.at.route {
 		case routeCollection:
-			x.located(ctx, func() any { return collectionDocument(x.base, layer) }, layer)
+			x.located(ctx, func() any { return x.collectionPage(layer) }, layer)
 			x.collectCards(ctx, layer)
 		case routeQueryables:
 			x.queryables(ctx, layer)
@@ -194,7 +196,7 @@ func (x *exchange) dispatch(ctx context.Context) {
 		case routeItem:
 			x.item(ctx, layer)
 		case routeTilesets:
-			x.page(x.h.offers.document, func() any { return tilesetsDocument(x.base, layer.Definition()) })
+			x.page(x.h.offers.document, func() any { return tilesetsDocument(x.base, x.localized(layer.Definition())) })
 		case routeTileset:
 			x.tileset(ctx, layer)
 		case routeTile:

@@ -18,6 +18,7 @@ import (
 	"time"
 
 	"github.com/honua-io/honua-gitops/api/ogc/internal/spool"
+	"github.com/honua-io/honua-gitops/internal/datasetinfo"
 	"github.com/honua-io/honua-gitops/internal/network/admission"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
@@ -168,6 +169,11 @@ type pageData struct {
 	// SignIn is where the visitor can sign in to see more, or empty. Private means that the layer is private.
 	SignIn  string
 	Private bool
+	// Info has the contact and the links of the layer, or on the landing page those of the catalog.
+	Info datasetinfo.Info
+	// StructuredData is the JSON-LD of the page, or nil.
+	StructuredData object
+	Language       pageLanguage
 }
 
 // column is the head of a table's column.
@@ -209,13 +215,23 @@ func (h *Handler) servePage(w http.ResponseWriter, r *http.Request) {
 		x.replaceByProblem(answer)
 	}
 	at, prefix := x.at, h.originOf(r).Path
+	conditions := r.URL.Query()
+	if x.locale.hasParameter {
+		conditions.Del(languageParameter)
+	}
 	data = pageData{
-		Form: data.Form, Chips: chips(r.URL.Query()), WebClosed: !about.web, Catalog: about.catalog, Terms: about.terms,
+		Info: about.info, StructuredData: x.structuredData(), Language: x.pageLanguage(r.URL.Query(), about.properties),
+		Form: data.Form, Chips: chips(conditions), WebClosed: !about.web, Catalog: about.catalog, Terms: about.terms,
 		Route: at.route, Environment: at.environment, Collection: at.collection, Layer: cmp.Or(x.title, at.collection),
 		Home: prefix + h.config.Mount + at.prefix, Inner: h.config.Mount + at.prefix,
 		Assets: prefix + h.config.Pages.Assets, BaseMap: h.config.Pages.BaseMap, Attribution: h.config.Pages.Attribution, StreetsURL: h.config.Pages.StreetsURL,
 		Cards: x.cards, Search: r.URL.Query().Get(searchParameter), Properties: about.properties, Description: cmp.Or(about.description, defaultDescription),
-		Status: answer.status, Self: prefix + withFormat(r.URL, "json"), Filter: filterOf(r.URL.Query()),
+		Status: answer.status, Self: prefix + withFormat(r.URL, "json"), Filter: filterOf(conditions),
+	}
+	if x.locale.hasParameter {
+		for i := range data.Chips {
+			data.Chips[i].Path += "&" + strings.TrimPrefix(data.Language.Query, "?")
+		}
 	}
 	if len(data.Chips) > 0 && at.route == routeItems && answer.status == http.StatusOK {
 		data.All = h.countAll(r)
@@ -249,7 +265,7 @@ func (h *Handler) servePage(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	header := w.Header()
-	for _, name := range []string{"Vary", "Honua-Digest", "Honua-Stale", "Cache-Control", "Retry-After", "Allow", "Www-Authenticate"} {
+	for _, name := range []string{"Vary", "Content-Language", "Honua-Digest", "Honua-Stale", "Cache-Control", "Retry-After", "Allow", "Www-Authenticate"} {
 		if values := answer.header.Values(name); len(values) > 0 {
 			header[name] = values
 		}
@@ -310,7 +326,7 @@ func (h *Handler) pagePolicy() string {
 
 // complete fills in the title, the breadcrumbs and the columns from the document.
 func (d *pageData) complete(query url.Values, properties []catalog.Property) {
-	d.Crumbs = []crumb{{cmp.Or(d.Catalog, defaultTitle), d.Home}}
+	d.Crumbs = []crumb{{cmp.Or(d.Catalog, defaultTitle), d.Home + d.Language.Query}}
 	collection := d.Home + "/collections/" + url.PathEscape(d.Collection)
 	switch d.Route {
 	case routeLanding:
@@ -330,15 +346,15 @@ func (d *pageData) complete(query url.Values, properties []catalog.Property) {
 	case routeMatrixSet:
 		d.Title = webMercatorQuad
 	default:
-		d.Crumbs = append(d.Crumbs, crumb{"Layers", d.Home + "/collections"})
+		d.Crumbs = append(d.Crumbs, crumb{"Layers", d.Home + "/collections" + d.Language.Query})
 		d.Title = cellText(d.Document["title"])
 		if d.Route != routeCollection {
-			d.Crumbs = append(d.Crumbs, crumb{d.Layer, collection})
+			d.Crumbs = append(d.Crumbs, crumb{d.Layer, collection + d.Language.Query})
 			d.Title = map[string]string{routeItems: d.Layer, routeQueryables: "What can be filtered by", routeSortables: "What can be sorted by",
 				routeSchema: "What features look like", routeTilesets: "Vector tiles", routeTileset: "Vector tiles", routeFeatureSchema: "What a feature looks like"}[d.Route]
 		}
 		if d.Route == routeItem {
-			d.Crumbs = append(d.Crumbs, crumb{"Features", collection + "/items"})
+			d.Crumbs = append(d.Crumbs, crumb{"Features", collection + "/items" + d.Language.ItemsQuery})
 			d.Title = featureTitle(d.Document, properties)
 		}
 	}
@@ -392,6 +408,7 @@ type layerFacts struct {
 	catalog     string             // the title of all services
 	description string             // of all services
 	terms       catalog.Terms
+	info        datasetinfo.Info
 	idColumn    string
 }
 
@@ -401,18 +418,25 @@ func (h *Handler) aboutLayer(r *http.Request) (facts layerFacts) {
 	defer refusal.body.Close()
 	x := &exchange{h: h, w: refusal, r: r.Clone(r.Context())}
 	x.r.URL.RawQuery = ""
+	if tags, given := r.URL.Query()[languageParameter]; given {
+		x.r.URL.RawQuery = url.Values{languageParameter: tags[:1]}.Encode()
+	}
 	x.resolve(r.Context(), func(ctx context.Context) {
 		facts.web = x.documents.cors.settings.Enabled && x.documents.cors.any
-		about := x.documents.catalog.Model().About
+		about := x.about()
 		facts.catalog, facts.description = about.Title, about.Description
 		if x.at.route == routeLanding {
 			facts.terms = about.Terms
+			facts.info = about.Info.OrZero()
 		}
 		layer := x.view.layer
 		if layer == nil {
 			return
 		}
-		facts.properties, facts.terms = layer.Definition().Properties, layer.Definition().Terms
+		definition := x.localized(layer.Definition())
+		facts.properties = definition.Properties
+		facts.terms = definition.Terms
+		facts.info = definition.Info
 		if x.at.route != routeCollection && x.at.route != routeItems && x.at.route != routeItem {
 			return
 		}
@@ -422,7 +446,7 @@ func (h *Handler) aboutLayer(r *http.Request) (facts layerFacts) {
 			defer cancel()
 		}
 		if description, err := layer.Describe(ctx); err == nil { // otherwise the document says what is wrong
-			facts.properties = description.Properties
+			facts.properties = x.localizedProperties(definition, description.Properties)
 			facts.idColumn = layer.Definition().IDColumn
 			if facts.idColumn == "" && !description.OwnIDs {
 				facts.idColumn = description.Key

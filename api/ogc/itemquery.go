@@ -96,10 +96,7 @@ func itemQuery(p params, layer *catalog.Layer, settings catalog.OgcSettings) (ge
 		if err != nil {
 			return q, err
 		}
-		interval.Property = temporalProperty(layer)
-		if interval.Property != "" {
-			also(&q, &interval)
-		}
+		also(&q, during(interval, geo.TimeColumns(layer, layer.Properties))...)
 	}
 	filters, err := parseFilters(p, layer)
 	if err != nil {

@@ -10,10 +10,11 @@ import (
 
 // link is a link object of the standard.
 type link struct {
-	Href  string `json:"href"`
-	Rel   string `json:"rel"`
-	Type  string `json:"type,omitempty"`
-	Title string `json:"title,omitempty"`
+	Href     string `json:"href"`
+	Rel      string `json:"rel"`
+	Type     string `json:"type,omitempty"`
+	Title    string `json:"title,omitempty"`
+	Hreflang string `json:"hreflang,omitempty"`
 }
 
 func collectionURL(base, id string) string { return base + "/collections/" + url.PathEscape(id) }
@@ -102,7 +103,7 @@ func (x *exchange) appendPageLinks(out []byte, layer *catalog.Layer, chosen form
 	if q.Offset > 0 && page.Previous == nil {
 		l.atOffset(page, q.Offset-q.Limit, "prev", chosen.mediaType, "Previous page")
 	}
-	l.addURL(collection, "collection", typeJSON, titleOf(layer))
+	l.addURL(collection, "collection", typeJSON, x.title)
 	return l.end()
 }
 

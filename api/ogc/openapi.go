@@ -3,9 +3,9 @@ package ogc
 import (
 	"maps"
 	"net/url"
+	"slices"
 
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
-	"github.com/honua-io/honua-gitops/reconciler/registry"
 )
 
 // maxDescribed is how many collections the API definition describes one by one. If there are more, one general
@@ -15,9 +15,9 @@ const maxDescribed = 200
 // object is a JSON object; its keys are written in alphabetical order.
 type object = map[string]any
 
-// apiDocument returns the OpenAPI 3.0 definition of the API for some layers of a catalog. private has all of its
-// private layers.
-func apiDocument(base string, c *registry.Catalog, layers []*registry.Layer, private map[*registry.Layer]string) any {
+// apiDocument returns the OpenAPI 3.0 definition of the API for the layers that the sender may see.
+func (x *exchange) apiDocument() any {
+	c, layers, private := x.documents.catalog, x.layers(), x.documents.private
 	settings := c.Model().Settings.Ogc
 	paths := object{
 		"/":                           get("landing", "Landing page", references("documentFormat"), reply("The landing page", "landing")),
@@ -41,7 +41,7 @@ func apiDocument(base string, c *registry.Catalog, layers []*registry.Layer, pri
 	maps.Copy(paths, tilePaths())
 	if len(layers) <= maxDescribed {
 		for _, layer := range layers {
-			definition := layer.Definition()
+			definition := x.localized(layer.Definition())
 			items := describedItems(definition)
 			if _, isPrivate := private[layer]; isPrivate {
 				operationOf(items)["security"] = securityRequirements()
@@ -50,7 +50,7 @@ func apiDocument(base string, c *registry.Catalog, layers []*registry.Layer, pri
 		}
 	}
 	info := object{
-		"title": titleOfCatalog(c), "version": c.Digest(),
+		"title": x.catalogTitle(), "version": c.Digest(),
 		"description": "OGC API - Features 1.0 (Core, GeoJSON, CRS, queryables, filters in CQL2, sorting) of the environment " + c.Environment() + ".",
 	}
 	if license := c.Model().About.Terms.License; license.Name != "" {
@@ -58,15 +58,22 @@ func apiDocument(base string, c *registry.Catalog, layers []*registry.Layer, pri
 		setText(named, "url", license.URL)
 		info["license"] = named
 	}
+	addPublisher(info, x.documents.languages.about)
+	parameters := apiParameters(settings, layers)
+	if x.documents.languages.stated() {
+		parameters[languageParameter] = query(languageParameter,
+			"Language of titles and descriptions, such as fr; the header Accept-Language decides otherwise.", object{"type": "string"})
+		addLanguageParameter(paths)
+	}
 	components := object{
-		"parameters": apiParameters(settings, layers),
+		"parameters": parameters,
 		"schemas":    apiSchemas(),
 		"responses":  object{"Problem": problemReply()},
 	}
 	document := object{
 		"openapi":    "3.0.3",
 		"info":       info,
-		"servers":    []object{{"url": base}},
+		"servers":    []object{{"url": x.base}},
 		"paths":      paths,
 		"components": components,
 	}
@@ -79,6 +86,17 @@ func apiDocument(base string, c *registry.Catalog, layers []*registry.Layer, pri
 		}
 	}
 	return document
+}
+
+// addLanguageParameter adds lang to each operation in which no property has that name.
+func addLanguageParameter(paths object) {
+	for _, path := range paths {
+		operation := operationOf(path)
+		parameters, _ := operation["parameters"].([]object)
+		if !slices.ContainsFunc(parameters, func(p object) bool { return p["name"] == languageParameter }) {
+			operation["parameters"] = append(parameters, references(languageParameter)...)
+		}
+	}
 }
 
 func securitySchemes() object {
@@ -114,6 +132,7 @@ func describedItems(layer *catalog.Layer) object {
 	for _, p := range layer.Properties {
 		schema := propertySchema(p.Type)
 		schema["nullable"] = true
+		setText(schema, "description", p.Description)
 		properties[p.Name] = schema
 	}
 	if len(layer.Properties) == 0 {

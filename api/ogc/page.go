@@ -109,13 +109,13 @@ func (x *exchange) document() any {
 	case routeConformance:
 		return conformanceDocument()
 	case routeAPI:
-		return apiDocument(x.base, x.documents.catalog, x.layers(), x.documents.private)
+		return x.apiDocument()
 	case routeMatrixSets:
 		return matrixSetsDocument(x.base)
 	case routeMatrixSet:
 		return matrixSetDocument()
 	}
-	return x.withLogin(landingDocument(x.base, x.documents.catalog))
+	return x.withLogin(x.landingDocument())
 }
 
 func (x *exchange) send(offers []format, render func() (*page, error)) {

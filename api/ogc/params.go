@@ -122,11 +122,12 @@ func (p params) appendWith(out []byte, name, value string) []byte {
 }
 
 // onlyParams answers 400 and returns false if the request has a parameter that is not among the known ones. f is always
-// allowed.
+// allowed, and so is lang in a catalog with languages.
 func (x *exchange) onlyParams(known ...string) bool {
 	var unknown []string
 	for name := range x.params.values {
-		if name != "f" && !slices.Contains(known, name) {
+		everywhere := name == "f" || (name == languageParameter && x.locale.hasParameter)
+		if !everywhere && !slices.Contains(known, name) {
 			unknown = append(unknown, fmt.Sprintf("%q", name))
 		}
 	}

@@ -43,6 +43,7 @@ func (x *exchange) problemWith(status int, detail string, links ...link) {
 	header.Set("X-Content-Type-Options", "nosniff")
 	header.Del("ETag")
 	header.Del("Content-Crs")
+	header.Del("Content-Language")
 	x.w.WriteHeader(status)
 	// This fails only if the client has closed the connection.
 	_, _ = x.w.Write(body)

@@ -20,7 +20,7 @@ func (x *exchange) queryables(ctx context.Context, layer *registry.Layer) {
 // lists the properties, because otherwise they come from the data source and can change.
 func (x *exchange) propertiesDocument(ctx context.Context, layer *registry.Layer, document func(base string, layer *catalog.Layer) object) {
 	if len(layer.Definition().Properties) > 0 {
-		x.page(x.h.offers.schema, func() any { return document(x.base, layer.Definition()) })
+		x.page(x.h.offers.schema, func() any { return document(x.base, x.localized(layer.Definition())) })
 		return
 	}
 	definition, err := x.described(ctx, layer)
@@ -28,7 +28,7 @@ func (x *exchange) propertiesDocument(ctx context.Context, layer *registry.Layer
 		x.fail(layer.Definition(), err)
 		return
 	}
-	x.send(x.h.offers.schema, func() (*page, error) { return newPage(document(x.base, definition)) })
+	x.send(x.h.offers.schema, func() (*page, error) { return newPage(document(x.base, x.localized(definition))) })
 }
 
 // queryablesDocument returns the JSON Schema of the queryables: the properties that are parameters of the collection's
@@ -51,6 +51,7 @@ func propertiesSchema(base string, layer *catalog.Layer, path string, shown []ca
 		if alias := p.Alias(); alias != "" {
 			schema["title"] = alias
 		}
+		setText(schema, "description", p.Description)
 		properties[p.Name] = schema
 	}
 	return object{

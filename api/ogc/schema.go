@@ -62,19 +62,18 @@ func (x *exchange) schema(ctx context.Context, layer *registry.Layer) {
 		return
 	}
 	x.send(x.h.offers.schema, func() (*page, error) {
+		definition, description := x.localizedDescription(layer, description)
 		if x.at.route == routeFeatureSchema {
-			return newPage(featureSchema(x.base, layer.Definition(), description))
+			return newPage(featureSchema(x.base, definition, description))
 		}
-		return newPage(schemaDocument(x.base, layer.Definition(), description))
+		return newPage(schemaDocument(x.base, definition, description))
 	})
 }
 
 // schemaDocument returns the logical schema of a collection's features: properties and geometry side by side, with their
 // roles.
 func schemaDocument(base string, layer *catalog.Layer, description *geo.Description) members {
-	shown := *layer
-	shown.Properties = description.Properties
-	instant, spatial := temporalProperty(&shown), geometryName(layer)
+	times, spatial := geo.TimeColumns(layer, description.Properties), geometryName(layer)
 	var properties members
 	identified := false
 	for i, p := range description.Properties {
@@ -86,13 +85,14 @@ func schemaDocument(base string, layer *catalog.Layer, description *geo.Descript
 		if alias := p.Alias(); alias != "" {
 			schema["title"] = alias
 		}
+		setText(schema, "description", p.Description)
 		switch {
 		case p.Name == "":
 		case p.Name == layer.IDColumn, p.Name == description.Key, "properties."+p.Name == description.Key:
 			schema["x-ogc-role"] = "id"
 			identified = true
-		case p.Name == instant:
-			schema["x-ogc-role"] = "primary-instant"
+		default:
+			setText(schema, "x-ogc-role", timeRole(p.Name, times))
 		}
 		if p.Name == spatial {
 			spatial = ""

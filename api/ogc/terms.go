@@ -6,12 +6,11 @@ import (
 	"strings"
 
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
-	"github.com/honua-io/honua-gitops/reconciler/registry"
 )
 
-// titleOfCatalog returns the title of an environment's services.
-func titleOfCatalog(c *registry.Catalog) string {
-	return cmp.Or(c.Model().About.Title, "Honua: "+c.Environment())
+// catalogTitle returns the title of an environment's services.
+func (x *exchange) catalogTitle() string {
+	return cmp.Or(x.about().Title, "Honua: "+x.documents.catalog.Environment())
 }
 
 // licenseLinks returns the link to a licence (OGC 17-069r4, /rec/core/fc-md-license), if it has an address.

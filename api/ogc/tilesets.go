@@ -90,10 +90,11 @@ func (x *exchange) tileset(ctx context.Context, layer *registry.Layer) {
 	}
 	x.documents.catalog.Locate(ctx, layer)
 	x.send(x.h.offers.tileset, func() (*page, error) {
+		definition, description := x.localizedDescription(layer, description)
 		if chosen.mediaType == typeTileJSON {
-			return newPage(tileJSON(x.base, query, layer, description))
+			return newPage(tileJSON(x.base, query, definition, description, boxOf(layer)))
 		}
-		return newPage(tilesetDocument(x.base, query, layer, description))
+		return newPage(tilesetDocument(x.base, query, definition, description, boxOf(layer)))
 	})
 }
 
@@ -104,8 +105,7 @@ type templated struct {
 	Templated bool `json:"templated"`
 }
 
-func tilesetDocument(base, query string, served *registry.Layer, description *geo.Description) object {
-	layer := served.Definition()
+func tilesetDocument(base, query string, layer *catalog.Layer, description *geo.Description, box []float64) object {
 	collection := collectionURL(base, layer.ID)
 	at := collection + "/tiles/" + webMercatorQuad
 	properties := object{}
@@ -114,6 +114,7 @@ func tilesetDocument(base, query string, served *registry.Layer, description *ge
 		if schema["type"] == nil {
 			schema["type"] = "string" // tiles contain such values as text
 		}
+		setText(schema, "description", p.Description)
 		properties[p.Name] = schema
 	}
 	content := object{
@@ -142,7 +143,7 @@ func tilesetDocument(base, query string, served *registry.Layer, description *ge
 	setText(document, "description", layer.Description)
 	setText(document, "attribution", attributionOf(layer.Terms))
 	setText(document, "license", layer.Terms.License.Name)
-	if box := boxOf(served); box != nil {
+	if box != nil {
 		document["boundingBox"] = object{"lowerLeft": box[:len(box)/2][:2], "upperRight": box[len(box)/2:][:2], "crs": crs84}
 	}
 	return document
@@ -161,8 +162,7 @@ func matrixLimits(first, last int) (limits []object) {
 
 // tileJSON returns the description of tiles that MapLibre, Leaflet and others read
 // (https://github.com/mapbox/tilejson-spec, version 3.0.0). query ends the URL of the tiles.
-func tileJSON(base, query string, served *registry.Layer, description *geo.Description) object {
-	layer := served.Definition()
+func tileJSON(base, query string, layer *catalog.Layer, description *geo.Description, box []float64) object {
 	first, last := layer.ZoomRange()
 	fields := object{}
 	for _, p := range description.Properties {
@@ -180,7 +180,7 @@ func tileJSON(base, query string, served *registry.Layer, description *geo.Descr
 	}
 	setText(document, "description", layer.Description)
 	setText(document, "attribution", creditOf(layer.Terms))
-	if box := boxOf(served); box != nil {
+	if box != nil {
 		half := len(box) / 2
 		west, east := box[0], box[half]
 		if west > east { // bounds must not cross the antimeridian (3.5)

@@ -13,7 +13,8 @@ type Set uint
 const (
 	// Labels are the texts that describe a layer to people.
 	Labels Set = 1 << iota
-	// Listing is the rest of a layer's entry in the collections: its id, service, stated extent, zoom range and unknown keys.
+	// Listing is the rest of a layer's entry in the collections: its id, service, stated extent, zoom range, time columns,
+	// additional CRSs and unknown keys.
 	Listing
 	// Access is who may read the layer.
 	Access

@@ -16,6 +16,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/honua-io/honua-gitops/internal/aspect"
+	"github.com/honua-io/honua-gitops/internal/datasetinfo"
 	"github.com/honua-io/honua-gitops/internal/planning"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
@@ -173,6 +174,12 @@ func alter(v reflect.Value) {
 		v.SetBool(!v.Bool())
 	case v.CanInt():
 		v.SetInt(v.Int() + 1)
+	case v.Type() == reflect.TypeFor[*datasetinfo.Time](): // the parser makes none without a column
+		v.Set(reflect.ValueOf(&datasetinfo.Time{Start: "day"}))
+	case v.Type() == reflect.TypeFor[datasetinfo.Info]():
+		v.Set(reflect.ValueOf(datasetinfo.Info{Contact: &datasetinfo.Contact{Name: "The town"}}))
+	case v.IsZero() && v.Type() == reflect.TypeFor[[]int]():
+		v.Set(reflect.ValueOf([]int{4258}))
 	case v.IsZero() && v.Kind() == reflect.Pointer:
 		v.Set(reflect.New(v.Type().Elem()))
 	default:

@@ -33,6 +33,7 @@ var tables = map[string][]field{
 			{name: "Name", aspect: Columns},
 			{name: "Type", aspect: Columns},
 			{name: "Extra", aspect: Listing},
+			{name: "Description", aspect: Labels},
 		}},
 		{name: "IDColumn", aspect: Shape},
 		{name: "Filter", aspect: Filter},
@@ -56,6 +57,9 @@ var tables = map[string][]field{
 		{name: "MaxZoom", aspect: Listing},
 		{name: "ChangeLimits", aspect: Limits},
 		{name: "RetainedLimits", aspect: Limits},
+		{name: "Info", aspect: Labels},
+		{name: "Time", aspect: Listing},
+		{name: "CRS", aspect: Listing},
 	},
 	"DataSource": {
 		{name: "ID", aspect: SourceName},

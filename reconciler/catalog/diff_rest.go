@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/json"
 	"maps"
+	"reflect"
 	"slices"
 	"strings"
 )
@@ -121,6 +122,11 @@ func (d *differ) files(before, after *Model) {
 		fields.extras(before.Extra[path], after.Extra[path])
 		if i := slices.IndexFunc(fields, func(c fieldChange) bool { return c.field == "catalog" }); i >= 0 && path == MetadataPath(d.plan.Environment) {
 			fields = slices.Replace(fields, i, i+1, catalogChanges(before.Extra[path]["catalog"], after.Extra[path]["catalog"])...)
+		}
+		// A new dialect reads keys of the catalog that the active version ignores.
+		written := after.Extra[path]["catalog"]
+		if written != nil && bytes.Equal(written, before.Extra[path]["catalog"]) && !reflect.DeepEqual(before.About.Info, after.About.Info) {
+			fields = append(fields, fieldChange{field: "catalog", rule: changeUnknown, detail: "the language, contact, links or translations of the catalog change"})
 		}
 		d.modified(subject{kind: KindFile, id: path, at: Position{File: path}}, fields)
 	}

@@ -33,8 +33,9 @@ func serviceFields(old, next *Service) (fields fieldList) {
 	fields.check("description", old.Description != next.Description)
 	fields.terms(old.Terms, next.Terms)
 	fields.access(old.Private, next.Private)
+	fields.info(old.Info, next.Info)
 	fields.extras(old.Extra, next.Extra)
-	return fields
+	return fields.withoutSuperseded()
 }
 
 func (d *differ) layers(before, after *Model, gains *exposureDiff) {
@@ -152,8 +153,9 @@ func (p DataPair) layerFields(columns []fieldChange) []fieldChange {
 	fields.zoomRange(old, next)
 	fields.guards(old, next)
 	fields.changeLimits(p)
+	fields.layerInfo(old, next)
 	fields.extras(old.unknown(), next.unknown())
-	return fields
+	return fields.withoutSuperseded()
 }
 
 func (l *fieldList) terms(old, next Terms) {
@@ -162,10 +164,10 @@ func (l *fieldList) terms(old, next Terms) {
 }
 
 func sameProperty(a, b Property) bool {
-	return a.Name == b.Name && a.Type == b.Type && len(changedNames(a.Extra, b.Extra)) == 0
+	return a.Name == b.Name && a.Type == b.Type && a.Description == b.Description && len(changedNames(a.Extra, b.Extra)) == 0
 }
 
-// sameButLabels is sameProperty without keywords and aliases.
+// sameButLabels is sameProperty without keywords, aliases and descriptions.
 func sameButLabels(a, b Property) bool {
 	return a.Name == b.Name && a.Type == b.Type && len(slices.DeleteFunc(changedNames(a.Extra, b.Extra), isLabel)) == 0
 }

@@ -93,7 +93,7 @@ func (p *parser) storage(v value, l *Layer) {
 		return
 	}
 	var crs value
-	for name, member := range v.fields([]string{"table", "geometryColumn", "primaryKey", "srid", "crs", "temporalColumn"}) {
+	for name, member := range v.fields([]string{"table", "geometryColumn", "primaryKey", "srid", "crs", temporalColumnKey}) {
 		switch name {
 		case "table":
 			l.Table = p.table(member)
@@ -105,7 +105,7 @@ func (p *parser) storage(v value, l *Layer) {
 			l.SRID, _ = member.integer(1, MaxSRID)
 		case "crs":
 			crs = member
-		case "temporalColumn":
+		case temporalColumnKey: // layerInfo reads it
 			l.Extra = member.store(l.Extra)
 		default:
 			p.keep(member, nil, nil)
@@ -127,7 +127,11 @@ func (p *parser) extent(v value, l *Layer) {
 	}
 	if temporal := v.get("temporal"); temporal.doc != nil {
 		l.Extra = temporal.store(l.Extra)
+		if p.describesDatasets() && len(l.Intervals()) == 0 {
+			temporal.warn(CodeNoEffect, `is left out: write it like {"interval": [["2020-01-01T00:00:00Z", null]]}`)
+		}
 	}
+	p.ignoreOthers(v, "bbox", "crs", "spatial", "temporal")
 	if spatial := v.get("spatial"); spatial.doc != nil {
 		v = spatial
 	}
@@ -164,6 +168,9 @@ func (p *parser) query(v value, l *Layer) {
 		return
 	}
 	v.refuseHidingMembers("autoFilter")
+	if p.clean() {
+		p.ignoreOthers(v, "autoFilter", "maxRecordCount")
+	}
 	if limit := v.get("maxRecordCount"); limit.doc != nil {
 		p.pageLimit(limit)
 	}
@@ -192,6 +199,9 @@ func (p *parser) serviceOgc(v value, parts *serviceParts) {
 		return
 	}
 	v.refuseHidingMembers("collectionsEnabled")
+	if p.clean() {
+		p.ignoreOthers(v, "collectionsEnabled", "itemLimit")
+	}
 	if shown := v.get("collectionsEnabled"); shown.doc != nil {
 		parts.hide(shown, shown.boolean(), "ogc.collectionsEnabled is false")
 	}

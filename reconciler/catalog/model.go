@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/honua-io/honua-gitops/internal/changelimit"
+	"github.com/honua-io/honua-gitops/internal/datasetinfo"
 )
 
 // File is one file of a bundle: a slash-separated path from the repository's root and its bytes.
@@ -46,6 +47,8 @@ type Service struct {
 	Pos                    Position
 	// Private means that the service itself says so.
 	Private bool
+	// Info has the contact of the catalog if the service states none.
+	Info datasetinfo.Info `json:",omitzero"`
 }
 
 // Layer is one collection of features.
@@ -79,12 +82,20 @@ type Layer struct {
 	ChangeLimits *changelimit.Limits `json:",omitempty"`
 	// RetainedLimits apply too, because a rollback or a restore kept them; see Model.WithLimits.
 	RetainedLimits changelimit.Set `json:",omitempty"`
+	// Info includes what the layer inherits from its service and the catalog.
+	Info datasetinfo.Info `json:",omitzero"`
+	// Time is nil if the layer names no time columns.
+	Time *datasetinfo.Time `json:",omitempty"`
+	// CRS are the EPSG codes that the layer asks for besides WGS 84, Web Mercator and its SRID.
+	CRS []int `json:",omitempty"`
 }
 
 // Property is a column that features show. Type is one of PropertyTypes.
 type Property struct {
 	Name, Type string
 	Extra      map[string]json.RawMessage
+	// Description explains the column to readers.
+	Description string `json:",omitempty"`
 }
 
 // DataSource is a database or file with the features of layers.

@@ -62,6 +62,7 @@ func (p *parser) parse(files []File, data []DataFile) Parsed {
 	p.readSettings()
 	p.readMetadata()
 	p.readAbout()
+	p.readCatalogInfo()
 	p.inheritAccess()
 	p.applyPageLimit()
 	p.checkLimits()
@@ -105,7 +106,9 @@ type parser struct {
 	parts      map[string]*serviceParts // by folded id of the service
 	limit      int                      // the least limit of pages that metadata.json has, 0 for none
 	limited    value                    // where metadata.json has this limit
-	effectless map[string]*effectless   // by folded name
+	effectless map[string]*effectless   // by folded name and reason
+
+	firstTranslations value // the first key translations that has an effect
 
 	privateServices map[string]bool // by folded id
 	enforced        value           // the setting with which Honua.Server demands credentials, if it is true
@@ -125,7 +128,7 @@ func newParser(cache *Cache, dialect Dialect, environment string) *parser {
 	return &parser{
 		cache:    cache,
 		problems: problems{dialect: dialect},
-		known:    namesOf(dialect), described: described(), inert: inert(),
+		known:    namesOf(dialect), described: described(dialect), inert: inert(),
 		parts: map[string]*serviceParts{}, effectless: map[string]*effectless{},
 		model:    &Model{Environment: environment, Settings: DefaultSettings()},
 		services: map[string]Position{},
@@ -229,10 +232,14 @@ func (p *parser) checkNames() {
 
 // extra stores an unknown property at the top of a file.
 func (p *parser) extra(v value, known []string) {
+	p.setExtra(v.doc.file, p.keep(v, p.model.Extra[v.doc.file], known))
+}
+
+func (p *parser) setExtra(file string, extra map[string]json.RawMessage) {
 	if p.model.Extra == nil {
 		p.model.Extra = map[string]map[string]json.RawMessage{}
 	}
-	p.model.Extra[v.doc.file] = p.keep(v, p.model.Extra[v.doc.file], known)
+	p.model.Extra[file] = extra
 }
 
 // clean reports whether there is no error yet. After the first error, the parser only looks for further problems and

@@ -153,6 +153,7 @@ func idOf(v value) string {
 // merge adds a later definition of the service. What was said first holds.
 func (s *Service) merge(later Service) {
 	s.Title, s.Description, s.Terms = cmp.Or(s.Title, later.Title), cmp.Or(s.Description, later.Description), s.Terms.or(later.Terms)
+	s.Info = s.Info.Or(later.Info)
 	if later.Extra != nil {
 		maps.Copy(later.Extra, s.Extra)
 		s.Extra = later.Extra

@@ -2,6 +2,7 @@ package catalog
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/honua-io/honua-gitops/internal/format"
 )
@@ -53,7 +54,11 @@ func (p *parser) readMetadata() {
 			layers = v
 		case "dataSources", "server", "include": // they were read before
 		default:
-			p.extra(v, p.known.metadata)
+			if strings.EqualFold(v.name(), "catalog") && p.describesDatasets() { // readAbout and readCatalogInfo read it
+				p.setExtra(v.doc.file, v.store(p.model.Extra[v.doc.file]))
+			} else {
+				p.extra(v, p.known.metadata)
+			}
 		}
 	}
 	if services.doc != nil {
@@ -110,9 +115,15 @@ func (p *parser) service(v value) {
 			p.serviceOgc(member, parts)
 			s.Extra = member.store(s.Extra)
 		default:
-			s.Extra = p.keep(member, s.Extra, p.known.service)
+			if p.readsKey(member, infoKeys()...) {
+				s.Extra = member.store(s.Extra)
+			} else {
+				s.Extra = p.keep(member, s.Extra, p.known.service)
+			}
 		}
 	}
+	s.Info = p.info(v, translatable{keys: []string{"properties"}}) // readers do not see the title of a service
+	dropEffective(s.Extra, s.Info)
 	if s.Title == "" && p.flat {
 		s.Title = s.ID
 	}

@@ -6,6 +6,8 @@ import (
 	"strconv"
 	"strings"
 	"unicode"
+
+	"github.com/honua-io/honua-gitops/internal/format"
 )
 
 // columnRules say how a list of properties is read.
@@ -69,6 +71,10 @@ func (p *parser) property(v value, rules columnRules) Property {
 			kind = member
 		case name == "dataType":
 			dataType = member
+		case p.describesDatasets() && member.name() == "alias":
+			property.Extra = keepLabel(member, property.Extra, kindString)
+		case p.readsKey(member, "description"):
+			property.describe(member)
 		default:
 			property.Extra = p.keep(member, property.Extra, p.known.property)
 		}
@@ -84,6 +90,18 @@ func (p *parser) property(v value, rules columnRules) Property {
 		property.Type = p.propertyType(dataType, rules.fields)
 	}
 	return property
+}
+
+// describe reads the description of a column. A value without effect is kept as in earlier dialects.
+func (p *Property) describe(v value) {
+	if v.kind() != kindNull {
+		p.Description = optionalText(v)
+	}
+	if p.Description == "" {
+		p.Extra = v.store(p.Extra)
+		return
+	}
+	v.needDialect(format.DialectDatasetInfo, "the description of a property")
 }
 
 // typeGeometry is the type of a field that is the layer's geometry, and therefore no property.

@@ -33,23 +33,38 @@ func object(names []string, types Schema, required ...string) Schema {
 // MetadataSchema describes metadata.json.
 func MetadataSchema() Schema {
 	n := namesOf(NewestDialect)
-	property := object(append(n.property, "alias"), Schema{"type": suggested(PropertyTypes()), "dataType": suggested(PropertyTypes())}, "name")
+	property := object(append(n.property, "alias", "description"), Schema{"type": suggested(PropertyTypes()), "dataType": suggested(PropertyTypes())}, "name")
 	license := Schema{"type": []string{"string", "object"}}
-	about := object([]string{"title", "description", "license", "attribution"}, Schema{"license": license})
+	about := withInfo(object([]string{"title", "description", "license", "attribution", "language"}, Schema{"license": license}), "title", "description")
 	zoom := Schema{"type": "integer", "minimum": 0, "maximum": lastZoom}
-	layer := object(append(n.layer, "keywords"), Schema{
+	layer := object(append(n.layer, "keywords", "time", "crs"), Schema{
 		"keywords":     listOf(typed("string")),
 		"geometryType": suggested(GeometryTypes()), "srid": Schema{"type": "integer", "minimum": 0, "maximum": MaxSRID},
 		"properties": listOf(property), "fields": listOf(property), "bbox": listOf(typed("number")), "enabled": typed("boolean"),
 		"storage": typed("object"), "extent": typed("object"), "query": typed("object"), "sqlView": typed("object"), "license": license,
 		"access": suggested(accessValues()), "checks": listOf(checkSchema()), expectedChangesKey: listOf(Schema{"enum": SignCodes()}),
 		"minZoom": zoom, "maxZoom": zoom, changeLimitsKey: changeLimitsSchema(),
+		"time": object(timeKeys(), nil), "crs": listOf(Schema{"type": []string{"integer", "string"}}),
 	}, "id")
+	layer = withInfo(layer, "title", "description", "keywords", "properties")
 	service := object(n.service, Schema{"layers": listOf(layer), "enabled": typed("boolean"), "ogc": typed("object"), "license": license, "access": suggested(accessValues())}, "id")
+	service = withInfo(service, "properties")
 	return object(append(n.metadata, "catalog", "datasources"), Schema{
 		"catalog": about, "datasources": listOf(dataSourceSchema(n)), "include": listOf(typed("string")),
 		"services": listOf(service), "layers": listOf(layer), "dataSources": listOf(dataSourceSchema(n)), "server": typed("object"),
 	})
+}
+
+// withInfo adds contact, links and translations to the schema of an object.
+func withInfo(s Schema, translated ...string) Schema {
+	mapOf := func(values Schema) Schema { return Schema{"type": "object", "additionalProperties": values} }
+	properties, _ := s["properties"].(Schema)
+	properties["contact"] = object(contactKeys(), nil)
+	properties["links"] = listOf(object(linkKeys(), nil, "href", "rel"))
+	properties["translations"] = mapOf(object(translated, Schema{
+		"keywords": listOf(typed("string")), "properties": mapOf(object([]string{"alias", "description"}, nil)),
+	}))
+	return s
 }
 
 func dataSourceSchema(n names) Schema {

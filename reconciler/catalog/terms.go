@@ -5,6 +5,7 @@ import (
 	"net/url"
 	"strings"
 
+	"github.com/honua-io/honua-gitops/internal/datasetinfo"
 	"github.com/honua-io/honua-gitops/internal/format"
 	"github.com/honua-io/honua-gitops/internal/syntax/lazyregexp"
 )
@@ -34,6 +35,8 @@ func (l License) String() string {
 type About struct {
 	Title, Description string
 	Terms              Terms
+	// Info is nil if the catalog states no language, contact, links or translations.
+	Info *datasetinfo.Info `json:",omitempty"`
 }
 
 func (t Terms) or(inherited Terms) Terms {

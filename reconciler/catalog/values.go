@@ -104,6 +104,13 @@ func (x modelIndex) fieldsOf(item Item) map[string]string {
 		fields["minZoom"] = strconv.Itoa(first)
 		fields["maxZoom"] = strconv.Itoa(last)
 		extras(l.unknown())
+		infoValues(fields, l.Info)
+		if l.Time != nil {
+			fields["time"] = l.Time.String()
+		}
+		if l.CRS != nil {
+			fields["crs"] = valueText(l.CRS)
+		}
 		for name, value := range map[string]string{
 			"id": l.ID, "service": l.Service, "title": l.Title, "description": l.Description, "datasource": l.DataSource, "table": l.Table,
 			"geometryColumn": l.GeometryColumn, "geometryType": l.GeometryType, "srid": strconv.Itoa(l.SRID), "idColumn": l.IDColumn,
@@ -115,6 +122,7 @@ func (x modelIndex) fieldsOf(item Item) map[string]string {
 	case KindService:
 		if s, found := x.services[fold(item.ID)]; found {
 			extras(s.Extra)
+			infoValues(fields, s.Info)
 			fields["id"], fields["title"], fields["description"] = s.ID, s.Title, s.Description
 			fields["license"], fields["attribution"] = s.Terms.License.String(), s.Terms.Attribution
 		}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/geo/cql"
+	"github.com/honua-io/honua-gitops/internal/geo/projection"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
@@ -43,12 +44,17 @@ func parseFilter(text string, properties []catalog.Property) (*cql.Filter, error
 }
 
 // CheckFilters checks the filters of layers without their data. It reports filters that are not valid CQL. It skips
-// those with a column that the layer does not list, because only the data have its type.
+// those with a column that the layer does not list, because only the data have its type. It also warns of each CRS that a
+// layer cannot convert to and filter by.
 func CheckFilters(model *catalog.Model) []catalog.Problem {
 	var problems []catalog.Problem
 	for s := range model.Services {
 		for i := range model.Services[s].Layers {
 			definition := &model.Services[s].Layers[i]
+			_, refused := projection.AdditionalCRS(definition)
+			for _, finding := range refused {
+				problems = append(problems, geo.ProblemAt(finding, definition, s, i))
+			}
 			if definition.Filter == "" || len(definition.Properties) == 0 || len(geo.UnlistedInFilter(definition)) > 0 {
 				continue
 			}

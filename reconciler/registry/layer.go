@@ -11,6 +11,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/geo/cql"
+	"github.com/honua-io/honua-gitops/internal/geo/projection"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
@@ -182,8 +183,17 @@ func (l *Layer) check(ctx context.Context, mode checkMode, round *inspection) ([
 	if slices.ContainsFunc(findings, func(f geo.Finding) bool { return !f.Warning }) {
 		return findings, nil
 	}
-	if _, err := l.openKeyed(ctx); err != nil || l.definition.Filter == "" {
+	if _, err := l.openKeyed(ctx); err != nil {
 		return findings, err
+	}
+	_, refused := projection.AdditionalCRS(l.definition)
+	findings = append(findings, refused...)
+	if l.definition.Time != nil && len(l.definition.Properties) == 0 && !l.InMemory() { // an index checks that itself
+		description, err := l.Describe(ctx)
+		if err != nil {
+			return findings, err
+		}
+		findings = append(findings, geo.CheckTimeColumns(l.definition, description.Properties)...)
 	}
 	wrong, err := l.checkFilter(ctx)
 	return append(findings, wrong...), err

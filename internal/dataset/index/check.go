@@ -34,6 +34,9 @@ func (x *Index) check(layer *catalog.Layer) []geo.Finding {
 	for i := range layer.Properties {
 		findings = append(findings, x.checkProperty(layer, i)...)
 	}
+	if x.Len() > 0 && layer.Time != nil { // an empty GeoJSON file has no columns
+		findings = append(findings, geo.CheckTimeColumns(layer, x.Columns())...)
+	}
 	return findings
 }
 

@@ -71,7 +71,7 @@ func (p *plan) boxCondition(b geo.BBox, prefilter bool) (boxCondition, error) {
 	}
 	parts, known := projection.Boxes(b, geo.WGS84)
 	if !known {
-		return boxCondition{}, fmt.Errorf("%w: bbox in EPSG:%d", geo.ErrCRS, b.EPSG())
+		return p.foreignBox(b, prefilter)
 	}
 	return boxCondition{parts: parts, meets: func(s *statement, part geo.BBox) {
 		if prefilter && p.canNarrow(part) {
@@ -82,6 +82,29 @@ func (p *plan) boxCondition(b geo.BBox, prefilter bool) (boxCondition, error) {
 		p.compared(s, geo.WGS84)
 		s.add(", ")
 		s.bindBox(p, part, geo.WGS84)
+		s.add(")")
+	}}, nil
+}
+
+// foreignBox compares with a box that is a box neither in the table's CRS nor in WGS 84. Each row is converted to its CRS.
+func (p *plan) foreignBox(b geo.BBox, prefilter bool) (boxCondition, error) {
+	toDegrees, known := projection.Between(b.EPSG(), geo.WGS84)
+	if !known {
+		return boxCondition{}, fmt.Errorf("%w: bbox in EPSG:%d", geo.ErrCRS, b.EPSG())
+	}
+	return boxCondition{parts: b.Parts(), meets: func(s *statement, part geo.BBox) {
+		image, converted := projection.Image(part, toDegrees)
+		around := geo.BBox{ // the database may shift the datum in another way
+			MinX: image.MinX - datumShift, MinY: image.MinY - datumShift, MaxX: image.MaxX + datumShift, MaxY: image.MaxY + datumShift,
+		}
+		if prefilter && converted && !around.IsBeyond() && p.canNarrow(around) {
+			p.near(s, around)
+			s.add(" AND ")
+		}
+		s.add(p.function("ST_Intersects"), "(")
+		p.compared(s, b.EPSG())
+		s.add(", ")
+		s.bindBox(p, part, b.EPSG())
 		s.add(")")
 	}}, nil
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/jackc/pgx/v5/pgxpool"
 
 	"github.com/honua-io/honua-gitops/internal/geo"
+	"github.com/honua-io/honua-gitops/internal/geo/projection"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
@@ -108,6 +109,11 @@ func (s *source) exclude(ctx context.Context, layer *catalog.Layer, q geo.Query,
 		foreign, compares := x.plan.foreignAreas(q.Where)
 		if compares {
 			x.systems = append(x.systems, foreign)
+		}
+		if q.BBox != nil && q.BBox.EPSG() != x.plan.srid {
+			if _, inDegrees := projection.Boxes(*q.BBox, geo.WGS84); !inDegrees { // see foreignBox
+				x.systems = append(x.systems, q.BBox.EPSG())
+			}
 		}
 		if q.BBox != nil || compares || len(q.Sort) > 0 {
 			x.systems = append(x.systems, geo.WGS84)

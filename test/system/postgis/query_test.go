@@ -206,7 +206,7 @@ func checkReferenceSystems(t *testing.T, d *database, source registry.Source) {
 			t.Errorf("%s: %d features, %+v; want %d", name, len(features), page, test.want)
 		}
 	}
-	if _, _, err := tryAsk(t.Context(), source, utm, geo.Query{BBox: &geo.BBox{SRID: 2056}}); !errors.Is(err, geo.ErrCRS) {
+	if _, _, err := tryAsk(t.Context(), source, utm, geo.Query{BBox: &geo.BBox{SRID: 27200}}); !errors.Is(err, geo.ErrCRS) {
 		t.Errorf("a bbox in another system: %v", err)
 	}
 }

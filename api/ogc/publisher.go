@@ -1,0 +1,61 @@
+package ogc
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/honua-io/honua-gitops/internal/datasetinfo"
+	"github.com/honua-io/honua-gitops/reconciler/catalog"
+)
+
+// contact is a contact as OGC API - Records (OGC 20-004r1) writes it.
+type contact struct {
+	Name         string         `json:"name,omitempty"`
+	Organization string         `json:"organization,omitempty"`
+	Emails       []contactValue `json:"emails,omitempty"`
+	Phones       []contactValue `json:"phones,omitempty"`
+	Links        []link         `json:"links,omitempty"`
+}
+
+type contactValue struct {
+	Value string `json:"value"`
+}
+
+func contactsOf(c *datasetinfo.Contact) []contact {
+	if c == nil {
+		return nil
+	}
+	shown := contact{Name: c.Name, Organization: c.Organization}
+	if c.Email != "" {
+		shown.Emails = []contactValue{{c.Email}}
+	}
+	if c.Phone != "" {
+		shown.Phones = []contactValue{{c.Phone}}
+	}
+	if c.URL != "" {
+		shown.Links = []link{{Href: c.URL, Rel: "about", Type: typeHTML}}
+	}
+	return []contact{shown}
+}
+
+// publisherLinks converts the links of a configuration.
+func publisherLinks(written []catalog.Link) (links []link) {
+	for _, l := range written {
+		links = append(links, link{Href: l.Href, Rel: l.Rel, Type: l.Type, Title: l.Title, Hreflang: l.Hreflang})
+	}
+	return links
+}
+
+// addPublisher adds the contact and the terms of service to the object info of an OpenAPI document.
+func addPublisher(info object, about datasetinfo.Info) {
+	if c := about.Contact; c != nil {
+		shown := object{}
+		setText(shown, "name", cmp.Or(c.Name, c.Organization))
+		setText(shown, "email", c.Email)
+		setText(shown, "url", c.URL)
+		info["contact"] = shown
+	}
+	if at := slices.IndexFunc(about.Links, func(l catalog.Link) bool { return l.Rel == "terms-of-service" }); at >= 0 {
+		info["termsOfService"] = about.Links[at].Href
+	}
+}

@@ -1,0 +1,122 @@
+// Package datasetinfo has the values with which a publisher describes a catalog, a service or a layer: contact, links,
+// translations and time columns. Package catalog reads them, and api/ogc shows them.
+package datasetinfo
+
+import (
+	"cmp"
+	"slices"
+)
+
+// Info describes a catalog, a service or a layer. Its lists may be shared, and must not be changed.
+type Info struct {
+	// Language is the BCP 47 tag of all untranslated texts. Only a catalog has one.
+	Language string   `json:",omitempty"`
+	Contact  *Contact `json:",omitempty"`
+	Links    []Link   `json:",omitempty"`
+	// Translations are sorted by language.
+	Translations []Translation `json:",omitempty"`
+}
+
+// Contact is who answers questions about the data. Each field may be empty.
+type Contact struct {
+	Name, Organization, Email, Phone, URL string
+}
+
+// Link is a link to a related resource. Its URL has the scheme http, https or mailto.
+type Link struct {
+	Href  string `json:"href"`
+	Rel   string `json:"rel"`
+	Type  string `json:"type"`
+	Title string `json:"title"`
+	// Hreflang is the language of the resource. Earlier dialects decode links as JSON, and must not read it.
+	Hreflang string `json:"-"`
+}
+
+// Translation has the texts of one language. An empty text is not translated.
+type Translation struct {
+	Language, Title, Description string
+	Keywords                     []string
+	Columns                      []ColumnText
+}
+
+// ColumnText has the translated texts of one column.
+type ColumnText struct {
+	Name, Alias, Description string
+}
+
+// OrZero returns the value of a pointer that may be nil.
+func (i *Info) OrZero() Info {
+	if i == nil {
+		return Info{}
+	}
+	return *i
+}
+
+// IsZero reports whether nothing is stated.
+func (i Info) IsZero() bool {
+	return i.Language == "" && i.Contact == nil && len(i.Links) == 0 && len(i.Translations) == 0
+}
+
+// Or takes each part that i lacks from another description of the same object.
+func (i Info) Or(other Info) Info {
+	i.Contact = cmp.Or(i.Contact, other.Contact)
+	if i.Links == nil {
+		i.Links = other.Links
+	}
+	if i.Translations == nil {
+		i.Translations = other.Translations
+	}
+	return i
+}
+
+// Inherit returns a layer's description with the contact, the links and the column texts of its service.
+func (i Info) Inherit(service Info) Info {
+	i.Contact = cmp.Or(i.Contact, service.Contact)
+	if len(service.Links) > 0 {
+		i.Links = slices.Concat(i.Links, service.Links)
+	}
+	if len(service.Translations) == 0 {
+		return i
+	}
+	i.Translations = slices.Clone(i.Translations)
+	for _, shared := range service.Translations {
+		at, found := i.search(shared.Language)
+		if !found {
+			i.Translations = slices.Insert(i.Translations, at, Translation{Language: shared.Language})
+		}
+		own := &i.Translations[at]
+		own.Columns = slices.Concat(own.Columns, shared.Columns) // Column finds the layer's own text first
+	}
+	return i
+}
+
+// In returns the translation into a language, or the zero value.
+func (i Info) In(language string) Translation {
+	if at, found := i.search(language); found {
+		return i.Translations[at]
+	}
+	return Translation{}
+}
+
+func (i Info) search(language string) (int, bool) {
+	return slices.BinarySearchFunc(i.Translations, language, func(t Translation, tag string) int {
+		return cmp.Compare(t.Language, tag)
+	})
+}
+
+// Languages returns the languages of the translations.
+func (i Info) Languages() []string {
+	var tags []string
+	for _, t := range i.Translations {
+		tags = append(tags, t.Language)
+	}
+	return tags
+}
+
+// Column returns the texts of a column, or the zero value.
+func (t Translation) Column(name string) ColumnText {
+	if at := slices.IndexFunc(t.Columns, func(c ColumnText) bool { return c.Name == name }); at >= 0 {
+		return t.Columns[at]
+	}
+	return ColumnText{}
+}

@@ -1,0 +1,59 @@
+package geo
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/honua-io/honua-gitops/internal/datasetinfo"
+	"github.com/honua-io/honua-gitops/reconciler/catalog"
+)
+
+// TimeColumns returns the columns by which the parameter datetime selects, given the properties that a layer publishes. They
+// are those that the layer names, as far as they are published dates, or else its first date-time, or else its first date.
+func TimeColumns(layer *catalog.Layer, published []catalog.Property) datasetinfo.Time {
+	if layer.Time != nil {
+		var usable datasetinfo.Time
+		if isTimeColumn(layer.Time.Start, published) {
+			usable.Start = layer.Time.Start
+		}
+		if isTimeColumn(layer.Time.End, published) {
+			usable.End = layer.Time.End
+		}
+		if usable.Start != "" || !layer.Time.Optional {
+			return usable
+		}
+	}
+	for _, wanted := range []string{"datetime", "date"} {
+		for _, p := range published {
+			if p.Type == wanted {
+				return datasetinfo.Time{Start: p.Name, End: p.Name}
+			}
+		}
+	}
+	return datasetinfo.Time{}
+}
+
+// CheckTimeColumns compares the time columns of a layer with the columns of its data. It finds nothing if the layer lists its
+// properties, because the parser has then done that.
+func CheckTimeColumns(layer *catalog.Layer, columns []catalog.Property) (findings []Finding) {
+	if layer.Time == nil || len(layer.Properties) > 0 {
+		return nil
+	}
+	field := "time"
+	if layer.Time.Optional {
+		field = "storage.temporalColumn"
+	}
+	for _, name := range layer.Time.Columns() {
+		if !isTimeColumn(name, columns) {
+			findings = append(findings, Finding{
+				Field: field, Code: CodeProperty, Warning: layer.Time.Optional, Topic: "time " + name,
+				Message: fmt.Sprintf("found no column %q of the type date or datetime, so datetime cannot select by it", name),
+			})
+		}
+	}
+	return findings
+}
+
+func isTimeColumn(name string, columns []catalog.Property) bool {
+	return slices.ContainsFunc(columns, func(p catalog.Property) bool { return p.Name == name && datasetinfo.IsTimeType(p.Type) })
+}

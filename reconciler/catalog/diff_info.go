@@ -1,0 +1,75 @@
+package catalog
+
+import (
+	"fmt"
+	"reflect"
+	"slices"
+	"strings"
+
+	"github.com/honua-io/honua-gitops/internal/datasetinfo"
+)
+
+// The changes of a layer's list crs.
+const (
+	changeCRSAdded   = "crs added"
+	changeCRSRemoved = "crs removed"
+)
+
+// info adds the changes of contact, links and translations.
+func (l *fieldList) info(old, next datasetinfo.Info) {
+	l.check("contact", !reflect.DeepEqual(old.Contact, next.Contact))
+	l.check("links", !slices.Equal(old.Links, next.Links))
+	l.check("translations", !reflect.DeepEqual(old.Translations, next.Translations))
+}
+
+// layerInfo adds the changes of the keys that describe a layer.
+func (l *fieldList) layerInfo(old, next *Layer) {
+	l.info(old.Info, next.Info)
+	l.values("time", timeText(old), timeText(next))
+	if slices.Equal(old.CRS, next.CRS) {
+		return
+	}
+	change := fieldChange{field: "crs", rule: changeCRSAdded, before: fmt.Sprint(old.CRS), after: fmt.Sprint(next.CRS)}
+	for _, code := range old.CRS {
+		if !slices.Contains(next.CRS, code) && code != next.SRID {
+			change.rule = changeCRSRemoved
+			change.detail = fmt.Sprintf("EPSG:%d is no longer offered", code)
+		}
+	}
+	*l = append(*l, change)
+}
+
+func timeText(l *Layer) string {
+	if l.Time == nil {
+		return ""
+	}
+	return l.Time.String()
+}
+
+// infoValues adds the values of contact, links and translations to those of an object's fields.
+func infoValues(fields map[string]string, info datasetinfo.Info) {
+	if info.Contact != nil {
+		fields["contact"] = valueText(info.Contact)
+	}
+	if info.Links != nil {
+		fields["links"] = valueText(info.Links)
+	}
+	if info.Translations != nil {
+		fields["translations"] = valueText(info.Translations)
+	}
+}
+
+// withoutSuperseded leaves out the change of an unknown property if the list also has the change of its effect. That happens
+// when a key that an earlier dialect ignored takes effect.
+func (l fieldList) withoutSuperseded() fieldList {
+	superseded := func(c fieldChange) bool {
+		key := c.field
+		if strings.EqualFold(key, temporalColumnKey) {
+			key = "time"
+		}
+		return c.rule == changeUnknown && spelled(key, layerInfoKeys()) != "" && slices.ContainsFunc(l, func(other fieldChange) bool {
+			return other.rule != changeUnknown && strings.EqualFold(other.field, key)
+		})
+	}
+	return slices.DeleteFunc(slices.Clone(l), superseded)
+}

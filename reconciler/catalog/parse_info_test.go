@@ -1,0 +1,176 @@
+package catalog
+
+import (
+	"maps"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+
+	"github.com/honua-io/honua-gitops/internal/datasetinfo"
+	"github.com/honua-io/honua-gitops/internal/format"
+)
+
+// permitsWith parses a configuration with further members of the catalog (line 1), the service (line 5) and the layer (line 9).
+func permitsWith(dialect Dialect, about, service, layer string) Parsed {
+	return ParseIn(dialect, "production", []File{{Path: "environments/production/metadata.yaml", Content: []byte(`catalog: {` + about + `}
+dataSources: [{id: d, type: GeoJSON, connectionString: a}]
+services:
+- {id: s,
+   ` + service + `
+   layers: [
+   {id: permits, datasource: d, geometryType: Point,
+    properties: [{name: issued, type: date}, {name: expires, type: datetime}, {name: name, type: string}],
+    ` + layer + `}]}`)}})
+}
+
+func TestLayersInheritTheirDescription(t *testing.T) {
+	parsed := permitsWith(NewestDialect,
+		`language: DE-ch, contact: {name: Office, email: geo@example.org}, links: [{rel: about, href: "https://example.org/"}]`,
+		`links: [{rel: Tag, href: "mailto:a@example.org"}], translations: {it: {properties: {name: {alias: Nome}}}, fr: {properties: {name: {alias: Nom}}}},`,
+		`time: {start: issued, end: expires}, crs: [4258, "EPSG:4326", "http://www.opengis.net/def/crs/EPSG/0/25832"],
+    links: [{rel: enclosure, href: "https://example.org/a.zip", hreflang: FR}], translations: {FR: {title: Permis, properties: {name: {alias: Objet}}}}`)
+	if len(parsed.Problems) > 0 || parsed.Model.About.Info.Language != "de-CH" {
+		t.Fatalf("%+v", parsed)
+	}
+	layer, _ := parsed.Model.Layer("permits")
+	got := []any{
+		*layer.Info.Contact, layer.Links(), *layer.Time, layer.CRS, len(layer.Extra),
+		layer.Info.In("fr").Title, layer.Info.In("fr").Column("name").Alias, layer.Info.In("it").Column("name").Alias,
+	}
+	want := []any{
+		datasetinfo.Contact{Name: "Office", Email: "geo@example.org"},
+		[]Link{{Href: "https://example.org/a.zip", Rel: "enclosure", Hreflang: "fr"}, {Href: "mailto:a@example.org", Rel: "tag"}},
+		datasetinfo.Time{Start: "issued", End: "expires"}, []int{4258, 25832}, 0,
+		"Permis", "Objet", "Nome",
+	}
+	if diff := cmp.Diff(want, got); diff != "" {
+		t.Error(diff)
+	}
+}
+
+// I6: a stored version keeps its meaning. The plan of the next deployment names each key that takes effect.
+func TestDescriptionNeedsItsDialect(t *testing.T) {
+	for members, field := range map[string]string{
+		`contact: {name: A}`: "contact", `links: [{rel: tag, href: "https://a.example"}]`: "links", `crs: [4258]`: "crs",
+		`translations: {fr: {title: A}}`: "translations", `time: {column: issued}`: "time", `storage: {temporalColumn: issued}`: "time",
+	} {
+		parsed := permitsWith(NewestDialect, "", "", members)
+		if parsed.Dialect != format.DialectDatasetInfo || parsed.Must {
+			t.Errorf("%s: %+v", members, parsed)
+		}
+		stored := permitsWith(format.DialectDatasetInfo-1, "", "", members).Model
+		if l, _ := stored.Layer("permits"); !l.Info.IsZero() || l.Time != nil || l.CRS != nil || len(l.Links()) > 0 {
+			t.Errorf("%s changes a stored version: %+v", members, l)
+		}
+		if plan := Diff(stored, parsed.Model); len(plan.Modified) != 1 || !slices.Equal(plan.Modified[0].Fields, []string{field}) {
+			t.Errorf("%s: %+v", members, plan.Modified)
+		}
+	}
+	stored := permitsWith(format.DialectDatasetInfo-1, "language: de", "", "").Model
+	if plan := Diff(stored, permitsWith(NewestDialect, "language: de", "", "").Model); stored.About.Info != nil || len(plan.Modified) != 1 {
+		t.Errorf("the language of the catalog: %+v", plan.Modified)
+	}
+}
+
+func TestKeysWithoutEffectKeepTheEarlierDialect(t *testing.T) {
+	const members = `crs: ["EPSG:4326", 3857], contact: null, links: [], translations: {}, storage: {temporalColumn: hidden}`
+	parsed := permitsWith(NewestDialect, "", "", members)
+	if parsed.Dialect != DialectV2 {
+		t.Fatalf("%+v", parsed)
+	}
+	if diff := cmp.Diff(permitsWith(DialectV2, "", "", members).Model, parsed.Model); diff != "" {
+		t.Error(diff)
+	}
+}
+
+func TestUnusableDescriptionIsReportedAtItsPosition(t *testing.T) {
+	for _, test := range []struct {
+		members, at, message string
+		severity             Severity
+	}{
+		{`translations: {french: {title: A}}`, "french", "not a known language tag", Error},
+		{`translations: {xx: {title: A}}`, "xx", "not a known language tag", Error},
+		{`translations: {"fr\r\nX: y": {title: A}}`, `"fr`, "not a known language tag", Error},
+		{`translations: {fr-CH: {title: A}, fr_ch: {title: B}}`, "fr_ch", "given twice", Error},
+		{`time: {start: issued, end: secret}`, "secret", "does not publish", Error},
+		{`time: {column: name}`, "name", "must be date or datetime", Error},
+		{`time: {column: issued, end: expires}`, "{", "either column, or start and end", Error},
+		{`time: issued`, "issued", "must be", Error},
+		{`storage: {temporalColumn: secret}`, "secret", "does not publish", Warning},
+		{`links: [{rel: tag, href: "javascript:alert(1)"}]`, `"java`, "must begin with", Warning},
+		{`links: [{rel: NEXT, href: "https://a.example"}]`, "NEXT", "writes the relation", Warning},
+		{`links: [{rel: "http://www.opengis.net/def/rel/ogc/1.0/schema", href: "https://a.example"}]`, `"http:`, "writes the relation", Warning},
+		{`links: [{href: "https://a.example"}]`, "{", "needs href and rel", Warning},
+		{`contact: somebody`, "somebody", "is left out", Warning},
+		{`contact: {email: "a@example.org?bcc=b"}`, `"a@`, "not an email address", Warning},
+		{`contact: {name: A, fax: "1"}`, "fax", "has no effect", Warning},
+		{`crs: [ETRS89]`, "ETRS89", "not a known CRS", Warning},
+		{`translations: {fr: {properties: {secret: {alias: A}}}}`, "{alias", "publishes no column", Warning},
+		{`keywords: [a, 1]`, "1", "keywords are left out", Warning},
+		{`query: {supportedParameters: [bbox]}`, "supported", "has no effect", Warning},
+	} {
+		problems := permitsWith(NewestDialect, "language: de", "", test.members).Problems
+		if len(problems) != 1 {
+			t.Errorf("%s: %v", test.members, problems)
+			continue
+		}
+		p := problems[0]
+		if p.Severity != test.severity || !strings.Contains(p.Message, test.message) || p.Line != 9 || p.Column != 5+strings.Index(test.members, test.at) {
+			t.Errorf("%s: %v: %v", test.members, p.Severity, p)
+		}
+	}
+	if parsed := permitsWith(NewestDialect, "language: german", "", ""); parsed.Model != nil || parsed.Problems[0].Field != "catalog.language" {
+		t.Errorf("an unknown language of the catalog: %v", parsed.Problems)
+	}
+	if problems := permitsWith(NewestDialect, "", "", "translations: {fr: {title: A}}").Problems; len(problems) != 1 {
+		t.Errorf("translations without the language of the catalog: %v", problems)
+	}
+}
+
+func TestEachAcceptedKeyWorksOrWarns(t *testing.T) {
+	comments := []string{
+		"$comment", "$schema", "editable", "folderid", "folders", "itemtype", "maxlength", "nullable", "precision", "scale",
+		"servicetype", "storagetype",
+	}
+	if diff := cmp.Diff(comments, slices.Sorted(maps.Keys(described(NewestDialect)))); diff != "" {
+		t.Errorf("the keys that are accepted without a warning: %s", diff)
+	}
+	for key := range described(format.DialectDatasetInfo - 1) {
+		if slices.Contains(comments, key) {
+			continue
+		}
+		member := key + ": [1]" // of no use under any of these keys
+		for place, parsed := range map[string]Parsed{
+			"catalog": permitsWith(NewestDialect, member, "", ""),
+			"service": permitsWith(NewestDialect, "", member+",", ""),
+			"storage": permitsWith(NewestDialect, "", "", "storage: {"+member+"}"),
+			"layer":   permitsWith(NewestDialect, "", "", strings.Replace(member, "[1]", "[true]", 1)),
+		} {
+			if len(parsed.Problems) == 0 {
+				t.Errorf("%s of the %s is ignored silently", key, place)
+			}
+		}
+	}
+}
+
+func TestRisksOfDescriptions(t *testing.T) {
+	const before = `crs: [4258]`
+	for members, want := range map[string]Risk{
+		`crs: [4258, 25832]`: RiskLow, before + `, contact: {name: A}`: RiskLow, before + `, translations: {fr: {title: A}}`: RiskLow,
+		before + `, time: {column: issued}`: RiskMedium, before + `, links: [{rel: tag, href: "https://a.example"}]`: RiskMedium,
+		`crs: [25832]`: RiskHigh,
+	} {
+		plan := Diff(permitsWith(NewestDialect, "", "", before).Model, permitsWith(NewestDialect, "", "", members).Model)
+		if plan.Risk != want || len(plan.Modified) != 1 {
+			t.Errorf("%s: want %v, got %+v", members, want, plan)
+		}
+	}
+	column := func(text string) *Model {
+		return stopsWith(NewestDialect, "pg", "properties: [{name: a, type: date, description: "+text+"}]").Model
+	}
+	if plan := Diff(column("Old"), column("New")); plan.Risk != RiskLow || len(plan.Modified) != 1 {
+		t.Errorf("the description of a column: %+v", plan)
+	}
+}
