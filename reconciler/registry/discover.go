@@ -27,6 +27,8 @@ type Discovery struct {
 	Extent    *geo.BBox // nil if it is not known
 	// Table is zero unless the source is a database.
 	Table Table
+	// Comments are those of a database on the columns, by name, and on the table, under "".
+	Comments map[string]string
 	// Findings are those of Check for the completed layer.
 	Findings []geo.Finding
 }

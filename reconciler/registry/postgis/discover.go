@@ -84,12 +84,38 @@ func (t *table) discover(ctx context.Context, conn *pgxpool.Conn, d *registry.Di
 		d.Findings = []geo.Finding{{Field: "srid", Code: geo.CodeSRID, Message: fmt.Sprintf("column %q names no CRS; expected its EPSG code", c.name)}}
 		return nil
 	}
-	err := conn.QueryRow(ctx, "SELECT count(*) FROM (SELECT FROM "+t.quoted+" LIMIT $1) s", maxCounted).Scan(&d.Count)
+	var err error
+	d.Comments, err = t.comments(ctx, conn)
+	if err != nil {
+		return err
+	}
+	err = conn.QueryRow(ctx, "SELECT count(*) FROM (SELECT FROM "+t.quoted+" LIMIT $1) s", maxCounted).Scan(&d.Count)
 	d.Estimated = d.Count == maxCounted
 	if d.Estimated {
 		d.Count = max(d.Count, int(t.rows))
 	}
 	return err
+}
+
+const selectComments = `
+SELECT coalesce(a.attname::text, ''), d.description
+FROM pg_catalog.pg_description d
+LEFT JOIN pg_catalog.pg_attribute a ON a.attrelid = d.objoid AND a.attnum = d.objsubid
+WHERE d.classoid = 'pg_catalog.pg_class'::pg_catalog.regclass AND d.objoid = $1::text::pg_catalog.regclass`
+
+// comments returns the comments on the columns by their names, and that on the table under "".
+func (t *table) comments(ctx context.Context, conn *pgxpool.Conn) (map[string]string, error) {
+	rows, err := conn.Query(ctx, selectComments, t.quoted)
+	if err != nil {
+		return nil, err
+	}
+	comments := map[string]string{}
+	var name, text string
+	_, err = pgx.ForEachRow(rows, []any{&name, &text}, func() error {
+		comments[name] = text
+		return nil
+	})
+	return comments, err
 }
 
 const selectTables = `

@@ -90,12 +90,23 @@ func (e *Editor) newLayerFile(id string) (string, error) {
 
 // writeLayers writes the files of new layers, and makes the environments include them.
 func (e *Editor) writeLayers(ctx context.Context, files map[string][]byte, results []Result) error {
-	for _, environment := range e.environments {
-		if err := e.edit(files, e.metadataFile(environment), func(d document) ([]byte, error) { return d.include(includePattern) }); err != nil {
-			return err
-		}
+	files, err := e.withIncludes(files)
+	if err != nil {
+		return err
 	}
 	return e.apply(ctx, files, results, "", nil)
+}
+
+// withIncludes returns the files of new layers together with the edits that make the environments include them.
+func (e *Editor) withIncludes(layers map[string][]byte) (map[string][]byte, error) {
+	files := map[string][]byte{}
+	maps.Copy(files, layers)
+	for _, environment := range e.environments {
+		if err := e.edit(files, e.metadataFile(environment), func(d document) ([]byte, error) { return d.include(includePattern) }); err != nil {
+			return nil, err
+		}
+	}
+	return files, nil
 }
 
 // about puts a name before an error that does not name a file already.

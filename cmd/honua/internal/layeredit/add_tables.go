@@ -30,7 +30,9 @@ type tableBatch struct {
 	// layers has the id of a layer for each table that has one.
 	layers map[registry.ListedTable]string
 	// seen has the tables that were added or skipped.
-	seen    map[registry.ListedTable]bool
+	seen map[registry.ListedTable]bool
+	// matched has the tables that only a pattern named, by the files of their layers.
+	matched map[string]registry.ListedTable
 	files   map[string][]byte
 	results []Result
 	skipped []Skipped
@@ -53,10 +55,55 @@ func (e *Editor) AddTables(ctx context.Context, tables []string, o Options) ([]R
 			return nil, nil, about(table, err)
 		}
 	}
-	if len(b.results) == 0 {
-		return []Result{}, b.skipped, nil
+	err = b.write(ctx)
+	if err != nil && b.skipUnwritable(ctx) {
+		err = b.write(ctx)
 	}
-	return b.results, b.skipped, e.writeLayers(ctx, b.files, b.results)
+	return append([]Result{}, b.results...), b.skipped, err
+}
+
+func (b *tableBatch) write(ctx context.Context) error {
+	if len(b.results) == 0 {
+		return nil
+	}
+	return b.editor.writeLayers(ctx, b.files, b.results)
+}
+
+// skipUnwritable skips each table of a pattern whose layer alone makes the configuration invalid, such as aux, whose file would be
+// named like a device. It reports whether there is one.
+func (b *tableBatch) skipUnwritable(ctx context.Context) bool {
+	if b.editor.tryLayers(ctx, nil) != nil { // no table is to blame
+		return false
+	}
+	before := len(b.results)
+	b.results = slices.DeleteFunc(b.results, func(r Result) bool {
+		table, matched := b.matched[r.File]
+		if !matched {
+			return false
+		}
+		err := b.editor.tryLayers(ctx, map[string][]byte{r.File: b.files[r.File]})
+		if err == nil || ctx.Err() != nil {
+			return false
+		}
+		b.skip(table, strings.TrimPrefix(err.Error(), nothingChanged)+"; add this table alone, with --id")
+		delete(b.files, r.File)
+		return true
+	})
+	return len(b.results) < before
+}
+
+// tryLayers returns the reason why the files of some new layers cannot be written, or nil. It leaves all files as they were.
+func (e *Editor) tryLayers(ctx context.Context, layers map[string][]byte) error {
+	files, err := e.withIncludes(layers)
+	if err != nil {
+		return err
+	}
+	return e.transact(func(tx *transaction) error {
+		if _, err := tx.write(ctx, files); err != nil {
+			return err
+		}
+		return tx.undo()
+	})
 }
 
 // IsLive reports whether a data source is a PostgreSQL database that some environment does not capture.
@@ -85,6 +132,7 @@ func (e *Editor) newTableBatch(ctx context.Context, o Options) (*tableBatch, err
 	b := &tableBatch{
 		editor: e, options: o, source: source,
 		layers: map[registry.ListedTable]string{}, seen: map[registry.ListedTable]bool{}, files: map[string][]byte{},
+		matched: map[string]registry.ListedTable{},
 	}
 	if source.Type != catalog.TypePostgreSQL {
 		return b, nil
@@ -158,7 +206,9 @@ func (b *tableBatch) addMatches(ctx context.Context, pattern string) error {
 			}
 			if err != nil {
 				b.skip(table, err.Error())
+				continue
 			}
+			b.matched[b.results[len(b.results)-1].File] = table
 		}
 	}
 	return nil
@@ -224,8 +274,9 @@ func (b *tableBatch) add(ctx context.Context, table string) error {
 	if err != nil {
 		return err
 	}
-	b.files[file] = d.yaml()
 	result := found.result(file)
+	result.Warnings = append(result.Warnings, d.takeComments(&found.Discovery)...)
+	b.files[file] = d.yaml()
 	if e.IsLive(b.source.ID) {
 		result.Warnings = append(result.Warnings, minZoomAdvice(found.Count, found.Extent)...)
 	}

@@ -16,6 +16,7 @@ type draft struct {
 
 	path         string // empty if the data source exists already
 	detected     map[string]string
+	description  string
 	geometryType string
 	properties   []catalog.Property
 }
@@ -51,6 +52,7 @@ func (d *draft) yaml() []byte {
 	list("services", d.Service)
 	list("layers", d.ID)
 	set("title", d.Title)
+	set("description", d.description)
 	if d.Private {
 		set("access", "private")
 	}
@@ -74,7 +76,11 @@ func (d *draft) yaml() []byte {
 }
 
 func yamlProperty(p catalog.Property) string {
-	return "{ name: " + scalar(p.Name) + ", type: " + p.Type + " }"
+	members := "name: " + scalar(p.Name) + ", type: " + p.Type
+	if p.Description != "" {
+		members += ", description: " + scalar(p.Description)
+	}
+	return "{ " + members + " }"
 }
 
 var (

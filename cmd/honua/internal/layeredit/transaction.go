@@ -31,11 +31,20 @@ func (e *Editor) transact(change func(*transaction) error) error {
 	if err == nil {
 		return nil
 	}
+	return errors.Join(err, tx.undo())
+}
+
+// undo restores the files.
+func (tx *transaction) undo() (err error) {
 	for name, content := range tx.originals {
-		err = errors.Join(err, replaceFile(root, name, content))
+		err = errors.Join(err, replaceFile(tx.root, name, content))
 	}
+	clear(tx.originals)
 	return err
 }
+
+// nothingChanged begins the error of an edit that was undone.
+const nothingChanged = "nothing is changed, because "
 
 // write replaces files, and returns the new configuration. It fails if an environment becomes invalid.
 func (tx *transaction) write(ctx context.Context, files map[string][]byte) (configuration, error) {
@@ -54,7 +63,7 @@ func (tx *transaction) write(ctx context.Context, files map[string][]byte) (conf
 	environments := tx.editor.valid()
 	after := tx.editor.read(ctx, environments)
 	if err := after.firstFailure(environments); err != nil {
-		return after, fmt.Errorf("nothing is changed, because the configuration would be wrong in %w", err)
+		return after, fmt.Errorf(nothingChanged+"the configuration would be wrong in %w", err)
 	}
 	return after, nil
 }
