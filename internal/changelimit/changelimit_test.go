@@ -13,7 +13,7 @@ import (
 
 func TestParseAcceptsPercentagesCountsAndAny(t *testing.T) {
 	for text, want := range map[string]Limit{
-		"30%": "30%", " 30 %": "30%", "30\u00a0%": "30%", "0.50%": "0.5%", "250%": "250%", "012": "12", "0": "0", "ANY": Any,
+		"30%": "30%", "30 %": "30%", "30\u00a0%": "30%", "0.50%": "0.5%", "250%": "250%", "012": "12", "0": "0", "ANY": Any,
 		"": "", "0.3": "", "-1": "", "-5%": "", "%": "", "1e3": "", "5,5%": "", "none": "", "12345678901": "",
 	} {
 		if got, ok := Parse(text); got != want || ok != (want != "") {

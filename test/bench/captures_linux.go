@@ -83,7 +83,7 @@ func (r *tableRun) compareWithRelease(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		defer stop()
+		defer stop() //nolint:revive // both clusters run until the measurement ends
 	}
 	loads := 0
 	values, err := r.alternate(func(side int) (float64, error) {

@@ -1,12 +1,12 @@
 package pairing
 
 import (
-	"strconv"
 	"bytes"
 	"cmp"
 	"context"
 	"hash/maphash"
 	"math"
+	"strconv"
 
 	"github.com/honua-io/honua-gitops/internal/format"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"

@@ -130,10 +130,10 @@ func TestLimitOnUnknownColumnFailsTheDeployment(t *testing.T) {
 	inCluster(t, func(c *cluster) {
 		c.deploy(hourly())
 		c.deploy(version{serial: 2, capture: `{}`, limits: `{"columns": {"id": "any"}}`})
-		id := c.commit(version{serial: 3, capture: `{}`, limits: `{"columns": {"nmae": "any"}}`}, false)
+		id := c.commit(version{serial: 3, capture: `{}`, limits: `{"columns": {"title": "any"}}`}, false)
 		c.settle()
 		d := c.store.State().Deployment(id)
-		if d.State != fsm.Failed || !strings.Contains(d.Error, `publishes no column "nmae"`) {
+		if d.State != fsm.Failed || !strings.Contains(d.Error, `publishes no column "title"`) {
 			t.Errorf("the deployment is %s: %s", d.State, d.Error)
 		}
 	})
