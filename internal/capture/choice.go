@@ -16,8 +16,7 @@ type Choice struct {
 	Tables []*Table
 	// Captures lacks the tables that have to be captured first.
 	Captures map[string]*fsm.Capture
-
-	// Unchecked names those of them whose published capture serves once it has passed the version's new checks.
+	// Unchecked names the tables whose published capture is chosen, but has yet to pass the version's new checks.
 	Unchecked []string
 
 	environment string
@@ -86,11 +85,15 @@ func ForDeployment(versions *planning.Versions, state *fsm.State, d *fsm.Deploym
 		if now != nil && t.showsMoreThan(now.scope()) {
 			published = nil
 		}
-		if now != nil && t.addsChecksTo(now) && record.CheckedFor != d.ID && t.ServedBy(published) {
-			c.Unchecked = append(c.Unchecked, t.Name)
+		own := ownCapture(state, record, d.ID)
+		unchecked := now != nil && t.addsChecksTo(now) && record.CheckedFor != d.ID
+		if unchecked && t.ServedBy(own) {
 			published = nil
 		}
-		c.choose(t, published, ownCapture(state, record, d.ID))
+		c.choose(t, published, own)
+		if unchecked && published != nil && c.Captures[t.Name] == published {
+			c.Unchecked = append(c.Unchecked, t.Name)
+		}
 	}
 	return c, nil
 }
@@ -261,9 +264,11 @@ func previousSettings(state *fsm.State, environment string) inherited {
 	}
 }
 
-// Missing returns the tables that have to be captured, or whose captures have to be approved, before the version can start.
+// Missing returns the tables that have to be captured, or whose captures have to be approved or checked, before the version can start.
 func (c Choice) Missing() []*Table {
-	return slices.DeleteFunc(slices.Clone(c.Tables), func(t *Table) bool { return c.Captures[t.Name] != nil })
+	return slices.DeleteFunc(slices.Clone(c.Tables), func(t *Table) bool {
+		return c.Captures[t.Name] != nil && !slices.Contains(c.Unchecked, t.Name)
+	})
 }
 
 // Binding returns the files of the choice.

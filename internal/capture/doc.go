@@ -27,7 +27,7 @@
 //     it to a deployment, a rollback or a restore.
 //  8. A newer capture replaces it, or honua capture rollback marks it RolledBack and proposes earlier rows as a new
 //     capture. Its file stays for a while as a target of rollbacks, and its record for longer. The rule is keepReasons in
-//     fsm.
+//     fsm. An erasure releases it as soon as it is not served, unless a later read finds the same rows (I30).
 //
 // The state machine cannot parse a version, so it cannot apply step 7. The command that activates a version therefore
 // carries the leader's choice, and the state machine checks that the table has not changed since (I10).

@@ -22,6 +22,20 @@ func TestNewCheckNeedsNoDatabaseIfThePublishedCapturePasses(t *testing.T) {
 	})
 }
 
+// I27: a preview without a capture would read the table, which may have a broken load.
+func TestCommitWithANewCheckIsPreviewedFromThePublishedCapture(t *testing.T) {
+	inCluster(t, func(c *cluster) {
+		c.deploy(version{serial: 1, capture: `{}`})
+		id := c.commit(version{serial: 2, capture: `{}`, check: `{"count": {"max": 100}}`}, true)
+		state := c.store.State()
+		choice, err := capture.ForDeployment(c.versions, state, state.Deployment(id))
+		c.must(err)
+		if !choice.Binding().SameRows(capture.Published(state, production)) || len(choice.Missing()) != 2 {
+			t.Errorf("the preview has %v, and %d tables wait", choice.Binding(), len(choice.Missing()))
+		}
+	})
+}
+
 func TestChangedCheckGetsItsOwnCapture(t *testing.T) {
 	inCluster(t, func(c *cluster) {
 		c.deploy(version{serial: 1, capture: `{}`, check: `{"count": {"max": 100}}`})

@@ -76,7 +76,8 @@ func findTargets(versions *planning.Versions, state *fsm.State, env *fsm.Environ
 	for _, table := range choice.Tables {
 		at := slices.IndexFunc(found, func(t tableTargets) bool { return t.read().Name == table.Name })
 		chosen := choice.Captures[table.Name]
-		needsCapture := chosen == nil || chosen.State.Waiting()
+		unchecked := slices.Contains(choice.Unchecked, table.Name)
+		needsCapture := chosen == nil || chosen.State.Waiting() || unchecked
 		if at < 0 && !needsCapture {
 			continue
 		}
@@ -89,7 +90,7 @@ func findTargets(versions *planning.Versions, state *fsm.State, env *fsm.Environ
 		}
 		if needsCapture {
 			found[at].upcoming = newOwnedTarget(state, env.Name, table, owner, active)
-			found[at].upcoming.unchecked = slices.Contains(choice.Unchecked, table.Name)
+			found[at].upcoming.unchecked = unchecked
 		}
 	}
 	return found, err
