@@ -11,8 +11,14 @@ import (
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
+// erasures is the ErasureService.
+type erasures struct {
+	pb.UnimplementedErasureServiceServer
+	*captures
+}
+
 // EraseCaptures removes the captures of a layer's present and former tables from all environments (I30).
-func (s *captures) EraseCaptures(ctx context.Context, r *pb.EraseCapturesRequest) (*pb.EraseCapturesResponse, error) {
+func (s *erasures) EraseCaptures(ctx context.Context, r *pb.EraseCapturesRequest) (*pb.EraseCapturesResponse, error) {
 	var c check
 	c.requestID(r.GetRequestId())
 	c.name("environment", r.GetEnvironment())
@@ -58,7 +64,7 @@ func (s *captures) EraseCaptures(ctx context.Context, r *pb.EraseCapturesRequest
 }
 
 // originsOf returns what a layer reads and has read, in every spelling that an environment uses. The layer may be live by now.
-func (s *captures) originsOf(state *fsm.State, environment, id string) (origins []string, err error) {
+func (s *erasures) originsOf(state *fsm.State, environment, id string) (origins []string, err error) {
 	name, err := s.findTable(state, environment, id)
 	if err == nil {
 		origins = state.CaptureOrigins(state.CapturedTable(environment, name))
@@ -80,7 +86,7 @@ func (s *captures) originsOf(state *fsm.State, environment, id string) (origins 
 }
 
 // databaseTableOf returns the PostgreSQL table of an active layer, or of a captured table's name. Otherwise the source is nil.
-func (s *captures) databaseTableOf(state *fsm.State, environment, id string) (*catalog.DataSource, string) {
+func (s *erasures) databaseTableOf(state *fsm.State, environment, id string) (*catalog.DataSource, string) {
 	env := state.Environment(environment)
 	if named := capture.Named(s.activeTables(state, env), id); named != nil {
 		return named.Source, named.Layers[0].Table

@@ -106,7 +106,7 @@ func cells(id, capture string) map[string]cell {
 		pb.TokenService_CreateToken_FullMethodName: {request: &pb.CreateTokenRequest{
 			Hash: make([]byte, 32), ExpiresAt: timestamppb.New(epoch.AddDate(0, 0, 1)), Grants: []*pb.Grant{{Role: pb.Role_ROLE_VIEWER}},
 		}, scope: everywhere},
-		pb.CaptureService_EraseCaptures_FullMethodName: {request: &pb.EraseCapturesRequest{Environment: env, Layer: "db:roads", Reason: "r"}, scope: everywhere},
+		pb.ErasureService_EraseCaptures_FullMethodName: {request: &pb.EraseCapturesRequest{Environment: env, Layer: "db:roads", Reason: "r"}, scope: everywhere},
 
 		pb.DataService_ListDataFiles_FullMethodName:  {request: &pb.ListDataFilesRequest{}, scope: everywhere},
 		pb.DataService_RemoveDataFile_FullMethodName: {request: &pb.RemoveDataFileRequest{Sha256: strings.Repeat("a", 64), Reason: "r"}, scope: everywhere},

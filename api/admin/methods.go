@@ -72,7 +72,7 @@ var methods = map[string]access{
 	pb.CaptureService_ApproveCapture_FullMethodName:     giving(&pb.Payload{Command: &pb.Payload_ApproveCapture{}}),
 	pb.CaptureService_RejectCapture_FullMethodName:      giving(&pb.Payload{Command: &pb.Payload_RejectCapture{}}),
 	pb.CaptureService_RollbackCapture_FullMethodName:    giving(&pb.Payload{Command: &pb.Payload_RollbackCapture{}}),
-	pb.CaptureService_EraseCaptures_FullMethodName:      giving(&pb.Payload{Command: &pb.Payload_EraseCaptures{}}),
+	pb.ErasureService_EraseCaptures_FullMethodName:      giving(&pb.Payload{Command: &pb.Payload_EraseCaptures{}}),
 
 	pb.AuditService_ListAuditRecords_FullMethodName: {least: Viewer},
 	pb.AuditService_VerifyAuditChain_FullMethodName: {least: Viewer},

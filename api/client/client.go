@@ -81,6 +81,9 @@ func (c *Client) Rollbacks() pb.RollbackServiceClient { return pb.NewRollbackSer
 // Captures returns the service for captured tables.
 func (c *Client) Captures() pb.CaptureServiceClient { return pb.NewCaptureServiceClient(c) }
 
+// Erasures returns the service that erases captures. Nodes before 0.8.0 do not have it.
+func (c *Client) Erasures() pb.ErasureServiceClient { return pb.NewErasureServiceClient(c) }
+
 // Tokens returns the token service.
 func (c *Client) Tokens() pb.TokenServiceClient { return pb.NewTokenServiceClient(c) }
 

@@ -15,6 +15,9 @@ import (
 // tries is how often a leader is killed at a step, until a kill happens exactly between that step and the next.
 const tries = 6
 
+// decisionStep is the operator's decision, which follows the step that records the deployment.
+const decisionStep = 2
+
 // way is one way through the workflow: how an operator decides about a waiting deployment, and in which state it ends.
 type way struct {
 	name, environment string
@@ -98,6 +101,11 @@ func (w way) run(t *testing.T, c *harness.Cluster, k int) []record {
 	}
 	look(t, c, w.environment)
 	d := await(t, c, w.environment, commit, awaiting, w.ends)
+	// An idle leader sends the next entry sooner than a kill can follow the decision, so a pause holds it until then.
+	pauses := w.decide != nil && k == decisionStep
+	if pauses {
+		c.CLI("environment", "pause", w.environment, "--reason", "until the kill").Expect(t, 0)
+	}
 	if w.decide != nil {
 		harness.Eventually(t, harness.DeployWithin, func() error {
 			// A command with an unknown outcome is repeated. That is safe, because an approver counts only once, and a second
@@ -108,6 +116,10 @@ func (w way) run(t *testing.T, c *harness.Cluster, k int) []record {
 			}
 			return errors.New(r.Err)
 		})
+	}
+	if pauses {
+		killed <- wait.Receive(t, killed) // its result is needed below
+		resume(t, c, w.environment)
 	}
 	d = await(t, c, w.environment, commit, w.ends)
 	if d.GetReasonCode() != w.reason {
@@ -120,6 +132,17 @@ func (w way) run(t *testing.T, c *harness.Cluster, k int) []record {
 		t.Errorf("%s was activated %d times, not %d", d.GetId(), times, w.activations)
 	}
 	return audit(t, c.Leader(), d.GetId())
+}
+
+// resume ends the pause of an environment, once the cluster has a leader again.
+func resume(t *testing.T, c *harness.Cluster, environment string) {
+	t.Helper()
+	harness.Eventually(t, harness.DeployWithin, func() error {
+		if r := c.CLI("environment", "resume", environment); r.Code != 0 {
+			return errors.New(r.Err)
+		}
+		return nil
+	})
 }
 
 // killAfter follows a commit's deployment on the leader itself, and kills the leader as soon as step k is recorded.

@@ -126,9 +126,9 @@ func TestThreeFeaturesChange(t *testing.T) {
 	p.shows("Features: 1 added, 1 removed, 1 changed")
 	p.shows("Only data change")
 	p.await("exactly what changes", `[...document.querySelectorAll('table.changed tbody tr')].map((row) => [...row.cells].map((cell) => cell.textContent).join(' ')).join('; ') ===
-		'removed Dry well ; changed Old well population 60 → 90; added New well '`)
-	p.do(chromedp.KeyEvent("n"), chromedp.KeyEvent("n"))
-	p.await("the second change, close up", `document.querySelector('tr[aria-current]')?.innerText.includes('Old well') && / m$/.test(document.querySelector('#map-changes .map-scale').textContent)`)
+		'removed Dry well ; added New well ; changed Old well population 60 → 90'`)
+	p.do(chromedp.KeyEvent("n"), chromedp.KeyEvent("n"), chromedp.KeyEvent("n"))
+	p.await("the third change, close up", `document.querySelector('tr[aria-current]')?.innerText.includes('Old well') && / m$/.test(document.querySelector('#map-changes .map-scale').textContent)`)
 	p.choose("Column", "population")
 	p.await("only the changes of this column", "document.querySelector('#map-changes').dataset.features === '1' && document.querySelectorAll('table.changed tbody tr').length === 1")
 	const threeOnTheMap = "document.querySelector('#map-changes')?.dataset.features === '3'"

@@ -50,7 +50,7 @@ func TestTablesAreComparedOnRequest(t *testing.T) {
 	}
 	p.press("Compare the data")
 	p.await("exactly what changes", `[...document.querySelectorAll('table.changed tbody tr')].map((row) => [...row.cells].map((cell) => cell.textContent).join(' ')).join('; ') ===
-		'removed Dry well ; moved Old well moved by 111 km; changed Deep well population 60 → 90; added New well '`)
+		'moved Old well moved by 111 km; removed Dry well ; added New well ; changed Deep well population 60 → 90'`)
 	p.await("these features on the map", "document.querySelector('#map-changes').dataset.features === '4'")
 }
 

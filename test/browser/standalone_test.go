@@ -18,10 +18,11 @@ func TestDiffPageWorksFromDiskWithoutRequests(t *testing.T) {
 	const markup = "<img src=x onerror=alert(1)>"
 	const header = "name," + markup + ",wkt\n"
 	const park = `Park,a,"POLYGON((4 51,4.1 51,4.1 51.1,4 51))"` + "\n"
+	const others = "Mill,a,POINT(4.05 51.02)\nLock,a,POINT(4.02 51.05)\n" // smaller files are judged together
 	repo := harness.NewRepo(t, filepath.Join(t.TempDir(), "maps"), "development")
-	repo.Write(markup+".csv", header+"Well,a,POINT(4 51)\nPump,a,POINT(4.1 51)\n"+park)
+	repo.Write(markup+".csv", header+"Well,a,POINT(4 51)\nPump,a,POINT(4.1 51)\n"+park+others)
 	repo.Commit("Add places")
-	repo.Write(markup+".csv", header+"Well,</script>"+markup+",POINT(4 51)\nPump,a,POINT(0 0)\n"+park)
+	repo.Write(markup+".csv", header+"Well,</script>"+markup+",POINT(4 51)\nPump,a,POINT(0 0)\n"+park+others)
 	repo.Write("paths.csv", header+`Towpath,a,"LINESTRING(4 51,4.1 51.2)"`+"\n"+park)
 	command := exec.CommandContext(t.Context(), harness.Binary(t), "diff", "-o", "html")
 	command.Dir = repo.Dir

@@ -76,8 +76,8 @@ b.save("a.xls")'`
 			'.dbconfig no_ckpt_on_close on' 'DELETE FROM t WHERE geom IS NULL'`, "a.gpkg", "sqlite3", ""},
 		{"solids", `echo '{"type":"Polygon","coordinates":[[[116.4,39.9,1],[116.4001,39.9,1],[116.4,39.9001,2],[116.4,39.9,1]]]}' > b.geojson
 			ogr2ogr -lco SHPT=MULTIPATCH -a_srs EPSG:4326 a.shp b.geojson`, "a.shp", "ogr2ogr", "a-converted.gpkg"},
-		{"records", `echo '[{"name": "Beijing", "lat": 39.9, "lon": 116.4, "tags": ["a"]}]' > a.json`, "a.json", "jq", "a.csv"},
-		{"features", "jq .features town.geojson > a.json", "a.json", "jq", "a-converted.geojson"},
+		{"records", `echo '[{"name": "Beijing", "lat": 39.9, "lon": 116.4, "tags": ["a"]}]' > a.json`, "a.json --type GeoJSON", "jq", "a.csv"},
+		{"features", "jq .features town.geojson > a.json", "a.json --type GeoJSON", "jq", "a-converted.geojson"},
 		{"latin-1", `sed 's/Beijing/P\xe9kin/' town.geojson > a.geojson`, "a.geojson", "iconv", "a-converted.geojson"},
 		{"gzip", "gzip < town.geojson > a.geojson.gz", "a.geojson.gz", "gunzip", "a.geojson"},
 		{"kml", "ogr2ogr a.kml town.geojson", "a.kml", "ogr2ogr", "a.gpkg"},

@@ -19,7 +19,7 @@ var readOnly = map[string]bool{
 	pb.CaptureService_ApproveCapture_FullMethodName:     false,
 	pb.CaptureService_RejectCapture_FullMethodName:      false,
 	pb.CaptureService_RollbackCapture_FullMethodName:    false,
-	pb.CaptureService_EraseCaptures_FullMethodName:      false,
+	pb.ErasureService_EraseCaptures_FullMethodName:      false,
 
 	pb.ClusterService_GetStatus_FullMethodName:          true,
 	pb.ClusterService_ListMembers_FullMethodName:        true,

@@ -231,7 +231,11 @@ func (r *tour) membership(hung *harness.Node) {
 	r.ok("cluster join", r.Nodes[1].Gossip)
 
 	// These need every node.
-	r.fails(hung.ID, "cluster rolling-restart", "--command", "false")
+	r.ran = append(r.ran, "cluster rolling-restart")
+	// It refuses at once, or runs out of time if the node's condition changes after the first check.
+	if restart := r.CLI("cluster", "rolling-restart", "--command", "false", "--within", "10s"); restart.Code < 1 || !strings.Contains(restart.Err, hung.ID) {
+		r.t.Errorf("cluster rolling-restart: %+v", restart)
+	}
 	r.fails(hung.ID, "cluster gossip-key remove", gossipKey('a'))
 	r.fails(hung.ID, "cluster gossip-key install", gossipKey('b'))
 	r.fails(hung.ID, "cluster gossip-key use", gossipKey('b'))

@@ -132,14 +132,17 @@ func TestDeploymentsAndRollbacksUseOnlyCapturesThatServeThem(t *testing.T) {
 	m.honua(1, "roll the environment back instead", "capture", "rollback", "places", "-e", production, "--reason", "x",
 		"--to", m.awaitTable("gis:places", func(view.CapturedTable) bool { return true }).Published.BaseID)
 
-	// A commit that the capture serves needs no database, and its new check runs on the capture.
+	// A commit that the capture serves needs no database. One whose new check the capture fails gets its own.
 	m.must(m.server.Stop())
 	m.define("places", "gis:places", named+`, filter: "name <> 'place 2'"`)
 	m.deploy("Hide a place")
 	m.serves("places", 89, "place 3")
 	m.define("places", "gis:places", named+`, filter: "name <> 'place 2'", checks: [{count: {max: 5}}]`)
 	m.Repo.Commit("Add a check that fails")
-	m.honua(1, "fails with 90 rows", "environment", "sync", production)
+	m.honua(2, "cannot be captured", "environment", "sync", production, "--exit-code") // the table may have moved on
+	m.must(m.server.Start(t.Context()))
+	m.honua(1, "fails with 90 rows", "capture", "take", "places", "-e", production)
+	m.must(m.server.Stop())
 	m.honua(0, "minutes old", "deployment", "rollback", "-e", production, "--to", m.earlierDeployment(), "--dry-run")
 
 	m.define("places", "gis:others", named)

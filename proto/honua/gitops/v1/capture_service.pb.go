@@ -924,233 +924,6 @@ func (x *RollbackCaptureResponse) GetAppliedIndex() uint64 {
 	return 0
 }
 
-type EraseCapturesRequest struct {
-	state       protoimpl.MessageState `protogen:"open.v1"`
-	RequestId   string                 `protobuf:"bytes,1,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
-	Environment string                 `protobuf:"bytes,2,opt,name=environment,proto3" json:"environment,omitempty"`
-	// The id of a layer, or the name of a captured table.
-	Layer  string `protobuf:"bytes,3,opt,name=layer,proto3" json:"layer,omitempty"`
-	Reason string `protobuf:"bytes,4,opt,name=reason,proto3" json:"reason,omitempty"`
-	// Only describe the erasure.
-	DryRun        bool   `protobuf:"varint,5,opt,name=dry_run,json=dryRun,proto3" json:"dry_run,omitempty"`
-	Actor         string `protobuf:"bytes,6,opt,name=actor,proto3" json:"actor,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *EraseCapturesRequest) Reset() {
-	*x = EraseCapturesRequest{}
-	mi := &file_honua_gitops_v1_capture_service_proto_msgTypes[14]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *EraseCapturesRequest) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*EraseCapturesRequest) ProtoMessage() {}
-
-func (x *EraseCapturesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_capture_service_proto_msgTypes[14]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use EraseCapturesRequest.ProtoReflect.Descriptor instead.
-func (*EraseCapturesRequest) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_capture_service_proto_rawDescGZIP(), []int{14}
-}
-
-func (x *EraseCapturesRequest) GetRequestId() string {
-	if x != nil {
-		return x.RequestId
-	}
-	return ""
-}
-
-func (x *EraseCapturesRequest) GetEnvironment() string {
-	if x != nil {
-		return x.Environment
-	}
-	return ""
-}
-
-func (x *EraseCapturesRequest) GetLayer() string {
-	if x != nil {
-		return x.Layer
-	}
-	return ""
-}
-
-func (x *EraseCapturesRequest) GetReason() string {
-	if x != nil {
-		return x.Reason
-	}
-	return ""
-}
-
-func (x *EraseCapturesRequest) GetDryRun() bool {
-	if x != nil {
-		return x.DryRun
-	}
-	return false
-}
-
-func (x *EraseCapturesRequest) GetActor() string {
-	if x != nil {
-		return x.Actor
-	}
-	return ""
-}
-
-type EraseCapturesResponse struct {
-	state  protoimpl.MessageState `protogen:"open.v1"`
-	Tables []*ErasedTable         `protobuf:"bytes,1,rep,name=tables,proto3" json:"tables,omitempty"`
-	// The environments that have a layer of the same id, and that the erasure does not cover.
-	OtherEnvironments []string `protobuf:"bytes,2,rep,name=other_environments,json=otherEnvironments,proto3" json:"other_environments,omitempty"`
-	// As in TakeCapturesResponse; 0 in a dry run.
-	Request       uint64 `protobuf:"varint,3,opt,name=request,proto3" json:"request,omitempty"`
-	AppliedIndex  uint64 `protobuf:"varint,4,opt,name=applied_index,json=appliedIndex,proto3" json:"applied_index,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *EraseCapturesResponse) Reset() {
-	*x = EraseCapturesResponse{}
-	mi := &file_honua_gitops_v1_capture_service_proto_msgTypes[15]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *EraseCapturesResponse) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*EraseCapturesResponse) ProtoMessage() {}
-
-func (x *EraseCapturesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_capture_service_proto_msgTypes[15]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use EraseCapturesResponse.ProtoReflect.Descriptor instead.
-func (*EraseCapturesResponse) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_capture_service_proto_rawDescGZIP(), []int{15}
-}
-
-func (x *EraseCapturesResponse) GetTables() []*ErasedTable {
-	if x != nil {
-		return x.Tables
-	}
-	return nil
-}
-
-func (x *EraseCapturesResponse) GetOtherEnvironments() []string {
-	if x != nil {
-		return x.OtherEnvironments
-	}
-	return nil
-}
-
-func (x *EraseCapturesResponse) GetRequest() uint64 {
-	if x != nil {
-		return x.Request
-	}
-	return 0
-}
-
-func (x *EraseCapturesResponse) GetAppliedIndex() uint64 {
-	if x != nil {
-		return x.AppliedIndex
-	}
-	return 0
-}
-
-// ErasedTable is a captured table that an erasure covers.
-type ErasedTable struct {
-	state       protoimpl.MessageState `protogen:"open.v1"`
-	Environment string                 `protobuf:"bytes,1,opt,name=environment,proto3" json:"environment,omitempty"`
-	Name        string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
-	// The hashes of its captures. The cluster keeps a file for as long as the table has the same rows.
-	Files []string `protobuf:"bytes,3,rep,name=files,proto3" json:"files,omitempty"`
-	// The table is read again.
-	Reading       bool `protobuf:"varint,4,opt,name=reading,proto3" json:"reading,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *ErasedTable) Reset() {
-	*x = ErasedTable{}
-	mi := &file_honua_gitops_v1_capture_service_proto_msgTypes[16]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *ErasedTable) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*ErasedTable) ProtoMessage() {}
-
-func (x *ErasedTable) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_capture_service_proto_msgTypes[16]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use ErasedTable.ProtoReflect.Descriptor instead.
-func (*ErasedTable) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_capture_service_proto_rawDescGZIP(), []int{16}
-}
-
-func (x *ErasedTable) GetEnvironment() string {
-	if x != nil {
-		return x.Environment
-	}
-	return ""
-}
-
-func (x *ErasedTable) GetName() string {
-	if x != nil {
-		return x.Name
-	}
-	return ""
-}
-
-func (x *ErasedTable) GetFiles() []string {
-	if x != nil {
-		return x.Files
-	}
-	return nil
-}
-
-func (x *ErasedTable) GetReading() bool {
-	if x != nil {
-		return x.Reading
-	}
-	return false
-}
-
 var File_honua_gitops_v1_capture_service_proto protoreflect.FileDescriptor
 
 const file_honua_gitops_v1_capture_service_proto_rawDesc = "" +
@@ -1222,25 +995,7 @@ const file_honua_gitops_v1_capture_service_proto_rawDesc = "" +
 	"\x05actor\x18\a \x01(\tR\x05actor\"r\n" +
 	"\x17RollbackCaptureResponse\x122\n" +
 	"\acapture\x18\x01 \x01(\v2\x18.honua.gitops.v1.CaptureR\acapture\x12#\n" +
-	"\rapplied_index\x18\x02 \x01(\x04R\fappliedIndex\"\xb4\x01\n" +
-	"\x14EraseCapturesRequest\x12\x1d\n" +
-	"\n" +
-	"request_id\x18\x01 \x01(\tR\trequestId\x12 \n" +
-	"\venvironment\x18\x02 \x01(\tR\venvironment\x12\x14\n" +
-	"\x05layer\x18\x03 \x01(\tR\x05layer\x12\x16\n" +
-	"\x06reason\x18\x04 \x01(\tR\x06reason\x12\x17\n" +
-	"\adry_run\x18\x05 \x01(\bR\x06dryRun\x12\x14\n" +
-	"\x05actor\x18\x06 \x01(\tR\x05actor\"\xbb\x01\n" +
-	"\x15EraseCapturesResponse\x124\n" +
-	"\x06tables\x18\x01 \x03(\v2\x1c.honua.gitops.v1.ErasedTableR\x06tables\x12-\n" +
-	"\x12other_environments\x18\x02 \x03(\tR\x11otherEnvironments\x12\x18\n" +
-	"\arequest\x18\x03 \x01(\x04R\arequest\x12#\n" +
-	"\rapplied_index\x18\x04 \x01(\x04R\fappliedIndex\"s\n" +
-	"\vErasedTable\x12 \n" +
-	"\venvironment\x18\x01 \x01(\tR\venvironment\x12\x12\n" +
-	"\x04name\x18\x02 \x01(\tR\x04name\x12\x14\n" +
-	"\x05files\x18\x03 \x03(\tR\x05files\x12\x18\n" +
-	"\areading\x18\x04 \x01(\bR\areading2\x99\x06\n" +
+	"\rapplied_index\x18\x02 \x01(\x04R\fappliedIndex2\xb9\x05\n" +
 	"\x0eCaptureService\x12m\n" +
 	"\x12ListCapturedTables\x12*.honua.gitops.v1.ListCapturedTablesRequest\x1a+.honua.gitops.v1.ListCapturedTablesResponse\x12[\n" +
 	"\fListCaptures\x12$.honua.gitops.v1.ListCapturesRequest\x1a%.honua.gitops.v1.ListCapturesResponse\x12U\n" +
@@ -1249,8 +1004,7 @@ const file_honua_gitops_v1_capture_service_proto_rawDesc = "" +
 	"\fTakeCaptures\x12$.honua.gitops.v1.TakeCapturesRequest\x1a%.honua.gitops.v1.TakeCapturesResponse\x12a\n" +
 	"\x0eApproveCapture\x12&.honua.gitops.v1.ApproveCaptureRequest\x1a'.honua.gitops.v1.ApproveCaptureResponse\x12^\n" +
 	"\rRejectCapture\x12%.honua.gitops.v1.RejectCaptureRequest\x1a&.honua.gitops.v1.RejectCaptureResponse\x12d\n" +
-	"\x0fRollbackCapture\x12'.honua.gitops.v1.RollbackCaptureRequest\x1a(.honua.gitops.v1.RollbackCaptureResponse\x12^\n" +
-	"\rEraseCaptures\x12%.honua.gitops.v1.EraseCapturesRequest\x1a&.honua.gitops.v1.EraseCapturesResponseBAZ?github.com/honua-io/honua-gitops/proto/honua/gitops/v1;gitopsv1b\x06proto3"
+	"\x0fRollbackCapture\x12'.honua.gitops.v1.RollbackCaptureRequest\x1a(.honua.gitops.v1.RollbackCaptureResponseBAZ?github.com/honua-io/honua-gitops/proto/honua/gitops/v1;gitopsv1b\x06proto3"
 
 var (
 	file_honua_gitops_v1_capture_service_proto_rawDescOnce sync.Once
@@ -1264,7 +1018,7 @@ func file_honua_gitops_v1_capture_service_proto_rawDescGZIP() []byte {
 	return file_honua_gitops_v1_capture_service_proto_rawDescData
 }
 
-var file_honua_gitops_v1_capture_service_proto_msgTypes = make([]protoimpl.MessageInfo, 17)
+var file_honua_gitops_v1_capture_service_proto_msgTypes = make([]protoimpl.MessageInfo, 14)
 var file_honua_gitops_v1_capture_service_proto_goTypes = []any{
 	(*ListCapturedTablesRequest)(nil),  // 0: honua.gitops.v1.ListCapturedTablesRequest
 	(*ListCapturedTablesResponse)(nil), // 1: honua.gitops.v1.ListCapturedTablesResponse
@@ -1280,49 +1034,43 @@ var file_honua_gitops_v1_capture_service_proto_goTypes = []any{
 	(*RejectCaptureResponse)(nil),      // 11: honua.gitops.v1.RejectCaptureResponse
 	(*RollbackCaptureRequest)(nil),     // 12: honua.gitops.v1.RollbackCaptureRequest
 	(*RollbackCaptureResponse)(nil),    // 13: honua.gitops.v1.RollbackCaptureResponse
-	(*EraseCapturesRequest)(nil),       // 14: honua.gitops.v1.EraseCapturesRequest
-	(*EraseCapturesResponse)(nil),      // 15: honua.gitops.v1.EraseCapturesResponse
-	(*ErasedTable)(nil),                // 16: honua.gitops.v1.ErasedTable
-	(Consistency)(0),                   // 17: honua.gitops.v1.Consistency
-	(*CapturedTable)(nil),              // 18: honua.gitops.v1.CapturedTable
-	(*Capture)(nil),                    // 19: honua.gitops.v1.Capture
-	(*LayerLimits)(nil),                // 20: honua.gitops.v1.LayerLimits
-	(*Plan)(nil),                       // 21: honua.gitops.v1.Plan
+	(Consistency)(0),                   // 14: honua.gitops.v1.Consistency
+	(*CapturedTable)(nil),              // 15: honua.gitops.v1.CapturedTable
+	(*Capture)(nil),                    // 16: honua.gitops.v1.Capture
+	(*LayerLimits)(nil),                // 17: honua.gitops.v1.LayerLimits
+	(*Plan)(nil),                       // 18: honua.gitops.v1.Plan
 }
 var file_honua_gitops_v1_capture_service_proto_depIdxs = []int32{
-	17, // 0: honua.gitops.v1.ListCapturedTablesRequest.consistency:type_name -> honua.gitops.v1.Consistency
-	18, // 1: honua.gitops.v1.ListCapturedTablesResponse.tables:type_name -> honua.gitops.v1.CapturedTable
-	17, // 2: honua.gitops.v1.ListCapturesRequest.consistency:type_name -> honua.gitops.v1.Consistency
-	19, // 3: honua.gitops.v1.ListCapturesResponse.captures:type_name -> honua.gitops.v1.Capture
-	20, // 4: honua.gitops.v1.ListCapturesResponse.limits:type_name -> honua.gitops.v1.LayerLimits
-	17, // 5: honua.gitops.v1.GetCaptureRequest.consistency:type_name -> honua.gitops.v1.Consistency
-	19, // 6: honua.gitops.v1.GetCaptureResponse.capture:type_name -> honua.gitops.v1.Capture
-	21, // 7: honua.gitops.v1.GetCaptureResponse.plan:type_name -> honua.gitops.v1.Plan
-	19, // 8: honua.gitops.v1.ApproveCaptureResponse.capture:type_name -> honua.gitops.v1.Capture
-	19, // 9: honua.gitops.v1.RejectCaptureResponse.capture:type_name -> honua.gitops.v1.Capture
-	19, // 10: honua.gitops.v1.RollbackCaptureResponse.capture:type_name -> honua.gitops.v1.Capture
-	16, // 11: honua.gitops.v1.EraseCapturesResponse.tables:type_name -> honua.gitops.v1.ErasedTable
-	0,  // 12: honua.gitops.v1.CaptureService.ListCapturedTables:input_type -> honua.gitops.v1.ListCapturedTablesRequest
-	2,  // 13: honua.gitops.v1.CaptureService.ListCaptures:input_type -> honua.gitops.v1.ListCapturesRequest
-	4,  // 14: honua.gitops.v1.CaptureService.GetCapture:input_type -> honua.gitops.v1.GetCaptureRequest
-	6,  // 15: honua.gitops.v1.CaptureService.TakeCaptures:input_type -> honua.gitops.v1.TakeCapturesRequest
-	8,  // 16: honua.gitops.v1.CaptureService.ApproveCapture:input_type -> honua.gitops.v1.ApproveCaptureRequest
-	10, // 17: honua.gitops.v1.CaptureService.RejectCapture:input_type -> honua.gitops.v1.RejectCaptureRequest
-	12, // 18: honua.gitops.v1.CaptureService.RollbackCapture:input_type -> honua.gitops.v1.RollbackCaptureRequest
-	14, // 19: honua.gitops.v1.CaptureService.EraseCaptures:input_type -> honua.gitops.v1.EraseCapturesRequest
-	1,  // 20: honua.gitops.v1.CaptureService.ListCapturedTables:output_type -> honua.gitops.v1.ListCapturedTablesResponse
-	3,  // 21: honua.gitops.v1.CaptureService.ListCaptures:output_type -> honua.gitops.v1.ListCapturesResponse
-	5,  // 22: honua.gitops.v1.CaptureService.GetCapture:output_type -> honua.gitops.v1.GetCaptureResponse
-	7,  // 23: honua.gitops.v1.CaptureService.TakeCaptures:output_type -> honua.gitops.v1.TakeCapturesResponse
-	9,  // 24: honua.gitops.v1.CaptureService.ApproveCapture:output_type -> honua.gitops.v1.ApproveCaptureResponse
-	11, // 25: honua.gitops.v1.CaptureService.RejectCapture:output_type -> honua.gitops.v1.RejectCaptureResponse
-	13, // 26: honua.gitops.v1.CaptureService.RollbackCapture:output_type -> honua.gitops.v1.RollbackCaptureResponse
-	15, // 27: honua.gitops.v1.CaptureService.EraseCaptures:output_type -> honua.gitops.v1.EraseCapturesResponse
-	20, // [20:28] is the sub-list for method output_type
-	12, // [12:20] is the sub-list for method input_type
-	12, // [12:12] is the sub-list for extension type_name
-	12, // [12:12] is the sub-list for extension extendee
-	0,  // [0:12] is the sub-list for field type_name
+	14, // 0: honua.gitops.v1.ListCapturedTablesRequest.consistency:type_name -> honua.gitops.v1.Consistency
+	15, // 1: honua.gitops.v1.ListCapturedTablesResponse.tables:type_name -> honua.gitops.v1.CapturedTable
+	14, // 2: honua.gitops.v1.ListCapturesRequest.consistency:type_name -> honua.gitops.v1.Consistency
+	16, // 3: honua.gitops.v1.ListCapturesResponse.captures:type_name -> honua.gitops.v1.Capture
+	17, // 4: honua.gitops.v1.ListCapturesResponse.limits:type_name -> honua.gitops.v1.LayerLimits
+	14, // 5: honua.gitops.v1.GetCaptureRequest.consistency:type_name -> honua.gitops.v1.Consistency
+	16, // 6: honua.gitops.v1.GetCaptureResponse.capture:type_name -> honua.gitops.v1.Capture
+	18, // 7: honua.gitops.v1.GetCaptureResponse.plan:type_name -> honua.gitops.v1.Plan
+	16, // 8: honua.gitops.v1.ApproveCaptureResponse.capture:type_name -> honua.gitops.v1.Capture
+	16, // 9: honua.gitops.v1.RejectCaptureResponse.capture:type_name -> honua.gitops.v1.Capture
+	16, // 10: honua.gitops.v1.RollbackCaptureResponse.capture:type_name -> honua.gitops.v1.Capture
+	0,  // 11: honua.gitops.v1.CaptureService.ListCapturedTables:input_type -> honua.gitops.v1.ListCapturedTablesRequest
+	2,  // 12: honua.gitops.v1.CaptureService.ListCaptures:input_type -> honua.gitops.v1.ListCapturesRequest
+	4,  // 13: honua.gitops.v1.CaptureService.GetCapture:input_type -> honua.gitops.v1.GetCaptureRequest
+	6,  // 14: honua.gitops.v1.CaptureService.TakeCaptures:input_type -> honua.gitops.v1.TakeCapturesRequest
+	8,  // 15: honua.gitops.v1.CaptureService.ApproveCapture:input_type -> honua.gitops.v1.ApproveCaptureRequest
+	10, // 16: honua.gitops.v1.CaptureService.RejectCapture:input_type -> honua.gitops.v1.RejectCaptureRequest
+	12, // 17: honua.gitops.v1.CaptureService.RollbackCapture:input_type -> honua.gitops.v1.RollbackCaptureRequest
+	1,  // 18: honua.gitops.v1.CaptureService.ListCapturedTables:output_type -> honua.gitops.v1.ListCapturedTablesResponse
+	3,  // 19: honua.gitops.v1.CaptureService.ListCaptures:output_type -> honua.gitops.v1.ListCapturesResponse
+	5,  // 20: honua.gitops.v1.CaptureService.GetCapture:output_type -> honua.gitops.v1.GetCaptureResponse
+	7,  // 21: honua.gitops.v1.CaptureService.TakeCaptures:output_type -> honua.gitops.v1.TakeCapturesResponse
+	9,  // 22: honua.gitops.v1.CaptureService.ApproveCapture:output_type -> honua.gitops.v1.ApproveCaptureResponse
+	11, // 23: honua.gitops.v1.CaptureService.RejectCapture:output_type -> honua.gitops.v1.RejectCaptureResponse
+	13, // 24: honua.gitops.v1.CaptureService.RollbackCapture:output_type -> honua.gitops.v1.RollbackCaptureResponse
+	18, // [18:25] is the sub-list for method output_type
+	11, // [11:18] is the sub-list for method input_type
+	11, // [11:11] is the sub-list for extension type_name
+	11, // [11:11] is the sub-list for extension extendee
+	0,  // [0:11] is the sub-list for field type_name
 }
 
 func init() { file_honua_gitops_v1_capture_service_proto_init() }
@@ -1337,7 +1085,7 @@ func file_honua_gitops_v1_capture_service_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_honua_gitops_v1_capture_service_proto_rawDesc), len(file_honua_gitops_v1_capture_service_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   17,
+			NumMessages:   14,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -26,7 +26,6 @@ const (
 	CaptureService_ApproveCapture_FullMethodName     = "/honua.gitops.v1.CaptureService/ApproveCapture"
 	CaptureService_RejectCapture_FullMethodName      = "/honua.gitops.v1.CaptureService/RejectCapture"
 	CaptureService_RollbackCapture_FullMethodName    = "/honua.gitops.v1.CaptureService/RollbackCapture"
-	CaptureService_EraseCaptures_FullMethodName      = "/honua.gitops.v1.CaptureService/EraseCaptures"
 )
 
 // CaptureServiceClient is the client API for CaptureService service.
@@ -48,9 +47,6 @@ type CaptureServiceClient interface {
 	RejectCapture(ctx context.Context, in *RejectCaptureRequest, opts ...grpc.CallOption) (*RejectCaptureResponse, error)
 	// RollbackCapture publishes the rows of an earlier capture again, as a new capture.
 	RollbackCapture(ctx context.Context, in *RollbackCaptureRequest, opts ...grpc.CallOption) (*RollbackCaptureResponse, error)
-	// EraseCaptures removes the captures of a layer's present and former tables from all environments, and has the tables read
-	// again. It needs format 8. DataService.ListDataFiles says what is still served, and which nodes have not finished.
-	EraseCaptures(ctx context.Context, in *EraseCapturesRequest, opts ...grpc.CallOption) (*EraseCapturesResponse, error)
 }
 
 type captureServiceClient struct {
@@ -131,16 +127,6 @@ func (c *captureServiceClient) RollbackCapture(ctx context.Context, in *Rollback
 	return out, nil
 }
 
-func (c *captureServiceClient) EraseCaptures(ctx context.Context, in *EraseCapturesRequest, opts ...grpc.CallOption) (*EraseCapturesResponse, error) {
-	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
-	out := new(EraseCapturesResponse)
-	err := c.cc.Invoke(ctx, CaptureService_EraseCaptures_FullMethodName, in, out, cOpts...)
-	if err != nil {
-		return nil, err
-	}
-	return out, nil
-}
-
 // CaptureServiceServer is the server API for CaptureService service.
 // All implementations must embed UnimplementedCaptureServiceServer
 // for forward compatibility.
@@ -160,9 +146,6 @@ type CaptureServiceServer interface {
 	RejectCapture(context.Context, *RejectCaptureRequest) (*RejectCaptureResponse, error)
 	// RollbackCapture publishes the rows of an earlier capture again, as a new capture.
 	RollbackCapture(context.Context, *RollbackCaptureRequest) (*RollbackCaptureResponse, error)
-	// EraseCaptures removes the captures of a layer's present and former tables from all environments, and has the tables read
-	// again. It needs format 8. DataService.ListDataFiles says what is still served, and which nodes have not finished.
-	EraseCaptures(context.Context, *EraseCapturesRequest) (*EraseCapturesResponse, error)
 	mustEmbedUnimplementedCaptureServiceServer()
 }
 
@@ -193,9 +176,6 @@ func (UnimplementedCaptureServiceServer) RejectCapture(context.Context, *RejectC
 }
 func (UnimplementedCaptureServiceServer) RollbackCapture(context.Context, *RollbackCaptureRequest) (*RollbackCaptureResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method RollbackCapture not implemented")
-}
-func (UnimplementedCaptureServiceServer) EraseCaptures(context.Context, *EraseCapturesRequest) (*EraseCapturesResponse, error) {
-	return nil, status.Error(codes.Unimplemented, "method EraseCaptures not implemented")
 }
 func (UnimplementedCaptureServiceServer) mustEmbedUnimplementedCaptureServiceServer() {}
 func (UnimplementedCaptureServiceServer) testEmbeddedByValue()                        {}
@@ -344,24 +324,6 @@ func _CaptureService_RollbackCapture_Handler(srv interface{}, ctx context.Contex
 	return interceptor(ctx, in, info, handler)
 }
 
-func _CaptureService_EraseCaptures_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
-	in := new(EraseCapturesRequest)
-	if err := dec(in); err != nil {
-		return nil, err
-	}
-	if interceptor == nil {
-		return srv.(CaptureServiceServer).EraseCaptures(ctx, in)
-	}
-	info := &grpc.UnaryServerInfo{
-		Server:     srv,
-		FullMethod: CaptureService_EraseCaptures_FullMethodName,
-	}
-	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
-		return srv.(CaptureServiceServer).EraseCaptures(ctx, req.(*EraseCapturesRequest))
-	}
-	return interceptor(ctx, in, info, handler)
-}
-
 // CaptureService_ServiceDesc is the grpc.ServiceDesc for CaptureService service.
 // It's only intended for direct use with grpc.RegisterService,
 // and not to be introspected or modified (even as a copy)
@@ -396,10 +358,6 @@ var CaptureService_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "RollbackCapture",
 			Handler:    _CaptureService_RollbackCapture_Handler,
-		},
-		{
-			MethodName: "EraseCaptures",
-			Handler:    _CaptureService_EraseCaptures_Handler,
 		},
 	},
 	Streams:  []grpc.StreamDesc{},

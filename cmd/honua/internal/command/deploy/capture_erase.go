@@ -78,7 +78,7 @@ earlier capture afterwards. The command exits with 3 while one is still served.`
 func eraseCaptures(ctx context.Context, s *cli.Session, request *pb.EraseCapturesRequest) error {
 	var answer *pb.EraseCapturesResponse
 	err := s.Call(ctx, func(ctx context.Context, c *client.Client) (err error) {
-		answer, err = c.Captures().EraseCaptures(ctx, request)
+		answer, err = c.Erasures().EraseCaptures(ctx, request)
 		return err
 	})
 	if err != nil {
