@@ -205,3 +205,13 @@ func FuzzParse(f *testing.F) {
 		}
 	})
 }
+
+func TestSetIsNotRaisedWhileAnyElementKeepsTheLimit(t *testing.T) {
+	strict, lax := Limits{Removed: "5%"}, Limits{Removed: "50%"}
+	if raised := (Set{strict}).Raises(Set{lax, strict}); len(raised) > 0 {
+		t.Errorf("the strict limit still applies, but got %q", raised)
+	}
+	if raised := (Set{strict}).Raises(Set{lax}); len(raised) == 0 {
+		t.Error("the lax limit alone raises nothing")
+	}
+}
