@@ -6,8 +6,8 @@ import (
 	"github.com/honua-io/honua-gitops/internal/format"
 )
 
-// carryChangeLimits decides the change limits of a new activation (I29). own are the entries of its version. Only a
-// deployment replaces the limits. A manual rollback adds to them, and so can raise none.
+// carryChangeLimits sets the change limits of a new activation (I29). own lists the limits that its version defines. A
+// deployment replaces the limits in effect. A manual rollback keeps them too, so it cannot raise a limit.
 func (c *change) carryChangeLimits(before, active *Active, op *Operation, own []string) {
 	if c.meta.Format < format.ChangeLimits {
 		return

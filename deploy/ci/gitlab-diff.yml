@@ -2,7 +2,7 @@
 # secret. Copy install-honua.sh to .gitlab/install-honua.sh, and include this file in .gitlab-ci.yml.
 # The counts are in the log of the job, and the request links to the map. Both show all rows and columns of the files.
 #
-# The workflow rules below keep your own checks in force. Without any, GitLab would start a merge request pipeline that has
+# The workflow rules below keep your own checks required. Without any, GitLab would start a merge request pipeline that has
 # only this job, and "Pipelines must succeed" would look at that pipeline alone. If .gitlab-ci.yml has workflow rules, they
 # replace these, and must allow merge request pipelines. Jobs that are limited to branches must allow them too.
 workflow:

@@ -5,7 +5,7 @@
 # Copy install-honua.sh to .gitlab/install-honua.sh too.
 # Set HONUA_VERSION below. The pipeline of a fork does not get the variables of this project.
 #
-# The workflow rules below keep your own checks in force. Without any, GitLab would start a merge request pipeline that has
+# The workflow rules below keep your own checks required. Without any, GitLab would start a merge request pipeline that has
 # only this job, and "Pipelines must succeed" would look at that pipeline alone. If .gitlab-ci.yml has workflow rules, they
 # replace these, and must allow merge request pipelines. Jobs that are limited to branches must allow them too.
 workflow:

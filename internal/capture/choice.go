@@ -264,7 +264,7 @@ func previousSettings(state *fsm.State, environment string) inherited {
 	}
 }
 
-// Missing returns the tables that have to be captured, or whose captures have to be approved or checked, before the version can start.
+// Missing returns the tables that block the version: they have no capture yet, or one that is not approved or checked.
 func (c Choice) Missing() []*Table {
 	return slices.DeleteFunc(slices.Clone(c.Tables), func(t *Table) bool {
 		return c.Captures[t.Name] != nil && !slices.Contains(c.Unchecked, t.Name)

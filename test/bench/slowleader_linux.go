@@ -28,7 +28,7 @@ const (
 // slowLeaderSide starts a cluster, and calls measure with its leader's process and a client's write.
 type slowLeaderSide func(ctx context.Context, b *bench, measure func(pid int, write func(context.Context) error) error) error
 
-// slowLeader delays each fsync of the leader alone, in turns with 0.7.0 and etcd. Each round has a new cluster.
+// slowLeader measures write latency while only the leader's disk is slow, for this build, 0.7.0 and etcd. Each round uses a new cluster.
 func slowLeader(ctx context.Context, b *bench) error {
 	release, err := released.Prepare(released.Seventh)
 	if err != nil {

@@ -34,8 +34,8 @@ func limitChoices() []limitChoice {
 	}
 }
 
-// limitModel follows the limits that have to hold: those of the last deployment, and of every version that a manual rollback or
-// a restore has brought back since.
+// limitModel tracks the limits in effect: those of the last deployment, plus those of each version that was rolled back to
+// or restored since.
 type limitModel struct {
 	inEffect, previous []limitChoice
 }

@@ -49,8 +49,8 @@ func (c *comparison) rowNumberColumns() (columns []string) {
 	return columns
 }
 
-// countRenumbered returns how many features get another id from the file, and how many another row number in one of
-// some columns or as their id. The positions that stand in for missing and repeated ids matter only once a file is served.
+// countRenumbered counts the features whose id changes, and those whose row number changes, in a counter column or as
+// their id. It ignores the ids that Honua generates for features without a unique one.
 func (c *comparison) countRenumbered(review *compare.Review, counters []string) (ids, rowNumbers int) {
 	for _, column := range counters {
 		rowNumbers = max(rowNumbers, c.countChanged(review, column))

@@ -103,7 +103,7 @@ func eraseCaptures(ctx context.Context, s *cli.Session, request *pb.EraseCapture
 		return err
 	}
 	if len(shown.StillServed) > 0 {
-		return fmt.Errorf("%w: it finishes by itself when a new capture is published", cli.ErrUnfinished)
+		return fmt.Errorf("%w: the erasure completes automatically when a new capture is published", cli.ErrUnfinished)
 	}
 	return nil
 }
