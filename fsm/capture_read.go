@@ -51,7 +51,7 @@ func (c *change) requestCapture(command *pb.RequestCapture) (Result, error) {
 
 func (c *change) requestRead(t *CapturedTable) {
 	t.Requested = c.entry.Index
-	if c.meta.Format >= format.RestoredRequests { // a backup has the indexes of another log, which may be longer
+	if c.meta.Format >= format.RestoredIndexes { // a restore by 0.7.0 has kept the indexes of another log
 		t.Answered = min(t.Answered, c.entry.Index-1)
 	}
 	if !slices.Contains(t.Requesters, c.actor()) {

@@ -32,8 +32,9 @@ const newestGolden = "v8.snap"
 const newestReleasedFormat = 7
 
 // populated returns a state in which every field of every record is set.
-func populated(records int) *State {
-	from := &counted{}
+func populated(records int) *State { return populatedFrom(&counted{}, records) }
+
+func populatedFrom(from source, records int) *State {
 	c := newChange(New(), Entry{}, nil)
 	c.meta = *filled[Meta](from)
 	c.meta.Format = format.Newest
