@@ -21,6 +21,11 @@ func originOf(name string, scope []byte) string {
 	return CaptureOrigin(table, read.Database)
 }
 
+// SameOrigin reports whether two retained captures were read from the same table of the same database.
+func (c *Capture) SameOrigin(other *Capture) bool {
+	return originOf(c.Table, c.Scope) == originOf(other.Table, other.Scope)
+}
+
 // CaptureOrigins returns everything that the layers of a captured table were ever read from, sorted.
 func (s *State) CaptureOrigins(t *CapturedTable) []string { return tablesOf(s).originsOf(t) }
 

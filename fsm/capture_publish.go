@@ -3,6 +3,7 @@ package fsm
 import (
 	"slices"
 
+	"github.com/honua-io/honua-gitops/internal/format"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -114,11 +115,31 @@ func (c *change) publishCapture(command *pb.PublishCapture) (Result, error) {
 		c.emitCapture(capture, Event{Kind: EventCaptured, Reason: capture.Comparison.Summary})
 	}
 	c.markPublished(t, capture)
+	c.supersedeEarlierReads(capture)
 	use := *t.Use
 	use.CaptureID = capture.ID
 	t.Use = &use
 	c.decideTable(t)
 	return captureResult(capture), nil
+}
+
+// supersedeEarlierReads drops the capture of a deployment that reads the same database table under another name, if that was read
+// before a capture which is published now. It may have rows that were deleted in between (I30). The deployment reads again.
+func (c *change) supersedeEarlierReads(published *Capture) {
+	if c.meta.Format < format.FreshCaptures {
+		return
+	}
+	for known := range c.capturedTables.all(published.Environment + "\x00") {
+		waiting := c.captures.get(known.Waiting)
+		if waiting == nil || !slices.Contains(waiting.Comparison.Predecessors, published.Table) {
+			continue
+		}
+		if waiting.Taken <= published.Taken && waiting.SameOrigin(published) {
+			successor := *known
+			c.endCapture(&successor, CaptureSuperseded, "superseded by "+published.ID)
+			c.decideTable(&successor)
+		}
+	}
 }
 
 // markPublished ends the wait of a capture that is about to replace the published one.

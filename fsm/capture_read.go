@@ -162,18 +162,18 @@ func (c *change) captureObstacle(env *Environment, t *CapturedTable, command *pb
 	if waiting != nil && waiting.SHA256 == command.GetSha256() && waiting.DeploymentID == owner {
 		return waiting
 	}
-	if requested {
+	// Otherwise other reads could starve a commit that may start only at night.
+	ofDeployment := waiting != nil && waiting.DeploymentID != "" && owner == "" && c.meta.Format >= format.FreshCaptures
+	if requested && !ofDeployment {
 		return nil
 	}
-	if refused := c.refusedCapture(t, command); refused != nil {
+	if refused := c.refusedCapture(t, command); refused != nil && !requested {
 		return refused
 	}
 	if waiting == nil || command.GetComparison() == nil {
 		return nil
 	}
 	undecided := waiting.Required > 0 && waiting.DeploymentID == owner && now < waiting.Created+captureDay
-	// Otherwise scheduled reads could starve a commit that may start only at night.
-	ofDeployment := waiting.DeploymentID != "" && owner == "" && c.meta.Format >= format.FreshCaptures
 	if !undecided && !ofDeployment {
 		return nil
 	}

@@ -33,7 +33,10 @@ import (
 	"github.com/honua-io/honua-gitops/test/wait"
 )
 
-const production = "production"
+const (
+	production = "production"
+	staging    = "staging"
+)
 
 func voters() []string { return []string{"n1", "n2", "n3"} }
 
@@ -48,6 +51,8 @@ type version struct {
 	legacy bool
 	// renamed gives the data source another id.
 	renamed bool
+	// swapped makes the layer a read the table a2.
+	swapped bool
 	// check is a check of both layers, as JSON, or "".
 	check string
 }
@@ -59,7 +64,18 @@ func (v version) source() string {
 	return "db"
 }
 
-func (v version) files() []catalog.File {
+// table returns the table of a layer.
+func (v version) table(layer string) string {
+	if v.swapped && layer == "a" {
+		return "a2"
+	}
+	return layer
+}
+
+// tableName returns the name under which the cluster records the table of a layer.
+func (v version) tableName(layer string) string { return v.source() + ":" + v.table(layer) }
+
+func (v version) files(environment string) []catalog.File {
 	keys := ""
 	if v.filtered {
 		keys = `, "filter": "secret = false"`
@@ -71,13 +87,13 @@ func (v version) files() []catalog.File {
 		keys += `, "checks": [` + v.check + "]"
 	}
 	layer := func(id string) string {
-		return fmt.Sprintf(`{"id": %q, "title": "%[2]d", "datasource": %[4]q, "table": %[1]q, "geometryColumn": "geom", "geometryType": "Point",
-			"srid": 4326, "properties": [{"name": "name", "type": "string"}]%[3]s}`, id, v.serial, keys, v.source())
+		return fmt.Sprintf(`{"id": %q, "title": "%[2]d", "datasource": %[4]q, "table": %[5]q, "geometryColumn": "geom", "geometryType": "Point",
+			"srid": 4326, "properties": [{"name": "name", "type": "string"}]%[3]s}`, id, v.serial, keys, v.source(), v.table(id))
 	}
 	return []catalog.File{
-		{Path: "environments/production/datasources.json", Content: []byte(
+		{Path: "environments/" + environment + "/datasources.json", Content: []byte(
 			`{"datasources": [{"id": "` + v.source() + `", "type": "PostgreSQL", "connectionString": "Host=db;Database=gis", "capture": ` + v.capture + `}]}`)},
-		{Path: "environments/production/metadata.json", Content: []byte(
+		{Path: "environments/" + environment + "/metadata.json", Content: []byte(
 			`{"services": [{"id": "s", "title": "S", "layers": [` + layer("a") + "," + layer("b") + `]}]}`)},
 	}
 }
@@ -85,6 +101,17 @@ func (v version) files() []catalog.File {
 // cluster has the product's state machine, controller, importer and comparison. Raft is one log, the nodes report every file
 // and import at once, and the test plays the leader's part in deployments.
 type cluster struct {
+	*group
+
+	// env is the environment on which its methods act.
+	env string
+}
+
+// in returns the same cluster for another environment.
+func (c *cluster) in(environment string) *cluster { return &cluster{group: c.group, env: environment} }
+
+// group is what all environments share.
+type group struct {
 	t        *testing.T
 	db       *database
 	store    *fsm.Store
@@ -94,6 +121,7 @@ type cluster struct {
 
 	controller *captureloop.Controller
 	stopLeader func()
+	stopNodes  func()
 	// byDigest has the versions that were committed.
 	byDigest map[string]version
 
@@ -107,7 +135,7 @@ type cluster struct {
 func inCluster(t *testing.T, test func(*cluster)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
-		c := &cluster{t: t, db: newDatabase(), store: fsm.NewStore(fsm.New()), versions: planning.NewVersions(nil), byDigest: map[string]version{}, term: 1}
+		c := &cluster{env: production, group: &group{t: t, db: newDatabase(), byDigest: map[string]version{}}}
 		var err error
 		c.blobs, err = blobstore.Open(blobstore.Config{Directory: filepath.Join(t.TempDir(), "data")})
 		c.must(err)
@@ -117,16 +145,31 @@ func inCluster(t *testing.T, test func(*cluster)) {
 		})
 		c.must(err)
 		c.comparer = &compare.Comparer{Registry: sources}
-		c.initialise()
-		var nodes sync.WaitGroup
-		ctx, cancel := context.WithCancel(t.Context())
-		nodes.Go(func() { c.runNodes(ctx) })
-		defer wait.Done(t, nodes.Wait)
-		defer cancel()
-		c.elect()
-		defer func() { c.stopLeader() }()
+		c.start()
+		defer c.stop()
 		test(c)
 	})
+}
+
+// start starts a new cluster with an empty log. It has the data files of an earlier one, which a restore would upload.
+func (c *cluster) start() {
+	c.store = fsm.NewStore(fsm.New())
+	c.versions = planning.NewVersions(nil)
+	c.term = 1
+	c.initialise()
+	var nodes sync.WaitGroup
+	ctx, cancel := context.WithCancel(c.t.Context())
+	nodes.Go(func() { c.runNodes(ctx) })
+	c.stopNodes = func() {
+		cancel()
+		wait.Done(c.t, nodes.Wait)
+	}
+	c.elect()
+}
+
+func (c *cluster) stop() {
+	c.stopLeader()
+	c.stopNodes()
 }
 
 func (c *cluster) must(err error) {
@@ -140,7 +183,7 @@ func (c *cluster) initialise() {
 	policy := &pb.PolicyValue{MinimumApprovers: 2, MinimumRisk: pb.RiskValue_RISK_VALUE_CRITICAL, AutoRollback: true}
 	c.must(c.lead(&pb.InitCluster{ClusterId: "id", ClusterName: "test", Settings: &pb.SettingsValue{
 		RepositoryUrl: "file:///config", PollIntervalMs: 30_000,
-		Environments: []*pb.EnvironmentValue{{Name: production, Branch: "main", Policy: policy}},
+		Environments: []*pb.EnvironmentValue{{Name: production, Branch: "main", Policy: policy}, {Name: staging, Branch: "next", Policy: policy}},
 	}}).Err())
 	for _, id := range voters() {
 		c.must(c.lead(&pb.RegisterNode{NodeId: id, Incarnation: id, Voter: true}).Err())
@@ -261,17 +304,17 @@ func (c *cluster) report(id string) {
 	}
 }
 
-func (c *cluster) environment() *fsm.Environment { return c.store.State().Environment(production) }
+func (c *cluster) environment() *fsm.Environment { return c.store.State().Environment(c.env) }
 
 func (c *cluster) table(name string) *fsm.CapturedTable {
-	return c.store.State().CapturedTable(production, c.tableName(name))
+	return c.store.State().CapturedTable(c.env, c.tableName(name))
 }
 
 // tableName returns the name of a table in the active version.
 func (c *cluster) tableName(name string) string {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return c.byDigest[c.environment().Base().Digest].source() + ":" + name
+	return c.byDigest[c.environment().Base().Digest].tableName(name)
 }
 
 // waiting returns the waiting capture of a table, or nil.
@@ -290,7 +333,7 @@ func (c *cluster) served(name string) []row {
 
 // commit creates a deployment, which needs approval if it is critical.
 func (c *cluster) commit(v version, critical bool) string {
-	files := content.Bundle{Dialect: format.DialectNewest, Files: v.files()}
+	files := content.Bundle{Dialect: format.DialectNewest, Files: v.files(c.env)}
 	if v.legacy {
 		files.Dialect = format.DialectCaptures
 	}
@@ -301,8 +344,8 @@ func (c *cluster) commit(v version, critical bool) string {
 	c.mu.Unlock()
 	c.must(c.lead(&pb.UploadChunk{UploadId: digest, Digest: digest, Total: 1, RawSize: int64(len(encoded)), Data: bundle.Compress(encoded)}).Err())
 	m := &pb.CreateDeployment{
-		Environment: production, ExpectedSequence: c.environment().Sequence, IdStem: time.Now().UTC().Format("production-20060102-150405"),
-		Commit: fmt.Sprintf("%040d", v.serial), Digest: digest, Branch: "main", Risk: pb.RiskValue_RISK_VALUE_LOW,
+		Environment: c.env, ExpectedSequence: c.environment().Sequence, IdStem: c.env + time.Now().UTC().Format("-20060102-150405"),
+		Commit: fmt.Sprintf("%040d", v.serial), Digest: digest, Branch: c.environment().Branch, Risk: pb.RiskValue_RISK_VALUE_LOW,
 	}
 	if critical {
 		m.Risk = pb.RiskValue_RISK_VALUE_CRITICAL
@@ -314,7 +357,7 @@ func (c *cluster) commit(v version, critical bool) string {
 // verification if broken is set.
 func (c *cluster) advance(broken bool) {
 	state := c.store.State()
-	env := state.Environment(production)
+	env := state.Environment(c.env)
 	op := env.Operation
 	if env.AwaitedPoll != 0 { // I21, after a restore
 		c.lead(&pb.ObservePoll{Branch: env.Branch, Generation: env.AwaitedPoll})
@@ -324,7 +367,7 @@ func (c *cluster) advance(broken bool) {
 		c.beginWaiting(state, env)
 		return
 	}
-	c.controller.SetUpcoming(map[string]string{production: ""})
+	c.controller.SetUpcoming(map[string]string{c.env: ""})
 	choice, err := capture.ForOperation(c.versions, state, env)
 	c.must(err)
 	var answers []*pb.AnswerValue
@@ -333,18 +376,18 @@ func (c *cluster) advance(broken bool) {
 	}
 	switch {
 	case op.Phase == fsm.Verifying:
-		c.lead(&pb.FinishDeployment{Environment: production, ExpectedSequence: env.Sequence, Operation: op.ID, Answers: answers})
+		c.lead(&pb.FinishDeployment{Environment: c.env, ExpectedSequence: env.Sequence, Operation: op.ID, Answers: answers})
 	case len(choice.Missing()) > 0:
 	case op.Phase == fsm.PhaseNone:
 		c.begin(env, op.DeploymentID)
 	case op.Phase == fsm.Staging:
-		c.lead(&pb.RecordStaging{Environment: production, ExpectedSequence: env.Sequence, Operation: op.ID, Answers: answers})
+		c.lead(&pb.RecordStaging{Environment: c.env, ExpectedSequence: env.Sequence, Operation: op.ID, Answers: answers})
 	default:
 		time.Sleep(10 * time.Millisecond) // the choice may be outdated when it arrives
-		next, err := c.versions.Stored(state, production, op.Digest)
+		next, err := c.versions.Stored(state, c.env, op.Digest)
 		c.must(err)
 		c.lead(&pb.Activate{
-			Environment: production, ExpectedSequence: env.Sequence, Operation: op.ID, Voters: voters(),
+			Environment: c.env, ExpectedSequence: env.Sequence, Operation: op.ID, Voters: voters(),
 			Captures: choice.Uses(), ChangeLimits: next.Model.LimitEntries(),
 		})
 	}
@@ -362,7 +405,7 @@ func (c *cluster) beginWaiting(state *fsm.State, env *fsm.Environment) {
 			upcoming = id
 		}
 	}
-	c.controller.SetUpcoming(map[string]string{production: upcoming})
+	c.controller.SetUpcoming(map[string]string{c.env: upcoming})
 	if upcoming == "" {
 		return
 	}
@@ -374,7 +417,7 @@ func (c *cluster) beginWaiting(state *fsm.State, env *fsm.Environment) {
 }
 
 func (c *cluster) begin(env *fsm.Environment, id string) {
-	m := &pb.BeginStaging{Environment: production, ExpectedSequence: env.Sequence, DeploymentId: id, Voters: voters()}
+	m := &pb.BeginStaging{Environment: c.env, ExpectedSequence: env.Sequence, DeploymentId: id, Voters: voters()}
 	for _, node := range voters() {
 		m.Participants = append(m.Participants, &pb.ParticipantValue{NodeId: node, Incarnation: node})
 	}
@@ -400,7 +443,7 @@ func (c *cluster) deploy(v version) {
 }
 
 func (c *cluster) take(name string) {
-	c.ask("loader", &pb.RequestCapture{Environment: production, Tables: []string{c.tableName(name)}})
+	c.ask("loader", &pb.RequestCapture{Environment: c.env, Tables: []string{c.tableName(name)}})
 }
 
 func (c *cluster) backup() []byte {
@@ -417,8 +460,12 @@ func (c *cluster) restore(file []byte) fsm.Result {
 	for i, part := range parts {
 		c.ask("ann", &pb.StoreBackup{UploadId: "upload", Digest: m.GetDigest(), Sequence: uint32(i), Total: uint32(len(parts)), Data: part})
 	}
-	choice, err := capture.ForRestore(c.versions, c.store.State(), saved, saved.Environment(production))
-	c.must(err)
-	m.Captures = choice.Uses()
+	for env := range saved.Environments() {
+		if env.Active != nil {
+			choice, err := capture.ForRestore(c.versions, c.store.State(), saved, env)
+			c.must(err)
+			m.Captures = append(m.Captures, choice.Uses()...)
+		}
+	}
 	return c.ask("ann", m)
 }

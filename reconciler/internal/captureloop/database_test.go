@@ -141,7 +141,7 @@ func writeRows(to io.Writer, header capturefile.Header, table string, rows []row
 		point = binary.LittleEndian.AppendUint64(point, math.Float64bits(10+float64(r.id%13)/100+float64(r.moves)/10_000))
 		point = binary.LittleEndian.AppendUint64(point, math.Float64bits(50+float64(r.id%7)/100))
 		for _, cell := range [][]byte{
-			[]byte(strconv.Itoa(r.id)), point, fmt.Appendf(nil, `"%s %d%s"`, table, r.id, strings.Repeat("a", r.edits)), []byte(strconv.FormatBool(r.secret)),
+			[]byte(strconv.Itoa(r.id)), point, fmt.Appendf(nil, `"%s %d%s"`, table[:1], r.id, strings.Repeat("a", r.edits)), []byte(strconv.FormatBool(r.secret)),
 		} {
 			if err := w.Cell(cell); err != nil {
 				return err

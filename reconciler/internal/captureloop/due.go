@@ -96,7 +96,7 @@ func nextRead(on *target, s tableState, table *tracked) due {
 		return dueNow(dueNoCapture)
 	case approvedSince(s.published, lastRead):
 		return dueNow(dueApproved)
-	case s.older && !alreadyRead:
+	case s.older && (!alreadyRead || table.served != s.record.Published()):
 		return dueNow(dueRolledBack)
 	case !alreadyRead && (s.record.Failure != "" || s.record.AnswerError != ""):
 		return dueNow(dueAfterError)

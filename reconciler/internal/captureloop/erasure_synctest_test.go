@@ -19,7 +19,7 @@ func withoutPerson() []row {
 
 func (c *cluster) erase(name string) fsm.Result {
 	origins := c.store.State().CaptureOrigins(c.table(name))
-	return c.ask("ann", &pb.EraseCapturesCommand{Environment: production, Layer: name, Origins: origins, Reason: "a request"})
+	return c.ask("ann", &pb.EraseCapturesCommand{Environment: c.env, Layer: name, Origins: origins, Reason: "a request"})
 }
 
 // wantForgotten checks that no file of the table a has the person. The table b has to be without that row too.

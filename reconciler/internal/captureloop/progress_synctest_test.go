@@ -1,6 +1,7 @@
 package captureloop_test
 
 import (
+	"strings"
 	"testing"
 	"time"
 
@@ -48,7 +49,7 @@ func TestChangedCheckGetsItsOwnCapture(t *testing.T) {
 	})
 }
 
-func TestScheduledReadKeepsTheCaptureOfAPausedDeployment(t *testing.T) {
+func TestHeldReadsKeepTheCaptureOfAPausedDeployment(t *testing.T) {
 	inCluster(t, func(c *cluster) {
 		c.deploy(version{serial: 1, filtered: true, capture: alwaysApproved})
 		c.db.load("a", places(101))
@@ -62,6 +63,15 @@ func TestScheduledReadKeepsTheCaptureOfAPausedDeployment(t *testing.T) {
 		if now := c.waiting("a"); own.DeploymentID == "" || now.ID != own.ID || c.db.readsOf("a") == reads {
 			t.Errorf("the deployment had %+v, and now %+v waits", own, now)
 		}
+
+		c.loadAndTake("a", places(102))
+		if table := c.table("a"); table.Waiting != own.ID || !strings.Contains(table.AnswerError, own.DeploymentID) || table.Failure != "" {
+			t.Errorf("after a request, the table is %+v", table)
+		}
+		c.must(c.ask("ann", &pb.ResumeCommand{Environment: production}).Err())
+		c.approve("a", "ann", "bob")
+		time.Sleep(2 * time.Minute)
+		c.want("a", 101, 102)
 	})
 }
 

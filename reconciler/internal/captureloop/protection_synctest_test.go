@@ -23,20 +23,22 @@ func TestRemovingAFilterServesNoDeletedRows(t *testing.T) {
 
 // I30: the rows that were deleted return with the older capture, and go again without a person, although they exceed the limit.
 func TestRollbackToAnOlderCaptureReadsTheTableAgain(t *testing.T) {
-	inCluster(t, func(c *cluster) {
-		c.deploy(version{serial: 1, capture: `{}`})
-		c.deploy(version{serial: 2, filtered: true, capture: `{}`})
-		c.loadAndTake("a", places(80))
-		c.approve("a", "ann", "bob")
+	for _, renamed := range []bool{false, true} {
+		inCluster(t, func(c *cluster) {
+			c.deploy(version{serial: 1, capture: `{}`})
+			c.deploy(version{serial: 2, filtered: true, renamed: renamed, capture: `{}`})
+			c.loadAndTake("a", places(80))
+			c.approve("a", "ann", "bob")
 
-		c.db.fail(geo.ErrUnavailable)
-		c.must(c.ask("ann", &pb.RollbackCommand{Environment: production, Reason: "wrong"}).Err())
-		c.settle()
-		c.want("a", 100, -1)
-		c.db.fail(nil)
-		time.Sleep(time.Minute)
-		c.want("a", 80, -1)
-	})
+			c.db.fail(geo.ErrUnavailable)
+			c.must(c.ask("ann", &pb.RollbackCommand{Environment: production, Reason: "wrong"}).Err())
+			c.settle()
+			c.want("a", 100, -1)
+			c.db.fail(nil)
+			time.Sleep(time.Minute)
+			c.want("a", 80, -1)
+		})
+	}
 }
 
 // refusals are the two ways to refuse the rows places(101) of the table a.
@@ -70,6 +72,37 @@ func TestRenamedSourcePublishesNoRefusedRows(t *testing.T) {
 			c.want("a", 100, -1)
 		})
 	}
+}
+
+func TestRejectionDuringARenameProtectsTheOldName(t *testing.T) {
+	inCluster(t, func(c *cluster) {
+		c.deploy(version{serial: 1, capture: `{}`})
+		c.db.load("a", places(200))
+		id := c.commit(version{serial: 2, capture: `{}`, renamed: true}, false)
+		c.settle()
+		own := c.store.State().CapturedTable(production, "gis:a").Waiting
+		c.must(c.ask("ann", &pb.RejectCaptureCommand{CaptureId: own, Reason: "wrong"}).Err())
+		c.must(c.ask("ann", &pb.CancelCommand{DeploymentId: id, Reason: "not now"}).Err())
+		c.loadAndTake("a", places(101))
+		c.want("a", 100, 101)
+	})
+}
+
+// I30: the commit's capture waits for approval, while the table loses a row under its old name.
+func TestRenameBringsNoDeletedRowBack(t *testing.T) {
+	inCluster(t, func(c *cluster) {
+		c.deploy(version{serial: 1, capture: `{}`})
+		c.db.load("a", places(101))
+		c.commit(version{serial: 2, capture: alwaysApproved, renamed: true}, false)
+		c.settle()
+		c.loadAndTake("a", places(98))
+		time.Sleep(5 * time.Minute)
+		c.settle()
+		if c.tableName("a") != "gis:a" {
+			t.Fatalf("the commit waits with %+v", c.store.State().CapturedTable(production, "gis:a"))
+		}
+		c.want("a", 98, -1)
+	})
 }
 
 func TestRefusalFollowsItsLayerBackThroughARename(t *testing.T) {

@@ -103,6 +103,11 @@ func (t *tenure) recordKnown(ctx context.Context, state *fsm.State, on *target, 
 		return nil
 	}
 	m := &pb.RecordRead{Fence: on.fence(state), Request: read.GetRequest(), CaptureId: known.ID}
+	if read.GetRequest() != 0 && known.State.Waiting() && known.DeploymentID != "" && on.owner == "" {
+		m.CaptureId = ""
+		m.Error = fmt.Sprintf("its rows cannot be published at once, and deployment %s already waits with capture %s: "+
+			"take it again when that deployment has ended", known.DeploymentID, known.ID)
+	}
 	if renews {
 		m.TakenMs = read.GetTakenMs()
 		m.Ordinal = read.GetOrdinal()
