@@ -283,6 +283,25 @@ func TestForwardedCommandWaitsForOneWrite(t *testing.T) {
 	})
 }
 
+// Commands that arrive during a write share the next one. Raft takes one of them before it waits for the disk.
+func TestConcurrentCommandsShareWrites(t *testing.T) {
+	bubble(t, func(l *lab) {
+		const write = 40 * time.Millisecond
+		ms := l.onFrailDisks(3)
+		leader := l.awaitLeader()
+		setFsync(write/storage.SyncsPerWrite, ms...)
+		start := time.Now()
+		var commands sync.WaitGroup
+		for i := range 20 {
+			commands.Go(func() { l.commitsWithin(time.Second, leader, fmt.Sprint("concurrent ", i)) })
+		}
+		wait.Done(l.t, commands.Wait)
+		if writes := time.Since(start) / write; writes > 4 {
+			l.t.Errorf("twenty commands took the time of %d writes", writes)
+		}
+	})
+}
+
 // Raft counts the leader's copy from the start, so one follower would complete its majority.
 func TestCommandIsNotAcknowledgedBeforeTheLeaderHasStoredIt(t *testing.T) {
 	bubble(t, func(l *lab) {

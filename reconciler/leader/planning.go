@@ -14,6 +14,9 @@ import (
 const (
 	// planningDelay is how long work on a commit lasts before it is recorded, so that quick commits cost no entry of the log.
 	planningDelay = 500 * time.Millisecond
+	// transferDelay replaces planningDelay for a commit that is being replicated. On slow disks even a small commit takes a
+	// second for that, and each record of its progress would make its next command wait for one more write.
+	transferDelay = 5 * time.Second
 	// planningInterval is the least time between two records of the same step.
 	planningInterval = 2 * time.Second
 	// maxPlanningReports is the number of environments in one command.
@@ -113,6 +116,8 @@ func (p *Planner) planningIsDue(env *fsm.Environment, now fsm.Planning, uptime t
 		p.busySince[env.Name] = uptime
 	}
 	switch {
+	case recorded == nil && now.Step == fsm.StepTransfer:
+		return uptime-p.busySince[env.Name] >= transferDelay
 	case recorded == nil:
 		return uptime-p.busySince[env.Name] >= planningDelay
 	case recorded.Commit != now.Commit || recorded.Step != now.Step:
