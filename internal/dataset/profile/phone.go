@@ -1,0 +1,248 @@
+package profile
+
+import (
+	"slices"
+	"strings"
+	"unicode/utf8"
+)
+
+const (
+	minPhoneDigits = 7
+	maxPhoneDigits = 17 // the 15 of E.164, after the prefix 00
+	maxGroups      = 8
+	maxGapRunes    = 3 // between two groups of digits, as in ") -"
+)
+
+// phoneLabels are the endings of words that announce a phone number.
+var phoneLabels = []string{"tel", "tél", "phone", "fon", "foon", "fono", "fax", "mobil", "mobile", "handy", "call"}
+
+// groupings are the lengths of the groups in national numbers that have no trunk prefix 0.
+var groupings = []struct {
+	lengths    []int
+	spacesOnly bool // with other separators, it is more often a date or a parcel number
+}{
+	{[]int{3, 3, 4}, false},    // North America, Italy
+	{[]int{1, 3, 3, 4}, false}, // North America
+	{[]int{3, 4, 4}, true},     // China
+	{[]int{3, 2, 2, 2}, true},  // Spain
+	{[]int{2, 3, 2, 2}, true},  // Poland
+	{[]int{2, 2, 2, 2}, true},  // Denmark, Norway
+}
+
+// indexPhone returns the byte offset of the first phone number in text, or -1.
+func indexPhone(text string) int {
+	const fullWidthLead = 0xef // the first byte of such a character in UTF-8
+	if strings.IndexByte(text, fullWidthLead) < 0 {
+		return indexNarrowPhone(text)
+	}
+	narrow := strings.Map(toNarrow, text)
+	at := indexNarrowPhone(narrow)
+	if at < 0 {
+		return -1
+	}
+	offset := 0
+	for range narrow[:at] { // both texts have the same number of runes
+		_, size := utf8.DecodeRuneInString(text[offset:])
+		offset += size
+	}
+	return offset
+}
+
+// toNarrow maps the full-width forms of East Asian texts to ASCII.
+func toNarrow(r rune) rune {
+	if '！' <= r && r <= '～' {
+		return r - '！' + '!'
+	}
+	return r
+}
+
+// indexNarrowPhone takes linear time, because it looks at a bounded number of bytes from each offset.
+func indexNarrowPhone(text string) int {
+	for at := 0; at+minPhoneDigits <= len(text); at++ {
+		c := text[at]
+		mayStart := isDigit(c) || c == '+' || c == '('
+		if mayStart && !continuesToken(text[:at]) && startsWithPhone(text[at:], text[:at]) {
+			return at
+		}
+	}
+	return -1
+}
+
+// continuesToken reports whether a number after this text is a part of a word, a decimal, a time, a path or an id.
+func continuesToken(before string) bool {
+	last := byteAt(before, len(before)-1)
+	previous := byteAt(before, len(before)-2)
+	switch last {
+	case '.', ',', ':':
+		return isDigit(previous)
+	case '-', '/', '_', '=':
+		return isAlphanumeric(previous)
+	}
+	return isAlphanumeric(last) && previous != '\\' // \n in nested JSON ends a word
+}
+
+// candidate is a sequence of groups of digits.
+type candidate struct {
+	plus     bool // it begins with +
+	areaCode bool // its first group is in parentheses
+	groups   [maxGroups]string
+	count    int // of groups
+	digits   int
+	// The gaps between groups, by their separator.
+	dots, slashes, hyphens int
+}
+
+// startsWithPhone tries each prefix of the groups that text begins with, because another number may follow.
+func startsWithPhone(text, before string) bool {
+	var c candidate
+	text, c.areaCode = strings.CutPrefix(text, "(")
+	text, c.plus = strings.CutPrefix(text, "+")
+	for c.count < maxGroups {
+		length := 0
+		for length <= maxPhoneDigits && isDigit(byteAt(text, length)) {
+			length++
+		}
+		c.digits += length
+		if length == 0 || c.digits > maxPhoneDigits {
+			return false
+		}
+		c.groups[c.count] = text[:length]
+		c.count++
+		text = text[length:]
+		if c.count == 1 {
+			c.areaCode = c.areaCode && byteAt(text, 0) == ')'
+		}
+		if c.digits >= minPhoneDigits && endsToken(text) && c.isPhone(before) {
+			return true
+		}
+		text = c.skipGap(text)
+	}
+	return false
+}
+
+// endsToken reports whether a number before this text is complete.
+func endsToken(after string) bool {
+	next := byteAt(after, 0)
+	switch next {
+	case '.', ':', '-', '/', '_':
+		return !isDigit(byteAt(after, 1))
+	case 'x': // an extension
+		return true
+	}
+	return !isAlphanumeric(next)
+}
+
+// skipGap counts and skips the separators at the start of text.
+func (c *candidate) skipGap(text string) string {
+	for range maxGapRunes {
+		r, size := utf8.DecodeRuneInString(text)
+		switch r {
+		case '.':
+			c.dots++
+		case '/':
+			c.slashes++
+		case '-', '\u2010', '\u2011', '\u2013':
+			c.hyphens++
+		case ' ', '\u00a0', '\u2009', '\u202f', '(', ')':
+		default:
+			return text
+		}
+		text = text[size:]
+	}
+	return text
+}
+
+func (c *candidate) isPhone(before string) bool {
+	first := c.groups[0]
+	// Dots separate all groups or none. Otherwise they are decimal points.
+	hasDecimals := c.dots > 0 && (c.count < 3 || c.dots < c.count-1)
+	switch {
+	case hasDecimals || c.slashes > 1 || c.startsWithDate():
+		return false
+	case endsWithLabel(before):
+		return true
+	case c.plus:
+		return first[0] != '0' && c.digits >= 8
+	case strings.HasPrefix(first, "00"):
+		return c.count > 1 && len(first) > 2 && first[2] != '0' && c.digits >= 12
+	case first[0] == '0':
+		return c.isNational()
+	case c.areaCode:
+		return (len(first) == 2 || len(first) == 3) && c.digits >= 9 && c.digits <= 11
+	}
+	return c.hasKnownGrouping()
+}
+
+// isNational judges a number that begins with the trunk prefix 0.
+func (c *candidate) isNational() bool {
+	if c.count == 1 {
+		return c.digits == 10 || c.digits == 11
+	}
+	if c.hasLengths(5, 1, 4) { // rural Japan
+		return true
+	}
+	for _, group := range c.groups[:c.count-1] { // the last may be an extension
+		if len(group) < 2 {
+			return false
+		}
+	}
+	isPostcode := c.hyphens == 1 && c.hasLengths(5, 4) // ZIP+4
+	isParcel := c.hasLengths(3, 3, 3) || (len(c.groups[1]) > 2 && strings.HasPrefix(c.groups[1], "00"))
+	return c.digits >= 9 && c.digits <= 13 && len(c.groups[0]) <= 6 && !isPostcode && !isParcel
+}
+
+func (c *candidate) hasKnownGrouping() bool {
+	spacesOnly := c.dots+c.slashes+c.hyphens == 0
+	for _, g := range groupings {
+		if c.hasLengths(g.lengths...) && (spacesOnly || !g.spacesOnly) {
+			return true
+		}
+	}
+	return false
+}
+
+func (c *candidate) hasLengths(lengths ...int) bool {
+	return slices.EqualFunc(c.groups[:c.count], lengths, func(group string, n int) bool { return len(group) == n })
+}
+
+func (c *candidate) startsWithDate() bool {
+	if c.plus || c.count < 3 || len(c.groups[1]) > 2 {
+		return false
+	}
+	return (isYear(c.groups[0]) && len(c.groups[2]) <= 2) || (len(c.groups[0]) <= 2 && isYear(c.groups[2]))
+}
+
+func isYear(digits string) bool {
+	return len(digits) == 4 && (digits[:2] == "19" || digits[:2] == "20")
+}
+
+// endsWithLabel reports whether text ends like `Tel.: ` or `"phone":"`.
+func endsWithLabel(text string) bool {
+	const window = 16
+	text = strings.TrimRight(text[max(0, len(text)-window):], ` .:"`)
+	for _, label := range phoneLabels {
+		start := len(text) - len(label)
+		if start < 0 || !strings.EqualFold(text[start:], label) {
+			continue
+		}
+		if label != "tel" || !isAlphanumeric(byteAt(text, start-1)) { // not "hotel"
+			return true
+		}
+	}
+	return false
+}
+
+// byteAt returns 0 outside of text.
+func byteAt(text string, i int) byte {
+	if i < 0 || i >= len(text) {
+		return 0
+	}
+	return text[i]
+}
+
+func isDigit(c byte) bool { return '0' <= c && c <= '9' }
+
+// isAlphanumeric knows only ASCII, because some scripts put no space between a word and a number.
+func isAlphanumeric(c byte) bool {
+	return isDigit(c) || ('a' <= c && c <= 'z') || ('A' <= c && c <= 'Z')
+}

@@ -1,0 +1,181 @@
+package profile
+
+import (
+	"encoding/json"
+	"reflect"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+	"unicode/utf8"
+)
+
+func summarize(values ...any) Summary {
+	var c Column
+	for _, value := range values {
+		c.Add(value)
+	}
+	return c.Summary()
+}
+
+func TestPhoneNumbersAreFoundAloneAndInRemarks(t *testing.T) {
+	for _, number := range []string{
+		"030 1234567", "030/1234567", "030 / 123 45 67", "(030) 12345-0", "0171-1234567", "0612345678",
+		"(555) 123-4567", "555-123-4567", "555.123.4567", "1-800-555-0199", "555-123-4567x12",
+		"044 668 18 00", "044\u00a0668\u00a018\u00a000", "06 12 34 56 78", "06.12.34.56.78", "020 7946 0958",
+		"02 123 45 67", "073-441-2000", "(11) 91234-5678", "912 34 56 78", "32 12 34 56", "138 0013 8000",
+		"+41 44 668 18 00", "+41446681800", "+49 (0)30 1234567", "(+34) 912 345 678", "0041 44 668 18 00",
+		"Tel. 668 18 00", `{"phone":"5551234567"}`, `["a\n030 1234567"]`, "電話073-441-2000",
+		"030 1234567 / 030 7654321", "since 2019 030 1234567", "０７３－４４１－２０００", "07357-2-0000",
+	} {
+		for _, text := range []string{number, "Key with Ms Example, " + number + ". Ring twice"} {
+			if summarize(text).Phones.Count != 1 {
+				t.Errorf("no phone number is found in %q", text)
+			}
+		}
+	}
+}
+
+func TestOtherNumbersAreNoPhoneNumbers(t *testing.T) {
+	for _, value := range []any{
+		"2024-01-02", "2024-01-02T03:04:05.0123456789+01:00", "01.02.2024 10:30", "01-02-2024 1030", "01/02/24 - 03/04/24",
+		"01.02.24 - 03.04.24", "08:00-12:00 13:00-17:00", "0800-1200 1300-1700", "20240102030405",
+		"52.0123456789", "52,0123456789", "+52.5200066 +13.4049540", "0.123456789", "POINT(555 123.4567)",
+		"02139-4307", "01067 Dresden", "640-8585", "01310-100",
+		"012-345-678", "012-003-0040", "123-45-6", "1234/56", "12-34-56-78", "110001-002-00345/0006",
+		"01234567-0123-4567-8901-012345678901", "550e8400-e29b-41d4-a716-446655440000",
+		"5551234567", "008400319", "000012345678", "BE0123456789", "ID-0123456789", "https://example.org/0123456789",
+		"192.168.100.200", "1 234 567 890", "978-3-16-148410-0", "Hotel 1234567",
+		int64(41446681800), 301234567.0, json.Number("5551234567"),
+	} {
+		if summarize(value).Phones.Count != 0 {
+			t.Errorf("%q is taken for a phone number", value)
+		}
+	}
+}
+
+func TestEmailAddressesAreFound(t *testing.T) {
+	for text, want := range map[string]int64{
+		"geo@example.org":                 1,
+		"Ask a.b+c@mail.example.org.":     1,
+		"@home <jörg@münchen.example>":    1,
+		`{"to":["a@b.example","c@d.de"]}`: 1,
+		"@example.org":                    0,
+		"12@3.50":                         0,
+		"root@localhost":                  0,
+		"icon@2x.png":                     0,
+		"https://example.org/@52.5,13.4z": 0,
+		"Main St @ 5th Ave.":              0,
+	} {
+		if got := summarize(text).Emails.Count; got != want {
+			t.Errorf("%q counts as %d values with an email address, want %d", text, got, want)
+		}
+	}
+}
+
+func TestValuesOfAllTypesAreCounted(t *testing.T) {
+	got := summarize(nil, "", " \t", json.RawMessage("null"), json.RawMessage(`" "`),
+		int64(7), 7.0, json.RawMessage("7"), false, " a ", json.RawMessage(`"\u0061"`),
+		map[string]any{"to": "a@example.org"}, json.RawMessage(`"030 1234567"`))
+	want := Summary{
+		Rows: 13, Values: 8, Distinct: 5,
+		Examples: []string{"030 1234567", "7", "a", "false", `{"to":"a@example.org"}`},
+		Emails:   Matches{Count: 1, Examples: []string{`{"to":"a@example.org"}`}},
+		Phones:   Matches{Count: 1, Examples: []string{"030 1234567"}},
+	}
+	if !reflect.DeepEqual(got, want) {
+		t.Errorf("got  %+v\nwant %+v", got, want)
+	}
+}
+
+func TestDistinctValuesAreExactUpToTheLimit(t *testing.T) {
+	var c Column
+	for i := range 3000 {
+		c.Add(i % 1000)
+	}
+	if s := c.Summary(); s.Distinct != 1000 || s.MoreDistinct {
+		t.Errorf("1,000 values count as %d, more: %v", s.Distinct, s.MoreDistinct)
+	}
+	c.Add(1000)
+	if s := c.Summary(); s.Distinct != 1000 || !s.MoreDistinct {
+		t.Errorf("1,001 values count as %d, more: %v", s.Distinct, s.MoreDistinct)
+	}
+}
+
+func TestThreeValuesInAMillionRowsAreShown(t *testing.T) {
+	values := map[int]string{11: "a", 500_000: "b", 999_999: "c"}
+	var c Column
+	for i := range 1_000_000 {
+		c.AddText(values[i])
+	}
+	if s := c.Summary(); s.Values != 3 || !slices.Equal(s.Examples, []string{"a", "b", "c"}) {
+		t.Errorf("got %+v", s)
+	}
+}
+
+func TestExamplesComeFromTheWholeColumnInAnyOrder(t *testing.T) {
+	var values []any
+	for i := range 10_000 {
+		values = append(values, i)
+	}
+	forward := summarize(values...)
+	slices.Reverse(values)
+	if backward := summarize(values...); !reflect.DeepEqual(forward, backward) {
+		t.Errorf("the order matters: %+v and %+v", forward, backward)
+	}
+	thousands := map[int]bool{}
+	for _, text := range forward.Examples {
+		n, _ := strconv.Atoi(text)
+		thousands[n/1000] = true
+	}
+	if len(forward.Examples) != MaxExamples || len(thousands) < 3 {
+		t.Errorf("the examples are %q", forward.Examples)
+	}
+}
+
+func TestMemoryDoesNotGrowWithTheRows(t *testing.T) {
+	var c Column
+	for i := range 20_000 {
+		c.AddText("a@example.org, 030 1234567, " + strconv.Itoa(i))
+	}
+	kept := len(c.distinct) + len(c.examples) + len(c.emails.examples) + len(c.phones.examples)
+	if kept > MaxDistinct+1+3*MaxExamples {
+		t.Errorf("%d values are kept", kept)
+	}
+}
+
+func TestLongValuesAreCutAroundTheMatch(t *testing.T) {
+	s := summarize(strings.Repeat("ü", 200) + " 030 1234567 " + strings.Repeat("é", 200))
+	if want := strings.Repeat("ü", 80) + "…"; s.Examples[0] != want {
+		t.Errorf("the example is %q, want %q", s.Examples[0], want)
+	}
+	want := "…" + strings.Repeat("ü", 9) + " 030 1234567 " + strings.Repeat("é", 58) + "…"
+	if s.Phones.Examples[0] != want {
+		t.Errorf("the match is shown as %q, want %q", s.Phones.Examples[0], want)
+	}
+}
+
+func FuzzColumn(f *testing.F) {
+	for _, seed := range []string{"", `"`, "(+", "a@b.cd", "\xff 030 1234567", strings.Repeat("0 @(", 100)} {
+		f.Add(seed)
+	}
+	f.Fuzz(func(t *testing.T, text string) {
+		s := summarize(text, json.RawMessage(text))
+		for _, example := range slices.Concat(s.Examples, s.Emails.Examples, s.Phones.Examples) {
+			if !utf8.ValidString(example) || utf8.RuneCountInString(example) > MaxExampleRunes+2 {
+				t.Errorf("%q has the example %q", text, example)
+			}
+		}
+	})
+}
+
+func BenchmarkColumn(b *testing.B) {
+	for name, value := range map[string]any{"number": 1234.5, "remark": "Checked on 2024-01-02, see sheet 12/345"} {
+		b.Run(name, func(b *testing.B) {
+			var c Column
+			for b.Loop() {
+				c.Add(value)
+			}
+		})
+	}
+}
