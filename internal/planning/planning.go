@@ -14,6 +14,7 @@ import (
 	"bytes"
 
 	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/internal/format"
 	"github.com/honua-io/honua-gitops/internal/geo/cql"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/policy"
@@ -43,6 +44,8 @@ type Request struct {
 	Before, After Version
 	// Fallback is the normalised policy of a version that has none. If it is empty, that is the environment's default.
 	Fallback []byte
+	// ClusterDialect is the newest dialect that every node can read. Zero stands for the newest of this build.
+	ClusterDialect catalog.Dialect
 	// Signs say how the cluster judges the signs of a broken export.
 	Signs SignRules
 	// Compare checks and compares the data, which can take long. If it is nil, only the configurations are compared.
@@ -67,6 +70,8 @@ func Make(r Request) (catalog.Plan, []catalog.Problem) {
 	case bytes.Equal(r.Before.Policy, r.After.Policy):
 	case r.replacesRules():
 		plan.AddPolicyValues(r.Environment, policy.File, r.policyChanges())
+	case r.adoptsPolicy():
+		r.addAdoptedPolicy(&plan)
 	default:
 		plan.AddPolicy(r.Environment, policy.File, r.policyChanges())
 	}
@@ -81,6 +86,30 @@ func (r Request) replacesRules() bool {
 	before := r.policyOf(r.Before)
 	isDefault := r.Before.Model == nil && bytes.Equal(before, Request{Environment: r.Environment}.policyOf(Version{}))
 	return !isDefault && len(catalog.DiffJSON(before, r.policyOf(r.After))) > 0
+}
+
+// adoptsPolicy reports whether the repository only takes over the policy in effect. The opposite move stays a risk,
+// because later changes of the policy would bypass the review.
+func (r Request) adoptsPolicy() bool {
+	// A leader of an earlier build would find a new risk when it plans again, and drop the approvals.
+	if r.ClusterDialect != 0 && r.ClusterDialect < format.DialectAdoptedPolicy {
+		return false
+	}
+	return len(r.Before.Policy) == 0 && len(catalog.DiffJSON(r.policyOf(r.Before), r.After.Policy)) == 0
+}
+
+// addAdoptedPolicy lists the policy's move to the repository, without a risk.
+func (r Request) addAdoptedPolicy(plan *catalog.Plan) {
+	values := r.policyChanges()
+	plan.Modified = append(plan.Modified, catalog.Change{
+		Item:   catalog.Item{Kind: catalog.KindPolicy, ID: r.Environment, File: policy.File},
+		Fields: []string{values[0].Field}, Values: values,
+	})
+	settingsUnknown := len(r.Fallback) == 0 // as in an offline plan
+	if settingsUnknown && r.Before.Model != nil {
+		plan.Warnings = append(plan.Warnings, "the new policy is compared with the built-in defaults; "+
+			"if the cluster's settings have another policy, the risk there is Critical")
+	}
 }
 
 // compare checks and compares the data, if the request asks for it.

@@ -77,9 +77,10 @@ func TestWhatAPlanNames(t *testing.T) {
 		"a filter":    {layers(all+`,"filter":"open = TRUE"`, all+filter), catalog.RiskHigh, []string{"pg needs the columns land use, date, area in the table parcels"}},
 		"the catalog": {Request{Before: about(`"title":"Maps"`), After: about(`"title":"Atlas","contact":"hunter2"`)}, catalog.RiskMedium, []string{"catalog.title: Maps -> Atlas"}},
 
-		"a first policy":       {Request{After: Version{Policy: lax}}, catalog.RiskHigh, []string{"requiresApproval: true -> false"}},
-		"back to the settings": {Request{Before: Version{Policy: two}, Fallback: lax}, catalog.RiskCritical, []string{"minimumApprovers: 2 -> 1", "requiresApproval: true -> false"}},
-		"an equal policy":      {Request{After: Version{Policy: lax}, Fallback: lax}, catalog.RiskHigh, []string{"the settings of the cluster -> the repository, with the same values", "who can change it"}},
+		"a first policy":             {Request{After: Version{Policy: lax}}, catalog.RiskHigh, []string{"requiresApproval: true -> false"}},
+		"back to the settings":       {Request{Before: Version{Policy: two}, Fallback: lax}, catalog.RiskCritical, []string{"minimumApprovers: 2 -> 1", "requiresApproval: true -> false"}},
+		"an equal policy":            {Request{After: Version{Policy: lax}, Fallback: lax}, catalog.RiskLow, []string{"the settings of the cluster -> the repository, with the same values"}},
+		"an equal policy, taken out": {Request{Before: Version{Policy: lax}, Fallback: lax}, catalog.RiskHigh, []string{"who can change it"}},
 
 		"a default, written down": {settings(``, `"Cors":{"AllowedOrigins":[]}`), catalog.RiskLow, []string{"[], the default"}},
 		"a default, taken out":    {settings(`"Cors":{"AllowedOrigins":[]}`, ``), catalog.RiskLow, []string{"[], the default"}},
@@ -139,7 +140,7 @@ func TestRiskOfAPolicyChange(t *testing.T) {
 	}{
 		"the active policy":                {Version{Model: model, Policy: two}, nil, catalog.RiskCritical},
 		"the default of a running one":     {Version{Model: model}, builtIn, catalog.RiskCritical},
-		"the same values as the settings":  {Version{Model: model}, three, catalog.RiskHigh},
+		"the same values as the settings":  {Version{Model: model}, three, catalog.RiskLow},
 		"a first one, over the default":    {Version{}, builtIn, catalog.RiskHigh},
 		"a first one, over a chosen value": {Version{}, two, catalog.RiskCritical},
 	} {
@@ -158,5 +159,37 @@ func TestPlansHaveOnlyNewExposuresAndErrors(t *testing.T) {
 	plan, errs := Make(Request{Environment: "production", Before: version(old), After: version(old, added)})
 	if !slices.Equal(plan.Warnings, []string{"new", "other"}) || len(errs) != 1 || errs[0].Message != "new" {
 		t.Errorf("%q, %v", plan.Warnings, errs)
+	}
+}
+
+func TestAdoptingThePolicyInEffectRaisesNoRisk(t *testing.T) {
+	inEffect, err := policy.Default("production").Normalise()
+	if err != nil {
+		t.Fatal(err)
+	}
+	model := &catalog.Model{}
+	for name, test := range map[string]struct {
+		request  Request
+		risks    []string
+		warnings int
+	}{
+		"a first deployment": {request: Request{Fallback: inEffect, ClusterDialect: 8}},
+		"a later deployment": {request: Request{Before: Version{Model: model}, Fallback: inEffect, ClusterDialect: 8}},
+		"offline":            {request: Request{Before: Version{Model: model}}, warnings: 1},
+		// The text is that of 0.7.0, whose leaders compare its digest.
+		"beside 0.7.0": {
+			request: Request{Fallback: inEffect, ClusterDialect: 7},
+			risks:   []string{"Policy production: source: the settings of the cluster -> the repository, with the same values"},
+		},
+	} {
+		test.request.Environment = "production"
+		test.request.After = Version{Model: model, Policy: inEffect}
+		plan, _ := Make(test.request)
+		if !slices.Equal(plan.Risks, test.risks) || (plan.Risk == catalog.RiskLow) != (test.risks == nil) {
+			t.Errorf("%s: risk %s, because of %q", name, plan.Risk, plan.Risks)
+		}
+		if len(plan.Modified) != 1 || len(plan.Warnings) != test.warnings {
+			t.Errorf("%s: changes %+v, warnings %q", name, plan.Modified, plan.Warnings)
+		}
 	}
 }
