@@ -105,3 +105,25 @@ func (l *Layer) SurveyColumns(ctx context.Context, columns []string) (map[string
 	}
 	return found, nil
 }
+
+// textScanner is a Source that can read columns of a table without its geometries.
+type textScanner interface {
+	ScanText(ctx context.Context, table string, columns []string, visit func(values []string)) error
+}
+
+// ScanText passes some columns of each row of the layer's table to visit, as text, and ignores the layer's filter.
+// An error, such as a timeout, can come after some rows. It wraps errors.ErrUnsupported if the source cannot scan.
+func (l *Layer) ScanText(ctx context.Context, columns []string, visit func(values []string)) error {
+	open, err := l.binding.source(ctx)
+	if err != nil {
+		return err
+	}
+	source, ok := open.entry.source.(textScanner)
+	if !ok {
+		return fmt.Errorf("scan the table of layer %q: %w", l.definition.ID, errors.ErrUnsupported)
+	}
+	if err := source.ScanText(ctx, l.definition.Table, columns, visit); err != nil {
+		return l.binding.fail(open, err)
+	}
+	return nil
+}

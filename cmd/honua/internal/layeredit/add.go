@@ -58,6 +58,11 @@ func (e *Editor) Add(ctx context.Context, arguments []string, o Options) ([]Resu
 			return nil, about(argument, err)
 		}
 		result := found.result(name)
+		contacts, err := e.contactWarnings(ctx, source, &found)
+		if err != nil {
+			return nil, err
+		}
+		result.Warnings = append(result.Warnings, contacts...)
 		if ignored := e.firstIgnored(ctx, source.Files); ignored != "" {
 			result.Warnings = append(result.Warnings, "Git ignores "+ignored+", and a cluster gets only what is committed; change .gitignore, or use `git add --force`")
 		}

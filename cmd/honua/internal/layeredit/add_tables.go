@@ -275,6 +275,11 @@ func (b *tableBatch) add(ctx context.Context, table string) error {
 		return err
 	}
 	result := found.result(file)
+	contacts, err := e.contactWarnings(ctx, b.source, &found)
+	if err != nil {
+		return err
+	}
+	result.Warnings = append(result.Warnings, contacts...)
 	result.Warnings = append(result.Warnings, d.takeComments(&found.Discovery)...)
 	b.files[file] = d.yaml()
 	if e.IsLive(b.source.ID) {

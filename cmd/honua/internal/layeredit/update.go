@@ -50,6 +50,11 @@ func (e *Editor) Update(ctx context.Context, id string, given Settings, columns 
 		if err := e.writeLayer(files, u); err != nil {
 			return nil, err
 		}
+		contacts, err := e.contactWarnings(ctx, u.newSource, &u.found)
+		if err != nil {
+			return nil, err
+		}
+		u.result.Warnings = append(u.result.Warnings, contacts...)
 		results = append(results, u.result)
 	}
 	if len(results) == 0 {
@@ -74,6 +79,9 @@ type update struct {
 	changes []change
 	columns columnEdit
 	result  Result
+	// newSource and found describe the data after the update.
+	newSource catalog.DataSource
+	found     inspection
 }
 
 func (e *Editor) planUpdate(ctx context.Context, environment string, layer catalog.Layer, given Settings, columns []string) (*update, error) {
@@ -99,6 +107,8 @@ func (e *Editor) planUpdate(ctx context.Context, environment string, layer catal
 	if given.has("access") { // the layer states it, whatever its service and its environment say
 		s.before["access"] = ""
 	}
+	u.newSource = source
+	u.found = found
 	u.changes, u.result = changesOf(s.before, settings), found.result(layer.Pos.File)
 	for _, c := range u.changes {
 		u.result.Changes = append(u.result.Changes, c.String())

@@ -1,0 +1,101 @@
+package layeredit
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/honua-io/honua-gitops/internal/dataset"
+	"github.com/honua-io/honua-gitops/internal/dataset/profile"
+	"github.com/honua-io/honua-gitops/internal/geo/rawjson"
+	"github.com/honua-io/honua-gitops/internal/syntax/quantity"
+	"github.com/honua-io/honua-gitops/reconciler/catalog"
+)
+
+// contactWarnings names the published columns that contain email addresses or phone numbers.
+func (e *Editor) contactWarnings(ctx context.Context, source catalog.DataSource, found *inspection) ([]string, error) {
+	columns := found.publishedTextColumns()
+	if len(columns) == 0 {
+		return nil, nil
+	}
+	read := e.profileFile
+	if source.Type == catalog.TypePostgreSQL {
+		read = e.profileTable
+	}
+	profiles := make([]profile.Column, len(columns))
+	readErr := read(ctx, source, found.Layer, columns, profiles)
+	if ctx.Err() != nil {
+		return nil, ctx.Err()
+	}
+	var warnings []string
+	for i, name := range columns {
+		summary := profiles[i].Summary()
+		warn := func(kind string, matches profile.Matches) {
+			if matches.Count > 0 {
+				warnings = append(warnings, contactWarning(name, kind, matches, name == found.Layer.IDColumn))
+			}
+		}
+		warn("an email address", summary.Emails)
+		warn("a phone number", summary.Phones)
+	}
+	if readErr != nil { // a slow view can still be published
+		rows := quantity.Count(int(profiles[0].Summary().Rows), "row", "rows")
+		warnings = append(warnings, fmt.Sprintf(
+			"not all rows were searched for email addresses and phone numbers; the search stopped after %s: %v", rows, readErr))
+	}
+	return warnings, nil
+}
+
+func contactWarning(column, kind string, matches profile.Matches, isID bool) string {
+	remedy := "remove the column from the layer's properties"
+	if isID {
+		remedy = "choose another id column, and remove this one from the layer's properties"
+	}
+	return fmt.Sprintf("%q is published, and seems to contain %s in %s, such as %q; if that is confidential, %s",
+		column, kind, quantity.Count(int(matches.Count), "row", "rows"), matches.Examples[0], remedy)
+}
+
+// publishedTextColumns returns the columns that readers get, also as ids, and whose type can hold text.
+func (i *inspection) publishedTextColumns() (columns []string) {
+	listed := names(i.Layer.Properties)
+	for _, column := range i.Columns {
+		published := len(listed) == 0 || slices.Contains(listed, column.Name) || column.Name == i.Layer.IDColumn
+		if published && (column.Type == "string" || column.Type == "json") {
+			columns = append(columns, column.Name)
+		}
+	}
+	return columns
+}
+
+func (e *Editor) profileFile(
+	ctx context.Context, source catalog.DataSource, layer catalog.Layer, columns []string, profiles []profile.Column,
+) error {
+	x, err := e.indexes.Open(ctx, dataset.SpecOf(source, &layer))
+	if err != nil {
+		return err
+	}
+	defer x.Close()
+	picker := rawjson.NewPicker(columns)
+	values := make([][]byte, len(columns))
+	for row := 0; row < x.Len() && ctx.Err() == nil; row++ {
+		picker.Pick(x.Properties(row), values)
+		for i, value := range values {
+			profiles[i].AddJSON(value)
+		}
+	}
+	return ctx.Err()
+}
+
+func (e *Editor) profileTable(
+	ctx context.Context, source catalog.DataSource, layer catalog.Layer, columns []string, profiles []profile.Column,
+) error {
+	table, err := e.bind(ctx, source, layer)
+	if err != nil {
+		return err
+	}
+	return table.ScanText(ctx, columns, func(values []string) {
+		for i, value := range values {
+			profiles[i].AddText(value)
+		}
+	})
+}
