@@ -3,6 +3,7 @@ package attention
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 
 	"google.golang.org/protobuf/proto"
@@ -40,7 +41,8 @@ type environmentRule func(Environment) []health.Finding
 func environmentRules() []environmentRule {
 	return []environmentRule{
 		failedRollback, reexposedData, weakerPolicy, dataProblems, pollError, poorHealth, rowFindings, failedCaptures,
-		pendingErasures, uncapturedSources, laggingTables, keptPrivate, unlistedChanges, paused, failedDeployment, closedGates, onHold, notices, planning,
+		pendingErasures, uncapturedSources, laggingTables, keptPrivate, unlistedChanges, paused, failedDeployment,
+		closedGates, onHold, stoppedCommit, notices, planning,
 	}
 }
 
@@ -181,7 +183,7 @@ func paused(e Environment) []health.Finding {
 
 func failedDeployment(e Environment) []health.Finding {
 	d := e.GetCurrentDeployment()
-	if d.GetState() != pb.DeploymentState_DEPLOYMENT_STATE_FAILED {
+	if d.GetState() != pb.DeploymentState_DEPLOYMENT_STATE_FAILED || Stopped(d) {
 		return nil
 	}
 	f := health.Finding{
@@ -202,7 +204,11 @@ func closedGates(e Environment) []health.Finding {
 	var findings []health.Finding
 	for _, d := range e.GetWaiting() {
 		if d.GetWaitingCode() == "gate_closed" {
-			f := health.GateClosed.With(d.GetId(), d.GetWaitingFor())
+			condition := health.GateClosed
+			if Replaced(e.Environment, d) {
+				condition = health.ChangeReplaced
+			}
+			f := condition.With(d.GetId(), d.GetWaitingFor())
 			f.DeploymentID = d.GetId()
 			findings = append(findings, f)
 		}
@@ -210,9 +216,20 @@ func closedGates(e Environment) []health.Finding {
 	return findings
 }
 
+// Replaced reports whether a deployment is at a closed gate only because its change was edited again during the trial.
+// Nobody has to act, because the deployment of that edit waits too.
+func Replaced(e *pb.Environment, d *pb.Deployment) bool {
+	waiting := e.GetWaiting() // the oldest first
+	hasSuccessor := len(waiting) > 0 && waiting[len(waiting)-1].GetId() != d.GetId()
+	onlyReplaced := len(d.GetGate().GetReplaced()) > 0 && len(d.GetGate().GetRejected()) == 0
+	// Once a person has approved it despite the edit, its gate is closed for another reason.
+	decided := slices.Contains(d.GetApprovalReasons(), "after_replaced")
+	return d.GetWaitingCode() == "gate_closed" && hasSuccessor && onlyReplaced && !decided
+}
+
 func onHold(e Environment) []health.Finding {
 	hold := e.holdOfLatest()
-	if hold == nil || e.latestFailed() {
+	if hold == nil || e.latestFailed() || isDecision(hold.GetReason()) {
 		return nil
 	}
 	because := ""

@@ -1,0 +1,62 @@
+package attention
+
+import (
+	"testing"
+
+	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
+)
+
+func wantOneEntry(t *testing.T, e *pb.Environment, code, message string, informational bool) {
+	t.Helper()
+	got := environmentEntries(Cluster{Environments: []Environment{{Environment: e}}})
+	if len(got) != 1 || got[0].GetCode() != code || got[0].GetMessage() != message || got[0].GetInformational() != informational {
+		t.Errorf("got %v, want %s: %q, informational: %t", got, code, message, informational)
+	}
+}
+
+func TestDecisionIsNoFailure(t *testing.T) {
+	for _, reason := range []string{"rejected", "cancelled"} {
+		e := &pb.Environment{
+			Name: "a", LatestCommit: "1111111", LatestDigest: "d",
+			Holds: []*pb.Hold{{Commit: "1111111", Digest: "d", Reason: reason}},
+			CurrentDeployment: &pb.Deployment{
+				Id: "a-1", Commit: "1111111", State: pb.DeploymentState_DEPLOYMENT_STATE_FAILED,
+				ReasonCode: reason, ErrorMessage: reason + " by ada: no",
+			},
+		}
+		wantOneEntry(t, e, "deployment_"+reason, "the newest commit 1111111 was "+reason+" by ada: no", true)
+
+		e.LatestCommit = "2222222"
+		want := "the newest commit 2222222 has the same files as 1111111, which was " + reason + " by ada: no"
+		wantOneEntry(t, e, "deployment_"+reason, want, true)
+
+		e.LatestDigest = "reverted"
+		if got := environmentEntries(Cluster{Environments: []Environment{{Environment: e}}}); len(got) > 0 {
+			t.Errorf("after a revert: %v", got)
+		}
+	}
+}
+
+func TestGateNeedsNoAttentionAfterACorrection(t *testing.T) {
+	for name, test := range map[string]struct {
+		change func(e *pb.Environment, first *pb.Deployment)
+		code   string
+	}{
+		"corrected":     {func(*pb.Environment, *pb.Deployment) {}, "change_replaced"},
+		"no successor":  {func(e *pb.Environment, _ *pb.Deployment) { e.Waiting = e.GetWaiting()[:1] }, "gate_closed"},
+		"not replaced":  {func(_ *pb.Environment, d *pb.Deployment) { d.Gate.Replaced = nil }, "gate_closed"},
+		"also rejected": {func(_ *pb.Environment, d *pb.Deployment) { d.Gate.Rejected = []string{"roads"} }, "gate_closed"},
+		"approved anyway": {
+			func(_ *pb.Environment, d *pb.Deployment) { d.ApprovalReasons = []string{"after_replaced"} }, "gate_closed",
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			first := &pb.Deployment{
+				Id: "a-1", WaitingCode: "gate_closed", WaitingFor: "waits for b", Gate: &pb.GateStatus{Replaced: []string{"wards"}},
+			}
+			e := &pb.Environment{Name: "a", Waiting: []*pb.Deployment{first, {Id: "a-2"}}}
+			test.change(e, first)
+			wantOneEntry(t, e, test.code, "a-1 waits for b", test.code == "change_replaced")
+		})
+	}
+}
