@@ -108,7 +108,12 @@ func (f *fakeAPI) WatchDeployments(_ *pb.WatchDeploymentsRequest, stream grpc.Se
 	return stream.Context().Err()
 }
 
-func (f *fakeAPI) PlanDeployment(context.Context, *pb.PlanDeploymentRequest) (*pb.PlanDeploymentResponse, error) {
+func (f *fakeAPI) PlanDeployment(ctx context.Context, r *pb.PlanDeploymentRequest) (*pb.PlanDeploymentResponse, error) {
+	if r.GetId() != "" && len(f.deployments) > 0 {
+		if _, err := f.GetDeployment(ctx, &pb.GetDeploymentRequest{Id: r.GetId()}); err != nil {
+			return nil, err
+		}
+	}
 	return f.plan, nil
 }
 

@@ -1,8 +1,11 @@
 package main
 
 import (
+	"os"
 	"strings"
 	"testing"
+
+	"github.com/spf13/cobra"
 
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/cli"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
@@ -61,6 +64,9 @@ func TestEnvironmentIsOptionalOnlyForReading(t *testing.T) {
 		{one, "environment sync", "an argument is missing"},
 		{one, "environment resume", "name one environment, or --all"},
 		{one, "environment resume --all -e staging", "name one environment, or --all"},
+		{two, "capture list roads", choose},
+		{two, "deployment rollback --dry-run", choose},
+		{one, "capture erase roads --reason why", "--environment is required"},
 		{one, "deployment approve", "an argument is missing"},
 		{one, "deployment rollback --reason why", "--environment is required"},
 	} {
@@ -92,6 +98,80 @@ func TestCompletionOffersEnvironmentsAndDeployments(t *testing.T) {
 		got := honua(t, append([]string{"__complete", "--address", address}, strings.Split(line, " ")...)...)
 		if !strings.HasPrefix(got.out, want+":") {
 			t.Errorf("honua %s: got %q, want %q", line, got.out, want)
+		}
+	}
+}
+
+// readingCommands returns a command line without -e for each command below parent that only reads, and whose -e has
+// no default.
+func readingCommands(parent *cobra.Command) (lines []string) {
+	for _, command := range parent.Commands() {
+		lines = append(lines, readingCommands(command)...)
+		hasDryRun := command.Flags().Lookup("dry-run") != nil
+		flag := command.Flags().Lookup("environment")
+		if flag == nil || flag.DefValue != "" || (cli.ChangesCluster(command) && !hasDryRun) {
+			continue
+		}
+		line := strings.TrimPrefix(command.CommandPath(), "honua ")
+		if hasDryRun {
+			line += " --dry-run"
+		}
+		for _, flag := range []string{"commit", "reason"} {
+			if command.Flags().Lookup(flag) != nil {
+				line += " --" + flag + " abcdef0"
+			}
+		}
+		if strings.Contains(command.Use, "LAYER") {
+			line += " roads"
+		}
+		lines = append(lines, line)
+	}
+	return lines
+}
+
+func TestReadingCommandsNeedNoEnvironmentIfThereIsOne(t *testing.T) {
+	t.Parallel()
+	cluster := &cobra.Command{Use: "honua"}
+	for _, command := range newRootCommand(testSession()).Commands() {
+		if command.GroupID == groupOperate {
+			cluster.AddCommand(command)
+		}
+	}
+	lines := readingCommands(cluster)
+	if len(lines) < 12 {
+		t.Fatalf("found only %q", lines)
+	}
+	address := serveEnvironments(t, "staging")
+	for _, line := range lines {
+		t.Run(line, func(t *testing.T) {
+			t.Parallel()
+			// The API lacks most methods, and its watches never end. But no command may refuse its command line.
+			if got := honuaAt(t, address, line+" --timeout 500ms"); strings.Contains(got.err, "--help") {
+				t.Error(got.err)
+			}
+		})
+	}
+}
+
+func TestHelpOpensWithTheFiveTasks(t *testing.T) {
+	const screenLines = 24
+	screen := strings.Join(strings.Split(honua(t, "--help").out, "\n")[:screenLines], "\n")
+	for _, command := range []string{"dev", "diff", "layer add", "deployment approve", "deployment rollback"} {
+		if !strings.Contains(screen, "honua "+command+" ") {
+			t.Errorf("the first screen lacks honua %s:\n%s", command, screen)
+		}
+	}
+}
+
+func TestInitSuggestsAnEnvironmentWithApprovals(t *testing.T) {
+	t.Chdir(t.TempDir())
+	created := honua(t, "init", ".")
+	if err := os.RemoveAll("environments"); err != nil {
+		t.Fatal(err)
+	}
+	for _, got := range []outcome{created, honua(t, "init", ".")} {
+		if !strings.Contains(got.out, "honua dev --repo . -e production\n") {
+			t.Errorf("%+v", got)
 		}
 	}
 }

@@ -21,7 +21,7 @@ func TestCommandsPage(t *testing.T) {
 
 ` + "`honua --help` lists the commands, and `honua COMMAND --help`" + ` has the flags and examples of each.
 
-Wherever a command takes an environment, you can pass it with ` + "`-e`" + `. If the cluster has only one environment, you can leave out the flag from most commands that only read.
+Wherever a command takes an environment, you can pass it with ` + "`-e`" + `. If the cluster has only one environment, commands that only read do not need it.
 Durations can have days, as in ` + "`90d` or `1d12h`" + `.
 
 `)

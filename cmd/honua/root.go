@@ -14,11 +14,12 @@ import (
 const rootLong = `Honua GitOps deploys map layers from Git to a Raft cluster, and serves them over OGC API Features.
 Each commit is checked, planned and published on all nodes together, or on none.
 
-Try it on this machine:   honua dev
-Review changed map data:  honua diff --open
-Look at a cluster:        honua status
-Create a repository:      honua init my-config
-Publish a file:           honua layer add FILE
+Try it on this machine:    honua dev --demo
+Compare changed map data:  honua diff --open
+Publish a file:            honua init . && honua layer add FILE, then commit
+See what waits, and why:   honua status
+Review and approve it:     honua deployment approve -e ENVIRONMENT
+Roll it back:              honua deployment rollback -e ENVIRONMENT --reason WHY
 
 Exit codes: 0 done, 1 error, 2 changes, approval or attention needed (with --exit-code), 3 timed out,
 4 denied, 5 no leader, 6 outcome unknown (the error names the request id to retry with).`
@@ -43,6 +44,7 @@ func newRootCommand(s *cli.Session) *cobra.Command {
 	root.PersistentPreRunE = func(cmd *cobra.Command, _ []string) error { return s.GuardContext(cmd) }
 	root.AddGroup(
 		&cobra.Group{ID: groupRun, Title: "Run:"},
+		&cobra.Group{ID: groupCompare, Title: "Compare changes:"},
 		&cobra.Group{ID: groupOperate, Title: "Operate a cluster:"},
 		&cobra.Group{ID: groupAuthor, Title: "Write configuration:"},
 	)
@@ -53,6 +55,10 @@ func newRootCommand(s *cli.Session) *cobra.Command {
 		node.NewHealthCommand(s),
 		node.NewConfigCommand(s),
 		auth.NewTLSCommand(s),
+	)...)
+	root.AddCommand(grouped(groupCompare,
+		author.NewDiffCommand(s),
+		author.NewPlanCommand(s),
 	)...)
 	root.AddCommand(grouped(groupOperate,
 		deploy.NewStatusCommand(s),
@@ -76,8 +82,6 @@ func newRootCommand(s *cli.Session) *cobra.Command {
 		author.NewInitCommand(s),
 		author.NewLayerCommand(s),
 		author.NewValidateCommand(s),
-		author.NewPlanCommand(s),
-		author.NewDiffCommand(s),
 		author.NewSchemaCommand(s),
 	)...)
 	root.AddCommand(node.WorkerCommands()...)
@@ -97,6 +101,7 @@ func newRootCommand(s *cli.Session) *cobra.Command {
 // These are the groups in the help of the root command.
 const (
 	groupRun     = "run"
+	groupCompare = "compare"
 	groupOperate = "operate"
 	groupAuthor  = "author"
 )

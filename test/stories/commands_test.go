@@ -73,7 +73,7 @@ func TestDecisionsAtTheCommandLine(t *testing.T) {
 	newer := s.pushed(titled("roads", "Paths"))
 	says(t, deployment("show"), 1, "several", title.GetId(), newer.GetId())
 	says(t, s.CLI("deployment", "cancel", title.GetId(), "--reason", "wrong"), 0, newer.GetId()+" waits too, and brings the same change of wells;")
-	says(t, deployment("reject", "--reason", "wrong"), 0, newer.GetId()+": Failed")
+	says(t, deployment("reject", "--reason", "wrong"), 0, newer.GetId()+": Rejected by ")
 }
 
 // I5, I18: an approval stays valid when the new plan only adds the removal of a layer that was deployed in the meantime.

@@ -1,8 +1,10 @@
 package view
 
 import (
+	"slices"
 	"strings"
 
+	"github.com/honua-io/honua-gitops/internal/attention"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -62,6 +64,35 @@ type Deployment struct {
 	Gate    *Gate    `json:"gate,omitempty"`
 	// Warnings are from the checks of the configuration. Only `deployment show` has them.
 	Warnings []string `json:"warnings,omitempty"`
+
+	// Stopped means that a person has rejected or cancelled it.
+	Stopped bool `json:"-"`
+	// Replaced means that it waits at a gate behind an edit of its change. Only Environment.Waiting has it.
+	Replaced bool `json:"-"`
+}
+
+// StateLabel returns the state for people: State, unless that is Failed because of somebody's decision.
+func (d Deployment) StateLabel() string {
+	if d.Stopped {
+		return strings.ToUpper(d.ReasonCode[:1]) + d.ReasonCode[1:]
+	}
+	return d.State
+}
+
+// HealthLabel returns the health for people. A deployment that somebody stopped was never served, and so has none.
+func (d Deployment) HealthLabel() string {
+	if d.Stopped {
+		return ""
+	}
+	return d.Health
+}
+
+// Ending says how a deployment in the state Failed has ended, as the predicate of a sentence.
+func (d Deployment) Ending() string {
+	if d.Stopped {
+		return "was " + d.ErrorMessage
+	}
+	return "failed: " + d.ErrorMessage
 }
 
 // Gate says what the environment at a gate has made of the changes of a deployment.
@@ -169,7 +200,7 @@ func NewDeployment(d *pb.Deployment) Deployment {
 		SupersededBy: d.GetSupersededBy(), RolledBackTo: d.GetRolledBackTo(), Imported: d.GetImported(),
 		Nodes: each(d.GetNodes(), newProgress), StateHistory: each(d.GetStateHistory(), newTransition),
 		PlanID: d.GetPlanId(), PlanStale: d.GetPlanStale(), AskedAgain: d.GetAskedAgain(), Gate: newGate(d.GetGate()),
-		Notices: each(d.GetNotices(), (*pb.DeploymentNotice).GetMessage),
+		Notices: each(d.GetNotices(), (*pb.DeploymentNotice).GetMessage), Stopped: attention.Stopped(d),
 	}
 }
 
@@ -181,6 +212,11 @@ func (d Deployment) BeginsByItself() bool {
 
 // AtClosedGate reports whether the deployment waits for another environment in which nothing goes on by itself.
 func (d Deployment) AtClosedGate() bool { return d.WaitingCode == "gate_closed" }
+
+// RollbackAwaitsApproval reports whether the deployment's approvals are those of a rollback that would undo it.
+func (d Deployment) RollbackAwaitsApproval() bool {
+	return slices.Contains(d.ApprovalReasons, "rollback")
+}
 
 // NewDeploymentList converts a list.
 func NewDeploymentList(list []*pb.Deployment, index uint64, next string) DeploymentList {

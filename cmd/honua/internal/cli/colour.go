@@ -25,7 +25,7 @@ func colourOf(state string) string {
 		return colourGreen
 	case "Failed", "Unhealthy", "no", "dead":
 		return colourRed
-	case "AwaitingApproval", "Pending", "Degraded", "OutOfSync", "RolledBack", "suspect", "left":
+	case "AwaitingApproval", "Pending", "Degraded", "OutOfSync", "RolledBack", "Rejected", "Cancelled", "suspect", "left":
 		return colourYellow
 	case "Applying", "Progressing", "Syncing":
 		return colourBlue

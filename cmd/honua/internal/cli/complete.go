@@ -39,7 +39,7 @@ func (s *Session) CompleteDeployments(cmd *cobra.Command, _ []string, prefix str
 	list, _ := ListDeployments(ctx, s, environment, completedDeployments, pb.Consistency_CONSISTENCY_STALE)
 	var ids []string
 	for _, d := range list.Deployments {
-		ids = append(ids, cobra.CompletionWithDesc(d.ID, d.State+": "+Clip(view.FirstLine(d.Message), 50)))
+		ids = append(ids, cobra.CompletionWithDesc(d.ID, d.StateLabel()+": "+Clip(view.FirstLine(d.Message), 50)))
 	}
 	return Offer(ids, prefix)
 }

@@ -26,6 +26,9 @@ type initView struct {
 	Files []string `json:"files,omitempty"`
 }
 
+// reviewNote says why the next steps name production.
+const reviewNote = "In production, each commit waits for your approval. In development, even a broken export goes live at once.\n"
+
 // NewInitCommand returns `honua init`.
 func NewInitCommand(s *cli.Session) *cobra.Command {
 	var private []string
@@ -37,7 +40,7 @@ func NewInitCommand(s *cli.Session) *cobra.Command {
 In a Git working tree that already has files, nothing is overwritten or committed. An empty or missing folder becomes
 a new repository with an example layer, a README and a first commit on main. GIT_AUTHOR_NAME and GIT_AUTHOR_EMAIL set
 the author.`,
-		Example: "  honua init .\n  honua init my-config --private staging\n  honua dev --repo my-config",
+		Example: "  honua init .\n  honua init my-config --private staging\n  honua dev --repo my-config -e production",
 		Args:    cobra.ExactArgs(1),
 		RunE: func(_ *cobra.Command, args []string) error {
 			if err := s.CheckFormat(); err != nil {
@@ -85,8 +88,8 @@ func initExisting(s *cli.Session, dir string, files []scaffold.File, private []s
 		flag = " --dir " + dir
 	}
 	return s.Print(made, func(w io.Writer) error {
-		_, err := fmt.Fprintf(w, "Added, and not committed yet:\n  %s\n\nNext:\n  honua layer add FILE%s\n  git add -A && git commit -m Publish\n  honua dev --repo %s\n",
-			strings.Join(made.Files, "\n  "), flag, dir)
+		_, err := fmt.Fprintf(w, "Added, and not committed yet:\n  %s\n\nNext:\n  honua layer add FILE%s\n  git add -A && git commit -m Publish\n  honua dev --repo %s -e production\n\n%s",
+			strings.Join(made.Files, "\n  "), flag, dir, reviewNote)
 		return err
 	})
 }
@@ -95,9 +98,10 @@ func initNext(w io.Writer, made initView) error {
 	_, err := fmt.Fprintf(w, `Made %[1]s with a first commit %[2]s on %[3]s.
 
 Next:
-  honua validate %[1]s -e development    check an environment; for CI, too
-  honua dev --repo %[1]s                 a cluster on this machine that follows it
-  edit %[1]s/environments/development/metadata.json, git commit, and watch: honua deployment watch
-`, made.Directory, view.Short(made.Commit), made.Branch)
+  honua validate %[1]s
+  honua dev --repo %[1]s -e production
+  edit %[1]s/%[4]s, git commit -a, then: honua status
+
+%[5]s`, made.Directory, view.Short(made.Commit), made.Branch, scaffold.CitiesPath, reviewNote)
 	return err
 }

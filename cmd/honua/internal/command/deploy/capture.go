@@ -11,6 +11,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/api/client"
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/cli"
+	"github.com/honua-io/honua-gitops/cmd/honua/internal/reasons"
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/terminal"
 	"github.com/honua-io/honua-gitops/cmd/honua/view"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
@@ -53,8 +54,8 @@ func newCaptureListCommand(s *cli.Session) *cobra.Command {
 			if len(args) == 0 {
 				return listCapturedTables(cmd.Context(), s, environment, read)
 			}
-			if environment == "" {
-				return cli.MissingFlagsError(cmd, []string{"environment"})
+			if err := ensureEnvironment(s, cmd); err != nil {
+				return err
 			}
 			return listCaptures(cmd.Context(), s, &pb.ListCapturesRequest{Environment: environment, Layer: args[0], Consistency: read.Consistency()})
 		},
@@ -144,8 +145,10 @@ func heldBack(c *view.Capture) string {
 	if c.RemovedFeatures > 0 {
 		text += "; deleted rows that are still served: " + cli.Number(c.RemovedFeatures)
 	}
-	if slices.Contains(c.ApprovalReasons, "after_rejection") {
-		text += "; an earlier capture was rejected"
+	// The risk is explained above.
+	others := slices.DeleteFunc(slices.Clone(c.ApprovalReasons), func(code string) bool { return code == "risk" })
+	for _, reason := range reasons.ForApproval(others) {
+		text += "; " + reason
 	}
 	if c.RollbackTo == "" && c.Message != "" {
 		text += "; " + c.Message

@@ -55,7 +55,13 @@ func newCaptureEraseCommand(s *cli.Session) *cobra.Command {
 the same table. Delete the rows from the database first: the tables are read again. No rollback or restore serves an
 earlier capture afterwards. The command exits with 3 while one is still served.`,
 		Example: `  honua capture erase owners -e production --reason "a request to be forgotten"`,
-		Args:    cobra.ExactArgs(1),
+		Args: func(cmd *cobra.Command, args []string) error {
+			if !request.GetDryRun() {
+				cli.RequireFlag(cmd, "environment")
+			}
+			return cobra.ExactArgs(1)(cmd, args)
+		},
+		PreRunE: func(cmd *cobra.Command, _ []string) error { return ensureEnvironment(s, cmd) },
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if err := s.CheckFormat(); err != nil {
 				return err
@@ -67,9 +73,8 @@ earlier capture afterwards. The command exits with 3 while one is still served.`
 			return eraseCaptures(cmd.Context(), s, request)
 		},
 	}
-	command.Flags().StringVarP(&request.Environment, "environment", "e", "", "the environment (required)")
+	command.Flags().StringVarP(&request.Environment, "environment", "e", "", "the environment (required; with --dry-run, only if there are several)")
 	command.Flags().BoolVar(&request.DryRun, "dry-run", false, "only show what would be erased")
-	cli.RequireFlag(command, "environment")
 	write.RequireReason(command)
 	write.Register(command.Flags())
 	return command

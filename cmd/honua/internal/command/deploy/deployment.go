@@ -17,7 +17,7 @@ func NewDeploymentCommand(s *cli.Session) *cobra.Command {
 		withID(newDeploymentShowCommand(s)),
 		newDeploymentHistoryCommand(s),
 		withID(newDeploymentWatchCommand(s)),
-		newDeploymentPlanCommand(s),
+		withID(newDeploymentPlanCommand(s)),
 		withID(newDeploymentApproveCommand(s)),
 		withID(newDeploymentRejectCommand(s)),
 		withID(newDeploymentCancelCommand(s)),

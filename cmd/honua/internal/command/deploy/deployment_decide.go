@@ -36,13 +36,13 @@ func decide(ctx context.Context, s *cli.Session, write *cli.WriteFlags, change d
 		return err
 	}
 	if write.Async || settled(after.deployment) {
-		return deploymentOutcome(s, after.deployment, write.ExitCode, write.Async)
+		return deploymentOutcome(ctx, s, after.deployment, write.ExitCode, write.Async)
 	}
 	last, err := untilSettled(ctx, s, after)
 	if err != nil {
 		return err
 	}
-	return deploymentOutcome(s, last, write.ExitCode, false)
+	return deploymentOutcome(ctx, s, last, write.ExitCode, false)
 }
 
 // endDeployment makes a change that ends a deployment.

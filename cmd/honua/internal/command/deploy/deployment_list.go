@@ -1,6 +1,7 @@
 package deploy
 
 import (
+	"cmp"
 	"io"
 
 	"github.com/spf13/cobra"
@@ -70,7 +71,7 @@ func deploymentTable(s *cli.Session, w io.Writer, list []view.Deployment) error 
 	t := cli.NewTable(w, s.Columns(narrow, "ID", s.Paint("STATE"), s.Paint("HEALTH"), "COMMIT", "AUTHOR", "STARTED", "MESSAGE",
 		"ENVIRONMENT", "PHASE", "SYNC", "RISK", "INITIATED BY", "COMPLETED")...)
 	for _, d := range list {
-		t.Row(s.Columns(narrow, d.ID, s.Paint(d.State), s.Paint(d.Health), view.Short(d.Commit), cli.Clip(d.Author, 24),
+		t.Row(s.Columns(narrow, d.ID, s.Paint(d.StateLabel()), s.Paint(cmp.Or(d.HealthLabel(), "-")), view.Short(d.Commit), cli.Clip(d.Author, 24),
 			cli.UTC(d.StartedAt), s.Clip(view.FirstLine(d.Message), 50),
 			d.Environment, d.Phase, d.SyncStatus, d.Risk, d.InitiatedBy, cli.UTC(d.CompletedAt))...)
 	}

@@ -1,8 +1,10 @@
 package deploy
 
 import (
+	"context"
 	"fmt"
 	"io"
+	"strings"
 
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/cli"
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/terminal"
@@ -13,13 +15,15 @@ import (
 func printDeployment(s *cli.Session, d *pb.Deployment) error {
 	shown := view.NewDeployment(d)
 	return s.Print(shown, func(w io.Writer) error {
-		fmt.Fprintf(w, "%s: %s%s\n", shown.ID, s.Paint(shown.State), because(shown))
+		fmt.Fprintf(w, "%s: %s%s\n", shown.ID, s.Paint(shown.StateLabel()), because(shown))
 		return nil
 	})
 }
 
 func because(d view.Deployment) string {
 	switch {
+	case d.Stopped: // "Rejected" and " by ada: wrong table"
+		return terminal.Sanitize(strings.TrimPrefix(d.ErrorMessage, d.ReasonCode))
 	case d.ErrorMessage != "":
 		return ": " + terminal.Sanitize(d.ErrorMessage)
 	case d.RolledBackTo != "":
@@ -35,10 +39,11 @@ func because(d view.Deployment) string {
 }
 
 // deploymentOutcome prints the state of a deployment, and returns the error that decides the exit code.
-func deploymentOutcome(s *cli.Session, d *pb.Deployment, exitCode, accepted bool) error {
+func deploymentOutcome(ctx context.Context, s *cli.Session, d *pb.Deployment, exitCode, accepted bool) error {
 	if err := printDeployment(s, d); err != nil {
 		return err
 	}
+	printReasons(ctx, s, view.NewDeployment(d))
 	switch d.GetState() {
 	case pb.DeploymentState_DEPLOYMENT_STATE_AWAITING_APPROVAL:
 		if !s.Structured() {

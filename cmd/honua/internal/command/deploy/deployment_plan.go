@@ -2,12 +2,14 @@ package deploy
 
 import (
 	"context"
+	"errors"
 	"fmt"
 
 	"github.com/spf13/cobra"
 
 	"github.com/honua-io/honua-gitops/api/client"
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/cli"
+	"github.com/honua-io/honua-gitops/cmd/honua/internal/terminal"
 	"github.com/honua-io/honua-gitops/cmd/honua/view"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
@@ -17,12 +19,18 @@ func newDeploymentPlanCommand(s *cli.Session) *cobra.Command {
 	var environment, id string
 	var exitCode bool
 	command := &cobra.Command{
-		Use:     "plan [-e ENVIRONMENT]",
+		Use:     "plan [ID | -e ENVIRONMENT]",
 		Short:   "Show what the waiting deployment would change",
-		Long:    "Show what the waiting deployment would change. With --id, show the plan of any deployment.",
-		Example: "  honua deployment plan -e production\n  honua deployment plan -e production -o markdown",
-		Args:    cobra.NoArgs,
-		RunE: func(cmd *cobra.Command, _ []string) error {
+		Long:    "Show what the waiting deployment would change. With an id, show the plan of any deployment.",
+		Example: "  honua deployment plan\n  honua deployment plan production-20261121-143022\n  honua deployment plan -e production -o markdown",
+		Args:    cobra.MaximumNArgs(1),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if len(args) > 0 {
+				if cmd.Flags().Changed("id") {
+					return &cli.UsageError{Command: cmd, Err: errors.New("name the deployment once: as the argument, or with --id")}
+				}
+				id = args[0]
+			}
 			if err := s.CheckFormat(cli.FormatMarkdown); err != nil {
 				return err
 			}
@@ -31,18 +39,22 @@ func newDeploymentPlanCommand(s *cli.Session) *cobra.Command {
 				return err
 			}
 			plan := view.NewPlan(answer.GetPlan())
+			if answer.GetDeployment() == nil && plan.Empty() && !s.Structured() {
+				_, err := fmt.Fprintf(s.Out, "No deployment waits in %s, which serves %s.\n", plan.Environment, view.Short(plan.FromCommit))
+				return err
+			}
 			plan.ID = answer.GetDeployment().GetPlanId()
 			if err := s.PrintPlan(plan, exitCode); err != nil {
 				return err
 			}
 			if d := view.NewDeployment(answer.GetDeployment()); d.State == "Failed" {
-				fmt.Fprintf(s.Err, "%s failed%s\n", d.ID, because(d))
+				fmt.Fprintf(s.Err, "%s %s\n", d.ID, terminal.Sanitize(d.Ending()))
 			}
 			return nil
 		},
 	}
 	command.Flags().StringVarP(&environment, "environment", "e", "", "the environment, if there are several")
-	command.Flags().StringVar(&id, "id", "", "the plan of this deployment")
+	command.Flags().StringVar(&id, "id", "", "the deployment, instead of the argument")
 	command.Flags().BoolVar(&exitCode, "exit-code", false, "exit with 2 if something changes")
 	command.PreRunE = defaultEnvironment(s)
 	read.Register(command.Flags())

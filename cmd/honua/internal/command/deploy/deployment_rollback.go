@@ -37,6 +37,7 @@ terminal, --from defaults to the deployment that the displayed plan undoes. A ro
   honua deployment rollback -e production --to production-20261120-091500 --reason "tiles are empty"`,
 		Args: func(cmd *cobra.Command, args []string) error {
 			if !dryRun {
+				cli.RequireFlag(cmd, "environment")
 				cli.RequireFlag(cmd, "reason")
 			}
 			return cobra.NoArgs(cmd, args)
@@ -54,16 +55,18 @@ terminal, --from defaults to the deployment that the displayed plan undoes. A ro
 			return rollback(cmd.Context(), s, &write, request)
 		},
 	}
-	command.Flags().StringVarP(&environment, "environment", "e", "", "the environment (required)")
+	command.Flags().StringVarP(&environment, "environment", "e", "", "the environment (required; with --dry-run, only if there are several)")
 	command.Flags().StringVar(&from, "from", "", "the deployment to undo; refuse if another one is active")
 	command.Flags().StringVar(&to, "to", "", "the deployment to go back to")
 	command.Flags().StringVar(&write.Reason, "reason", "", "why (required)")
-	cli.RequireFlag(command, "environment")
+	command.PreRunE = defaultEnvironment(s)
 	command.Flags().BoolVar(&dryRun, "dry-run", false, "print the plan, and change nothing; needs no reason")
 	write.Register(command.Flags())
 	write.RegisterWait(command.Flags())
 	return command
 }
+
+var errRollbackAwaitsApproval = errors.New("the rollback awaits approval")
 
 // rollbackPlanWait is how long a rollback waits for its plan. Comparing large files must not delay an emergency.
 const rollbackPlanWait = 3 * time.Second
@@ -199,7 +202,11 @@ func rollback(ctx context.Context, s *cli.Session, write *cli.WriteFlags, reques
 		return err
 	}
 	if !write.Async {
-		if err := untilRolledBack(ctx, s, request.GetEnvironment(), answer); err != nil {
+		err := untilRolledBack(ctx, s, request.GetEnvironment(), answer)
+		if errors.Is(err, errRollbackAwaitsApproval) {
+			printRollbackReasons(ctx, s, request.GetEnvironment(), answer.GetDeployment().GetId())
+		}
+		if err != nil {
 			return err
 		}
 	}
@@ -207,7 +214,7 @@ func rollback(ctx context.Context, s *cli.Session, write *cli.WriteFlags, reques
 	if err != nil {
 		return err
 	}
-	return deploymentOutcome(s, target, write.ExitCode, true)
+	return deploymentOutcome(ctx, s, target, write.ExitCode, true)
 }
 
 // untilRolledBack waits until the rollback has ended or needs an approval.
@@ -268,7 +275,7 @@ func rollbackLines(head string, e *pb.Environment, operation uint64) []string {
 func rolledBack(e *pb.Environment, answer *pb.RollbackDeploymentResponse) (done bool, err error) {
 	if op := e.GetOperation(); op.GetId() == answer.GetOperationId() {
 		if op.GetAwaitingApproval() {
-			return true, fmt.Errorf("the rollback awaits approval: honua deployment approve %s", answer.GetDeployment().GetId())
+			return true, fmt.Errorf("%w: honua deployment approve %s", errRollbackAwaitsApproval, answer.GetDeployment().GetId())
 		}
 		return false, nil
 	}

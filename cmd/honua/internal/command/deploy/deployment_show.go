@@ -44,7 +44,7 @@ func newDeploymentShowCommand(s *cli.Session) *cobra.Command {
 				return err
 			}
 			return s.Print(d, func(w io.Writer) error {
-				deploymentDetails(s, w, d)
+				deploymentDetails(s, w, d, explain(cmd.Context(), s, read, d))
 				return nil
 			})
 		},
@@ -78,16 +78,16 @@ func checkWarnings(ctx context.Context, s *cli.Session, d view.Deployment, consi
 
 // deploymentSummary prints the commit and the state of a deployment.
 func deploymentSummary(s *cli.Session, w io.Writer, d view.Deployment) {
-	state := d.State
+	state := s.Paint(d.StateLabel())
 	if d.Phase != "" {
 		state += " (" + d.Phase + ")"
 	}
-	fmt.Fprintf(w, "%s  %s\n", d.ID, strings.Replace(state, d.State, s.Paint(d.State), 1))
+	fmt.Fprintf(w, "%s  %s\n", d.ID, state)
 	cli.PrintField(w, "Commit", view.Short(d.Commit)+"  "+view.FirstLine(d.Message))
 	cli.PrintField(w, "Author", d.Author)
 }
 
-func deploymentDetails(s *cli.Session, w io.Writer, d view.Deployment) {
+func deploymentDetails(s *cli.Session, w io.Writer, d view.Deployment, why explanations) {
 	deploymentSummary(s, w, d)
 	cli.PrintField(w, "Environment", d.Environment)
 	if d.Tag != "" {
@@ -96,7 +96,7 @@ func deploymentDetails(s *cli.Session, w io.Writer, d view.Deployment) {
 		cli.PrintField(w, "Branch", d.Branch)
 	}
 	cli.PrintField(w, "Digest", d.Digest)
-	cli.PrintField(w, "Health", d.Health)
+	cli.PrintField(w, "Health", d.HealthLabel())
 	cli.PrintField(w, "Sync", d.SyncStatus)
 	cli.PrintField(w, "Risk", d.Risk)
 	cli.PrintField(w, "Initiated by", d.InitiatedBy)
@@ -115,7 +115,7 @@ func deploymentDetails(s *cli.Session, w io.Writer, d view.Deployment) {
 	contributors(w, d)
 	rewritten(w, d)
 	beforeApproval(w, d)
-	approvals(w, d)
+	approvals(w, d, why)
 	failure(w, d)
 	for _, warning := range d.Warnings {
 		cli.PrintField(w, "Warning", terminal.Sanitize(warning))
@@ -178,13 +178,14 @@ func beforeApproval(w io.Writer, d view.Deployment) {
 	}
 }
 
-func approvals(w io.Writer, d view.Deployment) {
+func approvals(w io.Writer, d view.Deployment, why explanations) {
 	if d.RequiredApprovers > 0 {
 		cli.PrintField(w, "Approvals", fmt.Sprintf("%d of %d  %s", len(d.Approvals), d.RequiredApprovers, strings.Join(d.ApprovalReasons, ", ")))
 	}
 	for _, a := range d.Approvals {
 		cli.PrintField(w, "Approved by", strings.TrimSpace(a.Approver+"  "+cli.UTC(a.At)+"  "+a.Comment))
 	}
+	cli.PrintLines(w, "Reasons:\n", "  - ", why[d.ID])
 	if d.State == "AwaitingApproval" {
 		cli.PrintField(w, "Expires", approvalExpiry(d))
 		cli.PrintField(w, "Next", "honua deployment approve "+d.ID)
@@ -192,6 +193,10 @@ func approvals(w io.Writer, d view.Deployment) {
 }
 
 func failure(w io.Writer, d view.Deployment) {
+	if d.Stopped {
+		cli.PrintField(w, "Decision", d.ErrorMessage)
+		return
+	}
 	cli.PrintField(w, "Reason", d.ReasonCode)
 	cli.PrintField(w, "Error", d.ErrorMessage)
 	for _, problem := range d.Problems {
@@ -231,6 +236,9 @@ func printTransitions(s *cli.Session, w io.Writer, d view.Deployment) {
 	fmt.Fprintln(w, "History:")
 	for _, step := range d.StateHistory {
 		to := s.Paint(step.To)
+		if step.To == d.State && step.Message == d.ErrorMessage { // a step has no reason code of its own
+			to = s.Paint(d.StateLabel())
+		}
 		if step.Phase != "" {
 			to += " (" + step.Phase + ")"
 		}

@@ -63,7 +63,7 @@ func watchOne(ctx context.Context, s *cli.Session, request *pb.WatchDeploymentsR
 	if err := cli.WatchError(ctx, s, err, request.GetId()+" is "+stateName(last)); err != nil {
 		return err
 	}
-	return deploymentOutcome(s, last, false, false)
+	return deploymentOutcome(ctx, s, last, false, false)
 }
 
 // watchAll prints every event until the command is interrupted, which is its normal end.
@@ -135,6 +135,6 @@ func printEvent(s *cli.Session, m *pb.WatchDeploymentsResponse) error {
 	if shown.Event != nil {
 		what = shown.Event.Action
 	}
-	_, err := fmt.Fprintf(s.Out, "%s  %s  %s  %s  %s%s\n", cli.UTC(d.UpdatedAt), d.ID, s.Paint(d.State), view.Short(d.Commit), terminal.Sanitize(what), because(d))
+	_, err := fmt.Fprintf(s.Out, "%s  %s  %s  %s  %s%s\n", cli.UTC(d.UpdatedAt), d.ID, s.Paint(d.StateLabel()), view.Short(d.Commit), terminal.Sanitize(what), because(d))
 	return err
 }

@@ -53,15 +53,23 @@ func withEnvironmentArgument(s *cli.Session, command *cobra.Command) *cobra.Comm
 // environment or a deployment.
 func defaultEnvironment(s *cli.Session) func(*cobra.Command, []string) error {
 	return func(cmd *cobra.Command, args []string) error {
-		if len(args) > 0 || cmd.Flags().Changed("environment") || cmd.Flags().Changed("id") {
+		if len(args) > 0 || cmd.Flags().Changed("id") {
 			return nil
 		}
-		only, err := onlyEnvironment(s, cmd)
-		if err != nil {
-			return err
-		}
-		return cmd.Flags().Set("environment", only)
+		return ensureEnvironment(s, cmd)
 	}
+}
+
+// ensureEnvironment sets a missing -e to the cluster's only environment.
+func ensureEnvironment(s *cli.Session, cmd *cobra.Command) error {
+	if cmd.Flags().Changed("environment") {
+		return nil
+	}
+	only, err := onlyEnvironment(s, cmd)
+	if err != nil {
+		return err
+	}
+	return cmd.Flags().Set("environment", only)
 }
 
 // onlyEnvironment returns the one environment that the caller can see. If there are several, its error names them.

@@ -90,6 +90,7 @@ func importFile(ctx context.Context, s *cli.Session, path string, write cli.Writ
 		Environment: file.Environment, Records: len(file.Deployments), Imported: answer.GetImported(), DeployedCommit: file.DeployedCommit,
 		Next: afterImport(file.DeployedCommit, answer.GetEnvironment()), AppliedIndex: answer.GetAppliedIndex(), Warnings: validation.Problems(problems),
 	}
+	printReasons(ctx, s, view.NewDeployment(answer.GetEnvironment().GetCurrentDeployment()))
 	return s.Print(shown, func(w io.Writer) error { return printImported(w, shown) })
 }
 

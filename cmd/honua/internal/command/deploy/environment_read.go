@@ -3,6 +3,7 @@ package deploy
 import (
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -92,7 +93,8 @@ line that set it and the value that it overrides. The table omits defaults.`,
 			e := shownEnvironment{view.NewEnvironment(answer.GetEnvironment()), view.NewConfiguration(answer.GetConfiguration())}
 			return s.Print(e, func(w io.Writer) error {
 				freezeLine(w, view.NewPause(answer.GetFreeze()))
-				if err := environmentDetails(s, w, e.Environment); err != nil {
+				why := explain(cmd.Context(), s, read, undecided(e.Environment)...)
+				if err := environmentDetails(s, w, e.Environment, why); err != nil {
 					return err
 				}
 				if err := policyTable(w, e.Policy); err != nil {
@@ -104,6 +106,14 @@ line that set it and the value that it overrides. The table omits defaults.`,
 	}
 	read.Register(command.Flags())
 	return command
+}
+
+// undecided returns the deployments of an environment for which an approval may be suggested.
+func undecided(e view.Environment) []view.Deployment {
+	if e.CurrentDeployment == nil {
+		return e.Waiting
+	}
+	return append(slices.Clip(e.Waiting), *e.CurrentDeployment)
 }
 
 // shownEnvironment is the answer of `environment show`.
@@ -151,7 +161,7 @@ func configurationTable(s *cli.Session, w io.Writer, c *view.Configuration) erro
 	return t.Flush()
 }
 
-func environmentDetails(s *cli.Session, w io.Writer, e view.Environment) error {
+func environmentDetails(s *cli.Session, w io.Writer, e view.Environment, why explanations) error {
 	fmt.Fprintf(w, "%s  %s  %s\n", e.Name, s.Paint(e.Health), s.Paint(e.SyncStatus))
 	cli.PrintField(w, "Health", e.HealthMessage)
 	for _, finding := range e.RowFindings {
@@ -178,12 +188,12 @@ func environmentDetails(s *cli.Session, w io.Writer, e view.Environment) error {
 	if len(e.Holds) > 0 {
 		fmt.Fprintf(w, "Next: fix it with a new commit, or honua environment sync %s --lift-hold\n", e.Name)
 	}
-	printPending(w, e.Waiting)
+	printPending(w, e.Waiting, why)
 	if d := e.CurrentDeployment; d != nil {
 		cli.Newline(w)
 		deploymentSummary(s, w, *d)
 		failure(w, *d)
-		approvals(w, *d)
+		approvals(w, *d, why)
 	}
 	cli.Newline(w)
 	t := cli.NewTable(w, "NODE", "SERVES", "DIGEST", "AVAILABLE", "NOTE")

@@ -70,7 +70,22 @@ func syncEnvironment(ctx context.Context, s *cli.Session, write *cli.WriteFlags,
 	if err != nil {
 		return err
 	}
+	explainSync(ctx, s, end)
 	return syncEnded(s, end, answer.GetGeneration(), write.ExitCode)
+}
+
+// explainSync prints the reasons that belong to the outcome of a sync.
+func explainSync(ctx context.Context, s *cli.Session, end syncEnd) {
+	e := end.environment
+	switch {
+	case end.result == syncDone:
+		warnUnreviewed(ctx, s, e)
+	case end.result != syncAwaiting && end.result != syncWaiting:
+	case e.GetOperation().GetAwaitingApproval():
+		printRollbackReasons(ctx, s, e.GetName(), e.GetOperation().GetDeploymentId())
+	default:
+		printReasons(ctx, s, view.NewDeployment(latestDeployment(e)))
+	}
 }
 
 // syncEnd is the outcome of a sync.

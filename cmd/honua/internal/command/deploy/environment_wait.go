@@ -45,20 +45,37 @@ is ready. It exits with 1 if the deployment fails or is rolled back, and with 3 
 	return command
 }
 
-func waitFor(ctx context.Context, s *cli.Session, name, commit string) error {
-	bounded, cancel := context.WithTimeout(ctx, s.Flags.ForOutcome())
-	defer cancel()
-	display := s.NewProgress()
-	defer display.Close()
+// followCommit waits until a commit is served. It shows the progress, and the reasons of deployments that await approval.
+func followCommit(ctx context.Context, s *cli.Session, name, commit string) (*pb.Environment, error) {
 	c, err := s.Client()
 	if err != nil {
-		return err
+		return nil, err
 	}
-	last, err := c.WaitForCommit(bounded, name, commit, func(e *pb.Environment) {
+	ctx, cancel := context.WithTimeout(ctx, s.Flags.ForOutcome())
+	defer cancel()
+	display := s.NewProgress()
+	defer func() { display.Close() }()
+	explained := map[string]bool{} // by the id of the plan
+	return c.WaitForCommit(ctx, name, commit, func(e *pb.Environment) {
+		for _, d := range view.NewEnvironment(e).Waiting {
+			if suggestsApproval(d) && !explained[d.PlanID] {
+				explained[d.PlanID] = true
+				display.Close() // it would draw over the reasons
+				printReasons(ctx, s, d)
+				display = s.NewProgress()
+			}
+		}
 		if inFlight(e) {
 			showDeployment(display, e.GetCurrentDeployment())
 		}
 	})
+}
+
+func waitFor(ctx context.Context, s *cli.Session, name, commit string) error {
+	last, err := followCommit(ctx, s, name, commit)
+	if d := view.NewDeployment(last.GetCurrentDeployment()); errors.Is(err, client.ErrDeploymentFailed) && d.Stopped {
+		return errors.New(d.ID + " " + terminal.Sanitize(d.Ending()))
+	}
 	state := fmt.Sprintf("%s serves %s", name, orNothing(view.Short(last.GetDeployedCommit())))
 	if behind, ok := errors.AsType[*client.ReplicasBehindError](err); ok {
 		state += ", but these nodes are behind: " + strings.Join(slices.Concat(behind.Voters, behind.Replicas), ", ")
@@ -66,6 +83,7 @@ func waitFor(ctx context.Context, s *cli.Session, name, commit string) error {
 	if err := cli.WatchError(ctx, s, err, state+waitingFor(last)); err != nil {
 		return err
 	}
+	warnUnreviewed(ctx, s, last)
 	commit = strings.ToLower(commit)
 	if !strings.HasPrefix(last.GetDeployedCommit(), commit) && !strings.HasPrefix(last.GetSyncedCommit(), commit) {
 		state += ", a later commit that includes " + view.Short(commit)

@@ -50,11 +50,7 @@ func syncOutcome(e *pb.Environment, polled, asked uint64) (syncResult, string) {
 	case latest != "" && (latest == e.GetDeployedCommit() || latest == e.GetSyncedCommit()):
 		return syncDone, e.GetName() + " serves " + view.Short(latest)
 	}
-	for _, d := range e.GetWaiting() { // a rollback may have moved since
-		if d.GetDigest() == e.GetLatestDigest() {
-			current = d
-		}
-	}
+	current = latestDeployment(e)
 	sameDigest := e.GetLatestDigest() != "" && current.GetDigest() == e.GetLatestDigest()
 	if latest != "" && (current.GetCommit() == latest || sameDigest) {
 		if result, text := currentOutcome(e, current); result != syncRunning {
@@ -65,6 +61,17 @@ func syncOutcome(e *pb.Environment, polled, asked uint64) (syncResult, string) {
 		return syncHeld, fmt.Sprintf("%s is on hold: %s", view.Short(latest), hold.GetReason())
 	}
 	return syncRunning, fmt.Sprintf("%s: %s is on its way", e.GetName(), view.Short(latest))
+}
+
+// latestDeployment returns the waiting deployment with the files of the newest commit, or else the current one.
+func latestDeployment(e *pb.Environment) *pb.Deployment {
+	latest := e.GetCurrentDeployment()
+	for _, d := range e.GetWaiting() { // a rollback may have moved since
+		if d.GetDigest() == e.GetLatestDigest() {
+			latest = d
+		}
+	}
+	return latest
 }
 
 // currentOutcome returns the outcome for the deployment of the newest commit, or of an earlier one with the same files.
@@ -80,7 +87,7 @@ func currentOutcome(e *pb.Environment, current *pb.Deployment) (syncResult, stri
 		}
 		return syncRunning, current.GetId() + " is Pending" + lastMessage(current)
 	case pb.DeploymentState_DEPLOYMENT_STATE_FAILED:
-		return syncFailed, current.GetId() + " failed: " + current.GetErrorMessage()
+		return syncFailed, current.GetId() + " " + view.NewDeployment(current).Ending()
 	case pb.DeploymentState_DEPLOYMENT_STATE_ROLLED_BACK:
 		return syncHeld, current.GetId() + " was rolled back to " + current.GetRolledBackTo()
 	}
@@ -127,5 +134,5 @@ func stateName(d *pb.Deployment) string {
 	if d == nil {
 		return "unknown"
 	}
-	return view.Name(d.GetState())
+	return view.NewDeployment(d).StateLabel()
 }

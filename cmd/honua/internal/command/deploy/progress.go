@@ -15,7 +15,7 @@ func showDeployment(p *cli.Progress, d *pb.Deployment) {
 
 // progressLines returns a line for the deployment, and one for each node below it.
 func progressLines(d view.Deployment) []string {
-	head := d.ID + "  " + d.State
+	head := d.ID + "  " + d.StateLabel()
 	if d.Phase != "" {
 		head += " / " + d.Phase
 	}

@@ -13,8 +13,10 @@ import (
 
 	"github.com/honua-io/honua-gitops/api/client"
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/cli"
+	"github.com/honua-io/honua-gitops/cmd/honua/internal/reasons"
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/terminal"
 	"github.com/honua-io/honua-gitops/cmd/honua/view"
+	"github.com/honua-io/honua-gitops/internal/health"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -38,7 +40,10 @@ func NewStatusCommand(s *cli.Session) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			err = s.Print(o, func(w io.Writer) error { return printOverview(s, w, o) })
+			err = s.Print(o, func(w io.Writer) error {
+				waiting := slices.Concat(o.AwaitingApproval, o.BeginsByItself)
+				return printOverview(s, w, o, explain(cmd.Context(), s, cli.ReadFlags{Stale: o.Stale}, waiting...))
+			})
 			switch {
 			case err != nil || !withExitCode:
 				return err
@@ -130,7 +135,7 @@ func getOverview(ctx context.Context, s *cli.Session, read cli.ReadFlags) (overv
 	return o, nil
 }
 
-func printOverview(s *cli.Session, w io.Writer, o overview) error {
+func printOverview(s *cli.Session, w io.Writer, o overview, why explanations) error {
 	cli.PrintLeaderLine(w, o.Cluster)
 	t := cli.NewTable(w, "NODE", "ROLE", s.Paint("HEALTHY"), "GRPC", "HTTP", "SERVES")
 	for _, server := range o.Cluster.Servers {
@@ -147,35 +152,58 @@ func printOverview(s *cli.Session, w io.Writer, o overview) error {
 		fmt.Fprintln(w, "\nAwaiting approval:")
 	}
 	for _, d := range o.AwaitingApproval {
-		fmt.Fprintf(w, "  %s  %s  %s  risk %s, %d of %d approvals, expires %s\n    honua deployment plan -e %s · honua deployment approve %s\n",
+		fmt.Fprintf(w, "  %s  %s  %s  risk %s, %d of %d approvals, expires %s\n",
 			d.ID, view.Short(d.Commit), cli.Clip(view.FirstLine(d.Message), 50), d.Risk, len(d.Approvals), d.RequiredApprovers,
-			approvalExpiry(d), d.Environment, d.ID)
+			approvalExpiry(d))
+		fmt.Fprint(w, reasons.List("    ", why[d.ID]))
+		fmt.Fprintf(w, "    honua deployment plan %[1]s · honua deployment approve %[1]s\n", d.ID)
 		decisionNotes(w, d)
 		for _, person := range unidentified(d) {
 			fmt.Fprintf(w, "    %s\n", person)
 		}
 	}
 	printAwaitingCaptures(w, o.CapturesAwaitingApproval)
-	printPending(w, o.BeginsByItself)
-	cli.PrintLines(w, "\nInformation:\n", "  - ", cli.AttentionLines(o.AttentionEntries, true))
+	printPending(w, o.BeginsByItself, why)
+	entries := slices.DeleteFunc(slices.Clone(o.AttentionEntries), func(e view.AttentionEntry) bool {
+		return e.Code == health.ChangeReplaced.Code // printPending has explained it
+	})
+	cli.PrintLines(w, "\nInformation:\n", "  - ", cli.AttentionLines(entries, true))
 	cli.PrintLines(w, "\nNeeds attention:\n", "  ! ", o.Attention)
 	return nil
 }
 
 // printPending lists the deployments that begin by themselves, and apart from them those at a closed gate.
-func printPending(w io.Writer, deployments []view.Deployment) {
-	section := func(heading string, closed bool) {
-		listed := slices.DeleteFunc(slices.Clone(deployments), func(d view.Deployment) bool { return !d.BeginsByItself() || d.AtClosedGate() != closed })
+func printPending(w io.Writer, deployments []view.Deployment, why explanations) {
+	var starting, replaced, stopped []view.Deployment
+	for _, d := range deployments {
+		switch {
+		case !d.BeginsByItself():
+		case d.Replaced:
+			replaced = append(replaced, d)
+		case d.AtClosedGate():
+			stopped = append(stopped, d)
+		default:
+			starting = append(starting, d)
+		}
+	}
+	section := func(heading string, listed []view.Deployment) {
 		if len(listed) > 0 {
 			fmt.Fprintf(w, "\n%s:\n", heading)
 		}
 		for _, d := range listed {
+			if d.Replaced { // there is nothing to do, and the notes would repeat the reason
+				fmt.Fprintf(w, "  %s  %s  %s\n    %s\n",
+					d.ID, view.Short(d.Commit), cli.Clip(view.FirstLine(d.Message), 50), terminal.Sanitize(d.WaitingFor))
+				continue
+			}
 			scheduled(w, d)
 			decisionNotes(w, d)
+			fmt.Fprint(w, reasons.List("    ", why[d.ID]))
 		}
 	}
-	section("Starts automatically", false)
-	section("Stopped at the gate", true)
+	section("Starts automatically", starting)
+	section("Followed by a newer commit", replaced)
+	section("Stopped at the gate", stopped)
 }
 
 // decisionNotes prints why people are asked again about a deployment, and what its gate does not vouch for.

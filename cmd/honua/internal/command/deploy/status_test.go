@@ -18,7 +18,7 @@ func TestGatesInStatus(t *testing.T) {
 	} {
 		d := view.Deployment{ID: "production-1", State: "Pending", WaitingCode: code, WaitingFor: "waits for staging"}
 		var shown bytes.Buffer
-		printPending(&shown, []view.Deployment{d})
+		printPending(&shown, []view.Deployment{d}, nil)
 		if !strings.HasPrefix(shown.String(), "\n"+want.heading) || !strings.Contains(shown.String(), want.begins) {
 			t.Errorf("%s: %s", code, shown.String())
 		}

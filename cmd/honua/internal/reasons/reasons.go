@@ -1,0 +1,118 @@
+// Package reasons explains in a few lines why a deployment is risky and why it needs approval, so that the terminal
+// never suggests an approval without them.
+package reasons
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/honua-io/honua-gitops/api/client"
+	"github.com/honua-io/honua-gitops/cmd/honua/internal/terminal"
+	"github.com/honua-io/honua-gitops/cmd/honua/view"
+	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
+)
+
+const (
+	// maxReasons is how many reasons of a plan are shown.
+	maxReasons = 5
+	// Timeout is how long a command should wait for reasons, which only accompany its result.
+	Timeout = 5 * time.Second
+)
+
+// approvalTexts has the sentence for each code in the approval reasons of a deployment or a capture.
+var approvalTexts = map[string]string{
+	"requires_approval": "the policy requires approval for every deployment",
+	"risk":              "the policy requires approval at this risk",
+	"force_push":        "the branch was rewritten",
+	"after_rollback":    "it follows a rollback",
+	"after_replaced":    "a newer commit replaced one of its changes during the trial",
+	"corrected":         "it would publish data that a newer commit hides again",
+	"approval_always":   "the data source requires approval for every change",
+	"after_rejection":   "an earlier capture was rejected",
+	"rollback":          "the policy requires approval for rollbacks",
+}
+
+// ForApproval puts the codes of approval reasons into words. It keeps the codes that only a newer node knows.
+func ForApproval(codes []string) []string {
+	var texts []string
+	for _, code := range codes {
+		if code != "risk" || !slices.Contains(codes, "requires_approval") {
+			texts = append(texts, cmp.Or(approvalTexts[code], code))
+		}
+	}
+	return texts
+}
+
+// Of returns the main reasons for a deployment's risk, the highest first, and then those for which it awaits approval.
+// If the plan cannot be read, a line says so.
+func Of(ctx context.Context, c *client.Client, d view.Deployment, consistency pb.Consistency) []string {
+	lines, err := risks(ctx, c, d, consistency)
+	if err != nil {
+		lines = []string{"the reasons for its risk cannot be read: " + client.Message(err)}
+	}
+	if d.State == "AwaitingApproval" || d.RollbackAwaitsApproval() {
+		lines = append(lines, ForApproval(d.ApprovalReasons)...)
+	}
+	return lines
+}
+
+func risks(ctx context.Context, c *client.Client, d view.Deployment, consistency pb.Consistency) ([]string, error) {
+	request := &pb.PlanDeploymentRequest{Id: d.ID, Consistency: consistency}
+	switch {
+	case d.RollbackAwaitsApproval():
+		answer, err := c.Environments().GetEnvironment(ctx, &pb.GetEnvironmentRequest{Name: d.Environment, Consistency: consistency})
+		if err != nil {
+			return nil, err
+		}
+		request.Id = answer.GetEnvironment().GetOperation().GetTargetId()
+		request.Against = d.ID
+	case d.Risk == "Low":
+		return nil, nil
+	}
+	answer, err := c.Deployments().PlanDeployment(ctx, request)
+	if err != nil {
+		return nil, err
+	}
+	plan := view.NewPlan(answer.GetPlan()).LimitReasons(maxReasons)
+	var lines []string
+	for _, reason := range plan.Reasons {
+		lines = append(lines, fmt.Sprintf("%s (%s)", reason, reason.Risk))
+	}
+	if plan.OmittedReasons > 0 {
+		lines = append(lines, fmt.Sprintf("and %d more: honua deployment plan %s -o wide", plan.OmittedReasons, d.ID))
+	}
+	return lines, nil
+}
+
+// Unreviewed returns a warning with the reasons if an environment's active deployment went live with a risk of High or
+// more because the policy asked nobody. Otherwise it returns "".
+func Unreviewed(ctx context.Context, c *client.Client, e *pb.Environment) (string, error) {
+	active := e.GetCurrentDeployment()
+	if active.GetId() != e.GetActiveDeploymentId() { // a later one has failed or was withdrawn
+		answer, err := c.Deployments().GetDeployment(ctx, &pb.GetDeploymentRequest{Id: e.GetActiveDeploymentId()})
+		if err != nil {
+			return "", err
+		}
+		active = answer.GetDeployment()
+	}
+	d := view.NewDeployment(active)
+	risky := d.Risk == "High" || d.Risk == "Critical"
+	if d.State != "Completed" || !risky || d.RequiredApprovers > 0 || len(d.ApprovalReasons) > 0 {
+		return "", nil
+	}
+	return fmt.Sprintf("%s went live with risk %s, which the policy of %s allows without approval:\n%s",
+		d.ID, d.Risk, d.Environment, List("  ", Of(ctx, c, d, pb.Consistency_CONSISTENCY_UNSPECIFIED))), nil
+}
+
+// List formats reasons for a terminal, each on a line of its own.
+func List(indent string, reasons []string) string {
+	var text strings.Builder
+	for _, reason := range reasons {
+		fmt.Fprintf(&text, "%s- %s\n", indent, terminal.Sanitize(reason))
+	}
+	return text.String()
+}
