@@ -19,6 +19,7 @@ const demoChecks = `          "checks": [
 
 // DemoFiles returns the first commit of a demo. Its layer has checks. Every environment has the settings of development:
 // with CORS the portal's web samples work, and without caching a decision shows at once.
+// Only production is public, because another environment may deploy the broken export.
 func DemoFiles() ([]File, error) {
 	files, err := Files()
 	if err != nil {
@@ -35,6 +36,9 @@ func DemoFiles() ([]File, error) {
 			files[i].Content = bytes.Replace(file.Content, []byte(properties), []byte(demoChecks+properties), 1)
 		case "appsettings.json":
 			files[i].Content = settings
+			if file.Path != settingsPath("production") {
+				files[i].Content = makePrivate(settings)
+			}
 		}
 	}
 	return files, nil

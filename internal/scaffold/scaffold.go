@@ -85,9 +85,14 @@ func PrivateFiles(private []string) ([]File, error) {
 		if i < 0 {
 			return nil, fmt.Errorf("there is no environment %q to make private: choose from %s", environment, strings.Join(Environments(), ", "))
 		}
-		files[i].Content = bytes.Replace(files[i].Content, []byte("{\n"), []byte("{\n  \"Ogc\": { \"Access\": \"private\" },\n"), 1)
+		files[i].Content = makePrivate(files[i].Content)
 	}
 	return files, nil
+}
+
+// makePrivate returns the settings of a template with private access.
+func makePrivate(settings []byte) []byte {
+	return bytes.Replace(settings, []byte("{\n"), []byte("{\n  \"Ogc\": { \"Access\": \"private\" },\n"), 1)
 }
 
 func settingsPath(environment string) string {

@@ -2,6 +2,7 @@ package acceptance
 
 import (
 	"encoding/json"
+	"errors"
 	"fmt"
 	"net/http"
 	"os"
@@ -253,11 +254,11 @@ func (d *dev) checkCommit() {
 	}
 }
 
-// The demo holds back a broken export from /ogc, and prints its URL. A later run without the flag still has it.
+// The demo serves its broken export to no anonymous reader, and prints its URL. A later run without the flag still has it.
 func TestDevDemo(t *testing.T) {
 	t.Parallel()
 	d := &dev{t: t, dir: t.TempDir(), output: filepath.Join(t.TempDir(), "output"), ports: harness.TakePorts(t)}
-	d.start("--demo", "--base-http", strconv.Itoa(d.ports.HTTP()), "--base-port", strconv.Itoa(d.ports.Base()))
+	d.start("--demo", "-e", "production,development", "--base-http", strconv.Itoa(d.ports.HTTP()), "--base-port", strconv.Itoa(d.ports.Base()))
 	site := "http://" + d.nodes()[0].HTTPAddress
 	misplaced := func(base string) int {
 		var page struct{ NumberMatched int }
@@ -272,9 +273,19 @@ func TestDevDemo(t *testing.T) {
 	}
 	before := d.deployments()
 	at := slices.IndexFunc(before, func(line string) bool { return strings.HasSuffix(line, " AwaitingApproval") })
-	if at < 0 || misplaced("/environments/development/ogc") != 5 || misplaced("/ogc") != 0 {
+	if at < 0 || misplaced("/ogc") != 0 {
 		t.Fatalf("%v\n%s", before, d.said())
 	}
+	r, err := harness.Get(t.Context(), site+"/environments/development/ogc/collections/cities/items")
+	if err != nil || r.Status == http.StatusOK {
+		t.Errorf("development serves the broken export to anonymous readers: %v", err)
+	}
+	harness.Eventually(t, harness.DeployWithin, func() error {
+		if !strings.Contains(d.said(), "went live with risk High, which the policy of development allows") {
+			return errors.New("honua dev does not warn of the deployment to development")
+		}
+		return nil
+	})
 	id, _, _ := strings.Cut(before[at], " ")
 	plan := d.cli("deployment", "plan", "-e", "production").Expect(t, 0).Out
 	for _, want := range []string{"Risk Level: High", "(outliers)", "(garbled-text)"} {

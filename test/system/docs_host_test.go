@@ -103,7 +103,7 @@ func (h *host) typeAll(blocks []pages.Block) {
 // lasting reports whether a command runs until Ctrl-C, and returns what it prints when the next command can follow.
 func lasting(line string) (says string, is bool) {
 	if strings.Contains(line, "&& honua dev ") {
-		return "\nready", true
+		return "waits for your approval", true
 	}
 	for begin, says := range map[string]string{"make run": "\nready", "make dev-postgis": "PostgreSQL is ready", "honua server": "", "honua deployment watch": ""} {
 		if strings.HasPrefix(line, begin) {

@@ -20,7 +20,7 @@ func TestDocumentedFirstMinute(t *testing.T) {
 	newHost(t, t.TempDir()).typeAll(pages.Marked(t, "dev"))
 }
 
-// The three commands of the README publish a file of the reader's repository.
+// The three commands of the README publish a file of the reader's repository, and hold back a broken export.
 func TestDocumentedOwnFile(t *testing.T) {
 	h, block := newHost(t, t.TempDir()), pages.One(t, "console own")
 	h.run(`git init -q /srv/maps && printf 'name,lon,lat\nHarbour,8.5,47.5\n' > /srv/maps/stations.csv`)
@@ -29,7 +29,17 @@ func TestDocumentedOwnFile(t *testing.T) {
 	for _, line := range append([]string{"cd /srv/maps"}, block.Commands()...) {
 		h.typed(block, shell, line)
 	}
-	h.run("curl -fsS localhost:5000/ogc/collections/stations/items | grep Harbour")
+	typed := func(line, want string) {
+		t.Helper()
+		if out, err := shell.Run(t, line); err != nil || !strings.Contains(out, want) {
+			t.Fatalf("%s: %v; want %q in\n%s", line, err, want, out)
+		}
+	}
+	const harbour = "curl -fsS --retry 5 'localhost:5000/ogc/collections/stations/items?bbox=8,47,9,48'"
+	typed(`honua deployment approve -e production --commit "$(git rev-parse HEAD)"`, "Completed")
+	typed(harbour, "Harbour")
+	typed("sed -i s/8.5,47.5/0,0/ stations.csv && git commit -qam Export && honua environment sync production", "awaits approval")
+	typed(harbour, "Harbour")
 }
 
 // A reader of the tutorial uses two terminals. The first one runs the servers.

@@ -3,9 +3,13 @@ package devcluster
 import (
 	"context"
 	"errors"
+	"fmt"
 
 	"github.com/honua-io/honua-gitops/api/client"
+	"github.com/honua-io/honua-gitops/cmd/honua/internal/reasons"
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/terminal"
+	"github.com/honua-io/honua-gitops/cmd/honua/view"
+	"github.com/honua-io/honua-gitops/internal/attention"
 	"github.com/honua-io/honua-gitops/internal/network/connection"
 	"github.com/honua-io/honua-gitops/internal/platform/clock"
 	"github.com/honua-io/honua-gitops/internal/scaffold"
@@ -22,8 +26,9 @@ func devAuthor() scaffold.Author { return scaffold.Author{Name: devIdentity, Ema
 var errServing = errors.New("the environment serves a commit")
 
 // awaitFirstDeployment says why an environment serves nothing yet. It approves the commit that this command made itself,
-// because a new cluster would otherwise never be ready. The operator decides about all other commits.
-func (c *Cluster) awaitFirstDeployment(ctx context.Context, environment string) error {
+// because a new cluster would otherwise never be ready. The operator decides about all other commits. It calls
+// waitsForUser when only the user can make the environment serve.
+func (c *Cluster) awaitFirstDeployment(ctx context.Context, environment string, waitsForUser func()) error {
 	cluster, err := client.New(client.Config{Addresses: c.layout.Addresses()})
 	if err != nil {
 		return err
@@ -41,7 +46,8 @@ func (c *Cluster) awaitFirstDeployment(ctx context.Context, environment string) 
 			case !c.mayApprove(d):
 				if why := c.obstacle(d); why != "" && why != reported {
 					reported = why
-					c.say("%s", terminal.Sanitize(why))
+					waitsForUser()
+					c.say("%s%s", terminal.Sanitize(why), c.approvalAdvice(ctx, cluster, d))
 				}
 				return nil
 			}
@@ -59,12 +65,30 @@ func (c *Cluster) awaitFirstDeployment(ctx context.Context, environment string) 
 func (c *Cluster) obstacle(d *pb.Deployment) string {
 	switch d.GetState() {
 	case pb.DeploymentState_DEPLOYMENT_STATE_FAILED:
+		if attention.Stopped(d) {
+			return d.GetId() + " was " + d.GetErrorMessage() + "; commit a correction"
+		}
 		return d.GetId() + " failed; correct it, and commit all files: " + d.GetErrorMessage()
 	case pb.DeploymentState_DEPLOYMENT_STATE_AWAITING_APPROVAL:
-		return d.GetId() + " waits for your approval at http://" + c.layout.nodes[0].http + "/ui/"
+		return d.GetId() + " waits for your approval at http://" + c.layout.nodes[0].http + "/ui/deployments/" + d.GetId()
 	default:
 		return ""
 	}
+}
+
+// approvalAdvice returns the lines that follow the obstacle of a deployment which awaits approval, or "".
+func (c *Cluster) approvalAdvice(ctx context.Context, cluster *client.Client, d *pb.Deployment) string {
+	if !awaitsApproval(d) {
+		return ""
+	}
+	return fmt.Sprintf("\n%s  or, in another terminal: honua deployment approve -e %s --address %s",
+		listReasons(ctx, cluster, d), d.GetEnvironment(), c.layout.nodes[0].grpc)
+}
+
+func listReasons(ctx context.Context, cluster *client.Client, d *pb.Deployment) string {
+	ctx, cancel := context.WithTimeout(ctx, reasons.Timeout)
+	defer cancel()
+	return reasons.List("  ", reasons.Of(ctx, cluster, view.NewDeployment(d), pb.Consistency_CONSISTENCY_UNSPECIFIED))
 }
 
 // mayApprove reports whether a deployment needs an approval and belongs to the commit that this command made.

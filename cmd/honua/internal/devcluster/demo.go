@@ -111,6 +111,6 @@ func (c *Cluster) demoInvitation(ctx context.Context) string {
 	if err != nil || !awaitsApproval(d) {
 		return ""
 	}
-	return fmt.Sprintf("A change to %s is held back. See why, and approve or reject it:\n  http://%s/ui/deployments/%s\n\n",
-		demoEnvironment, c.layout.nodes[0].http, terminal.Sanitize(d.GetId()))
+	return fmt.Sprintf("A change to %s is held back:\n%sSee it on a map, and approve or reject it:\n  http://%s/ui/deployments/%s\n\n",
+		demoEnvironment, listReasons(ctx, cluster, d), c.layout.nodes[0].http, terminal.Sanitize(d.GetId()))
 }

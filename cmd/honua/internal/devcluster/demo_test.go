@@ -89,7 +89,7 @@ func TestDirectoryRemembersItsEnvironments(t *testing.T) {
 	type run struct{ flag, want string }
 	for demo, runs := range map[bool][]run{
 		false: {{"", "development"}, {"staging production", "staging production"}, {"", "staging production"}},
-		true:  {{"", "production development"}, {"staging", "staging production"}, {"", "staging production"}},
+		true:  {{"", "production"}, {"staging", "staging production"}, {"", "staging production"}},
 	} {
 		dir := t.TempDir()
 		for i, run := range runs {

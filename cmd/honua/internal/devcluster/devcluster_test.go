@@ -340,8 +340,13 @@ func TestDevApprovesItsOwnCommitOnly(t *testing.T) {
 		}
 		var out lockedBuffer
 		layout := Layout{scaffolded: commitA, nodes: []Node{{grpc: api.serve(t)}}}
-		if err := New(layout, Config{Out: &out}).awaitFirstDeployment(t.Context(), "production"); err != nil && !errors.Is(err, context.Canceled) {
+		waitsForUser := false
+		err := New(layout, Config{Out: &out}).awaitFirstDeployment(t.Context(), "production", func() { waitsForUser = true })
+		if err != nil && !errors.Is(err, context.Canceled) {
 			t.Fatal(err)
+		}
+		if waitsForUser == own || strings.Contains(out.String(), brokenExport) == own {
+			t.Errorf("own %v: the start has no time limit: %v\n%s", own, waitsForUser, out.String())
 		}
 		if (len(approved) == 1) != own || strings.Contains(out.String(), "waits for your approval") == own {
 			t.Errorf("own %v: approved %d times", own, len(approved))

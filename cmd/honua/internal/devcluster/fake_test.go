@@ -67,6 +67,14 @@ func (f *fakeAPI) GetStatus(context.Context, *pb.GetStatusRequest) (*pb.GetStatu
 	return &pb.GetStatusResponse{LeaderId: "node1"}, nil
 }
 
+// brokenExport is the reason for the risk of every plan.
+const brokenExport = "wells: 5 features are at 0,0"
+
+func (f *fakeAPI) PlanDeployment(context.Context, *pb.PlanDeploymentRequest) (*pb.PlanDeploymentResponse, error) {
+	reason := &pb.PlanReason{Risk: pb.RiskLevel_RISK_LEVEL_HIGH, Message: brokenExport}
+	return &pb.PlanDeploymentResponse{Plan: &pb.Plan{Reasons: []*pb.PlanReason{reason}}}, nil
+}
+
 func (f *fakeAPI) ApproveDeployment(_ context.Context, r *pb.ApproveDeploymentRequest) (*pb.ApproveDeploymentResponse, error) {
 	f.approve(r)
 	return &pb.ApproveDeploymentResponse{}, nil

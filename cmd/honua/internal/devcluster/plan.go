@@ -24,7 +24,7 @@ type Options struct {
 	BaseHTTP, BasePort int
 	// PostGIS makes an example that reads from a database.
 	PostGIS bool
-	// Demo adds an environment that holds back a broken export. Later runs in the same directory keep that environment.
+	// Demo serves an environment that holds back a broken export. Later runs in the same directory keep that environment.
 	Demo bool
 	// BaseMap is the URL template of raster tiles for the background of maps, "osm" for OpenStreetMap's, or empty.
 	BaseMap string
@@ -97,7 +97,7 @@ func (o Options) chooseEnvironments(earlier record, demo bool) []string {
 	}
 	switch {
 	case len(chosen) == 0 && demo:
-		return []string{demoEnvironment, defaultEnvironment}
+		return []string{demoEnvironment}
 	case len(chosen) == 0:
 		return []string{defaultEnvironment}
 	case demo && !slices.Contains(chosen, demoEnvironment):

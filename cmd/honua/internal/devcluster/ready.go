@@ -20,10 +20,19 @@ const (
 	askReadyEvery = 100 * time.Millisecond
 )
 
-// awaitReady waits until every node is ready, and prints when each of them is.
-func (c *Cluster) awaitReady(ctx context.Context) error {
-	bounded, cancel := context.WithTimeout(ctx, readyWithin)
+// awaitReady waits until every node is ready, and prints when each of them is. It gives up when expired receives.
+func (c *Cluster) awaitReady(ctx context.Context, expired <-chan time.Time) error {
+	bounded, cancel := context.WithCancel(ctx)
+	var limiter sync.WaitGroup
+	defer limiter.Wait()
 	defer cancel()
+	limiter.Go(func() {
+		select {
+		case <-expired:
+			cancel()
+		case <-bounded.Done():
+		}
+	})
 	began := time.Now()
 	reasons := make([]string, len(c.layout.nodes))
 	var waiting sync.WaitGroup

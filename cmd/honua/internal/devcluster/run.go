@@ -152,14 +152,21 @@ func (c *Cluster) supervise(ctx context.Context) error {
 		}
 		all.Go(func() { v.run(running) })
 	}
+	// A review of the first commit may take any time, so the limit is lifted once the cluster waits for the user.
+	limit := time.NewTimer(readyWithin)
+	defer limit.Stop()
 	for _, environment := range c.layout.environments {
 		all.Go(func() {
-			if err := c.awaitFirstDeployment(running, environment); err != nil {
-				c.say("the first deployment of %s cannot be watched: %v", environment, err)
+			err := c.awaitFirstDeployment(running, environment, func() { limit.Stop() })
+			if err == nil {
+				err = c.reportUnreviewed(running, environment)
+			}
+			if err != nil {
+				c.say("the deployments of %s cannot be watched: %v", environment, err)
 			}
 		})
 	}
-	err := c.awaitReady(running)
+	err := c.awaitReady(running, limit.C)
 	if err == nil {
 		err = c.startDemo(running)
 	}
