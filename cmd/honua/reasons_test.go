@@ -61,6 +61,18 @@ func TestSuggestedApprovalsComeWithTheirReasons(t *testing.T) {
 	}
 }
 
+func TestWaitingRollbackComesWithItsReasons(t *testing.T) {
+	t.Parallel()
+	api := apiWith(&pb.Deployment{State: pb.DeploymentState_DEPLOYMENT_STATE_COMPLETED})
+	api.environments[0].Operation = &pb.Operation{DeploymentId: "production-2", AwaitingApproval: true}
+	weaker := &pb.PlanReason{Code: "policy-value", Risk: pb.RiskLevel_RISK_LEVEL_CRITICAL, Message: "minimumApprovers: 2 -> 1"}
+	api.plan.Plan.Reasons = append(api.plan.Plan.Reasons, weaker)
+	got := honuaAt(t, api.serve(t), "environment sync production").err
+	if !strings.Contains(got, riskReason) || !strings.Contains(got, "approval for rollbacks") || strings.Contains(got, "minimumApprovers") {
+		t.Error(got)
+	}
+}
+
 func TestLongListOfReasonsIsCut(t *testing.T) {
 	t.Parallel()
 	api := apiWith(awaitingApproval())
@@ -124,7 +136,7 @@ func TestStatusExplainsACorrectionAtAGateOnce(t *testing.T) {
 	first := &pb.Deployment{
 		Id: "production-1", State: pb.DeploymentState_DEPLOYMENT_STATE_PENDING,
 		WaitingCode: "gate_closed", WaitingFor: "waits for staging, where wards changed again",
-		Gate: &pb.GateStatus{Replaced: []string{"wards"}, Warnings: []string{"replaced in staging: wards"}},
+		Gate: &pb.GateStatus{Replaced: []string{"wards"}, TrialEndsAt: at(59), Warnings: []string{"replaced in staging: wards"}},
 	}
 	api.environments[0].Waiting = []*pb.Deployment{first, api.deployments[0]}
 	got := honuaAt(t, api.serve(t), "status").out

@@ -3,6 +3,8 @@ package attention
 import (
 	"testing"
 
+	"google.golang.org/protobuf/types/known/timestamppb"
+
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -39,23 +41,16 @@ func TestDecisionIsNoFailure(t *testing.T) {
 
 func TestGateNeedsNoAttentionAfterACorrection(t *testing.T) {
 	for name, test := range map[string]struct {
-		change func(e *pb.Environment, first *pb.Deployment)
-		code   string
+		gate *pb.GateStatus
+		code string
 	}{
-		"corrected":     {func(*pb.Environment, *pb.Deployment) {}, "change_replaced"},
-		"no successor":  {func(e *pb.Environment, _ *pb.Deployment) { e.Waiting = e.GetWaiting()[:1] }, "gate_closed"},
-		"not replaced":  {func(_ *pb.Environment, d *pb.Deployment) { d.Gate.Replaced = nil }, "gate_closed"},
-		"also rejected": {func(_ *pb.Environment, d *pb.Deployment) { d.Gate.Rejected = []string{"roads"} }, "gate_closed"},
-		"approved anyway": {
-			func(_ *pb.Environment, d *pb.Deployment) { d.ApprovalReasons = []string{"after_replaced"} }, "gate_closed",
-		},
+		"corrected":         {&pb.GateStatus{Replaced: []string{"wards"}, TrialEndsAt: timestamppb.Now()}, "change_replaced"},
+		"the trial stopped": {&pb.GateStatus{Replaced: []string{"wards"}}, "gate_closed"},
+		"not replaced":      {&pb.GateStatus{TrialEndsAt: timestamppb.Now()}, "gate_closed"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			first := &pb.Deployment{
-				Id: "a-1", WaitingCode: "gate_closed", WaitingFor: "waits for b", Gate: &pb.GateStatus{Replaced: []string{"wards"}},
-			}
-			e := &pb.Environment{Name: "a", Waiting: []*pb.Deployment{first, {Id: "a-2"}}}
-			test.change(e, first)
+			d := &pb.Deployment{Id: "a-1", WaitingCode: "gate_closed", WaitingFor: "waits for b", Gate: test.gate}
+			e := &pb.Environment{Name: "a", Waiting: []*pb.Deployment{d}}
 			wantOneEntry(t, e, test.code, "a-1 waits for b", test.code == "change_replaced")
 		})
 	}

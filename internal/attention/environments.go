@@ -3,7 +3,6 @@ package attention
 import (
 	"cmp"
 	"fmt"
-	"slices"
 	"strings"
 
 	"google.golang.org/protobuf/proto"
@@ -205,7 +204,7 @@ func closedGates(e Environment) []health.Finding {
 	for _, d := range e.GetWaiting() {
 		if d.GetWaitingCode() == "gate_closed" {
 			condition := health.GateClosed
-			if Replaced(e.Environment, d) {
+			if Replaced(d) {
 				condition = health.ChangeReplaced
 			}
 			f := condition.With(d.GetId(), d.GetWaitingFor())
@@ -217,14 +216,10 @@ func closedGates(e Environment) []health.Finding {
 }
 
 // Replaced reports whether a deployment is at a closed gate only because its change was edited again during the trial.
-// Nobody has to act, because the deployment of that edit waits too.
-func Replaced(e *pb.Environment, d *pb.Deployment) bool {
-	waiting := e.GetWaiting() // the oldest first
-	hasSuccessor := len(waiting) > 0 && waiting[len(waiting)-1].GetId() != d.GetId()
-	onlyReplaced := len(d.GetGate().GetReplaced()) > 0 && len(d.GetGate().GetRejected()) == 0
-	// Once a person has approved it despite the edit, its gate is closed for another reason.
-	decided := slices.Contains(d.GetApprovalReasons(), "after_replaced")
-	return d.GetWaitingCode() == "gate_closed" && hasSuccessor && onlyReplaced && !decided
+// Nobody has to act yet: a newer commit passes first, or the deployment asks for approval when the trial ends.
+func Replaced(d *pb.Deployment) bool {
+	trialRuns := d.GetGate().GetTrialEndsAt() != nil // not if the change was refused, or the other environment is unhealthy
+	return d.GetWaitingCode() == "gate_closed" && len(d.GetGate().GetReplaced()) > 0 && trialRuns
 }
 
 func onHold(e Environment) []health.Finding {

@@ -277,7 +277,7 @@ func TestDevDemo(t *testing.T) {
 		t.Fatalf("%v\n%s", before, d.said())
 	}
 	r, err := harness.Get(t.Context(), site+"/environments/development/ogc/collections/cities/items")
-	if err != nil || r.Status == http.StatusOK {
+	if err != nil || r.Code == http.StatusOK {
 		t.Errorf("development serves the broken export to anonymous readers: %v", err)
 	}
 	harness.Eventually(t, harness.DeployWithin, func() error {

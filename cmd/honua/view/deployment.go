@@ -67,7 +67,7 @@ type Deployment struct {
 
 	// Stopped means that a person has rejected or cancelled it.
 	Stopped bool `json:"-"`
-	// Replaced means that it waits at a gate behind an edit of its change. Only Environment.Waiting has it.
+	// Replaced means that it waits at a gate behind an edit of its change.
 	Replaced bool `json:"-"`
 }
 
@@ -200,7 +200,8 @@ func NewDeployment(d *pb.Deployment) Deployment {
 		SupersededBy: d.GetSupersededBy(), RolledBackTo: d.GetRolledBackTo(), Imported: d.GetImported(),
 		Nodes: each(d.GetNodes(), newProgress), StateHistory: each(d.GetStateHistory(), newTransition),
 		PlanID: d.GetPlanId(), PlanStale: d.GetPlanStale(), AskedAgain: d.GetAskedAgain(), Gate: newGate(d.GetGate()),
-		Notices: each(d.GetNotices(), (*pb.DeploymentNotice).GetMessage), Stopped: attention.Stopped(d),
+		Notices: each(d.GetNotices(), (*pb.DeploymentNotice).GetMessage),
+		Stopped: attention.Stopped(d), Replaced: attention.Replaced(d),
 	}
 }
 

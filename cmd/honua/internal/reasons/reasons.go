@@ -14,6 +14,7 @@ import (
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/terminal"
 	"github.com/honua-io/honua-gitops/cmd/honua/view"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
+	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
 const (
@@ -77,13 +78,18 @@ func risks(ctx context.Context, c *client.Client, d view.Deployment, consistency
 	if err != nil {
 		return nil, err
 	}
-	plan := view.NewPlan(answer.GetPlan()).LimitReasons(maxReasons)
+	plan := view.NewPlan(answer.GetPlan())
+	if d.RollbackAwaitsApproval() {
+		// While a rollback waits, nodes only compare the two versions. The rollback itself never weakens the policy (I24).
+		plan.Reasons = slices.DeleteFunc(plan.Reasons, func(r catalog.Reason) bool { return strings.HasPrefix(r.Code, "policy-") })
+	}
+	plan = plan.LimitReasons(maxReasons)
 	var lines []string
 	for _, reason := range plan.Reasons {
 		lines = append(lines, fmt.Sprintf("%s (%s)", reason, reason.Risk))
 	}
 	if plan.OmittedReasons > 0 {
-		lines = append(lines, fmt.Sprintf("and %d more: honua deployment plan %s -o wide", plan.OmittedReasons, d.ID))
+		lines = append(lines, fmt.Sprintf("and %d more in the plan", plan.OmittedReasons))
 	}
 	return lines, nil
 }

@@ -66,8 +66,6 @@ terminal, --from defaults to the deployment that the displayed plan undoes. A ro
 	return command
 }
 
-var errRollbackAwaitsApproval = errors.New("the rollback awaits approval")
-
 // rollbackPlanWait is how long a rollback waits for its plan. Comparing large files must not delay an emergency.
 const rollbackPlanWait = 3 * time.Second
 
@@ -202,11 +200,7 @@ func rollback(ctx context.Context, s *cli.Session, write *cli.WriteFlags, reques
 		return err
 	}
 	if !write.Async {
-		err := untilRolledBack(ctx, s, request.GetEnvironment(), answer)
-		if errors.Is(err, errRollbackAwaitsApproval) {
-			printRollbackReasons(ctx, s, request.GetEnvironment(), answer.GetDeployment().GetId())
-		}
-		if err != nil {
+		if err := untilRolledBack(ctx, s, request.GetEnvironment(), answer); err != nil {
 			return err
 		}
 	}
@@ -275,7 +269,7 @@ func rollbackLines(head string, e *pb.Environment, operation uint64) []string {
 func rolledBack(e *pb.Environment, answer *pb.RollbackDeploymentResponse) (done bool, err error) {
 	if op := e.GetOperation(); op.GetId() == answer.GetOperationId() {
 		if op.GetAwaitingApproval() {
-			return true, fmt.Errorf("%w: honua deployment approve %s", errRollbackAwaitsApproval, answer.GetDeployment().GetId())
+			return true, fmt.Errorf("the rollback awaits approval: honua deployment approve %s", answer.GetDeployment().GetId())
 		}
 		return false, nil
 	}
