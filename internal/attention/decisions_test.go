@@ -26,11 +26,11 @@ func TestDecisionIsNoFailure(t *testing.T) {
 				ReasonCode: reason, ErrorMessage: reason + " by ada: no",
 			},
 		}
-		wantOneEntry(t, e, "deployment_"+reason, "the newest commit 1111111 was "+reason+" by ada: no", true)
+		wantOneEntry(t, e, "deployment_"+reason, "the newest commit 1111111 was "+reason+" by ada: no", false)
 
 		e.LatestCommit = "2222222"
 		want := "the newest commit 2222222 has the same files as 1111111, which was " + reason + " by ada: no"
-		wantOneEntry(t, e, "deployment_"+reason, want, true)
+		wantOneEntry(t, e, "deployment_"+reason, want, false)
 
 		e.LatestDigest = "reverted"
 		if got := environmentEntries(Cluster{Environments: []Environment{{Environment: e}}}); len(got) > 0 {
