@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"encoding/json"
 	"slices"
 	"strings"
 
@@ -73,7 +74,7 @@ func (c *change) captureRollbackTarget(t *CapturedTable, id string) (*Capture, e
 	if id != "" {
 		return c.namedRollbackTarget(t, id, current)
 	}
-	undone := []string{current}
+	undone := hashesOfRows(c.captures.get(t.Published()))
 	skipTo := "" // the target of a rollback: the captures between the two were skipped
 	for capture := range c.capturesOf(t.Environment, t.Name) {
 		if capture.ID == skipTo {
@@ -83,7 +84,7 @@ func (c *change) captureRollbackTarget(t *CapturedTable, id string) (*Capture, e
 		case capture.PublishedAt == 0:
 			continue
 		case capture.State == CaptureRolledBack || skipTo != "":
-			undone = append(undone, capture.SHA256)
+			undone = append(undone, hashesOfRows(capture)...)
 		case capture.Retained && capture.Serves && !slices.Contains(undone, capture.SHA256):
 			return capture, nil
 		}
@@ -92,6 +93,21 @@ func (c *change) captureRollbackTarget(t *CapturedTable, id string) (*Capture, e
 		}
 	}
 	return nil, refuse(ClassPrecondition, "no_target", "table %s has no earlier capture that is retained and serves its layers", t.Name)
+}
+
+// hashesOfRows returns the hash of a capture, which may be nil, and that of the same rows in the layout of 0.7.0. Only scopes
+// from format 8 on have the second one.
+func hashesOfRows(capture *Capture) []string {
+	if capture == nil {
+		return nil
+	}
+	var read struct {
+		Version1SHA256 string `json:"version1Sha256"`
+	}
+	if json.Unmarshal(capture.Scope, &read) != nil || read.Version1SHA256 == "" {
+		return []string{capture.SHA256}
+	}
+	return []string{capture.SHA256, read.Version1SHA256}
 }
 
 func (c *change) namedRollbackTarget(t *CapturedTable, id, currentHash string) (*Capture, error) {
