@@ -136,6 +136,15 @@ func (t *tables) capturesInUse() iter.Seq[*Capture] {
 // evictCaptures releases the earlier captures for which a quota has no room. Those of previous versions have the first
 // claim, and then the newer before the older.
 func (c *change) evictCaptures(q *quota) {
+	needed := q.used
+	for capture := range c.captures.all("") {
+		if capture.Retained && !q.counted[capture.SHA256] {
+			needed += capture.Size
+		}
+	}
+	if needed <= q.limit { // the usual case needs no sorting, which each capture of each table would repeat
+		return
+	}
 	rank := func(capture *Capture) int {
 		if c.capturedTables.get(join(capture.Environment, capture.Table)).servedBefore(capture.ID) {
 			return 0
