@@ -137,7 +137,7 @@ func (l *lab) read(table *Table, owner string, risk fsm.Risk) string {
 	}}})
 	return l.Lead(&pb.Payload{Command: &pb.Payload_CreateCapture{CreateCapture: &pb.CreateCapture{
 		Fence: l.fence(), DeploymentId: owner, Sha256: hash, Size: 1, Voters: []string{"n1"},
-		Scope: table.Scope(headerFor(table), ""), Comparison: &pb.CaptureComparison{Risk: uint32(risk), Covered: owner != "" && risk == fsm.Low},
+		Scope: table.Scope(Read{Header: headerFor(table)}), Comparison: &pb.CaptureComparison{Risk: uint32(risk), Covered: owner != "" && risk == fsm.Low},
 	}}}).Message
 }
 

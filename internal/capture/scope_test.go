@@ -10,7 +10,7 @@ import (
 func takenFor(t *testing.T, v version) *fsm.Capture {
 	t.Helper()
 	table := tableOf(t, v)
-	return &fsm.Capture{Table: table.Name, Retained: true, Scope: table.Scope(headerFor(table), "")}
+	return &fsm.Capture{Table: table.Name, Retained: true, Scope: table.Scope(Read{Header: headerFor(table)})}
 }
 
 // I27: a capture serves the version for which it was taken, and those that show less.

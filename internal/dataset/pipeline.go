@@ -35,7 +35,7 @@ func (b *batch) copy(part []byte) []byte {
 }
 
 func (p *pipeline) Add(f *reader.Feature) error {
-	if len(f.Properties)+len(f.WKB)+len(f.GeoJSON) > batchBytes { // it should not be in memory once more
+	if len(f.Properties)+len(f.WKB)+len(f.GeoJSON)+len(f.StorageWKB) > batchBytes { // it should not be in memory once more
 		if p.flush() == nil {
 			p.err = p.sink.Add(f)
 		}
@@ -44,7 +44,7 @@ func (p *pipeline) Add(f *reader.Feature) error {
 	b := &p.filling
 	b.features = append(b.features, reader.Feature{
 		ID: b.copy(f.ID), Properties: b.copy(f.Properties), WKB: b.copy(f.WKB), GeoJSON: b.copy(f.GeoJSON),
-		Line: f.Line, Flaws: slices.Clone(f.Flaws), Defects: f.Defects,
+		StorageWKB: b.copy(f.StorageWKB), Line: f.Line, Flaws: slices.Clone(f.Flaws), Defects: f.Defects,
 	})
 	if len(b.memory) < batchBytes && len(b.features) < batchFeatures {
 		return nil

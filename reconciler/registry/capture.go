@@ -32,6 +32,9 @@ func (l *Layer) Capture(ctx context.Context, request capturefile.Request, to io.
 	if errors.Is(err, capturefile.ErrUnconvertible) {
 		return result, capturefile.ErrUnconvertible
 	}
+	if errors.Is(err, capturefile.ErrTooLarge) { // no fault of the source
+		return result, err
+	}
 	if err != nil {
 		return result, l.binding.fail(open, err)
 	}

@@ -2,6 +2,7 @@ package index
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/geo/geojson"
@@ -29,16 +30,26 @@ func (c *areaCondition) holds(feature int) bool {
 	if c.implied {
 		return true
 	}
-	if meets, certain := c.data.locator().meets(feature, c.where); certain {
-		return meets
+	if !c.where.storage { // the locator has only boxes in degrees
+		if meets, certain := c.data.locator().meets(feature, c.where); certain {
+			return meets
+		}
 	}
 	return c.data.entry(feature).geometry == 0 || (!c.ended() && c.data.meets(feature, c.where))
+}
+
+// tree returns the R-tree in the CRS of the area's parts.
+func (c *areaCondition) tree() *tree {
+	if c.where.storage {
+		return &c.data.storageTree
+	}
+	return &c.data.tree
 }
 
 func (c *areaCondition) estimate(limit int) int {
 	count := len(c.data.withoutGeometry)
 	for _, part := range c.where.parts {
-		count += c.data.tree.estimate(part, limit-count)
+		count += c.tree().estimate(part, limit-count)
 	}
 	return count
 }
@@ -49,7 +60,7 @@ func (c *areaCondition) collect(into *featureSet) bool {
 		into.add(item)
 	}
 	for _, part := range c.where.parts {
-		c.data.tree.search(part, func(item uint32, inside bool) {
+		c.tree().search(part, func(item uint32, inside bool) {
 			certain := inside && c.where.transform == nil
 			if c.implied || certain || (!c.ended() && c.data.meets(int(item), c.where)) {
 				into.add(item)
@@ -61,6 +72,10 @@ func (c *areaCondition) collect(into *featureSet) bool {
 
 // meets reports whether a feature is in an area. If its box does not decide that, the geometry does.
 func (x *Index) meets(index int, where *area) bool {
+	if where.storage {
+		shape := x.storageShape(index)
+		return shape != nil && slices.ContainsFunc(where.parts, func(part box) bool { return planar.Intersects(shape, part.bound()) })
+	}
 	for i, part := range where.parts {
 		b := x.entry(index).box
 		if !b.meets(part) {
@@ -83,7 +98,9 @@ func (x *Index) meets(index int, where *area) bool {
 
 // area is the area in which a query searches; nil means everywhere.
 type area struct {
-	parts []box // in degrees
+	parts []box // in degrees, unless storage is set
+	// storage means that the parts are in the CRS of the storage geometries, and are compared with those.
+	storage bool
 	// transform converts degrees to the system of the query's box, if the box is not a box in degrees. Then parts are
 	// slightly larger than the box, and foreign has the box itself.
 	transform projection.Function
@@ -93,6 +110,9 @@ type area struct {
 func (x *Index) areaOf(b *geo.BBox) (*area, error) {
 	if b == nil {
 		return nil, nil
+	}
+	if x.isStorageCRS(b.EPSG()) {
+		return &area{parts: boxesOf(geo.Around(b.Parts(), x.storageWraps)), storage: true}, nil
 	}
 	if parts, upright := projection.Boxes(*b, geo.WGS84); upright {
 		return &area{parts: boxesOf(x.around(parts))}, nil

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"unsafe"
 
+	"github.com/honua-io/honua-gitops/internal/dataset/reader"
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
@@ -20,6 +21,8 @@ import (
 //	arrays     the ids' hashes, the features without a geometry, and the R-tree
 //	metadata   as JSON; it says where the blocks and arrays are
 //	trailer    the size of the metadata, the Version, and a CRC-32C of all that is before it
+//
+// The index of a capture can also have each geometry as its table stores it, and a second R-tree for those; see storage.go.
 //
 // Arrays are used where they lie, so they are aligned and in the byte order of the machine. On a machine with another
 // order the trailer does not fit, and the index is built again.
@@ -71,6 +74,9 @@ type metadata struct {
 
 	// KeyColumn is the column of the table from which a capture has its ids.
 	KeyColumn string `json:",omitempty"`
+	// Traits are those of a capture's table. StorageLevels are the levels of the R-tree of its storage geometries.
+	Traits        reader.Traits `json:",omitzero"`
+	StorageLevels []span        `json:",omitempty"`
 
 	// These are set from format.DialectDefects on.
 	Defects    *defectTable `json:",omitempty"`

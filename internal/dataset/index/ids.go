@@ -6,6 +6,7 @@ import (
 	"math"
 	"slices"
 	"strconv"
+	"strings"
 	"sync"
 
 	"github.com/honua-io/honua-gitops/internal/geo/rawjson"
@@ -231,6 +232,9 @@ func (ids *IDs) lookup(text []byte) int {
 // find returns the feature with the id. It also accepts whole numbers as the file spells them, because links from
 // older builds contain those.
 func (ids *IDs) find(id string) (int, bool) {
+	if ids.data.meta.Traits.UUIDs {
+		id = strings.ToLower(id)
+	}
 	feature, found := ids.findExact([]byte(id))
 	if !found && ids.given {
 		return ids.findExact(canonical([]byte(id)))

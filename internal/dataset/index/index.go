@@ -59,6 +59,10 @@ type Index struct {
 	beyond          bool // there are longitudes beyond the antimeridian
 	wraps           int  // how many world widths they can be away
 
+	// These are tree and wraps for the storage geometries, if there are any.
+	storageTree  tree
+	storageWraps int
+
 	// These are made at their first use.
 	ids     idCache
 	visible visible
@@ -108,6 +112,7 @@ func assemble(m *mapping, meta *metadata) (*Index, error) {
 	}
 	x.tree.items = arrayAt[uint32](content, meta.Items, &damaged)
 	x.tree.exact = func(item uint32) box { return x.entry(int(item)).box }
+	x.openStorageTree(&damaged)
 	x.idKeys = arrayAt[uint64](content, meta.IDs, &damaged)
 	x.withoutGeometry = arrayAt[uint32](content, meta.Placeless, &damaged)
 	if meta.Defects != nil {
@@ -159,6 +164,9 @@ func (x *Index) Guard(read func() error) (err error) {
 
 // Dialect returns the dialect in which the files were read.
 func (x *Index) Dialect() catalog.Dialect { return x.meta.Dialect }
+
+// IsCapture reports whether the features are the rows of a database table.
+func (x *Index) IsCapture() bool { return x.meta.KeyColumn != "" }
 
 // Len returns the number of features.
 func (x *Index) Len() int { return x.meta.Count }

@@ -16,14 +16,12 @@ type view struct {
 	whole bool            // the properties are copied from the file without changes
 	row   *row            // otherwise, it keeps the properties in the layer's order
 	crs   geojson.Rewrite // nil: the coordinates are copied from the file
+	// storage is the CRS of the storage geometries if those are shown, and otherwise nil.
+	storage *geo.CRS
 }
 
 // view returns the view of a layer. A layer that declares no properties shows all of them.
 func (x *Index) view(layer *catalog.Layer, crs geo.CRS) (view, error) {
-	coordinates, err := geojson.RewriteTo(crs, x.meta.rules())
-	if err != nil {
-		return view{}, err
-	}
 	names := make([]string, len(layer.Properties))
 	for i, p := range layer.Properties {
 		names[i] = p.Name
@@ -31,7 +29,14 @@ func (x *Index) view(layer *catalog.Layer, crs geo.CRS) (view, error) {
 	if x.meta.Summary.hasExactly(names) {
 		names = nil
 	}
-	return view{data: x, ids: x.IDs(layer.IDColumn), whole: len(names) == 0, row: x.newRow(names), crs: coordinates}, nil
+	v := view{data: x, ids: x.IDs(layer.IDColumn), whole: len(names) == 0, row: x.newRow(names)}
+	if x.isStorageCRS(crs.EPSG()) {
+		v.storage = new(crs)
+		return v, nil
+	}
+	var err error
+	v.crs, err = geojson.RewriteTo(crs, x.meta.rules())
+	return v, err
 }
 
 // append adds one feature as a GeoJSON Feature.
@@ -53,7 +58,7 @@ func (v *view) append(out []byte, index int) []byte {
 		out = append(out, id...)
 	}
 	out = append(out, `,"geometry":`...)
-	out = v.appendGeometry(out, geometry)
+	out = v.appendGeometry(out, index, geometry)
 	out = append(out, `,"properties":`...)
 	if v.whole {
 		out = rawjson.AppendOrNull(out, properties)
@@ -63,7 +68,10 @@ func (v *view) append(out []byte, index int) []byte {
 	return append(out, '}')
 }
 
-func (v *view) appendGeometry(out, geometry []byte) []byte {
+func (v *view) appendGeometry(out []byte, feature int, geometry []byte) []byte {
+	if v.storage != nil {
+		return v.data.appendStorageGeometry(out, feature, v.storage.NorthFirst)
+	}
 	if v.crs == nil || rawjson.IsNull(geometry) {
 		return rawjson.AppendOrNull(out, geometry)
 	}

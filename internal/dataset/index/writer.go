@@ -44,11 +44,14 @@ func (e UnusableError) Error() string { return string(e) }
 type Writer struct {
 	options Options
 	repairs bool
-	out     output
-	meta    metadata
+	// keepsEmptyMembers is as in wkb.Options.
+	keepsEmptyMembers bool
+	out               output
+	meta              metadata
 
 	block           []entry
 	boxes           [][]box32 // by block
+	storageBoxes    [][]box32 // likewise, if there are storage geometries
 	ids             idTable
 	withoutGeometry []uint32
 	defective       map[reader.Defect][]uint32
@@ -97,6 +100,10 @@ func (w *Writer) SetKeyColumn(name string) { w.meta.KeyColumn = name }
 // Begin implements reader.Sink.
 func (w *Writer) Begin(schema reader.Schema) error {
 	w.meta.Summary.declare(schema.Columns)
+	w.keepsEmptyMembers = schema.Traits == nil
+	if schema.Traits != nil {
+		w.meta.Traits = *schema.Traits
+	}
 	if w.files <= 1 {
 		w.meta.Detected = maps.Clone(schema.Detected)
 	}
@@ -184,10 +191,10 @@ func (w *Writer) Add(f *reader.Feature) error {
 	if err != nil {
 		return err
 	}
-	if uint64(len(geometry)+len(properties)+len(f.ID)) > math.MaxUint32 || w.meta.Count == math.MaxInt32 {
+	if uint64(len(geometry)+len(properties)+len(f.ID)+len(f.StorageWKB)) > math.MaxUint32 || w.meta.Count == math.MaxInt32 {
 		return fmt.Errorf("%s: a layer can have 2 billion features of 4 GiB at most", w.here())
 	}
-	w.store(canonical(f.ID), geometry, properties, bounds)
+	w.store(f, geometry, properties, bounds)
 	return w.out.err
 }
 
@@ -218,7 +225,8 @@ func (w *Writer) properties(object []byte) ([]byte, error) {
 	return object, nil
 }
 
-func (w *Writer) store(id, geometry, properties []byte, bounds box) {
+func (w *Writer) store(f *reader.Feature, geometry, properties []byte, bounds box) {
+	id := canonical(f.ID)
 	w.block = append(w.block, entry{
 		box: bounds, offset: w.out.offset, line: uint32(w.line),
 		id: uint32(len(id)), geometry: uint32(len(geometry)), properties: uint32(len(properties)),
@@ -226,6 +234,9 @@ func (w *Writer) store(id, geometry, properties []byte, bounds box) {
 	w.out.write(id)
 	w.out.write(geometry)
 	w.out.write(properties)
+	if w.meta.Traits.StorageSRID != 0 {
+		w.addStorageGeometry(f.StorageWKB, len(geometry) > 0)
+	}
 	if w.options.IDColumn != "" {
 		id = idIn(properties, w.options.IDColumn)
 	}
@@ -289,10 +300,8 @@ func (w *Writer) Close() error {
 	return w.out.finish(m)
 }
 
-// writeTree writes the lowest level in parts, so that the boxes are not in memory twice.
 func (w *Writer) writeTree(scratch []uint64) {
-	boxAt := func(item uint32) box32 { return w.boxes[item/blockFeatures][item%blockFeatures] }
-	keys := sortTiles(scratch, w.meta.Count, boxAt)
+	keys := sortTiles(scratch, w.meta.Count, boxIn(w.boxes))
 	w.meta.Items = writeArray[uint32](&w.out, nil)
 	var items [fanout]uint32
 	for group := range slices.Chunk(keys, fanout) {
@@ -301,6 +310,18 @@ func (w *Writer) writeTree(scratch []uint64) {
 		}
 		extendArray(&w.out, &w.meta.Items, items[:len(group)])
 	}
+	w.meta.Levels = w.writeLevels(keys, boxIn(w.boxes))
+	if w.meta.Traits.StorageSRID != 0 {
+		w.meta.StorageLevels = w.writeLevels(keys, boxIn(w.storageBoxes))
+	}
+}
+
+func boxIn(blocks [][]box32) func(item uint32) box32 {
+	return func(item uint32) box32 { return blocks[item/blockFeatures][item%blockFeatures] }
+}
+
+// writeLevels writes the boxes of an R-tree. It writes the lowest level in parts, so that those are not in memory twice.
+func (w *Writer) writeLevels(keys []uint64, boxAt func(item uint32) box32) []span {
 	leaves := writeArray[box32](&w.out, nil)
 	var boxes [fanout]box32
 	var level []box32
@@ -311,7 +332,9 @@ func (w *Writer) writeTree(scratch []uint64) {
 		extendArray(&w.out, &leaves, boxes[:len(group)])
 		level = appendParents(level, boxes[:len(group)])
 	}
-	for w.meta.Levels = []span{leaves}; len(level) > 1; level = appendParents(nil, level) {
-		w.meta.Levels = append(w.meta.Levels, writeArray(&w.out, level))
+	levels := []span{leaves}
+	for ; len(level) > 1; level = appendParents(nil, level) {
+		levels = append(levels, writeArray(&w.out, level))
 	}
+	return levels
 }

@@ -113,7 +113,9 @@ func (w *Writer) unquote(text []byte) []byte {
 func (w *Writer) fromWKB(binary []byte) (text []byte, shape orb.Geometry, err error) {
 	s := w.system
 	s.original, s.failed = nowhere(), false
-	w.converted, err = wkb.AppendGeoJSON(w.converted[:0], binary, s.options)
+	options := s.options
+	options.KeepEmptyMembers = w.keepsEmptyMembers
+	w.converted, err = wkb.AppendGeoJSON(w.converted[:0], binary, options)
 	w.countUnits(s.original)
 	switch {
 	case s.failed:

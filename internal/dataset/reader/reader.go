@@ -126,6 +126,18 @@ type Schema struct {
 	Detected map[string]string
 	// GDALArguments are Source.Arguments for the file.
 	GDALArguments []string
+	// Traits is nil unless the file is a capture of version 2.
+	Traits *Traits
+}
+
+// Traits are what an index has to know of a database table, beside its rows, to give the same answers. Indexes store them.
+type Traits struct {
+	// StorageSRID is the CRS of Feature.StorageWKB, or 0 if the features have none.
+	StorageSRID int `json:",omitempty"`
+	// Padded are the char(n) columns, whose comparisons ignore trailing spaces.
+	Padded []string `json:",omitempty"`
+	// UUIDs means that the ids are UUIDs, and so are case-insensitive.
+	UUIDs bool `json:",omitempty"`
 }
 
 // System is a reference system. The importer tries the code first, and then the definition.
@@ -144,6 +156,8 @@ type Feature struct {
 	// WKB or GeoJSON is the geometry in the system of the file, with the easting first. Both are empty if there is none.
 	// A geometry that is malformed costs a warning, and the feature is served without it.
 	WKB, GeoJSON []byte
+	// StorageWKB is the same geometry as the table stores it, in Traits.StorageSRID. It is never converted.
+	StorageWKB []byte
 	// Line is the line of a text file on which the feature begins, for messages; 0 if lines mean nothing.
 	Line int
 	// Flaws say which parts the reader left out, and why. They hold no value of the feature.

@@ -208,10 +208,20 @@ func (f *Filter) In(epsg int, convert func(orb.Geometry) orb.Geometry) *Filter {
 
 // withAreas returns a condition in which others replace those that compare geometries with an area.
 func withAreas(node Node, replace func(*Meeting) Node) Node {
+	return mapLeaves(node, func(leaf Node) Node {
+		if meeting, ok := leaf.(*Meeting); ok {
+			return replace(meeting)
+		}
+		return leaf
+	})
+}
+
+// mapLeaves returns a copy of a condition in which each part that is no All or Any is replaced.
+func mapLeaves(node Node, replace func(Node) Node) Node {
 	each := func(nodes []Node) []Node {
 		changed := make([]Node, len(nodes))
 		for i, node := range nodes {
-			changed[i] = withAreas(node, replace)
+			changed[i] = mapLeaves(node, replace)
 		}
 		return changed
 	}
@@ -220,10 +230,8 @@ func withAreas(node Node, replace func(*Meeting) Node) Node {
 		return All(each(n))
 	case Any:
 		return Any(each(n))
-	case *Meeting:
-		return replace(n)
 	}
-	return node
+	return replace(node)
 }
 
 // Around returns the filter with copies of its areas, shifted east and west by up to wraps times worldWidth. The copies

@@ -16,10 +16,13 @@ type Options struct {
 	Turn float64
 	// NorthFirst writes northing or latitude before easting or longitude.
 	NorthFirst bool
+	// KeepEmptyMembers does not leave out the empty points of a collection or a MultiPoint, so the result is no valid GeoJSON.
+	// Indexes that 0.7.0 could build have to stay as they are.
+	KeepEmptyMembers bool
 }
 
 // AppendGeoJSON adds a geometry as a GeoJSON geometry object. An empty point, which GeoJSON cannot show, becomes
-// null. The error wraps ErrMalformed; the caller must then discard the output.
+// null, and is left out of a collection. The error wraps ErrMalformed; the caller must then discard the output.
 func AppendGeoJSON(out, geometry []byte, o Options) ([]byte, error) {
 	w := writer{reader: reader{rest: geometry}, options: o, out: out, west: math.Inf(1), east: math.Inf(-1)}
 	w.geometry(0)
@@ -67,7 +70,7 @@ func (w *writer) geometry(depth int) {
 	}
 	if h.kind == collection {
 		w.open("GeometryCollection", `,"geometries":[`)
-		w.each(w.count(5), func() { w.geometry(depth + 1) })
+		w.members(func() { w.geometry(depth + 1) })
 		w.out = append(w.out, "]}"...)
 		return
 	}
@@ -138,7 +141,7 @@ func (w *writer) point(h header) {
 // parts writes the coordinates of the parts of a multi-geometry.
 func (w *writer) parts() {
 	w.out = append(w.out, '[')
-	w.each(w.count(5), func() {
+	w.members(func() {
 		h := w.header()
 		switch h.kind {
 		case point:
@@ -224,6 +227,38 @@ func (w *writer) positions(h header) {
 		w.write(h, x, y, z)
 	}
 	w.out = append(w.out, ']')
+}
+
+// members writes the members of a collection or a multi-geometry.
+func (w *writer) members(member func()) {
+	begin := len(w.out)
+	for range w.count(5) {
+		if !w.options.KeepEmptyMembers && w.skipEmptyPoint() {
+			continue
+		}
+		if len(w.out) > begin {
+			w.out = append(w.out, ',')
+		}
+		member()
+		if w.err != nil {
+			return
+		}
+	}
+}
+
+// skipEmptyPoint reads the next geometry only if it is an empty point.
+func (w *writer) skipEmptyPoint() bool {
+	ahead := w.reader
+	h := ahead.header()
+	if h.kind != point {
+		return false
+	}
+	x, y, _ := ahead.position(h)
+	empty := ahead.err == nil && math.IsNaN(x) && math.IsNaN(y)
+	if empty {
+		w.reader = ahead
+	}
+	return empty
 }
 
 func (w *writer) each(n int, item func()) {

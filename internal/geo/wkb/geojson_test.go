@@ -16,3 +16,20 @@ func TestEveryGroupOfDecimals(t *testing.T) {
 		}
 	}
 }
+
+func TestEmptyPointsAreLeftOutOfCollections(t *testing.T) {
+	const point = `{"type":"Point","coordinates":[1,2]}`
+	for text, want := range map[string]string{
+		"GEOMETRYCOLLECTION(POINT EMPTY, POINT(1 2), POINT EMPTY, POINT(1 2))": `{"type":"GeometryCollection","geometries":[` + point + "," + point + "]}",
+		"GEOMETRYCOLLECTION(POINT EMPTY)":                                      `{"type":"GeometryCollection","geometries":[]}`,
+		"MULTIPOINT(EMPTY, (1 2))":                                             `{"type":"MultiPoint","coordinates":[[1,2]]}`,
+	} {
+		geometry, err := FromWKT(text)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got, err := AppendGeoJSON(nil, geometry, Options{}); err != nil || string(got) != want {
+			t.Errorf("%s is written as %s (%v)", text, got, err)
+		}
+	}
+}

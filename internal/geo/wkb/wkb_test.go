@@ -212,6 +212,9 @@ func FuzzAppendGeoJSON(f *testing.F) {
 		f.Add(unhex(f, in))
 	}
 	f.Fuzz(func(t *testing.T, in []byte) {
+		if box, ok := Bound(in); ok && box.IsEmpty() {
+			t.Fatalf("%x: %v", in, box)
+		}
 		out, err := AppendGeoJSON(nil, in, Options{})
 		if err != nil {
 			return

@@ -2,6 +2,7 @@ package captureloop_test
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -55,6 +56,8 @@ type version struct {
 	swapped bool
 	// check is a check of both layers, as JSON, or "".
 	check string
+	// projected gives the layers another CRS than WGS 84.
+	projected bool
 }
 
 func (v version) source() string {
@@ -86,9 +89,13 @@ func (v version) files(environment string) []catalog.File {
 	if v.check != "" {
 		keys += `, "checks": [` + v.check + "]"
 	}
+	srid := 4326
+	if v.projected {
+		srid = 27200
+	}
 	layer := func(id string) string {
 		return fmt.Sprintf(`{"id": %q, "title": "%[2]d", "datasource": %[4]q, "table": %[5]q, "geometryColumn": "geom", "geometryType": "Point",
-			"srid": 4326, "properties": [{"name": "name", "type": "string"}]%[3]s}`, id, v.serial, keys, v.source(), v.table(id))
+			"srid": %[6]d, "properties": [{"name": "name", "type": "string"}]%[3]s}`, id, v.serial, keys, v.source(), v.table(id), srid)
 	}
 	return []catalog.File{
 		{Path: "environments/" + environment + "/datasources.json", Content: []byte(
@@ -132,7 +139,18 @@ type group struct {
 	observe func(before, after *fsm.State, payload *pb.Payload, who string, result fsm.Result)
 }
 
+// setup has the properties of a cluster that most tests leave at their defaults.
+type setup struct {
+	format                         uint32
+	maxDataFileBytes, maxDataBytes int64
+}
+
 func inCluster(t *testing.T, test func(*cluster)) {
+	t.Helper()
+	inClusterWith(t, setup{}, test)
+}
+
+func inClusterWith(t *testing.T, s setup, test func(*cluster)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
 		c := &cluster{env: production, group: &group{t: t, db: newDatabase(), byDigest: map[string]version{}}}
@@ -145,18 +163,18 @@ func inCluster(t *testing.T, test func(*cluster)) {
 		})
 		c.must(err)
 		c.comparer = &compare.Comparer{Registry: sources}
-		c.start()
+		c.start(s)
 		defer c.stop()
 		test(c)
 	})
 }
 
 // start starts a new cluster with an empty log. It has the data files of an earlier one, which a restore would upload.
-func (c *cluster) start() {
+func (c *cluster) start(s setup) {
 	c.store = fsm.NewStore(fsm.New())
 	c.versions = planning.NewVersions(nil)
 	c.term = 1
-	c.initialise()
+	c.initialise(s)
 	var nodes sync.WaitGroup
 	ctx, cancel := context.WithCancel(c.t.Context())
 	nodes.Go(func() { c.runNodes(ctx) })
@@ -179,17 +197,23 @@ func (c *cluster) must(err error) {
 	}
 }
 
-func (c *cluster) initialise() {
+func (c *cluster) initialise(s setup) {
 	policy := &pb.PolicyValue{MinimumApprovers: 2, MinimumRisk: pb.RiskValue_RISK_VALUE_CRITICAL, AutoRollback: true}
-	c.must(c.lead(&pb.InitCluster{ClusterId: "id", ClusterName: "test", Settings: &pb.SettingsValue{
+	settings := &pb.SettingsValue{
 		RepositoryUrl: "file:///config", PollIntervalMs: 30_000,
 		Environments: []*pb.EnvironmentValue{{Name: production, Branch: "main", Policy: policy}, {Name: staging, Branch: "next", Policy: policy}},
-	}}).Err())
+	}
+	c.must(c.lead(&pb.InitCluster{ClusterId: "id", ClusterName: "test", Settings: settings}).Err())
 	for _, id := range voters() {
 		c.must(c.lead(&pb.RegisterNode{NodeId: id, Incarnation: id, Voter: true}).Err())
 		c.must(c.lead(&pb.ObserveNode{NodeId: id, Incarnation: id, Available: true, Format: format.Newest}).Err())
 	}
-	c.must(c.lead(&pb.RaiseFormat{Format: format.Newest}).Err())
+	c.must(c.lead(&pb.RaiseFormat{Format: cmp.Or(s.format, format.Newest)}).Err())
+	if s.maxDataFileBytes != 0 || s.maxDataBytes != 0 { // the first format has neither
+		settings.MaxDataFileBytes = s.maxDataFileBytes
+		settings.MaxDataBytes = s.maxDataBytes
+		c.must(c.ask("ann", &pb.SetSettings{Settings: settings}).Err())
+	}
 }
 
 // elect ends the leader's term, wherever it is, and starts one that remembers nothing.

@@ -47,7 +47,9 @@ type database struct {
 	rowSecurity bool
 	// definition stands for the SQL of a view.
 	definition string
-	reads      map[string]int
+	// version2 makes reads follow the request, as this build's driver does. Otherwise they are those of 0.7.0.
+	version2 bool
+	reads    map[string]int
 	// files has the rows of each file that was written, and unfiltered whether a layer without a filter asked for it.
 	files      map[string][]row
 	unfiltered map[string]bool
@@ -114,14 +116,20 @@ func (d *database) Capture(_ context.Context, request capturefile.Request, to io
 	case !exists:
 		return capturefile.Result{Misfits: map[string][]geo.Finding{layer.ID: {{Message: "found no table"}}}}, nil
 	}
-	header := capturefile.Header{Version: capturefile.Version, Key: "id", RowSecurity: d.rowSecurity, Columns: []capturefile.Column{
+	header := capturefile.Header{Version: capturefile.Version1, Key: "id", RowSecurity: d.rowSecurity, Columns: []capturefile.Column{
 		{Name: "id", Type: capturefile.TypeID},
-		{Name: "geom", Type: capturefile.TypeGeometry, LayerSRID: geo.WGS84, SRID: geo.WGS84},
+		{Name: "geom", Type: capturefile.TypeGeometry, LayerSRID: layer.SRID, SRID: geo.WGS84},
 		{Name: "name", Type: "string", Natural: true},
 		{Name: "secret", Type: "boolean", Natural: true},
 	}}
+	if d.version2 && request.AllowVersion2 && !request.OmitStorageGeometry {
+		header.Version = capturefile.Version2
+		header.Columns = append(header.Columns, capturefile.Column{
+			Name: "geom", Type: capturefile.TypeStorageGeometry, LayerSRID: layer.SRID, SRID: layer.SRID,
+		})
+	}
 	sum := sha256.New()
-	if err := writeRows(io.MultiWriter(to, sum), header, layer.Table, rows); err != nil {
+	if err := writeRows(io.MultiWriter(to, sum), header, request, rows); err != nil {
 		return capturefile.Result{}, err
 	}
 	hash := hex.EncodeToString(sum.Sum(nil))
@@ -131,22 +139,32 @@ func (d *database) Capture(_ context.Context, request capturefile.Request, to io
 	return capturefile.Result{Header: header, Rows: uint64(len(rows)), Definition: "digest of " + d.definition}, nil
 }
 
-func writeRows(to io.Writer, header capturefile.Header, table string, rows []row) error {
-	w, err := capturefile.NewWriter(to, header)
+func writeRows(to io.Writer, header capturefile.Header, request capturefile.Request, rows []row) error {
+	w, err := capturefile.NewWriter(to, header, request.MaxIndexBytes)
 	if err != nil {
 		return err
 	}
 	for _, r := range rows {
-		point := binary.LittleEndian.AppendUint32([]byte{1}, 1)
-		point = binary.LittleEndian.AppendUint64(point, math.Float64bits(10+float64(r.id%13)/100+float64(r.moves)/10_000))
-		point = binary.LittleEndian.AppendUint64(point, math.Float64bits(50+float64(r.id%7)/100))
-		for _, cell := range [][]byte{
-			[]byte(strconv.Itoa(r.id)), point, fmt.Appendf(nil, `"%s %d%s"`, table[:1], r.id, strings.Repeat("a", r.edits)), []byte(strconv.FormatBool(r.secret)),
-		} {
+		x := 10 + float64(r.id%13)/100 + float64(r.moves)/10_000
+		y := 50 + float64(r.id%7)/100
+		cells := [][]byte{
+			[]byte(strconv.Itoa(r.id)),
+			point(x, y),
+			fmt.Appendf(nil, `"%s %d%s"`, request.Layers[0].Table[:1], r.id, strings.Repeat("a", r.edits)),
+			[]byte(strconv.FormatBool(r.secret)),
+			point(x*1e5+math.Sqrt(float64(r.id)), y*1e5+math.Cbrt(float64(r.id))), // they compress badly, like real ones
+		}
+		for _, cell := range cells[:len(header.Columns)] {
 			if err := w.Cell(cell); err != nil {
 				return err
 			}
 		}
 	}
 	return w.Close()
+}
+
+func point(x, y float64) []byte {
+	wkb := binary.LittleEndian.AppendUint32([]byte{1}, 1)
+	wkb = binary.LittleEndian.AppendUint64(wkb, math.Float64bits(x))
+	return binary.LittleEndian.AppendUint64(wkb, math.Float64bits(y))
 }

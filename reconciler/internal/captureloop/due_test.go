@@ -6,7 +6,6 @@ import (
 
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/internal/capture"
-	"github.com/honua-io/honua-gitops/internal/dataset/reader/capturefile"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
@@ -29,7 +28,7 @@ func newDueCase() *dueCase {
 		on: on, table: &tracked{last: on, started: minute(70)},
 		tableState: tableState{
 			record:    &fsm.CapturedTable{ReadAt: minute(10).UnixMilli()},
-			published: &fsm.Capture{PublishedAt: minute(10).UnixMilli(), Scope: on.Scope(capturefile.Header{}, "")},
+			published: &fsm.Capture{PublishedAt: minute(10).UnixMilli(), Scope: on.Scope(capture.Read{})},
 		},
 	}
 }

@@ -1,6 +1,7 @@
 package captureloop
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -15,6 +16,9 @@ import (
 
 // maxAttempts limits how often the result of one read is proposed, if the table's record changes meanwhile.
 const maxAttempts = 10
+
+// reasonQuota is the reason with which the state machine refuses data beyond GitOps.Limits.MaxDataBytes.
+const reasonQuota = "data_too_large"
 
 // record puts the result of a read into the log, unless it changes nothing.
 func (t *tenure) record(ctx context.Context, r *reading, rows rowSet) (err error) {
@@ -37,10 +41,13 @@ func (t *tenure) recordOnce(ctx context.Context, state *fsm.State, on *target, r
 	record := on.record(state)
 	m := &pb.CreateCapture{
 		Fence: on.fence(state), Request: r.request, Ordinal: r.ordinal, DeploymentId: on.owner, Sha256: rows.file.SHA256, Size: rows.file.Size,
-		Rows: rows.count, Scope: on.Scope(rows.header, rows.definition), TakenMs: rows.taken.UnixMilli(), Voters: t.config.Voters(),
+		Rows: rows.count, Scope: on.Scope(rows.Read), TakenMs: rows.taken.UnixMilli(), Voters: t.config.Voters(),
 	}
-	if known := t.knownCapture(state, on, m, rows.definition); known != nil {
+	if known := t.knownCapture(state, on, m, rows); known != nil {
 		return t.recordKnown(ctx, state, on, m, known)
+	}
+	if err := state.RefusesData(rows.Version1SHA256, rows.references(on)[0].Path); err != nil {
+		return err
 	}
 	if len(rows.misfits) == 0 && record.Waiting == "" && record.Failed == "" { // the nodes fetch it while it is compared
 		if err := t.reserve(ctx, on, rows); err != nil {
@@ -74,12 +81,12 @@ func (t *tenure) recordOnce(ctx context.Context, state *fsm.State, on *target, r
 }
 
 // knownCapture returns the capture that makes a comparison of new rows needless, or nil.
-func (t *tenure) knownCapture(state *fsm.State, on *target, m *pb.CreateCapture, definition string) *fsm.Capture {
+func (t *tenure) knownCapture(state *fsm.State, on *target, m *pb.CreateCapture, rows rowSet) *fsm.Capture {
 	record := on.record(state)
 	published := state.Capture(record.Published())
 	failed := state.Capture(record.Failed)
 	// Equal rows from another definition are reviewed too. A capture of 0.7.0 is replaced once, to record its definition.
-	sameDefinition := !on.Limited() || capture.ScopeOf(published).Definition == definition
+	sameDefinition := !on.Limited() || capture.ScopeOf(published).Definition == rows.Definition
 	switch {
 	case m.GetSha256() == "":
 		return nil
@@ -89,7 +96,7 @@ func (t *tenure) knownCapture(state *fsm.State, on *target, m *pb.CreateCapture,
 	case failed != nil && failed.SHA256 == m.GetSha256() && failed.Comparison.Definition == on.definition:
 		return failed
 	}
-	return state.CaptureObstacle(m, t.config.Now().UnixMilli())
+	return cmp.Or(state.CaptureObstacle(m, t.config.Now().UnixMilli()), t.version1Obstacle(state, m, rows))
 }
 
 // recordKnown records a read without new rows, if it answers a request, renews an erased capture, or ends a wait, a lag or a finding.
@@ -167,7 +174,13 @@ func (t *tenure) reserve(ctx context.Context, on *target, rows rowSet) error {
 	if r := t.config.Store.State().Reservation(name); r != nil && r.Digest == rows.file.SHA256 {
 		return nil
 	}
-	return t.propose(ctx, fsm.ReserveData(name, rows.file.SHA256, "capture", rows.references(on))[0])
+	err := t.propose(ctx, fsm.ReserveData(name, rows.file.SHA256, "capture", rows.references(on))[0])
+	if refusal := fsm.AsRefusal(err); refusal != nil && refusal.Reason == reasonQuota { // its advice is for files in Git
+		return fmt.Errorf("its capture has %d bytes, and does not fit into GitOps.Limits.MaxDataBytes beside the other data: "+
+			"raise this setting, capture a view with fewer rows or columns, or serve the table live from a second data source",
+			rows.file.Size)
+	}
+	return err
 }
 
 // replicate returns when a majority of the voters has a file (I20).

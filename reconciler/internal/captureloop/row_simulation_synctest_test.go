@@ -347,6 +347,6 @@ func (s *rowSimulation) checkLayersCatchUp() {
 func (s *rowSimulation) replaceCluster() {
 	backup := s.backup()
 	s.stop()
-	s.start()
+	s.start(setup{})
 	s.must(s.restore(backup).Err())
 }

@@ -54,14 +54,14 @@ func (s *source) capture(ctx context.Context, conn *pgxpool.Conn, request captur
 	if misfits := t.misfits(layers); len(misfits) > 0 {
 		return capturefile.Result{Misfits: misfits}, nil
 	}
-	read := &captureRead{table: t, header: capturefile.Header{Version: capturefile.Version, RowSecurity: t.rowSecurity}}
+	read := &captureRead{table: t, request: request, header: capturefile.Header{Version: capturefile.Version1, RowSecurity: t.rowSecurity}}
 	if request.SkipUnconvertible {
 		read.skipped, err = s.findUnconvertible(ctx, conn, t, layers)
 		if err != nil {
 			return capturefile.Result{}, err
 		}
 	}
-	if err := read.chooseColumns(ctx, conn, layers, request); err != nil {
+	if err := read.chooseColumns(ctx, conn, layers); err != nil {
 		return capturefile.Result{}, s.captureError(ctx, err)
 	}
 	rows, err := s.copyRows(ctx, conn, first.Table, read, to)
@@ -154,7 +154,7 @@ func (s *source) copyRows(ctx context.Context, conn *pgxpool.Conn, name string, 
 	if err != nil {
 		return 0, s.captureError(ctx, err)
 	}
-	file, err := capturefile.NewWriter(to, read.header)
+	file, err := capturefile.NewWriter(to, read.header, read.request.MaxIndexBytes)
 	if err != nil {
 		return 0, err
 	}
@@ -183,8 +183,9 @@ func (t *table) sameShape(later *table) bool {
 
 // captureRead is the statement of a capture, and the way to write its rows.
 type captureRead struct {
-	table  *table
-	header capturefile.Header
+	table   *table
+	request capturefile.Request
+	header  capturefile.Header
 	// definition is known once the table is locked.
 	definition string
 	// selected and writers have an entry for each column of the header. A geometry has no writer.
@@ -200,8 +201,9 @@ type captureRead struct {
 }
 
 // chooseColumns adds the columns for layers that fit the table. They are in the table's order, whatever that of the layers.
-func (r *captureRead) chooseColumns(ctx context.Context, q rowQuerier, layers []*catalog.Layer, request capturefile.Request) error {
+func (r *captureRead) chooseColumns(ctx context.Context, q rowQuerier, layers []*catalog.Layer) error {
 	t := r.table
+	request := r.request
 	types := map[string][]string{} // the property types of each column
 	natural := slices.Clone(request.Optional)
 	r.header.All = slices.ContainsFunc(layers, func(layer *catalog.Layer) bool { return len(layer.Properties) == 0 })
@@ -237,10 +239,22 @@ func (r *captureRead) chooseColumns(ctx context.Context, q rowQuerier, layers []
 		}
 		slices.Sort(wanted)
 		for _, propertyType := range wanted {
-			r.add(capturefile.Column{Name: c.name, Type: propertyType, Natural: propertyType == c.natural()}, c, c.form(propertyType))
+			stored := capturefile.Column{Name: c.name, Type: propertyType, Natural: propertyType == c.natural()}
+			if c.hasType("bpchar") && propertyType != "json" { // JSON keeps the padding
+				stored.Padded = r.useVersion2()
+			}
+			r.add(stored, c, c.form(propertyType))
 		}
 	}
 	return nil
+}
+
+// useVersion2 switches to version 2 of the layout, or returns false if that is not allowed.
+func (r *captureRead) useVersion2() bool {
+	if r.request.AllowVersion2 {
+		r.header.Version = capturefile.Version2
+	}
+	return r.request.AllowVersion2
 }
 
 func (r *captureRead) add(stored capturefile.Column, c *column, f form) {
@@ -256,7 +270,11 @@ func (r *captureRead) add(stored capturefile.Column, c *column, f form) {
 }
 
 func (r *captureRead) addID(p *plan) {
-	r.add(capturefile.Column{Name: p.id.name, Type: capturefile.TypeID}, p.id, p.idForm)
+	stored := capturefile.Column{Name: p.id.name, Type: capturefile.TypeID}
+	if p.id.hasType("uuid") {
+		stored.UUID = r.useVersion2()
+	}
+	r.add(stored, p.id, p.idForm)
 	r.unique = r.unique || p.key() != ""
 }
 
@@ -275,18 +293,40 @@ func (r *captureRead) addGeometry(ctx context.Context, q rowQuerier, p *plan, sk
 	if p.srid != geo.WGS84 || p.isMixed() {
 		shape = p.converted(geo.WGS84)
 	}
+	leftOut := ""
 	if skipped != nil {
 		r.parameters = append(r.parameters, []byte(skipped.ids))
 		listed := fmt.Sprintf("%s%s IN (SELECT pg_catalog.unnest($%d::pg_catalog.text[]))", p.quoted(p.id), asText, len(r.parameters))
-		shape = "CASE WHEN " + p.outside(skipped.domain) + " OR " + listed + " THEN NULL ELSE " + shape + " END"
+		leftOut = p.outside(skipped.domain) + " OR " + listed
 	}
-	r.header.Columns = append(r.header.Columns, stored)
-	r.selected = append(r.selected, shape)
-	r.writers = append(r.writers, nil)
+	r.addShape(stored, shape, leftOut)
+	if p.srid != geo.WGS84 && !r.request.OmitStorageGeometry && r.useVersion2() {
+		stored.Type = capturefile.TypeStorageGeometry
+		stored.SRID = p.srid
+		r.addShape(stored, p.searched(), leftOut)
+	}
+	if p.mayHaveEmptyPoints() {
+		r.useVersion2() // the import of version 1 drops such a geometry altogether
+	}
 	if !r.unique {
 		r.order = append(r.order, p.function("ST_AsEWKB")+"("+p.geometry.quoted+r.table.geometryCast+")")
 	}
 	return nil
+}
+
+// addShape adds a geometry column. leftOut is the condition for rows that get no geometry, or "".
+func (r *captureRead) addShape(stored capturefile.Column, shape, leftOut string) {
+	if leftOut != "" {
+		shape = "CASE WHEN " + leftOut + " THEN NULL ELSE " + shape + " END"
+	}
+	r.header.Columns = append(r.header.Columns, stored)
+	r.selected = append(r.selected, shape)
+	r.writers = append(r.writers, nil)
+}
+
+// mayHaveEmptyPoints reports whether the column's type allows geometries with an empty point as a member.
+func (p *plan) mayHaveEmptyPoints() bool {
+	return slices.Contains([]string{"Geometry", "GeometryCollection", "MultiPoint"}, p.geometry.geometry)
 }
 
 func (r *captureRead) sql() string {

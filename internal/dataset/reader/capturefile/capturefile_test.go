@@ -6,7 +6,9 @@ import (
 	"encoding/hex"
 	"errors"
 	"io"
+	"reflect"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/klauspost/compress/zstd"
@@ -24,6 +26,13 @@ const version1 = `{"version":1,"columns":[{"name":"id","type":"id"},{"name":"geo
 	`{"name":"name","type":"string","natural":true},{"name":"zone","type":"integer","natural":true}],"key":"id","all":true}` + "\n" +
 	"\x017\x15" + point + "\x05\"Elm\"\x013" +
 	"\x018\x00\x00\x014"
+
+// version2 has the same rows with their storage geometries, and with the traits of their columns.
+const version2 = `{"version":2,"columns":[{"name":"id","type":"id","uuid":true},{"name":"geom","type":"geometry","layerSrid":4326,"srid":4326},` +
+	`{"name":"geom","type":"storageGeometry","layerSrid":4326,"srid":27200},` +
+	`{"name":"name","type":"string","natural":true,"padded":true},{"name":"zone","type":"integer","natural":true}],"key":"id","all":true}` + "\n" +
+	"\x017\x15" + point + "\x06stored\x05\"Elm\"\x013" +
+	"\x018\x00\x00\x00\x014"
 
 func compress(t testing.TB, content string) []byte {
 	t.Helper()
@@ -43,10 +52,10 @@ func read(t testing.TB, file []byte, view capturefile.View) *readertest.Result {
 
 func TestWriterProducesVersion1(t *testing.T) {
 	var file bytes.Buffer
-	w, err := capturefile.NewWriter(&file, capturefile.Header{Version: capturefile.Version, Key: "id", All: true, Columns: []capturefile.Column{
+	w, err := capturefile.NewWriter(&file, capturefile.Header{Version: capturefile.Version1, Key: "id", All: true, Columns: []capturefile.Column{
 		{Name: "id", Type: capturefile.TypeID}, {Name: "geom", Type: capturefile.TypeGeometry, LayerSRID: 4326, SRID: 4326},
 		{Name: "name", Type: "string", Natural: true}, {Name: "zone", Type: "integer", Natural: true},
-	}})
+	}}, 0)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -95,11 +104,56 @@ func TestDamagedCaptureIsRefused(t *testing.T) {
 		"truncated file":  whole[:len(whole)-5],
 		"incomplete row":  compress(t, version1[:len(version1)-2]),
 		"oversized value": compress(t, version1+"\xff\xff\xff\xff\x03"),
-		"later version":   compress(t, `{"version":2}`+"\n"),
+		"later version":   compress(t, strings.Replace(version1, `"version":1`, `"version":3`, 1)),
 		"no geometry":     compress(t, `{"version":1}`+"\n"),
 	} {
 		if got := read(t, file, capturefile.View{GeometryColumn: "geom", SRID: 4326}); !errors.Is(got.Err, capturefile.ErrFormat) {
 			t.Errorf("%s: %v", title, got.Err)
 		}
+	}
+}
+
+func TestDowngradeProducesVersion1(t *testing.T) {
+	var file bytes.Buffer
+	if err := capturefile.Downgrade(bytes.NewReader(compress(t, version2)), &file); err != nil {
+		t.Fatal(err)
+	}
+	decoder, err := zstd.NewReader(&file)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer decoder.Close()
+	if content, err := io.ReadAll(decoder); err != nil || string(content) != version1 {
+		t.Errorf("%v\n%s", err, hex.Dump(content))
+	}
+}
+
+// traitsSink records what only version 2 has.
+type traitsSink struct {
+	reader.Sink
+
+	traits  *reader.Traits
+	storage []string
+}
+
+func (s *traitsSink) Begin(schema reader.Schema) error {
+	s.traits = schema.Traits
+	return nil
+}
+
+func (s *traitsSink) Add(f *reader.Feature) error {
+	s.storage = append(s.storage, string(f.StorageWKB))
+	return nil
+}
+
+func TestReadPassesOnTheTraitsOfVersion2(t *testing.T) {
+	var got traitsSink
+	view := &capturefile.View{GeometryColumn: "geom", SRID: 4326}
+	if err := capturefile.Read(bytes.NewReader(compress(t, version2)), view, &got, func(string) {}); err != nil {
+		t.Fatal(err)
+	}
+	want := &reader.Traits{StorageSRID: 27200, Padded: []string{"name"}, UUIDs: true}
+	if !reflect.DeepEqual(got.traits, want) || !slices.Equal(got.storage, []string{"stored", ""}) {
+		t.Errorf("traits %+v, storage geometries %q", got.traits, got.storage)
 	}
 }

@@ -4,7 +4,10 @@
 // column: a varint length, and that many bytes. An empty cell is null. A geometry is WKB, and any other value is the JSON
 // that the live table would serve. Equal rows give equal bytes.
 //
-// Clusters store these files, so a change of the layout needs a new Version and a new format.
+// Version 2 adds the geometries as the table stores them, and the traits of columns that a live table's answers depend on.
+// A table that needs neither is written in version 1, so that its rows keep their hash.
+//
+// Clusters store these files, so a change of the layout needs a new version and a new format.
 package capturefile
 
 import (
@@ -15,13 +18,19 @@ import (
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
-// Version is the version of the layout.
-const Version = 1
+// The versions of the layout.
+const (
+	Version1 = 1
+	// Version2 needs format.StorageGeometries, because 0.7.0 cannot read it.
+	Version2 = 2
+)
 
 // The values of Column.Type that are no property type.
 const (
 	TypeID       = "id"
-	TypeGeometry = "geometry"
+	TypeGeometry = "geometry" // in WGS 84
+	// TypeStorageGeometry is a geometry in the CRS of its layers. It exists from Version2 on, unless that CRS is WGS 84.
+	TypeStorageGeometry = "storageGeometry"
 )
 
 // Header describes the columns of a capture. It has no values of rows.
@@ -39,13 +48,16 @@ type Header struct {
 // Column is a column of the table in one representation. A column that layers read as several types occurs several times.
 type Column struct {
 	Name string `json:"name"`
-	// Type is TypeID, TypeGeometry or one of catalog.PropertyTypes.
+	// Type is TypeID, TypeGeometry, TypeStorageGeometry or one of catalog.PropertyTypes.
 	Type string `json:"type"`
 	// Natural means that Type is the one that the column has if no layer declares another.
 	Natural bool `json:"natural,omitempty"`
 	// LayerSRID is the srid of the layers that read a geometry, and SRID the CRS in which it is stored.
 	LayerSRID int `json:"layerSrid,omitempty"`
 	SRID      int `json:"srid,omitempty"`
+	// Padded marks a property of the type char(n), and UUID an id of the type uuid. Both exist from Version2 on.
+	Padded bool `json:"padded,omitempty"`
+	UUID   bool `json:"uuid,omitempty"`
 }
 
 // View is the part of a capture that one layer needs.
@@ -112,10 +124,28 @@ func (h *Header) Published(layer *catalog.Layer) (properties []catalog.Property)
 	return properties
 }
 
-// projection has the positions of a view's columns in a row.
+// HasStorageGeometry reports whether a capture has the coordinates that the table stores for a layer.
+func (h *Header) HasStorageGeometry(layer *catalog.Layer) bool {
+	return layer.SRID == geo.WGS84 || h.geometry(TypeStorageGeometry, layer.GeometryColumn, layer.SRID) >= 0
+}
+
+// FiltersByPadded reports whether a layer's filter reads a padded column, and so may select other rows than in Version1.
+func (h *Header) FiltersByPadded(layer *catalog.Layer) bool {
+	names := cql.PropertyNames(layer.Filter)
+	return slices.ContainsFunc(h.Columns, func(c Column) bool { return c.Padded && slices.Contains(names, c.Name) })
+}
+
+// geometry returns the position of a geometry column, or -1.
+func (h *Header) geometry(columnType, name string, layerSRID int) int {
+	return slices.IndexFunc(h.Columns, func(c Column) bool {
+		return c.Type == columnType && c.Name == name && c.LayerSRID == layerSRID
+	})
+}
+
+// projection has the positions of a view's columns in a row. That of a missing one is -1.
 type projection struct {
-	id, geometry int
-	properties   []int
+	id, geometry, storageGeometry int
+	properties                    []int
 }
 
 // project finds the columns of a view. An unlisted column that is missing is left out: the filter or check then says so.
@@ -124,10 +154,9 @@ func (h *Header) project(v *View) (p projection, complete bool) {
 	if idName == "" {
 		idName = h.Key
 	}
-	p.id = slices.Index(h.Columns, Column{Name: idName, Type: TypeID})
-	p.geometry = slices.IndexFunc(h.Columns, func(c Column) bool {
-		return c.Type == TypeGeometry && c.Name == v.GeometryColumn && c.LayerSRID == v.SRID
-	})
+	p.id = slices.IndexFunc(h.Columns, func(c Column) bool { return c.Type == TypeID && c.Name == idName })
+	p.geometry = h.geometry(TypeGeometry, v.GeometryColumn, v.SRID)
+	p.storageGeometry = h.geometry(TypeStorageGeometry, v.GeometryColumn, v.SRID)
 	complete = p.id >= 0 && p.geometry >= 0 && (h.All || len(v.Properties) > 0)
 	add := func(matches func(Column) bool) {
 		if at := slices.IndexFunc(h.Columns, matches); at >= 0 {

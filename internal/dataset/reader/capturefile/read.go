@@ -29,22 +29,18 @@ const (
 // Read passes the rows of a capture to a sink, as the layer with a view reads them. It calls idColumn with the name of the
 // column that has the ids.
 func Read(from io.Reader, v *View, out reader.Sink, idColumn func(string)) error {
-	decoder, err := zstd.NewReader(from, zstd.WithDecoderConcurrency(1), zstd.WithDecoderMaxWindow(windowBytes))
+	in, err := open(from)
 	if err != nil {
 		return err
 	}
-	defer decoder.Close()
-	in := bufio.NewReaderSize(decoder, maxHeaderBytes)
-	h, err := readHeader(in)
-	if err != nil {
-		return err
-	}
+	defer in.close()
+	h := &in.header
 	p, _ := h.project(v)
 	if p.id < 0 || p.geometry < 0 {
 		return fmt.Errorf("%w: it lacks the id or the geometry of the layer", ErrFormat)
 	}
 	idColumn(h.Columns[p.id].Name)
-	schema := reader.Schema{System: reader.System{EPSG: h.Columns[p.geometry].SRID}}
+	schema := reader.Schema{System: reader.System{EPSG: h.Columns[p.geometry].SRID}, Traits: h.traits(p)}
 	var keys [][]byte
 	for _, at := range p.properties {
 		c := h.Columns[at]
@@ -54,7 +50,67 @@ func Read(from io.Reader, v *View, out reader.Sink, idColumn func(string)) error
 	if err := out.Begin(schema); err != nil {
 		return err
 	}
-	return readRows(in, len(h.Columns), p, keys, out)
+	return readFeatures(in, p, keys, out)
+}
+
+// traits returns nil for Version1.
+func (h *Header) traits(p projection) *reader.Traits {
+	if h.Version == Version1 {
+		return nil
+	}
+	traits := &reader.Traits{UUIDs: h.Columns[p.id].UUID}
+	if p.storageGeometry >= 0 {
+		traits.StorageSRID = h.Columns[p.storageGeometry].SRID
+	}
+	for _, at := range p.properties {
+		if h.Columns[at].Padded {
+			traits.Padded = append(traits.Padded, h.Columns[at].Name)
+		}
+	}
+	return traits
+}
+
+// input is a capture whose header has been read.
+type input struct {
+	decoder *zstd.Decoder
+	rows    *bufio.Reader
+	header  Header
+}
+
+func open(from io.Reader) (*input, error) {
+	decoder, err := zstd.NewReader(from, zstd.WithDecoderConcurrency(1), zstd.WithDecoderMaxWindow(windowBytes))
+	if err != nil {
+		return nil, err
+	}
+	in := &input{decoder: decoder, rows: bufio.NewReaderSize(decoder, maxHeaderBytes)}
+	in.header, err = readHeader(in.rows)
+	if err != nil {
+		in.close()
+		return nil, err
+	}
+	return in, nil
+}
+
+func (in *input) close() { in.decoder.Close() }
+
+// eachRow calls visit with the cells of each row. They are valid only during the call.
+func (in *input) eachRow(visit func(cells [][]byte) error) error {
+	cells := make([][]byte, len(in.header.Columns))
+	for {
+		if _, err := in.rows.Peek(1); errors.Is(err, io.EOF) {
+			return nil
+		}
+		for i := range cells {
+			var err error
+			cells[i], err = readCell(in.rows, cells[i])
+			if err != nil {
+				return fmt.Errorf("%w: %w", ErrFormat, err)
+			}
+		}
+		if err := visit(cells); err != nil {
+			return err
+		}
+	}
 }
 
 func readHeader(in *bufio.Reader) (h Header, err error) {
@@ -65,28 +121,23 @@ func readHeader(in *bufio.Reader) (h Header, err error) {
 	if err != nil {
 		return h, fmt.Errorf("%w: %w", ErrFormat, err)
 	}
-	if h.Version != Version {
+	if h.Version != Version1 && h.Version != Version2 {
 		return h, fmt.Errorf("%w: its version is %d", ErrFormat, h.Version)
+	}
+	if len(h.Columns) == 0 {
+		return h, fmt.Errorf("%w: it has no columns", ErrFormat)
 	}
 	return h, nil
 }
 
-func readRows(in *bufio.Reader, width int, p projection, keys [][]byte, out reader.Sink) error {
-	cells := make([][]byte, width)
+func readFeatures(in *input, p projection, keys [][]byte, out reader.Sink) error {
 	var feature reader.Feature
-	for {
-		if _, err := in.Peek(1); errors.Is(err, io.EOF) {
-			return nil
-		}
-		for i := range cells {
-			var err error
-			cells[i], err = readCell(in, cells[i])
-			if err != nil {
-				return fmt.Errorf("%w: %w", ErrFormat, err)
-			}
-		}
+	return in.eachRow(func(cells [][]byte) error {
 		feature.ID = cells[p.id]
 		feature.WKB = cells[p.geometry]
+		if p.storageGeometry >= 0 {
+			feature.StorageWKB = cells[p.storageGeometry]
+		}
 		object := append(feature.Properties[:0], '{')
 		for i, at := range p.properties {
 			if i > 0 {
@@ -95,10 +146,8 @@ func readRows(in *bufio.Reader, width int, p projection, keys [][]byte, out read
 			object = rawjson.AppendOrNull(append(object, keys[i]...), cells[at])
 		}
 		feature.Properties = append(object, '}')
-		if err := out.Add(&feature); err != nil {
-			return err
-		}
-	}
+		return out.Add(&feature)
+	})
 }
 
 // readCell reuses a buffer. It grows that only as far as the file has bytes.

@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"io"
 
 	"github.com/klauspost/compress/zstd"
@@ -24,7 +25,16 @@ type Request struct {
 	IDProperties bool
 	// SkipUnconvertible stores no geometry for the rows that cannot be converted to WGS 84. Finding them takes more reads.
 	SkipUnconvertible bool
+	// AllowVersion2 lets the driver use Version2 if the table needs it.
+	AllowVersion2 bool
+	// OmitStorageGeometry stores geometries only in WGS 84, as Version1 does.
+	OmitStorageGeometry bool
+	// MaxIndexBytes is as in NewWriter.
+	MaxIndexBytes int64
 }
+
+// ErrTooLarge means that a capture, or its index, exceeds a size limit.
+var ErrTooLarge = errors.New("its capture is too large")
 
 // ErrUnconvertible means that a read failed because of such a row.
 var ErrUnconvertible = errors.New("a geometry cannot be converted to WGS 84")
@@ -51,26 +61,56 @@ const (
 type Writer struct {
 	encoder *zstd.Encoder
 	pending []byte
+
+	columns []Column
+	// next is the position of the next cell in its row.
+	next                      int
+	indexBytes, maxIndexBytes int64
 }
 
 // NewWriter begins a capture. The caller adds the cells of each row in the order of the header's columns, and calls Close.
-func NewWriter(to io.Writer, h Header) (*Writer, error) {
+//
+// A small file can have a huge index, because only the file is compressed. So Cell fails with ErrTooLarge once the estimated
+// size of the index exceeds maxIndexBytes, unless that is 0.
+func NewWriter(to io.Writer, h Header, maxIndexBytes int64) (*Writer, error) {
 	encoder, err := zstd.NewWriter(to,
 		zstd.WithEncoderConcurrency(1), zstd.WithEncoderLevel(zstd.SpeedFastest), zstd.WithWindowSize(windowBytes))
 	if err != nil {
 		return nil, err
 	}
 	line, err := json.Marshal(h)
-	return &Writer{encoder: encoder, pending: append(line, '\n')}, err
+	return &Writer{encoder: encoder, pending: append(line, '\n'), columns: h.Columns, maxIndexBytes: maxIndexBytes}, err
 }
 
 // Cell adds the next cell. An empty value is null.
 func (w *Writer) Cell(value []byte) error {
+	w.indexBytes += w.columns[w.next].indexBytes(len(value))
+	w.next = (w.next + 1) % len(w.columns)
+	if w.maxIndexBytes > 0 && w.indexBytes > w.maxIndexBytes {
+		return fmt.Errorf("%w: uncompressed, its rows need more than %d bytes on each node", ErrTooLarge, w.maxIndexBytes)
+	}
 	w.pending = append(binary.AppendUvarint(w.pending, uint64(len(value))), value...)
 	if len(w.pending) < batchBytes {
 		return nil
 	}
 	return w.flush()
+}
+
+// indexBytes estimates what a cell of some size adds to an index.
+func (c *Column) indexBytes(size int) int64 {
+	const (
+		featureBytes = 96 // its entry, and its places in the R-tree and in the table of ids
+		storageBytes = 24 // its length, and its box
+	)
+	switch c.Type {
+	case TypeID:
+		return int64(size + featureBytes)
+	case TypeGeometry:
+		return 2 * int64(size) // as GeoJSON
+	case TypeStorageGeometry:
+		return int64(size + storageBytes)
+	}
+	return int64(len(c.Name) + len(`"":,`) + max(size, len("null")))
 }
 
 func (w *Writer) flush() error {
