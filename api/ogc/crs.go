@@ -1,6 +1,7 @@
 package ogc
 
 import (
+	"context"
 	"slices"
 	"strconv"
 	"strings"
@@ -8,6 +9,7 @@ import (
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/geo/projection"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/reconciler/registry"
 )
 
 // crs84 is WGS 84 with longitude before latitude: the default of OGC API - Features, and the system of GeoJSON.
@@ -16,28 +18,37 @@ const crs84 = "http://www.opengis.net/def/crs/OGC/1.3/CRS84"
 // epsgPrefix is the beginning of the identifiers of EPSG systems.
 const epsgPrefix = "http://www.opengis.net/def/crs/EPSG/0/"
 
-// systems returns the identifiers of the reference systems in which a layer can be read: the default, the two that
-// every source knows, the layer's own, and those that it adds.
-func systems(layer *catalog.Layer) []string {
+// declaredCodes returns the EPSG codes of a layer's CRSs: the two that every source knows, the layer's own, and those that it
+// adds.
+func declaredCodes(layer *catalog.Layer) []int {
 	codes := []int{geo.WGS84, geo.WebMercator}
 	if layer.SRID > 0 && !slices.Contains(codes, layer.SRID) {
 		codes = append(codes, layer.SRID)
 	}
 	additional, _ := projection.AdditionalCRS(layer)
+	return append(codes, additional...)
+}
+
+// systems returns the identifiers of the CRSs that a layer declares, beginning with the default.
+func systems(layer *catalog.Layer) []string { return identifiers(declaredCodes(layer)) }
+
+func identifiers(codes []int) []string {
 	list := []string{crs84}
-	for _, code := range slices.Concat(codes, additional) {
+	for _, code := range codes {
 		list = append(list, epsgPrefix+strconv.Itoa(code))
 	}
 	return list
 }
 
-// storageSystem returns the system in which a layer can be read without a transformation. For a layer in WGS 84 that is
-// CRS84, because the longitude is stored first.
-func storageSystem(layer *catalog.Layer) string {
-	if layer.SRID <= 0 || layer.SRID == geo.WGS84 {
-		return crs84
+// offeredSystems returns those of a layer's CRSs that its source supports, and the storage CRS among them. For a layer in
+// WGS 84 that is CRS84, because the longitude is stored first.
+func offeredSystems(ctx context.Context, served *registry.Layer) (offered []string, storage string) {
+	layer := served.Definition()
+	codes := slices.DeleteFunc(declaredCodes(layer), func(code int) bool { return !served.SupportsCRS(ctx, code) })
+	if layer.SRID == geo.WGS84 || !slices.Contains(codes, layer.SRID) {
+		return identifiers(codes), crs84
 	}
-	return epsgPrefix + strconv.Itoa(layer.SRID)
+	return identifiers(codes), epsgPrefix + strconv.Itoa(layer.SRID)
 }
 
 // system is a reference system that a request names.

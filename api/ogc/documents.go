@@ -128,9 +128,10 @@ func (x *exchange) collectionPage(served *registry.Layer) collection {
 func (x *exchange) collectionDocument(served *registry.Layer) collection {
 	layer := x.localized(served.Definition())
 	at := collectionURL(x.base, layer.ID)
+	offered, storage := offeredSystems(x.r.Context(), served)
 	document := collection{
 		ID: layer.ID, Title: titleOf(layer), Description: layer.Description, Keywords: layer.Keywords(), ItemType: "feature", Updated: updatedOf(served),
-		CRS: systems(layer), StorageCRS: storageSystem(layer), Attribution: attributionOf(layer.Terms), License: layer.Terms.License.Name,
+		CRS: offered, StorageCRS: storage, Attribution: attributionOf(layer.Terms), License: layer.Terms.License.Name,
 		Contacts: contactsOf(layer.Info.Contact), Extent: extentOf(served),
 		Links: []link{
 			{Href: at, Rel: "self", Type: typeJSON, Title: "This collection"},

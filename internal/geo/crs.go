@@ -2,8 +2,8 @@ package geo
 
 import "errors"
 
-// ErrCRS says that a layer's source cannot answer in a coordinate reference system. Every source supports WGS84,
-// WebMercator and the layer's own system.
+// ErrCRS says that a layer's source cannot answer in a coordinate reference system. Every source supports WGS84
+// and WebMercator.
 var ErrCRS = errors.New("unsupported coordinate reference system")
 
 // EPSG codes of systems that every source supports, and one that occurs in files.

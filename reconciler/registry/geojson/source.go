@@ -170,6 +170,11 @@ func (s *source) GeometryType(ctx context.Context) (string, error) {
 	return read(ctx, s, func(now *snapshot) (string, error) { return now.GeometryType(), nil })
 }
 
+// SupportsCRS reports whether features can be returned in a CRS, and be selected by areas in it.
+func (s *source) SupportsCRS(ctx context.Context, epsg int) (bool, error) {
+	return read(ctx, s, func(now *snapshot) (bool, error) { return now.SupportsCRS(epsg), nil })
+}
+
 // Check compares a layer with the file that is on disk now.
 func (s *source) Check(ctx context.Context, layer *catalog.Layer) ([]geo.Finding, error) {
 	check, err := s.Inspect(ctx)
