@@ -11,8 +11,9 @@ const (
 )
 
 // captureDifferences is the warning of a plan that turns capture on.
-const captureDifferences = ": its layers will be served from captures, like files. Coordinates are then converted from WGS 84, " +
-	"and JSON values lose their spaces. See \"What differs\" in the guide to captured tables"
+const captureDifferences = ": its layers will be served from captures, like files. Coordinates in a CRS that is " +
+	"neither the table's nor WGS 84 can then differ, broken rings are repaired, and JSON values lose their spaces. " +
+	"See \"What differs\" in the guide to captured tables"
 
 // captureChanges returns how the capture settings of a data source change.
 func (d *differ) captureChanges(before, after *DataSource) fieldList {

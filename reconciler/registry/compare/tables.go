@@ -57,8 +57,7 @@ func (c *Comparer) addTables(ctx context.Context, before, after *catalog.Model, 
 	defer c.openInUse(ctx, before, after, changes)()
 	lookUpAll(ctx, changes, after)
 
-	scanTime := cmp.Or(c.MaxScanTime, defaultScanTime)
-	budget := &scanBudget{each: scanTime, deadline: time.Now().Add(scansPerPlan * scanTime)}
+	budget := c.newScanBudget()
 	public := catalog.PublicTablesOf(before)
 	for _, t := range changes {
 		wasFile := slices.IndexFunc(found, func(d catalog.LayerData) bool { return d.Layer == t.After })
@@ -90,22 +89,33 @@ func newTableChange(p catalog.DataPair) *tableChange {
 	return t
 }
 
-// openInUse binds the sides of the changes whose connections this node serves already. The caller must call release.
-func (c *Comparer) openInUse(ctx context.Context, before, after *catalog.Model, changes []*tableChange) (release func()) {
-	current, releaseCurrent, ok := c.Registry.Current(after.Environment)
+type connection struct{ sourceType, text string }
+
+func connectionOf(source *catalog.DataSource) connection {
+	return connection{source.Type, source.ConnectionString}
+}
+
+// connectionsInUse returns those of the version that this node serves. They stay open until the caller calls release.
+func (c *Comparer) connectionsInUse(environment string) (inUse map[connection]bool, release func()) {
+	current, release, ok := c.Registry.Current(environment)
 	if !ok {
-		return func() {}
+		return nil, func() {}
 	}
-	type connection struct{ sourceType, text string }
-	inUse := map[connection]bool{}
+	inUse = map[connection]bool{}
 	for _, p := range catalog.ChangedLayers(nil, current.Model()) {
-		if source := p.NewSource; source != nil {
-			inUse[connection{source.Type, source.ConnectionString}] = true
+		if p.NewSource != nil {
+			inUse[connectionOf(p.NewSource)] = true
 		}
 	}
+	return inUse, release
+}
+
+// openInUse binds the sides of the changes whose connections this node serves already. The caller must call release.
+func (c *Comparer) openInUse(ctx context.Context, before, after *catalog.Model, changes []*tableChange) (release func()) {
+	inUse, releaseCurrent := c.connectionsInUse(after.Environment)
 	var old, next []catalog.Layer
 	for _, t := range changes {
-		if !inUse[connection{t.NewSource.Type, t.NewSource.ConnectionString}] {
+		if !inUse[connectionOf(t.NewSource)] {
 			continue
 		}
 		next = append(next, *t.After)
@@ -260,6 +270,11 @@ func (t *tableChange) runChecks(ctx context.Context, budget *scanBudget, public 
 type scanBudget struct {
 	each     time.Duration
 	deadline time.Time
+}
+
+func (c *Comparer) newScanBudget() *scanBudget {
+	scanTime := cmp.Or(c.MaxScanTime, defaultScanTime)
+	return &scanBudget{each: scanTime, deadline: time.Now().Add(scansPerPlan * scanTime)}
 }
 
 var errBudget = fmt.Errorf("%w: the query exceeds the time limit of a plan", registry.ErrTimeout)

@@ -301,10 +301,7 @@ func (s *source) checkSample(ctx context.Context, conn *pgxpool.Conn, t *table, 
 		function("Box3D") + "(" + g + ") AS b FROM (" + first + ") r WHERE bytes <= $2 OFFSET 0"
 	west, east := function("ST_XMin")+"(b)", function("ST_XMax")+"(b)"
 	south, north := function("ST_YMin")+"(b)", function("ST_YMax")+"(b)"
-	// The same as BBox.MayBeDegrees.
-	farthest := strconv.Itoa(180 + 360*geo.MaxWraps)
-	degrees := south + " >= -90 AND " + north + " <= 90 AND (" + west + " >= -360 AND " + east + " <= 360 OR " +
-		east + " - " + west + " <= 360 AND " + west + " >= -" + farthest + " AND " + east + " <= " + farthest + ")"
+	degrees := t.mayBeDegrees("b")
 	finite := "(" + west + " + " + east + " + " + south + " + " + north + ")" + asText +
 		" NOT IN ('NaN', 'Infinity', '-Infinity')" // those have a warning of their own
 	corner := func(v string) string { return ", coalesce((array_agg(" + v + " ORDER BY id))[1], 0)" }

@@ -1,0 +1,30 @@
+package registry
+
+import (
+	"context"
+	"errors"
+
+	"github.com/honua-io/honua-gitops/internal/dataset/reader/capturefile"
+	"github.com/honua-io/honua-gitops/internal/geo/cql"
+	"github.com/honua-io/honua-gitops/reconciler/catalog"
+)
+
+// captureSurveyor is a Source that can tell beforehand what a capture changes.
+type captureSurveyor interface {
+	CaptureDifferences(ctx context.Context, layer *catalog.Layer, where *cql.Filter) (capturefile.Differences, error)
+}
+
+// CaptureDifferences scans the table for features that a capture would serve differently.
+func (r *Rows) CaptureDifferences(ctx context.Context) (capturefile.Differences, error) {
+	surveyor, ok := r.profiler.(captureSurveyor)
+	if !ok {
+		return capturefile.Differences{}, errors.ErrUnsupported
+	}
+	where, err := r.layer.fixedFilter(ctx)
+	if err != nil {
+		return capturefile.Differences{}, err
+	}
+	return scan(ctx, r, func() (capturefile.Differences, error) {
+		return surveyor.CaptureDifferences(ctx, r.layer.keyed(), where)
+	})
+}

@@ -1,0 +1,104 @@
+package compare
+
+import (
+	"context"
+	"errors"
+	"slices"
+
+	"github.com/honua-io/honua-gitops/internal/dataset/reader/capturefile"
+	"github.com/honua-io/honua-gitops/internal/geo"
+	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/reconciler/registry"
+)
+
+// addCaptureDifferences warns of what readers will get differently from the live layers that become captured. It reads each
+// layer as it is served now, so a commit cannot use it to learn about other rows or columns.
+func (c *Comparer) addCaptureDifferences(ctx context.Context, before, after *catalog.Model, found []catalog.LayerData) []catalog.LayerData {
+	pairs := newlyCaptured(before, after)
+	if c.Registry == nil || len(pairs) == 0 {
+		return found
+	}
+	inUse, releaseCurrent := c.connectionsInUse(after.Environment)
+	defer releaseCurrent()
+	var live []catalog.Layer
+	for _, p := range pairs {
+		if inUse[connectionOf(p.OldSource)] {
+			live = append(live, *p.Before)
+		}
+	}
+	layers, release := Bind(ctx, c.Registry, before, live)
+	defer release()
+	budget := c.newScanBudget()
+	for _, p := range pairs {
+		for _, message := range captureWarnings(ctx, budget, layers[p.Before.ID]) {
+			at := slices.IndexFunc(found, func(d catalog.LayerData) bool { return d.Layer == p.After })
+			if at < 0 { // an entry that adds no line and no risk to the plan
+				at = len(found)
+				found = append(found, catalog.LayerData{Layer: p.After, SameData: true, Change: catalog.DataChange{Compared: true}})
+			}
+			finding := geo.Finding{Field: "table", Code: geo.CodeData, Warning: true, Message: message}
+			found[at].Problems = append(found[at].Problems, finding.Problem(after, p.After))
+		}
+	}
+	return found
+}
+
+// newlyCaptured returns the layers that read a table live before, and a capture of it after. Either model may be nil.
+func newlyCaptured(before, after *catalog.Model) (pairs []catalog.DataPair) {
+	captures := func(source catalog.DataSource) bool { return source.Capture != nil }
+	if after == nil || !slices.ContainsFunc(after.DataSources, captures) {
+		return nil
+	}
+	live := map[string]catalog.DataPair{}
+	for _, p := range catalog.ChangedLayers(before, nil) {
+		if p.OldSource.IsDatabase() && p.OldSource.Capture == nil {
+			live[p.Before.ID] = p
+		}
+	}
+	for _, next := range catalog.ChangedLayers(nil, after) {
+		p, wasLive := live[next.After.ID]
+		if wasLive && next.NewSource != nil && next.NewSource.Capture != nil && p.Before.Table == next.After.Table {
+			p.After = next.After
+			p.NewSource = next.NewSource
+			pairs = append(pairs, p)
+		}
+	}
+	return pairs
+}
+
+// captureWarnings scans the table of a live layer, which is nil if it may not be opened.
+func captureWarnings(ctx context.Context, budget *scanBudget, layer *registry.Layer) []string {
+	const unknown = "it is not known whether a capture serves its features differently: "
+	if layer == nil {
+		return []string{unknown + "its connection is not in use"}
+	}
+	var found capturefile.Differences
+	err := budget.run(ctx, func(ctx context.Context) error {
+		rows, err := layer.Rows(ctx)
+		if err == nil {
+			found, err = rows.CaptureDifferences(ctx)
+		}
+		return err
+	})
+	switch {
+	case errors.Is(err, errors.ErrUnsupported):
+		return nil
+	case err != nil:
+		return []string{unknown + whyUnread(ctx, err)}
+	}
+	return describeDifferences(found)
+}
+
+func describeDifferences(found capturefile.Differences) (messages []string) {
+	add := func(applies bool, message string) {
+		if applies {
+			messages = append(messages, message)
+		}
+	}
+	add(found.RepeatedIDs, "some ids repeat. In a capture, only the first row keeps its id, and the others get their row numbers")
+	add(found.NullIDs, "some ids are null. In a capture, these features get their row numbers")
+	add(found.Misplaced, "some geometries have no position in WGS 84. A capture serves them as null, in every CRS")
+	add(found.Empty, "some geometries are empty. A capture serves them as null")
+	add(found.Curves, "some geometries are curves. In a capture, their extent, tiles and converted vertices differ slightly")
+	return messages
+}
