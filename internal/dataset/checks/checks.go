@@ -7,9 +7,11 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/honua-io/honua-gitops/internal/dataset/index"
 	"github.com/honua-io/honua-gitops/internal/geo/cql"
+	"github.com/honua-io/honua-gitops/internal/syntax/excerpt"
 	"github.com/honua-io/honua-gitops/internal/syntax/quantity"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
@@ -41,15 +43,17 @@ func Run(ctx context.Context, x *index.Index, layer *catalog.Layer, path string)
 			continue
 		}
 		var failed failedRows
+		var where string
 		err := x.Guard(func() (err error) {
 			failed, err = evaluate(ctx, x, layer, check)
+			where = failed.describe(ctx, x, layer, path)
 			return err
 		})
 		switch {
 		case err != nil:
 			failures = append(failures, NotEvaluated(layer, i, err))
 		case failed.count > 0:
-			failures = append(failures, rowFailure(layer, i, x.Len(), failed.count, ": "+failed.describe(path)))
+			failures = append(failures, rowFailure(layer, i, x.Len(), failed.count, ": "+where))
 		}
 	}
 	return failures
@@ -131,7 +135,7 @@ func every(ctx context.Context, x *index.Index, layer *catalog.Layer, condition 
 // failedRows counts the rows that fail a check, and has the first few.
 type failedRows struct {
 	count int
-	first []index.Origin
+	first []int
 }
 
 func scan(ctx context.Context, x *index.Index, fails func(row int) bool) (failed failedRows, err error) {
@@ -144,17 +148,49 @@ func scan(ctx context.Context, x *index.Index, fails func(row int) bool) (failed
 		}
 		failed.count++
 		if len(failed.first) < index.MaxNamedRows {
-			failed.first = append(failed.first, x.Origin(row))
+			failed.first = append(failed.first, row)
 		}
 	}
 	return failed, context.Cause(ctx)
 }
 
-// describe returns a text such as "lines 12, 17, 40 of data/stops.csv".
-func (f failedRows) describe(path string) string {
-	text := index.DescribeOrigins(f.first, path)
+// describe returns a text such as "lines 12, 17, 40 of data/stops.csv", or for a capture "ids 12, 17 of gis:stops".
+func (f failedRows) describe(ctx context.Context, x *index.Index, layer *catalog.Layer, path string) string {
+	var ids, parts []string
+	var origins []index.Origin
+	for _, row := range f.first {
+		if id := publicID(ctx, x, layer, row); id != "" {
+			ids = append(ids, id)
+		} else {
+			origins = append(origins, x.Origin(row))
+		}
+	}
+	switch {
+	case len(ids) == 1:
+		parts = append(parts, "id "+ids[0]+" of "+path)
+	case len(ids) > 1:
+		parts = append(parts, "ids "+strings.Join(ids, ", ")+" of "+path)
+	}
+	if len(origins) > 0 {
+		parts = append(parts, index.DescribeOrigins(origins, path))
+	}
+	text := strings.Join(parts, "; ")
 	if more := f.count - len(f.first); more > 0 {
 		text += ", and " + quantity.Number(more) + " more"
 	}
 	return text
+}
+
+// publicID returns the id of a capture's row as JSON, or "". Messages reach notifications and every viewer, so they never have
+// the id of a private or hidden row.
+func publicID(ctx context.Context, x *index.Index, layer *catalog.Layer, row int) string {
+	const maxIDBytes = 64
+	if !x.IsCapture() || layer.Private {
+		return ""
+	}
+	visible, err := x.Visible(ctx, layer)
+	if err != nil || !visible(row) {
+		return ""
+	}
+	return excerpt.Bytes(string(x.GivenID("", row)), maxIDBytes)
 }

@@ -128,3 +128,29 @@ func TestCancelledCheckDoesNotPass(t *testing.T) {
 		t.Errorf("%+v", failures)
 	}
 }
+
+func TestFailedCheckOfACaptureNamesOnlyPublicIDs(t *testing.T) {
+	var file bytes.Buffer
+	w := index.NewWriter(&file, index.Options{Dialect: catalog.NewestDialect})
+	w.SetKeyColumn("id")
+	errs := []error{w.Begin(reader.Schema{Columns: []catalog.Property{{Name: "a", Type: "integer"}}})}
+	for a, id := range []string{"17", `"x-23"`, "40"} {
+		errs = append(errs, w.Add(&reader.Feature{ID: []byte(id), Properties: fmt.Appendf(nil, `{"a":%d}`, a)}))
+	}
+	errs = append(errs, w.Close())
+	x, err := index.Load(file.Bytes())
+	if err := errors.Join(append(errs, err)...); err != nil {
+		t.Fatal(err)
+	}
+	for want, layer := range map[string]catalog.Layer{
+		`: ids 17, "x-23" of gis:stops`:               {},
+		`: id 17 of gis:stops; record 2 of gis:stops`: {Filter: "a <> 1"},
+		`: records 1, 2 of gis:stops`:                 {Private: true},
+	} {
+		layer.Checks = []catalog.Check{{Every: "a = 2"}}
+		failures := Run(t.Context(), x, &layer, "gis:stops")
+		if len(failures) != 1 || !strings.HasSuffix(failures[0].Problem.Message, want) {
+			t.Errorf("%+v, want a message that ends with %s", failures, want)
+		}
+	}
+}
