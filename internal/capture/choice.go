@@ -26,24 +26,6 @@ type Choice struct {
 	active []*Table
 }
 
-// Active returns the captured tables of an environment's active version.
-func Active(versions *planning.Versions, state *fsm.State, env *fsm.Environment) ([]*Table, error) {
-	if len(Published(state, env.Name)) == 0 {
-		return nil, nil
-	}
-	active, err := versions.Stored(state, env.Name, env.Base().Digest)
-	if err != nil {
-		return nil, err
-	}
-	inEffect := active.Model.Restricted(state.Restrictions(env.Name)).WithLimits(planning.RetainedLimits(env))
-	return tablesOf(inEffect, func(layer *catalog.Layer) *catalog.Capture {
-		if t := state.CapturedTable(env.Name, Name(layer)); t != nil {
-			return settingsOf(t.Use)
-		}
-		return nil
-	}), nil
-}
-
 // ReadersOf returns the captured tables of the version that would read a capture: that of its deployment while it waits for
 // one, and otherwise the active version.
 func ReadersOf(versions *planning.Versions, state *fsm.State, c *fsm.Capture) ([]*Table, error) {

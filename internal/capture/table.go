@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/honua-io/honua-gitops/fsm"
@@ -14,7 +15,7 @@ import (
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
-// Table is a captured table as one version reads it.
+// Table is a captured table as one version reads it. It is never changed.
 type Table struct {
 	Name     string
 	Source   *catalog.DataSource
@@ -23,6 +24,8 @@ type Table struct {
 	Layers []*catalog.Layer
 
 	grants []exposure.Grant
+	// definition caches Definition.
+	definition atomic.Pointer[string]
 }
 
 // Name returns the name under which the cluster records the table of a layer.
@@ -30,11 +33,16 @@ func Name(layer *catalog.Layer) string { return layer.DataSource + ":" + layer.T
 
 // Definition identifies everything in the version on which the verdict about a capture depends.
 func (t *Table) Definition() string {
+	if known := t.definition.Load(); known != nil {
+		return *known
+	}
 	parts := []any{t.Source.ConnectionString, t.Settings.ApproveAlways}
 	for _, layer := range t.Layers {
 		parts = append(parts, aspect.Only(*layer, aspect.All&^aspect.Labels))
 	}
-	return planning.Digest(parts...)
+	definition := planning.Digest(parts...)
+	t.definition.Store(&definition)
+	return definition
 }
 
 // inherited returns the capture settings that a layer has beside those of its data source, or nil.

@@ -23,6 +23,8 @@ type captureLoader struct {
 	loads   map[captureKey]*captureLoad
 	// ended wakes the goroutine when a load has ended.
 	ended chan struct{}
+	// inUse counts the captures that the last step looked at.
+	inUse int
 }
 
 // captureKey names the import of a file for the layers of one activation.
@@ -52,6 +54,7 @@ func (n *Node) followCaptures(ctx context.Context) {
 		if !l.step(ctx, n.config.Store.State()) {
 			retry = time.After(retryInterval)
 		}
+		clock.Sleep(ctx, capture.BatchPause(l.inUse)) // each swap builds a catalog of all layers
 		select {
 		case <-ctx.Done():
 		case <-changed:
@@ -68,7 +71,9 @@ func (l *captureLoader) step(ctx context.Context, state *fsm.State) bool {
 	problems := map[string]string{}
 	swaps := map[string]bool{}
 	var imported []string
+	l.inUse = 0
 	for c := range state.CapturesInUse() {
+		l.inUse++
 		env := state.Environment(c.Environment)
 		served, isActive := n.servesActive(env)
 		waiting := c.State.Waiting()

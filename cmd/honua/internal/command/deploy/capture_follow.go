@@ -12,6 +12,7 @@ import (
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/cli"
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/terminal"
 	"github.com/honua-io/honua-gitops/cmd/honua/view"
+	"github.com/honua-io/honua-gitops/internal/capture"
 	"github.com/honua-io/honua-gitops/internal/platform/clock"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
@@ -67,6 +68,7 @@ func followTables(ctx context.Context, s *cli.Session, environment string, settl
 			return err
 		}
 		request.AfterIndex = answer.GetAppliedIndex()
+		clock.Sleep(bounded, capture.BatchPause(len(answer.GetTables())))
 	}
 }
 
