@@ -157,19 +157,29 @@ func (r *captureRun) sample(name string, value float64) {
 	r.samples[name] = append(r.samples[name], value)
 }
 
-// round changes 1 % of the rows, captures the table twice, and exports it once.
-func (r *captureRun) round(ctx context.Context, round int) error {
+// loadAndTake changes 1 % of the rows, exports the table, and captures it. It returns the effort of the export.
+func (r *captureRun) loadAndTake(ctx context.Context, round int) (effort, error) {
 	if _, err := r.admin.Exec(ctx, "UPDATE parcels SET name = name || 'a' WHERE id % 100 = $1", round); err != nil {
-		return err
+		return effort{}, err
 	}
 	if _, err := r.admin.Exec(ctx, "VACUUM ANALYZE parcels"); err != nil {
-		return err
+		return effort{}, err
 	}
 	export, err := r.export(ctx)
 	if err != nil {
-		return err
+		return effort{}, err
 	}
 	changed, err := r.take(ctx, "Published")
+	r.sample("ogr2ogr", milliseconds(export.wall))
+	r.sample("take", milliseconds(changed.wall))
+	r.sample("take-to-ogr2ogr", changed.wall.Seconds()/export.wall.Seconds())
+	r.sample("take-cpu-to-ogr2ogr", changed.cpu.Seconds()/export.cpu.Seconds())
+	return export, err
+}
+
+// round captures a load, reads pages, and captures the unchanged table.
+func (r *captureRun) round(ctx context.Context, round int) error {
+	export, err := r.loadAndTake(ctx, round)
 	if err != nil {
 		return err
 	}
@@ -182,10 +192,6 @@ func (r *captureRun) round(ctx context.Context, round int) error {
 		return err
 	}
 	unchanged, err := r.take(ctx, "Unchanged")
-	r.sample("ogr2ogr", milliseconds(export.wall))
-	r.sample("take", milliseconds(changed.wall))
-	r.sample("take-to-ogr2ogr", changed.wall.Seconds()/export.wall.Seconds())
-	r.sample("take-cpu-to-ogr2ogr", changed.cpu.Seconds()/export.cpu.Seconds())
 	r.sample("unchanged-cpu-to-ogr2ogr", unchanged.cpu.Seconds()/export.cpu.Seconds())
 	return err
 }
@@ -212,7 +218,8 @@ func (r *captureRun) take(ctx context.Context, outcome string) (effort, error) {
 	command := exec.CommandContext(ctx, r.program, "capture", "take", "-e", bulkEnvironment, "--address", r.nodes[0].grpc, "-o", "json")
 	out, err := command.CombinedOutput()
 	took := time.Since(begun)
-	if err != nil || !bytes.Contains(out, []byte(`"outcome": "`+outcome+`"`)) {
+	tablesWithOutcome := bytes.Count(out, []byte(`"outcome": "`+outcome+`"`))
+	if err != nil || tablesWithOutcome != len(r.layers[bulkEnvironment]) {
 		return effort{}, errors.Join(fmt.Errorf("%w: the capture is not %s: %s", errAnswer, outcome, out), err)
 	}
 	after, err := r.nodesCPU()

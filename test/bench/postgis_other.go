@@ -30,3 +30,6 @@ func denseTiles(ctx context.Context, b *bench) error { return postgis(ctx, b) }
 
 // lowZoom fails for the same reason.
 func lowZoom(ctx context.Context, b *bench) error { return postgis(ctx, b) }
+
+// captureScaling fails for the same reason.
+func captureScaling(ctx context.Context, b *bench) error { return postgis(ctx, b) }

@@ -1,0 +1,111 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"syscall"
+
+	"github.com/jackc/pgx/v5"
+
+	"github.com/honua-io/honua-gitops/test/postgres"
+)
+
+// captureScaling measures captures of many tables, and of a large one that has to be converted to WGS 84.
+func captureScaling(ctx context.Context, b *bench) (err error) {
+	server, end, err := startDatabase(ctx)
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, end()) }()
+	r := &tableRun{bench: b, server: server, captured: bulkEnvironment}
+	r.admin, err = pgx.Connect(ctx, server.URL(postgres.Admin, postgres.AdminPassword, "postgres"))
+	if err != nil {
+		return err
+	}
+	defer r.admin.Close(ctx)
+	if _, err := r.admin.Exec(ctx, "CREATE EXTENSION postgis"); err != nil {
+		return err
+	}
+	var cpu []float64
+	for _, count := range []int{20, 200} {
+		samples, err := r.captureTables(ctx, count)
+		if err != nil {
+			return err
+		}
+		b.add(fmt.Sprintf("capture-scaling/%d-tables/cpu", count), "ms", goal{}, samples...)
+		cpu = append(cpu, median(samples))
+	}
+	b.add("capture-scaling/ten-times-the-tables", "times", atMost(12), cpu[1]/cpu[0])
+	return r.captureProjected(ctx)
+}
+
+// captureTables changes some small tables in each round, and returns the CPU time that the nodes need to publish them all.
+func (r *tableRun) captureTables(ctx context.Context, count int) (cpu []float64, err error) {
+	const rows = 100
+	var layers, loads []string
+	for i := range count {
+		name := fmt.Sprint("small", i)
+		if err := r.create(ctx, name, rows); err != nil {
+			return nil, err
+		}
+		// Tables with equal rows would share one file and one index.
+		if _, err := r.admin.Exec(ctx, "UPDATE "+name+" SET name = name || $1", name); err != nil {
+			return nil, err
+		}
+		layers = append(layers, tableLayer(name, name, ""))
+		loads = append(loads, "UPDATE "+name+" SET name = name || 'a' WHERE id = 1")
+	}
+	r.layers = map[string][]string{bulkEnvironment: layers, urgentEnvironment: nil}
+	stop, err := r.start(ctx, fmt.Sprint("capture-tables", count), nil)
+	if err != nil {
+		return nil, err
+	}
+	defer stop()
+	run := &captureRun{tableRun: r}
+	for range r.rounds {
+		if _, err := r.admin.Exec(ctx, strings.Join(loads, "; ")); err != nil {
+			return nil, err
+		}
+		took, err := run.take(ctx, "Published")
+		if err != nil {
+			return nil, err
+		}
+		cpu = append(cpu, milliseconds(took.cpu))
+	}
+	return cpu, nil
+}
+
+// captureProjected compares the capture of a table in UTM with one export of it, in each round.
+func (r *tableRun) captureProjected(ctx context.Context) error {
+	const table = `CREATE UNLOGGED TABLE parcels AS
+SELECT i AS id, 'parcel ' || i AS name, i %% 7 AS zone, ST_MakeEnvelope(x, y, x + 19.873, y + 19.419, 25832)::geometry(Polygon, 25832) AS geom
+  FROM generate_series(1, %d) i, LATERAL (SELECT 450000 + i %% 4000 * 20.137::float8 AS x, 5500000 + i / 4000 * 20.291::float8 AS y) corner;
+ALTER TABLE parcels ADD PRIMARY KEY (id)`
+	if _, err := r.admin.Exec(ctx, fmt.Sprintf(table, r.rows)); err != nil {
+		return err
+	}
+	syscall.Sync() // or writing the table to disk would stall the nodes' logs later
+	layer := strings.Replace(tableLayer("parcels", "parcels", ""), "4326", "25832", 1)
+	r.layers = map[string][]string{bulkEnvironment: {layer}, urgentEnvironment: nil}
+	stop, err := r.start(ctx, "capture-projected", nil)
+	if err != nil {
+		return err
+	}
+	defer stop()
+	run := &captureRun{tableRun: r, name: "capture-scaling/projected", samples: map[string][]float64{}}
+	peak := run.watchMemory(ctx)
+	for round := 0; round < r.rounds && err == nil; round++ {
+		_, err = run.loadAndTake(ctx, round)
+	}
+	r.add(run.name+"/anonymous-memory", "MB", atMost(300), peak())
+	if err != nil {
+		return err
+	}
+	r.add(run.name+"/ogr2ogr", "ms", goal{}, run.samples["ogr2ogr"]...)
+	r.add(run.name+"/take", "ms", goal{}, run.samples["take"]...)
+	r.add(run.name+"/take-to-ogr2ogr", "times", atMost(1), run.samples["take-to-ogr2ogr"]...)
+	r.add(run.name+"/take-cpu-to-ogr2ogr", "times", goal{}, run.samples["take-cpu-to-ogr2ogr"]...)
+	return nil
+}
