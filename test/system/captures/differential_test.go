@@ -51,7 +51,14 @@ SELECT shapes('heights', 'geometry(PointZ, 4326)', 4326, 'POINT Z (8 47 400)'),
   shapes('islands', 'geometry(MultiPolygon, 4326)', 4326, 'MULTIPOLYGON(((8 47, 8.05 47, 8.05 47.05, 8 47)), ((8 48, 8.05 48, 8.05 48.05, 8 48)))'),
   shapes('arcs', 'geometry(CircularString, 4326)', 4326, 'CIRCULARSTRING(8 47, 8.02 47.02, 8.04 47)'),
   shapes('solids', 'geometry(TINZ, 4326)', 4326, 'TIN Z (((8 47 0, 8.05 47 0, 8 47.05 9, 8 47 0)))'),
-  shapes('mixed', 'geometry', 4326, 'GEOMETRYCOLLECTION(POINT(8 47), LINESTRING(8 47, 8.05 47.05))')`
+  shapes('mixed', 'geometry', 4326, 'GEOMETRYCOLLECTION(POINT(8 47), LINESTRING(8 47, 8.05 47.05))');
+INSERT INTO mixed VALUES ('gaps', 1, 'with an empty member', 'SRID=4326;GEOMETRYCOLLECTION(POINT EMPTY, POINT(8.3 47))');
+CREATE TABLE keyed (id uuid PRIMARY KEY, small integer, name char(8), geom geometry(Point, 4326));
+INSERT INTO keyed VALUES ('a0eebc99-9c0b-4ef8-bb6d-6bb9bd380a11', 1, 'open', 'SRID=4326;POINT(8.3 47)'),
+  ('b0eebc99-9c0b-4ef8-bb6d-6bb9bd380a11', 2, 'secret', 'SRID=4326;POINT(8.4 47)');
+DO $$ BEGIN EXECUTE (SELECT 'CREATE VIEW wide AS SELECT id, small, name, geom, ' ||
+  string_agg(format('(small + %1$s)::numeric AS c%1$s', n), ', ') || ' FROM heights' FROM generate_series(1, 900) n);
+END $$`
 
 func differentialLayers() map[string]string {
 	const listed = "properties: [{name: small, type: integer}, {name: name, type: string}]"
@@ -70,11 +77,13 @@ func differentialLayers() map[string]string {
 		"arcs":     "table: arcs, geometryType: LineString, srid: 4326",
 		"solids":   "table: solids, geometryType: MultiPolygon, srid: 4326",
 		"mixed":    "table: mixed, geometryType: Geometry, srid: 4326",
+		"keyed":    "table: keyed, geometryType: Point, srid: 4326",
+		"padded":   `table: keyed, geometryType: Point, srid: 4326, filter: "name <> 'secret  '", properties: [{name: small, type: integer}]`,
+		"wide":     "table: wide, geometryType: Point, srid: 4326, idColumn: id",
 	}
 }
 
 func questions(layer string) []string {
-	const epsg = "http://www.opengis.net/def/crs/EPSG/0/"
 	all := []string{
 		"", "/schema", "/queryables", "/sortables", "/tiles", "/tiles/WebMercatorQuad", "/tiles/WebMercatorQuad/6/22/33",
 		"/items?limit=100", "/items?limit=3&offset=2", "/items?limit=100&bbox=8.25,46,8.55,48", "/items?small=2", "/items?properties=name",
@@ -85,6 +94,14 @@ func questions(layer string) []string {
 	if layer == "types" {
 		all = append(all, "/items?datetime=2021-01-01T05:00:00Z/2021-01-01T09:00:00Z", "/items?flag=true", "/items?sortby=-at&limit=100")
 		filters = append(filters, "day > DATE('2021-01-20')", "exact < 0", "large = 9007199254740993", "CASEI(name) = CASEI('PLACE 5')", "mood = 'wild'")
+	}
+	if layer == "keyed" {
+		all = append(all, "/items/A0EEBC99-9C0B-4EF8-BB6D-6BB9BD380A11", "/items?name=open%20%20")
+		filters = append(filters, "name = 'open  '", "name > 'open '", "name <= 'open '", "name NOT IN ('open ', 'x')", "name LIKE 'open %'",
+			"CASEI(name) = CASEI('OPEN ')", "id = 'A0EEBC99-9C0B-4EF8-BB6D-6BB9BD380A11'")
+	}
+	if layer == "wide" {
+		return []string{"/items?limit=100"}
 	}
 	if layer == "arcs" { // its extent, tiles and other CRSs come from the line segments
 		all = slices.DeleteFunc(all, func(q string) bool { return !strings.HasPrefix(q, "/items") || strings.Contains(q, "crs=") })
@@ -98,18 +115,9 @@ func questions(layer string) []string {
 // A captured layer answers every route as the live one does, apart from what the guide to captured tables lists.
 func TestCapturedLayerAnswersLikeTheLiveOne(t *testing.T) {
 	t.Parallel()
-	const live = "live"
-	m := newTeam(t, harness.Options{
-		Nodes: 1, Environments: []string{live, production}, Policies: map[string]harness.Section{live: unattended(), production: unattended()},
-	})
+	m := newTwins(t)
 	m.sql(everyType)
-	m.Repo.Write("environments/live/datasources.json", fmt.Sprintf(
-		`{"datasources": [{"id": "gis", "type": "PostgreSQL", "connectionString": %q}]}`, m.server.Net("honua", "${file:"+m.secret+"}", "postgres")))
-	text := "services:\n  - id: data\n    layers:\n"
-	for id, definition := range differentialLayers() {
-		text += fmt.Sprintf("      - { id: %s, title: Layer, datasource: gis, geometryColumn: geom, %s }\n", id, definition)
-	}
-	m.Repo.Write("environments/common/layers/all.yaml", text)
+	m.defineAll(differentialLayers())
 	m.start()
 
 	for layer := range differentialLayers() {
@@ -169,5 +177,45 @@ func TestUnconvertibleRowDoesNotFailItsCapture(t *testing.T) {
 	m.take("utm", "Published")
 	if body, _, err := items(t.Context(), m.Nodes[0], "utm"); err != nil || strings.Contains(body, `"geometry":null`) {
 		t.Errorf("the repaired row has no geometry (%v)", err)
+	}
+}
+
+func TestPlanThatTurnsCaptureOnWarnsOfEachDifference(t *testing.T) {
+	t.Parallel()
+	m := newTeam(t, harness.Options{Nodes: 1})
+	m.sql(`CREATE TABLE odd (id integer, kind text, geom geometry(Geometry, 4326));
+		INSERT INTO odd VALUES (1, 'plain', 'POINT(8 47)'), (2, 'twice', 'POINT(8 47)'), (2, 'hidden', 'POINT(8 48)'),
+			(NULL, 'nameless', 'POINT(8 47)'), (3, 'far', 'POINT(8 470)'), (4, 'empty', 'LINESTRING EMPTY'),
+			(5, 'round', 'CIRCULARSTRING(8 47, 8.02 47.02, 8.04 47)');
+		INSERT INTO odd SELECT i, 'plain', 'POINT(8 47)' FROM generate_series(10, 2000) i;
+		CREATE TABLE utm (id integer PRIMARY KEY, geom geometry(Point, 25832));
+		INSERT INTO utm SELECT i, ST_Point(500000, 5600000 + i, 25832) FROM generate_series(1, 50) i;
+		UPDATE utm SET geom = ST_Point(1e12, 1e12, 25832) WHERE id = 7`)
+	want := map[string]string{
+		"twice": "some ids repeat", "nameless": "some ids are null", "far": "some geometries have no position",
+		"empty": "some geometries are empty", "round": "some geometries are curves", "plain": "",
+	}
+	layers := map[string]string{"utm": "table: utm, geometryType: Point, srid: 25832"}
+	for kind := range want {
+		layers[kind] = fmt.Sprintf(`table: odd, geometryType: Geometry, srid: 4326, idColumn: id, filter: "kind = '%s'"`, kind)
+	}
+	want["utm"] = want["far"]
+	m.defineAll(layers)
+	m.liveSource(production)
+	m.start()
+	m.sources(`"gis"`, `{}`)
+	m.deploy("Capture the tables")
+
+	plan := m.CLI("deployment", "plan", "--id", m.AwaitSettled(production).GetActiveDeploymentId()).Expect(t, 0).Out
+	for layer, warning := range want {
+		var lines []string
+		for line := range strings.Lines(plan) {
+			if strings.Contains(line, `"`+layer+`"`) && strings.Contains(line, " capture") {
+				lines = append(lines, line)
+			}
+		}
+		if len(lines) != min(len(warning), 1) || !strings.Contains(strings.Join(lines, ""), warning) {
+			t.Errorf("the plan warns of %s with %q, want %q:\n%s", layer, lines, warning, plan)
+		}
 	}
 }

@@ -22,7 +22,10 @@ import (
 
 func TestMain(m *testing.M) { os.Exit(harness.Main(m)) }
 
-const production = "production"
+const (
+	production = "production"
+	live       = "live"
+)
 
 // schema has the reader of the PostGIS guide, and fill(table, rows), which loads places along a parallel.
 const schema = `
