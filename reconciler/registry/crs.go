@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"github.com/honua-io/honua-gitops/internal/geo"
+	"github.com/honua-io/honua-gitops/internal/geo/projection"
 )
 
 // crsChecker is a Source that may lack a CRS of one of its layers.
@@ -17,6 +18,9 @@ type crsChecker interface {
 func (l *Layer) SupportsCRS(ctx context.Context, epsg int) bool {
 	if epsg == geo.WGS84 || epsg == geo.WebMercator || !l.InMemory() {
 		return true
+	}
+	if _, err := projection.RulesOf(l.binding.spec.Dialect).ByCode(epsg); err == nil {
+		return true // without opening the source, which may have to build its index
 	}
 	open, err := l.binding.source(ctx)
 	if err != nil {

@@ -2,6 +2,7 @@ package index
 
 import (
 	"bytes"
+	"github.com/honua-io/honua-gitops/internal/dataset/reader"
 	"math/rand/v2"
 	"slices"
 	"testing"
@@ -21,7 +22,7 @@ func TestTreeFindsWhatAScanFinds(t *testing.T) {
 		var file bytes.Buffer
 		w := NewWriter(&file, Options{})
 		for _, b := range boxes {
-			w.store(nil, nil, nil, b)
+			w.store(&reader.Feature{}, nil, nil, b)
 		}
 		closeErr := w.Close()
 		index, err := Load(file.Bytes())

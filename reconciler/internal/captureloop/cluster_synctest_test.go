@@ -198,21 +198,30 @@ func (c *cluster) must(err error) {
 }
 
 func (c *cluster) initialise(s setup) {
-	policy := &pb.PolicyValue{MinimumApprovers: 2, MinimumRisk: pb.RiskValue_RISK_VALUE_CRITICAL, AutoRollback: true}
-	settings := &pb.SettingsValue{
-		RepositoryUrl: "file:///config", PollIntervalMs: 30_000,
-		Environments: []*pb.EnvironmentValue{{Name: production, Branch: "main", Policy: policy}, {Name: staging, Branch: "next", Policy: policy}},
-	}
-	c.must(c.lead(&pb.InitCluster{ClusterId: "id", ClusterName: "test", Settings: settings}).Err())
+	c.must(c.lead(&pb.InitCluster{ClusterId: "id", ClusterName: "test", Settings: setup{}.settings()}).Err())
 	for _, id := range voters() {
 		c.must(c.lead(&pb.RegisterNode{NodeId: id, Incarnation: id, Voter: true}).Err())
 		c.must(c.lead(&pb.ObserveNode{NodeId: id, Incarnation: id, Available: true, Format: format.Newest}).Err())
 	}
 	c.must(c.lead(&pb.RaiseFormat{Format: cmp.Or(s.format, format.Newest)}).Err())
 	if s.maxDataFileBytes != 0 || s.maxDataBytes != 0 { // the first format has neither
-		settings.MaxDataFileBytes = s.maxDataFileBytes
-		settings.MaxDataBytes = s.maxDataBytes
-		c.must(c.ask("ann", &pb.SetSettings{Settings: settings}).Err())
+		c.configure(s)
+	}
+}
+
+func (c *cluster) configure(s setup) {
+	c.t.Helper()
+	c.must(c.ask("ann", &pb.SetSettings{Settings: s.settings()}).Err())
+}
+
+func (s setup) settings() *pb.SettingsValue {
+	policy := &pb.PolicyValue{MinimumApprovers: 2, MinimumRisk: pb.RiskValue_RISK_VALUE_CRITICAL, AutoRollback: true}
+	return &pb.SettingsValue{
+		RepositoryUrl: "file:///config", PollIntervalMs: 30_000, MaxDataFileBytes: s.maxDataFileBytes, MaxDataBytes: s.maxDataBytes,
+		Environments: []*pb.EnvironmentValue{
+			{Name: production, Branch: "main", Policy: policy},
+			{Name: staging, Branch: "next", Policy: policy},
+		},
 	}
 }
 

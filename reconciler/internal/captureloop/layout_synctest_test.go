@@ -168,6 +168,39 @@ func TestTableThatFitsOnlyWithoutItsOwnCoordinatesIsStillCaptured(t *testing.T) 
 	})
 }
 
+func TestLosingTheOwnCoordinatesIsAChange(t *testing.T) {
+	before08(t, setup{}, `{"approval": "always"}`, func(c *cluster) {
+		c.finishUpgrade()
+		c.loadAndTake("a", places(100))
+		c.configure(setup{maxDataFileBytes: 1500})
+		c.loadAndTake("a", places(100))
+		c.want("a", 100, 100)
+		c.wantLayout(capturefile.Version2)
+	})
+}
+
+func TestActiveTablesOutlastAPublication(t *testing.T) {
+	inCluster(t, func(c *cluster) {
+		active := func() *capture.Table {
+			tables, err := capture.Active(c.versions, c.store.State(), c.environment())
+			c.must(err)
+			return tables[0]
+		}
+		c.deploy(version{serial: 1, capture: `{}`})
+		first := active()
+		c.loadAndTake("a", places(101))
+		if active() != first {
+			c.t.Error("a publication made the cache work out all tables again")
+		}
+		c.deploy(version{serial: 2, capture: `{"approval": "always"}`})
+		c.must(c.ask("ann", &pb.RollbackCommand{Environment: production, Reason: "wrong"}).Err())
+		c.settle()
+		if !active().Settings.ApproveAlways {
+			c.t.Error("the cache lacks the approval that the rollback has kept")
+		}
+	})
+}
+
 func TestIndexLimitAppliesOnlyToNewlyCapturedTables(t *testing.T) {
 	const limit = 10_000
 	bloated := places(100)
