@@ -12,8 +12,8 @@ import (
 	"github.com/honua-io/honua-gitops/test/postgres"
 )
 
-// captureScaling measures captures of many tables, and of a large one that has to be converted to WGS 84.
-func captureScaling(ctx context.Context, b *bench) (err error) {
+// withCaptureDatabase runs a measurement with an empty database, whose tables bulkEnvironment captures.
+func withCaptureDatabase(ctx context.Context, b *bench, measure func(*tableRun, context.Context) error) (err error) {
 	server, end, err := startDatabase(ctx)
 	if err != nil {
 		return err
@@ -28,17 +28,31 @@ func captureScaling(ctx context.Context, b *bench) (err error) {
 	if _, err := r.admin.Exec(ctx, "CREATE EXTENSION postgis"); err != nil {
 		return err
 	}
+	return measure(r, ctx)
+}
+
+// manyCaptures measures how the cost of a round of captures grows with the number of tables.
+func manyCaptures(ctx context.Context, b *bench) error {
+	return withCaptureDatabase(ctx, b, (*tableRun).compareTableCounts)
+}
+
+// projectedCapture measures the capture of a large table that has to be converted to WGS 84.
+func projectedCapture(ctx context.Context, b *bench) error {
+	return withCaptureDatabase(ctx, b, (*tableRun).captureProjected)
+}
+
+func (r *tableRun) compareTableCounts(ctx context.Context) error {
 	var cpu []float64
 	for _, count := range []int{20, 200} {
 		samples, err := r.captureTables(ctx, count)
 		if err != nil {
 			return err
 		}
-		b.add(fmt.Sprintf("capture-scaling/%d-tables/cpu", count), "ms", goal{}, samples...)
+		r.add(fmt.Sprintf("capture-tables/%d/cpu", count), "ms", goal{}, samples...)
 		cpu = append(cpu, median(samples))
 	}
-	b.add("capture-scaling/ten-times-the-tables", "times", atMost(12), cpu[1]/cpu[0])
-	return r.captureProjected(ctx)
+	r.add("capture-tables/ten-times-the-tables", "times", atMost(12), cpu[1]/cpu[0])
+	return nil
 }
 
 // captureTables changes some small tables in each round, and returns the CPU time that the nodes need to publish them all.
@@ -94,7 +108,7 @@ ALTER TABLE parcels ADD PRIMARY KEY (id)`
 		return err
 	}
 	defer stop()
-	run := &captureRun{tableRun: r, name: "capture-scaling/projected", samples: map[string][]float64{}}
+	run := &captureRun{tableRun: r, name: "capture-projected", samples: map[string][]float64{}}
 	peak := run.watchMemory(ctx)
 	for round := 0; round < r.rounds && err == nil; round++ {
 		_, err = run.loadAndTake(ctx, round)

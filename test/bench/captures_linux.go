@@ -15,8 +15,6 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/jackc/pgx/v5"
-
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 	"github.com/honua-io/honua-gitops/test/compat/released"
 	"github.com/honua-io/honua-gitops/test/harness"
@@ -40,30 +38,23 @@ const laterPages = 200
 type effort struct{ wall, cpu time.Duration }
 
 // captures measures captured tables of two sizes.
-func captures(ctx context.Context, b *bench) (err error) {
-	server, end, err := startDatabase(ctx)
-	if err != nil {
-		return err
-	}
-	defer func() { err = errors.Join(err, end()) }()
-	r := &tableRun{bench: b, server: server, captured: bulkEnvironment}
-	r.admin, err = pgx.Connect(ctx, server.URL(postgres.Admin, postgres.AdminPassword, "postgres"))
-	if err != nil {
-		return err
-	}
-	defer r.admin.Close(ctx)
-	if _, err := r.admin.Exec(ctx, "CREATE EXTENSION postgis; CREATE TABLE unrelated (n integer)"); err != nil {
+func captures(ctx context.Context, b *bench) error {
+	return withCaptureDatabase(ctx, b, (*tableRun).compareRowCounts)
+}
+
+func (r *tableRun) compareRowCounts(ctx context.Context) error {
+	if _, err := r.admin.Exec(ctx, "CREATE TABLE unrelated (n integer)"); err != nil {
 		return err
 	}
 	var took []float64
-	for _, rows := range []int{b.rows / 10, b.rows} {
+	for _, rows := range []int{r.rows / 10, r.rows} {
 		run := &captureRun{tableRun: r, name: fmt.Sprint("captures/", rows), samples: map[string][]float64{}}
 		if err := run.measure(ctx, rows); err != nil {
 			return err
 		}
 		took = append(took, median(run.samples["take"]))
 	}
-	b.add("captures/ten-times-the-rows", "times", atMost(12), took[1]/took[0])
+	r.add("captures/ten-times-the-rows", "times", atMost(12), took[1]/took[0])
 	return r.compareWithRelease(ctx)
 }
 
@@ -215,7 +206,8 @@ func (r *captureRun) take(ctx context.Context, outcome string) (effort, error) {
 		return effort{}, err
 	}
 	begun := time.Now()
-	command := exec.CommandContext(ctx, r.program, "capture", "take", "-e", bulkEnvironment, "--address", r.nodes[0].grpc, "-o", "json")
+	command := exec.CommandContext(ctx, r.program, "capture", "take", "-e", bulkEnvironment,
+		"--address", r.nodes[0].grpc, "--timeout", "30m", "-o", "json")
 	out, err := command.CombinedOutput()
 	took := time.Since(begun)
 	tablesWithOutcome := bytes.Count(out, []byte(`"outcome": "`+outcome+`"`))

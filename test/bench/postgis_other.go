@@ -31,5 +31,8 @@ func denseTiles(ctx context.Context, b *bench) error { return postgis(ctx, b) }
 // lowZoom fails for the same reason.
 func lowZoom(ctx context.Context, b *bench) error { return postgis(ctx, b) }
 
-// captureScaling fails for the same reason.
-func captureScaling(ctx context.Context, b *bench) error { return postgis(ctx, b) }
+// manyCaptures fails for the same reason.
+func manyCaptures(ctx context.Context, b *bench) error { return postgis(ctx, b) }
+
+// projectedCapture fails for the same reason.
+func projectedCapture(ctx context.Context, b *bench) error { return postgis(ctx, b) }

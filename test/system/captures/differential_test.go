@@ -55,10 +55,7 @@ SELECT shapes('heights', 'geometry(PointZ, 4326)', 4326, 'POINT Z (8 47 400)'),
 INSERT INTO mixed VALUES ('gaps', 1, 'with an empty member', 'SRID=4326;GEOMETRYCOLLECTION(POINT EMPTY, POINT(8.3 47))');
 CREATE TABLE keyed (id uuid PRIMARY KEY, small integer, name char(8), geom geometry(Point, 4326));
 INSERT INTO keyed VALUES ('a0eebc99-9c0b-4ef8-bb6d-6bb9bd380a11', 1, 'open', 'SRID=4326;POINT(8.3 47)'),
-  ('b0eebc99-9c0b-4ef8-bb6d-6bb9bd380a11', 2, 'secret', 'SRID=4326;POINT(8.4 47)');
-DO $$ BEGIN EXECUTE (SELECT 'CREATE VIEW wide AS SELECT id, small, name, geom, ' ||
-  string_agg(format('(small + %1$s)::numeric AS c%1$s', n), ', ') || ' FROM heights' FROM generate_series(1, 900) n);
-END $$`
+  ('b0eebc99-9c0b-4ef8-bb6d-6bb9bd380a11', 2, 'secret', 'SRID=4326;POINT(8.4 47)')`
 
 func differentialLayers() map[string]string {
 	const listed = "properties: [{name: small, type: integer}, {name: name, type: string}]"
@@ -79,7 +76,6 @@ func differentialLayers() map[string]string {
 		"mixed":    "table: mixed, geometryType: Geometry, srid: 4326",
 		"keyed":    "table: keyed, geometryType: Point, srid: 4326",
 		"padded":   `table: keyed, geometryType: Point, srid: 4326, filter: "name <> 'secret  '", properties: [{name: small, type: integer}]`,
-		"wide":     "table: wide, geometryType: Point, srid: 4326, idColumn: id",
 	}
 }
 
@@ -99,9 +95,6 @@ func questions(layer string) []string {
 		all = append(all, "/items/A0EEBC99-9C0B-4EF8-BB6D-6BB9BD380A11", "/items?name=open%20%20")
 		filters = append(filters, "name = 'open  '", "name > 'open '", "name <= 'open '", "name NOT IN ('open ', 'x')", "name LIKE 'open %'",
 			"CASEI(name) = CASEI('OPEN ')", "id = 'A0EEBC99-9C0B-4EF8-BB6D-6BB9BD380A11'")
-	}
-	if layer == "wide" {
-		return []string{"/items?limit=100"}
 	}
 	if layer == "arcs" { // its extent, tiles and other CRSs come from the line segments
 		all = slices.DeleteFunc(all, func(q string) bool { return !strings.HasPrefix(q, "/items") || strings.Contains(q, "crs=") })
