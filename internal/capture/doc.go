@@ -10,8 +10,9 @@
 //  1. A table becomes due: its interval has passed, somebody ran honua capture take, or an approved deployment has no
 //     capture that serves it. The rule is nextRead in captureloop.
 //  2. The leader reads the table in one transaction, and writes the rows to a file. If the file equals the published
-//     capture, nothing more happens. If it has the same rows in a newer layout, it replaces that without approval. If a scheduled read finds fewer rows, or would need approval, it counts only if the
-//     table is the same a minute later, because a load may be in progress.
+//     capture, nothing more happens. If it has the same rows in a newer layout, it replaces that without approval. If a
+//     scheduled read finds fewer rows, or would need approval, it counts only if the table is the same a minute later,
+//     because a load may be in progress.
 //  3. The leader compares the new rows with the published ones, layer by layer, as it would compare two versions of a
 //     file. A change beyond a layer's limits is High (I29, package changelimit). Once a majority of the voters has the file
 //     (I20), the leader proposes the capture together with that comparison and its [Scope].
