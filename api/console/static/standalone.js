@@ -4,8 +4,10 @@
 import { h, show } from './dom.js';
 import { section } from './parts.js';
 import { Differences } from './views/differences.js';
+import { layerList, neighbour } from './views/layerlist.js';
 import { changeList, changesOf, warningsOf } from './views/plan.js';
 import { review } from './views/review.js';
+import { Steps, continueInLayer } from './views/steps.js';
 import { riskReasons } from './views/verdict.js';
 
 /**
@@ -31,14 +33,22 @@ class Page {
     this.layer = undefined;
     /** @type {Differences | undefined} */
     this.differences = undefined;
+    /** @type {Steps | undefined} */
+    this.steps = undefined;
   }
 
   /**
    * @param {Section} [chosen]
-   * @param {Layer} [layer]
+   * @param {string} [id] of the layer; by default, the riskiest
    */
-  choose(chosen, layer = firstLayer(chosen)) {
+  choose(chosen, id) {
+    const entries = entriesOf(chosen);
+    const layer = chosen?.layers?.find((one) => one.id === (id ?? entries[0].id));
+    const step = (/** @type {number} */ by) => continueInLayer(() => this.choose(chosen, neighbour(entries, layer?.id ?? '', by)?.id));
+    const leave = entries.length > 1 ? step : undefined;
     this.differences?.close();
+    this.steps?.close();
+    this.steps = leave && !layer?.changes ? new Steps(leave) : undefined;
     this.section = chosen;
     this.layer = layer;
     this.differences = layer?.changes && new Differences({
@@ -47,6 +57,7 @@ class Page {
       layer: { features: (layer.surroundings ?? []).map((geometry) => ({ geometry })) },
       background: { outlines: this.outlines },
       redraw: () => this.draw(),
+      leave,
     });
     this.draw();
   }
@@ -55,7 +66,7 @@ class Page {
   showRows(id, sign) {
     const layer = this.section?.layers?.find((one) => one.id === id);
     if (!layer) return;
-    if (layer !== this.layer) this.choose(this.section, layer);
+    if (layer !== this.layer) this.choose(this.section, id);
     this.differences?.select('', sign);
     this.draw();
     document.querySelector('.review-map')?.scrollIntoView();
@@ -76,14 +87,14 @@ class Page {
 
   /** @param {Section} shown */
   body(shown) {
-    const { plan, layers = [] } = shown;
+    const { plan } = shown;
     const lines = changesOf({ plan });
     const isComplete = !this.data.errors && !this.data.notices;
     return review({
       reasons: riskReasons(plan, (id, sign) => this.showRows(id, sign)),
       map: this.layer && h('section.section', { 'aria-label': 'Map' },
-        chooser(this.data.noun, layers.map((one) => one.id), this.layer.id, (at) => this.choose(shown, layers[at])),
-        notice(this.layer.notes), this.differences?.draw()),
+        layerList(entriesOf(shown), { label: `${this.data.noun}s`, current: this.layer.id, choose: (id) => this.choose(shown, id) }),
+        notice(this.layer.notes), this.differences?.draw(), this.steps?.draw()),
       summary: section('Changes', lines.length > 0 ? changeList(lines) : isComplete && h('p.empty', 'Nothing changes.'),
         notice(shown.notes), warningsOf([{ plan }])),
     });
@@ -91,12 +102,17 @@ class Page {
 }
 
 /**
- * Returns the layer to look at first: that of the most serious reason.
+ * Lists the layers by their most serious reason. Of the others, those with a map come first.
  * @param {Section} [shown]
  */
-function firstLayer(shown) {
-  const drawn = shown?.layers?.filter((layer) => layer.changes?.features.length) ?? [];
-  return drawn.find((layer) => layer.id === shown?.plan.reasons?.[0]?.subject) ?? drawn[0] ?? shown?.layers?.[0];
+function entriesOf(shown) {
+  const reasons = shown?.plan.reasons ?? [];
+  const entries = (shown?.layers ?? []).map(({ id, changes }) => {
+    const at = reasons.findIndex(({ subject }) => subject === id);
+    const unranked = changes?.features.length ? reasons.length : reasons.length + 1;
+    return { id, risk: reasons[at]?.risk, rank: at < 0 ? unranked : at };
+  });
+  return entries.sort((a, b) => a.rank - b.rank);
 }
 
 /**

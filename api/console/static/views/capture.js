@@ -9,6 +9,7 @@ import { action, facts, failed, loaded, section, stamp, when } from '../parts.js
 import { count, riskOf } from '../text.js';
 import { captureBadge, capturePath, captureState, captureTitle, revisionOf, stillServed } from './captures.js';
 import { confirmApproval } from './confirmation.js';
+import { decisionBar } from './decision.js';
 import { copyComment, remarked, remarks } from './deployment.js';
 import { Maps } from './maps.js';
 import { changesOf, line, warningsOf } from './plan.js';
@@ -123,8 +124,7 @@ function decision(capture, plan) {
     approvals.length > 0 && h('p.soft', { 'data-key': 'approvals' }, `Approved by ${approvals.join(', ')}.`),
     capture.message && !problems.length && h('p.soft', { 'data-key': 'message' }, `${awaiting && !capture.rollbackTo ? 'Note' : 'Reason'}: ${capture.message}`),
     problems.length > 0 && h('div.notice.tone-bad', { 'data-key': 'problems' }, problems.map((problem) => h('p', problem))),
-    awaiting && buttons.length > 0 && remarks(),
-    buttons.length > 0 && h('div.buttons', { 'data-key': 'buttons' }, buttons));
+    buttons.length > 0 && (awaiting ? decisionBar(capture.risk, remarks(), buttons) : h('div.buttons', { 'data-key': 'buttons' }, buttons)));
 }
 
 /**

@@ -5,6 +5,7 @@ import { call } from '../api.js';
 import { live, may, stands } from '../live.js';
 import { ask, commit, change, failed, learn, loaded, riskBadge, section, stateBadge, title } from '../parts.js';
 import { confirmApproval } from './confirmation.js';
+import { decisionBar } from './decision.js';
 import { approved, copyComment, rejection, remarked, remarks, seen } from './deployment.js';
 import { planKey } from './gate.js';
 import { Maps } from './maps.js';
@@ -63,9 +64,9 @@ export function page([id], redraw) {
         h('section.gates', { 'data-key': 'gates', class: waiting.length ? 'tone-wait' : 'tone-good', 'aria-label': 'Progress' },
           h('p.gate-title', { role: 'status' }, waiting.length ? `Awaiting approval in ${count(waiting.length, 'environment')}.` : 'No deployment of this commit is awaiting approval.'),
           h('ul.states', all.map((d) => h('li', { 'data-key': d.id }, tick(d), ' ', h('a', { href: `/ui/deployments/${encodeURIComponent(d.id)}` }, d.environment), ' ', stateBadge(d), ' ', riskBadge(riskOf(d.risk)), results?.get(d.id) && h('small', ` ${results.get(d.id)}`)))),
-          mine.length > 0 && plans.value && [remarks(), h('div.buttons', { 'data-key': 'buttons' },
+          mine.length > 0 && plans.value && decisionBar(planned.find((d) => chosen.some(({ id }) => id === d.id))?.risk, remarks(), [
             h('button', { class: !chosen.some((d) => isSerious(d.risk)) && 'primary', type: 'button', disabled, onclick: (event) => approveAll(event.currentTarget, chosen) }, `Approve in ${count(chosen.length, 'environment')}`),
-            h('button', { type: 'button', disabled, onclick: (event) => rejectAll(event.currentTarget, chosen) }, 'Reject'))]),
+            h('button', { type: 'button', disabled, onclick: (event) => rejectAll(event.currentTarget, chosen) }, 'Reject')])),
       ];
     },
   };

@@ -7,6 +7,7 @@ import { begins, cancel, earlier, entry, scheduled, stopped } from '../scheduled
 import { found, gated, given, needsCommit } from '../standing.js';
 import { told } from './audit.js';
 import { confirmApproval } from './confirmation.js';
+import { decisionBar } from './decision.js';
 import { rollBack } from './environment.js';
 import { beforeApproval, planKey } from './gate.js';
 import { Maps } from './maps.js';
@@ -212,7 +213,8 @@ function buttons(d, asked, plan, undo) {
     // This button stands apart, so that it never appears where another one was just pressed. Approvers have Reject, which does the same.
     ['AwaitingApproval', 'Pending', 'Applying'].includes(state) && !approve && cancel(d, { kind: 'apart' }),
   ].filter(Boolean);
-  return [approve && remarks(), all.length > 0 && h('div.buttons', { 'data-key': 'buttons' }, all)];
+  if (approve) return decisionBar(gated(d) ? undefined : shown.risk, remarks(), all); // a rollback has another risk than the plan on this page
+  return all.length > 0 && h('div.buttons', { 'data-key': 'buttons' }, all);
 }
 
 function problems(d) {

@@ -7,6 +7,7 @@ import { h } from '../dom.js';
 import { written } from '../map.js';
 import { number } from '../text.js';
 import { movedText } from './features.js';
+import { Steps } from './steps.js';
 
 /**
  * @typedef {import('../changemap.js').Difference} Difference
@@ -32,6 +33,7 @@ import { movedText } from './features.js';
  * @property {{ baseMap?: object, streets?: string, outlines?: object }} [background] as HonuaMap takes them
  * @property {() => void} redraw
  * @property {(reason: string) => void} [incomparable]
+ * @property {import('./steps.js').Step} [leave] opens the previous or the next layer, if there are others
  */
 
 /** @type {Kind[]} */
@@ -54,8 +56,8 @@ export class Differences {
     this.column = '';
     this.code = '';
     this.rows = innerWidth > 640 ? 100 : 10; // on a telephone, they are on the way to the files
-    this.listening = new AbortController();
-    addEventListener('keydown', (event) => this.pressed(event), { signal: this.listening.signal });
+    this.loading = true;
+    this.stepper = new Steps((by) => this.step(by));
   }
 
   /** open makes the map, once its place is on the page, and again if that place was replaced. */
@@ -77,7 +79,7 @@ export class Differences {
   }
 
   close() {
-    this.listening.abort();
+    this.stepper.close();
     this.map?.destroy();
   }
 
@@ -88,12 +90,14 @@ export class Differences {
   heard(page) {
     if (this.current && this.map?.chosen) return;
     this.current = null;
+    this.loading = false;
     this.page = page;
     this.options.redraw();
   }
 
   /** @param {Error & { status: number }} error one from 500 on may pass */
   failed(error) {
+    this.loading = false;
     if (error.status < 500 || error.status === 501) this.options.incomparable?.(error.message);
     else this.page = { features: [], ...this.page, note: error.message };
     this.options.redraw();
@@ -101,19 +105,17 @@ export class Differences {
 
   shown() { return (this.page?.features || []).filter((f) => !this.hidden.has(f.change)); }
 
-  /** @param {KeyboardEvent} event */
-  pressed(event) {
-    const typing = event.target instanceof Element && event.target.closest('input:not([type=checkbox]), textarea, select, dialog');
-    if (typing || event.ctrlKey || event.metaKey || event.altKey) return;
-    if (event.key === 'n') this.step(1);
-    if (event.key === 'p') this.step(-1);
-  }
-
   /** @param {number} by */
   step(by) {
     const shown = this.shown();
-    if (!shown.length) return;
     const at = shown.findIndex((f) => f === this.current);
+    const atEnd = at + by < 0 || at + by >= shown.length;
+    if (this.loading) return; // a quick second press must not skip a layer
+    if (atEnd && this.options.leave) {
+      this.options.leave(by);
+      return;
+    }
+    if (!shown.length) return;
     const next = ((at < 0 && by < 0 ? 0 : at) + by + shown.length) % shown.length;
     this.rows = Math.max(this.rows, next + 1);
     this.go(shown[next]);
@@ -155,6 +157,7 @@ export class Differences {
     this.code = code;
     this.current = null;
     this.hidden.clear();
+    this.loading = true;
     this.page = { ...this.page, features: [], note: 'Comparing the features …' };
   }
 
@@ -175,7 +178,7 @@ export class Differences {
       page?.part && h('p.soft', { 'data-key': 'part' }, page.part),
       h('div.steps', { 'data-key': 'steps' }, this.steps(shown), !this.code && this.columns()),
       shown.length > 0 && h('div.scroll.tall', h('table.changed',
-        h('thead', h('tr', ['Change', page?.nameColumn || 'Feature', 'Before and after'].map((name) => h('th', { scope: 'col' }, name)))),
+        h('thead', h('tr', ['Change', page?.nameColumn || 'Feature', shown.some((f) => f.before) ? 'Before and after' : 'Values'].map((name) => h('th', { scope: 'col' }, name)))),
         h('tbody', shown.slice(0, this.rows).map((f) => this.row(f, shown[0]))))),
       shown.length > this.rows && h('div.buttons', h('button', { type: 'button', onclick: more }, `Show more of ${number(shown.length)}`)));
   }
@@ -223,9 +226,10 @@ export class Differences {
   /** @param {Difference[]} shown */
   steps(shown) {
     const at = shown.findIndex((f) => f === this.current);
-    /** @type {(text: string, key: string, by: number) => Element} */
-    const button = (text, key, by) => h('button', { type: 'button', title: `Key: ${key}`, 'aria-keyshortcuts': key, onclick: () => this.step(by) }, text);
-    return shown.length > 0 && [button('Previous', 'p', -1), button('Next', 'n', 1), h('span.soft', { role: 'status' }, at >= 0 && `${number(at + 1)} of ${number(shown.length)}`)];
+    const { leave } = this.options;
+    const isLast = leave && at === shown.length - 1;
+    const position = at >= 0 && `${number(at + 1)} of ${number(shown.length)}${isLast ? ', then the next layer' : ''}`;
+    return (shown.length > 0 || Boolean(leave)) && [this.stepper.buttons(), h('span.soft', { role: 'status' }, position)];
   }
 
   columns() {
@@ -261,6 +265,7 @@ export class Differences {
       h('td', h('button.quiet', { type: 'button', title: 'Show it on the map', tabindex: f === (this.current ?? first) ? '0' : '-1' }, name), f.row && h('small.soft', ` ${f.row}`)),
       h('td', f.change === 'moved' && h('span', movement(f), names.length > 0 && '; '),
         f.row && !names.length && f.change !== 'moved' && values(f),
+        !f.row && !f.before && someValues(f, this.page?.nameColumn),
         names.slice(0, VALUES).map((column, i) => [
           i ? '; ' : '', h('span.soft', column), ' ', h('del', written(f.before?.properties?.[column])), ' → ', h('ins', written(f.properties?.[column])),
         ]),
@@ -299,6 +304,17 @@ function sign(kind, text) { return h('span.badge.sign', { class: `tone-${tones[k
 function values({ properties, geometry }) {
   const all = Object.entries(properties ?? {}).map(([column, value], i) => [i ? '; ' : '', h('span.soft', column), ' ', written(value)]);
   return [!geometry && 'no geometry; ', all];
+}
+
+/**
+ * someValues describes a feature that is added or removed. Its card on the map has the other values.
+ * @param {Difference} f
+ * @param {string} [nameColumn]
+ */
+function someValues(f, nameColumn) {
+  const filled = Object.entries(f.properties ?? {}).filter(([column, value]) => column !== nameColumn && (value ?? '') !== '');
+  const properties = Object.fromEntries(filled.slice(0, VALUES));
+  return [values({ ...f, properties }), filled.length > VALUES && ` and ${filled.length - VALUES} more`];
 }
 
 /** @param {Difference} f */

@@ -9,7 +9,9 @@ import { action, filters, loaded, section } from '../parts.js';
 import { publishedColumns } from './columns.js';
 import { Differences } from './differences.js';
 import { rows } from './layer.js';
+import { changedLayers, layerList, neighbour } from './layerlist.js';
 import { changesOf } from './plan.js';
+import { Steps, continueInLayer } from './steps.js';
 import { count, number, stateOf } from '../text.js';
 
 const waitingStates = ['Pending', 'AwaitingApproval'];
@@ -45,10 +47,9 @@ export class Maps {
     this.held = held;
     if (held) [...this.open, this.changes?.map].forEach((map) => map?.hold());
     else Object.assign(this, { id: d.id, against: base, version: `${d.id} ${base} ${answer?.replaces?.digest} ${this.opened}` });
-    // Layers whose features change come first, because only these have something to show.
-    const changed = [...new Set(lines.toSorted((a, b) => Boolean(b.data) - Boolean(a.data)).filter((c) => c.what !== 'Removed').flatMap((c) => (c.kind === 'Layer' ? [c.id] : c.values.flatMap((v) => v.layers || []))))];
+    const changed = changedLayers(lines, answer?.plan?.reasons);
     const removed = lines.filter((c) => c.kind === 'Layer' && c.what === 'Removed').map((c) => ({ id: c.id, title: c.id, now: true, gone: true }));
-    const query = new URLSearchParams([['against', this.against], ...changed.slice(0, 50).map((id) => ['first', id])]);
+    const query = new URLSearchParams([['against', this.against], ...changed.filter(({ id }) => !removed.some((l) => l.id === id)).slice(0, 50).map(({ id }) => ['first', id])]);
     const preview = !held ? this.read(this.version, () => get(`/ui/preview/${d.id}?${query}`), this.redraw) : this.last;
     this.last = preview;
     if (preview.error || preview.loading) this.close();
@@ -56,15 +57,15 @@ export class Maps {
     if (preview.loading) return h('div.map-none', 'Building the preview …');
     const { total, withheld } = preview.value;
     const layers = [...removed, ...preview.value.layers];
-    const chosen = layers.find((l) => l.id === this.chosen) || layers.find((l) => !l.gone) || layers[0];
+    this.entries = entriesOf(layers, changed);
+    const chosen = layers.find((l) => l.id === this.chosen) || layers.find((l) => l.id === this.entries[0].id);
     if (chosen && !held) this.choose(d, chosen, preview.value.layers);
-    const mark = (l) => (l.gone ? ' (removed)' : !l.now ? ' (new)' : changed.includes(l.id) ? ' (changed)' : '');
     return h('section.section', { 'data-key': 'Map', 'aria-label': 'Map' },
-      layers.length > 1 && h('label', { 'data-key': 'choose' }, 'Layer ', h('select', { disabled: Boolean(held), onchange: (event) => { this.chosen = event.target.value; this.filter.set('layer', this.chosen); this.redraw(); } },
-        layers.map((l) => h('option', { value: l.id, selected: l === chosen }, (l.title || l.id) + mark(l))))),
+      layerList(this.entries, { label: 'Layers', current: chosen?.id, disabled: Boolean(held), choose: (id) => this.openLayer(id) }),
       total > preview.value.layers.length && h('p.soft', `The changed layers and some others, of ${count(total, 'layer')}.`),
       chosen && this.differences(chosen),
       chosen && this.sides(chosen, waiting && !against),
+      !held && this.steps?.draw(),
       chosen && !chosen.gone && this.tables(d, chosen),
       !layers.length && !(withheld || []).length && h('p.empty', 'This deployment has no layers.'),
       (withheld || []).map((w) => this.closed(d, w, waiting)));
@@ -72,10 +73,19 @@ export class Maps {
 
   // showRows narrows the differences to the rows of a layer that raise a sign, and scrolls to them.
   showRows(layer, sign) {
-    this.chosen = layer;
     this.wantedSign = sign;
-    this.filter.set('layer', layer);
+    this.openLayer(layer);
+  }
+
+  openLayer(id) {
+    this.chosen = id;
+    this.filter.set('layer', id);
     this.redraw();
+  }
+
+  // leaving returns the step from a layer into its neighbours, if it has any.
+  leaving({ id }) {
+    return neighbour(this.entries, id, 1) && ((by) => this.held || continueInLayer(() => this.openLayer(neighbour(this.entries, id, by).id)));
   }
 
   // compared reports whether a layer can have differences: it is served now, and goes on being served. Tables are read only if
@@ -155,10 +165,12 @@ export class Maps {
       this.shown = key;
       const base = `/ui/preview/${d.id}`;
       const changes = `${base}/changes/${encodeURIComponent(chosen.id)}?${new URLSearchParams({ against: this.against, edited: 'true' })}`;
+      const leave = this.leaving(chosen);
+      this.steps = leave && !this.compared(chosen) ? new Steps(leave) : null;
       this.changes = !this.compared(chosen) ? null : new Differences({
         layer: collection(base, chosen), others: layers.filter((l) => l !== chosen).slice(0, CONTEXT).map((l) => collection(base, l)),
         key: changes, changes: (selection, signal) => readChanges(`${changes}&${new URLSearchParams(selection)}`, signal),
-        background: background(), redraw: this.redraw, incomparable: (reason) => this.incomparable.set(chosen.id, reason),
+        background: background(), redraw: this.redraw, leave, incomparable: (reason) => this.incomparable.set(chosen.id, reason),
       });
     }
     if (this.wantedSign && chosen.id === this.chosen) {
@@ -195,9 +207,18 @@ export class Maps {
     this.open = [];
     this.made = new Set();
     this.changes?.close();
-    this.shown = this.changes = null;
+    this.steps?.close();
+    this.shown = this.changes = this.steps = null;
     this.beside = false;
   }
+}
+
+// entriesOf lists the layers of a preview: the changed ones in their order, and then the others.
+function entriesOf(layers, changed) {
+  const byId = new Map(layers.map((l) => [l.id, { id: l.id, title: l.title, note: l.gone ? 'removed' : !l.now && 'new', unchanged: l.now && !l.gone }]));
+  const first = changed.filter(({ id }) => byId.has(id)).map((entry) => ({ ...byId.get(entry.id), ...entry, unchanged: false }));
+  changed.forEach(({ id }) => byId.delete(id));
+  return [...first, ...byId.values()];
 }
 
 async function readChanges(url, signal) {
