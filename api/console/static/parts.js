@@ -5,11 +5,11 @@ import { Refused, change as send } from './api.js';
 import { badge, riskBadge } from './badges.js';
 import { ask } from './dialog.js';
 import { live, may, stands } from './live.js';
-import { ago, healthOf, moment, number, short, stateOf, word } from './text.js';
+import { ago, healthOf, moment, number, short, shownStateOf, stateOf, word } from './text.js';
 
 export { ask, badge, riskBadge };
 
-export const stateBadge = (d) => badge(stateOf(d));
+export const stateBadge = (d) => badge(shownStateOf(d));
 export const healthBadge = (x) => badge(healthOf(x));
 
 export const when = (time) => time && h('time.when', { datetime: time, title: `${moment(time)}\n${new Date(time).toISOString()}` }, ago(time));

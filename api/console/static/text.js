@@ -8,6 +8,8 @@ export function word(value, prefix) {
 }
 
 export const stateOf = (d) => word(d?.state, 'DEPLOYMENT_STATE');
+// shownStateOf tells a person's decision from a failure. The API has the state Failed for both.
+export const shownStateOf = (d) => stateOf(d) === 'Failed' && { rejected: 'Rejected', cancelled: 'Cancelled' }[d.reasonCode] || stateOf(d);
 export const phaseOf = (d) => word(d?.phase, 'DEPLOYMENT_PHASE');
 export const healthOf = (x) => word(x?.health, 'HEALTH') || 'Unknown';
 export const riskOf = (value) => word(value, 'RISK_LEVEL');

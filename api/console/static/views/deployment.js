@@ -15,7 +15,7 @@ import { nextDecision } from './overview.js';
 import { warningsOf, whatChanges } from './plan.js';
 import { confirmRollback, rollbackKnown } from './rollback.js';
 import { isSerious, riskReasons, seriousReasons } from './verdict.js';
-import { by, duration, phaseOf, riskOf, short, stateOf } from '../text.js';
+import { by, duration, phaseOf, riskOf, short, shownStateOf, stateOf } from '../text.js';
 
 // Why an approval is needed, by the code of the record.
 const reasons = {
@@ -97,7 +97,7 @@ function details(d) {
   const begun = d.stateHistory?.findLast((t) => t.to === 'DEPLOYMENT_STATE_APPLYING' && t.from !== t.to)?.at;
   const completed = d.stateHistory?.findLast((t) => t.to === 'DEPLOYMENT_STATE_COMPLETED' && t.from !== t.to)?.at;
   return section('Details', facts([
-    ['State', h('code', stateOf(d))], ['Commit', commit(d.commit)], ['Tag', d.tag], ['Started', begun && stamp(begun)], ['Deployed in', completed && begun <= completed && duration(begun, completed)],
+    ['State in the API', h('code', stateOf(d))], ['Commit', commit(d.commit)], ['Tag', d.tag], ['Started', begun && stamp(begun)], ['Deployed in', completed && begun <= completed && duration(begun, completed)],
     ['Served for', completed && last('ROLLED_BACK') > completed && duration(completed, last('ROLLED_BACK'))],
     ['Found by', by(d.initiatedBy)], ['Id', h('code', d.id)], ['Superseded by', d.supersededBy && link(d.supersededBy)], ['Rolled back to', d.rolledBackTo && link(d.rolledBackTo)],
   ]));
@@ -108,12 +108,14 @@ const tones = { AwaitingApproval: 'wait', Pending: 'wait', Applying: 'busy', Com
 // sentence describes the state of a deployment.
 function sentence(d) {
   if (gated(d)) return `The rollback of this deployment waits for approval: ${given(d)} given.`;
-  switch (stateOf(d)) {
+  switch (shownStateOf(d)) {
     case 'Completed': {
       const active = live.environments.get(d.environment)?.activeDeploymentId === d.id;
       return active ? `This is what ${d.environment} serves.` : 'This was served, and another deployment took its place.';
     }
     case 'Failed': return 'This deployment failed. Nothing of it is served.';
+    case 'Rejected': return 'This deployment was rejected. Nothing of it is served.';
+    case 'Cancelled': return 'This deployment was cancelled. Nothing of it is served.';
     case 'RolledBack': return 'This was served, and was rolled back.';
     case 'Superseded': return 'A newer deployment superseded this one before it started.';
     default: return `This deployment ${waits(d)}.`;
@@ -125,7 +127,7 @@ function progress(d, plan, undo) {
   const approvals = d.approvals || [];
   const asked = stateOf(d) === 'AwaitingApproval' || gated(d);
   const why = asked ? d.approvalReasons || [] : [];
-  return h('section.gates', { 'data-key': 'progress', class: `tone-${tones[stateOf(d)] || 'none'}`, 'aria-label': 'Progress', tabindex: '-1' },
+  return h('section.gates', { 'data-key': 'progress', class: `tone-${tones[shownStateOf(d)] || 'none'}`, 'aria-label': 'Progress', tabindex: '-1' },
     h('p.gate-title', { role: 'status' }, sentence(d)),
     why.length > 0 && h('p.soft', { 'data-key': 'reasons' }, why.filter((reason) => reason !== 'risk' || !why.includes('requires_approval')).map((reason) => reasons[reason] || reason).join(' '),
       stateOf(d) === 'AwaitingApproval' && d.approvalExpiresAt && [' Without it, the deployment fails ', when(d.approvalExpiresAt), '.']),
@@ -220,7 +222,7 @@ function buttons(d, asked, plan, undo) {
 function problems(d) {
   const list = perNode(d.problems || []);
   const covered = (d.problems || []).includes(d.errorMessage);
-  if (stateOf(d) === 'RolledBack' && d.errorMessage && !list.length) return h('p', { 'data-key': 'problems' }, `Reason: ${d.errorMessage}`);
+  if (['RolledBack', 'Rejected', 'Cancelled'].includes(shownStateOf(d)) && d.errorMessage && !list.length) return h('p', { 'data-key': 'problems' }, `Reason: ${d.errorMessage}`);
   return [
     (d.errorMessage || list.length > 0) && h('div.notice.tone-bad', { 'data-key': 'problems' }, !covered && h('p', cause(d.errorMessage)), list.length === 1 ? h('p', cause(list[0])) : list.length > 0 && h('ul', list.map((p) => h('li', cause(p)))),
       needsCommit(d) && h('p', 'A new commit has to correct it.')),

@@ -3,7 +3,7 @@ import { call } from '../api.js';
 import { live } from '../live.js';
 import { again, badge, choice, commit, deploymentLink, failed, filters, productionFirst, riskBadge, search, stateBadge, table, when } from '../parts.js';
 import { found, gated } from '../standing.js';
-import { inWords, riskOf, stateOf } from '../text.js';
+import { inWords, riskOf, shownStateOf, stateOf } from '../text.js';
 
 const isLive = (d) => live.environments.get(d.environment)?.activeDeploymentId === d.id;
 
@@ -59,14 +59,14 @@ export function pager(service, method, request, field, redraw, wanted = () => tr
   return state;
 }
 
-const states = ['AwaitingApproval', 'Pending', 'Applying', 'Completed', 'Failed', 'RolledBack', 'Superseded'];
+const states = ['AwaitingApproval', 'Pending', 'Applying', 'Completed', 'Rejected', 'Cancelled', 'Failed', 'RolledBack', 'Superseded'];
 
 export function page(_, redraw) {
   const filter = filters(['environment', 'state', 'find']);
   const wanted = (row) => {
     const d = live.deployments.get(row.id) || row;
     const { environment, state, find } = filter.values;
-    return (!environment || d.environment === environment) && (!state || stateOf(d) === state)
+    return (!environment || d.environment === environment) && (!state || shownStateOf(d) === state)
       && (!find || [d.message, d.commit, d.author, d.id].join('\n').toLowerCase().includes(find.toLowerCase()));
   };
   const list = pager('DeploymentService', 'ListDeployments', {}, 'deployments', redraw, wanted);

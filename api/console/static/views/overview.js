@@ -8,7 +8,7 @@ import { attentionEntries, attentionItem, describe } from './attention.js';
 import { awaitingCaptures, captureItem } from './captures.js';
 import { pipelines } from './pipeline.js';
 import { summary } from './plan.js';
-import { count, healthOf, number, riskOf, short, stateOf } from '../text.js';
+import { count, healthOf, number, riskOf, short, shownStateOf, stateOf } from '../text.js';
 
 const shownAtFirst = 60;
 const mostItems = 8; // things that need attention and are shown at once
@@ -57,7 +57,7 @@ export const broken = (e) => ['Unhealthy', 'Degraded'].includes(healthOf(e));
 function urgency(e, waiting) {
   const states = waiting.map(stateOf);
   if (broken(e)) return 4;
-  if (stateOf(e.currentDeployment) === 'Failed') return 3;
+  if (shownStateOf(e.currentDeployment) === 'Failed') return 3;
   if (states.includes('AwaitingApproval') || awaitingCaptures([e]).length) return 2;
   return states.length || e.pause ? 1 : 0;
 }
