@@ -14,6 +14,7 @@ import { readTileset } from './version.js';
 const TILE = 256;
 const LIMIT = 2000; // greatest number of features that are read one by one
 const MANY = 100; // number of features from which on each is drawn as a small point
+const CONTROLS = 56; // pixels at the right edge in which buttons would cover a feature
 const LAND = 8.5; // greatest zoom at which the outline of land is exact enough
 const KEYS = { ArrowLeft: [-80, 0], ArrowRight: [80, 0], ArrowUp: [0, -80], ArrowDown: [0, 80] };
 
@@ -312,7 +313,7 @@ export class HonuaMap {
     const [west, south, east, north] = this.layers.some((layer) => layer.changes) ? box : withoutPoles(box);
     const [a, b] = [project([west, north]), project([east < west ? east + 360 : east, south])];
     this.center = [(a[0] + b[0]) / 2, (a[1] + b[1]) / 2];
-    const room = 0.86;
+    const room = Math.max(0.5, Math.min(0.86, 1 - 2 * CONTROLS / this.width));
     const foot = Math.max(24, this.foot.offsetHeight); // it has two lines on a narrow map
     const fitting = Math.min(this.width * room / Math.max(b[0] - a[0], 1e-7), (this.height - 46 - foot) / Math.max(b[1] - a[1], 1e-7)); // notes are above and below
     this.zoom = clamp(Math.log2(fitting / TILE), 0, closest);
@@ -780,7 +781,7 @@ const middle = (ring) => ring[Math.floor(ring.length / 2)];
 
 // How the differences of a layer look. The sign tells them apart without colours.
 export const lines = { added: '--good', removed: '--bad', moved: '--busy', changed: '--wait' };
-const fills = { added: '--good-ground', removed: '--bad-ground', moved: '--busy-ground', changed: '--wait-ground' };
+const fills = { added: '--map-added', removed: '--map-removed', moved: '--map-moved', changed: '--map-changed' };
 const signs = { added: '+', removed: '−', moved: '→', changed: '≠' };
 
 function sign(g, text, x, y, colour) {

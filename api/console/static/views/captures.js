@@ -50,7 +50,7 @@ export const captureBadge = (capture) => (capture.live ? badge('Published', 'goo
 export const capturePath = (id) => `/ui/captures/${encodeURIComponent(id)}`;
 
 /** @param {Capture} capture */
-export const captureTitle = (capture) => `${capture.rollbackTo ? 'Rollback' : 'New rows'} of ${capture.table}`;
+export const captureTitle = (capture) => `${capture.rollbackTo ? 'Rollback' : 'Capture'} of ${capture.table}`;
 
 /** @param {Capture} capture */
 export const stillServed = ({ removedFeatures }) => Number(removedFeatures) > 0 && `${count(removedFeatures, 'deleted row is', 'deleted rows are')} still served.`;

@@ -6,7 +6,7 @@ import { live, may } from '../live.js';
 import { action, badge, commit, deploymentLink, facts, failed, healthBadge, paused, riskBadge, section, stateBadge, table, title, waits, when } from '../parts.js';
 import { entry, scheduled, stopped } from '../scheduled.js';
 import { final, ofNewest, onItsWay, outageNotice, standing, whyHeld } from '../standing.js';
-import { count, moment, number, riskOf, short, span, word } from '../text.js';
+import { count, moment, number, riskOf, short, span, stateOf, word } from '../text.js';
 import { awaitingCaptures, capturedTables, capturesNotice } from './captures.js';
 import { approvers, deploymentTable, pager } from './deployments.js';
 import { catalog, layerLink } from './layers.js';
@@ -43,7 +43,7 @@ export function page([name], redraw) {
         open.some(stopped) && section('Stopped at the gate', open.filter(stopped).map(entry)),
         open.length > 1 && !open.every(scheduled) && section('On its way', open.filter((d) => !scheduled(d)).map((d) => h('div.next', { 'data-key': d.id }, stateBadge(d), h('p', deploymentLink(d)), h('p.soft', waits(d))))),
         section('Served', served.draw(e, known), history.button()),
-        section('Deployments', deploymentTable(deployments.rows, 'There is none yet.'), deployments.button()),
+        section('Not served', deploymentTable(deployments.rows.filter((d) => !wasServed(known.get(d.id))), 'All recent deployments were served.'), deployments.button()),
         tables(e),
         section('Layers', layers.total ? h('details.diff', { open: layers.total <= 12 }, h('summary', `${count(layers.total, 'layer')} ${layers.total === 1 ? 'is' : 'are'} served`),
           h('ul.links', layers.layers.map((l) => h('li', { 'data-key': l.id }, h('a', { href: layerLink(l) }, l.title || l.id)))), layers.button()) : h('p.soft', 'None is served.')),
@@ -59,6 +59,8 @@ export function page([name], redraw) {
     },
   };
 }
+
+const wasServed = (d) => ['Completed', 'RolledBack'].includes(stateOf(d));
 
 function notices(e) {
   const held = e.holds || [];
@@ -93,7 +95,7 @@ export function rollBack(e, activations, known, { label, name, kind, to }) {
   return targets.length > 0 && action({
     label, name, kind, title: `Roll back ${e.name}`, submit: 'Roll back', environment: e.name, service: 'DeploymentService', role: 'approver', reason: 'required', method: 'RollbackDeployment',
     fields: () => [{ name: 'to', label: 'To what was served', value: proposed, options: [...none, ...targets.map((a) => ({ value: a.deploymentId, label: what(a) }))] }],
-    confirm: `This undoes ${short(e.deployedCommit)} (${e.activeDeploymentId}).`,
+    confirm: `This undoes ${short(e.deployedCommit)} (${title(known.get(e.activeDeploymentId) || { id: e.activeDeploymentId })}).`,
     opened: (form) => showRollbackPlan(e.name, form),
     request: ({ reason, to: toId }) => ({ environment: e.name, expectedActiveId: e.activeDeploymentId, toId, reason }), done: 'The rollback has started.',
   });

@@ -3,7 +3,7 @@
 
 import { h } from '../dom.js';
 import { live } from '../live.js';
-import { badge, commit, when } from '../parts.js';
+import { badge, commit, title, when } from '../parts.js';
 import { durationText } from '../text.js';
 
 /** @typedef {{id: string, commit: string, waitingCode?: string, gate?: GateStatus}} Deployment */
@@ -148,6 +148,7 @@ function gateState(d, { waitingFor, waitingCode, trialSeconds, trialEndsAt }) {
   const explainedAbove = d.waitingCode === 'gate_closed'; // under Needs attention
   return h('div.gate-state', { 'data-key': d.id, class: `tone-${tone}` },
     h('p', commit(d.commit), badge(label, tone)),
+    h('span', title(d)),
     h('progress', { value: done.toFixed(3), 'aria-label': `Trial of ${d.commit.slice(0, 7)}` }),
     inTrial ? h('small', 'The trial ends ', when(trialEndsAt), '.') : waitingFor && !explainedAbove && h('small', `It ${waitingFor}.`));
 }

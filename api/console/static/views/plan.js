@@ -80,7 +80,7 @@ export function whatChanges(answer, { heading = 'Plan', active, reasons, map, ot
   const { plan, replaces, files = [] } = answer;
   const from = replaces?.commit || plan?.fromCommit;
   const noFiles = !files.length && lines.length > 0 && from && (!replaces || lines.every((c) => c.data)) && h('p.soft', lines.every((c) => c.data)
-    ? 'Only data change, and no other files.' : 'The files cannot be compared: one of the two versions is no longer retained.');
+    ? 'Only data files change.' : 'The files cannot be compared: one of the two versions is no longer retained.');
   return review({
     reasons, map, decision, files: files.length > 0 && section('Files', filesOf(files)),
     summary: section(heading,

@@ -64,7 +64,9 @@ export function expectedChangesHint(plan) {
       h('p', 'If such changes are normal, this configuration lets them pass the limits and signs.'),
       plan.suggestions.map(({ place, lines }) => [h('small', `In ${place}:`), h('pre', lines.join('\n'))]));
   }
-  return raisedSigns(plan).size > 0 && h('small', { 'data-key': 'expected' }, 'If a layer raises such a sign on purpose, list the code in its ', h('code', 'expectedChanges'), '.');
+  const codes = [...raisedSigns(plan)].map((code, i) => [i > 0 && ' or ', h('code', code)]);
+  return codes.length > 0 && h('small', { 'data-key': 'expected' },
+    'If such changes are normal for a layer, add ', codes, ' to its ', h('code', 'expectedChanges'), '.');
 }
 
 /**
