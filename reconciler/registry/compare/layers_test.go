@@ -13,6 +13,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/honua-io/honua-gitops/internal/geo"
+	"github.com/honua-io/honua-gitops/internal/geo/rawjson"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 	"github.com/honua-io/honua-gitops/reconciler/registry/geojson"
@@ -202,5 +203,19 @@ func TestFindSelectsTheRowsOfASign(t *testing.T) {
 		if err != nil || strings.Join(got, ", ") != want {
 			t.Errorf("%s: got %q, want %q: %v", code, got, want, err)
 		}
+	}
+}
+
+func TestFindPutsFlaggedFeaturesBeforeTheLargestChanges(t *testing.T) {
+	moves := map[int]float64{2: 0.0002, 3: 0.0004}
+	old := served(t, catalog.Layer{}, homes(20, nil))
+	next := served(t, catalog.Layer{}, edit(homes(20, func(n int, r *row) { r.y += moves[n] }), `home 5"`, `CafÃ©"`))
+	found, err := Find(t.Context(), old, next, Options{Limit: InFile})
+	var got []string
+	for _, d := range found.Features {
+		got = append(got, string(rawjson.Member(rawjson.Member(d.Feature, "properties"), "name")))
+	}
+	if want := []string{`"CafÃ©"`, `"home 3"`, `"home 2"`}; err != nil || !slices.Equal(got, want) {
+		t.Errorf("got %s, want %s: %v", got, want, err)
 	}
 }

@@ -147,11 +147,12 @@ func (r *Review) Features(o Options) iter.Seq[Difference] {
 // Largest returns up to limit of the features that the options select by their Edited and Column. Those that raise a sign
 // come first, and then the largest changes.
 func (r *Review) Largest(o Options, limit int) (features []Difference) {
-	_, flagged, _ := r.signExamples()
+	_, flagged, _ := signExamples(r.signs, r.result)
 	largest := ranking{limit: limit}
 	for d := range r.result.Differences() {
 		if o.selects(d) {
-			largest.add(&sampled{Difference: d, flagged: len(flagged[d.After]) > 0, placement: placement{size: sizeOf(d, r.old.shown(), r.next.shown())}})
+			at := placement{size: sizeOf(d, r.old.shown(), r.next.shown()), flagged: len(flagged[d.After]) > 0}
+			largest.add(&sampled{Difference: d, placement: at})
 		}
 	}
 	was, is := newFeatureWriters(r.old.shown(), r.next.shown(), r.result.Change.Columns)
@@ -178,7 +179,7 @@ func (r *Review) Sample() Differences {
 			rewritten = append(rewritten, d)
 		}
 	}
-	raising, codes, counts := r.signExamples()
+	raising, codes, counts := signExamples(r.signs, r.result)
 	found.Signs = counts
 	var edited []pairing.Difference
 	for _, one := range share(MaxDifferences, samples[Removed], samples[Moved], samples[Changed], samples[Added]) {
@@ -202,11 +203,11 @@ func (r *Review) Sample() Differences {
 }
 
 // signExamples returns the first features that raise each sign, their codes by new row, and the totals by code.
-func (r *Review) signExamples() (features []pairing.Difference, codes map[int][]string, counts map[string]int) {
+func signExamples(signs []pairing.Evidence, result *pairing.Result) (features []pairing.Difference, codes map[int][]string, counts map[string]int) {
 	counts = map[string]int{}
 	codes = map[int][]string{}
-	for _, sign := range r.signs {
-		for d := range affectedBy(sign.Code, r.signs, r.result) {
+	for _, sign := range signs {
+		for d := range affectedBy(sign.Code, signs, result) {
 			counts[sign.Code]++
 			if counts[sign.Code] <= maxExamples {
 				features = append(features, d)

@@ -27,14 +27,14 @@ type sample struct {
 type sampled struct {
 	pairing.Difference
 	placement
-	// flagged means that the feature raises a sign.
-	flagged bool
 }
 
 // placement is where a feature is on the map, and in the order of the changes.
 type placement struct {
 	spot mvt.Small
 	size float64
+	// flagged means that the feature raises a sign.
+	flagged bool
 }
 
 // bySize orders flagged features first, and then the largest changes.
@@ -103,7 +103,7 @@ func (r *ranking) add(one *sampled) (displaced *sampled) {
 func (s *sample) add(d pairing.Difference, at placement) {
 	s.count++
 	one := &sampled{Difference: d, placement: at}
-	if at.size >= 1 { // only moves differ much in size
+	if at.flagged || at.size >= 1 { // only moves differ much in size
 		s.largest.limit = maxLargest
 		one = s.largest.add(one)
 	}
