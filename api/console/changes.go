@@ -20,10 +20,11 @@ const changesWithin = 20 * time.Second
 // changes answers which features of a layer a deployment changes in a part of the map, as GeoJSON. The rules of the preview
 // say who may see it, and which data sources are open.
 func (h *Handler) changes(w http.ResponseWriter, r *http.Request) {
-	found := h.previewOf(w, r, r.PathValue("deployment"))
-	if found == nil {
+	v, ok := h.versionsOf(w, r)
+	if !ok {
 		return
 	}
+	defer v.release()
 	var box *geo.BBox
 	if text := r.URL.Query().Get("bbox"); text != "" {
 		var err error
@@ -33,38 +34,14 @@ func (h *Handler) changes(w http.ResponseWriter, r *http.Request) {
 			return
 		}
 	}
-	next, release, ok := found.Current("")
-	if !ok {
-		fail(w, http.StatusConflict, previewEnded)
-		return
-	}
-	defer release()
-	base, ok := h.baseOf(w, r, next.Environment())
-	if !ok {
-		return
-	}
-	defer base.release()
-	id := r.PathValue("layer")
-	for _, closed := range slices.Concat(found.withheld, base.withheld) {
-		if slices.Contains(closed.Layers, id) {
-			fail(w, http.StatusConflict, "The data source "+closed.DataSource+" is not open for this preview.")
-			return
-		}
-	}
-	before := base.layer(id)
-	after, _ := next.Layer(id)
-	if before == nil && after == nil {
-		fail(w, http.StatusNotFound, "There is no layer "+quoted(id)+".")
-		return
-	}
 	options := compare.Options{Box: box, Limit: compare.InIndex, Edited: r.URL.Query().Get("edited") == "true", Column: r.URL.Query().Get("column")}
 	options.Sign = r.URL.Query().Get("sign")
-	if needed := readingOf(before, after); needed != nil {
+	if needed := readingOf(v.before, v.after); needed != nil {
 		options.Limit = needed.Most
 	}
 	ctx, cancel := context.WithTimeout(r.Context(), changesWithin)
 	defer cancel()
-	differences, err := h.compare(ctx, before, after, options)
+	differences, err := h.compare(ctx, v.before, v.after, options)
 	switch {
 	case errors.Is(err, compare.ErrMany):
 		answer(w, http.StatusOK, collection{Type: "FeatureCollection", Features: []json.RawMessage{}, Note: "There are too many features here to compare: zoom in."})
@@ -72,7 +49,7 @@ func (h *Handler) changes(w http.ResponseWriter, r *http.Request) {
 	case ctx.Err() != nil:
 		fail(w, http.StatusServiceUnavailable, "The comparison takes too long: zoom in.")
 	case err != nil:
-		h.config.Logger.WarnContext(ctx, "the features of a layer cannot be compared", "layer", id, "error", err)
+		h.config.Logger.WarnContext(ctx, "the features of a layer cannot be compared", "layer", r.PathValue("layer"), "error", err)
 		fail(w, http.StatusServiceUnavailable, "The features cannot be read at the moment.")
 	default:
 		answer(w, http.StatusOK, collectionOf(differences))
@@ -88,45 +65,6 @@ func (h *Handler) compare(ctx context.Context, before, after *registry.Layer, op
 	case <-ctx.Done():
 		return compare.Differences{}, ctx.Err()
 	}
-}
-
-const previewEnded = "This preview has just expired: try again."
-
-// base is the version with which a preview is compared. Its catalog is nil if there is none.
-type base struct {
-	catalog  *registry.Catalog
-	withheld []registry.Withheld
-	release  func()
-}
-
-func (b base) layer(id string) (layer *registry.Layer) {
-	if b.catalog != nil {
-		layer, _ = b.catalog.Layer(id)
-	}
-	return layer
-}
-
-// baseOf returns the deployment that the parameter against names, by the rules of its own preview, or else what the
-// environment serves. If it fails, it has answered with the reason.
-func (h *Handler) baseOf(w http.ResponseWriter, r *http.Request, environment string) (b base, ok bool) {
-	id := r.URL.Query().Get("against")
-	if id == "" {
-		b.catalog, b.release, ok = h.config.Catalogs.Current(environment)
-		if !ok {
-			b = base{release: func() {}}
-		}
-		return b, true
-	}
-	other := h.previewOf(w, r, id)
-	if other == nil {
-		return b, false
-	}
-	b.withheld = other.withheld
-	b.catalog, b.release, ok = other.Current("")
-	if !ok {
-		fail(w, http.StatusConflict, previewEnded)
-	}
-	return b, ok
 }
 
 // reading is what a comparison reads from databases and other tables.

@@ -20,6 +20,7 @@ type Handler struct {
 	hosts     map[string]bool
 	previews  previewCache
 	comparing chan struct{} // see compare
+	scanning  chan struct{} // admits one scan of a layer's values at a time
 	statuses  statusCache
 }
 
@@ -28,7 +29,10 @@ func New(config Config) (*Handler, error) {
 	if err := config.Validate(); err != nil {
 		return nil, err
 	}
-	h := &Handler{comparing: make(chan struct{}, 1), config: config, policy: contentPolicy(cmp.Or(config.BaseMap.URL, config.StreetsURL)), hosts: map[string]bool{}}
+	h := &Handler{
+		config: config, policy: contentPolicy(cmp.Or(config.BaseMap.URL, config.StreetsURL)), hosts: map[string]bool{},
+		comparing: make(chan struct{}, 1), scanning: make(chan struct{}, 1),
+	}
 	for _, name := range config.Hosts {
 		h.hosts[strings.ToLower(name)] = true
 	}
@@ -46,6 +50,7 @@ func New(config Config) (*Handler, error) {
 	mux.HandleFunc("GET /ui/login/callback", h.endSignIn)
 	mux.HandleFunc("GET /ui/preview/{deployment}", h.describePreview)
 	mux.HandleFunc("GET /ui/preview/{deployment}/changes/{layer}", h.changes)
+	mux.HandleFunc("GET /ui/preview/{deployment}/columns/{layer}", h.columns)
 	mux.HandleFunc("GET /ui/preview/{deployment}/ogc", h.preview)
 	mux.HandleFunc("GET /ui/preview/{deployment}/ogc/", h.preview)
 	protection := http.NewCrossOriginProtection()

@@ -100,13 +100,15 @@ func (n *Node) previewCapture(ctx context.Context, state *fsm.State, c *fsm.Capt
 	if mismatch := table.Mismatch(c); mismatch != capture.NoMismatch {
 		return nil, fmt.Errorf("%w: capture %s %s", ErrNoPreview, c.ID, mismatch)
 	}
-	model := table.Model(c.Environment, capture.FileOf(c))
+	// As in a served catalog, the model names the table, so that the exposure of the two can be compared.
+	model := table.Live(c.Environment)
 	model.Settings = catalog.DefaultSettings() // they have the page sizes
-	if err := n.loadData(ctx, model, n.data.Fetch, nil); errors.Is(err, errDataMissing) {
+	bound := table.Model(c.Environment, capture.FileOf(c))
+	if err := n.loadData(ctx, bound, n.data.Fetch, nil); errors.Is(err, errDataMissing) {
 		return nil, fmt.Errorf("%w: %w", ErrNoPreview, err)
 	}
 	built, problems := n.config.Registry.Build(ctx, registry.BuildInput{
-		Environment: c.Environment, Digest: c.SHA256, ActivationLabel: "preview of " + c.ID, Model: model,
+		Environment: c.Environment, Digest: c.SHA256, ActivationLabel: "preview of " + c.ID, Model: model, Bound: bound,
 	})
 	if built == nil {
 		return nil, fmt.Errorf("%w: %s", ErrNoPreview, problems[0].Message)

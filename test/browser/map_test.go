@@ -124,9 +124,9 @@ func TestThreeFeaturesChange(t *testing.T) {
 	second := c.Repo.Commit("Look after the wells")
 	p.open(address(c.Nodes[0]) + "/ui/deployments/" + waiting(t, c))
 	p.shows("Features: 1 added, 1 removed, 1 changed")
-	p.shows("Only data change")
+	p.shows("Only data files change")
 	p.await("exactly what changes", `[...document.querySelectorAll('table.changed tbody tr')].map((row) => [...row.cells].map((cell) => cell.textContent).join(' ')).join('; ') ===
-		'removed Dry well ; added New well ; changed Old well population 60 → 90'`)
+		'removed Dry well population 5; added New well population 5; changed Old well population 60 → 90'`)
 	p.do(chromedp.KeyEvent("n"), chromedp.KeyEvent("n"), chromedp.KeyEvent("n"))
 	p.await("the third change, close up", `document.querySelector('tr[aria-current]')?.innerText.includes('Old well') && / m$/.test(document.querySelector('#map-changes .map-scale').textContent)`)
 	p.choose("Column", "population")

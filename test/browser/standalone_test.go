@@ -37,13 +37,15 @@ func TestDiffPageWorksFromDiskWithoutRequests(t *testing.T) {
 		p.open("file://" + file)
 		p.shows(markup + " a → </script>" + markup)
 		p.await("two features", "document.querySelector('#map-changes').dataset.features === '2'")
-		p.choose("File", "paths.csv")
+		p.press("paths.csv")
 		p.shows("Towpath")
 		p.press("line 3 of " + markup + ".csv")
 		p.await("the outlier alone", "document.querySelector('#map-changes').dataset.features === '1'")
-		p.await("its file", "document.querySelector('select').selectedIndex === 0")
+		p.await("its file", openLayer+".includes('.csv High risk')")
 		p.press("Next")
 		p.shows("Moved by")
+		p.press("Next")
+		p.shows("Towpath")
 		p.await("no image, request or overflow", `(() => {
 			const blocked = new ReportingObserver(() => {}, { types: ['csp-violation'], buffered: true });
 			blocked.observe();

@@ -38,6 +38,7 @@ func httpRoutes() map[string][]string {
 
 		"GET /ui/preview/{deployment}":                 {"GET /ui/preview/{deployment}"},
 		"GET /ui/preview/{deployment}/changes/{layer}": {"GET /ui/preview/{deployment}/changes/{layer}"},
+		"GET /ui/preview/{deployment}/columns/{layer}": {"GET /ui/preview/{deployment}/columns/{layer}?read=true"},
 		"GET /ui/preview/{deployment}/ogc":             {"GET /ui/preview/{deployment}/ogc"},
 		"GET /ui/preview/{deployment}/ogc/":            {"GET /ui/preview/{deployment}/ogc{ogc}"},
 	}

@@ -161,7 +161,8 @@ export class Differences {
     this.page = { ...this.page, features: [], note: 'Comparing the features …' };
   }
 
-  draw() {
+  /** @param {string} [unchanged] is shown if no feature differs */
+  draw(unchanged = 'No feature of this layer changes.') {
     const { page, options } = this;
     const shown = this.shown();
     const nothing = page && !page.features.length && !page.note && !Object.values(page.all || {}).some(Boolean);
@@ -172,7 +173,7 @@ export class Differences {
       options.redraw();
     };
     return h('div.differences', { 'data-key': `differences ${options.key}`, tabindex: '-1' },
-      h('div.legend', { role: 'group', 'aria-label': 'What the map shows' }, page ? this.legend(page) : h('span.soft', 'Comparing the features …')),
+      h('div.legend', { role: 'group', 'aria-label': 'What the map shows' }, page ? this.legend(page, unchanged) : h('span.soft', 'Comparing the features …')),
       h('div', { hidden: Boolean(nothing || unlocated) }, h('div.map.large', { id: 'map-changes', 'data-own': '', 'data-key': `map ${this.column} ${this.code}` })),
       shown.length > 0 && !unlocated && this.key(shown),
       page?.part && h('p.soft', { 'data-key': 'part' }, page.part),
@@ -183,8 +184,11 @@ export class Differences {
       shown.length > this.rows && h('div.buttons', h('button', { type: 'button', onclick: more }, `Show more of ${number(shown.length)}`)));
   }
 
-  /** @param {Page} page */
-  legend(page) {
+  /**
+   * @param {Page} page
+   * @param {string} unchanged
+   */
+  legend(page, unchanged) {
     /** @param {Kind} kind */
     const total = (kind) => page.all?.[kind] ?? page.features.filter((f) => f.change === kind).length;
     const present = kinds.filter((kind) => total(kind) > 0);
@@ -195,7 +199,7 @@ export class Differences {
         h('button', { type: 'button', onclick: () => this.narrow('') }, 'Show all changes'),
       ];
     }
-    if (page.note || !present.length) return h('span.soft', page.note || this.leftOut() || 'No feature of this layer changes.');
+    if (page.note || !present.length) return h('span.soft', page.note || this.leftOut() || unchanged);
     return present.map((kind) => h('label', { 'data-key': kind },
       h('input', { type: 'checkbox', checked: !this.hidden.has(kind), onchange: () => this.toggle(kind) }), sign(kind, this.label(kind, total(kind)))));
   }

@@ -6,7 +6,7 @@ import { fetchCurrent, getCurrent } from '../current.js';
 import { live, may } from '../live.js';
 import { HonuaMap } from '../map.js';
 import { action, filters, loaded, section } from '../parts.js';
-import { publishedColumns } from './columns.js';
+import { GainedColumns } from './columns.js';
 import { Differences } from './differences.js';
 import { rows } from './layer.js';
 import { changedLayers, layerList, neighbour } from './layerlist.js';
@@ -63,9 +63,7 @@ export class Maps {
     return h('section.section', { 'data-key': 'Map', 'aria-label': 'Map' },
       layerList(this.entries, { label: 'Layers', current: chosen?.id, disabled: Boolean(held), choose: (id) => this.openLayer(id) }),
       total > preview.value.layers.length && h('p.soft', `The changed layers and some others, of ${count(total, 'layer')}.`),
-      chosen && this.differences(chosen),
-      chosen && this.sides(chosen, waiting && !against),
-      !held && this.steps?.draw(),
+      chosen && this.evidence(chosen, waiting && !against),
       chosen && !chosen.gone && this.tables(d, chosen),
       !layers.length && !(withheld || []).length && h('p.empty', 'This deployment has no layers.'),
       (withheld || []).map((w) => this.closed(d, w, waiting)));
@@ -105,11 +103,17 @@ export class Maps {
       h('button', { type: 'button', onclick: begin }, 'Compare the data'));
   }
 
+  evidence(chosen, waiting) {
+    const sides = this.sides(chosen, waiting);
+    const map = [this.differences(chosen), !this.compared(chosen) && sides, !this.held && this.steps?.draw()];
+    return [this.gained ? this.gained.around(map, !chosen.now) : map, this.compared(chosen) && sides];
+  }
+
   // differences shows what changes in a layer, on one map and in a table.
   differences(chosen) {
     if (this.incomparable.has(chosen.id)) return h('p.soft', this.incomparable.get(chosen.id));
     if (!this.compared(chosen)) return chosen.now && !chosen.gone && this.request(chosen);
-    return this.changes?.draw();
+    return this.changes?.draw(this.gained?.isEmpty() ? undefined : 'No feature is added, removed, moved or edited.');
   }
 
   // sides shows the layer as it is and as it would be. Where there is a map of differences, it is closed at first.
@@ -128,14 +132,12 @@ export class Maps {
     const first = async (base) => (await getCurrent(`${base}/ogc/collections/${encodeURIComponent(chosen.id)}/items?f=json&limit=10`)).features;
     const read = !this.held ? this.readTables(`${chosen.id} ${this.version}`, async () => ({
       now: chosen.now ? await first(this.earlier(d)) : null, after: await first(`/ui/preview/${d.id}`),
-      id: chosen.id, schema: !chosen.now && await get(`${collection(`/ui/preview/${d.id}`, chosen).url}/schema?f=json`),
     }), this.redraw) : this.lastTables;
     this.lastTables = read;
-    const columns = read.value?.schema && read.value.id === chosen.id && publishedColumns(read.value.schema, read.value.after);
-    return [columns, h('details.diff', { 'data-key': 'features' }, h('summary', 'The first features as a table'),
+    return h('details.diff', { 'data-key': 'features' }, h('summary', 'The first features as a table'),
       h('div.tables', read.error ? h('p.notice.tone-bad', `The features cannot be read: ${read.error.message}`)
         : !read.value ? h('p.soft', 'Reading …')
-          : [read.value.now && [h('h3', this.against ? 'Before' : 'Now'), rows(read.value.now)], h('h3', 'After'), rows(read.value.after)]))];
+          : [read.value.now && [h('h3', this.against ? 'Before' : 'Now'), rows(read.value.now)], h('h3', 'After'), rows(read.value.after)]));
   }
 
   // closed names a data source that no active content uses yet. It is not opened at once, because the author of the
@@ -160,10 +162,15 @@ export class Maps {
   // choose replaces the maps if they are those of another layer or version.
   choose(d, chosen, layers) {
     const key = `${chosen.id} ${this.version} ${this.compared(chosen)}`;
+    const base = `/ui/preview/${d.id}`;
+    if (this.gainedOf !== `${chosen.id} ${this.version}`) { // values that were read stay when the features are compared
+      this.gained?.close();
+      this.gainedOf = `${chosen.id} ${this.version}`;
+      this.gained = chosen.gone ? null : new GainedColumns(`${base}/columns/${encodeURIComponent(chosen.id)}?${new URLSearchParams({ against: this.against })}`, this.redraw);
+    }
     if (this.shown !== key) {
-      this.close();
+      this.closeMaps();
       this.shown = key;
-      const base = `/ui/preview/${d.id}`;
       const changes = `${base}/changes/${encodeURIComponent(chosen.id)}?${new URLSearchParams({ against: this.against, edited: 'true' })}`;
       const leave = this.leaving(chosen);
       this.steps = leave && !this.compared(chosen) ? new Steps(leave) : null;
@@ -203,6 +210,12 @@ export class Maps {
   }
 
   close() {
+    this.closeMaps();
+    this.gained?.close();
+    this.gained = this.gainedOf = null;
+  }
+
+  closeMaps() {
     this.open.forEach((map) => map.destroy());
     this.open = [];
     this.made = new Set();

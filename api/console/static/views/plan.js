@@ -17,7 +17,9 @@ const weight = (c) => (c.breaking ? 0 : 10) + (c.what === 'Removed' ? 0 : c.what
 export function changesOf({ plan, values = [] }) {
   const lines = [['Removed', plan?.removed], ['Modified', plan?.modified], ['Added', plan?.added]]
     .flatMap(([what, list]) => (list || []).map((c) => ({ ...c, what, values: valuesOf(c, values) })));
-  return lines.sort((a, b) => weight(a) - weight(b));
+  const ranks = new Map((plan?.reasons || []).map(({ subject }, i) => [subject, i]).reverse());
+  const rank = (c) => ranks.get(c.id) ?? Number.MAX_SAFE_INTEGER;
+  return lines.sort((a, b) => weight(a) - weight(b) || rank(a) - rank(b));
 }
 
 // valuesOf returns the values that the plan has for a line, and those that were read from the files for its other fields. The
