@@ -67,7 +67,7 @@ func TestClosedGateIsExplainedOnce(t *testing.T) {
 	p.open(address(c.Nodes[0]) + "/ui/")
 	p.shows("In trial")
 	c.Repo.SetTitle("staging", "Corrected")
-	p.shows("Gate closed")
+	p.shows("changed again during the trial")
 	p.showsSteps("^Repository", "^staging", "^Gate.*Closed", "^production.*at the gate")
 	if n := strings.Count(p.text(), "changed again during the trial"); n != 1 {
 		t.Errorf("the explanation appears %d times:\n%s", n, p.text())
