@@ -96,6 +96,7 @@ func TestReviewStepsThroughLayersByRisk(t *testing.T) {
 	p.await("a rejection, and no failure", `document.querySelector('.heading').innerText.includes('Rejected')
 		&& !document.querySelector('main .tone-bad:not(.sign), .decision-bar')`)
 	p.press("production")
+	p.shows("was rejected by anonymous: a well is at sea (")
 	p.await("each deployment once", `document.querySelector('[data-key="Not served"] tbody')?.rows.length === 1
 		&& document.querySelectorAll('.timeline li').length === 2`)
 }
@@ -163,7 +164,17 @@ func TestValuesOfTablesAreReadOnRequest(t *testing.T) {
 		if evaluate[bool](p, "performance.getEntriesByType('resource').some((r) => r.name.includes('read=true'))") {
 			t.Errorf("%s was read before anybody asked for it", layer)
 		}
+		evaluate[any](p, `(() => {
+			const real = fetch;
+			window.fetch = (url, options) => {
+				if (!url.includes('read=true')) return real(url, options);
+				window.fetch = real;
+				return Promise.reject(new Error('The connection is lost.'));
+			};
+		})()`)
 		p.enter("Show the values")
+		p.shows("What this layer newly shows is not known. The connection is lost.")
+		p.enter("Try again")
 		p.await("the owner", `/^owner\s+1 of 4\s+1\s+1 row with an email address/.test(document.querySelector('.published tbody')?.innerText)`)
 		p.enter("Compare the data")
 		p.await("the revealed row", `document.querySelector('#map-changes')?.dataset.features === '1'

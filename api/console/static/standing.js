@@ -5,7 +5,7 @@ import { call } from './api.js';
 import { planningText, transferText } from './dataprogress.js';
 import { changed, live } from './live.js';
 import { cause, commit, deploymentLink, plainly, stamp, title, waits, when } from './parts.js';
-import { count, healthOf, short, stateOf } from './text.js';
+import { count, healthOf, short, shownStateOf, stateOf } from './text.js';
 
 const holds = {
   rolled_back: 'was rolled back', rejected: 'was rejected', cancelled: 'was cancelled', staging_rejected: 'was refused by a node',
@@ -52,7 +52,10 @@ export function nothingNewer(e, waiting = onItsWay(e.name)) {
   if (e.pause) return [`${e.name} is paused by ${e.pause.actor}: ${e.pause.reason}.`, e.pause.until && [' The pause expires ', when(e.pause.until), '.']];
   if (e.pollError) return [`Git cannot be read: ${e.pollError}`, e.lastUpdated && [' The last time was ', when(e.lastUpdated), '.']];
   if (held) {
-    return ['The newer commit ', held.deployment ? h('a', { href: `/ui/deployments/${encodeURIComponent(held.deployment.id)}` }, short(held.commit)) : short(held.commit), ` ${held.what} `, when(held.since),
+    const name = held.deployment ? h('a', { href: `/ui/deployments/${encodeURIComponent(held.deployment.id)}` }, short(held.commit)) : short(held.commit);
+    const decided = ['Rejected', 'Cancelled'].includes(shownStateOf(held.deployment)); // its message says who did that, and why
+    if (decided) return ['The newer commit ', name, ` was ${held.why} (`, when(held.since), ').'];
+    return ['The newer commit ', name, ` ${held.what} `, when(held.since),
       held.final && ', and needs a new commit', held.why ? [': ', cause(held.why)] : '.'];
   }
   if (!e.latestCommit) return ['Git was not read yet.'];
