@@ -60,7 +60,7 @@ func TestOverviewDrawsThePipeline(t *testing.T) {
 }
 
 // A correction in staging closes the gate for the earlier commit. The page has one name for that state, and explains it once.
-func TestClosedGateIsExplainedOnce(t *testing.T) {
+func TestCorrectionAtAGateIsExplainedOnce(t *testing.T) {
 	gate := harness.Section{"RequiresApproval": false, "MinimumRiskLevelForApproval": "Critical", "After": harness.Section{"Environment": "staging", "HealthyFor": "24:00:00"}}
 	c := harness.Start(t, harness.Options{Nodes: 1, Environments: []string{"production", "staging"}, Policies: map[string]harness.Section{"production": gate}, Unready: true})
 	p := openBrowser(t)
@@ -68,7 +68,7 @@ func TestClosedGateIsExplainedOnce(t *testing.T) {
 	p.shows("In trial")
 	c.Repo.SetTitle("staging", "Corrected")
 	p.shows("changed again during the trial")
-	p.showsSteps("^Repository", "^staging", "^Gate.*Closed", "^production.*at the gate")
+	p.showsSteps("^Repository", "^staging", "^Gate.*In trial", "^production.*at the gate")
 	if n := strings.Count(p.text(), "changed again during the trial"); n != 1 {
 		t.Errorf("the explanation appears %d times:\n%s", n, p.text())
 	}

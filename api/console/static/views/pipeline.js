@@ -7,7 +7,7 @@ import { badge, commit, title, when } from '../parts.js';
 import { durationText } from '../text.js';
 
 /** @typedef {{id: string, commit: string, waitingCode?: string, gate?: GateStatus}} Deployment */
-/** @typedef {{environment: string, waitingFor?: string, waitingCode?: string, trialSeconds?: string, trialEndsAt?: string}} GateStatus */
+/** @typedef {{environment: string, waitingFor?: string, waitingCode?: string, trialSeconds?: string, trialEndsAt?: string, replaced?: string[]}} GateStatus */
 /** @typedef {{environment: string, healthyFor?: string}} Gate */
 /**
  * @typedef {object} Environment
@@ -139,13 +139,14 @@ function gateStep(environment, gate) {
  * @param {Deployment} d
  * @param {GateStatus} gate
  */
-function gateState(d, { waitingFor, waitingCode, trialSeconds, trialEndsAt }) {
-  const closed = waitingCode === 'gate_closed';
+function gateState(d, { waitingFor, waitingCode, trialSeconds, trialEndsAt, replaced }) {
+  const corrected = Boolean(replaced?.length && trialEndsAt); // by a newer commit, so nobody has to act
+  const closed = waitingCode === 'gate_closed' && !corrected;
   const secondsLeft = trialEndsAt ? (new Date(trialEndsAt).getTime() - Date.now()) / 1000 : Infinity;
   const inTrial = !closed && secondsLeft > 0 && Boolean(trialEndsAt);
   const [label, tone] = !waitingFor ? ['Passed', 'good'] : closed ? ['Closed', 'warn'] : inTrial ? ['In trial', 'busy'] : ['Waiting', 'wait'];
   const done = waitingFor ? Math.min(1, Math.max(0, 1 - secondsLeft / Number(trialSeconds ?? 1))) : 1;
-  const explainedAbove = d.waitingCode === 'gate_closed'; // under Needs attention
+  const explainedAbove = d.waitingCode === 'gate_closed'; // in the list above the pipeline
   return h('div.gate-state', { 'data-key': d.id, class: `tone-${tone}` },
     h('p', commit(d.commit), badge(label, tone)),
     h('span', title(d)),
