@@ -70,6 +70,10 @@ func (b *bench) slowBeside(ctx context.Context, sites []*site, peer *etcdCluster
 	var others slowTimes
 	for range b.rounds {
 		for side, s := range sites {
+			// Rolled-back versions count towards the ten that are retained, so each round needs its own target.
+			if _, err := s.push(ctx, addRow, true); err != nil {
+				return fmt.Errorf("%s: %w", s.name, err)
+			}
 			err := b.whileSlow(ctx, s.cluster.pids(), fsync, func(ctx context.Context) error { return times[side].ofSite(ctx, s) })
 			if err != nil {
 				return fmt.Errorf("%s: %w", s.name, err)
