@@ -6,8 +6,6 @@ package profile
 
 import (
 	"encoding/json"
-	"fmt"
-	"strconv"
 	"strings"
 )
 
@@ -53,38 +51,8 @@ type matches struct {
 	examples sample
 }
 
-// Add adds the value of one row: nil, a string, a number, a boolean, or nested JSON, either decoded or as text.
-// Numbers are never taken for phone numbers, because nothing tells them from ids.
-func (c *Column) Add(value any) {
-	var buffer [32]byte
-	switch v := value.(type) {
-	case nil:
-		c.rows++
-	case string:
-		c.AddText(v)
-	case bool:
-		c.addScalar(strconv.FormatBool(v))
-	case int:
-		c.addScalar(string(strconv.AppendInt(buffer[:0], int64(v), 10)))
-	case int64:
-		c.addScalar(string(strconv.AppendInt(buffer[:0], v, 10)))
-	case float64:
-		c.addScalar(string(strconv.AppendFloat(buffer[:0], v, 'f', -1, 64)))
-	case json.Number:
-		c.addScalar(string(v))
-	case json.RawMessage:
-		c.AddJSON(v)
-	default:
-		text, err := json.Marshal(v)
-		if err != nil { // such as NaN in a list
-			c.AddText(fmt.Sprint(v))
-			return
-		}
-		c.AddJSON(text)
-	}
-}
-
 // AddJSON adds the value of one row, encoded as JSON. Empty input counts as null.
+// Numbers are never taken for phone numbers, because nothing distinguishes them from ids.
 func (c *Column) AddJSON(encoded []byte) {
 	text := strings.TrimSpace(string(encoded))
 	switch {

@@ -10,10 +10,26 @@ import (
 	"unicode/utf8"
 )
 
+// add passes a value on as a database does if it is a string, and otherwise as a file does.
+func add(c *Column, value any) {
+	switch v := value.(type) {
+	case string:
+		c.AddText(v)
+	case json.RawMessage:
+		c.AddJSON(v)
+	default:
+		encoded, err := json.Marshal(v)
+		if err != nil {
+			panic(err)
+		}
+		c.AddJSON(encoded)
+	}
+}
+
 func summarize(values ...any) Summary {
 	var c Column
 	for _, value := range values {
-		c.Add(value)
+		add(&c, value)
 	}
 	return c.Summary()
 }
@@ -91,12 +107,12 @@ func TestValuesOfAllTypesAreCounted(t *testing.T) {
 func TestDistinctValuesAreExactUpToTheLimit(t *testing.T) {
 	var c Column
 	for i := range 3000 {
-		c.Add(i % 1000)
+		add(&c, i%1000)
 	}
 	if s := c.Summary(); s.Distinct != 1000 || s.MoreDistinct {
 		t.Errorf("1,000 values count as %d, more: %v", s.Distinct, s.MoreDistinct)
 	}
-	c.Add(1000)
+	add(&c, 1000)
 	if s := c.Summary(); s.Distinct != 1000 || !s.MoreDistinct {
 		t.Errorf("1,001 values count as %d, more: %v", s.Distinct, s.MoreDistinct)
 	}
@@ -174,7 +190,7 @@ func BenchmarkColumn(b *testing.B) {
 		b.Run(name, func(b *testing.B) {
 			var c Column
 			for b.Loop() {
-				c.Add(value)
+				add(&c, value)
 			}
 		})
 	}

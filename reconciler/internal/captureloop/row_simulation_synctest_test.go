@@ -23,17 +23,18 @@ type rowSimulation struct {
 	random *rand.Rand
 	// lastID is the highest id so far. A deleted row's id is never used again.
 	lastID int
-	// versions has the environment of each serial, and minimum the fewest rows that its check accepts.
+	// versions has the environment of each serial.
 	versions []string
-	minimum  map[string]int
-	backups  [][]byte
+	// minimum is the number of visible rows with which a table passes the checks of all commits so far.
+	minimum int
+	backups [][]byte
 }
 
 // I30: deleted rows reach no new audience, no commit lifts a refusal, a finished erasure lasts, and approved commits end.
 func TestRowsAgainstModel(t *testing.T) {
 	seed.Run(t, 10, func(t *testing.T, random *rand.Rand) {
 		inCluster(t, func(c *cluster) {
-			s := &rowSimulation{rowModel: newRowModel(c), random: random, lastID: 40, minimum: map[string]int{}}
+			s := &rowSimulation{rowModel: newRowModel(c), random: random, lastID: 40, minimum: 10}
 			for _, table := range []string{"a", "a2", "b"} {
 				c.db.load(table, places(s.lastID))
 			}
@@ -176,7 +177,6 @@ func (s *rowSimulation) commitRandom(c *cluster, _ string) {
 	v := s.active(c)
 	v.serial = s.newSerial(c.env)
 	v.check = ""
-	minimum := 0
 	seed.Pick(s.random,
 		func() { v.filtered = !v.filtered },
 		func() { v.filtered = !v.filtered },
@@ -189,11 +189,12 @@ func (s *rowSimulation) commitRandom(c *cluster, _ string) {
 			v.swapped = !v.swapped
 		},
 		func() { // the tables pass this check now, but their published captures may not
-			minimum = min(len(visible(s.db.rows(v.table("a")), true)), len(visible(s.db.rows("b"), true)))
+			minimum := min(len(visible(s.db.rows(v.table("a")), true)), len(visible(s.db.rows("b"), true)))
 			v.check = fmt.Sprintf(`{"count": {"min": %d}}`, max(1, minimum))
+			s.minimum = max(s.minimum, minimum)
 		},
 	)()
-	s.minimum[c.commit(v, s.random.IntN(3) == 0)] = minimum
+	c.commit(v, s.random.IntN(3) == 0)
 }
 
 // copyTable gives a table the rows of another one, except those that were deleted from it.
@@ -289,10 +290,9 @@ func (s *rowSimulation) approveAll() {
 
 // grow gives every table rows that nobody has rejected, and that pass every check.
 func (s *rowSimulation) grow() {
-	most := max(10, slices.Max(append(slices.Collect(maps.Values(s.minimum)), 0)))
 	for _, table := range []string{"a", "a2", "b"} {
 		rows := s.withNewRows(s.db.rows(table), 1)
-		for len(visible(rows, true)) < most {
+		for len(visible(rows, true)) < s.minimum {
 			rows = s.withNewRows(rows, 1)
 		}
 		s.load(table, rows)
@@ -319,7 +319,7 @@ func (s *rowSimulation) checkCommitsEnd() {
 	v.serial = s.newSerial(production)
 	minimum := max(len(s.served("a")), len(s.served("b"))) + 1
 	v.check = fmt.Sprintf(`{"count": {"min": %d}}`, minimum)
-	s.minimum["last"] = minimum
+	s.minimum = max(s.minimum, minimum)
 	s.grow()
 	id := s.commit(v, false)
 	s.approveAll()
@@ -328,7 +328,7 @@ func (s *rowSimulation) checkCommitsEnd() {
 	}
 }
 
-// checkLayersCatchUp checks that capture take brings the present rows to the readers.
+// checkLayersCatchUp checks that each layer serves its table's current rows after a capture take.
 func (s *rowSimulation) checkLayersCatchUp() {
 	s.grow()
 	for key := range s.layers {
