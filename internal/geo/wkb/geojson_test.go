@@ -2,7 +2,9 @@ package wkb
 
 import (
 	"fmt"
+	"math"
 	"strconv"
+	"strings"
 	"testing"
 )
 
@@ -31,5 +33,17 @@ func TestEmptyPointsAreLeftOutOfCollections(t *testing.T) {
 		if got, err := AppendGeoJSON(nil, geometry, Options{}); err != nil || string(got) != want {
 			t.Errorf("%s is written as %s (%v)", text, got, err)
 		}
+	}
+}
+
+// Read as a point, the count and the first coordinates of this line are two NaNs.
+func TestLineIsNotTakenForAnEmptyPoint(t *testing.T) {
+	value := math.Float64frombits(0x3FF000007FF80000)
+	geometry, err := FromWKT(fmt.Sprintf("GEOMETRYCOLLECTION(LINESTRING(%[1]v %[1]v, 2 2))", value))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got, err := AppendGeoJSON(nil, geometry, Options{}); err != nil || !strings.Contains(string(got), `"LineString"`) {
+		t.Errorf("the collection is written as %s (%v)", got, err)
 	}
 }

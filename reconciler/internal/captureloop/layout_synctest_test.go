@@ -237,3 +237,20 @@ func (c *cluster) planOf(of *fsm.Capture) catalog.Plan {
 	c.must(err)
 	return plan
 }
+
+// Nodes of 0.7.0 read no table after a rollback, and a cluster behaves alike whichever build leads it.
+func TestRollbackReadsNoTableBeforeTheUpgradeIsFinished(t *testing.T) {
+	inClusterWith(t, setup{format: format.Captures}, func(c *cluster) {
+		c.deploy(version{serial: 1, capture: `{}`, legacy: true})
+		c.deploy(version{serial: 2, capture: `{}`, legacy: true, filtered: true})
+		c.loadAndTake("a", places(101))
+		c.want("a", 101, -1)
+		reads := c.db.readsOf("a")
+		c.must(c.ask("ann", &pb.RollbackCommand{Environment: production, Reason: "wrong"}).Err())
+		c.settle()
+		c.want("a", 100, -1)
+		if more := c.db.readsOf("a") - reads; more != 0 {
+			c.t.Errorf("the table was read %d times", more)
+		}
+	})
+}

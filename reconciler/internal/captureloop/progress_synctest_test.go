@@ -75,6 +75,20 @@ func TestHeldReadsKeepTheCaptureOfAPausedDeployment(t *testing.T) {
 	})
 }
 
+func TestDroppedTableFailsItsCaptureWithTheCause(t *testing.T) {
+	inCluster(t, func(c *cluster) {
+		c.deploy(version{serial: 1, capture: `{}`})
+		c.db.locked(func() { delete(c.db.tables, "a") })
+		c.take("a")
+		c.settle()
+		c.want("a", 100, -1)
+		failed := c.store.State().Capture(c.table("a").Failed)
+		if failed == nil || failed.Message != "layer a: found no table" || failed.SHA256 != "" {
+			t.Errorf("the failed capture is %+v", failed)
+		}
+	})
+}
+
 func TestSlowTableHoldsUpOthersOnlyForTheCommandTimeout(t *testing.T) {
 	inCluster(t, func(c *cluster) {
 		c.deploy(version{serial: 1, capture: `{}`})
