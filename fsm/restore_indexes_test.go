@@ -109,7 +109,8 @@ func numbersIn(s *State) map[string]uint64 {
 
 func (t *table[T]) ascend(visit btree.ItemIteratorG[row]) { t.rows.Ascend(visit) }
 
-// backupOfLongLog returns a state in which every number is far ahead, and whose records a restore does not discard.
+// backupOfLongLog returns a state whose numbers all exceed the indexes of a new cluster. Its records are linked, so that a
+// restore keeps them.
 func backupOfLongLog() *State {
 	from := &farAhead{}
 	c := newChange(populatedFrom(from, 1), Entry{}, nil)

@@ -24,7 +24,7 @@ func Stopped(d *pb.Deployment) bool {
 	return d.GetState() == pb.DeploymentState_DEPLOYMENT_STATE_FAILED && isDecision(d.GetReasonCode())
 }
 
-// stoppedCommit says that a person's decision holds the newest commit back. It ends when the branch moves on.
+// stoppedCommit reports that the newest commit was rejected or cancelled. The finding clears when a commit changes the files.
 func stoppedCommit(e Environment) []health.Finding {
 	hold := e.holdOfLatest()
 	condition, found := decisions[hold.GetReason()]

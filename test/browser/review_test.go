@@ -24,7 +24,7 @@ func (p *page) enter(text string) {
 	p.do(chromedp.KeyEvent(kb.Enter))
 }
 
-// commitLayers commits a layer for each CSV file, with more JSON members for some, and returns the commit.
+// commitLayers commits a layer for each CSV file, and returns the commit. members has extra JSON members, by layer id.
 func commitLayers(c *harness.Cluster, files, members map[string]string) string {
 	var sources, layers []string
 	for _, id := range []string{"benches", "fountains", "trees", "wells"} {
