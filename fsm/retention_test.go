@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/internal/format"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -31,6 +32,28 @@ func TestContentsThatAreKept(t *testing.T) {
 		if b.Refs != 1 {
 			t.Errorf("content %s has %d references", b.Digest[:7], b.Refs)
 		}
+	}
+}
+
+// I7: versions that were rolled back had completed, and count towards the limit.
+func TestRollbackTargetOutlastsRolledBackVersions(t *testing.T) {
+	for version, retained := range map[uint32]bool{format.RetainedTarget - 1: false, format.RetainedTarget: true} {
+		l := newLab(t)
+		l.raise(version)
+		good := l.deploy("production", "good")
+		for i := range 9 {
+			l.deploy("production", fmt.Sprint("bad", i))
+			l.ok(l.rollback("production", ""))
+			l.run("production", "")
+		}
+		l.deploy("production", "bad again")
+		if !retained {
+			l.refused(l.rollback("production", ""), fsm.ClassPrecondition, "no_target")
+			continue
+		}
+		l.ok(l.rollback("production", ""))
+		l.run("production", "")
+		l.serves("production", good)
 	}
 }
 
