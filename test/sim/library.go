@@ -184,3 +184,10 @@ func (l *Library) pack(state *fsm.State, environment string, v *variant) error {
 	l.policyIn[v.digest] = string(packed.Policy)
 	return err
 }
+
+// identifies reports whether a digest from the state stands for a variant. The library has no digest for a variant that fails its
+// checks, but the state has one, under which no content is stored.
+func (l *Library) identifies(digest string, v *variant) bool {
+	_, stored := l.contents[digest]
+	return digest == v.digest || (v.digest == "" && !stored)
+}

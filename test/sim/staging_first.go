@@ -176,7 +176,7 @@ func (w *world) waitsAtGate(state *fsm.State, d *fsm.Deployment) {
 	name := d.Gate().Environment
 	other, tested := state.Environment(name), w.git.commits[w.git.bySHA[d.Commit]].content[name]
 	for _, later := range w.atGate(d, d.Gate()) {
-		if d.Crossing != nil && later.digest == d.Crossing.Digest {
+		if d.Crossing != nil && w.library.identifies(d.Crossing.Digest, later) {
 			tested = later
 		}
 	}
