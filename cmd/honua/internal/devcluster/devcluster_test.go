@@ -6,7 +6,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"math/rand/v2"
 	"net"
 	"net/http"
 	"os"
@@ -22,6 +21,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/internal/config"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
+	"github.com/honua-io/honua-gitops/test/harness"
 	"github.com/honua-io/honua-gitops/test/wait"
 )
 
@@ -74,20 +74,11 @@ func (b *lockedBuffer) String() string {
 	return b.buffer.String()
 }
 
-// freePorts returns options with ports that are free.
+// freePorts returns options with ports that no other test and no outgoing connection can take.
 func freePorts(t *testing.T, o Options) Options {
 	t.Helper()
-	for range 50 {
-		o.BasePort = 20000 + 100*rand.IntN(350)
-		o.BaseHTTP = o.BasePort + 3
-		// HTTP ports are consecutive and the others are ten apart, so up to four
-		// nodes have no port twice.
-		nodes, err := layNodes(t.TempDir(), o)
-		if err == nil && (Layout{nodes: nodes}).tryPorts(t.Context()) == nil {
-			return o
-		}
-	}
-	t.Fatal("no free ports")
+	ports := harness.TakePorts(t)
+	o.BasePort, o.BaseHTTP = ports.Base(), ports.HTTP()
 	return o
 }
 
