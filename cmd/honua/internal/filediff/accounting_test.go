@@ -79,9 +79,10 @@ func fileKinds(t *testing.T) []fileKind {
 // counts are the numbers of added, removed and edited features of a table.
 type counts struct{ Added, Removed, Edited int }
 
-// edit changes distinct places, and returns how many.
-func edit(random *rand.Rand, all []place) ([]place, counts) {
-	all = slices.Clone(all)
+// edit changes distinct places, and returns how many. No new place gets the row number of a removed one: in a GeoPackage
+// it would have that one's id, and rightly count as an edit.
+func edit(random *rand.Rand, original []place) ([]place, counts) {
+	all := slices.Clone(original)
 	c := counts{Added: random.IntN(3), Removed: random.IntN(3), Edited: 1 + random.IntN(2)}
 	order := random.Perm(len(all))
 	for _, i := range order[:c.Edited] {
@@ -91,11 +92,17 @@ func edit(random *rand.Rand, all []place) ([]place, counts) {
 			all[i].lon += 0.0005
 		}
 	}
-	for _, i := range slices.Backward(slices.Sorted(slices.Values(order[c.Edited : c.Edited+c.Removed]))) {
+	removed := slices.Sorted(slices.Values(order[c.Edited : c.Edited+c.Removed]))
+	for _, i := range slices.Backward(removed) {
 		all = slices.Delete(all, i, i+1)
 	}
 	for i := range c.Added {
 		all = slices.Insert(all, random.IntN(len(all)), place{fmt.Sprint("New ", i), 4.2 + float64(i)/100, 52.1234})
+	}
+	for _, i := range removed {
+		if i < len(all) && strings.HasPrefix(all[i].name, "New ") {
+			return edit(random, original)
+		}
 	}
 	return all, c
 }
