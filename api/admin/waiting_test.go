@@ -119,3 +119,28 @@ func TestPoliciesWithoutAWindow(t *testing.T) {
 		}
 	}
 }
+
+// A commit returns to earlier files, and rollbacks put those on hold while it waits.
+func TestWaitingWithFilesOnHold(t *testing.T) {
+	a := serve(t)
+	a.node.Deploy("first")
+	faulty := a.node.Deploy("faulty")
+	newer := a.node.Deploy("newer")
+	reverted := a.node.Lead(&pb.Payload{Command: &pb.Payload_CreateDeployment{CreateDeployment: &pb.CreateDeployment{
+		Environment: "development", ExpectedSequence: a.node.Environment("development").Sequence, IdStem: "development-20260101-000000",
+		Commit: admintest.Commit("reverted"), Digest: a.node.Store().State().Deployment(faulty).Digest, Branch: "main",
+	}}}).DeploymentID
+	for _, id := range []string{newer, faulty} {
+		a.node.Call(&pb.Payload{Command: &pb.Payload_Rollback{Rollback: &pb.RollbackCommand{Environment: "development", Reason: "wrong"}}})
+		a.node.Stage("development", id)
+		a.node.Finish("development")
+	}
+
+	state := a.node.Store().State()
+	code, words := WaitsFor(state, state.Deployment(reverted))
+	want := "it has the files of " + faulty + ", which are on hold (rolled_back): " +
+		"fix them with a new commit, or run honua environment sync development --lift-hold"
+	if code != "" || words != want {
+		t.Errorf("%q: %q", code, words)
+	}
+}

@@ -280,7 +280,9 @@ func (s *story) await(name string, drained bool) (e *pb.Environment) {
 			return fmt.Errorf("%s is at %.7s, and does %v; %s", name, e.GetLatestCommit(), e.GetOperation(), e.GetPollError())
 		}
 		for _, d := range e.GetWaiting() {
-			if d.GetPlanStale() || (drained && d.GetState() == pending && d.GetWaitingCode() != "gate_closed") {
+			onHold := slices.ContainsFunc(e.GetHolds(), func(h *pb.Hold) bool { return h.GetDigest() == d.GetDigest() })
+			explained := d.GetWaitingCode() == "gate_closed" || (onHold && d.GetWaitingFor() != "")
+			if d.GetPlanStale() || (drained && d.GetState() == pending && !explained) {
 				return fmt.Errorf("%s of %.7s has a stale plan (%t), or %s", d.GetId(), d.GetCommit(), d.GetPlanStale(), d.GetWaitingFor())
 			}
 		}

@@ -754,9 +754,9 @@ type Deployment struct {
 	Imported bool `protobuf:"varint,35,opt,name=imported,proto3" json:"imported,omitempty"`
 	// Why it is Pending, as a stable code: paused, frozen, window, dry_run, turn, stale_plan, ancestry_unknown,
 	// gate (another environment has to serve the commit first) or gate_closed (the
-	// same, and somebody has to act); empty if it is about to begin, or is not Pending.
+	// same, and somebody has to act); empty if it is about to begin, is on hold, or is not Pending.
 	WaitingCode string `protobuf:"bytes,36,opt,name=waiting_code,json=waitingCode,proto3" json:"waiting_code,omitempty"`
-	// The same in words.
+	// The same in words, which also explain a hold.
 	WaitingFor string `protobuf:"bytes,37,opt,name=waiting_for,json=waitingFor,proto3" json:"waiting_for,omitempty"`
 	// When its window opens, or the pause ends by itself; absent if that cannot be said.
 	MayBeginAt *timestamppb.Timestamp `protobuf:"bytes,38,opt,name=may_begin_at,json=mayBeginAt,proto3" json:"may_begin_at,omitempty"`
