@@ -180,12 +180,17 @@ func (c *wiredCluster) proxy(target string) string {
 	return listener.Addr().String()
 }
 
-// forward copies one direction. A connection is idle while the server has had the last word.
+// forward copies one direction. A connection is idle while the server has had the last word, but not during the TLS handshake
+// and the greeting. On a busy machine those outlast idleAfter, so that closing them would partition the nodes.
 func (c *wiredCluster) forward(to, from net.Conn, answered *atomic.Bool, fromServer bool) {
-	const idleAfter = 50 * time.Millisecond
+	const (
+		idleAfter      = 50 * time.Millisecond
+		handshakeTurns = 2
+	)
 	defer to.Close()
 	defer from.Close()
 	buffer := make([]byte, 32<<10)
+	serverTurns := 0
 	for {
 		if fromServer {
 			_ = from.SetReadDeadline(time.Now().Add(idleAfter))
@@ -193,13 +198,15 @@ func (c *wiredCluster) forward(to, from net.Conn, answered *atomic.Bool, fromSer
 		n, err := from.Read(buffer)
 		var timeout net.Error
 		if errors.As(err, &timeout) && timeout.Timeout() {
-			if c.closesIdle.Load() && answered.Load() {
+			if c.closesIdle.Load() && answered.Load() && serverTurns > handshakeTurns {
 				c.closedIdle.Add(1)
 				return
 			}
 			continue
 		}
-		answered.Store(fromServer)
+		if wasAnswered := answered.Swap(fromServer); fromServer && !wasAnswered {
+			serverTurns++
+		}
 		if _, failed := to.Write(buffer[:n]); err != nil || failed != nil {
 			return
 		}
