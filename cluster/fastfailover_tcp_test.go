@@ -180,8 +180,8 @@ func (c *wiredCluster) proxy(target string) string {
 	return listener.Addr().String()
 }
 
-// forward copies one direction. A connection is idle while the server has had the last word, but not during the TLS handshake
-// and the greeting. On a busy machine those outlast idleAfter, so that closing them would partition the nodes.
+// forward copies data in one direction. A connection is idle if the server sent the last data and the handshake is complete.
+// On a busy machine, a handshake takes longer than idleAfter. Closing it would partition the nodes.
 func (c *wiredCluster) forward(to, from net.Conn, answered *atomic.Bool, fromServer bool) {
 	const (
 		idleAfter      = 50 * time.Millisecond

@@ -19,8 +19,8 @@ func TestRestoreKeepsAFailedVersionUnhealthy(t *testing.T) {
 	for name, test := range map[string]struct {
 		// prepare returns the active deployment, which has not passed its verification.
 		prepare func(*lab) string
-		// earlier is the state of that deployment after a restore in format 7.
-		earlier fsm.DeploymentState
+		// stateInFormat7 is the expected state of that deployment after a restore in format 7.
+		stateInFormat7 fsm.DeploymentState
 		// rollsBack says that there is a version to return to.
 		rollsBack bool
 	}{
@@ -67,7 +67,7 @@ func TestRestoreKeepsAFailedVersionUnhealthy(t *testing.T) {
 		})
 		t.Run(name+", in format 7", func(t *testing.T) {
 			l, id := restoreIn(t, format.RestoredHealth-1)
-			l.is(id, test.earlier)
+			l.is(id, test.stateInFormat7)
 			if health := l.env("production").Health; health != fsm.Healthy {
 				t.Errorf("the environment is %s, but 0.7.0 computes Healthy", health)
 			}

@@ -752,11 +752,11 @@ type Deployment struct {
 	RewrittenAway []string `protobuf:"bytes,34,rep,name=rewritten_away,json=rewrittenAway,proto3" json:"rewritten_away,omitempty"`
 	// Another program's record; it has no content and cannot be rolled back to.
 	Imported bool `protobuf:"varint,35,opt,name=imported,proto3" json:"imported,omitempty"`
-	// Why it is Pending, as a stable code: paused, frozen, window, dry_run, turn, stale_plan, ancestry_unknown,
-	// gate (another environment has to serve the commit first) or gate_closed (the
-	// same, and somebody has to act); empty if it is about to begin, is on hold, or is not Pending.
+	// Why the deployment is Pending, as a stable code: paused, frozen, window, dry_run, turn, stale_plan, ancestry_unknown,
+	// gate (another environment has to serve the commit first) or gate_closed (that environment needs manual action).
+	// Empty if the deployment is about to begin, is on hold, or is not Pending.
 	WaitingCode string `protobuf:"bytes,36,opt,name=waiting_code,json=waitingCode,proto3" json:"waiting_code,omitempty"`
-	// The same in words, which also explain a hold.
+	// The reason as a message. It is also set if the deployment is on hold.
 	WaitingFor string `protobuf:"bytes,37,opt,name=waiting_for,json=waitingFor,proto3" json:"waiting_for,omitempty"`
 	// When its window opens, or the pause ends by itself; absent if that cannot be said.
 	MayBeginAt *timestamppb.Timestamp `protobuf:"bytes,38,opt,name=may_begin_at,json=mayBeginAt,proto3" json:"may_begin_at,omitempty"`
