@@ -39,6 +39,40 @@ func TestCapturesOfTheReleasedBuildKeepTheirEffect(t *testing.T) {
 	wantFeatures(t, c, "trees", 40)
 }
 
+// The captures, limits and erasure of 0.8.0 keep their effect without the database (I27, I29, I30). The numbers follow
+// from test/compat/record/captured.go.
+func TestLimitsAndErasureOfTheReleasedBuildKeepTheirEffect(t *testing.T) {
+	t.Parallel()
+	c := data.Open(t, data.Limited)
+	c.Nodes[0].Start()
+	c.AwaitReady()
+	c.Leader()
+	wantFeatures(t, c, "owners", 39)
+	wantFeatures(t, c, "parcels", 4949)
+
+	for _, erased := range capturesOf(t, c, "owners")[1:] {
+		c.CLI("capture", "rollback", "owners", "-e", "production", "--to", erased.ID, "--reason", "a test").Expect(t, 1)
+	}
+	wantFeatures(t, c, "owners", 39)
+
+	parcels := capturesOf(t, c, "parcels")
+	if len(parcels) != 6 {
+		t.Fatalf("parcels has %d captures, want 6", len(parcels))
+	}
+	waiting, rejected, earlier, removed := parcels[0], parcels[1], parcels[3], parcels[4]
+	if reasons := strings.Join(waiting.Reasons, "; "); !strings.Contains(reasons, "the limit is 2 %") {
+		t.Errorf("the waiting capture does not name the layer's limit: %s", reasons)
+	}
+	c.CLI("capture", "approve", rejected.ID, "--approver", "operator").Expect(t, 1)
+	c.CLI("capture", "rollback", "parcels", "-e", "production", "--to", removed.ID, "--reason", "a test").Expect(t, 1)
+	wantFeatures(t, c, "parcels", 4949)
+
+	c.CLI("capture", "approve", waiting.ID, "--approver", "operator").Expect(t, 0)
+	wantFeatures(t, c, "parcels", 4799)
+	c.CLI("capture", "rollback", "parcels", "-e", "production", "--to", earlier.ID, "--reason", "a test").Expect(t, 0)
+	wantFeatures(t, c, "parcels", 4999)
+}
+
 // capturesOf returns the captures of a layer, the newest first. Each recorded table has at least two.
 func capturesOf(t *testing.T, c *harness.Cluster, layer string) []view.Capture {
 	t.Helper()

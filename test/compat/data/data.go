@@ -20,7 +20,7 @@ import (
 
 // Clusters returns the names of all recorded clusters.
 func Clusters() []string {
-	return []string{Single, Three, Informed, Gated, Tagged, Checked, Watched, Captured}
+	return []string{Single, Three, Informed, Gated, Tagged, Checked, Watched, Captured, Limited}
 }
 
 // These are the recorded clusters.
@@ -41,13 +41,21 @@ const (
 	Watched = "watched"
 	// Captured has one node of 0.7.0, with captures that are published, waiting, rejected, rolled back and erased.
 	Captured = "captured"
+	// Limited has one node of 0.8.0, with change limits, an erasure, and a table of 5,000 rows whose captures are
+	// published, waiting, rejected and removed.
+	Limited = "limited"
 )
 
-// DatabaseVariable is the environment variable from which the node of Captured takes its connection string.
+// DatabaseVariable is the environment variable with the connection string of the recorded clusters that capture tables.
 const DatabaseVariable = "RECORDED_DATABASE"
 
-// CapturedLayers returns the layers of Captured. Each reads the table of the same name.
-func CapturedLayers() []string { return []string{"benches", "homes", "kiosks", "trees", "wells"} }
+// CapturedLayers returns the captured layers of a cluster. Each reads the table of the same name.
+func CapturedLayers(cluster string) []string {
+	return map[string][]string{
+		Captured: {"benches", "homes", "kiosks", "trees", "wells"},
+		Limited:  {"owners", "parcels"},
+	}[cluster]
+}
 
 // Placeholder is in the nodes' settings in place of the cluster's folder.
 const Placeholder = "/placeholder-of-the-cluster"
@@ -68,7 +76,9 @@ func File(t testing.TB, cluster, name string) []byte {
 
 // Host returns the addresses of a cluster's nodes. They cannot change, because they are in the nodes' directories.
 func Host(cluster string) func(i int) string {
-	third := map[string]int{Single: 1, Informed: 2, Three: 3, Gated: 4, Tagged: 5, Checked: 6, Watched: 7, Captured: 8}[cluster]
+	third := map[string]int{
+		Single: 1, Informed: 2, Three: 3, Gated: 4, Tagged: 5, Checked: 6, Watched: 7, Captured: 8, Limited: 9,
+	}[cluster]
 	return func(i int) string { return fmt.Sprintf("127.77.%d.%d", third, i+1) }
 }
 
@@ -157,9 +167,9 @@ func Questions(cluster string, c *harness.Cluster) [][]string {
 		questions = append(questions, []string{"environment", "show", environment}, []string{"environment", "history", environment},
 			[]string{"deployment", "history", "-e", environment})
 	}
-	if cluster == Captured {
+	if layers := CapturedLayers(cluster); len(layers) > 0 {
 		questions = append(questions, []string{"data", "list"})
-		for _, layer := range CapturedLayers() {
+		for _, layer := range layers {
 			questions = append(questions, []string{"capture", "list", layer, "-e", "production"})
 		}
 	}

@@ -15,10 +15,10 @@ import (
 )
 
 const (
-	// capturedTable creates a table of 40 points. Its argument is the name.
+	// capturedTable creates a table of points. Its arguments are the name and the number of rows.
 	capturedTable = `
 CREATE TABLE %[1]s (id integer PRIMARY KEY, name text, geom geometry(Point, 4326));
-INSERT INTO %[1]s SELECT i, '%[1]s ' || i, ST_Point(10 + i / 1000.0, 50 + i %% 7 / 100.0, 4326) FROM generate_series(1, 40) i`
+INSERT INTO %[1]s SELECT i, '%[1]s ' || i, ST_Point(10 + i / 1000.0, 50 + i %% 7 / 100.0, 4326) FROM generate_series(1, %[2]d) i`
 
 	capturedSource = `datasources:
   - { id: gis, type: PostgreSQL, connectionString: "${` + data.DatabaseVariable + `}", capture: {} }
@@ -26,61 +26,92 @@ services:
   - id: data
     layers:
 `
-	// capturedLayer is one more line of capturedSource. Its argument is the name of the layer and of its table.
+	// capturedLayer is one more layer of capturedSource. Its arguments are the name of the layer and of its table, and
+	// further keys.
 	capturedLayer = `      - { id: %[1]s, title: Places, datasource: gis, table: %[1]s, geometryColumn: geom, geometryType: Point, srid: 4326,
-          properties: [{ name: name, type: string }] }
+          properties: [{ name: name, type: string }]%[2]s }
 `
 )
 
 // captured starts a cluster of one node that uses the features of format 7. Each table has a capture in another state.
 func captured(t testing.TB) *harness.Cluster {
-	server := postgres.ForTest(t)
-	c := publishCapturedTables(t, server)
-	// load changes a table, and returns the capture of its new rows.
-	load := func(layer, statement, state string) *view.Capture {
-		must(t, server.Run(t.Context(), "postgres", statement))
-		var answer struct {
-			Tables []struct{ Capture *view.Capture }
-		}
-		c.CLI("capture", "take", layer, "-e", production, "-o", "json").Expect(t, 0).Decode(t, &answer)
-		taken := answer.Tables[0].Capture
-		if taken.State != state {
-			t.Fatalf("%s: the capture is %s, want %s", statement, taken.State, state)
-		}
-		return taken
+	var tables []table
+	for _, name := range data.CapturedLayers(data.Captured) {
+		tables = append(tables, table{name: name, rows: 40})
 	}
+	c := publishTables(t, data.Captured, tables...)
 
-	load("trees", "DELETE FROM trees WHERE id = 40", "Published")
-	load("wells", "DELETE FROM wells WHERE id > 20", "AwaitingApproval")
+	c.load("trees", "DELETE FROM trees WHERE id = 40", "Published")
+	c.load("wells", "DELETE FROM wells WHERE id > 20", "AwaitingApproval")
 
-	rejected := load("benches", "DELETE FROM benches WHERE id > 10", "AwaitingApproval")
+	rejected := c.load("benches", "DELETE FROM benches WHERE id > 10", "AwaitingApproval")
 	c.CLI("capture", "reject", rejected.ID, "--approver", "operator", "--reason", "the load was cut off").Expect(t, 0)
 
-	load("kiosks", "UPDATE kiosks SET name = 'closed' WHERE id = 1", "Published")
+	c.load("kiosks", "UPDATE kiosks SET name = 'closed' WHERE id = 1", "Published")
 	c.CLI("capture", "rollback", "kiosks", "-e", production, "--approver", "operator", "--reason", "it is open").Expect(t, 0)
 
-	erased := load("homes", "UPDATE homes SET name = 'a private name' WHERE id = 1", "Published")
-	load("homes", "DELETE FROM homes WHERE id = 1", "Published")
+	erased := c.load("homes", "UPDATE homes SET name = 'a private name' WHERE id = 1", "Published")
+	c.load("homes", "DELETE FROM homes WHERE id = 1", "Published")
 	c.CLI("data", "remove", erased.SHA256, "--reason", "personal data").Expect(t, 0)
-	return c
+	return c.Cluster
 }
 
-// publishCapturedTables creates the tables, and starts a cluster whose production serves their first captures.
-func publishCapturedTables(t testing.TB, server *postgres.Server) *harness.Cluster {
-	must(t, server.Run(t.Context(), "postgres", "CREATE EXTENSION postgis"))
+// limited starts a cluster of one node that uses the features of format 8. The table parcels is so large that the bytes
+// of its captures depend on the version of the compression library.
+func limited(t testing.TB) *harness.Cluster {
+	c := publishTables(t, data.Limited,
+		table{name: "owners", rows: 40},
+		table{name: "parcels", rows: 5000, keys: ", changeLimits: { removed: 100, columns: { name: 2% } }"},
+	)
+
+	c.load("owners", "UPDATE owners SET name = 'a private name' WHERE id = 17", "Published")
+	c.sql("DELETE FROM owners WHERE id = 17")
+	c.CLI("capture", "erase", "owners", "-e", production, "--approver", "operator", "--reason", "a request").Expect(t, 0)
+
+	removed := c.load("parcels", "UPDATE parcels SET name = 'a private name' WHERE id = 1", "Published")
+	c.load("parcels", "DELETE FROM parcels WHERE id = 1", "Published")
+	c.CLI("data", "remove", removed.SHA256, "--reason", "personal data").Expect(t, 0)
+	c.load("parcels", "DELETE FROM parcels WHERE id > 4950", "Published")
+
+	// Both loads are within the default limits, and exceed those of the layer.
+	rejected := c.load("parcels", "DELETE FROM parcels WHERE id > 4800", "AwaitingApproval")
+	c.CLI("capture", "reject", rejected.ID, "--approver", "operator", "--reason", "the load was cut off").Expect(t, 0)
+	c.load("parcels", "UPDATE parcels SET name = 'lot ' || id WHERE id <= 300", "AwaitingApproval")
+	return c.Cluster
+}
+
+// table describes a table of points, and the layer of the same name.
+type table struct {
+	name string
+	rows int
+	// keys are further keys of the layer, after a comma.
+	keys string
+}
+
+// capturingCluster is a cluster with the database whose tables it captures.
+type capturingCluster struct {
+	*harness.Cluster
+	t        testing.TB
+	database *postgres.Server
+}
+
+// publishTables creates the tables, and starts a cluster whose production serves their first captures.
+func publishTables(t testing.TB, name string, tables ...table) *capturingCluster {
+	c := &capturingCluster{t: t, database: postgres.ForTest(t)}
+	c.sql("CREATE EXTENSION postgis")
 	var layers strings.Builder
-	for _, name := range data.CapturedLayers() {
-		must(t, server.Run(t.Context(), "postgres", fmt.Sprintf(capturedTable, name)))
-		fmt.Fprintf(&layers, capturedLayer, name)
+	for _, table := range tables {
+		c.sql(fmt.Sprintf(capturedTable, table.name, table.rows))
+		fmt.Fprintf(&layers, capturedLayer, table.name, table.keys)
 	}
-	c := harness.Start(t, harness.Options{
-		Nodes: 1, Host: data.Host(data.Captured), Environments: []string{development, production},
+	c.Cluster = harness.Start(t, harness.Options{
+		Nodes: 1, Host: data.Host(name), Environments: []string{development, production},
 		PollSeconds: hourly, Unready: true,
 		Policies: map[string]harness.Section{
 			production: {"RequiresApproval": true, "ApprovalTimeout": late, "MinimumApprovers": 1},
 		},
 		Launch: func(_ *harness.Node, command *exec.Cmd) *exec.Cmd {
-			connection := server.Net(postgres.Admin, postgres.AdminPassword, "postgres")
+			connection := c.database.Net(postgres.Admin, postgres.AdminPassword, "postgres")
 			command.Env = append(command.Environ(), data.DatabaseVariable+"="+connection)
 			return command
 		},
@@ -90,7 +121,25 @@ func publishCapturedTables(t testing.TB, server *postgres.Server) *harness.Clust
 	c.Repo.Write("environments/production/metadata.json", `{"include":["layers/*.yaml"],"services":[]}`)
 	changed := c.Repo.Commit("Publish the town's tables")
 	c.CLI("environment", "sync", production).Expect(t, 0)
-	approve(t, c, changed)
+	approve(t, c.Cluster, changed)
 	c.AwaitSettled(production)
 	return c
+}
+
+func (c *capturingCluster) sql(statement string) {
+	must(c.t, c.database.Run(c.t.Context(), "postgres", statement))
+}
+
+// load changes a table, and returns the capture of its new rows, which has to be in the given state.
+func (c *capturingCluster) load(layer, statement, state string) *view.Capture {
+	c.sql(statement)
+	var answer struct {
+		Tables []struct{ Capture *view.Capture }
+	}
+	c.CLI("capture", "take", layer, "-e", production, "-o", "json").Expect(c.t, 0).Decode(c.t, &answer)
+	taken := answer.Tables[0].Capture
+	if taken.State != state {
+		c.t.Fatalf("%s: the capture is %s, want %s", statement, taken.State, state)
+	}
+	return taken
 }

@@ -40,6 +40,7 @@ func clusters() map[string]recorded {
 		data.Checked:  {released.Fifth, checked},
 		data.Watched:  {released.Sixth, watched},
 		data.Captured: {released.Seventh, captured},
+		data.Limited:  {released.Eighth, limited},
 	}
 }
 

@@ -19,7 +19,7 @@ func write(path, content string) error { return os.WriteFile(path, []byte(conten
 
 // keep stops a cluster, and writes to its folder: its nodes' directories and its repository, the answers of the command
 // line, and the state of each node as the released program reads it.
-func keep(t testing.TB, name string, c *harness.Cluster) {
+func keep(t testing.TB, name, release string, c *harness.Cluster) {
 	to := filepath.Join(recordings, name)
 	must(t, os.RemoveAll(to))
 	must(t, os.MkdirAll(to, 0o755))
@@ -38,7 +38,7 @@ func keep(t testing.TB, name string, c *harness.Cluster) {
 		must(t, os.Remove(n.LogFile()))
 		settings, err := os.ReadFile(n.SettingsFile())
 		must(t, err)
-		keepState(t, n, filepath.Join(to, n.ID+".snap"))
+		keepState(t, release, n, filepath.Join(to, n.ID+".snap"))
 		must(t, write(n.SettingsFile(), strings.ReplaceAll(string(settings), c.Dir, data.Placeholder)))
 	}
 	archive, err := filepath.Abs(filepath.Join(to, "cluster.tar.gz"))
@@ -48,11 +48,11 @@ func keep(t testing.TB, name string, c *harness.Cluster) {
 
 // keepState lets the released program recover a copy of a node's directory. The recovery leaves the whole state in a
 // snapshot.
-func keepState(t testing.TB, n *harness.Node, to string) {
+func keepState(t testing.TB, release string, n *harness.Node, to string) {
 	copied := filepath.Join(t.TempDir(), "cluster")
 	run(t, n.Dir, "cp", "-a", "cluster", copied)
 	args := []string{"cluster", "recover", "--config", n.SettingsFile(), "--yes"}
-	if harness.Binary(t) != released.Binary(t, released.First) {
+	if release != released.First {
 		args = append(args, "--force") // the cluster has its majority
 	}
 	command := exec.Command(harness.Binary(t), args...)

@@ -59,7 +59,7 @@ func record(ctx context.Context, what string) error {
 			return
 		}
 		must(t, harness.SetBinary(released.Binary(t, cluster.release)))
-		keep(t, name, cluster.run(t))
+		keep(t, name, cluster.release, cluster.run(t))
 	})
 }
 

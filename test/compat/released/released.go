@@ -30,12 +30,16 @@ const (
 	Sixth = "6643afe864d01974c2dd55162666f2c4b1514042"
 	// Seventh is 0.7.0, which brought format 7.
 	Seventh = "bda86a5b4d15f6af243d356f4e84868e7970fa43"
+	// Eighth is 0.8.0, which brought format 8.
+	Eighth = "b521a02dd9a527f64f87233ef808b5d8a150e4ec"
 	// Newest is the newest release.
-	Newest = Seventh
+	Newest = Eighth
 )
 
 // Commits returns the released builds, the oldest first.
-func Commits() []string { return []string{First, Second, Third, Fourth, Fifth, Sixth, Seventh} }
+func Commits() []string {
+	return []string{First, Second, Third, Fourth, Fifth, Sixth, Seventh, Eighth}
+}
 
 const buildInfo = "github.com/honua-io/honua-gitops/internal/buildinfo"
 
