@@ -43,7 +43,7 @@ func TestOldBuildIsNotAdmitted(t *testing.T) {
 		if err := join(fsm.FormatVersion, fsm.OldestFormat); err != nil {
 			l.t.Error(err)
 		}
-		if err := join(9, 9); !errors.Is(err, ErrFormat) {
+		if err := join(fsm.FormatVersion+1, fsm.FormatVersion+1); !errors.Is(err, ErrFormat) {
 			l.t.Errorf("a build that dropped the format: %v", err)
 		}
 	})
