@@ -112,7 +112,7 @@ type wiredCluster struct {
 func newWiredCluster(t *testing.T) *wiredCluster {
 	t.Helper()
 	c, dir := &wiredCluster{t: t, ca: newAuthority(t)}, t.TempDir()
-	ports, release := freePorts(t, 9)
+	ports := reserveAddresses(t, 9)
 	var nodes []*wiredNode
 	for i := range 3 {
 		n := &wiredNode{
@@ -128,7 +128,6 @@ func newWiredCluster(t *testing.T) *wiredCluster {
 		}
 		nodes = append(nodes, n)
 	}
-	release()
 	for _, n := range nodes {
 		n.start(t)
 		t.Cleanup(func() { n.stop() })

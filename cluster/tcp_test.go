@@ -24,6 +24,7 @@ import (
 	"google.golang.org/grpc/keepalive"
 	"google.golang.org/grpc/status"
 
+	"github.com/honua-io/honua-gitops/internal/testports"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 	"github.com/honua-io/honua-gitops/test/wait"
 )
@@ -92,12 +93,11 @@ func (c testTLS) ClientConfig(name string) *tls.Config {
 func tcpCluster(t testing.TB, n int, change ...func(*Config)) []*Node {
 	t.Helper()
 	dir := t.TempDir() // must come before the cleanup below, so that it is removed after it
-	ports, release := freePorts(t, 3*n)
+	ports := reserveAddresses(t, 3*n)
 	var seeds []string
 	for i := range n {
 		seeds = append(seeds, ports[3*i+2])
 	}
-	release()
 	nodes := make([]*Node, n)
 	ctx, cancel := context.WithCancel(context.Background())
 	var running sync.WaitGroup
@@ -149,24 +149,15 @@ func runTCP(t testing.TB, ctx context.Context, running *sync.WaitGroup, cfg Conf
 	return node
 }
 
-// freePorts finds unused loopback addresses and holds them until release is called.
-func freePorts(t testing.TB, n int) ([]string, func()) {
+// reserveAddresses returns loopback addresses that are reserved until the test ends.
+func reserveAddresses(t testing.TB, n int) []string {
 	t.Helper()
-	var addresses []string
-	var held []net.Listener
-	for range n {
-		l, err := net.Listen("tcp", "127.0.0.1:0")
-		if err != nil {
-			t.Fatal(err)
-		}
-		held = append(held, l)
-		addresses = append(addresses, l.Addr().String())
+	block := testports.ForTest(t)
+	addresses := make([]string, n)
+	for i := range addresses {
+		addresses[i] = block.Address(i)
 	}
-	return addresses, func() {
-		for _, l := range held {
-			_ = l.Close()
-		}
-	}
+	return addresses
 }
 
 // await polls until a condition holds, because synctest cannot wait for real connections.

@@ -29,6 +29,7 @@ import (
 	"github.com/honua-io/honua-gitops/api/admin"
 	"github.com/honua-io/honua-gitops/internal/network/login"
 	"github.com/honua-io/honua-gitops/internal/platform/lru"
+	"github.com/honua-io/honua-gitops/internal/testports"
 )
 
 // provider is a local OpenID Connect provider.
@@ -73,7 +74,9 @@ func newProvider(t *testing.T) *provider {
 		}
 		p.answer(w, p.exchange(r.PostForm))
 	})
-	p.server = httptest.NewServer(mux)
+	// The port is reserved because a test closes the server, and keeps sending requests to it.
+	p.server = &httptest.Server{Listener: testports.Listen(t), Config: &http.Server{Handler: mux}}
+	p.server.Start()
 	t.Cleanup(p.server.Close)
 	return p
 }
@@ -551,6 +554,7 @@ func TestWhatTheUserInfoEndpointMayAnswer(t *testing.T) {
 			w.WriteHeader(test.status)
 			fmt.Fprintf(w, `{"sub": %q, "groups": ["gis"]}`, test.subject)
 		}))
+		t.Cleanup(server.Close)
 		o := &OIDC{
 			config: OIDCConfig{IdentityClaim: "sub", GroupsClaim: "groups", Now: func() time.Time { return now }, Logger: slog.New(slog.DiscardHandler)},
 			client: server.Client(), about: login.Document{UserInfo: server.URL}, userInfo: lru.New[[sha256.Size]byte, cachedUserInfo](1, 1<<10),
@@ -569,7 +573,6 @@ func TestWhatTheUserInfoEndpointMayAnswer(t *testing.T) {
 				got = asked
 			}
 		}
-		server.Close()
 		if got != test.want || (got == asked && calls != 2) {
 			t.Errorf("%s: %q, after %d calls", name, got, calls)
 		}

@@ -16,13 +16,14 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/honua-io/honua-gitops/internal/network/connection"
+	"github.com/honua-io/honua-gitops/internal/testports"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 	"github.com/honua-io/honua-gitops/test/wait"
 )
 
 func TestStaysWithTheNodeThatAnswers(t *testing.T) {
 	first, second := startNode(t, &fakeNode{}), startNode(t, &fakeNode{})
-	c := newTestClient(t, Config{Addresses: []string{closedPort(t), first.address, second.address}})
+	c := newTestClient(t, Config{Addresses: []string{testports.Address(t), first.address, second.address}})
 	for range 5 {
 		if _, err := c.Deployments().ListDeployments(withDeadline(t, 5*time.Second), &pb.ListDeploymentsRequest{}); err != nil {
 			t.Fatal(err)
@@ -180,7 +181,7 @@ func TestFollowsTheLeaderHint(t *testing.T) {
 }
 
 func TestGivesUpWhenNoNodeAnswers(t *testing.T) {
-	c := newTestClient(t, Config{Addresses: []string{closedPort(t), closedPort(t)}, GiveUp: 50 * time.Millisecond})
+	c := newTestClient(t, Config{Addresses: []string{testports.Address(t), testports.Address(t)}, GiveUp: 50 * time.Millisecond})
 	_, err := c.Deployments().ApproveDeployment(withDeadline(t, 10*time.Second), &pb.ApproveDeploymentRequest{})
 	var failure *Error
 	if !errors.Is(err, ErrUnreachable) || !errors.As(err, &failure) || failure.Outcome != NotExecuted {
@@ -190,11 +191,7 @@ func TestGivesUpWhenNoNodeAnswers(t *testing.T) {
 
 // A node that accepts connections and does not answer must not delay a call: the client asks another node.
 func TestPassesOverASilentNode(t *testing.T) {
-	deaf, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer deaf.Close()
+	deaf := testports.Listen(t)
 	silent := startNode(t, &fakeNode{list: func(ctx context.Context) (*pb.ListDeploymentsResponse, error) {
 		<-ctx.Done()
 		return nil, ctx.Err()
@@ -297,7 +294,7 @@ func TestLastAttempt(t *testing.T) {
 
 // The reason for which a call ended is the most exact one that is certain.
 func TestWhyACallEnded(t *testing.T) {
-	c := newTestClient(t, Config{Addresses: []string{closedPort(t)}})
+	c := newTestClient(t, Config{Addresses: []string{testports.Address(t)}})
 	past, cancel := context.WithDeadline(t.Context(), time.Now().Add(-time.Second))
 	defer cancel()
 	canceled, cancel := context.WithCancel(t.Context())
@@ -332,11 +329,7 @@ func TestWhyACallEnded(t *testing.T) {
 
 // A call ends at its deadline, even while the client waits for a connection. Whether a node is there is not known then.
 func TestDeadlineBeforeThereIsAConnection(t *testing.T) {
-	silent, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer silent.Close()
+	silent := testports.Listen(t)
 	c := newTestClient(t, Config{Addresses: []string{silent.Addr().String()}, ConnectTimeout: time.Minute})
 	if _, err := c.Deployments().ListDeployments(withDeadline(t, 20*time.Millisecond), &pb.ListDeploymentsRequest{}); !errors.Is(err, ErrTimeout) {
 		t.Errorf("%v", err)

@@ -14,6 +14,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/internal/network/connection"
 	"github.com/honua-io/honua-gitops/internal/network/tlsfiles"
+	"github.com/honua-io/honua-gitops/internal/testports"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 	"github.com/honua-io/honua-gitops/test/wait"
 )
@@ -130,7 +131,7 @@ func TestWhyANodeCannotBeCalled(t *testing.T) {
 		"there is no TLS":                    {serve(t, grpc.NewServer()), secured(ca, "", ""), "", "has no TLS: leave out --ca"},
 		"the caller's certificate expired":   {good, secured(ca, old, oldKey), old, "your own certificate " + old + " expired at"},
 		"the caller's authority":             {good, secured(ca, foreign, foreignKey), foreign, "refuses your certificate"},
-		"nobody is there":                    {closedPort(t), secured(ca, "", ""), "", "no node answers"},
+		"nobody is there":                    {testports.Address(t), secured(ca, "", ""), "", "no node answers"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			c := newTestClient(t, Config{Addresses: []string{test.address}, TLS: test.tls, CertFile: test.file, GiveUp: time.Millisecond})
@@ -148,7 +149,7 @@ func TestWhyANodeCannotBeCalled(t *testing.T) {
 // If no node can be called, the error says why for the first node that is there.
 func TestWhyTheOnlyNodeThatRunsCannotBeCalled(t *testing.T) {
 	secured := newAuthority(t).node("127.0.0.1", 0)
-	c := newTestClient(t, Config{Addresses: []string{closedPort(t), secured}, GiveUp: time.Millisecond})
+	c := newTestClient(t, Config{Addresses: []string{testports.Address(t), secured}, GiveUp: time.Millisecond})
 	_, err := c.Cluster().GetStatus(t.Context(), &pb.GetStatusRequest{})
 	if want := "the node at " + secured + " expects TLS"; !errors.Is(err, ErrUnreachable) || !strings.Contains(err.Error(), want) {
 		t.Errorf("%v, want %s", err, want)

@@ -2,7 +2,6 @@ package client
 
 import (
 	"context"
-	"net"
 	"sync"
 	"testing"
 	"time"
@@ -12,6 +11,7 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
+	"github.com/honua-io/honua-gitops/internal/testports"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 	"github.com/honua-io/honua-gitops/test/wait"
 )
@@ -36,10 +36,7 @@ type fakeNode struct {
 
 func startNode(t *testing.T, node *fakeNode) *fakeNode {
 	t.Helper()
-	listener, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
+	listener := testports.Listen(t) // clients keep dialing a node that a test has stopped
 	node.address = listener.Addr().String()
 	node.server = grpc.NewServer()
 	pb.RegisterDeploymentServiceServer(node.server, node)
@@ -112,17 +109,6 @@ func noLeader(leader string) error {
 		metadata["leader_address"] = leader
 	}
 	return answer(codes.Unavailable, "no_leader", "no quorum", metadata)
-}
-
-// closedPort returns an address on which nothing listens.
-func closedPort(t *testing.T) string {
-	t.Helper()
-	listener, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer listener.Close()
-	return listener.Addr().String()
 }
 
 func newTestClient(t *testing.T, config Config) *Client {

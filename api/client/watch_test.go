@@ -12,6 +12,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/honua-io/honua-gitops/internal/network/connection"
+	"github.com/honua-io/honua-gitops/internal/testports"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -84,7 +85,7 @@ func TestWatchEnds(t *testing.T) {
 }
 
 func TestWatchOfNothingThatAnswers(t *testing.T) {
-	c := newTestClient(t, Config{Addresses: []string{closedPort(t)}, GiveUp: 30 * time.Millisecond})
+	c := newTestClient(t, Config{Addresses: []string{testports.Address(t)}, GiveUp: 30 * time.Millisecond})
 	err := connection.Each(c.WatchDeployments(withDeadline(t, 5*time.Second), &pb.WatchDeploymentsRequest{}), func(*pb.WatchDeploymentsResponse) error { return nil })
 	if !errors.Is(err, ErrUnreachable) {
 		t.Errorf("%v", err)

@@ -247,12 +247,12 @@ func TestDoctorComparesClocks(t *testing.T) {
 		node := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 			w.Header().Set("Date", time.Now().Add(-apart).UTC().Format(http.TimeFormat))
 		}))
+		t.Cleanup(node.Close)
 		p := newPatient(t)
 		address := strings.TrimPrefix(node.URL, "http://")
 		p.replace("127.0.0.1:5000", address)
 		p.replace(`"BootstrapExpect": 3`, `"BootstrapExpect": 3, "Join": ["127.0.0.1:7702", "127.0.0.99:7702"]`)
 		_, warnings := p.examine()
 		check(t, "warnings", warnings, want)
-		node.Close()
 	}
 }

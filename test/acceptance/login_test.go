@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net"
 	"net/http"
 	"net/http/httptest"
 	"net/netip"
@@ -20,6 +19,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/api/auth/authtest"
 	"github.com/honua-io/honua-gitops/internal/network/connection"
+	"github.com/honua-io/honua-gitops/internal/testports"
 	"github.com/honua-io/honua-gitops/test/harness"
 	"github.com/honua-io/honua-gitops/test/wait"
 )
@@ -86,10 +86,7 @@ func TestPeopleAndJobsSignInToTwoClusters(t *testing.T) {
 	keycloak, dex := authtest.New(t, authtest.Products()["Keycloak"], time.Now), authtest.New(t, authtest.Products()["Dex"], time.Now)
 	dex.Withhold(section{"sub": "1234", "email": authtest.Olga, "groups": "gis"}, "email", "groups")
 	platform := authtest.New(t, authtest.Products()["Dex"], time.Now)
-	listener, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
+	listener := testports.Listen(t) // the first login finds its callback port in use
 	callbackPort := netip.MustParseAddrPort(listener.Addr().String()).Port()
 	start := func(issuer *authtest.Issuer, role string) *harness.Cluster {
 		return harness.Start(t, harness.Options{Nodes: 1, Secure: true, Adjust: func(_ *harness.Node, settings section) {

@@ -33,7 +33,7 @@ func startBare(ctx context.Context, dir string) (*bareCluster, error) {
 	}
 	var rafts []string
 	for range nodeCount {
-		address, err := freeAddress()
+		address, err := reserveAddress()
 		if err != nil {
 			return nil, err
 		}
@@ -42,7 +42,7 @@ func startBare(ctx context.Context, dir string) (*bareCluster, error) {
 	c := &bareCluster{}
 	for i, address := range rafts {
 		n := &bareNode{}
-		n.clients, err = freeAddress()
+		n.clients, err = reserveAddress()
 		if err != nil {
 			return nil, err
 		}

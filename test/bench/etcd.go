@@ -119,7 +119,7 @@ func startEtcd(ctx context.Context, program, dir string) (*etcdCluster, error) {
 	c := &etcdCluster{patience: attempt}
 	var members, peers []string
 	for i := range nodeCount {
-		address, err := freeAddress()
+		address, err := reserveAddress()
 		if err != nil {
 			return nil, err
 		}
@@ -129,7 +129,7 @@ func startEtcd(ctx context.Context, program, dir string) (*etcdCluster, error) {
 	for i, peer := range peers {
 		n := &etcdNode{}
 		var err error
-		n.clients, err = freeAddress()
+		n.clients, err = reserveAddress()
 		if err != nil {
 			return nil, err
 		}

@@ -39,7 +39,7 @@ func startDatabase(ctx context.Context) (server *postgres.Server, end func() err
 	if err != nil {
 		return nil, nil, errors.Join(err, os.RemoveAll(dir))
 	}
-	return server, func() error { return errors.Join(server.Stop(), os.RemoveAll(dir)) }, nil
+	return server, func() error { return errors.Join(server.Close(), os.RemoveAll(dir)) }, nil
 }
 
 // pointServer is startDatabase with the table.

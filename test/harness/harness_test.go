@@ -16,17 +16,6 @@ import (
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
-func TestBlocksOfPortsDoNotMeet(t *testing.T) {
-	taken := map[int]bool{}
-	for range 20 {
-		base := TakePorts(t).Base()
-		if taken[base] {
-			t.Fatalf("%d was given away twice", base)
-		}
-		taken[base] = true
-	}
-}
-
 func TestAwaitReturnsTheLastError(t *testing.T) {
 	calls := 0
 	err := Await(t.Context(), 3*pollEvery, func() error {

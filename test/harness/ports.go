@@ -1,22 +1,18 @@
 package harness
 
 import (
-	"math/rand/v2"
 	"net"
 	"strconv"
 	"testing"
+
+	"github.com/honua-io/honua-gitops/internal/testports"
 )
 
-// Ports are taken in blocks below the range of outgoing connections. The last port of a block stays open as long as
-// the test runs. This keeps other tests, also those of other processes, out of the block.
+// The layout of a cluster in its block of ports.
 const (
-	firstBlock    = 10000
-	blocks        = 200
-	portsPerBlock = 100
-	guardOffset   = portsPerBlock - 1
-	httpOffset    = 90
-	portsPerNode  = 10
-	maxNodes      = 9
+	portsPerNode = 10
+	maxNodes     = 9
+	httpOffset   = maxNodes * portsPerNode
 )
 
 // Ports is a block of ports that belongs to one cluster.
@@ -29,40 +25,10 @@ func (p Ports) Base() int { return p.base }
 // HTTP is the HTTP port of the first node; the others follow.
 func (p Ports) HTTP() int { return p.base + httpOffset }
 
-// TakePorts finds an unused block and keeps it until the test ends.
+// TakePorts reserves the ports of a cluster until the test ends.
 func TakePorts(t testing.TB) Ports {
 	t.Helper()
-	for _, i := range rand.Perm(blocks) {
-		base := firstBlock + i*portsPerBlock
-		guard, err := net.Listen("tcp", loopback(base+guardOffset))
-		if err != nil {
-			continue
-		}
-		if !free(base) {
-			_ = guard.Close()
-			continue
-		}
-		t.Cleanup(func() { _ = guard.Close() })
-		return Ports{base: base}
-	}
-	t.Fatal("no free ports")
-	return Ports{}
-}
-
-func free(base int) bool {
-	for offset := range guardOffset {
-		tcp, err := net.Listen("tcp", loopback(base+offset))
-		if err != nil {
-			return false
-		}
-		_ = tcp.Close()
-		udp, err := net.ListenPacket("udp", loopback(base+offset))
-		if err != nil {
-			return false
-		}
-		_ = udp.Close()
-	}
-	return true
+	return Ports{base: testports.ForTest(t).Port(0)}
 }
 
 func loopback(port int) string { return net.JoinHostPort("127.0.0.1", strconv.Itoa(port)) }

@@ -9,7 +9,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net"
 	"os"
 	"os/exec"
 	"os/user"
@@ -19,6 +18,8 @@ import (
 	"time"
 
 	"github.com/jackc/pgx/v5"
+
+	"github.com/honua-io/honua-gitops/internal/testports"
 )
 
 // These values are the same for every server.
@@ -47,25 +48,32 @@ type Server struct {
 
 	process *exec.Cmd
 	ended   chan struct{}
+	// reserved holds Port, also while the server is stopped. It is nil if the caller chose the port.
+	reserved *testports.Block
 }
 
-// New starts a server with its data in a folder. It initialises the folder if necessary. Port 0 means any free port.
+// New starts a server with its data in a folder. It initialises the folder if necessary. If port is 0, it reserves
+// one until Close.
 func New(ctx context.Context, dir string, port int) (*Server, error) {
 	if _, err := os.Stat(filepath.Join(Programs, "initdb")); err != nil {
 		return nil, ErrMissing
 	}
+	s := &Server{Dir: dir, Port: port}
 	if port == 0 {
-		var err error
-		port, err = freePort(ctx)
+		block, err := testports.Reserve()
 		if err != nil {
 			return nil, err
 		}
+		s.reserved = block
+		s.Port = block.Port(0)
 	}
-	s := &Server{Dir: dir, Port: port}
 	if err := s.prepare(ctx); err != nil {
-		return nil, err
+		return nil, errors.Join(err, s.Close())
 	}
-	return s, s.Start(ctx)
+	if err := s.Start(ctx); err != nil {
+		return nil, errors.Join(err, s.Close())
+	}
+	return s, nil
 }
 
 // PID returns the id of the server's first process, whose children are the others. It returns 0 while the server does
@@ -182,6 +190,14 @@ func (s *Server) await(ctx context.Context) error {
 // Stop ends the server and its connections, as `pg_ctl stop -m fast` does, and waits for the end.
 func (s *Server) Stop() error { return s.end(syscall.SIGINT) }
 
+// Close stops the server for good, and releases its port.
+func (s *Server) Close() error {
+	if s.reserved != nil {
+		defer s.reserved.Release()
+	}
+	return s.Stop()
+}
+
 // Kill ends the server at once, as a crash does. Sessions cannot finish their work.
 func (s *Server) Kill() error { return s.end(syscall.SIGQUIT) }
 
@@ -233,17 +249,4 @@ func (s *Server) Run(ctx context.Context, database, sql string) error {
 	}
 	_, err = conn.Exec(ctx, sql)
 	return errors.Join(err, conn.Close(ctx))
-}
-
-func freePort(ctx context.Context) (int, error) {
-	var listen net.ListenConfig
-	listener, err := listen.Listen(ctx, "tcp", "127.0.0.1:0")
-	if err != nil {
-		return 0, err
-	}
-	_, text, err := net.SplitHostPort(listener.Addr().String())
-	if err = errors.Join(err, listener.Close()); err != nil {
-		return 0, err
-	}
-	return strconv.Atoi(text)
 }

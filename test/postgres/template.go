@@ -29,7 +29,7 @@ var archivedData = sync.OnceValues(func() (*os.File, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := errors.Join(s.Run(ctx, "postgres", "CREATE DATABASE "+Template), s.Run(ctx, Template, "CREATE EXTENSION postgis"), s.Stop()); err != nil {
+	if err := errors.Join(s.Run(ctx, "postgres", "CREATE DATABASE "+Template), s.Run(ctx, Template, "CREATE EXTENSION postgis"), s.Close()); err != nil {
 		return nil, err
 	}
 	archive, err := os.CreateTemp(dir, "data.tar")

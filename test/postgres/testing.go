@@ -59,7 +59,7 @@ func startForTest(t testing.TB, dir string) *Server {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() {
-		if err := server.Stop(); err != nil {
+		if err := server.Close(); err != nil {
 			t.Error(err)
 		}
 		if t.Failed() {

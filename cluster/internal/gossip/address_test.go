@@ -9,6 +9,8 @@ import (
 	"testing"
 
 	"github.com/hashicorp/memberlist"
+
+	"github.com/honua-io/honua-gitops/internal/testports"
 )
 
 // Of the addresses of a name, the one that this machine has is told to others, then one of IPv4.
@@ -58,14 +60,7 @@ func TestAddressIsCorrected(t *testing.T) {
 
 func testCorrection(t *testing.T, answer, begins string) {
 	t.Helper()
-	free, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	port := free.Addr().(*net.TCPAddr).Port
-	if err := free.Close(); err != nil {
-		t.Fatal(err)
-	}
+	port := testports.ForTest(t).Port(0)
 	g, err := New(Config{
 		Self: Member{ID: "a", Incarnation: "a1", ClusterName: "c", Raft: "a:1", GRPC: "a:2", Gossip: "a.example.org:" + strconv.Itoa(port)},
 		Bind: "127.0.0.1:" + strconv.Itoa(port), DataDirectory: t.TempDir(), Logger: slog.New(slog.DiscardHandler),

@@ -6,13 +6,13 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"net"
 	"strings"
 	"testing"
 
 	"github.com/hashicorp/memberlist"
 
 	"github.com/honua-io/honua-gitops/cluster/internal/failure"
+	"github.com/honua-io/honua-gitops/internal/testports"
 )
 
 // In each case of these tests, one check alone decides.
@@ -85,15 +85,8 @@ func TestJoinsNobody(t *testing.T) {
 
 // It is enough if one of the seeds answers.
 func TestContactWithSeeds(t *testing.T) {
-	listener, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	own := listener.Addr().String()
+	own := testports.Address(t)
 	const free = "127.0.0.1:0" // nothing can listen there
-	if err := listener.Close(); err != nil {
-		t.Fatal(err)
-	}
 	g := newMembers(t, func(c *Config) { c.Bind, c.Self.Gossip = own, own })
 	if err := g.Contact(own); !errors.Is(err, errNotStarted) {
 		t.Errorf("before it has started: %v", err)

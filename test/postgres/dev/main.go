@@ -41,7 +41,7 @@ func run(args []string) (err error) {
 	if err != nil {
 		return err
 	}
-	defer func() { err = errors.Join(err, server.Stop()) }()
+	defer func() { err = errors.Join(err, server.Close()) }()
 	if err := fill(ctx, server); err != nil {
 		return err
 	}

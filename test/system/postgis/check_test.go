@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/honua-io/honua-gitops/internal/geo"
+	"github.com/honua-io/honua-gitops/internal/testports"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 	"github.com/honua-io/honua-gitops/test/postgres"
@@ -161,12 +162,7 @@ func checkOtherSchema(t *testing.T, d *database) {
 func TestUnreachable(t *testing.T) {
 	server := postgres.ForTest(t)
 	newDatabase(t, server, "gis", citiesSchema)
-	listener, err := (&net.ListenConfig{}).Listen(t.Context(), "tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer listener.Close()
-	mute := listener.Addr().(*net.TCPAddr).Port
+	mute := testports.Listen(t).Addr().(*net.TCPAddr).Port
 	base := fmt.Sprintf("Port=%d;Database=gis;Username=%s;Password=%s", server.Port, reader, password)
 	for name, test := range map[string]struct {
 		connection, want string

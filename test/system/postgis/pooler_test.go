@@ -18,6 +18,7 @@ import (
 	"time"
 
 	"github.com/honua-io/honua-gitops/internal/geo"
+	"github.com/honua-io/honua-gitops/internal/testports"
 	"github.com/honua-io/honua-gitops/test/postgres"
 	"github.com/honua-io/honua-gitops/test/wait"
 )
@@ -25,14 +26,7 @@ import (
 // startPooler starts Debian's PgBouncer in front of a server, and returns a connection string that leads through it.
 func startPooler(t *testing.T, d *database, mode, more string) string {
 	t.Helper()
-	listener, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	port := listener.Addr().(*net.TCPAddr).Port
-	if err := listener.Close(); err != nil {
-		t.Fatal(err)
-	}
+	port := testports.ForTest(t).Port(0)
 	dir := postgres.TempDir(t)
 	if err := os.Chmod(dir, 0o755); err != nil { // PgBouncer runs as another user
 		t.Fatal(err)

@@ -5,15 +5,14 @@ import (
 	"io"
 	"net"
 	"testing"
+
+	"github.com/honua-io/honua-gitops/internal/testports"
 )
 
 // While one server takes over from another, every connection is accepted by one of them. A server that has closed its
 // listener gets no more, and the port closes with the last one.
 func TestOneServerAfterTheOther(t *testing.T) {
-	inner, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
+	inner := testports.Listen(t)
 	port, one := Share(inner)
 	serve := func(l net.Listener, name string) net.Listener {
 		go func() {

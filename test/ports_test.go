@@ -1,0 +1,158 @@
+package test
+
+import (
+	"go/ast"
+	"go/parser"
+	"go/token"
+	"go/types"
+	"io/fs"
+	"path/filepath"
+	"strings"
+	"testing"
+)
+
+// Once a listener on port 0 is closed, any process can get its port, so a test that still uses the port is flaky.
+func TestNoPortIsPickedByListeningAndClosing(t *testing.T) {
+	positions := token.NewFileSet()
+	checked := 0
+	err := filepath.WalkDir("..", func(path string, _ fs.DirEntry, err error) error {
+		if err != nil || !isTestCode(path) {
+			return err
+		}
+		file, err := parser.ParseFile(positions, path, nil, parser.SkipObjectResolution)
+		if err != nil {
+			return err
+		}
+		checked++
+		for _, name := range pickedPorts(file) {
+			t.Errorf("%s: %s only picks a port; reserve one with package testports, or serve until the test ends",
+				positions.Position(name.Pos()), name.Name)
+		}
+		return nil
+	})
+	if err != nil || checked == 0 {
+		t.Fatalf("checked %d files: %v", checked, err)
+	}
+}
+
+func TestPortCheckTellsPickingFromServing(t *testing.T) {
+	const (
+		listen = `l, err := net.Listen("tcp", "127.0.0.1:0"); `
+		serve  = `s := httptest.NewServer(handler); `
+	)
+	for body, want := range map[string]int{
+		listen + `address := l.Addr(); l.Close()`:                          1,
+		listen + `defer l.Close(); return l.Addr()`:                        1,
+		listen + `held = append(held, l)`:                                  1,
+		`l, err := config.Listen(ctx, "tcp", ":0"); l.Close()`:             1,
+		`c, err := net.ListenPacket("udp", ":0"); c.LocalAddr()`:           1,
+		serve + `s.Close(); get(s.URL)`:                                    1,
+		listen + `go server.Serve(l)`:                                      0,
+		listen + `defer l.Close(); go func() { l.Accept() }()`:             0,
+		listen + `return &server{listener: l}`:                             0,
+		`l, err := net.Listen("tcp", reserved); l.Close()`:                 0,
+		serve + `defer s.Close(); get(s.URL)`:                              0,
+		serve + `t.Cleanup(func() { s.Close(); db.Close() }); get(s.URL) `: 0,
+	} {
+		file, err := parser.ParseFile(token.NewFileSet(), "", "package p; func f() { "+body+" }", 0)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := len(pickedPorts(file)); got != want {
+			t.Errorf("%s: %d findings, want %d", body, got, want)
+		}
+	}
+}
+
+// isTestCode reports whether a path names a Go test, or a Go file of this folder or of a package such as authtest.
+func isTestCode(path string) bool {
+	path = filepath.ToSlash(path)
+	inTestFolder := strings.Contains(path, "test/") && !strings.Contains(path, "/testdata/")
+	return strings.HasSuffix(path, "_test.go") || (inTestFolder && strings.HasSuffix(path, ".go"))
+}
+
+// pickedPorts returns the variables that hold a listener on port 0 which never serves, or an httptest server which its
+// function closes before it returns. It does not follow a variable into other functions.
+func pickedPorts(file *ast.File) (picked []*ast.Ident) {
+	for _, declaration := range file.Decls {
+		for node := range ast.Preorder(declaration) {
+			name, call := assignedCall(node)
+			if name == nil {
+				continue
+			}
+			neverServes := listensOnAnyPort(call) && !isServed(declaration, name)
+			stopsEarly := startsHTTPTestServer(call) && isClosedEarly(declaration, name)
+			if neverServes || stopsEarly {
+				picked = append(picked, name)
+			}
+		}
+	}
+	return picked
+}
+
+// assignedCall returns x and f() of a statement such as x, err := f(), or nil for any other node.
+func assignedCall(node ast.Node) (*ast.Ident, *ast.CallExpr) {
+	assignment, ok := node.(*ast.AssignStmt)
+	if !ok {
+		return nil, nil
+	}
+	call, ok := assignment.Rhs[0].(*ast.CallExpr)
+	if !ok {
+		return nil, nil
+	}
+	name, _ := assignment.Lhs[0].(*ast.Ident)
+	return name, call
+}
+
+func listensOnAnyPort(call *ast.CallExpr) bool {
+	method, ok := call.Fun.(*ast.SelectorExpr)
+	if !ok || !strings.HasPrefix(method.Sel.Name, "Listen") || len(call.Args) == 0 {
+		return false
+	}
+	address := types.ExprString(call.Args[len(call.Args)-1])
+	return strings.HasSuffix(address, `:0"`) || strings.HasSuffix(address, `, "0")`)
+}
+
+func startsHTTPTestServer(call *ast.CallExpr) bool {
+	function := types.ExprString(call.Fun)
+	return strings.HasPrefix(function, "httptest.New") && strings.HasSuffix(function, "Server")
+}
+
+// isServed reports whether code does more with a listener than to read its address, keep it in a list, and close it.
+func isServed(code ast.Node, listener *ast.Ident) (served bool) {
+	ast.PreorderStack(code, nil, func(node ast.Node, parents []ast.Node) bool {
+		use, ok := node.(*ast.Ident)
+		if !ok || use.Name != listener.Name || use.Pos() <= listener.Pos() {
+			return true
+		}
+		switch parent := parents[len(parents)-1].(type) {
+		case *ast.SelectorExpr:
+			method := parent.Sel.Name
+			served = served || (method != "Addr" && method != "LocalAddr" && method != "Close")
+		case *ast.CallExpr:
+			served = served || types.ExprString(parent.Fun) != "append"
+		case *ast.RangeStmt: // declares another variable of that name
+		default:
+			served = true
+		}
+		return true
+	})
+	return served
+}
+
+// isClosedEarly reports whether a server is closed by a plain statement of the block that started it.
+func isClosedEarly(code ast.Node, server *ast.Ident) bool {
+	var statements []ast.Stmt
+	for node := range ast.Preorder(code) {
+		block, ok := node.(*ast.BlockStmt)
+		if ok && block.Pos() < server.Pos() && server.End() < block.End() {
+			statements = block.List // the innermost block comes last
+		}
+	}
+	for _, statement := range statements {
+		if call, ok := statement.(*ast.ExprStmt); ok && types.ExprString(call.X) == server.Name+".Close()" {
+			return true
+		}
+	}
+	return false
+}
