@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/honua-io/honua-gitops/test/memnet"
+	"github.com/honua-io/honua-gitops/test/seed"
 )
 
 var (
@@ -20,6 +21,9 @@ var (
 // lossesPerRun is the number of leaders that one cluster loses.
 const lossesPerRun = 50
 
+// firstRoundStream keeps the random numbers of the rounds apart from those of the disks and the clients.
+const firstRoundStream = 1000
+
 // Clusters of three and five nodes lose one leader after the other: by crashes, network cuts, power cuts, failing or slow
 // disks and orderly stops, on good and bad networks, and with nodes that are mistaken for others. Every acknowledged command
 // is there exactly once (I3), reads see it (I8) and never go back (I9), commands commit while there is a majority (I14), each
@@ -29,10 +33,12 @@ func TestLeaderLosses(t *testing.T) {
 	var acknowledged, doubtful, lost, fast atomic.Int64
 	t.Run("runs", func(t *testing.T) {
 		for i := range uint64((*losses + lossesPerRun - 1) / lossesPerRun) {
-			seed := *lossesFrom + i
-			t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) {
+			runSeed := *lossesFrom + i
+			t.Run(fmt.Sprint("seed=", runSeed), func(t *testing.T) {
+				t.Log("the seed fixes only the faults, not the goroutines' order or raft's timers, so a failure may not recur")
+				seed.LogCommand(t, "-count=20", "-failfast")
 				bubble(t, func(l *lab) {
-					r := newLossRun(l, seed)
+					r := newLossRun(l, runSeed)
 					r.play(min(lossesPerRun, *losses-int(i)*lossesPerRun))
 					acknowledged.Add(int64(len(r.acknowledged)))
 					doubtful.Add(int64(r.doubtful))
@@ -52,6 +58,7 @@ func TestLeaderLosses(t *testing.T) {
 // A disk that reports writes as safe too early loses acknowledged commands or votes, and the checks of TestLeaderLosses
 // find that.
 func TestLeaderLossesFindALyingDisk(t *testing.T) {
+	seed.LogCommand(t)
 	var found atomic.Int64
 	t.Run("runs", func(t *testing.T) {
 		for seed := uint64(1); seed <= 4; seed++ {
@@ -79,6 +86,7 @@ func TestLeaderLossesFindALyingDisk(t *testing.T) {
 // lossRun is one cluster that loses leaders, with its clients and their records.
 type lossRun struct {
 	*lab
+	// random decides the faults of the current round.
 	random   *rand.Rand
 	machines []*machine
 	clients
@@ -89,7 +97,7 @@ type lossRun struct {
 }
 
 func newLossRun(l *lab, seed uint64) *lossRun {
-	r := &lossRun{lab: l, random: rand.New(rand.NewPCG(seed, 7))}
+	r := &lossRun{lab: l}
 	count := 3
 	if seed%4 == 0 {
 		count = 5
@@ -117,10 +125,12 @@ func (r *lossRun) play(count int) {
 	}
 	r.ready()
 	r.work()
-	for range count {
+	for round := range uint64(count) {
 		if r.failed() {
 			break
 		}
+		// How many numbers a round draws depends on timing. With a generator of its own, it cannot shift later faults.
+		r.random = rand.New(rand.NewPCG(r.seed, firstRoundStream+round))
 		r.changeWeather()
 		time.Sleep(time.Duration(50+r.random.IntN(300)) * time.Millisecond)
 		r.loseLeader()

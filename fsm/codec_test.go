@@ -15,6 +15,7 @@ import (
 	"pgregory.net/rapid"
 
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
+	"github.com/honua-io/honua-gitops/test/seed"
 )
 
 // recordKind is one kind of record, with the checks for it.
@@ -79,7 +80,10 @@ func kindOf[T any](c codec[T], schema proto.Message) recordKind {
 // missing in its codec.
 func TestRecordsSurvive(t *testing.T) {
 	for _, kind := range recordKinds() {
-		t.Run(kind.name, func(t *testing.T) { rapid.Check(t, kind.survive) })
+		t.Run(kind.name, func(t *testing.T) {
+			seed.LogCommand(t)
+			rapid.Check(t, kind.survive)
+		})
 	}
 }
 

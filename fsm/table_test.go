@@ -8,11 +8,14 @@ import (
 	"testing"
 
 	"pgregory.net/rapid"
+
+	"github.com/honua-io/honua-gitops/test/seed"
 )
 
 // The hash of a table depends only on the records that are left, and not on how often each of them was put and dropped,
 // in one change or in several (I11).
 func TestHashIsOfWhatIsLeft(t *testing.T) {
+	seed.LogCommand(t)
 	rapid.Check(t, func(t *rapid.T) {
 		left := map[string]*Hold{}
 		holds := newTables().holds
@@ -51,6 +54,7 @@ func TestHashIsOfWhatIsLeft(t *testing.T) {
 func TestLateHashIsTheSame(t *testing.T) {
 	late := *newTables().holds.schema
 	late.late = true
+	seed.LogCommand(t)
 	rapid.Check(t, func(t *rapid.T) {
 		a, b := newTables().holds, newTable(&late)
 		for range rapid.IntRange(1, 4).Draw(t, "changes") {
@@ -132,6 +136,7 @@ func TestKnowsIsWhatMergingChanges(t *testing.T) {
 		}
 	})
 	list := rapid.SliceOfNDistinct(served, 0, 3, func(s Served) string { return s.Environment })
+	seed.LogCommand(t)
 	rapid.Check(t, func(t *rapid.T) {
 		n := &Node{}
 		n.Serves = n.newest(list.Draw(t, "known"))

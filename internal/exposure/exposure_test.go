@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/honua-io/honua-gitops/test/seed"
 )
 
 // The tests compare the model with a table of cells that is filled by brute force. A row is a number whose bits say which
@@ -93,7 +95,9 @@ func (v version) disclosedBy(gained []cell, to string) bool {
 	})
 }
 
-func eachPair(check func(before, after, third version)) {
+func eachPair(t *testing.T, check func(before, after, third version)) {
+	t.Helper()
+	seed.LogCommand(t)
 	random := rand.New(rand.NewPCG(1, 2))
 	for range 1000 {
 		check(randomVersion(random), randomVersion(random), randomVersion(random))
@@ -102,7 +106,7 @@ func eachPair(check func(before, after, third version)) {
 
 // With independent terms the model is exact: it finds a gain, a disclosure or a loss exactly if some cell is one.
 func TestChangesAgainstAllCells(t *testing.T) {
-	eachPair(func(before, after, restricted version) {
+	eachPair(t, func(before, after, restricted version) {
 		change := NewChange(before.grants(), after.grants(), restricted.grants())
 		gains, withheld := change.Gains(), NewChange(before.grants(), after.grants(), nil).GainsWithheldBy(restricted.grants())
 		for _, l := range after {
@@ -137,7 +141,7 @@ func violations(t *testing.T, v version, restrictions []Restriction) (layers []s
 // Restrictions never stop the version that was deployed, and stop every layer that would publish a cell which is private
 // in it or was in its predecessor.
 func TestRestrictionsAgainstAllCells(t *testing.T) {
-	eachPair(func(first, second, target version) {
+	eachPair(t, func(first, second, target version) {
 		restrictions := Restrict(second.grants())
 		for _, r := range Restrict(first.grants()) {
 			if carried, needed := NewVersion(second.grants()).Carry(r); needed {
@@ -163,7 +167,7 @@ func TestRestrictionsAgainstAllCells(t *testing.T) {
 }
 
 func TestExposedAgainstAllCells(t *testing.T) {
-	eachPair(func(hiding, showing, _ version) {
+	eachPair(t, func(hiding, showing, _ version) {
 		pairs := Exposed(hiding.grants(), showing.grants())
 		for _, l := range hiding {
 			want := l.audience != Public && slices.ContainsFunc(showing, func(other layer) bool {

@@ -9,7 +9,7 @@ import (
 
 // Callers ask several questions about the same grants and restrictions, so no answer may change them.
 func TestArgumentsStayUnchanged(t *testing.T) {
-	eachPair(func(first, second, third version) {
+	eachPair(t, func(first, second, third version) {
 		a, b, c := first.grants(), second.grants(), third.grants()
 		restrictions := Restrict(a)
 		change := NewChange(a, b, c)

@@ -10,6 +10,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/test/seed"
 )
 
 // zones change their clocks by an hour, by half an hour or not at all, in both hemispheres. Each of their days begins
@@ -102,6 +103,7 @@ func (d drawn) policy(t *rapid.T) Policy {
 
 // A window is open exactly when the file says so, also near clock changes.
 func TestWindowOpensAsTheFileSays(t *testing.T) {
+	seed.LogCommand(t)
 	rapid.Check(t, func(t *rapid.T) {
 		d := drawPolicy(t)
 		window := d.policy(t).Window
@@ -129,6 +131,7 @@ func TestWindowOpensAsTheFileSays(t *testing.T) {
 
 // The replicated form of a policy has all its values, is open at the same times, and always has the same bytes.
 func TestNormalFormMeansTheSame(t *testing.T) {
+	seed.LogCommand(t)
 	rapid.Check(t, func(t *rapid.T) {
 		d := drawPolicy(t)
 		p := d.policy(t)

@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"pgregory.net/rapid"
+
+	"github.com/honua-io/honua-gitops/test/seed"
 )
 
 func hoursEntry(start, end int) string {
@@ -81,6 +83,7 @@ func TestI24StricterKeepsTheCurrentBlackoutsIfBothAreTooMany(t *testing.T) {
 // The calendar is the reference here: the result is never open when the current window is closed, and if it is open when
 // the target's is closed, that is reported.
 func TestI24StricterWindowOpensNoNewTime(t *testing.T) {
+	seed.LogCommand(t)
 	policies := rapid.Custom(func(t *rapid.T) Policy {
 		p := Default("staging")
 		p.Window.Days = rapid.SliceOfDistinct(rapid.Map(rapid.IntRange(0, 6), func(d int) time.Weekday { return time.Weekday(d) }), rapid.ID).Draw(t, "days")

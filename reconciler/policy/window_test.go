@@ -5,6 +5,8 @@ import (
 	"time"
 
 	"pgregory.net/rapid"
+
+	"github.com/honua-io/honua-gitops/test/seed"
 )
 
 func window(t testing.TB, text string) Window {
@@ -63,6 +65,7 @@ func TestWindow(t *testing.T) {
 
 // NextOpen returns the same as a search minute by minute, also near all kinds of clock changes.
 func TestNextOpenIsTheFirst(t *testing.T) {
+	seed.LogCommand(t)
 	zones := []string{"UTC", "Europe/Berlin", "America/New_York", "Australia/Lord_Howe", "America/Sao_Paulo", "Pacific/Apia", "Asia/Beirut"}
 	starts := []string{
 		"2026-03-27T00:00:00Z", "2026-10-23T00:00:00Z", "2026-11-01T00:00:00Z", "2018-11-03T00:00:00Z", "2011-12-28T00:00:00Z", "2026-04-04T00:00:00Z",

@@ -6,7 +6,7 @@ import (
 	"github.com/honua-io/honua-gitops/test/seed"
 )
 
-// Seed returns the seed for a test's random choices, and logs it: HONUA_TEST_SEED, or else 1.
+// Seed returns the seed for a test's random choices, and logs the command that repeats the test.
 func Seed(t testing.TB) uint64 {
 	t.Helper()
 	return seed.Get(t)

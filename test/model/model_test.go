@@ -12,6 +12,7 @@ import (
 	"github.com/honua-io/honua-gitops/fsm/bundle"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 	"github.com/honua-io/honua-gitops/test/model"
+	"github.com/honua-io/honua-gitops/test/seed"
 )
 
 const env = "prod"
@@ -296,6 +297,7 @@ func (m *machine) poll() {
 // table allows, a refusal changes nothing, and Apply is pure. A replay leads to
 // the same hash, also from a snapshot at any point (I4, I5, I7, I11, I12).
 func TestRandomCommands(t *testing.T) {
+	seed.LogCommand(t)
 	rapid.Check(t, func(rt *rapid.T) {
 		m := newMachine(rt)
 		rt.Repeat(m.actions())

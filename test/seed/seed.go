@@ -1,4 +1,4 @@
-// Package seed gives randomized tests their seeds.
+// Package seed gives randomized tests their seeds, and logs the command that repeats each of them.
 package seed
 
 import (
@@ -10,15 +10,32 @@ import (
 	"testing"
 )
 
-// Get returns the seed for a test's random choices, and logs it: HONUA_TEST_SEED, or else 1.
+const seedVariable = "HONUA_TEST_SEED"
+
+// Get returns the seed for a test's random choices: HONUA_TEST_SEED, or else 1. It logs the command that repeats the
+// test with that seed.
 func Get(t testing.TB) uint64 {
 	t.Helper()
-	seed, err := strconv.ParseUint(cmp.Or(os.Getenv("HONUA_TEST_SEED"), "1"), 10, 64)
-	if err != nil {
-		t.Fatalf("HONUA_TEST_SEED: %v", err)
-	}
-	t.Logf("HONUA_TEST_SEED=%d", seed)
+	seed := fromEnvironment(t)
+	logSeededCommand(t, seed)
 	return seed
+}
+
+func fromEnvironment(t testing.TB) uint64 {
+	t.Helper()
+	seed, err := strconv.ParseUint(cmp.Or(os.Getenv(seedVariable), "1"), 10, 64)
+	if err != nil {
+		t.Fatalf("%s: %v", seedVariable, err)
+	}
+	return seed
+}
+
+// logSeededCommand names the seed even if it is the default, because the reader's shell may have another.
+func logSeededCommand(t testing.TB, seed uint64) {
+	t.Helper()
+	seeded := variables()
+	seeded[seedVariable] = strconv.FormatUint(seed, 10)
+	logCommand(t, seeded, nil)
 }
 
 // Count returns how many of a test's seeds run: all of them, or a tenth with -short, which make test passes.
@@ -30,6 +47,7 @@ func Count(all int) int {
 }
 
 // Run runs Count(runs) numbered subtests, each with its own random generator, and stops at the first that fails.
+// The logged command repeats the whole test, because runs may share state, or be checked together.
 func Run(t *testing.T, runs int, test func(t *testing.T, random *rand.Rand)) {
 	t.Helper()
 	seed := Get(t)
@@ -37,6 +55,19 @@ func Run(t *testing.T, runs int, test func(t *testing.T, random *rand.Rand)) {
 		if !t.Run(fmt.Sprint(run), func(t *testing.T) { test(t, rand.New(rand.NewPCG(seed, run))) }) {
 			return
 		}
+	}
+}
+
+// Each runs count independent subtests with consecutive seeds, from HONUA_TEST_SEED on. Each is named after its seed,
+// and logs the command that repeats it alone.
+func Each(t *testing.T, count uint64, test func(t *testing.T, seed uint64)) {
+	t.Helper()
+	first := fromEnvironment(t)
+	for i := range count {
+		t.Run(fmt.Sprint(first+i), func(t *testing.T) {
+			logSeededCommand(t, first)
+			test(t, first+i)
+		})
 	}
 }
 

@@ -1,10 +1,15 @@
 package sim
 
-import "testing"
+import (
+	"testing"
+
+	"github.com/honua-io/honua-gitops/test/seed"
+)
 
 // The shrinker leaves out most of the harms that are not needed to cause a
 // failure. One failure can need many, so three count together.
 func TestShrink(t *testing.T) {
+	seed.LogCommand(t)
 	library := newLibrary(t)
 	for _, fault := range []Fault{SkipSync, ForgeTerm} {
 		t.Run(string(fault), func(t *testing.T) {

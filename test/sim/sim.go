@@ -46,13 +46,11 @@ type Report struct {
 	harms []harm
 }
 
-// String describes a failure: the end of its trace, and the command that
-// repeats it.
+// String describes a failure: its seed, its faults, and the end of its trace.
 func (r Report) String() string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "seed %d, step %d: %v\n", r.Seed, r.Steps, r.Violation)
 	fmt.Fprintf(&b, "what was done: %s\n", told(r.harms))
-	fmt.Fprintf(&b, "run it again, whole: go test ./test/sim -run TestSeeds -seed=%d -v\n", r.Seed)
 	lines := r.Trace
 	if len(lines) > traceShown {
 		fmt.Fprintf(&b, "… %d lines before\n", len(lines)-traceShown)

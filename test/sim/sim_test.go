@@ -29,6 +29,7 @@ var (
 func TestSeeds(t *testing.T) {
 	library := newLibrary(t)
 	if *oneSeed != 0 {
+		seed.LogCommand(t)
 		r := Run(t.Context(), library, Config{Seed: *oneSeed, Traced: true})
 		for _, line := range r.Trace {
 			fmt.Println(line)
@@ -68,6 +69,7 @@ func (b *bulk) work(t *testing.T) {
 		r := Run(t.Context(), b.library, config)
 		b.add(r)
 		if r.Violation != nil {
+			seed.LogCommand(t, fmt.Sprint("-seed=", config.Seed), "-v")
 			t.Error(Shrink(t.Context(), b.library, r, config))
 		}
 	}
@@ -87,6 +89,7 @@ func (b *bulk) add(r Report) {
 // The same seed does the same things, line by line, whether it is traced or
 // not.
 func TestSameSeedSameTrace(t *testing.T) {
+	seed.LogCommand(t)
 	library := newLibrary(t)
 	for seed := uint64(1); seed <= 8; seed++ {
 		first, again := Run(t.Context(), library, Config{Seed: seed, Traced: true}), Run(t.Context(), newLibrary(t), Config{Seed: seed, Traced: true})

@@ -1,11 +1,16 @@
 package sim
 
-import "testing"
+import (
+	"testing"
+
+	"github.com/honua-io/honua-gitops/test/seed"
+)
 
 // When a process ends in a task that another of its tasks has woken, it ends completely, and both
 // tasks unwind. Once the inner task was stopped half-way through the crash (node2 of seed 1503417).
 // Flags of the old process remained set, and the new process never received the log again.
 func TestDeathInATaskThatAnotherOneWoke(t *testing.T) {
+	seed.LogCommand(t)
 	w := newWorld(t.Context(), newLibrary(t), Config{Seed: 1})
 	n := w.nodes[0]
 	for !n.up && w.step() {

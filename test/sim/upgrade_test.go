@@ -2,11 +2,16 @@
 
 package sim
 
-import "testing"
+import (
+	"testing"
+
+	"github.com/honua-io/honua-gitops/test/seed"
+)
 
 // The checks notice when a cluster brings a format into force that one of its
 // nodes does not know.
 func TestHiddenBuildIsFound(t *testing.T) {
+	seed.LogCommand(t)
 	library := newLibrary(t)
 	for seed := uint64(1); seed <= plantedSeeds; seed++ {
 		r := Run(t.Context(), library, Config{Seed: seed, Fault: HideBuild})

@@ -13,6 +13,7 @@ import (
 
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 	"github.com/honua-io/honua-gitops/test/harness"
+	"github.com/honua-io/honua-gitops/test/seed"
 )
 
 // exposureStory is a story about who can read what. Staging is private as a whole, as the manual recommends.
@@ -48,31 +49,28 @@ func TestNoEditPublishesUnnoticed(t *testing.T) {
 
 // playExposureStories plays stories whose first town prepare may add to.
 func playExposureStories(t *testing.T, prepare func(*exposureStory, town)) {
-	first := harness.Seed(t)
-	for seed := first; seed < first+*stories; seed++ {
-		t.Run(fmt.Sprint(seed), func(t *testing.T) {
-			t.Parallel()
-			x := newExposureStory(t, seed, harness.Options{Nodes: 1})
-			beginning := x.firstTown()
-			prepare(x, beginning)
-			x.begin(beginning)
-			steps := []func(){
-				x.push, x.push, x.push, x.forcePush, x.correct, x.approve, x.overrideCarelessly, func() { x.rollBack(production) },
+	seed.Each(t, *stories, func(t *testing.T, seed uint64) {
+		t.Parallel()
+		x := newExposureStory(t, seed, harness.Options{Nodes: 1})
+		beginning := x.firstTown()
+		prepare(x, beginning)
+		x.begin(beginning)
+		steps := []func(){
+			x.push, x.push, x.push, x.forcePush, x.correct, x.approve, x.overrideCarelessly, func() { x.rollBack(production) },
+		}
+		for range 4 {
+			x.push()
+			x.approve()
+			for range 2 {
+				pick(x.story, steps)()
 			}
-			for range 4 {
-				x.push()
+			x.release()
+			if !x.chance(4) {
 				x.approve()
-				for range 2 {
-					pick(x.story, steps)()
-				}
 				x.release()
-				if !x.chance(4) {
-					x.approve()
-					x.release()
-				}
 			}
-		})
-	}
+		}
+	})
 }
 
 func newExposureStory(t *testing.T, seed uint64, options harness.Options) *exposureStory {

@@ -17,6 +17,7 @@ import (
 	"github.com/honua-io/honua-gitops/api/client"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 	"github.com/honua-io/honua-gitops/test/harness"
+	"github.com/honua-io/honua-gitops/test/seed"
 )
 
 func TestMain(m *testing.M) { os.Exit(harness.Main(m)) }
@@ -66,36 +67,35 @@ func pick[T any](s *story, list []T) T { return list[s.random.IntN(len(list))] }
 
 // I5, I18, I19, I24: each activation makes exactly the changes in its plan, and every risky change was approved.
 func TestThePlanIsTrue(t *testing.T) {
-	first := harness.Seed(t)
-	for seed := first; seed < first+*stories; seed++ {
-		t.Run(fmt.Sprint(seed), func(t *testing.T) {
-			t.Parallel()
-			s := newStory(t, seed, harness.Options{})
-			s.begin(s.newPolicy())
-			steps := []func(){
-				s.push, s.push, s.push, s.revert, s.forcePush, s.approve, s.approve, s.killLeader,
-				func() { s.rollBack(production) }, func() { s.rollBack(staging) },
-			}
+	seed.LogCommand(t)
+	seed.Each(t, *stories, func(t *testing.T, seed uint64) {
+		t.Parallel()
+		s := newStory(t, seed, harness.Options{})
+		s.begin(s.newPolicy())
+		steps := []func(){
+			s.push, s.push, s.push, s.revert, s.forcePush, s.approve, s.approve, s.killLeader,
+			func() { s.rollBack(production) }, func() { s.rollBack(staging) },
+		}
+		for range 3 {
+			s.push()
+			s.approve()
 			for range 3 {
-				s.push()
-				s.approve()
-				for range 3 {
-					pick(s, steps)()
-				}
-				s.release()
-				if s.random.IntN(3) > 0 {
-					s.approve()
-					s.release()
-				}
+				pick(s, steps)()
 			}
-			s.AwaitEqualStates()
-		})
-	}
+			s.release()
+			if s.random.IntN(3) > 0 {
+				s.approve()
+				s.release()
+			}
+		}
+		s.AwaitEqualStates()
+	})
 }
 
 // I24: a rollback keeps the stricter value of each policy field, and the resulting policy applies to the next deployment.
 func TestRetainedPolicyGovernsTheNextDeployment(t *testing.T) {
 	t.Parallel()
+	seed.LogCommand(t)
 	s := newStory(t, 1, harness.Options{})
 	s.begin(policy{Always: true, Approvers: 1})
 	deploy := func(p policy) {

@@ -24,6 +24,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/internal/dataset"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/test/seed"
 )
 
 var formatSeeds = flag.Uint64("format-seeds", 6, "how many random layers GDAL converts into each format")
@@ -33,6 +34,7 @@ type jsonObject = map[string]any
 // GDAL writes a random layer in each format, in several systems and encodings. Every reader has to give back the layer.
 func TestFormatsGiveTheSameFeatures(t *testing.T) {
 	t.Parallel()
+	seed.LogCommand(t)
 	for seed := range *formatSeeds {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			dir, want := t.TempDir(), randomFeatures(seed)

@@ -1,7 +1,6 @@
 package index
 
 import (
-	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -22,6 +21,7 @@ import (
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/geo/cql"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/test/seed"
 )
 
 // sampleColumn makes the values of a column as JSON, and literals to compare them with.
@@ -285,11 +285,7 @@ func checkPages(t *testing.T, s *sample, q geo.Query, indexes ...*Index) {
 }
 
 func TestSameAnswersWithAndWithoutColumnIndexes(t *testing.T) {
-	seed, err := strconv.ParseUint(cmp.Or(os.Getenv("HONUA_TEST_SEED"), "1"), 10, 64)
-	if err != nil {
-		t.Fatal(err)
-	}
-	r := rand.New(rand.NewPCG(seed, 0))
+	r := rand.New(rand.NewPCG(seed.Get(t), 0))
 	for _, size := range []struct{ rows, queries int }{{minIndexedFeatures, 300}, {costlyCount + 777, 30}} {
 		s := newSample(r, size.rows)
 		none, some, all := indexOf(t, reader.Schema{}, s.features...), indexOf(t, reader.Schema{}, s.features...), indexOf(t, reader.Schema{}, s.features...)

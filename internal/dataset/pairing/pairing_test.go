@@ -14,6 +14,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/test/seed"
 )
 
 var seeds = flag.Int("seeds", 60, "how many random histories each test tries")
@@ -120,6 +121,7 @@ func mustCompare(t *testing.T, before, after Side) *Result {
 
 // Known edits are counted exactly, however the file is written afterwards.
 func TestKnownEditsAreCountedExactly(t *testing.T) {
+	seed.LogCommand(t)
 	type counts struct{ Added, Removed, Moved, Lost, Edited, Depths int }
 	for seed := range *seeds {
 		r := rand.New(rand.NewPCG(uint64(seed), 1))
@@ -237,6 +239,7 @@ func checkNothingIsLost(t *testing.T, result *Result, old, next []feature) {
 
 // Where nothing tells features apart, the pairs are arbitrary. The differences are complete all the same.
 func TestNoDifferenceIsLost(t *testing.T) {
+	seed.LogCommand(t)
 	for seed := range *seeds {
 		r := rand.New(rand.NewPCG(uint64(seed), 2))
 		places := [][][2]float64{nil, place(r), place(r), {{7, 47}}, {{7.000004, 47}}}
@@ -262,6 +265,7 @@ func TestNoDifferenceIsLost(t *testing.T) {
 
 // Features on one point are told apart by their values, and the work grows with their number, not with its square.
 func TestCrowds(t *testing.T) {
+	seed.LogCommand(t)
 	const n = 5000
 	for name, test := range map[string]struct {
 		edit func(row int, values map[string]any)

@@ -7,6 +7,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/honua-io/honua-gitops/internal/geo"
+	"github.com/honua-io/honua-gitops/test/seed"
 )
 
 // The expected numbers come from PostGIS's ST_Transform(…, 3857).
@@ -29,6 +30,7 @@ func TestBetweenKnownPoints(t *testing.T) {
 }
 
 func TestThereAndBack(t *testing.T) {
+	seed.LogCommand(t)
 	rapid.Check(t, func(t *rapid.T) {
 		lon := rapid.Float64Range(-180, 180).Draw(t, "lon")
 		lat := rapid.Float64Range(-89, 89).Draw(t, "lat")

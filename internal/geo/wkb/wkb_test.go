@@ -15,6 +15,8 @@ import (
 
 	"github.com/paulmach/orb"
 	"pgregory.net/rapid"
+
+	"github.com/honua-io/honua-gitops/test/seed"
 )
 
 // samples are geometries in the EWKB of PostGIS 3.3 (ST_AsEWKB) or the ISO form of GeoPackage, with the
@@ -186,6 +188,7 @@ func TestDecodeDropsHeights(t *testing.T) {
 }
 
 func TestAppendNumber(t *testing.T) {
+	seed.LogCommand(t)
 	for _, test := range []struct {
 		in   float64
 		want string

@@ -23,6 +23,7 @@ import (
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 	"github.com/honua-io/honua-gitops/test/condition"
+	"github.com/honua-io/honua-gitops/test/seed"
 )
 
 func TestFeatures(t *testing.T) {
@@ -127,6 +128,7 @@ func TestGet(t *testing.T) {
 
 // A search in a box finds the same lines and points with and without an R-tree.
 func TestBoxesFindWhatGeometriesSay(t *testing.T) {
+	seed.LogCommand(t)
 	rapid.Check(t, func(r *rapid.T) {
 		lines := rapid.SliceOfN(rapid.Custom(func(r *rapid.T) orb.LineString {
 			x, y := rapid.Float64Range(-170, 170).Draw(r, "x"), rapid.Float64Range(-80, 80).Draw(r, "y")

@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"pgregory.net/rapid"
+
+	"github.com/honua-io/honua-gitops/test/seed"
 )
 
 func raw8(v int64) []byte { return binary.BigEndian.AppendUint64(nil, uint64(v)) }
@@ -39,6 +41,7 @@ func TestValues(t *testing.T) {
 }
 
 func TestTimesAreThoseOfTime(t *testing.T) {
+	seed.LogCommand(t)
 	rapid.Check(t, func(t *rapid.T) {
 		micros := rapid.Int64Range(epochMicros(0), epochMicros(9999)).Draw(t, "micros")
 		var got time.Time

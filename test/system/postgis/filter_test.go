@@ -21,6 +21,7 @@ import (
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 	"github.com/honua-io/honua-gitops/test/filters"
 	"github.com/honua-io/honua-gitops/test/postgres"
+	"github.com/honua-io/honua-gitops/test/seed"
 	"github.com/honua-io/honua-gitops/test/wait"
 )
 
@@ -66,6 +67,7 @@ var randomFilters = flag.Int("filters", 2000, "how many filters TestRandomFilter
 // Random filters on random features select the same features from files, through PostGIS, and in
 // PostgreSQL without any of this project's SQL.
 func TestRandomFilters(t *testing.T) {
+	seed.LogCommand(t)
 	d := newDatabase(t, postgres.ForTest(t), "random", "")
 	conn, err := pgx.Connect(t.Context(), d.server.URL(postgres.Admin, postgres.AdminPassword, d.name))
 	if err != nil {

@@ -2,12 +2,10 @@ package layeredit
 
 import (
 	"bytes"
-	"cmp"
 	"encoding/csv"
 	"flag"
 	"fmt"
 	"math/rand/v2"
-	"os"
 	"slices"
 	"strconv"
 	"strings"
@@ -19,6 +17,7 @@ import (
 	"golang.org/x/text/encoding/unicode"
 
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/test/seed"
 )
 
 var exports = flag.Uint64("exports", 60, "how many pairs of exports TestSecondExport tries")
@@ -118,14 +117,11 @@ func (s *sheet) expect(t *testing.T, served []map[string]any, texts [][]string) 
 // has it, or the commit is refused; then an update leads to the right values.
 func TestSecondExport(t *testing.T) {
 	t.Parallel()
-	seed, err := strconv.ParseUint(cmp.Or(os.Getenv("HONUA_TEST_SEED"), "1"), 10, 64)
-	if err != nil {
-		t.Fatal(err)
-	}
+	base := seed.Get(t)
 	var accepted, refused int
 	for round := range *exports {
 		t.Run(fmt.Sprint(round), func(t *testing.T) {
-			random := rand.New(rand.NewPCG(seed, round))
+			random := rand.New(rand.NewPCG(base, round))
 			r, s := newRepository(t), &sheet{names: []string{"name", "zip", "routes", "parcel", "people", "depth", "lat", "lon"}}
 			for range 2 + random.IntN(4) {
 				s.addRow(random)

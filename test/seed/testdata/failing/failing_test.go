@@ -1,0 +1,31 @@
+//go:build failing
+
+// Package failing has tests that always fail, with a message that depends on everything a command has to repeat.
+package failing
+
+import (
+	"flag"
+	"math/rand/v2"
+	"testing"
+
+	"github.com/honua-io/honua-gitops/test/seed"
+)
+
+var label = flag.String("label", "", "a text that the failure quotes")
+
+func TestRun(t *testing.T) {
+	t.Run("a (b)", func(t *testing.T) {
+		seed.Run(t, 100, func(t *testing.T, random *rand.Rand) {
+			t.Errorf("outcome: %d of %d runs, %q", random.Uint64(), seed.Count(100), *label)
+		})
+	})
+}
+
+// Its name begins with that of TestRun, so a pattern without anchors selects it too.
+func TestRunEach(t *testing.T) {
+	seed.Each(t, 3, func(t *testing.T, seed uint64) {
+		if seed == 43 {
+			panic("outcome: seed 43")
+		}
+	})
+}
