@@ -57,21 +57,21 @@ func nationalCRSs() []nationalCRS {
 }
 
 // newTwins starts with two environments, of which one serves live what production captures.
-func newTwins(t *testing.T) *team {
-	m := newTeam(t, harness.Options{
+func newTwins(t *testing.T) *scenario {
+	m := newScenario(t, harness.Options{
 		Nodes: 1, Environments: []string{live, production}, Policies: map[string]harness.Section{live: unattended(), production: unattended()},
 	})
 	m.liveSource(live)
 	return m
 }
 
-func (m *team) liveSource(environment string) {
+func (m *scenario) liveSource(environment string) {
 	m.Repo.Write("environments/"+environment+"/datasources.json", fmt.Sprintf(
-		`{"datasources": [{"id": "gis", "type": "PostgreSQL", "connectionString": %q}]}`, m.server.Net("honua", "${file:"+m.secret+"}", "postgres")))
+		`{"datasources": [{"id": "gis", "type": "PostgreSQL", "connectionString": %q}]}`, m.Connection()))
 }
 
 // defineAll writes layers, given the rest of their definitions by id.
-func (m *team) defineAll(layers map[string]string) {
+func (m *scenario) defineAll(layers map[string]string) {
 	text := "services:\n  - id: data\n    layers:\n"
 	for _, id := range slices.Sorted(maps.Keys(layers)) {
 		text += fmt.Sprintf("      - { id: %s, title: Layer, datasource: gis, geometryColumn: geom, %s }\n", id, layers[id])
@@ -80,34 +80,34 @@ func (m *team) defineAll(layers map[string]string) {
 }
 
 // createPoints creates a table of 40 points from west to east, of which every second has a height.
-func (m *team) createPoints(table string, crs nationalCRS) {
-	m.sql(fmt.Sprintf(`CREATE TABLE %[1]s (id integer PRIMARY KEY, geom geometry);
+func (m *scenario) createPoints(table string, crs nationalCRS) {
+	m.SQL(fmt.Sprintf(`CREATE TABLE %[1]s (id integer PRIMARY KEY, geom geometry);
 		INSERT INTO %[1]s SELECT i, CASE i %% 2 WHEN 0 THEN ST_Force3D(p, 1500.25) ELSE p END
 		FROM generate_series(1, 40) i, ST_Transform(ST_Point(%[3]v + i / 300.0, %[4]v + i / 700.0, 4326), %[2]d) p`,
 		table, crs.code, crs.lon, crs.lat))
 }
 
 // storedPositions returns the coordinates of a table's points, in the order of their ids and of the CRS's axes.
-func (m *team) storedPositions(table string, crs nationalCRS) [][]float64 {
-	m.t.Helper()
-	ctx := m.t.Context()
-	conn, err := pgx.Connect(ctx, m.server.URL(postgres.Admin, postgres.AdminPassword, "postgres"))
-	m.must(err)
+func (m *scenario) storedPositions(table string, crs nationalCRS) [][]float64 {
+	m.T.Helper()
+	ctx := m.T.Context()
+	conn, err := pgx.Connect(ctx, m.Database.URL(postgres.Admin, postgres.AdminPassword, "postgres"))
+	m.Must(err)
 	defer conn.Close(ctx)
 	axes := "ST_X(geom), ST_Y(geom)"
 	if crs.northFirst {
 		axes = "ST_Y(geom), ST_X(geom)"
 	}
 	rows, err := conn.Query(ctx, "SELECT array_remove(ARRAY["+axes+", ST_Z(geom)], NULL) FROM "+table+" ORDER BY id")
-	m.must(err)
+	m.Must(err)
 	positions, err := pgx.CollectRows(rows, pgx.RowTo[[]float64])
-	m.must(err)
+	m.Must(err)
 	return positions
 }
 
 // positions returns the coordinates of a point, or of the points of a page or a download.
-func (m *team) positions(environment, layer, question string) (found [][]float64) {
-	m.t.Helper()
+func (m *scenario) positions(environment, layer, question string) (found [][]float64) {
+	m.T.Helper()
 	type feature struct {
 		Geometry struct{ Coordinates []float64 }
 	}
@@ -116,12 +116,12 @@ func (m *team) positions(environment, layer, question string) (found [][]float64
 
 		Features []feature
 	}
-	r, err := m.Nodes[0].Get(m.t.Context(), "/environments/"+environment+"/ogc/collections/"+layer+question)
-	m.must(err)
+	r, err := m.Nodes[0].Get(m.T.Context(), "/environments/"+environment+"/ogc/collections/"+layer+question)
+	m.Must(err)
 	if r.Code != http.StatusOK {
-		m.t.Fatalf("%s%s answers %d: %s", layer, question, r.Code, r.Body)
+		m.T.Fatalf("%s%s answers %d: %s", layer, question, r.Code, r.Body)
 	}
-	m.must(json.Unmarshal(r.Body, &document))
+	m.Must(json.Unmarshal(r.Body, &document))
 	if document.Features == nil {
 		return [][]float64{document.Geometry.Coordinates}
 	}
@@ -132,16 +132,16 @@ func (m *team) positions(environment, layer, question string) (found [][]float64
 }
 
 // wantPositions allows for the nine decimals of GeoJSON, and the precision of a float64.
-func (m *team) wantPositions(layer, question string, want [][]float64) {
-	m.t.Helper()
+func (m *scenario) wantPositions(layer, question string, want [][]float64) {
+	m.T.Helper()
 	if diff := cmp.Diff(want, m.positions(production, layer, question), cmpopts.EquateApprox(0, 2e-9)); diff != "" {
-		m.t.Errorf("%s%s (-want +captured):\n%s", layer, question, diff)
+		m.T.Errorf("%s%s (-want +captured):\n%s", layer, question, diff)
 	}
 }
 
 // storageCRS returns the one that a layer of production advertises, and whether it lists a CRS.
-func (m *team) storageCRS(layer string, code int) (storage string, listed bool) {
-	m.t.Helper()
+func (m *scenario) storageCRS(layer string, code int) (storage string, listed bool) {
+	m.T.Helper()
 	document := m.answer(production, layer, "").(map[string]any)
 	return document["storageCrs"].(string), slices.Contains(document["crs"].([]any), any(fmt.Sprint(epsg, code)))
 }
@@ -156,7 +156,7 @@ func TestCaptureReturnsTheTablesOwnCoordinates(t *testing.T) {
 		layers[name] = fmt.Sprintf("table: %s, geometryType: Point, srid: %d", name, crs.code)
 	}
 	m.defineAll(layers)
-	m.start()
+	m.Start()
 
 	for _, crs := range nationalCRSs() {
 		name := fmt.Sprint("epsg", crs.code)
@@ -183,9 +183,9 @@ func TestCaptureReturnsTheTablesOwnCoordinates(t *testing.T) {
 
 		download := "/ogc/collections/" + name + "/items?f=csv&crs=" + own
 		want, err := m.Nodes[0].Get(t.Context(), "/environments/"+live+download)
-		m.must(err)
+		m.Must(err)
 		got, err := m.Nodes[0].Get(t.Context(), "/environments/"+production+download)
-		m.must(err)
+		m.Must(err)
 		if got.Code != http.StatusOK || string(got.Body) != string(want.Body) {
 			t.Errorf("the download of %s is\n%s\nwant\n%s", name, got.Body, want.Body)
 		}
@@ -195,13 +195,13 @@ func TestCaptureReturnsTheTablesOwnCoordinates(t *testing.T) {
 func TestCaptureOf070GainsItsOwnCoordinates(t *testing.T) {
 	t.Parallel()
 	crs := nationalCRS{code: 27200, lon: 174.8, lat: -41.2}
-	m := newTeam(t, harness.Options{Nodes: 1})
+	m := newScenario(t, harness.Options{Nodes: 1})
 	m.createPoints("places", crs)
 	m.sources(`"gis"`, `{"approval": "always"}`)
 	m.defineAll(map[string]string{"places": "table: places, geometryType: Point, srid: 27200"})
 	node := m.Nodes[0]
 	node.Use(released.Binary(t, released.Seventh))
-	m.start()
+	m.Start()
 	inWGS84 := m.positions(production, "places", "/items?limit=100")
 
 	node.Stop()
@@ -213,7 +213,7 @@ func TestCaptureOf070GainsItsOwnCoordinates(t *testing.T) {
 		t.Errorf("the layer advertises a CRS that it cannot deliver: its storageCrs is %s", storage)
 	}
 
-	m.honua(0, "", "cluster", "finish-upgrade")
+	m.Honua(0, "", "cluster", "finish-upgrade")
 	m.take("places", "Published")
 	if storage, _ := m.storageCRS("places", crs.code); storage != epsg+"27200" {
 		t.Errorf("the storageCrs is %s", storage)

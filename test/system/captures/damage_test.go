@@ -48,7 +48,7 @@ type damagedTable struct {
 
 // damageRun loads damaged rows into tables, and compares the verdicts with what its own SQL finds.
 type damageRun struct {
-	*team
+	*scenario
 
 	db     *pgx.Conn
 	random *rand.Rand
@@ -60,17 +60,17 @@ type damageRun struct {
 // I29: whatever exceeds a limit waits. With a stable key, no other load waits because of a limit.
 func TestRandomDamage(t *testing.T) {
 	t.Parallel()
-	r := &damageRun{team: newTeam(t, harness.Options{Nodes: 1}), random: rand.New(rand.NewPCG(seed.Get(t), 29)), verdicts: map[string]int{}}
+	r := &damageRun{scenario: newScenario(t, harness.Options{Nodes: 1}), random: rand.New(rand.NewPCG(seed.Get(t), 29)), verdicts: map[string]int{}}
 	var err error
-	r.db, err = pgx.Connect(t.Context(), r.server.URL(postgres.Admin, postgres.AdminPassword, "postgres"))
-	r.must(err)
+	r.db, err = pgx.Connect(t.Context(), r.Database.URL(postgres.Admin, postgres.AdminPassword, "postgres"))
+	r.Must(err)
 	defer r.db.Close(t.Context())
 	for source := range r.loadSources() {
 		for variant := range 6 {
 			r.addTable(source, &damagedTable{name: fmt.Sprintf("t%d_%d", source, variant), renumbered: variant >= 4, filtered: variant%2 == 1})
 		}
 	}
-	r.start()
+	r.Start()
 	rounds, _ := strconv.Atoi(os.Getenv(roundsVariable))
 	for range max(rounds, 20) {
 		r.round()
@@ -85,17 +85,17 @@ func TestRandomDamage(t *testing.T) {
 func (r *damageRun) loadSources() int {
 	files := filepath.SplitList(os.Getenv(filesVariable))
 	if len(files) == 0 {
-		r.sql(madeUpSource)
+		r.SQL(madeUpSource)
 		return 1
 	}
 	for i, file := range files {
-		args := []string{"-f", "PostgreSQL", r.ogrConnection(), file, "-nln", fmt.Sprint("source", i), "-nlt", "GEOMETRY", "-dim", "XY",
+		args := []string{"-f", "PostgreSQL", r.OGRConnection(), file, "-nln", fmt.Sprint("source", i), "-nlt", "GEOMETRY", "-dim", "XY",
 			"-t_srs", "EPSG:4326", "-lco", "GEOMETRY_NAME=geom", "-lco", "FID=fid", "-lco", "PRECISION=NO"}
 		if strings.HasSuffix(file, ".csv") {
 			args = append(args, "-s_srs", "EPSG:4326", "-oo", "X_POSSIBLE_NAMES=lon*", "-oo", "Y_POSSIBLE_NAMES=lat*", "-oo", "EMPTY_STRING_AS_NULL=YES")
 		}
-		if out, err := exec.CommandContext(r.t.Context(), "ogr2ogr", args...).CombinedOutput(); err != nil {
-			r.t.Fatalf("ogr2ogr: %v\n%s", err, out)
+		if out, err := exec.CommandContext(r.T.Context(), "ogr2ogr", args...).CombinedOutput(); err != nil {
+			r.T.Fatalf("ogr2ogr: %v\n%s", err, out)
 		}
 	}
 	return len(files)
@@ -103,10 +103,10 @@ func (r *damageRun) loadSources() int {
 
 // addTable copies a source with up to three of its columns, and publishes that with random limits.
 func (r *damageRun) addTable(source int, table *damagedTable) {
-	rows, _ := r.db.Query(r.t.Context(), `SELECT quote_ident(column_name) FROM information_schema.columns
+	rows, _ := r.db.Query(r.T.Context(), `SELECT quote_ident(column_name) FROM information_schema.columns
 		WHERE table_name = $1 AND column_name NOT IN ('fid', 'geom') ORDER BY ordinal_position`, fmt.Sprint("source", source))
 	available, err := pgx.CollectRows(rows, pgx.RowTo[string])
-	r.must(err)
+	r.Must(err)
 	selected := ""
 	properties := "{name: loaded_at, type: datetime}"
 	for i, at := range r.random.Perm(len(available))[:min(len(available), 1+r.random.IntN(3))] {
@@ -115,7 +115,7 @@ func (r *damageRun) addTable(source int, table *damagedTable) {
 		selected += fmt.Sprintf(", %s::text AS %s", available[at], name)
 		properties += ", {name: " + name + ", type: string}"
 	}
-	r.sql(fmt.Sprintf(`CREATE TABLE %[1]s_served AS SELECT fid::bigint AS truth, fid::bigint AS id, fid %% 4 = 0 AS secret,
+	r.SQL(fmt.Sprintf(`CREATE TABLE %[1]s_served AS SELECT fid::bigint AS truth, fid::bigint AS id, fid %% 4 = 0 AS secret,
 		timestamptz '2026-01-01 02:00Z' AS loaded_at, geom::geometry(Geometry, 4326)%[2]s FROM source%[3]d;
 		CREATE TABLE %[1]s AS TABLE %[1]s_served`, table.name, selected, source))
 
@@ -187,7 +187,7 @@ func (r *damageRun) exceeded(table *damagedTable) (found []string) {
 		changed += fmt.Sprintf(", count(*) FILTER (WHERE a.truth = b.truth AND a.%[1]s IS DISTINCT FROM b.%[1]s)", column)
 	}
 	var features, removed, added, moved, most int
-	r.must(r.db.QueryRow(r.t.Context(), fmt.Sprintf(`SELECT count(a.truth),
+	r.Must(r.db.QueryRow(r.T.Context(), fmt.Sprintf(`SELECT count(a.truth),
 		count(*) FILTER (WHERE b.truth IS NULL OR (a.geom IS NOT NULL AND b.geom IS NULL)),
 		count(*) FILTER (WHERE a.truth IS NULL),
 		count(*) FILTER (WHERE ST_AsBinary(a.geom) <> ST_AsBinary(b.geom)), greatest(%s)
@@ -218,13 +218,13 @@ func (r *damageRun) round() {
 	for _, table := range r.tables {
 		table.damage = r.damage(table)
 		load := "BEGIN; TRUNCATE TABLE_; INSERT INTO TABLE_ TABLE TABLE__served; " + strings.Join(table.damage, "; ") + "; COMMIT"
-		r.sql(strings.ReplaceAll("CREATE INDEX IF NOT EXISTS TABLE__truth ON TABLE__served (truth); "+load, "TABLE_", table.name))
+		r.SQL(strings.ReplaceAll("CREATE INDEX IF NOT EXISTS TABLE__truth ON TABLE__served (truth); "+load, "TABLE_", table.name))
 	}
 	var answer struct {
 		Tables []struct{ Capture view.Capture }
 	}
-	taken := r.CLI("capture", "take", "-e", production, "-o", "json", "--timeout", "10m").Expect(r.t, 0)
-	r.must(json.Unmarshal([]byte(taken.Out), &answer))
+	taken := r.CLI("capture", "take", "-e", production, "-o", "json", "--timeout", "10m").Expect(r.T, 0)
+	r.Must(json.Unmarshal([]byte(taken.Out), &answer))
 	for _, one := range answer.Tables {
 		at := slices.IndexFunc(r.tables, func(table *damagedTable) bool { return "gis:"+table.name == one.Capture.Table })
 		r.judge(r.tables[at], one.Capture)
@@ -238,7 +238,7 @@ func (r *damageRun) judge(table *damagedTable, c view.Capture) {
 	verdict := "shows a sign"
 	switch {
 	case len(exceeded) > 0 && published:
-		r.t.Errorf("I29: %+v exceeds %q, and is published: %s", *table, exceeded, c.Summary)
+		r.T.Errorf("I29: %+v exceeds %q, and is published: %s", *table, exceeded, c.Summary)
 	case len(exceeded) > 0:
 		verdict = "exceeds"
 	case published:
@@ -246,10 +246,10 @@ func (r *damageRun) judge(table *damagedTable, c view.Capture) {
 	case atLimit && table.renumbered:
 		verdict = "cannot be identified"
 	case atLimit || len(c.Reasons) == 0:
-		r.t.Errorf("%+v is within its limits, and is %s: %q", *table, c.State, c.Reasons)
+		r.T.Errorf("%+v is within its limits, and is %s: %q", *table, c.State, c.Reasons)
 	}
 	r.verdicts[verdict]++
 	if published {
-		r.sql(fmt.Sprintf("TRUNCATE %[1]s_served; INSERT INTO %[1]s_served TABLE %[1]s", table.name))
+		r.SQL(fmt.Sprintf("TRUNCATE %[1]s_served; INSERT INTO %[1]s_served TABLE %[1]s", table.name))
 	}
 }

@@ -31,10 +31,10 @@ CREATE INDEX ON permits USING gist (geom); ANALYZE permits`
 // Files, captures and live tables select the rows that SQL selects, by time and in an additional CRS.
 func TestDescribedLayersAgreeWithSQL(t *testing.T) {
 	t.Parallel()
-	m := newTeam(t, harness.Options{Nodes: 1})
-	m.sql(permits)
+	m := newScenario(t, harness.Options{Nodes: 1})
+	m.SQL(permits)
 	m.sources(`"gis"`, `{}`, `"direct"`, `null`)
-	runProgram(t, "ogr2ogr", filepath.Join(m.Repo.Dir, "permits.gpkg"), m.ogrConnection(), "permits")
+	runProgram(t, "ogr2ogr", filepath.Join(m.Repo.Dir, "permits.gpkg"), m.OGRConnection(), "permits")
 	m.Repo.Write("environments/common/layers/export.yaml", "datasources: [{id: export, type: GeoPackage, path: /permits.gpkg}]")
 	m.Repo.Write("environments/production/metadata.json", `{"include": ["layers/*.yaml"], "services": [],
 "catalog": {"language": "de", "contact": {"email": "geo@example.org"}, "links": [{"rel": "about", "href": "https://example.org"}]}}`)
@@ -42,20 +42,20 @@ func TestDescribedLayersAgreeWithSQL(t *testing.T) {
         properties: [{name: entered, type: datetime}, {name: issued, type: date, description: Entscheid}, {name: expires, type: datetime}], `
 	sources := map[string]string{"file": "export:permits", "captured": "gis:permits", "live": "direct:permits"}
 	for id, from := range sources {
-		m.define(id, from, described+"time: {start: issued, end: expires}")
-		m.define(id+"-day", from, described+"time: {column: issued}")
+		m.Define(id, from, described+"time: {start: issued, end: expires}")
+		m.Define(id+"-day", from, described+"time: {column: issued}")
 	}
-	m.start()
+	m.Start()
 
-	db, err := pgx.Connect(t.Context(), m.server.URL(postgres.Admin, postgres.AdminPassword, "postgres")+"&timezone=UTC")
-	m.must(err)
+	db, err := pgx.Connect(t.Context(), m.Database.URL(postgres.Admin, postgres.AdminPassword, "postgres")+"&timezone=UTC")
+	m.Must(err)
 	defer func() { _ = db.Close(t.Context()) }()
 	compare := func(layer, query, condition string) {
 		t.Helper()
 		rows, err := db.Query(t.Context(), "SELECT id FROM permits WHERE "+condition+" ORDER BY id")
-		m.must(err)
+		m.Must(err)
 		want, err := pgx.CollectRows(rows, pgx.RowTo[int])
-		m.must(err)
+		m.Must(err)
 		if got := m.featureIDs(layer, query); !slices.Equal(got, want) || len(want) == 0 || len(want) == 60 {
 			t.Errorf("%s?%s: got %v, want %v", layer, query, got, want)
 		}
@@ -106,12 +106,12 @@ func runProgram(t *testing.T, program string, args ...string) string {
 }
 
 // featureIDs returns the sorted ids of the features that a query selects.
-func (m *team) featureIDs(layer, query string) (ids []int) {
-	m.t.Helper()
-	r, err := m.Nodes[0].Get(m.t.Context(), "/ogc/collections/"+layer+"/items?limit=100&"+query)
-	m.must(err)
+func (m *scenario) featureIDs(layer, query string) (ids []int) {
+	m.T.Helper()
+	r, err := m.Nodes[0].Get(m.T.Context(), "/ogc/collections/"+layer+"/items?limit=100&"+query)
+	m.Must(err)
 	var page struct{ Features []struct{ ID int } }
-	m.must(r.Decode(&page))
+	m.Must(r.Decode(&page))
 	for _, f := range page.Features {
 		ids = append(ids, f.ID)
 	}
@@ -119,18 +119,18 @@ func (m *team) featureIDs(layer, query string) (ids []int) {
 	return ids
 }
 
-func (m *team) awaitBody(path, want string) {
-	m.t.Helper()
-	wait.Until(m.t, path+" has "+want, func() bool {
-		r, err := m.Nodes[0].Get(m.t.Context(), path)
+func (m *scenario) awaitBody(path, want string) {
+	m.T.Helper()
+	wait.Until(m.T, path+" has "+want, func() bool {
+		r, err := m.Nodes[0].Get(m.T.Context(), path)
 		return err == nil && strings.Contains(string(r.Body), want)
 	})
 }
 
 func TestLayerAddTakesCommentsAndSkipsUnusableTables(t *testing.T) {
 	t.Parallel()
-	m := newTeam(t, harness.Options{Nodes: 1})
-	m.sql(`CALL fill('aux', 3); CALL fill('wells', 3);
+	m := newScenario(t, harness.Options{Nodes: 1})
+	m.SQL(`CALL fill('aux', 3); CALL fill('wells', 3);
 COMMENT ON TABLE wells IS E'Wells: "all"\nof them'; COMMENT ON COLUMN wells.status IS 'Open, or {closed}'; COMMENT ON COLUMN wells.geom IS 'unpublished'`)
 	shell := pages.Shell{Dir: m.Repo.Dir, Env: []string{"PATH=" + harness.Programs(t) + ":" + os.Getenv("PATH")}}
 	add := func(table string) (string, error) {
@@ -145,11 +145,11 @@ COMMENT ON TABLE wells IS E'Wells: "all"\nof them'; COMMENT ON COLUMN wells.stat
 			t.Fatalf("%v; want %q in\n%s", err, want, out)
 		}
 	}
-	m.sql("ALTER TABLE wells ADD depth integer, DROP owner; COMMENT ON COLUMN wells.depth IS 'internal'")
+	m.SQL("ALTER TABLE wells ADD depth integer, DROP owner; COMMENT ON COLUMN wells.depth IS 'internal'")
 	if out, err := shell.Run(t, "honua layer add -e production --update wells --column depth && cat environments/production/layers/wells.yaml"); err != nil || strings.Contains(out, "internal") {
 		t.Fatalf("an update takes no comments: %v\n%s", err, out)
 	}
-	m.start()
+	m.Start()
 	m.awaitBody("/ogc/collections/wells", `"description":"Wells: \"all\"\nof them"`)
 	m.awaitBody("/ogc/collections/wells/schema", `"description":"Open, or {closed}"`)
 }

@@ -109,9 +109,9 @@ func questions(layer string) []string {
 func TestCapturedLayerAnswersLikeTheLiveOne(t *testing.T) {
 	t.Parallel()
 	m := newTwins(t)
-	m.sql(everyType)
+	m.SQL(everyType)
 	m.defineAll(differentialLayers())
-	m.start()
+	m.Start()
 
 	for layer := range differentialLayers() {
 		for _, question := range questions(layer) {
@@ -130,24 +130,24 @@ func differsByDesign(key string, _ any) bool {
 }
 
 // answer returns what matters of a response.
-func (m *team) answer(environment, layer, question string) any {
-	m.t.Helper()
-	r, err := m.Nodes[0].Get(m.t.Context(), "/environments/"+environment+"/ogc/collections/"+layer+question)
-	m.must(err)
+func (m *scenario) answer(environment, layer, question string) any {
+	m.T.Helper()
+	r, err := m.Nodes[0].Get(m.T.Context(), "/environments/"+environment+"/ogc/collections/"+layer+question)
+	m.Must(err)
 	kind := r.Header.Get("Content-Type")
 	switch {
 	case r.Code >= http.StatusInternalServerError:
-		m.t.Errorf("%s%s fails in %s: %s", layer, question, environment, r.Body)
+		m.T.Errorf("%s%s fails in %s: %s", layer, question, environment, r.Body)
 	case r.Code != http.StatusOK || strings.Contains(kind, "html"):
 	case strings.Contains(kind, "json"):
 		var document any
-		m.must(json.Unmarshal(r.Body, &document))
+		m.Must(json.Unmarshal(r.Body, &document))
 		return document
 	case strings.Contains(kind, "csv"):
 		return strings.Count(string(r.Body), "\n")
 	default:
 		var features []string
-		for _, f := range tiles.Decode(m.t, r.Body).Features {
+		for _, f := range tiles.Decode(m.T, r.Body).Features {
 			features = append(features, strings.ReplaceAll(fmt.Sprint(f), " ", "")) // JSON values lose their spaces
 		}
 		return slices.Sorted(slices.Values(features))
@@ -158,15 +158,15 @@ func (m *team) answer(environment, layer, question string) any {
 // As in a live table, a row outside its CRS loses only its own geometry.
 func TestUnconvertibleRowDoesNotFailItsCapture(t *testing.T) {
 	t.Parallel()
-	m := newTeam(t, harness.Options{Nodes: 1})
-	m.sql(`CREATE TABLE utm (id integer PRIMARY KEY, geom geometry(Point, 25832));
+	m := newScenario(t, harness.Options{Nodes: 1})
+	m.SQL(`CREATE TABLE utm (id integer PRIMARY KEY, geom geometry(Point, 25832));
 		INSERT INTO utm SELECT i, ST_Point(500000, 5600000 + i, 25832) FROM generate_series(1, 50) i;
 		UPDATE utm SET geom = ST_Point(1e12, 1e12, 25832) WHERE id = 7`)
 	m.Repo.Write("environments/common/layers/utm.yaml",
 		"services: [{id: data, layers: [{id: utm, title: UTM, datasource: gis, table: utm, geometryColumn: geom, geometryType: Point, srid: 25832}]}]")
-	m.start()
+	m.Start()
 	m.serves("utm", 50, `"geometry":null`)
-	m.sql("UPDATE utm SET geom = ST_Point(500000, 5600007, 25832) WHERE id = 7")
+	m.SQL("UPDATE utm SET geom = ST_Point(500000, 5600007, 25832) WHERE id = 7")
 	m.take("utm", "Published")
 	if body, _, err := items(t.Context(), m.Nodes[0], "utm"); err != nil || strings.Contains(body, `"geometry":null`) {
 		t.Errorf("the repaired row has no geometry (%v)", err)
@@ -175,8 +175,8 @@ func TestUnconvertibleRowDoesNotFailItsCapture(t *testing.T) {
 
 func TestPlanThatTurnsCaptureOnWarnsOfEachDifference(t *testing.T) {
 	t.Parallel()
-	m := newTeam(t, harness.Options{Nodes: 1})
-	m.sql(`CREATE TABLE odd (id integer, kind text, geom geometry(Geometry, 4326));
+	m := newScenario(t, harness.Options{Nodes: 1})
+	m.SQL(`CREATE TABLE odd (id integer, kind text, geom geometry(Geometry, 4326));
 		INSERT INTO odd VALUES (1, 'plain', 'POINT(8 47)'), (2, 'twice', 'POINT(8 47)'), (2, 'hidden', 'POINT(8 48)'),
 			(NULL, 'nameless', 'POINT(8 47)'), (3, 'far', 'POINT(8 470)'), (4, 'empty', 'LINESTRING EMPTY'),
 			(5, 'round', 'CIRCULARSTRING(8 47, 8.02 47.02, 8.04 47)');
@@ -195,9 +195,9 @@ func TestPlanThatTurnsCaptureOnWarnsOfEachDifference(t *testing.T) {
 	want["utm"] = want["far"]
 	m.defineAll(layers)
 	m.liveSource(production)
-	m.start()
+	m.Start()
 	m.sources(`"gis"`, `{}`)
-	m.deploy("Capture the tables")
+	m.Deploy("Capture the tables")
 
 	plan := m.CLI("deployment", "plan", "--id", m.AwaitSettled(production).GetActiveDeploymentId()).Expect(t, 0).Out
 	for layer, warning := range want {

@@ -11,13 +11,13 @@ import (
 
 func TestTargetThatListsCapturedHearsOfAutomaticPublications(t *testing.T) {
 	t.Parallel()
-	m := newTeam(t, harness.Options{Nodes: 1, Adjust: func(_ *harness.Node, settings harness.Section) {
+	m := newScenario(t, harness.Options{Nodes: 1, Adjust: func(_ *harness.Node, settings harness.Section) {
 		settings["Notifications"].(harness.Section)["team"].(harness.Section)["Events"] = []string{"captured"}
 	}})
-	m.sql("CALL fill('places', 100)")
-	m.define("places", "gis:places", named)
-	m.start()
-	m.sql("CALL fill('places', 101)")
+	m.SQL("CALL fill('places', 100)")
+	m.Define("places", "gis:places", named)
+	m.Start()
+	m.SQL("CALL fill('places', 101)")
 	m.take("places", "Published")
 	harness.Eventually(t, harness.DeployWithin, func() error {
 		if got := m.notified("gis:places"); len(got) != 1 || got[0] != "captured" {

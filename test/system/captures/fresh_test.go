@@ -12,7 +12,7 @@ import (
 
 func TestStaleCaptureIsPublishedAndRaisesAFinding(t *testing.T) {
 	t.Parallel()
-	m := newTeam(t, harness.Options{Nodes: 1, Adjust: func(_ *harness.Node, settings harness.Section) {
+	m := newScenario(t, harness.Options{Nodes: 1, Adjust: func(_ *harness.Node, settings harness.Section) {
 		settings["Registry"].(harness.Section)["DataCheckInterval"] = "00:00:01"
 	}})
 	awaitFindings := func(want ...string) {
@@ -29,14 +29,14 @@ func TestStaleCaptureIsPublishedAndRaisesAFinding(t *testing.T) {
 			return err
 		})
 	}
-	m.sql("CALL fill('places', 100); ALTER TABLE places ADD loaded_at timestamptz DEFAULT now() - interval '37 h'")
-	m.define("places", "gis:places", named+", checks: [{fresh: {within: 36h, column: loaded_at}}]")
-	m.define("daily", "gis:places", named+", checks: [{fresh: {within: 24h}}]")
-	m.define("live", "gis:places", named+", checks: [{fresh: {within: 1s}}]")
-	m.start()
+	m.SQL("CALL fill('places', 100); ALTER TABLE places ADD loaded_at timestamptz DEFAULT now() - interval '37 h'")
+	m.Define("places", "gis:places", named+", checks: [{fresh: {within: 36h, column: loaded_at}}]")
+	m.Define("daily", "gis:places", named+", checks: [{fresh: {within: 24h}}]")
+	m.Define("live", "gis:places", named+", checks: [{fresh: {within: 1s}}]")
+	m.Start()
 	awaitFindings("live stale", "places stale")
-	m.honua(0, "no value of loaded_at is that recent", "status")
-	m.sql("UPDATE places SET loaded_at = now() WHERE id = 1")
+	m.Honua(0, "no value of loaded_at is that recent", "status")
+	m.SQL("UPDATE places SET loaded_at = now() WHERE id = 1")
 	m.take("places", "Published")
 	awaitFindings("live stale")
 }

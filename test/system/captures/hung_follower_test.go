@@ -47,52 +47,52 @@ func commandsBelow(t *testing.T, group ...string) (commands []string) {
 
 // tour runs commands, and remembers which.
 type tour struct {
-	*team
+	*scenario
 	ran []string
 }
 
 // run runs a command that must exit with a code, and returns what it printed.
 func (r *tour) run(code int, command string, args ...string) string {
-	r.t.Helper()
+	r.T.Helper()
 	r.ran = append(r.ran, command)
-	result := r.CLI(append(strings.Fields(command), args...)...).Expect(r.t, code)
+	result := r.CLI(append(strings.Fields(command), args...)...).Expect(r.T, code)
 	return result.Out + result.Err
 }
 
 func (r *tour) ok(command string, args ...string) string {
-	r.t.Helper()
+	r.T.Helper()
 	return r.run(0, command, args...)
 }
 
 // fails runs a command that must exit with 1 and print a text.
 func (r *tour) fails(want, command string, args ...string) {
-	r.t.Helper()
+	r.T.Helper()
 	if said := r.run(1, command, args...); !strings.Contains(said, want) {
-		r.t.Errorf("%s: no %q in\n%s", command, want, said)
+		r.T.Errorf("%s: no %q in\n%s", command, want, said)
 	}
 }
 
 // id returns the field id of a command's JSON.
 func (r *tour) id(command string, args ...string) string {
-	r.t.Helper()
+	r.T.Helper()
 	var answer struct{ ID string }
 	said := r.ok(command, append(args, "-o", "json")...)
-	r.must(json.NewDecoder(strings.NewReader(said)).Decode(&answer))
+	r.Must(json.NewDecoder(strings.NewReader(said)).Decode(&answer))
 	return answer.ID
 }
 
 // settings writes the first node's settings, changed, to a new file.
 func (r *tour) settings(change func(gitOps harness.Section)) string {
-	r.t.Helper()
+	r.T.Helper()
 	content, err := os.ReadFile(r.Nodes[0].SettingsFile())
-	r.must(err)
+	r.Must(err)
 	var settings map[string]harness.Section
-	r.must(json.Unmarshal(content, &settings))
+	r.Must(json.Unmarshal(content, &settings))
 	change(settings["GitOps"])
 	content, err = json.Marshal(settings)
-	r.must(err)
-	path := filepath.Join(r.t.TempDir(), "settings.json")
-	r.must(os.WriteFile(path, content, 0o600))
+	r.Must(err)
+	path := filepath.Join(r.T.TempDir(), "settings.json")
+	r.Must(os.WriteFile(path, content, 0o600))
 	return path
 }
 
@@ -103,7 +103,7 @@ func TestEveryCommandMovesOnFromAHungFollower(t *testing.T) {
 	refusing := httptest.NewServer(http.NotFoundHandler())
 	t.Cleanup(refusing.Close)
 	hook := filepath.Join(t.TempDir(), "hook")
-	r := &tour{team: newTeam(t, harness.Options{
+	r := &tour{scenario: newScenario(t, harness.Options{
 		Environments: []string{production, "spare"},
 		Policies:     map[string]harness.Section{production: unattended(), "spare": unattended()},
 		Adjust: func(_ *harness.Node, settings harness.Section) {
@@ -113,15 +113,15 @@ func TestEveryCommandMovesOnFromAHungFollower(t *testing.T) {
 			settings["Notifications"].(harness.Section)["refusing"] = harness.Section{"Type": "webhook", "Url": "${file:" + hook + "}"}
 		},
 	})}
-	r.must(os.WriteFile(hook, []byte(refusing.URL), 0o600))
-	r.sql("CALL fill('places', 100)")
-	r.define("places", "gis:places", named)
-	r.start()
+	r.Must(os.WriteFile(hook, []byte(refusing.URL), 0o600))
+	r.SQL("CALL fill('places', 100)")
+	r.Define("places", "gis:places", named)
+	r.Start()
 	hung := r.Nodes[0]
 	r.TransferLeader(r.Nodes[1])
 	fault, err := faults.Inject(hung.PID(), faults.HangSync("", time.Hour), t.TempDir())
-	r.must(err)
-	defer func() { r.must(fault.Stop()) }()
+	r.Must(err)
+	defer func() { r.Must(fault.Stop()) }()
 
 	r.backUpAndRestore()
 	r.deployments()
@@ -142,7 +142,7 @@ func gossipKey(letter rune) string {
 
 // backUpAndRestore comes first, while the node may not know yet that its disk hangs.
 func (r *tour) backUpAndRestore() {
-	backup := filepath.Join(r.t.TempDir(), "backup.snap")
+	backup := filepath.Join(r.T.TempDir(), "backup.snap")
 	r.ok("cluster snapshot save", backup)
 	r.ok("cluster snapshot restore", backup, "--reason", "test", "--yes")
 	r.ok("cluster snapshot save", backup)
@@ -151,7 +151,7 @@ func (r *tour) backUpAndRestore() {
 
 // commit changes the layer, and returns the commit.
 func (r *tour) commit(description string) string {
-	r.define("places", "gis:places", named+", description: "+description)
+	r.Define("places", "gis:places", named+", description: "+description)
 	return r.Repo.Commit(description)
 }
 
@@ -159,7 +159,7 @@ func (r *tour) deployments() {
 	r.ok("environment wait", production, "--commit", r.commit("second"))
 	r.ok("deployment rollback", "-e", production, "--reason", "test")
 	if drift := r.ok("environment drift", production); strings.Contains(drift, "node "+r.Nodes[1].ID) {
-		r.t.Errorf("drift blames a healthy node:\n%s", drift)
+		r.T.Errorf("drift blames a healthy node:\n%s", drift)
 	}
 
 	r.ok("environment pause", production, "--reason", "test")
@@ -187,7 +187,7 @@ func (r *tour) deployments() {
 
 func (r *tour) captures() {
 	r.ran = append(r.ran, "capture take")
-	r.sql(spoil("places"))
+	r.SQL(spoil("places"))
 	held := r.take("places", "AwaitingApproval")
 	r.ok("capture show", held.ID)
 	r.ok("capture reject", held.ID, "--reason", "test", "--approver", "ann")
@@ -201,10 +201,10 @@ func (r *tour) administration() {
 	r.ok("notification retry", "refusing")
 	r.ok("notification skip", "refusing")
 	r.ok("cluster finish-upgrade")
-	r.ok("debug bundle", filepath.Join(r.t.TempDir(), "support.tar.gz"))
+	r.ok("debug bundle", filepath.Join(r.T.TempDir(), "support.tar.gz"))
 
-	history := filepath.Join(r.t.TempDir(), "history.json")
-	r.must(os.WriteFile(history, []byte(`{"environment": "production", "history": [
+	history := filepath.Join(r.T.TempDir(), "history.json")
+	r.Must(os.WriteFile(history, []byte(`{"environment": "production", "history": [
 		{"id": "production-20251023-143022", "commit": "abcdef0123", "state": "Completed", "startedAt": "2025-10-23T14:30:22Z"}]}`), 0o600))
 	r.ok("environment import", history)
 
@@ -226,7 +226,7 @@ func (r *tour) reads() {
 func (r *tour) membership(hung *harness.Node) {
 	r.ok("cluster transfer-leader")
 	if leader := r.Leader(); leader != r.Nodes[2] {
-		r.t.Errorf("%s leads", leader.ID)
+		r.T.Errorf("%s leads", leader.ID)
 	}
 	r.ok("cluster join", r.Nodes[1].Gossip)
 
@@ -234,7 +234,7 @@ func (r *tour) membership(hung *harness.Node) {
 	r.ran = append(r.ran, "cluster rolling-restart")
 	// It refuses at once, or runs out of time if the node's condition changes after the first check.
 	if restart := r.CLI("cluster", "rolling-restart", "--command", "false", "--within", "10s"); restart.Code < 1 || !strings.Contains(restart.Err, hung.ID) {
-		r.t.Errorf("cluster rolling-restart: %+v", restart)
+		r.T.Errorf("cluster rolling-restart: %+v", restart)
 	}
 	r.fails(hung.ID, "cluster gossip-key remove", gossipKey('a'))
 	r.fails(hung.ID, "cluster gossip-key install", gossipKey('b'))

@@ -17,11 +17,11 @@ import (
 )
 
 // wantReason expects a capture to wait for a reason.
-func (m *team) wantReason(layer, reason string) *view.Capture {
-	m.t.Helper()
+func (m *scenario) wantReason(layer, reason string) *view.Capture {
+	m.T.Helper()
 	c := m.take(layer, "AwaitingApproval")
 	if !slices.ContainsFunc(c.Reasons, func(text string) bool { return strings.Contains(text, reason) }) {
-		m.t.Errorf("%s waits because of %q, want %q", layer, c.Reasons, reason)
+		m.T.Errorf("%s waits because of %q, want %q", layer, c.Reasons, reason)
 	}
 	return c
 }
@@ -29,31 +29,31 @@ func (m *team) wantReason(layer, reason string) *view.Capture {
 // I29: the configuration that one review prints is enough for a table that keeps shrinking and growing.
 func TestPrintedConfigurationLetsATableFluctuate(t *testing.T) {
 	t.Parallel()
-	m := newTeam(t, harness.Options{Nodes: 1})
+	m := newScenario(t, harness.Options{Nodes: 1})
 	policy := func(rule string) {
 		m.Repo.Write(".gitops/deployment-policy.yaml", "environments:\n  production:\n    requiresApproval: false\n"+
 			"    minimumRiskLevelForApproval: Critical\n    "+rule+"\n")
 	}
-	m.sql("CALL fill('works', 300)")
-	m.define("works", "gis:works", named)
-	m.start()
+	m.SQL("CALL fill('works', 300)")
+	m.Define("works", "gis:works", named)
+	m.Start()
 
-	m.sql("DELETE FROM works WHERE id > 100")
+	m.SQL("DELETE FROM works WHERE id > 100")
 	review := m.CLI("capture", "show", m.wantReason("works", "the layer loses 200 of 300 features; the limit is 5 %").ID).Expect(t, 0).Out
 	printed := func(key string) string { return regexp.MustCompile(key + `: .*`).FindString(review) }
-	m.define("works", "gis:works", named+", "+printed("changeLimits"))
+	m.Define("works", "gis:works", named+", "+printed("changeLimits"))
 	policy(printed("removedFeaturesRisk"))
 	commit := m.Repo.Commit("Let the roadworks fluctuate")
-	m.honua(0, "", "environment", "sync", production)
-	m.honua(0, "the change limits rise: removed from 5 % to 75 %", "deployment", "plan", "-e", production)
-	m.honua(0, "", "deployment", "approve", "-e", production, "--commit", commit, "--approver", "ann")
+	m.Honua(0, "", "environment", "sync", production)
+	m.Honua(0, "the change limits rise: removed from 5 % to 75 %", "deployment", "plan", "-e", production)
+	m.Honua(0, "", "deployment", "approve", "-e", production, "--commit", commit, "--approver", "ann")
 	m.awaitServes("works", 100, "place 100")
 
 	for _, rows := range []int{300, 100, 290, 105} {
-		m.sql(fmt.Sprintf("TRUNCATE works; CALL fill('works', %d)", rows))
+		m.SQL(fmt.Sprintf("TRUNCATE works; CALL fill('works', %d)", rows))
 		m.take("works", "Published")
 	}
-	m.sql("DELETE FROM works WHERE id > 10")
+	m.SQL("DELETE FROM works WHERE id > 10")
 	m.wantReason("works", "the limit is 75 %")
 	history := m.CLI("capture", "list", "works", "-e", production).Expect(t, 0).Out
 	for _, line := range []string{`limits +75% +220% +20% +20%`, ` 95 \(90.5%\) ! +0 +0 +0`, ` 0 +190 \(190.0%\) +0 +0`} {
@@ -66,7 +66,7 @@ func TestPrintedConfigurationLetsATableFluctuate(t *testing.T) {
 // One row is hidden, so that no limit notices when it appears.
 func TestChangedDefinitionWaits(t *testing.T) {
 	t.Parallel()
-	m := newTeam(t, harness.Options{Nodes: 1})
+	m := newScenario(t, harness.Options{Nodes: 1})
 	const setUp = `DROP TABLE IF EXISTS NAME_rows CASCADE; CALL fill('NAME_rows', 100); UPDATE NAME_rows SET status = 'secret' WHERE id = 1;
 		ALTER TABLE NAME_rows ENABLE ROW LEVEL SECURITY; CREATE POLICY %s ON NAME_rows TO honua USING (status = 'open');
 		CREATE VIEW NAME_inner WITH (security_invoker) AS SELECT * FROM NAME_rows WHERE id > 0;
@@ -82,13 +82,13 @@ func TestChangedDefinitionWaits(t *testing.T) {
 		"recreated":   fmt.Sprintf(setUp, "renamed", "on") + "; CREATE POLICY writes ON NAME_rows FOR INSERT WITH CHECK (true)",
 	}
 	for name := range changes {
-		m.sql(strings.ReplaceAll(fmt.Sprintf(setUp, "first", "true"), "NAME", name))
-		m.define(name, "gis:"+name, named+", idColumn: id")
+		m.SQL(strings.ReplaceAll(fmt.Sprintf(setUp, "first", "true"), "NAME", name))
+		m.Define(name, "gis:"+name, named+", idColumn: id")
 	}
-	m.define("expected", "gis:expected", named+", idColumn: id, expectedChanges: [definition-changed]")
-	m.start()
+	m.Define("expected", "gis:expected", named+", idColumn: id, expectedChanges: [definition-changed]")
+	m.Start()
 	for name, change := range changes {
-		m.sql(strings.ReplaceAll(change, "NAME", name))
+		m.SQL(strings.ReplaceAll(change, "NAME", name))
 		switch name {
 		case "expected":
 			m.take(name, "Published")
@@ -104,14 +104,14 @@ func TestChangedDefinitionWaits(t *testing.T) {
 // The capture that a commit needs hides nothing from the review that the commit did not ask for.
 func TestUnlistedNewColumnIsNeverTheCommitsOwnChange(t *testing.T) {
 	t.Parallel()
-	m := newTeam(t, harness.Options{Nodes: 1})
-	m.sql("CALL fill('homes', 50)")
-	m.define("homes", "gis:homes", `filter: "id > 25"`)
-	m.start()
-	m.sql("ALTER TABLE homes ADD phone text DEFAULT 'private'")
-	m.define("homes", "gis:homes", "idColumn: id")
+	m := newScenario(t, harness.Options{Nodes: 1})
+	m.SQL("CALL fill('homes', 50)")
+	m.Define("homes", "gis:homes", `filter: "id > 25"`)
+	m.Start()
+	m.SQL("ALTER TABLE homes ADD phone text DEFAULT 'private'")
+	m.Define("homes", "gis:homes", "idColumn: id")
 	m.Repo.Commit("Show all homes")
-	m.honua(0, "", "environment", "sync", production, "--async")
+	m.Honua(0, "", "environment", "sync", production, "--async")
 	if got := m.awaitTable("gis:homes", awaitsApproval).Waiting.Reasons; !slices.Equal(got, []string{"homes: publishes the column phone"}) {
 		t.Errorf("the capture waits because of %q", got)
 	}
@@ -120,28 +120,28 @@ func TestUnlistedNewColumnIsNeverTheCommitsOwnChange(t *testing.T) {
 // No upgrade stops a nightly load, and no setting of 0.7.0 lets more through afterwards.
 func TestLimitsBeginWithTheFirstDeploymentAfterTheUpgrade(t *testing.T) {
 	t.Parallel()
-	m := newTeam(t, harness.Options{Nodes: 1})
+	m := newScenario(t, harness.Options{Nodes: 1})
 	layers := map[string]string{"plain": "", "stamped": "", "replaced": ", expectedChanges: [most-replaced]", "shrinks": ", expectedChanges: [count-dropped]"}
 	for name, more := range layers {
-		m.sql(fmt.Sprintf("CALL fill('%[1]s', 100); ALTER TABLE %[1]s ADD loaded date DEFAULT '2026-01-01'", name))
-		m.define(name, "gis:"+name, "properties: [{name: name, type: string}, {name: loaded, type: date}]"+more)
+		m.SQL(fmt.Sprintf("CALL fill('%[1]s', 100); ALTER TABLE %[1]s ADD loaded date DEFAULT '2026-01-01'", name))
+		m.Define(name, "gis:"+name, "properties: [{name: name, type: string}, {name: loaded, type: date}]"+more)
 	}
 	node := m.Nodes[0]
 	node.Use(released.Binary(t, released.Seventh))
-	m.start()
-	m.sql("CALL fill('plain', 150); UPDATE stamped SET loaded = loaded + 1")
-	m.honua(0, "", "capture", "take", "-e", production, "--exit-code")
+	m.Start()
+	m.SQL("CALL fill('plain', 150); UPDATE stamped SET loaded = loaded + 1")
+	m.Honua(0, "", "capture", "take", "-e", production, "--exit-code")
 	node.Stop()
 	node.Use(harness.Binary(t))
 	node.Start()
 	m.Leader()
-	m.honua(0, "", "cluster", "finish-upgrade")
+	m.Honua(0, "", "cluster", "finish-upgrade")
 
 	m.take("plain", "Unchanged")
-	m.sql("CALL fill('shrinks', 200)")
-	m.honua(0, "gains 100; the limit is 20 %. Such a capture needs approval", "capture", "show", m.take("shrinks", "Published").ID)
+	m.SQL("CALL fill('shrinks', 200)")
+	m.Honua(0, "gains 100; the limit is 20 %. Such a capture needs approval", "capture", "show", m.take("shrinks", "Published").ID)
 	heldAsBefore := func() {
-		m.sql("DELETE FROM replaced WHERE id > 94; DELETE FROM shrinks WHERE id > 90")
+		m.SQL("DELETE FROM replaced WHERE id > 94; DELETE FROM shrinks WHERE id > 90")
 		m.take("replaced", "AwaitingApproval")
 		m.take("shrinks", "AwaitingApproval") // by the policy's rule
 	}
@@ -149,19 +149,19 @@ func TestLimitsBeginWithTheFirstDeploymentAfterTheUpgrade(t *testing.T) {
 
 	m.Repo.Write("environments/production/appsettings.json", `{"Ogc": {"DefaultLimit": 20}}`)
 	commit := m.Repo.Commit("Shorten the pages")
-	m.awaitDeployed(commit)
+	m.AwaitDeployed(commit)
 	id := m.AwaitSettled(production).GetActiveDeploymentId()
-	m.honua(0, "The last capture of plain, replaced would have waited", "deployment", "plan", "-e", production, "--id", id)
+	m.Honua(0, "The last capture of plain, replaced would have waited", "deployment", "plan", "-e", production, "--id", id)
 	heldAsBefore()
 	m.take("stamped", "Published") // once, to record its definition
-	m.sql("CALL fill('plain', 200)")
+	m.SQL("CALL fill('plain', 200)")
 	m.wantReason("plain", "gains 50; the limit is 20 %")
 }
 
 func TestLayerAddPrefersAStableColumnToARowNumber(t *testing.T) {
 	t.Parallel()
-	m := newTeam(t, harness.Options{Nodes: 1})
-	m.sql(`DO $$ DECLARE name text; BEGIN FOREACH name IN ARRAY '{wells, pumps, taps, springs}'::text[] LOOP CALL fill(name, 1200); END LOOP; END $$;
+	m := newScenario(t, harness.Options{Nodes: 1})
+	m.SQL(`DO $$ DECLARE name text; BEGIN FOREACH name IN ARRAY '{wells, pumps, taps, springs}'::text[] LOOP CALL fill(name, 1200); END LOOP; END $$;
 		ALTER TABLE wells RENAME id TO ogc_fid; ALTER TABLE wells ADD well_id text; UPDATE wells SET well_id = 'W' || ogc_fid * 7;
 		ALTER TABLE pumps RENAME id TO gid; ALTER TABLE pumps ADD pump_id text; UPDATE pumps SET pump_id = 'P' || least(gid, 1199);
 		DELETE FROM taps WHERE id % 3 = 0;
@@ -179,7 +179,7 @@ func TestLayerAddPrefersAStableColumnToARowNumber(t *testing.T) {
 		args := append([]string{"layer", "add", "--dir", m.Repo.Dir, "-e", production, "--datasource", "gis", "--table", test.table}, test.flags...)
 		r := m.CLI(args...).Expect(t, 0)
 		layer, err := os.ReadFile(filepath.Join(m.Repo.Dir, "environments/production/layers", test.table+".yaml"))
-		m.must(err)
+		m.Must(err)
 		warns := strings.Contains(r.Out+r.Err, "links to features will break, and the capture of that load will wait")
 		if !regexp.MustCompile(`idColumn: "?`+test.want+`\b`).Match(layer) || warns != test.warns {
 			t.Errorf("%s: %s%s%s", test.table, r.Out, r.Err, layer)

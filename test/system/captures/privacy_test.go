@@ -46,18 +46,18 @@ func filesWith(t *testing.T, dir, text string) (found []string) {
 // layer needs reaches no disk.
 func TestUnapprovedCommitLearnsNothingAboutHiddenValues(t *testing.T) {
 	t.Parallel()
-	m := newTeam(t, harness.Options{
+	m := newScenario(t, harness.Options{
 		Nodes: 1, Environments: []string{production},
 		Policies: map[string]harness.Section{production: {"RequiresApproval": true, "MinimumRiskLevelForApproval": "High"}},
 	})
-	m.sql("CALL fill('places', 100); UPDATE places SET status = 'secret', name = 'hideout ' || id WHERE id > 83")
+	m.SQL("CALL fill('places', 100); UPDATE places SET status = 'secret', name = 'hideout ' || id WHERE id > 83")
 	const filtered = `, filter: "status = 'open'"`
-	m.define("places", "gis:places", named+filtered)
+	m.Define("places", "gis:places", named+filtered)
 	first := m.Repo.Commit("Publish the open places")
 	m.Nodes[0].Start()
 	m.Leader()
-	m.honua(0, "", "environment", "sync", production)
-	m.honua(0, "", "deployment", "approve", "-e", production, "--commit", first, "--approver", "ann")
+	m.Honua(0, "", "environment", "sync", production)
+	m.Honua(0, "", "deployment", "approve", "-e", production, "--commit", first, "--approver", "ann")
 	published := m.take("places", "Unchanged")
 	dir := m.Nodes[0].Dir
 	if len(filesWith(t, dir, "hideout 99")) < 2 {
@@ -70,9 +70,9 @@ func TestUnapprovedCommitLearnsNothingAboutHiddenValues(t *testing.T) {
 		"a filter on their value": named + `, filter: "status = 'open' OR name LIKE 'hideout 9%'"`,
 		"a check of their values": named + `, checks: [{every: "name NOT LIKE 'hideout%'"}, {every: "owner LIKE 'owner-a%'"}]`,
 	} {
-		m.define("places", "gis:places", probe)
+		m.Define("places", "gis:places", probe)
 		m.Repo.Commit("Probe " + name)
-		m.honua(2, "approv", "environment", "sync", production, "--exit-code")
+		m.Honua(2, "approv", "environment", "sync", production, "--exit-code")
 		plan := m.CLI("deployment", "plan", "-e", production).Expect(t, 0).Out
 		for _, hidden := range []string{" 17 ", " 10 ", " 93 ", "hideout 8", "owner-c"} {
 			if strings.Contains(plan, hidden) {
@@ -84,11 +84,11 @@ func TestUnapprovedCommitLearnsNothingAboutHiddenValues(t *testing.T) {
 		}
 	}
 
-	m.sql("UPDATE places SET name = 'moved out' WHERE id = 99")
+	m.SQL("UPDATE places SET name = 'moved out' WHERE id = 99")
 	if c := m.take("places", "Published"); !strings.Contains(c.Summary, "no feature changes") {
 		t.Errorf("the change of a hidden row is described as %q", c.Summary)
 	}
-	m.honua(0, "", "cluster", "snapshot", "save", filepath.Join(dir, "backup"))
+	m.Honua(0, "", "cluster", "snapshot", "save", filepath.Join(dir, "backup"))
 	owner := fmt.Sprintf("%x", md5.Sum([]byte("1")))
 	if files := filesWith(t, dir, owner); len(files) > 0 {
 		t.Errorf("a column that no layer needs is in %q", files)
@@ -98,28 +98,28 @@ func TestUnapprovedCommitLearnsNothingAboutHiddenValues(t *testing.T) {
 // A migration must not publish anything by itself: neither a new key, nor a new column, nor the rows behind a dropped policy.
 func TestMigrationsRevealNothingUnreviewed(t *testing.T) {
 	t.Parallel()
-	m := newTeam(t, harness.Options{Nodes: 1})
-	m.sql(`CALL fill('keyed', 20); CALL fill('wide', 20); CALL fill('guarded', 100);
+	m := newScenario(t, harness.Options{Nodes: 1})
+	m.SQL(`CALL fill('keyed', 20); CALL fill('wide', 20); CALL fill('guarded', 100);
 		ALTER TABLE guarded ENABLE ROW LEVEL SECURITY; CREATE POLICY most ON guarded USING (id < 100)`)
 	m.sources(`"gis"`, `null`)
-	m.define("keyed", "gis:keyed", named)
-	m.define("wide", "gis:wide", "description: All columns")
-	m.define("guarded", "gis:guarded", named)
-	m.start()
+	m.Define("keyed", "gis:keyed", named)
+	m.Define("wide", "gis:wide", "description: All columns")
+	m.Define("guarded", "gis:guarded", named)
+	m.Start()
 	harness.Eventually(t, harness.DeployWithin, func() error {
 		_, err := os.Stat(filepath.Join(m.Nodes[0].Dir, "cluster", "layer-keys.json"))
 		return err
 	})
 
-	m.sql("ALTER TABLE keyed DROP CONSTRAINT keyed_pkey, ADD PRIMARY KEY (owner)")
+	m.SQL("ALTER TABLE keyed DROP CONSTRAINT keyed_pkey, ADD PRIMARY KEY (owner)")
 	for _, capture := range []string{`{}`, `null`, `{}`} {
 		m.sources(`"gis"`, capture)
-		m.deploy("Set capture to " + capture)
+		m.Deploy("Set capture to " + capture)
 		m.serves("keyed", 20, `"id":20,`)
 	}
 
-	m.sql("ALTER TABLE wide ADD salary integer DEFAULT 4711; ALTER TABLE guarded DISABLE ROW LEVEL SECURITY")
-	m.honua(0, "salary", "capture", "show", m.take("wide", "AwaitingApproval").ID)
-	m.honua(0, "row-level security", "capture", "show", m.take("guarded", "AwaitingApproval").ID)
+	m.SQL("ALTER TABLE wide ADD salary integer DEFAULT 4711; ALTER TABLE guarded DISABLE ROW LEVEL SECURITY")
+	m.Honua(0, "salary", "capture", "show", m.take("wide", "AwaitingApproval").ID)
+	m.Honua(0, "row-level security", "capture", "show", m.take("guarded", "AwaitingApproval").ID)
 	m.serves("guarded", 99, "place 99")
 }

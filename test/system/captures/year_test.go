@@ -16,7 +16,6 @@ import (
 
 	"github.com/honua-io/honua-gitops/cmd/honua/view"
 	"github.com/honua-io/honua-gitops/test/harness"
-	"github.com/honua-io/honua-gitops/test/postgres"
 	"github.com/honua-io/honua-gitops/test/wait"
 )
 
@@ -32,9 +31,9 @@ type readers struct {
 	stop       context.CancelFunc
 }
 
-func (m *team) startReaders(layers ...string) *readers {
-	ctx, stop := context.WithCancel(m.t.Context())
-	r := &readers{t: m.t, stop: stop}
+func (m *scenario) startReaders(layers ...string) *readers {
+	ctx, stop := context.WithCancel(m.T.Context())
+	r := &readers{t: m.T, stop: stop}
 	for _, n := range m.Nodes {
 		r.workers.Go(func() {
 			for i := 0; harness.Pause(ctx, 20*time.Millisecond); i++ {
@@ -43,13 +42,13 @@ func (m *team) startReaders(layers ...string) *readers {
 				body, count, err := items(ctx, n, layer)
 				r.restarting.RUnlock()
 				if ctx.Err() == nil && (err != nil || count < 45 || strings.Contains(body, held)) {
-					m.t.Errorf("a reader of %s on %s got %d features (%v): %.300s", layer, n.ID, count, err, body)
+					m.T.Errorf("a reader of %s on %s got %d features (%v): %.300s", layer, n.ID, count, err, body)
 					return
 				}
 			}
 		})
 	}
-	m.t.Cleanup(r.close)
+	m.T.Cleanup(r.close)
 	return r
 }
 
@@ -60,29 +59,25 @@ func (r *readers) close() {
 
 // overwrite replaces a table as a nightly job does. It drops the table first, so a file with fewer rows is a load that
 // failed halfway.
-func (m *team) overwrite(table string, rows int, name string) {
-	m.t.Helper()
+func (m *scenario) overwrite(table string, rows int, name string) {
+	m.T.Helper()
 	text := "id,name,status,x,y\n"
 	for i := 1; i <= rows; i++ {
 		text += fmt.Sprintf("%d,%s %d,open,%g,%g\n", i, name, i, 10+float64(i)/1000, 50+float64(i%7)/100)
 	}
-	file := filepath.Join(m.t.TempDir(), "load.csv")
-	m.must(os.WriteFile(file, []byte(text), 0o600))
-	load := exec.CommandContext(m.t.Context(), "ogr2ogr", "-overwrite", "-f", "PostgreSQL",
-		m.ogrConnection(), file, "-nln", table, "-a_srs", "EPSG:4326",
+	file := filepath.Join(m.T.TempDir(), "load.csv")
+	m.Must(os.WriteFile(file, []byte(text), 0o600))
+	load := exec.CommandContext(m.T.Context(), "ogr2ogr", "-overwrite", "-f", "PostgreSQL",
+		m.OGRConnection(), file, "-nln", table, "-a_srs", "EPSG:4326",
 		"-lco", "GEOMETRY_NAME=geom", "-lco", "FID=id", "-nlt", "POINT", "-oo", "AUTODETECT_TYPE=YES",
 		"-oo", "X_POSSIBLE_NAMES=x", "-oo", "Y_POSSIBLE_NAMES=y", "-oo", "KEEP_GEOM_COLUMNS=NO")
 	if out, err := load.CombinedOutput(); err != nil {
-		m.t.Fatalf("ogr2ogr: %v\n%s", err, out)
+		m.T.Fatalf("ogr2ogr: %v\n%s", err, out)
 	}
 }
 
-func (m *team) ogrConnection() string {
-	return fmt.Sprintf("PG:host=127.0.0.1 port=%d dbname=postgres user=%s password=%s", m.server.Port, postgres.Admin, postgres.AdminPassword)
-}
-
-func (m *team) killLeader(r *readers) {
-	m.t.Helper()
+func (m *scenario) killLeader(r *readers) {
+	m.T.Helper()
 	r.restarting.Lock()
 	defer r.restarting.Unlock()
 	leader := m.Leader()
@@ -93,8 +88,8 @@ func (m *team) killLeader(r *readers) {
 }
 
 // awaitReadAfter waits for a read of a table that begins from now on.
-func (m *team) awaitReadAfter(table string, at time.Time) view.CapturedTable {
-	m.t.Helper()
+func (m *scenario) awaitReadAfter(table string, at time.Time) view.CapturedTable {
+	m.T.Helper()
 	return m.awaitTable(table, func(t view.CapturedTable) bool { return t.LastReadAt != nil && t.LastReadAt.After(at) })
 }
 
@@ -106,53 +101,53 @@ func TestYearOfCapturedTables(t *testing.T) {
 	policy["MinimumApprovers"] = 2
 	policy["ForbidAuthorApproval"] = true
 	policy["After"] = harness.Section{"Environment": staging, "HealthyFor": "00:00:01"}
-	m := newTeam(t, harness.Options{
+	m := newScenario(t, harness.Options{
 		Environments: []string{staging, production}, Policies: map[string]harness.Section{staging: unattended(), production: policy},
 	})
 	m.sources(`"gis"`, `{"every": "1h"}`, `"fast"`, `{"every": "1m"}`)
 	m.Repo.Write("environments/staging/datasources.json", fmt.Sprintf(
 		`{"datasources": [{"id": "gis", "type": "PostgreSQL", "connectionString": %q}, {"id": "fast", "type": "PostgreSQL", "connectionString": %[1]q}]}`,
-		m.server.Net("honua", "${file:"+m.secret+"}", "postgres")))
-	m.sql("DO $$ BEGIN FOR n IN 1..61 LOOP CALL fill('t' || n, 50); END LOOP; END $$; UPDATE t5 SET status = 'secret', name = 'HELD' WHERE id > 48")
+		m.Connection()))
+	m.SQL("DO $$ BEGIN FOR n IN 1..61 LOOP CALL fill('t' || n, 50); END LOOP; END $$; UPDATE t5 SET status = 'secret', name = 'HELD' WHERE id > 48")
 	for n := 1; n <= 59; n++ {
-		m.define(fmt.Sprint("t", n), fmt.Sprint("gis:t", n), named)
+		m.Define(fmt.Sprint("t", n), fmt.Sprint("gis:t", n), named)
 	}
-	m.define("t5", "gis:t5", named+`, filter: "status = 'open'"`)
-	m.define("t60", "fast:t60", named)
+	m.Define("t5", "gis:t5", named+`, filter: "status = 'open'"`)
+	m.Define("t60", "fast:t60", named)
 	m.defineNightlyTables()
-	m.start()
+	m.Start()
 	readers := m.startReaders("t1", "t2", "t3", "t4", "t5", "t6", "t7", "t60")
 
 	// A scheduled read will meet this load halfway.
-	m.sql("TRUNCATE t60; CALL fill('t60', 20)")
+	m.SQL("TRUNCATE t60; CALL fill('t60', 20)")
 	halfway := time.Now()
 
 	m.overwrite("t1", 52, "place")
-	m.sql("DO $$ BEGIN FOR n IN 10..59 LOOP CALL fill('t' || n, 51); END LOOP; END $$")
-	m.honua(0, "gis:t59: production-", "capture", "take", "-e", production, "--exit-code", "--async=false", "t1", "t10", "t30", "t59")
+	m.SQL("DO $$ BEGIN FOR n IN 10..59 LOOP CALL fill('t' || n, 51); END LOOP; END $$")
+	m.Honua(0, "gis:t59: production-", "capture", "take", "-e", production, "--exit-code", "--async=false", "t1", "t10", "t30", "t59")
 	m.serves("t1", 52, "place 52")
 
 	m.overwrite("t1", 20, held)
 	m.take("t1", "AwaitingApproval")
-	m.sql("TRUNCATE t2")
+	m.SQL("TRUNCATE t2")
 	m.take("t2", "AwaitingApproval")
-	m.sql("ALTER TABLE t3 RENAME name TO title; UPDATE t3 SET title = 'HELD'")
+	m.SQL("ALTER TABLE t3 RENAME name TO title; UPDATE t3 SET title = 'HELD'")
 	m.take("t3", "Failed")
 	m.take("t11", "Published")
 
 	m.awaitReadAfter("fast:t60", halfway)
-	m.sql("CALL fill('t60', 55)")
+	m.SQL("CALL fill('t60', 55)")
 	m.killLeader(readers)
 	m.awaitTable("gis:t1", awaitsApproval)
 	m.overwrite("t1", 53, "place")
 	m.take("t1", "Published")
-	m.sql("CALL fill('t2', 50); ALTER TABLE t3 RENAME title TO name; UPDATE t3 SET name = 'place ' || id")
+	m.SQL("CALL fill('t2', 50); ALTER TABLE t3 RENAME title TO name; UPDATE t3 SET name = 'place ' || id")
 	m.take("t2", "Unchanged")
 	m.take("t3", "Unchanged")
 
 	// A load in one transaction never looks empty: the read waits for its lock.
-	commit := m.server.Begin(t, "postgres", "TRUNCATE t4; CALL fill('t4', 51)")
-	m.honua(0, "requested", "capture", "take", "t4", "-e", production, "--async")
+	commit := m.Database.Begin(t, "postgres", "TRUNCATE t4; CALL fill('t4', 51)")
+	m.Honua(0, "requested", "capture", "take", "t4", "-e", production, "--async")
 	m.take("t12", "Published")
 	commit()
 	m.awaitServes("t4", 51, "place 51")
@@ -161,13 +156,13 @@ func TestYearOfCapturedTables(t *testing.T) {
 	m.approveBusyTable(readers)
 	m.changeLayersBehindAGate()
 
-	m.must(m.server.Stop())
+	m.Must(m.Database.Stop())
 	m.take("t8", "Failed")
 	m.awaitTable("gis:t8", func(t view.CapturedTable) bool { return t.Failure != "" })
-	m.honua(2, "table gis:t8 cannot be captured", "status", "--exit-code")
+	m.Honua(2, "table gis:t8 cannot be captured", "status", "--exit-code")
 	m.killLeader(readers)
-	m.must(m.server.Start(t.Context()))
-	m.honua(0, "gis:t59: unchanged", "capture", "take", "-e", production, "--exit-code")
+	m.Must(m.Database.Start(t.Context()))
+	m.Honua(0, "gis:t59: unchanged", "capture", "take", "-e", production, "--exit-code")
 	m.serves("t60", 55, "place 55")
 	readers.close()
 
@@ -190,32 +185,32 @@ func TestYearOfCapturedTables(t *testing.T) {
 }
 
 // approveBusyTable has two people approve a capture while its table goes on changing, and the leader dies between them.
-func (m *team) approveBusyTable(r *readers) {
-	m.sql("DELETE FROM t6 WHERE id > 45")
+func (m *scenario) approveBusyTable(r *readers) {
+	m.SQL("DELETE FROM t6 WHERE id > 45")
 	c := m.take("t6", "AwaitingApproval", "--approver", "loader")
-	m.honua(4, "forbids approving", "capture", "approve", c.ID, "--approver", "loader")
-	m.sql("UPDATE t6 SET name = 'first edit' WHERE id = 1")
-	m.honua(2, "1 of 2", "capture", "approve", c.ID, "--approver", "ann", "--exit-code")
+	m.Honua(4, "forbids approving", "capture", "approve", c.ID, "--approver", "loader")
+	m.SQL("UPDATE t6 SET name = 'first edit' WHERE id = 1")
+	m.Honua(2, "1 of 2", "capture", "approve", c.ID, "--approver", "ann", "--exit-code")
 	m.killLeader(r)
-	m.sql("UPDATE t6 SET name = 'second edit' WHERE id = 2")
+	m.SQL("UPDATE t6 SET name = 'second edit' WHERE id = 2")
 	m.serves("t6", 50, `"place 1"`)
-	m.honua(0, "is published", "capture", "approve", c.ID, "--approver", "bob")
+	m.Honua(0, "is published", "capture", "approve", c.ID, "--approver", "bob")
 	m.awaitServes("t6", 45, "second edit") // the table is read again at once
 }
 
 // changeLayersBehindAGate removes a filter and swaps a table, in a commit that waits at a gate while loads are published.
-func (m *team) changeLayersBehindAGate() {
-	m.honua(0, "", "environment", "pause", "staging", "--reason", "the gate stays closed")
-	m.sql("DELETE FROM t5 WHERE status = 'secret'; CALL fill('t61', 51)")
-	m.define("t5", "gis:t5", named)
-	m.define("t7", "gis:t61", named)
+func (m *scenario) changeLayersBehindAGate() {
+	m.Honua(0, "", "environment", "pause", "staging", "--reason", "the gate stays closed")
+	m.SQL("DELETE FROM t5 WHERE status = 'secret'; CALL fill('t61', 51)")
+	m.Define("t5", "gis:t5", named)
+	m.Define("t7", "gis:t61", named)
 	commit := m.Repo.Commit("Remove a filter, and swap a table")
-	m.honua(2, "staging", "environment", "sync", production, "--exit-code")
-	m.sql("UPDATE t7 SET name = 'at the gate' WHERE id = 1")
+	m.Honua(2, "staging", "environment", "sync", production, "--exit-code")
+	m.SQL("UPDATE t7 SET name = 'at the gate' WHERE id = 1")
 	m.take("t7", "Published")
-	m.honua(1, "no captured layer", "capture", "take", "gis:t61", "-e", production)
-	m.honua(0, "", "environment", "resume", "staging")
-	m.awaitDeployed(commit)
+	m.Honua(1, "no captured layer", "capture", "take", "gis:t61", "-e", production)
+	m.Honua(0, "", "environment", "resume", "staging")
+	m.AwaitDeployed(commit)
 	m.serves("t5", 48, "place 48")
 	m.serves("t7", 51, `"place 1"`)
 }
@@ -234,37 +229,37 @@ func brokenLoads() []brokenLoad {
 }
 
 // defineNightlyTables publishes a table for each broken load, and a view that hides half of its rows.
-func (m *team) defineNightlyTables() {
+func (m *scenario) defineNightlyTables() {
 	for _, broken := range brokenLoads() {
-		m.sql(fmt.Sprintf(`CALL fill('%[1]s', 100); ALTER TABLE %[1]s ADD height float8, ADD loaded_at timestamptz DEFAULT '2026-01-01 02:00Z';
+		m.SQL(fmt.Sprintf(`CALL fill('%[1]s', 100); ALTER TABLE %[1]s ADD height float8, ADD loaded_at timestamptz DEFAULT '2026-01-01 02:00Z';
 			UPDATE %[1]s SET height = 3 + id %% 20; CREATE TABLE %[1]s_source AS TABLE %[1]s`, broken.table))
-		m.define(broken.table, "gis:"+broken.table, "properties: [{name: name, type: string}, {name: height, type: number}, {name: loaded_at, type: datetime}]")
+		m.Define(broken.table, "gis:"+broken.table, "properties: [{name: name, type: string}, {name: height, type: number}, {name: loaded_at, type: datetime}]")
 	}
-	m.sql("CALL fill('homes', 100); CREATE VIEW open_homes AS SELECT * FROM homes WHERE id % 2 = 0")
-	m.define("open_homes", "gis:open_homes", named+", idColumn: id")
+	m.SQL("CALL fill('homes', 100); CREATE VIEW open_homes AS SELECT * FROM homes WHERE id % 2 = 0")
+	m.Define("open_homes", "gis:open_homes", named+", idColumn: id")
 }
 
 // spoilNightlyTables follows each broken load with a good one, which needs a person only if the broken one was rejected.
-func (m *team) spoilNightlyTables() {
+func (m *scenario) spoilNightlyTables() {
 	goodLoad := func(table string) {
-		m.sql(fmt.Sprintf(`UPDATE %[1]s_source SET loaded_at = loaded_at + interval '1 day', height = height + (id < 9)::integer;
+		m.SQL(fmt.Sprintf(`UPDATE %[1]s_source SET loaded_at = loaded_at + interval '1 day', height = height + (id < 9)::integer;
 			TRUNCATE %[1]s; INSERT INTO %[1]s TABLE %[1]s_source`, table))
 	}
 	for i, broken := range brokenLoads() {
-		m.sql(strings.ReplaceAll(broken.load, "TABLE_", broken.table))
+		m.SQL(strings.ReplaceAll(broken.load, "TABLE_", broken.table))
 		c := m.wantReason(broken.table, broken.reason)
 		if i == 0 {
-			m.honua(0, "", "capture", "reject", c.ID, "--reason", "loaded twice", "--approver", "ann")
+			m.Honua(0, "", "capture", "reject", c.ID, "--reason", "loaded twice", "--approver", "ann")
 			goodLoad(broken.table)
 			c = m.take(broken.table, "AwaitingApproval", "--approver", "loader")
-			m.honua(0, "", "capture", "approve", c.ID, "--approver", "ann")
-			m.honua(0, "is published", "capture", "approve", c.ID, "--approver", "bob")
+			m.Honua(0, "", "capture", "approve", c.ID, "--approver", "ann")
+			m.Honua(0, "is published", "capture", "approve", c.ID, "--approver", "bob")
 		}
 		goodLoad(broken.table)
 		m.take(broken.table, "Published")
 	}
-	m.sql("CREATE OR REPLACE VIEW open_homes AS SELECT * FROM homes")
+	m.SQL("CREATE OR REPLACE VIEW open_homes AS SELECT * FROM homes")
 	m.wantReason("open_homes", "and gains 50")
-	m.sql("CREATE OR REPLACE VIEW open_homes AS SELECT * FROM homes WHERE id % 2 = 0")
+	m.SQL("CREATE OR REPLACE VIEW open_homes AS SELECT * FROM homes WHERE id % 2 = 0")
 	m.take("open_homes", "Unchanged")
 }
