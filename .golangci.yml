@@ -4,8 +4,8 @@
 version: "2"
 
 run:
-  # Files behind this tag are linted too.
-  build-tags: [system, docker]
+  # Files behind these tags are linted too.
+  build-tags: [system, docker, oldreleases]
 
 linters:
   default: none

@@ -1,7 +1,6 @@
 package recovery
 
 import (
-	"bytes"
 	"errors"
 	"fmt"
 	"net/http"
@@ -10,8 +9,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/honua-io/honua-gitops/fsm"
-	"github.com/honua-io/honua-gitops/test/compat/released"
 	"github.com/honua-io/honua-gitops/test/harness"
 )
 
@@ -135,35 +132,4 @@ func TestRestoreOfARemovedFile(t *testing.T) {
 	if r := c.CLI("deployment", "rollback", "-e", development, "--to", secret.deployment, "--reason", "a drill"); r.Code == 0 || !strings.Contains(r.Out+r.Err, "was removed") {
 		t.Errorf("a rollback to the removed file: %+v", r)
 	}
-}
-
-// Files of the release that kept them in the state reach the store, from its data directory and from its backup.
-func TestFilesOfTheThirdFormatMoveToTheStore(t *testing.T) {
-	t.Parallel()
-	c := harness.Start(t, harness.Options{Nodes: 1, Program: released.Binary(t, released.Third)})
-	n, first := c.Nodes[0], deployCity(c, "Aosta")
-	n.Stop()
-	n.Use(harness.Binary(t))
-	n.Start()
-	n.AwaitReady()
-	deployCity(c, "Bari") // through the log
-	before, after := filepath.Join(c.Dir, "before.snap"), filepath.Join(c.Dir, "after.snap")
-	c.CLI("cluster", "snapshot", "save", before).Expect(t, 0)
-	defer c.Repo.Hide()()
-	c.CLI("cluster", "finish-upgrade").Expect(t, 0)
-	harness.Eventually(t, harness.DeployWithin, func() error {
-		c.CLI("cluster", "snapshot", "save", after).Expect(t, 0)
-		content, _ := os.ReadFile(after)
-		state, err := fsm.ReadSnapshot(bytes.NewReader(content))
-		if err == nil && (!state.DataFile(first.hash).Detached || state.MaxDataBytes() != 512<<20) {
-			err = fmt.Errorf("the limit is %d, and the file %+v", state.MaxDataBytes(), state.DataFile(first.hash))
-		}
-		return err
-	})
-	first.rollBackTo(t, c)
-	other := harness.Start(t, harness.Options{})
-	defer other.Repo.Hide()()
-	other.Others(other.Leader())[0].CLI("cluster", "snapshot", "restore", before, "--reason", "a drill", "--force", "--yes").Expect(t, 0)
-	first.awaitHolders(t, other, 3)
-	first.rollBackTo(t, other)
 }

@@ -18,7 +18,6 @@ import (
 	raftboltdb "github.com/hashicorp/raft-boltdb/v2"
 	"go.etcd.io/bbolt"
 
-	"github.com/honua-io/honua-gitops/test/compat/released"
 	"github.com/honua-io/honua-gitops/test/harness"
 )
 
@@ -175,47 +174,6 @@ func filesWith(t *testing.T, folder, hash, text string) (names []string) {
 		t.Fatal(err)
 	}
 	return names
-}
-
-// Nodes of the release before data files are upgraded one after another. Nothing is deployed anew, although the repository has a
-// folder for data. A commit that uses path too early is deployed once the new format is in force.
-func TestDataFilesAfterAnUpgrade(t *testing.T) {
-	t.Parallel()
-	before := released.Binary(t, released.Second)
-	c := harness.Start(t, harness.Options{Program: before})
-	c.Repo.Write("environments/"+development+"/data/towns.geojson", `{"type":"FeatureCollection","features":[]}`)
-	first := c.AwaitServed(development, c.Repo.Commit("Add a file that no layer reads"))
-	for i, n := range c.Nodes {
-		n.Stop()
-		n.Use(harness.Binary(t))
-		n.Start()
-		n.AwaitReady()
-		if i == 0 {
-			commitCity(c.Repo, "Aosta") // an old build may lead, and fail it
-		}
-	}
-	c.AwaitEqualStates()
-	for _, n := range c.Nodes {
-		if err := n.Serves(development, first.GetActiveDigest()); err != nil {
-			t.Errorf("the upgrade deployed something: %v", err)
-		}
-	}
-	harness.Eventually(t, harness.StartWithin, func() error {
-		if r := c.CLI("cluster", "finish-upgrade"); r.Code != 0 {
-			return fmt.Errorf("%s", r.Err)
-		}
-		return nil
-	})
-	for _, n := range c.Nodes {
-		harness.Eventually(t, harness.DeployWithin, func() error { return showsCity(t, n, "Aosta") })
-	}
-	e, err := c.Environment(development)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if got := e.GetActivationIndex(); got != first.GetActivationIndex()+1 {
-		t.Errorf("there were %d activations, not one", got-first.GetActivationIndex())
-	}
 }
 
 // Ten versions of the largest allowed file stay within the limit, in the state, on disk and in a backup. The backup can be

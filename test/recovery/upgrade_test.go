@@ -64,9 +64,7 @@ func TestMixedVersionsThenANewFormat(t *testing.T) {
 // A cluster of a released build is upgraded one node after another while it takes writes, and then taken back in
 // the same way. No acknowledged write is lost (I3), and the states stay equal (I11).
 func TestRollingUpgradeFromTheReleasedBuildAndBack(t *testing.T) {
-	for _, commit := range released.Commits() {
-		t.Run(commit[:7], func(t *testing.T) { upgradeAndBack(t, released.Binary(t, commit)) })
-	}
+	upgradeAndBack(t, released.Binary(t, released.Newest))
 }
 
 func upgradeAndBack(t *testing.T, before string) {

@@ -1,3 +1,5 @@
+//go:build oldreleases
+
 package stories
 
 import (

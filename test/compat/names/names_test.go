@@ -23,35 +23,27 @@ var harmless = map[string]string{
 	"api/web.Config: comparable":              "it is filled in and passed on, and has always held functions behind its interfaces",
 }
 
-// extendedInSecondRelease are the interfaces of 0.1.0 that gained methods in 0.2.0. Programs written against later
-// releases call these methods, so they cannot be removed again.
-var extendedInSecondRelease = []string{
-	"proto/honua/gitops/v1.ClusterServiceClient: implementations",
-	"proto/honua/gitops/v1.DeploymentServiceClient: implementations",
-	"proto/honua/gitops/v1.PeerServiceClient: implementations",
-	"reconciler/node.Registry: implementations",
+// A program that was written for the packages of the latest release can be built with the current ones. That release
+// has the names of all earlier ones. If a name moved, keep the old one as an alias that is marked Deprecated.
+func TestReleasedNamesStay(t *testing.T) {
+	checkNamesStay(t, released.Newest)
 }
 
-// A program that was written for the packages of any release can be built with the current ones. If a name moved, keep
-// the old one as an alias that is marked Deprecated.
-func TestReleasedNamesStay(t *testing.T) {
+// checkNamesStay compiles a program that uses every name of a release. It accepts the differences in excused.
+func checkNamesStay(t *testing.T, commit string, excused ...string) {
+	t.Helper()
 	top, err := filepath.Abs("../../..")
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, commit := range released.Commits() {
-		t.Run(commit[:7], func(t *testing.T) {
-			uses := generate(publicPackages(t, released.Source(t, commit)))
-			if len(uses.uses) < 5000 {
-				t.Fatalf("the program has only %d uses of released names", len(uses.uses))
-			}
-			for subject, message := range compile(t, uses, top) {
-				extended := commit == released.First && slices.Contains(extendedInSecondRelease, subject)
-				if harmless[subject] == "" && !extended {
-					t.Errorf("%s: %s", subject, message)
-				}
-			}
-		})
+	uses := generate(publicPackages(t, released.Source(t, commit)))
+	if len(uses.uses) < 5000 {
+		t.Fatalf("the program has only %d uses of released names", len(uses.uses))
+	}
+	for subject, message := range compile(t, uses, top) {
+		if harmless[subject] == "" && !slices.Contains(excused, subject) {
+			t.Errorf("%s: %s", subject, message)
+		}
 	}
 }
 

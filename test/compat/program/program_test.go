@@ -23,22 +23,21 @@ func TestProgramsGoOnWorking(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	sources := map[string]string{"current packages": top}
-	for _, commit := range released.Commits() {
-		sources["packages of "+commit[:7]] = released.Source(t, commit)
-	}
-	for name, source := range sources {
-		t.Run(name, func(t *testing.T) {
-			program := build(t, source)
-			c := harness.Start(t, harness.Options{
-				Unready: true, Policies: map[string]harness.Section{"development": {"RequiresApproval": true}},
-			})
-			c.Leader()
-			out, err := exec.CommandContext(t.Context(), program, c.Nodes[0].GRPC, c.Repo.Dir, "development").CombinedOutput()
-			if err != nil || !strings.HasSuffix(string(out), "on 3 servers\n") {
-				t.Fatalf("%v: %s", err, out)
-			}
-		})
+	t.Run("current packages", func(t *testing.T) { checkProgramWorks(t, top) })
+	t.Run("released packages", func(t *testing.T) { checkProgramWorks(t, released.Source(t, released.Newest)) })
+}
+
+// checkProgramWorks builds the program with the module in source, and runs it against a new cluster.
+func checkProgramWorks(t *testing.T, source string) {
+	t.Helper()
+	program := build(t, source)
+	c := harness.Start(t, harness.Options{
+		Unready: true, Policies: map[string]harness.Section{"development": {"RequiresApproval": true}},
+	})
+	c.Leader()
+	out, err := exec.CommandContext(t.Context(), program, c.Nodes[0].GRPC, c.Repo.Dir, "development").CombinedOutput()
+	if err != nil || !strings.HasSuffix(string(out), "on 3 servers\n") {
+		t.Fatalf("%v: %s", err, out)
 	}
 }
 

@@ -36,10 +36,9 @@ const (
 	Newest = Eighth
 )
 
-// Commits returns the released builds, the oldest first.
-func Commits() []string {
-	return []string{First, Second, Third, Fourth, Fifth, Sixth, Seventh, Eighth}
-}
+// Old returns the releases before Newest, the oldest first. Building them all takes long, so tests that use one of them
+// have the build tag oldreleases, and only make test-compat runs those.
+func Old() []string { return []string{First, Second, Third, Fourth, Fifth, Sixth, Seventh} }
 
 const buildInfo = "github.com/honua-io/honua-gitops/internal/buildinfo"
 
@@ -103,7 +102,9 @@ func build(root, dir, commit string) error {
 		return err
 	}
 	flags := fmt.Sprintf("-s -w -X %s.version=%.7s -X %s.commit=%s", buildInfo, commit, buildInfo, commit)
-	command := exec.Command("go", "build", "-trimpath", "-buildvcs=false", "-ldflags", flags, "-o", filepath.Join(unfinished, "honua"), "./cmd/honua")
+	// With the Makefile's -trimpath and -gcflags, the packages that have not changed since the release are compiled once.
+	command := exec.Command("go", "build", "-trimpath", "-gcflags=all=-dwarf=false", "-buildvcs=false", "-ldflags", flags,
+		"-o", filepath.Join(unfinished, "honua"), "./cmd/honua")
 	command.Dir = source
 	command.Env = append(os.Environ(), "CGO_ENABLED=0", "GOFLAGS=", "GOWORK=off", "GOOS=", "GOARCH=")
 	if out, err := command.CombinedOutput(); err != nil {

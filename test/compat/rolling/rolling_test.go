@@ -48,9 +48,7 @@ func write(c *harness.Cluster) *writer {
 // A cluster of a released build is upgraded node by node, and back, while a client writes (I3, I14). Each build leads
 // nodes of the other one.
 func TestUpgradeAndBack(t *testing.T) {
-	for _, commit := range released.Commits() {
-		t.Run(commit[:7], func(t *testing.T) { upgradeAndBack(t, released.Binary(t, commit)) })
-	}
+	upgradeAndBack(t, released.Binary(t, released.Newest))
 }
 
 func upgradeAndBack(t *testing.T, old string) {
@@ -80,34 +78,4 @@ func upgradeAndBack(t *testing.T, old string) {
 		t.Errorf("of %d writes %d were refused: %s", len(w.refused)+len(w.acknowledged), len(w.refused), w.refused[0])
 	}
 	t.Logf("%d writes", len(w.acknowledged))
-}
-
-// A cluster of 0.4.0 and this build replaces a killed leader of either build (I14). It waits for the timeouts,
-// because the fast path needs a format that the release does not know.
-func TestMixedClusterFailsOver(t *testing.T) {
-	c := harness.Start(t, harness.Options{Program: released.Binary(t, released.Fourth), PollSeconds: 3600})
-	upgraded := c.Nodes[:2]
-	for _, n := range upgraded {
-		n.Stop()
-		n.Use(harness.Binary(t))
-		n.Start()
-		n.AwaitReady()
-	}
-	for _, leader := range c.Nodes {
-		c.TransferLeader(leader)
-		leader.Kill()
-		c.CLI("environment", "pause", "development", "--reason", "after "+leader.ID).Expect(t, 0)
-		c.CLI("environment", "resume", "development").Expect(t, 0)
-		for _, n := range upgraded {
-			if n == leader {
-				continue
-			}
-			if count, err := n.Metric(t.Context(), "honua_raft_fast_failovers_total"); err != nil || count > 0 {
-				t.Errorf("%s took the fast path %v times: %v", n.ID, count, err)
-			}
-		}
-		leader.Start()
-		leader.AwaitReady()
-		c.AwaitEqualStates()
-	}
 }

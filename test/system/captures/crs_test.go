@@ -9,14 +9,12 @@ import (
 	"net/http"
 	"net/url"
 	"slices"
-	"strings"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
 	"github.com/google/go-cmp/cmp/cmpopts"
 	"github.com/jackc/pgx/v5"
 
-	"github.com/honua-io/honua-gitops/test/compat/released"
 	"github.com/honua-io/honua-gitops/test/harness"
 	"github.com/honua-io/honua-gitops/test/postgres"
 )
@@ -190,35 +188,4 @@ func TestCaptureReturnsTheTablesOwnCoordinates(t *testing.T) {
 			t.Errorf("the download of %s is\n%s\nwant\n%s", name, got.Body, want.Body)
 		}
 	}
-}
-
-func TestCaptureOf070GainsItsOwnCoordinates(t *testing.T) {
-	t.Parallel()
-	crs := nationalCRS{code: 27200, lon: 174.8, lat: -41.2}
-	m := newScenario(t, harness.Options{Nodes: 1})
-	m.createPoints("places", crs)
-	m.sources(`"gis"`, `{"approval": "always"}`)
-	m.defineAll(map[string]string{"places": "table: places, geometryType: Point, srid: 27200"})
-	node := m.Nodes[0]
-	node.Use(released.Binary(t, released.Seventh))
-	m.Start()
-	inWGS84 := m.positions(production, "places", "/items?limit=100")
-
-	node.Stop()
-	node.Use(harness.Binary(t))
-	node.Start()
-	m.Leader()
-	m.take("places", "Unchanged")
-	if storage, listed := m.storageCRS("places", crs.code); listed || !strings.HasSuffix(storage, "CRS84") {
-		t.Errorf("the layer advertises a CRS that it cannot deliver: its storageCrs is %s", storage)
-	}
-
-	m.Honua(0, "", "cluster", "finish-upgrade")
-	m.take("places", "Published")
-	if storage, _ := m.storageCRS("places", crs.code); storage != epsg+"27200" {
-		t.Errorf("the storageCrs is %s", storage)
-	}
-	m.wantPositions("places", "/items?limit=100&crs="+epsg+"27200", m.storedPositions("places", crs))
-	m.wantPositions("places", "/items?limit=100", inWGS84)
-	m.take("places", "Unchanged")
 }

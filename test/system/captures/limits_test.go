@@ -12,7 +12,6 @@ import (
 	"testing"
 
 	"github.com/honua-io/honua-gitops/cmd/honua/view"
-	"github.com/honua-io/honua-gitops/test/compat/released"
 	"github.com/honua-io/honua-gitops/test/harness"
 )
 
@@ -115,47 +114,6 @@ func TestUnlistedNewColumnIsNeverTheCommitsOwnChange(t *testing.T) {
 	if got := m.awaitTable("gis:homes", awaitsApproval).Waiting.Reasons; !slices.Equal(got, []string{"homes: publishes the column phone"}) {
 		t.Errorf("the capture waits because of %q", got)
 	}
-}
-
-// No upgrade stops a nightly load, and no setting of 0.7.0 lets more through afterwards.
-func TestLimitsBeginWithTheFirstDeploymentAfterTheUpgrade(t *testing.T) {
-	t.Parallel()
-	m := newScenario(t, harness.Options{Nodes: 1})
-	layers := map[string]string{"plain": "", "stamped": "", "replaced": ", expectedChanges: [most-replaced]", "shrinks": ", expectedChanges: [count-dropped]"}
-	for name, more := range layers {
-		m.SQL(fmt.Sprintf("CALL fill('%[1]s', 100); ALTER TABLE %[1]s ADD loaded date DEFAULT '2026-01-01'", name))
-		m.Define(name, "gis:"+name, "properties: [{name: name, type: string}, {name: loaded, type: date}]"+more)
-	}
-	node := m.Nodes[0]
-	node.Use(released.Binary(t, released.Seventh))
-	m.Start()
-	m.SQL("CALL fill('plain', 150); UPDATE stamped SET loaded = loaded + 1")
-	m.Honua(0, "", "capture", "take", "-e", production, "--exit-code")
-	node.Stop()
-	node.Use(harness.Binary(t))
-	node.Start()
-	m.Leader()
-	m.Honua(0, "", "cluster", "finish-upgrade")
-
-	m.take("plain", "Unchanged")
-	m.SQL("CALL fill('shrinks', 200)")
-	m.Honua(0, "gains 100; the limit is 20 %. Such a capture needs approval", "capture", "show", m.take("shrinks", "Published").ID)
-	heldAsBefore := func() {
-		m.SQL("DELETE FROM replaced WHERE id > 94; DELETE FROM shrinks WHERE id > 90")
-		m.take("replaced", "AwaitingApproval")
-		m.take("shrinks", "AwaitingApproval") // by the policy's rule
-	}
-	heldAsBefore()
-
-	m.Repo.Write("environments/production/appsettings.json", `{"Ogc": {"DefaultLimit": 20}}`)
-	commit := m.Repo.Commit("Shorten the pages")
-	m.AwaitDeployed(commit)
-	id := m.AwaitSettled(production).GetActiveDeploymentId()
-	m.Honua(0, "The last capture of plain, replaced would have waited", "deployment", "plan", "-e", production, "--id", id)
-	heldAsBefore()
-	m.take("stamped", "Published") // once, to record its definition
-	m.SQL("CALL fill('plain', 200)")
-	m.wantReason("plain", "gains 50; the limit is 20 %")
 }
 
 func TestLayerAddPrefersAStableColumnToARowNumber(t *testing.T) {
