@@ -7,11 +7,15 @@ SHELL       := bash
 BIN     := bin/honua
 TEST_BIN := bin/test/honua
 TOOLS   := internal/tools
-BUF     := go tool -modfile=$(TOOLS)/buf/go.mod buf
 # Made by test/compat/record.
 RELEASED_API := test/compat/surface/released.binpb
-LINTER  := go tool -modfile=$(TOOLS)/lint/go.mod golangci-lint
-ACTIONLINT := go tool -modfile=$(TOOLS)/actionlint/go.mod actionlint
+
+# Without inlining, a tool compiles in half the time. The standard library keeps the flags that it has in other builds,
+# so that it is compiled once, and so do the libraries in which the linter spends its time. go tool would ignore all these flags.
+RUN_TOOL := go run -gcflags='all=-l -dwarf=false' $(patsubst %,-gcflags=%=-dwarf=false,std golang.org/x/... honnef.co/...)
+BUF        := $(RUN_TOOL) -modfile=$(TOOLS)/buf/go.mod github.com/bufbuild/buf/cmd/buf
+LINTER     := $(RUN_TOOL) -modfile=$(TOOLS)/lint/go.mod github.com/golangci/golangci-lint/v2/cmd/golangci-lint
+ACTIONLINT := $(RUN_TOOL) -modfile=$(TOOLS)/actionlint/go.mod github.com/rhysd/actionlint/cmd/actionlint
 
 # What `make test-release` and friends may be told: SEEDS=100000 FROM=1 make sim, DEV_FLAGS='--nodes 5' make run.
 SEEDS      ?= 20000
@@ -36,11 +40,12 @@ PARTITIONS ?= 20
 TARGETS    ?= linux/amd64 linux/arm64 darwin/amd64 darwin/arm64 windows/amd64 windows/arm64
 
 # With -trimpath, every checkout shares Go's cache, and so do the binary and the tests. Programs without debugging information
-# are linked faster. The flags of the environment follow, and win.
-override GOFLAGS := -trimpath -ldflags=-w $(filter-out -trimpath -ldflags=-w,$(GOFLAGS))
+# are compiled and linked faster. The flags of the environment follow, and win.
+BUILD_FLAGS := -trimpath -gcflags=all=-dwarf=false -ldflags=-w
+override GOFLAGS := $(BUILD_FLAGS) $(filter-out $(BUILD_FLAGS),$(GOFLAGS))
 export GOFLAGS
 # The program has no cgo. Without it here, each package is compiled once for the program, the linter and the tests.
-lint cross proto proto-check test-system test-compat test-kubernetes sim losses stories bench mutants: export CGO_ENABLED = 0
+lint lint-workflows lint-cross cross proto proto-check test-system test-compat test-kubernetes sim losses stories bench mutants: export CGO_ENABLED = 0
 
 INFO    := github.com/honua-io/honua-gitops/internal/buildinfo
 # Empty unless this is a clean checkout of a tag. The program then calls itself the next version with -dev.
@@ -50,13 +55,13 @@ DATE    := $(shell git log -1 --format=%cI 2>/dev/null || echo unknown)
 LDFLAGS := -s -w -X $(INFO).version=$(VERSION) -X $(INFO).commit=$(COMMIT) -X $(INFO).date=$(DATE)
 
 # Without this, each package that starts the program links its own.
-test test-long test-system: export HONUA_TEST_BINARY = $(CURDIR)/$(TEST_BIN)
+test test-long test-system test-system-short test-compat: export HONUA_TEST_BINARY = $(CURDIR)/$(TEST_BIN)
 
 .PHONY: $(TEST_BIN)
 $(TEST_BIN):
 	@CGO_ENABLED=0 go build -o $@ ./cmd/honua
 
-##@ Everyday
+##@ To begin with
 
 .PHONY: run
 run: ## build honua and run a three-node cluster on this machine; the first run holds back a broken export (DEV_FLAGS=…)
@@ -79,6 +84,12 @@ lint: ## the check for dense lines, golangci-lint (with its gofmt check), buf li
 	$(LINTER) run ./...
 	$(BUF) lint
 	$(BUF) breaking --against $(RELEASED_API)
+
+.PHONY: ci
+ci: ## run .ci/run, which every change must pass; needs root, and installs Debian packages
+	@.ci/run
+
+##@ Other tools
 
 .PHONY: proto
 proto: ## generate the Go beside proto/honua/gitops/v1
@@ -104,24 +115,20 @@ test-race: ## what test leaves out: the race detector, 2,000 simulated clusters 
 	@bash $(TOOLS)/test.sh race
 
 .PHONY: test-long
-test-long: $(TEST_BIN) ## the other real clusters, and the released builds beside this one
+test-long: $(TEST_BIN) ## the other real clusters, and the latest release beside this build
 	@bash $(TOOLS)/test.sh long
 
-.PHONY: test-system
-test-system: $(TEST_BIN) ## tests that need root and Debian packages; a missing capability fails them (LEADERS=…, PARTITIONS=…; LEADERS=0: nothing in bulk)
+.PHONY: test-system-short
+test-system-short: $(TEST_BIN) ## the tests that need root and Debian packages, with one round of chaos; a missing capability fails them
 	@bash $(TOOLS)/test.sh system
-ifneq ($(LEADERS),0)
+
+.PHONY: test-system
+test-system: test-system-short ## the same, and then in bulk (LEADERS=…, PARTITIONS=…)
 	go test -count=1 -vet=off -tags system -run '^TestChaos(Leaders|Partitions|Power|Killed)' ./test/system -timeout 30m -leader-kills $(LEADERS) -partitions $(PARTITIONS)
 	go test -count=1 -vet=off -tags system -run '^TestRandomFilters$$' ./test/system/postgis -filters 10000
 	go test -count=1 -vet=off -tags system -run '^TestEveryProjectedCRS$$' ./test/system -timeout 30m -crs-step 1
 	HONUA_TEST_FEATURES=500000 go test -count=1 -vet=off -tags system -run '^TestDenseTilesShowTheWholeTown$$' ./reconciler/registry/geojson ./test/system/postgis
 	go test -count=1 -vet=off -run '^TestSecondExport$$' ./cmd/honua/internal/layeredit -exports 2000
-endif
-
-.PHONY: test-compat
-test-compat: ## the tests that compare this build with the released one; they need the whole history
-	go test -count=1 ./test/compat/...
-	go test -count=1 -run '^TestRollingUpgradeFromTheReleasedBuildAndBack$$' ./test/recovery
 
 .PHONY: test-kubernetes
 test-kubernetes: ## render the Kubernetes manifests and check them against the API's types
@@ -154,7 +161,7 @@ cross: ## build and vet the program for each of TARGETS; the first run takes min
 
 .PHONY: proto-check
 proto-check: ## fail when the committed generated code is not what proto would write
-	@bash $(TOOLS)/proto-check.sh
+	@bash $(TOOLS)/proto-check.sh $(BUF)
 
 .PHONY: tidy-check
 tidy-check: ## fail when go.mod or go.sum of the program, or of the manifests' checks that build on it, is not tidy
@@ -226,18 +233,22 @@ bench-compare: ## compare dist/bench/results.txt with an earlier one (BASE=…)
 
 ##@ Releases
 
-RELEASE_STAGES := test test-race test-race-rest test-long test-bulk sim losses stories test-system test-packages
+RELEASE_STAGES := test test-race test-race-rest test-long test-compat test-bulk sim losses stories test-system test-packages
 STAGES         ?= $(RELEASE_STAGES)
 UNKNOWN_STAGES  = $(filter-out $(RELEASE_STAGES),$(STAGES))
 
 .PHONY: test-release
 test-release: ## before a release: every stage with a random seed, and a list of those that failed; needs root (STAGES='sim losses')
 	$(if $(UNKNOWN_STAGES),$(error unknown stage $(UNKNOWN_STAGES); the stages are $(RELEASE_STAGES)))
-	@MAKE='$(MAKE)' bash $(TOOLS)/stages.sh $(STAGES)
+	@MAKE='$(MAKE)' bash $(TOOLS)/stages.sh 'make test-release STAGES=' $(STAGES)
 
 .PHONY: test-race-rest
 test-race-rest: ## the race detector for the packages and the slow tests that test-race leaves out; needs a C compiler
 	@bash $(TOOLS)/test.sh race-rest
+
+.PHONY: test-compat
+test-compat: $(TEST_BIN) ## build the releases before the latest, and run them beside this build; needs root and Debian packages
+	@bash $(TOOLS)/test.sh compat
 
 .PHONY: test-bulk
 test-bulk: ## real clusters with data and commits in bulk, and further builds of the program

@@ -2,9 +2,9 @@
 # module, so that generating needs Go and its module proxy and nothing else.
 version: v2
 plugins:
-  - local: [go, tool, -modfile=internal/tools/go.mod, protoc-gen-go]
+  - local: [go, run, -modfile=internal/tools/go.mod, google.golang.org/protobuf/cmd/protoc-gen-go]
     out: proto
     opt: paths=source_relative
-  - local: [go, tool, -modfile=internal/tools/go.mod, protoc-gen-go-grpc]
+  - local: [go, run, -modfile=internal/tools/go.mod, google.golang.org/grpc/cmd/protoc-gen-go-grpc]
     out: proto
     opt: paths=source_relative

@@ -68,7 +68,7 @@ func typists() map[string]typist {
 func parsed() map[string][]string {
 	return map[string][]string{
 		"it is what the tests are, or longer": {
-			"make test", "make test-race", "make test-long", ".ci/run", "make fuzz", "make lint", "make proto",
+			"make test", "make test-race", "make test-long", ".ci/run", "make ci", "make lint",
 			"make sim", "SEEDS=100000 FROM=200000 make sim", "make sim TAGS=honua_next_format", "make losses", "LOSSES=250 FROM=1000 make losses",
 		},
 		"it takes minutes to hours on a machine of its own": {
@@ -83,7 +83,7 @@ func parsed() map[string][]string {
 		"it needs a history of loads; test/system/captures types the same for its own tables": {
 			`honua capture rollback cities -e development --reason "wrong year"`, `honua capture erase owners -e production --reason "request of 12 March"`,
 		},
-		"README.md has it too, where it is typed": {"make run"},
+		"README.md has it too, where it is typed": {"make run", "make build"},
 		"the program comes from an archive; other tests type the same": {
 			"./honua cluster snapshot inspect before-the-upgrade.snap", "./honua config check appsettings.Production.json",
 			"./honua validate honua-config -e production",

@@ -1,80 +1,154 @@
+//go:build unix
+
 package test
 
 import (
 	"io/fs"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 )
 
-var (
-	systemTag = regexp.MustCompile(`(?m)^//go:build .*\bsystem\b`)
-	systemRun = regexp.MustCompile(`(?m)^\s+(?:go test|without) .*-tags system(?: -run '([^']+)')? (\./.*)$`)
-	testName  = regexp.MustCompile(`(?m)^func (Test\w+)\(`)
-)
+// standInGo replaces go in test.sh. It compiles nothing, and fails each go test after recording its arguments.
+const standInGo = `#!/bin/sh
+case "$1 $2" in
+  "test "*) echo "$@" >>"$CALLS"; exit 1 ;;
+  "list -test") exit 0 ;;
+esac
+exec "$GO" "$@"
+`
 
-// systemTests returns the names of the tests behind the build tag "system", by folder.
-func systemTests(t *testing.T) map[string][]string {
+// goTestCalls returns the arguments of each go test in a run of test.sh, in which they all fail.
+func goTestCalls(t *testing.T, run string) (calls [][]string) {
 	t.Helper()
-	found := map[string][]string{}
-	err := filepath.WalkDir("..", func(path string, entry fs.DirEntry, err error) error {
-		if err != nil || entry.IsDir() || !strings.HasSuffix(path, "_test.go") {
-			return err
+	realGo, err := exec.LookPath("go")
+	if err != nil {
+		t.Fatal(err)
+	}
+	dir := t.TempDir()
+	if err := os.WriteFile(filepath.Join(dir, "go"), []byte(standInGo), 0o700); err != nil {
+		t.Fatal(err)
+	}
+	record := filepath.Join(dir, "calls")
+	command := exec.CommandContext(t.Context(), "bash", "../internal/tools/test.sh", run)
+	command.Env = append(os.Environ(), "PATH="+dir+":"+os.Getenv("PATH"), "GO="+realGo, "CALLS="+record, "CC=true")
+	if output, err := command.CombinedOutput(); err == nil {
+		t.Fatalf("test.sh %s passed although its tests failed:\n%s", run, output)
+	}
+	for line := range strings.Lines(source(t, record)) {
+		calls = append(calls, strings.Fields(line))
+	}
+	return calls
+}
+
+func TestRunsContinueAfterAFailure(t *testing.T) {
+	for run, want := range map[string]int{"short": 2, "race": 3, "long": 2} {
+		if calls := goTestCalls(t, run); len(calls) != want {
+			t.Errorf("test.sh %s called go test %d times, want %d: %q", run, len(calls), want, calls)
 		}
-		content, err := os.ReadFile(path)
-		if err != nil || !systemTag.Match(content) {
-			return err
+	}
+}
+
+// Nothing else runs the tests behind these build tags.
+func TestTaggedTestsAreRun(t *testing.T) {
+	calls := map[string][][]string{"system": goTestCalls(t, "system"), "oldreleases": goTestCalls(t, "compat")}
+	_, bulk, _ := strings.Cut(source(t, "../Makefile"), "\ntest-system:")
+	bulk, _, _ = strings.Cut(bulk, "\n\n")
+	for line := range strings.Lines(strings.NewReplacer("'", "", "$$", "$").Replace(bulk)) {
+		calls["system"] = append(calls["system"], strings.Fields(line))
+	}
+
+	testName := regexp.MustCompile(`(?m)^func (Test\w+)\(\w+ \*testing\.T\)`)
+	checked := map[string]int{}
+	for path, content := range testFiles(t) {
+		tag := "system"
+		if hasBuildTag(content, "oldreleases") {
+			tag = "oldreleases"
 		}
-		folder := "." + strings.TrimPrefix(filepath.ToSlash(filepath.Dir(path)), "..")
-		for _, name := range testName.FindAllSubmatch(content, -1) {
-			if name := string(name[1]); name != "TestMain" {
-				found[folder] = append(found[folder], name)
+		if !hasBuildTag(content, tag) {
+			continue
+		}
+		folder := "./" + filepath.Dir(path)
+		for _, match := range testName.FindAllStringSubmatch(content, -1) {
+			checked[tag]++
+			runsIt := func(call []string) bool { return runsTest(call, tag, folder, match[1]) }
+			if !slices.ContainsFunc(calls[tag], runsIt) {
+				t.Errorf("no target of make runs %s of %s", match[1], folder)
 			}
 		}
-		return nil
+	}
+	if checked["system"] < 100 || checked["oldreleases"] < 10 {
+		t.Errorf("too few tests were found: %v", checked)
+	}
+}
+
+// runsTest reports whether the arguments of a go test select a test that has a build tag.
+func runsTest(call []string, tag, folder, name string) bool {
+	value := func(flag, fallback string) string {
+		if i := slices.Index(call, flag); i >= 0 {
+			return call[i+1]
+		}
+		return fallback
+	}
+	built := slices.Contains(call, folder) && slices.Contains(strings.Split(value("-tags", ""), ","), tag)
+	selected := regexp.MustCompile(value("-run", "")).MatchString(name)
+	skipped := regexp.MustCompile(value("-skip", "^$")).MatchString(name)
+	return built && selected && !skipped
+}
+
+// Each release that .ci/run has to build costs it minutes.
+func TestOnlyTaggedTestsUseOldReleases(t *testing.T) {
+	newest := regexp.MustCompile(`\bNewest = (\w+)`).FindStringSubmatch(source(t, "compat/released/released.go"))[1]
+	allowed := []string{"Binary", "Source", "Prepare", "Newest", newest}
+	use := regexp.MustCompile(`\breleased\.([A-Z]\w*)`)
+	for path, content := range testFiles(t) {
+		if hasBuildTag(content, "oldreleases") || !strings.Contains(content, `/test/compat/released"`) {
+			continue
+		}
+		for _, match := range use.FindAllStringSubmatch(content, -1) {
+			if !slices.Contains(allowed, match[1]) {
+				t.Errorf("%s uses %s: move that test to a file with the build tag oldreleases", path, match[0])
+			}
+		}
+	}
+}
+
+func TestHelpBeginsWithTheTargetsForNewcomers(t *testing.T) {
+	output, err := exec.CommandContext(t.Context(), "make", "-C", "..", "--no-print-directory", "help").Output()
+	if err != nil {
+		t.Fatal(err)
+	}
+	section, _, _ := strings.Cut(string(output), "\n\n")
+	var targets []string
+	for _, line := range strings.Split(section, "\n")[1:] {
+		targets = append(targets, strings.Fields(line)[0])
+	}
+	if want := []string{"run", "build", "test", "lint", "ci"}; !slices.Equal(targets, want) {
+		t.Errorf("make help begins with %q, want %q", targets, want)
+	}
+}
+
+// testFiles returns the content of the module's test files, by their paths from the top folder.
+func testFiles(t *testing.T) map[string]string {
+	t.Helper()
+	files := map[string]string{}
+	err := fs.WalkDir(os.DirFS(".."), ".", func(path string, _ fs.DirEntry, err error) error {
+		if err == nil && strings.HasSuffix(path, "_test.go") {
+			files[path] = source(t, "../"+path)
+		}
+		return err
 	})
-	if err != nil || len(found) == 0 {
-		t.Fatal(found, err)
+	if err != nil {
+		t.Fatal(err)
 	}
-	return found
+	return files
 }
 
-// runsSystemTest reports whether a line of the target test-system, or of its script, runs a test.
-func runsSystemTest(line []string, folder, name string) bool {
-	if line[1] != "" && !regexp.MustCompile(line[1]).MatchString(name) {
-		return false
-	}
-	for _, pattern := range strings.Fields(line[2]) {
-		below, all := strings.CutSuffix(pattern, "/...")
-		if folder == below || (all && strings.HasPrefix(folder, below+"/")) {
-			return true
-		}
-	}
-	return false
-}
-
-// make test-system runs every test behind the build tag. Nothing else runs them.
-func TestSystemTestsAreRun(t *testing.T) {
-	_, target, found := strings.Cut(source(t, "../Makefile"), "\ntest-system:")
-	if !found {
-		t.Fatal("there is no target test-system")
-	}
-	target, _, _ = strings.Cut(target, "\n\n")
-	if strings.Contains(target, "/test.sh system\n") {
-		target += "\n" + source(t, "../internal/tools/test.sh")
-	}
-	lines := systemRun.FindAllStringSubmatch(target, -1)
-	for folder, names := range systemTests(t) {
-		for _, name := range names {
-			run := false
-			for _, line := range lines {
-				run = run || runsSystemTest(line, folder, name)
-			}
-			if !run {
-				t.Errorf("make test-system does not run %s of %s", name, folder)
-			}
-		}
-	}
+func hasBuildTag(content, tag string) bool {
+	firstLine, _, _ := strings.Cut(content, "\n")
+	return strings.HasPrefix(firstLine, "//go:build ") && slices.Contains(strings.Fields(firstLine), tag)
 }

@@ -11,21 +11,39 @@ concurrency:
   cancel-in-progress: ${{ github.event_name == 'pull_request' }}
 jobs:
   linux:
-    name: .ci/run
+    name: ${{ matrix.name }}
     runs-on: ubuntu-latest
-    timeout-minutes: 90
+    timeout-minutes: 45
+    strategy:
+      fail-fast: false
+      matrix:
+        include: # together, all stages of .ci/run
+          - { name: lint, stages: tidy-check proto-check lint lint-js lint-python lint-workflows lint-cross }
+          - { name: test, stages: build test test-kubernetes }
+          - { name: race, stages: test-race }
+          - { name: clusters, stages: test-long }
+          - { name: system, stages: test-system-short }
     # The system tests install packages of Debian 12, and create network namespaces and loop devices.
     container:
       image: golang:1.26-bookworm
+      env:
+        XDG_CACHE_HOME: /cache # for Go's build cache, the linter's, and the binary of the latest release
+        GOMODCACHE: /cache/modules
       options: --privileged --init --volume /dev:/dev # or new loop devices would not appear
     steps:
       - uses: actions/checkout@v5
         with:
-          fetch-depth: 0 # the compatibility tests build the earlier releases
+          fetch-depth: 0 # the compatibility tests build the latest release
           persist-credentials: false
       - name: Trust the checkout, which belongs to the runner's user
         run: git config --system --add safe.directory '*'
-      - run: .ci/run
+      # A cache cannot be changed, so each commit saves its own, and starts from the newest one with the same modules.
+      - uses: actions/cache@v4
+        with:
+          path: /cache
+          key: ${{ matrix.name }}-${{ hashFiles('**/go.sum') }}-${{ github.sha }}
+          restore-keys: ${{ matrix.name }}-${{ hashFiles('**/go.sum') }}-
+      - run: .ci/run ${{ matrix.stages }}
 
   cross:
     name: Build and vet ${{ matrix.os }}/${{ matrix.arch }}

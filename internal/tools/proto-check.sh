@@ -1,12 +1,12 @@
 #!/usr/bin/env bash
-# Generates the protobuf code into a temporary directory, and compares it with
-# the committed code. It changes nothing in the working tree.
+# proto-check.sh BUF... generates the protobuf code into a temporary directory, and compares it with the committed code.
+# The arguments are the command that runs buf. It changes nothing in the working tree.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 
 tmp=$(mktemp -d)
 trap 'rm -rf "$tmp"' EXIT
-go tool -modfile=internal/tools/buf/go.mod buf generate --output "$tmp"
+"$@" generate --output "$tmp"
 
 generated() { (cd "$1" && find proto -name '*.pb.go' | LC_ALL=C sort); }
 if ! diff <(generated .) <(generated "$tmp"); then

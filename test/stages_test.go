@@ -12,25 +12,25 @@ import (
 	"testing"
 )
 
-// standInMake replaces make in the stages of test-release. It records each stage with its seeds, and fails those in FAILING.
+// standInMake replaces make in the stages of .ci/run and test-release. It records each stage with its seeds, and fails those in FAILING.
 const standInMake = `#!/bin/sh
 echo "$2 $3 HONUA_TEST_SEED=$HONUA_TEST_SEED" >>"$CALLS"
 case " $FAILING " in *" $2 "*) exit 2 ;; esac
 `
 
-// releaseRun is the result of make test-release with stand-in stages.
-type releaseRun struct {
+// stagedRun is the result of .ci/run or make test-release with stand-in stages.
+type stagedRun struct {
 	output string
 	passed bool
 	// stages are the stages that ran, and seeds has the seeds that each of them got.
 	stages, seeds []string
 }
 
-// runRelease runs a command line that calls make test-release. The stages in failing fail, and all others pass.
-func runRelease(t *testing.T, commandLine string, failing ...string) releaseRun {
+// runStages runs a command line that calls one of the two. The stages in failing fail, and all others pass.
+func runStages(t *testing.T, commandLine string, failing ...string) stagedRun {
 	t.Helper()
 	dir := t.TempDir()
-	standIn := filepath.Join(dir, "make")
+	standIn := filepath.Join(dir, "stand-in")
 	calls := filepath.Join(dir, "calls")
 	if err := os.WriteFile(standIn, []byte(standInMake), 0o700); err != nil {
 		t.Fatal(err)
@@ -38,13 +38,19 @@ func runRelease(t *testing.T, commandLine string, failing ...string) releaseRun 
 	if err := os.WriteFile(calls, nil, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	command := exec.CommandContext(t.Context(), "bash", "-c", commandLine+` MAKE="$0"`, standIn)
+	// With this in its PATH, .ci/run finds every Debian package installed.
+	if err := os.WriteFile(filepath.Join(dir, "dpkg-query"), []byte("#!/bin/sh\necho install ok installed\n"), 0o700); err != nil {
+		t.Fatal(err)
+	}
+	command := exec.CommandContext(t.Context(), "bash", "-c", commandLine)
 	command.Dir = ".."
-	// A real test-release runs this test too, and its variables must not reach this run.
-	command.Env = []string{"PATH=" + os.Getenv("PATH"), "CALLS=" + calls, "FAILING=" + strings.Join(failing, " ")}
+	// A real run has this test too, and its variables must not reach this one.
+	command.Env = []string{
+		"PATH=" + dir + ":" + os.Getenv("PATH"), "MAKE=" + standIn, "CALLS=" + calls, "FAILING=" + strings.Join(failing, " "),
+	}
 	output, err := command.CombinedOutput()
 
-	run := releaseRun{output: string(output), passed: err == nil}
+	run := stagedRun{output: string(output), passed: err == nil}
 	for line := range strings.Lines(source(t, calls)) {
 		stage, seeds, _ := strings.Cut(strings.TrimSpace(line), " ")
 		run.stages = append(run.stages, stage)
@@ -54,7 +60,7 @@ func runRelease(t *testing.T, commandLine string, failing ...string) releaseRun 
 }
 
 func TestReleaseRunsEveryDocumentedStageWithOneSeed(t *testing.T) {
-	run := runRelease(t, "make test-release")
+	run := runStages(t, "make test-release")
 	if !run.passed {
 		t.Fatalf("the run failed:\n%s", run.output)
 	}
@@ -79,10 +85,28 @@ func TestReleaseRunsEveryDocumentedStageWithOneSeed(t *testing.T) {
 }
 
 func TestReleaseReportsEveryFailingStageAndRepeatsEachAlone(t *testing.T) {
-	failing := []string{"test", "sim"}
-	run := runRelease(t, "make test-release", failing...)
-	if run.passed || !slices.Contains(run.stages, "test-packages") {
-		t.Fatalf("want a failed run that reaches the last stage:\n%s", run.output)
+	checkFailuresAreReported(t, "make test-release", "test", "sim")
+}
+
+// The first two stages run in the foreground, and the last one in the background.
+func TestCIReportsEveryFailingStageAndRepeatsEachAlone(t *testing.T) {
+	checkFailuresAreReported(t, ".ci/run", "test", "test-race", "lint")
+}
+
+func checkFailuresAreReported(t *testing.T, commandLine string, failing ...string) {
+	t.Helper()
+	all := runStages(t, commandLine)
+	if !all.passed {
+		t.Fatalf("the run failed although no stage did:\n%s", all.output)
+	}
+	for _, stage := range failing {
+		if run := runStages(t, commandLine, stage); run.passed {
+			t.Errorf("the run passed although %s failed:\n%s", stage, run.output)
+		}
+	}
+	run := runStages(t, commandLine, failing...)
+	if len(run.stages) != len(all.stages) {
+		t.Fatalf("ran %v, want all of %v:\n%s", run.stages, all.stages, run.output)
 	}
 	_, summary, _ := strings.Cut(run.output, "=== summary\n")
 	repeats := regexp.MustCompile(`FAILED.*to repeat it: (.*)`).FindAllStringSubmatch(summary, -1)
@@ -90,7 +114,7 @@ func TestReleaseReportsEveryFailingStageAndRepeatsEachAlone(t *testing.T) {
 		t.Fatalf("want a command for each of %v:\n%s", failing, summary)
 	}
 	for i, repeat := range repeats {
-		again := runRelease(t, repeat[1])
+		again := runStages(t, repeat[1])
 		if !again.passed || !slices.Equal(again.stages, failing[i:i+1]) {
 			t.Fatalf("%s ran %v, want only %s:\n%s", repeat[1], again.stages, failing[i], again.output)
 		}
@@ -103,9 +127,30 @@ func TestReleaseReportsEveryFailingStageAndRepeatsEachAlone(t *testing.T) {
 // make has nothing to do for the name of a folder, such as fsm, and would report success.
 func TestReleaseRefusesUnknownStages(t *testing.T) {
 	for stages, want := range map[string]string{"sim fsm": "unknown stage fsm", "": "names no stage"} {
-		run := runRelease(t, "make test-release STAGES='"+stages+"'")
+		run := runStages(t, "make test-release STAGES='"+stages+"'")
 		if run.passed || len(run.stages) > 0 || !strings.Contains(run.output, want) {
 			t.Errorf("STAGES=%q ran %v, want the error %q:\n%s", stages, run.stages, want, run.output)
 		}
+	}
+}
+
+func TestCIRefusesUnknownStages(t *testing.T) {
+	run := runStages(t, ".ci/run test fsm")
+	if run.passed || len(run.stages) > 0 || !strings.Contains(run.output, "unknown stage fsm") {
+		t.Errorf("ran %v, want a refusal:\n%s", run.stages, run.output)
+	}
+}
+
+func TestWorkflowRunsEachStageOfCIOnce(t *testing.T) {
+	var inWorkflow []string
+	jobs := regexp.MustCompile(`(?m)^ +- \{ name: [\w-]+, stages: (.*) \}$`)
+	for _, job := range jobs.FindAllStringSubmatch(source(t, "../.github/workflows/ci.yml"), -1) {
+		inWorkflow = append(inWorkflow, runStages(t, ".ci/run "+job[1]).stages...)
+	}
+	want := runStages(t, ".ci/run").stages
+	slices.Sort(inWorkflow)
+	slices.Sort(want)
+	if len(want) == 0 || !slices.Equal(inWorkflow, want) {
+		t.Errorf("the workflow runs %v, and .ci/run %v", inWorkflow, want)
 	}
 }
