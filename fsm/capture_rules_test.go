@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"reflect"
 	"slices"
 	"strconv"
 	"testing"
@@ -26,6 +27,8 @@ func TestI27ReasonsForTheApprovalOfACapture(t *testing.T) {
 		"approval always, in effect": {table: CapturedTable{Use: &TableUse{ApproveAlways: true}}, capture: rated(Low), want: []string{"approval_always"}},
 		"approval always, upcoming":  {capture: Capture{Comparison: CaptureComparison{Risk: Low, ApproveAlways: true}}, want: []string{"approval_always"}},
 		"after a rollback":           {table: CapturedTable{AfterRollback: true}, capture: rated(Low), want: []string{"after_rollback"}},
+		"after a rejection":          {table: CapturedTable{Rejected: "earlier"}, capture: rated(Low), want: []string{"after_rejection"}},
+		"captured without approvals": {table: CapturedTable{Use: &TableUse{}}, capture: rated(Low)},
 		"all at once":                {table: strict, capture: rated(High), want: []string{"risk", "approval_always", "after_rollback"}},
 
 		"readers see no change":    {table: strict, capture: Capture{Comparison: CaptureComparison{Risk: Low, Invisible: true}}},
@@ -96,6 +99,45 @@ func TestReasonsToKeepACapture(t *testing.T) {
 			if got[i] != want {
 				t.Errorf("%s: capture %d has the reason %q, want %q", name, i, got[i], want)
 			}
+		}
+	}
+}
+
+// I27: otherwise, renaming a data source would publish the rows that somebody has just refused.
+func TestTableInheritsTheProtectionOfItsPredecessors(t *testing.T) {
+	rolledBack := CapturedTable{AfterRollback: true}
+	rejected := CapturedTable{Rejected: "theirs", RejectedAt: 1}
+	ownRejection := CapturedTable{Rejected: "own", RejectedAt: 2}
+	for name, test := range map[string]struct{ own, former, want CapturedTable }{
+		"nothing":                {},
+		"a rollback":             {former: rolledBack, want: rolledBack},
+		"its own rollback":       {own: rolledBack, want: rolledBack},
+		"a rejection":            {former: rejected, want: rejected},
+		"its own rejection wins": {own: ownRejection, former: rejected, want: ownRejection},
+	} {
+		c := newChange(New(), Entry{}, nil)
+		test.former.Name = "db:roads"
+		c.capturedTables.put(&test.former)
+		got := c.commit().withProtection(test.own, []string{"db:unknown", "db:roads"})
+		if !reflect.DeepEqual(got, test.want) {
+			t.Errorf("%s: got %+v, want %+v", name, got, test.want)
+		}
+	}
+}
+
+func TestExplanationOfAWaitingCapture(t *testing.T) {
+	for want, capture := range map[string]Capture{
+		"wrong rows":       {RollbackTo: "earlier", Message: "wrong rows", Comparison: CaptureComparison{Summary: "+1"}},
+		"+1":               {Comparison: CaptureComparison{Summary: "+1"}},
+		"too few; too far": {Comparison: CaptureComparison{Summary: "+1", Risks: []string{"too few", "too far"}}},
+		"roll it back; +1": {Comparison: CaptureComparison{Summary: "+1", Advice: "roll it back"}},
+		"an earlier capture was rejected; +1": {
+			ApprovalReasons: []string{"after_rejection"}, Comparison: CaptureComparison{Summary: "+1"},
+		},
+		"deleted rows that are still served: 1; -1": {Comparison: CaptureComparison{Summary: "-1", Removed: 1}},
+	} {
+		if got := capture.explanation(); got != want {
+			t.Errorf("got %q, want %q", got, want)
 		}
 	}
 }

@@ -17,24 +17,43 @@ func newCaptureLab(t testing.TB) captureLab {
 	t.Helper()
 	policy := plainPolicy()
 	policy.MinimumApprovers = 2
+	return newCaptureLabWith(t, policy)
+}
+
+func newCaptureLabWith(t testing.TB, policy *pb.PolicyValue) captureLab {
+	t.Helper()
 	l := captureLab{newLab(t, environment("production", policy))}
 	l.raise(format.Captures)
 	owner := l.commit("production", "c1")
 	first := l.ok(l.readTable(owner, "first rows", &pb.CaptureComparison{Covered: true})).Message
+	l.activateCapture(owner, first)
+	return l
+}
+
+// activateCapture completes a deployment whose only table is served from a capture.
+func (l captureLab) activateCapture(owner, id string, predecessors ...string) {
+	l.t.Helper()
 	l.ok(l.begin("production", owner))
 	l.ok(l.stage("production", "a", "b", "c"))
-	use := &pb.CaptureUse{Environment: "production", Table: roads, CaptureId: first, Serving: []string{first}, Sequence: l.tableFence().GetSequence()}
+	table := l.state.Capture(id).Table
+	use := &pb.CaptureUse{
+		Environment: "production", Table: table, CaptureId: id, Serving: []string{id},
+		Sequence: l.fenceOf(table).GetSequence(), Predecessors: predecessors,
+	}
 	l.ok(l.lead(&pb.Activate{
 		Environment: "production", ExpectedSequence: l.env("production").Sequence, Operation: l.operation("production"),
 		Voters: threeVoters(), Captures: []*pb.CaptureUse{use},
 	}))
 	l.ok(l.finish("production", "a", "b", "c"))
-	return l
 }
 
-func (l captureLab) tableFence() *pb.CaptureFence {
-	fence := &pb.CaptureFence{Environment: "production", Table: roads, Activation: l.env("production").LastActivation}
-	if table := l.state.CapturedTable("production", roads); table != nil {
+func (l captureLab) table() *fsm.CapturedTable { return l.state.CapturedTable("production", roads) }
+
+func (l captureLab) tableFence() *pb.CaptureFence { return l.fenceOf(roads) }
+
+func (l captureLab) fenceOf(name string) *pb.CaptureFence {
+	fence := &pb.CaptureFence{Environment: "production", Table: name, Activation: l.env("production").LastActivation}
+	if table := l.state.CapturedTable("production", name); table != nil {
 		fence.Sequence = table.Sequence
 	}
 	return fence
@@ -43,13 +62,20 @@ func (l captureLab) tableFence() *pb.CaptureFence {
 // readTable proposes a capture whose file is a text, for a deployment, or for the active version if owner is empty.
 func (l captureLab) readTable(owner, rows string, comparison *pb.CaptureComparison) fsm.Result {
 	l.t.Helper()
-	hash := hashOf([]byte(rows))
-	l.ok(l.reserve(fsm.CaptureReservation("production", roads), hash, rows))
+	return l.propose(roads, rows, &pb.CreateCapture{DeploymentId: owner, Comparison: comparison})
+}
+
+// propose completes a capture of a table with a file that is a text, and proposes it.
+func (l captureLab) propose(table, rows string, m *pb.CreateCapture) fsm.Result {
+	l.t.Helper()
+	m.Sha256 = hashOf([]byte(rows))
+	m.Size = int64(len(rows))
+	m.Voters = threeVoters()
+	l.ok(l.reserve(fsm.CaptureReservation("production", table), m.GetSha256(), rows))
 	l.holdsFiles("a", rows)
 	l.holdsFiles("b", rows)
-	return l.lead(&pb.CreateCapture{
-		Fence: l.tableFence(), DeploymentId: owner, Sha256: hash, Size: int64(len(rows)), Voters: threeVoters(), Comparison: comparison,
-	})
+	m.Fence = l.fenceOf(table)
+	return l.lead(m)
 }
 
 func (l captureLab) publishCapture(id string) fsm.Result {

@@ -60,3 +60,32 @@ func TestRejectionWithoutLimitsIsNotRemembered(t *testing.T) {
 		t.Errorf("a version of 0.7.0 has a harmless capture that is %s", got)
 	}
 }
+
+// activateLimits completes a deployment or a rollback whose version has one line of limits.
+func (l *lab) activateLimits(id, limits string) {
+	l.t.Helper()
+	l.ok(l.begin("production", id))
+	l.ok(l.stage("production", "a", "b", "c"))
+	l.ok(l.lead(&pb.Activate{
+		Environment: "production", ExpectedSequence: l.env("production").Sequence, Operation: l.operation("production"),
+		Voters: threeVoters(), ChangeLimits: []string{limits},
+	}))
+	l.ok(l.finish("production", "a", "b", "c"))
+}
+
+func TestI29RollbackAndRestoreRaiseNoLimit(t *testing.T) {
+	for name, goBack := range map[string]func(l *lab, backup []byte){
+		"rollback": func(l *lab, _ []byte) { l.activateLimits(l.ok(l.rollback("production", "")).DeploymentID, "lax") },
+		"restore":  func(l *lab, backup []byte) { l.ok(l.restore(l.bringBackup(backup, 10_000), false)) },
+	} {
+		l := newLab(t)
+		l.raise(format.ChangeLimits)
+		l.activateLimits(l.commit("production", "c1"), "lax")
+		backup := l.save()
+		l.activateLimits(l.commit("production", "c2"), "strict")
+		goBack(l, backup)
+		if got := l.env("production").Active.ChangeLimits; got != "lax\nstrict" {
+			t.Errorf("after a %s, the limits are %q", name, got)
+		}
+	}
+}

@@ -28,6 +28,15 @@ type version struct {
 	columns string
 	// more are further members of the layer, and capture is the key of the data source, in YAML.
 	more, capture string
+	// limited gives it the first dialect with change limits, instead of that of 0.7.0.
+	limited bool
+}
+
+func (v version) dialect() catalog.Dialect {
+	if v.limited {
+		return format.DialectChangeLimits
+	}
+	return format.DialectCaptures
 }
 
 func (v version) files() []catalog.File {
@@ -48,7 +57,7 @@ func (v version) files() []catalog.File {
 // tableOf returns the captured table of a version.
 func tableOf(t *testing.T, v version) *Table {
 	t.Helper()
-	parsed := catalog.ParseIn(format.DialectCaptures, environment, v.files())
+	parsed := catalog.ParseIn(v.dialect(), environment, v.files())
 	if parsed.Model == nil {
 		t.Fatal(parsed.Problems)
 	}
@@ -90,6 +99,13 @@ func newLab(t *testing.T) *lab {
 	return l
 }
 
+// newErasureLab returns a lab in the first format with erasures.
+func newErasureLab(t *testing.T) *lab {
+	l := newLab(t)
+	l.Raise(format.Erasures)
+	return l
+}
+
 func (l *lab) state() *fsm.State     { return l.Store().State() }
 func (l *lab) env() *fsm.Environment { return l.Environment(environment) }
 func (l *lab) published() string     { return l.state().CapturedTable(environment, tableName).Published() }
@@ -105,7 +121,7 @@ func (l *lab) must(choice Choice, err error) Choice {
 // commit creates a deployment that needs no approval.
 func (l *lab) commit(v version) *fsm.Deployment {
 	l.t.Helper()
-	encoded, digest, err := content.Encode(content.Bundle{Dialect: format.DialectCaptures, Files: v.files()})
+	encoded, digest, err := content.Encode(content.Bundle{Dialect: v.dialect(), Files: v.files()})
 	if err != nil {
 		l.t.Fatal(err)
 	}
@@ -128,6 +144,11 @@ func (l *lab) fence() *pb.CaptureFence {
 // read records new rows for a deployment, or for the active version if owner is empty. It returns the id of the capture.
 func (l *lab) read(table *Table, owner string, risk fsm.Risk) string {
 	l.t.Helper()
+	return l.readWith(table, owner, &pb.CaptureComparison{Risk: uint32(risk), Covered: owner != "" && risk == fsm.Low})
+}
+
+func (l *lab) readWith(table *Table, owner string, comparison *pb.CaptureComparison) string {
+	l.t.Helper()
 	l.serial++
 	hash := fmt.Sprintf("%064d", l.serial)
 	files := []bundle.Reference{{SHA256: hash, Size: 1, Path: "capture"}}
@@ -137,7 +158,7 @@ func (l *lab) read(table *Table, owner string, risk fsm.Risk) string {
 	}}})
 	return l.Lead(&pb.Payload{Command: &pb.Payload_CreateCapture{CreateCapture: &pb.CreateCapture{
 		Fence: l.fence(), DeploymentId: owner, Sha256: hash, Size: 1, Voters: []string{"n1"},
-		Scope: table.Scope(Read{Header: headerFor(table)}), Comparison: &pb.CaptureComparison{Risk: uint32(risk), Covered: owner != "" && risk == fsm.Low},
+		Scope: table.Scope(Read{Header: headerFor(table)}), Comparison: comparison,
 	}}}).Message
 }
 

@@ -58,6 +58,8 @@ type version struct {
 	check string
 	// projected gives the layers another CRS than WGS 84.
 	projected bool
+	// unlisted leaves out the layers' properties, so that they publish every column.
+	unlisted bool
 }
 
 func (v version) source() string {
@@ -80,8 +82,11 @@ func (v version) tableName(layer string) string { return v.source() + ":" + v.ta
 
 func (v version) files(environment string) []catalog.File {
 	keys := ""
+	if !v.unlisted {
+		keys = `, "properties": [{"name": "name", "type": "string"}]`
+	}
 	if v.filtered {
-		keys = `, "filter": "secret = false"`
+		keys += `, "filter": "secret = false"`
 	}
 	if v.limits != "" {
 		keys += `, "changeLimits": ` + v.limits
@@ -95,7 +100,7 @@ func (v version) files(environment string) []catalog.File {
 	}
 	layer := func(id string) string {
 		return fmt.Sprintf(`{"id": %q, "title": "%[2]d", "datasource": %[4]q, "table": %[5]q, "geometryColumn": "geom", "geometryType": "Point",
-			"srid": %[6]d, "properties": [{"name": "name", "type": "string"}]%[3]s}`, id, v.serial, keys, v.source(), v.table(id), srid)
+			"srid": %[6]d%[3]s}`, id, v.serial, keys, v.source(), v.table(id), srid)
 	}
 	return []catalog.File{
 		{Path: "environments/" + environment + "/datasources.json", Content: []byte(

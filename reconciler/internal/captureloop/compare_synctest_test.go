@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
@@ -28,6 +29,32 @@ func TestLostRowSecurityAwaitsApproval(t *testing.T) {
 			c.want("a", 100, 101)
 			if signs := c.waiting("a").Comparison.Signs; len(signs) != 1 || !strings.Contains(signs[0], catalog.SignHiddenRowsAppear) {
 				t.Errorf("the capture waits with the signs %q", signs)
+			}
+		})
+	}
+}
+
+// I27: the approval of a commit covers the columns that it asks for, and none that a table has gained meanwhile.
+func TestCommitPublishesNoUnlistedColumnWithoutApproval(t *testing.T) {
+	for name, test := range map[string]struct {
+		wasUnlisted, isUnlisted, gainsColumn bool
+		want                                 fsm.DeploymentState
+	}{
+		"the table gains a column":     {true, true, true, fsm.Pending},
+		"the table keeps its columns":  {true, true, false, fsm.Completed},
+		"the commit lists the columns": {true, false, true, fsm.Completed},
+		"the commit asks for all":      {false, true, true, fsm.Completed},
+	} {
+		inCluster(t, func(c *cluster) {
+			c.deploy(version{serial: 1, capture: `{}`, filtered: true, unlisted: test.wasUnlisted})
+			c.db.locked(func() { c.db.hasOwner = test.gainsColumn })
+			id := c.commit(version{serial: 2, capture: `{}`, unlisted: test.isUnlisted}, false)
+			c.settle()
+			if got := c.store.State().Deployment(id).State; got != test.want {
+				t.Fatalf("%s: the deployment is %s, want %s", name, got, test.want)
+			}
+			if held := c.waiting("a"); held != nil && !strings.Contains(strings.Join(held.Comparison.Risks, "; "), "owner") {
+				t.Errorf("%s: the capture waits because of %q", name, held.Comparison.Risks)
 			}
 		})
 	}

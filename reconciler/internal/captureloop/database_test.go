@@ -47,6 +47,8 @@ type database struct {
 	rowSecurity bool
 	// definition stands for the SQL of a view.
 	definition string
+	// hasOwner gives the tables one more column.
+	hasOwner bool
 	// version2 makes reads follow the request, as this build's driver does. Otherwise they are those of 0.7.0.
 	version2 bool
 	reads    map[string]int
@@ -122,6 +124,10 @@ func (d *database) Capture(_ context.Context, request capturefile.Request, to io
 		{Name: "name", Type: "string", Natural: true},
 		{Name: "secret", Type: "boolean", Natural: true},
 	}}
+	header.All = len(layer.Properties) == 0
+	if d.hasOwner {
+		header.Columns = append(header.Columns, capturefile.Column{Name: "owner", Type: "string", Natural: true})
+	}
 	if d.version2 && request.AllowVersion2 && !request.OmitStorageGeometry {
 		header.Version = capturefile.Version2
 		header.Columns = append(header.Columns, capturefile.Column{
@@ -144,6 +150,7 @@ func writeRows(to io.Writer, header capturefile.Header, request capturefile.Requ
 	if err != nil {
 		return err
 	}
+	hasOwner := slices.ContainsFunc(header.Columns, func(c capturefile.Column) bool { return c.Name == "owner" })
 	for _, r := range rows {
 		x := 10 + float64(r.id%13)/100 + float64(r.moves)/10_000
 		y := 50 + float64(r.id%7)/100
@@ -152,8 +159,12 @@ func writeRows(to io.Writer, header capturefile.Header, request capturefile.Requ
 			point(x, y),
 			fmt.Appendf(nil, `"%s %d%s"`, request.Layers[0].Table[:1], r.id, strings.Repeat("a", r.edits)),
 			[]byte(strconv.FormatBool(r.secret)),
-			point(x*1e5+math.Sqrt(float64(r.id)), y*1e5+math.Cbrt(float64(r.id))), // they compress badly, like real ones
 		}
+		if hasOwner {
+			cells = append(cells, fmt.Appendf(nil, `"owner %d"`, r.id))
+		}
+		// The stored coordinates compress badly, like real ones.
+		cells = append(cells, point(x*1e5+math.Sqrt(float64(r.id)), y*1e5+math.Cbrt(float64(r.id))))
 		for _, cell := range cells[:len(header.Columns)] {
 			if err := w.Cell(cell); err != nil {
 				return err

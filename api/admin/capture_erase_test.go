@@ -1,0 +1,281 @@
+package admin
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"google.golang.org/grpc/codes"
+
+	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/fsm/bundle"
+	"github.com/honua-io/honua-gitops/internal/capture"
+	"github.com/honua-io/honua-gitops/internal/dataset/reader/capturefile"
+	"github.com/honua-io/honua-gitops/internal/format"
+	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
+	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/reconciler/content"
+)
+
+// databaseLayer is a version with one layer. The zero value is the layer owners, which captures the table db:people.
+type databaseLayer struct {
+	id, source, connection, table string
+	live                          bool
+}
+
+func (l databaseLayer) bundle(environment string) content.Bundle {
+	settings := "{}"
+	if l.live {
+		settings = "null"
+	}
+	id := cmp.Or(l.source, "db")
+	source := fmt.Sprintf("{id: %s, type: PostgreSQL, connectionString: %q, capture: %s}",
+		id, cmp.Or(l.connection, "Host=db;Database=gis;Username=web"), settings)
+	layer := fmt.Sprintf("{id: %s, title: T, datasource: %s, table: %s, geometryColumn: geom, geometryType: Point, srid: 4326}",
+		cmp.Or(l.id, "owners"), id, cmp.Or(l.table, "people"))
+	folder := "environments/" + environment
+	return content.Bundle{Dialect: format.DialectChangeLimits, Files: []catalog.File{
+		{Path: folder + "/datasources.yaml", Content: []byte("datasources: [" + source + "]")},
+		{Path: folder + "/metadata.yaml", Content: []byte("services: [{id: s, title: S, layers: [" + layer + "]}]")},
+	}}
+}
+
+// erasureAPI is a server whose leader the test plays.
+type erasureAPI struct {
+	*api
+
+	t *testing.T
+}
+
+func serveErasures(t *testing.T) erasureAPI {
+	t.Helper()
+	a := erasureAPI{serve(t), t}
+	a.node.Raise(format.Erasures)
+	return a
+}
+
+// deployLayer activates a version. Unless it is live, its new capture has a file that is named by a text.
+func (a erasureAPI) deployLayer(environment string, layer databaseLayer, rows string) {
+	a.t.Helper()
+	encoded, digest, err := content.Encode(layer.bundle(environment))
+	if err != nil {
+		a.t.Fatal(err)
+	}
+	a.node.Advance(time.Second)
+	a.node.Lead(&pb.Payload{Command: &pb.Payload_UploadChunk{UploadChunk: &pb.UploadChunk{
+		UploadId: digest, Digest: digest, Total: 1, RawSize: int64(len(encoded)), Data: bundle.Compress(encoded),
+	}}})
+	id := a.node.Lead(&pb.Payload{Command: &pb.Payload_CreateDeployment{CreateDeployment: &pb.CreateDeployment{
+		Environment: environment, ExpectedSequence: a.node.Environment(environment).Sequence,
+		IdStem: environment + "-20261121-143022", Commit: digest[:40], Digest: digest, Branch: "main",
+	}}}).DeploymentID
+	if a.state().Deployment(id).State == fsm.AwaitingApproval {
+		a.node.Call(&pb.Payload{Command: &pb.Payload_Approve{Approve: &pb.ApproveCommand{DeploymentId: id}}})
+	}
+	choose := func() capture.Choice {
+		return must(capture.ForDeployment(nil, a.state(), a.state().Deployment(id)))(a.t)
+	}
+	for _, table := range choose().Missing() {
+		a.read(environment, table, id, rows)
+	}
+	a.node.Stage(environment, id)
+	env := a.node.Environment(environment)
+	a.node.Lead(&pb.Payload{Command: &pb.Payload_Activate{Activate: &pb.Activate{
+		Environment: environment, ExpectedSequence: env.Sequence, Operation: env.Operation.ID,
+		Voters: []string{"n1"}, Captures: choose().Uses(),
+	}}})
+	a.node.Lead(&pb.Payload{Command: &pb.Payload_FinishDeployment{FinishDeployment: &pb.FinishDeployment{
+		Environment: environment, ExpectedSequence: a.node.Environment(environment).Sequence, Operation: env.Operation.ID,
+		Answers: []*pb.AnswerValue{{NodeId: "n1", Incarnation: "i1", Accepted: true}},
+	}}})
+}
+
+// read records a capture for a deployment, or for the active version if owner is empty.
+func (a erasureAPI) read(environment string, table *capture.Table, owner, rows string) {
+	a.t.Helper()
+	hash := bundle.Digest([]byte(rows))
+	files := []bundle.Reference{{SHA256: hash, Size: 1, Path: "capture"}}
+	a.node.Lead(fsm.ReserveData(fsm.CaptureReservation(environment, table.Name), hash, "capture", files)[0])
+	a.node.Lead(&pb.Payload{Command: &pb.Payload_RecordData{RecordData: &pb.RecordData{
+		NodeId: "n1", Incarnation: "i1", Index: a.state().Index(), Held: []string{hash},
+	}}})
+	record := cmp.Or(a.state().CapturedTable(environment, table.Name), &fsm.CapturedTable{})
+	header := capturefile.Header{Key: "id", All: true, Columns: []capturefile.Column{
+		{Name: "id", Type: capturefile.TypeID},
+		{Name: "geom", Type: capturefile.TypeGeometry, LayerSRID: 4326, SRID: 4326},
+	}}
+	a.node.Lead(&pb.Payload{Command: &pb.Payload_CreateCapture{CreateCapture: &pb.CreateCapture{
+		Fence: &pb.CaptureFence{
+			Environment: environment, Table: table.Name, Sequence: record.Sequence,
+			Activation: a.node.Environment(environment).LastActivation,
+		},
+		DeploymentId: owner, Sha256: hash, Size: 1, Voters: []string{"n1"}, Ordinal: a.state().Meta().Ordinal,
+		Scope: table.Scope(capture.Read{Header: header}), Comparison: &pb.CaptureComparison{Risk: uint32(fsm.Low)},
+	}}})
+}
+
+func eraseRequest(layer string) *pb.EraseCapturesRequest {
+	return &pb.EraseCapturesRequest{Environment: "development", Layer: layer, Reason: "a request"}
+}
+
+func (a erasureAPI) erase(request *pb.EraseCapturesRequest) (*pb.EraseCapturesResponse, error) {
+	return pb.NewErasureServiceClient(a.conn).EraseCaptures(a.t.Context(), request)
+}
+
+// erasedTables describes each table of an answer, and says whether it is read again.
+func erasedTables(answer *pb.EraseCapturesResponse) (tables []string) {
+	for _, t := range answer.GetTables() {
+		text := t.GetEnvironment() + " " + t.GetName()
+		if t.GetReading() {
+			text += " reading"
+		}
+		tables = append(tables, text)
+	}
+	return tables
+}
+
+// I30.
+func TestErasureCoversItsTableInOtherEnvironments(t *testing.T) {
+	const (
+		staff   = "Host=db;Database=gis;Username=staff"
+		archive = "Host=db;Database=archive;Username=web"
+	)
+	for name, test := range map[string]struct {
+		production  databaseLayer
+		wantCovered string
+		// wantNamed means that the answer names production as having such a layer, which is not covered.
+		wantNamed bool
+	}{
+		"the same table":    {wantCovered: "db:people"},
+		"another layer id":  {production: databaseLayer{id: "residents"}, wantCovered: "db:people"},
+		"another source id": {production: databaseLayer{source: "gis"}, wantCovered: "gis:people"},
+		"another role":      {production: databaseLayer{connection: staff}, wantCovered: "db:people"},
+		"another spelling":  {production: databaseLayer{table: "public.people"}, wantCovered: "db:public.people"},
+
+		"another database":            {production: databaseLayer{connection: archive}, wantNamed: true},
+		"an unrelated layer":          {production: databaseLayer{id: "roads", connection: archive}},
+		"another table of a database": {production: databaseLayer{table: "roads"}, wantNamed: true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			a := serveErasures(t)
+			a.deployLayer("development", databaseLayer{}, "rows")
+			a.deployLayer("production", test.production, "other rows")
+			want := []string{"development db:people reading"}
+			if test.wantCovered != "" {
+				want = append(want, "production "+test.wantCovered+" reading")
+			}
+			answer := must(a.erase(eraseRequest("owners")))(t)
+			if got := erasedTables(answer); !slices.Equal(got, want) {
+				t.Errorf("the erasure covers %q, want %q", got, want)
+			}
+			if named := strings.Join(answer.GetOtherEnvironments(), " "); (named == "production") != test.wantNamed {
+				t.Errorf("the answer names the environments %q", named)
+			}
+			if served := erasedCaptures(a.state()); len(served) != len(want) {
+				t.Errorf("%d erased captures are served, want %d", len(served), len(want))
+			}
+		})
+	}
+}
+
+// I30. Production reads the table with another role, which only the layer's data source can tell.
+func TestErasureFindsThePresentAndFormerTablesOfALayer(t *testing.T) {
+	const inProduction = "production db:people reading"
+	for name, test := range map[string]struct {
+		versions []databaseLayer
+		erase    string
+		want     []string
+	}{
+		"its id in capitals":    {[]databaseLayer{{}}, "OWNERS", []string{"development db:people reading", inProduction}},
+		"the name of its table": {[]databaseLayer{{}}, "db:people", []string{"development db:people reading", inProduction}},
+		"a live layer":          {[]databaseLayer{{live: true}}, "owners", []string{inProduction}},
+		"it is live by now":     {[]databaseLayer{{}, {live: true}}, "owners", []string{"development db:people", inProduction}},
+		"it read another table": {
+			[]databaseLayer{{table: "tenants"}, {}}, "owners",
+			[]string{"development db:people reading", "development db:tenants", inProduction},
+		},
+		"the name of a former table": {[]databaseLayer{{table: "tenants"}, {}}, "db:tenants", []string{"development db:tenants"}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			a := serveErasures(t)
+			a.deployLayer("production", databaseLayer{connection: "Host=db;Database=gis;Username=staff"}, "other rows")
+			for i, layer := range test.versions {
+				a.deployLayer("development", layer, fmt.Sprint("rows ", i))
+			}
+			if got := erasedTables(must(a.erase(eraseRequest(test.erase)))(t)); !slices.Equal(got, test.want) {
+				t.Errorf("the erasure covers %q, want %q", got, test.want)
+			}
+		})
+	}
+}
+
+func TestDryRunOfAnErasureListsEachFileOnceAndErasesNothing(t *testing.T) {
+	a := serveErasures(t)
+	a.deployLayer("development", databaseLayer{}, "rows")
+	table := must(capture.Active(nil, a.state(), a.node.Environment("development")))(t)[0]
+	a.read("development", table, "", "more rows")
+	a.read("development", table, "", "rows")
+	index := a.state().Index()
+	request := eraseRequest("owners")
+	request.DryRun = true
+	answer := must(a.erase(request))(t)
+	want := []string{bundle.Digest([]byte("rows")), bundle.Digest([]byte("more rows"))}
+	if tables := answer.GetTables(); len(tables) != 1 || !slices.Equal(tables[0].GetFiles(), want) {
+		t.Errorf("the answer lists %v, want the files %q", tables, want)
+	}
+	if a.state().Index() != index || len(erasedCaptures(a.state())) > 0 {
+		t.Error("the dry run has changed the state")
+	}
+}
+
+func TestErasureAnswersWithTheRequestThatItsReadsAnswer(t *testing.T) {
+	a := serveErasures(t)
+	a.deployLayer("development", databaseLayer{}, "rows")
+	answer := must(a.erase(eraseRequest("owners")))(t)
+	if want := a.state().Index(); answer.GetRequest() != want || answer.GetAppliedIndex() != want {
+		t.Errorf("the answer has the request %d at index %d, want %d", answer.GetRequest(), answer.GetAppliedIndex(), want)
+	}
+}
+
+func TestErasureRefusesInvalidRequests(t *testing.T) {
+	a := serveErasures(t)
+	a.deployLayer("development", databaseLayer{}, "rows")
+	for field, spoil := range map[string]func(*pb.EraseCapturesRequest){
+		"request_id":  func(r *pb.EraseCapturesRequest) { r.RequestId = "two\nlines" },
+		"environment": func(r *pb.EraseCapturesRequest) { r.Environment = "" },
+		"layer":       func(r *pb.EraseCapturesRequest) { r.Layer = "" },
+		"actor":       func(r *pb.EraseCapturesRequest) { r.Actor = "two\nlines" },
+		"reason":      func(r *pb.EraseCapturesRequest) { r.Reason = "" },
+	} {
+		request := eraseRequest("owners")
+		spoil(request)
+		_, err := a.erase(request)
+		if got := tell(t, err); got.code != codes.InvalidArgument || !slices.Equal(got.fields, []string{field}) {
+			t.Errorf("with a wrong %s: %+v", field, got)
+		}
+	}
+}
+
+func TestErasureNeedsItsFormatAndADatabaseLayer(t *testing.T) {
+	a := erasureAPI{serve(t), t}
+	a.node.Raise(format.Captures)
+	request := eraseRequest("roads")
+	request.DryRun = true // so that the state machine refuses nothing
+	_, err := a.erase(request)
+	wantCode(t, err, codes.FailedPrecondition, "FORMAT_NOT_IN_FORCE")
+
+	a.node.Raise(format.Erasures)
+	_, err = a.erase(request)
+	wantCode(t, err, codes.NotFound, "NOT_CAPTURED")
+
+	a.deploy(a.commit(t, strings.Repeat("01", 20), files("Roads", "a.geojson")))
+	_, err = a.erase(request)
+	wantCode(t, err, codes.NotFound, "NOT_CAPTURED")
+
+	request.Environment = "staging"
+	_, err = a.erase(request)
+	wantCode(t, err, codes.NotFound, "UNKNOWN_ENVIRONMENT")
+}

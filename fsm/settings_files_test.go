@@ -1,0 +1,35 @@
+package fsm_test
+
+import (
+	"testing"
+
+	"github.com/honua-io/honua-gitops/internal/format"
+	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
+)
+
+// A node of 0.7.0 stores no changes for the first report of a file, so no other node may before the format.
+func TestFirstReportOfAFileHasChangesOnlyFromItsFormatOn(t *testing.T) {
+	for name, test := range map[string]struct {
+		format  uint32
+		digests []string
+		want    bool
+	}{
+		"a first report before the format": {format.SettingsByKey, []string{"first"}, false},
+		"a later report before the format": {format.SettingsByKey, []string{"first", "second"}, true},
+		"a first report":                   {format.UnappliedSettings, []string{"first"}, true},
+	} {
+		l := newLab(t)
+		l.raise(test.format)
+		previous := ""
+		for _, digest := range test.digests {
+			l.ok(l.lead(&pb.RecordSettingsFile{
+				NodeId: "a", Incarnation: "a1", Digest: digest, PreviousDigest: previous,
+				Changes: map[string]string{"GitOps.HistoryLimit": "a change"},
+			}))
+			previous = digest
+		}
+		if got := l.state.SettingsFile("a").Changes; (len(got) > 0) != test.want {
+			t.Errorf("%s has the changes %q", name, got)
+		}
+	}
+}

@@ -1,0 +1,121 @@
+package capture
+
+import (
+	"cmp"
+	"testing"
+
+	"github.com/honua-io/honua-gitops/fsm"
+	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
+	"github.com/honua-io/honua-gitops/reconciler/catalog"
+)
+
+// I30: an erasure of the table homes also covers the other ways to name it.
+func TestMayReadRecognizesOtherRolesAndSpellings(t *testing.T) {
+	const usual = "Host=db;Database=gis;Username=web"
+	for name, test := range map[string]struct {
+		// table and connection are those of the captured table, and erased is the connection of the erased one.
+		table, connection, erased string
+		want                      bool
+	}{
+		"the same names":                 {want: true},
+		"a quoted name":                  {table: `"homes"`, want: true},
+		"the default schema":             {table: "public.homes", want: true},
+		"a quoted default schema":        {table: `"public"."homes"`, want: true},
+		"another host":                   {connection: "Host=standby;Database=gis;Username=web", want: true},
+		"another role":                   {connection: "Host=db;Database=gis;Username=staff", want: true},
+		"a URL":                          {connection: "postgres://web@db/gis", want: true},
+		"another role of a service":      {connection: "service=gis user=web", erased: "service=gis user=staff", want: true},
+		"the same unreadable connection": {connection: "${GIS}", erased: "${GIS}", want: true},
+
+		"another table":    {table: "houses"},
+		"another schema":   {table: "archive.homes"},
+		"another database": {connection: "Host=db;Database=archive;Username=web"},
+		"another service":  {connection: "service=gis user=web", erased: "service=archive user=web"},
+		// Neither an unreadable connection nor this URL has a host or a database, which does not make them equal.
+		"its connection is unreadable": {connection: "${GIS}", erased: "postgres://"},
+		"the erased one is unreadable": {connection: "postgres://", erased: "${GIS}"},
+	} {
+		table := &Table{
+			Source: &catalog.DataSource{ConnectionString: cmp.Or(test.connection, usual)},
+			Layers: []*catalog.Layer{{Table: cmp.Or(test.table, "homes")}},
+		}
+		erased := &catalog.DataSource{ConnectionString: cmp.Or(test.erased, usual)}
+		if got := table.MayRead(erased, "homes"); got != test.want {
+			t.Errorf("%s: got %t, want %t", name, got, test.want)
+		}
+	}
+}
+
+// erase erases the table homes by the origin that a version gives it, as the admin API does.
+func (l *lab) erase() {
+	l.t.Helper()
+	origin := Origin(tableOf(l.t, version{}).Source, "homes")
+	l.Call(&pb.Payload{Command: &pb.Payload_EraseCaptures{EraseCaptures: &pb.EraseCapturesCommand{
+		Environment: environment, Layer: "homes", Origins: []string{origin}, Reason: "a request",
+	}}})
+}
+
+// I30. The served capture was read for the first version, and would serve it again.
+func TestErasedCaptureIsChosenOnlyIfNoAudienceGains(t *testing.T) {
+	for name, test := range map[string]struct {
+		active     version
+		wantChosen bool
+	}{
+		"the same audience": {version{more: "description: Homes"}, true},
+		"more rows":         {version{more: `filter: "status = 'open'"`}, false},
+		"more columns":      {version{columns: "name"}, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			l := newErasureLab(t)
+			first := l.deploy(version{})
+			saved := l.state()
+			l.deploy(test.active)
+			served := l.published()
+			l.wantChosen(l.forRollback(first), served)
+			l.wantChosen(l.forRestore(saved), served)
+
+			l.erase()
+			if !test.wantChosen {
+				served = ""
+			}
+			l.wantChosen(l.forRollback(first), served)
+			l.wantChosen(l.forRestore(saved), served)
+		})
+	}
+}
+
+// I30. The backup's version shows less than the active one, whose capture lacks the column of the filter.
+func TestRestoreSkipsACaptureThatWasErasedSince(t *testing.T) {
+	l := newErasureLab(t)
+	l.deploy(version{columns: "name", more: `filter: "status = 'open'"`})
+	saved := l.state()
+	inBackup := l.published()
+	l.deploy(version{columns: "name"})
+	l.wantChosen(l.forRestore(saved), inBackup)
+
+	l.erase()
+	l.wantChosen(l.forRestore(saved), "")
+}
+
+// I30: a new cluster knows of the erasure only from the backup.
+func TestRestoreSkipsACaptureThatTheBackupHasErased(t *testing.T) {
+	old := newErasureLab(t)
+	old.deploy(version{})
+	l := newErasureLab(t)
+	l.wantChosen(l.forRestore(old.state()), old.published())
+
+	old.erase()
+	l.wantChosen(l.forRestore(old.state()), "")
+}
+
+// I30: without the active version, nothing shows that no audience gains.
+func TestErasedCaptureIsNotChosenIfItsAudienceIsUnknown(t *testing.T) {
+	l := newErasureLab(t)
+	l.deploy(version{})
+	l.erase()
+	choice := newChoice(environment, l.state())
+	served := []*fsm.Capture{l.state().Capture(l.published())}
+	if left := choice.withoutErased(tableOf(t, version{}), served); len(left) > 0 {
+		t.Errorf("capture %s is still a candidate", left[0].ID)
+	}
+}

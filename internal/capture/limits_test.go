@@ -1,0 +1,142 @@
+package capture
+
+import (
+	"fmt"
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+
+	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/internal/changelimit"
+	"github.com/honua-io/honua-gitops/internal/dataset/reader/capturefile"
+	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
+	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/reconciler/content"
+)
+
+func TestTableIsLimitedIfAnyLayerIs(t *testing.T) {
+	for name, test := range map[string]struct {
+		second catalog.Layer
+		want   bool
+	}{
+		"no limits":       {catalog.Layer{}, false},
+		"its own limits":  {catalog.Layer{ChangeLimits: &changelimit.Limits{}}, true},
+		"retained limits": {catalog.Layer{RetainedLimits: changelimit.Set{{}}}, true},
+	} {
+		table := &Table{Layers: []*catalog.Layer{{}, &test.second}}
+		if got := table.Limited(); got != test.want {
+			t.Errorf("%s: got %t, want %t", name, got, test.want)
+		}
+	}
+}
+
+// I29: a limit on a misspelled column would limit nothing.
+func TestCaptureServesOnlyLimitsOnItsColumns(t *testing.T) {
+	for column, want := range map[string]Mismatch{"phone": NoMismatch, "id": NoMismatch, "fone": MissingColumns} {
+		table := tableOf(t, version{limited: true, more: "changeLimits: {columns: {" + column + ": any}}"})
+		if got := table.Mismatch(takenFor(t, version{})); got != want {
+			t.Errorf("%s: got %q, want %q", column, got, want)
+		}
+	}
+}
+
+func TestStoredCountsHaveTheTenColumnsThatChangeMost(t *testing.T) {
+	var columns []changelimit.ColumnCount
+	for changed := 11; changed > 0; changed-- {
+		columns = append(columns, changelimit.ColumnCount{Name: fmt.Sprint("c", changed), Changed: changed})
+	}
+	uncounted := catalog.LayerData{Layer: &catalog.Layer{ID: "new"}}
+	counted := catalog.LayerData{Layer: &catalog.Layer{ID: "Homes"}, Counts: &changelimit.Counts{Added: 3, Columns: columns}}
+	stored := &fsm.Capture{Comparison: fsm.CaptureComparison{Counts: EncodeCounts([]catalog.LayerData{uncounted, counted})}}
+	want := map[string]changelimit.Counts{"homes": {Added: 3, Columns: columns[:10]}}
+	if diff := cmp.Diff(want, CountsOf(stored)); diff != "" {
+		t.Error(diff)
+	}
+	if encoded := EncodeCounts([]catalog.LayerData{uncounted}); encoded != nil {
+		t.Errorf("a capture without counts stores %s", encoded)
+	}
+}
+
+// A capture of 0.7.0 has a plan, and no counts.
+func TestCountsAreEstimatedFromThePlan(t *testing.T) {
+	header := capturefile.Header{Columns: []capturefile.Column{
+		{Name: "fid", Type: capturefile.TypeID},
+		{Name: "built", Type: "date"},
+		{Name: "loaded", Type: "datetime"},
+		{Name: "name", Type: "string"},
+	}}
+	ten := new(10)
+	for name, test := range map[string]struct {
+		first bool
+		data  *catalog.DataChange
+		want  *changelimit.Counts
+	}{
+		"a first capture":  {first: true, data: &catalog.DataChange{Before: ten, After: ten}},
+		"no data":          {},
+		"no earlier total": {data: &catalog.DataChange{After: ten}},
+		"no later total":   {data: &catalog.DataChange{Before: ten}},
+		"a lost geometry counts as removed": {
+			data: &catalog.DataChange{
+				Before: ten, After: new(13), Compared: true, Removed: 1, Added: 4, Moved: 5, LostGeometry: 2, Renumbered: 6,
+			},
+			want: &changelimit.Counts{
+				Before: 10, After: 13, Compared: true, Removed: 3, Added: 4, Moved: 3, IDs: 6, IDColumn: "fid",
+			},
+		},
+		"only dates are routine": {
+			data: &catalog.DataChange{
+				Before: ten, After: ten,
+				Columns: &catalog.ColumnChanges{Changed: map[string]int{"built": 1, "loaded": 2, "name": 3}},
+			},
+			want: &changelimit.Counts{Before: 10, After: 10, IDColumn: "fid", Columns: []changelimit.ColumnCount{
+				{Name: "built", Changed: 1, Routine: 1}, {Name: "loaded", Changed: 2, Routine: 2}, {Name: "name", Changed: 3},
+			}},
+		},
+	} {
+		line := catalog.Change{Item: catalog.Item{ID: "Homes", Data: test.data}}
+		plan, err := content.EncodePlan(catalog.Plan{Risk: catalog.RiskLow, Modified: []catalog.Change{line}})
+		if err != nil {
+			t.Fatal(err)
+		}
+		c := &fsm.Capture{Scope: tableOf(t, version{}).Scope(Read{Header: header}), Comparison: fsm.CaptureComparison{Plan: plan}}
+		if !test.first {
+			c.Base = "earlier"
+		}
+		want := map[string]changelimit.Counts{}
+		if test.want != nil {
+			want["homes"] = *test.want
+		}
+		if diff := cmp.Diff(want, CountsOf(c)); diff != "" {
+			t.Errorf("%s: %s", name, diff)
+		}
+	}
+}
+
+// readAdding records a read of the active version that adds some features, and returns the id of its capture.
+func (l *lab) readAdding(features int, problems ...string) string {
+	l.t.Helper()
+	counts := fmt.Appendf(nil, `{"homes": {"added": %d}}`, features)
+	comparison := &pb.CaptureComparison{Risk: uint32(fsm.Low), Counts: counts, Problems: problems}
+	return l.readWith(tableOf(l.t, version{}), "", comparison)
+}
+
+func TestLastCountsAreThoseOfTheNewestRead(t *testing.T) {
+	for name, test := range map[string]struct {
+		then      func(l *lab, first string)
+		wantAdded int
+	}{
+		"a waiting capture": {func(l *lab, _ string) { l.readAdding(2) }, 2},
+		"a failed capture":  {func(l *lab, _ string) { l.readAdding(2, "a check fails") }, 1},
+		"a rollback":        {func(l *lab, first string) { l.rollBackRows(first) }, 1},
+		"a live table":      {func(l *lab, _ string) { l.deploy(version{capture: "null"}) }, 0},
+	} {
+		l := newErasureLab(t)
+		l.deploy(version{})
+		first := l.published()
+		l.publish(l.readAdding(1))
+		test.then(l, first)
+		if got := LastCounts(l.state(), environment)["homes"].Added; got != test.wantAdded {
+			t.Errorf("after %s, the last capture adds %d features, want %d", name, got, test.wantAdded)
+		}
+	}
+}

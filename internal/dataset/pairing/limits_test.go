@@ -1,0 +1,141 @@
+package pairing
+
+import (
+	"fmt"
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+
+	"github.com/honua-io/honua-gitops/internal/changelimit"
+	"github.com/honua-io/honua-gitops/internal/geo"
+)
+
+func limitCounts(t *testing.T, before, after Side, srid int) changelimit.Counts {
+	t.Helper()
+	counts, err := mustCompare(t, before, after).LimitCounts(t.Context(), srid)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return counts
+}
+
+// reading is a value of one feature, and its position.
+type reading struct {
+	value any
+	at    [][2]float64
+}
+
+// side returns twenty wells, of which the first has the reading in a column of some type.
+func (r reading) side(columnType string) Side {
+	features := wells(20)
+	for _, f := range features {
+		f.values["value"] = "other"
+	}
+	features[0].values["value"] = r.value
+	features[0].positions = r.at
+	s := export{}.side(features)
+	s.Columns[1].Type = columnType
+	return s
+}
+
+// I29: change limits do not count routine changes, so nothing else may pass for one.
+func TestOnlyLaterDatesAndFollowingCoordinatesAreRoutine(t *testing.T) {
+	here := [][2]float64{{7, 47}}
+	there := [][2]float64{{7.5, 47.5}}
+	const webMercator = 3857
+	for name, test := range map[string]struct {
+		columnType string
+		srid       int
+		was, is    reading
+		want       int
+	}{
+		"a later date":          {"date", geo.WGS84, reading{"2020-01-01", here}, reading{"2020-01-02", here}, 1},
+		"a later time":          {"datetime", geo.WGS84, reading{"2020-01-01T10:00:00Z", here}, reading{"2020-01-01T11:00:00Z", here}, 1},
+		"an earlier date":       {"date", geo.WGS84, reading{"2020-01-02", here}, reading{"2020-01-01", here}, 0},
+		"the same instant":      {"datetime", geo.WGS84, reading{"2020-01-01T10:00:00Z", here}, reading{"2020-01-01T11:00:00+01:00", here}, 0},
+		"a date in a string":    {"string", geo.WGS84, reading{"2020-01-01", here}, reading{"2020-01-02", here}, 0},
+		"a first date":          {"date", geo.WGS84, reading{nil, here}, reading{"2020-01-02", here}, 0},
+		"a lost date":           {"date", geo.WGS84, reading{"2020-01-01", here}, reading{nil, here}, 0},
+		"a date replaces words": {"date", geo.WGS84, reading{"unknown", here}, reading{"2020-01-02", here}, 0},
+		"words replace a date":  {"date", geo.WGS84, reading{"2020-01-01", here}, reading{"unknown", here}, 0},
+
+		"a longitude follows":      {"number", geo.WGS84, reading{7.0, here}, reading{7.5, there}, 1},
+		"a latitude follows":       {"number", geo.WGS84, reading{47.0, here}, reading{47.5, there}, 1},
+		"both are lost":            {"number", geo.WGS84, reading{7.0, here}, reading{nil, nil}, 1},
+		"an easting follows":       {"number", webMercator, reading{779_236.0, here}, reading{834_896.0, there}, 1},
+		"an easting in WGS 84":     {"number", geo.WGS84, reading{779_236.0, here}, reading{834_896.0, there}, 0},
+		"the geometry stays":       {"number", geo.WGS84, reading{7.0, here}, reading{7.0005, here}, 0},
+		"the axes swap":            {"number", geo.WGS84, reading{7.0, here}, reading{47.5, there}, 0},
+		"it falls behind":          {"number", geo.WGS84, reading{7.0, here}, reading{7.4, there}, 0},
+		"it overshoots":            {"number", geo.WGS84, reading{7.0, here}, reading{7.6, there}, 0},
+		"it was no coordinate":     {"number", geo.WGS84, reading{3.0, here}, reading{7.5, there}, 0},
+		"only the value is lost":   {"number", geo.WGS84, reading{7.0, here}, reading{nil, there}, 0},
+		"it outlasts its geometry": {"number", geo.WGS84, reading{7.0, here}, reading{0.0, nil}, 0},
+	} {
+		got := limitCounts(t, test.was.side(test.columnType), test.is.side(test.columnType), test.srid).Columns
+		if diff := cmp.Diff([]changelimit.ColumnCount{{Name: "value", Changed: 1, Routine: test.want}}, got); diff != "" {
+			t.Errorf("%s: %s", name, diff)
+		}
+	}
+}
+
+// The test of dates remembers its last answer.
+func TestEachPairOfDatesIsJudgedByItself(t *testing.T) {
+	var dates dateTest
+	for _, step := range []struct {
+		was, is int
+		want    bool
+	}{{2, 3, true}, {2, 3, true}, {2, 1, false}, {2, 3, true}, {4, 3, false}} {
+		day := func(number int) []byte { return fmt.Appendf(nil, `"2020-01-%02d"`, number) }
+		if got := dates.movesForward(day(step.was), day(step.is)); got != step.want {
+			t.Errorf("from day %d to %d: got %t, want %t", step.was, step.is, got, step.want)
+		}
+	}
+}
+
+// I29.
+func TestLimitsCountFeaturesByStableIDs(t *testing.T) {
+	renumber := func(count int) func([]feature) []feature {
+		return func(features []feature) []feature {
+			for i := range count {
+				features[i].id += 1000
+			}
+			return features
+		}
+	}
+	move := func(to [][2]float64, ref string) func([]feature) []feature {
+		return func(features []feature) []feature {
+			features[0].positions = to
+			features[0].values["ref"] = ref
+			return features
+		}
+	}
+	far := [][2]float64{{9, 49}}
+	newRef := []changelimit.ColumnCount{{Name: "ref", Changed: 1}}
+	for name, test := range map[string]struct {
+		export export
+		edit   func([]feature) []feature
+		want   changelimit.Counts
+	}{
+		"four stray ids":      {edit: renumber(4), want: changelimit.Counts{StableIDs: true, IDs: 4, Removed: 4, Added: 4}},
+		"five stray ids":      {edit: renumber(5), want: changelimit.Counts{IDs: 5}},
+		"all ids change":      {edit: renumber(100), want: changelimit.Counts{IDs: 100}},
+		"a lost geometry":     {edit: move(nil, "W0"), want: changelimit.Counts{StableIDs: true, Removed: 1, LostGeometry: 1}},
+		"a move with its key": {edit: move(far, "W0"), want: changelimit.Counts{StableIDs: true, Moved: 1}},
+		"a move without its key": {
+			edit: move(far, "X"), want: changelimit.Counts{StableIDs: true, Moved: 1, Unrecognized: 1, Columns: newRef},
+		},
+		"positions in a file": {
+			export: export{noIDs: true}, edit: func(features []feature) []feature { return append(features[1:], features[0]) },
+		},
+	} {
+		want := test.want
+		want.Before = 100
+		want.After = 100
+		want.Compared = true
+		got := limitCounts(t, test.export.side(wells(100)), test.export.side(test.edit(wells(100))), geo.WGS84)
+		if diff := cmp.Diff(want, got); diff != "" {
+			t.Errorf("%s: %s", name, diff)
+		}
+	}
+}
