@@ -13,7 +13,7 @@ import (
 
 func TestParseAcceptsPercentagesCountsAndAny(t *testing.T) {
 	for text, want := range map[string]Limit{
-		"30%": "30%", "30 %": "30%", "30\u00a0%": "30%", "0.50%": "0.5%", "250%": "250%", "012": "12", "0": "0", "ANY": Any,
+		"30%": "30%", "30 %": "30%", "30\u00a0%": "30%", "0.50%": "0.5%", "250%": "250%", "012": "12", "0": "0", "ANY": Any, " 7 ": "7",
 		"": "", "0.3": "", "-1": "", "-5%": "", "%": "", "1e3": "", "5,5%": "", "none": "", "12345678901": "",
 	} {
 		if got, ok := Parse(text); got != want || ok != (want != "") {
@@ -73,6 +73,7 @@ func TestViolations(t *testing.T) {
 		"a feed moves and shrinks":      {Limits{}.ForFeed(), load(Counts{Removed: 400, Moved: 600}), ""},
 		"nothing lifts a stated limit":  {Limits{Moved: "10"}.ForFeed(), load(Counts{Moved: 11}), "the geometry changes in 11 of 1,000 features; the limit is 10"},
 		"most-replaced lifts all":       {replaces, load(Counts{Removed: 900, Added: 850, Moved: 100, IDs: 900}), ""},
+		"most-replaced lifts moved":     {replaces, load(Counts{Moved: 900}), ""},
 		"most-replaced limits net loss": {replaces, load(Counts{Removed: 900, Added: 849}), "the layer shrinks from 1,000 features to 949; the limit is 5 %"},
 
 		"not compared":           {Limits{}, Counts{Before: 1000, After: 1000}, "the features were not compared, so the change limits count as exceeded"},
