@@ -25,6 +25,11 @@ func reviewPolicy(canonical string) *pb.PolicyValue {
 	}
 }
 
+func (l captureLab) changePolicy() {
+	l.t.Helper()
+	l.ok(l.ask("admin", &pb.SetSettings{Settings: settings(environment("production", reviewPolicy("second")))}))
+}
+
 // hold records a load with some signs, and returns the id of its capture.
 func (l captureLab) hold(rows string, signs ...string) string {
 	l.t.Helper()
@@ -169,7 +174,13 @@ func TestWaitingCaptureIsAnnouncedAgainOnlyWithNews(t *testing.T) {
 		}, []string{"outliers"}, true},
 		"a new policy voids its approvals": {func(l captureLab) {
 			l.ok(l.overrideCapture("ann", l.hold("rows", "outliers")))
-			l.ok(l.ask("admin", &pb.SetSettings{Settings: settings(environment("production", reviewPolicy("second")))}))
+			l.changePolicy()
+		}, []string{"outliers"}, true},
+		"no rejection mutes a rollback": {func(l captureLab) {
+			l.load("second rows")
+			l.ok(l.rejectCapture(l.hold("rejected rows", "outliers")))
+			l.ok(l.overrideCapture("bob", l.ok(l.rollBackRows("")).Message))
+			l.changePolicy()
 		}, []string{"outliers"}, true},
 	} {
 		l := newReviewLab(t)
@@ -232,8 +243,11 @@ func TestFailedComparisonEndsOnlyItsOwnCapture(t *testing.T) {
 		t.Fatalf("after another capture has failed, the table waits for %q", got)
 	}
 	l.recompare(failure)
-	if table := l.table(); table.Waiting != "" || table.Failed != id || l.state.Capture(id).State != fsm.CaptureFailed {
-		t.Errorf("the capture is %s, and its table %+v", l.state.Capture(id).State, table)
+	if got := l.state.Capture(id); got.State != fsm.CaptureFailed || got.Message != "a check fails" {
+		t.Errorf("the capture is %s: %s", got.State, got.Message)
+	}
+	if table := l.table(); table.Waiting != "" || table.Failed != id {
+		t.Errorf("the table waits for %q, and reports the failure of %q", table.Waiting, table.Failed)
 	}
 }
 
@@ -247,10 +261,11 @@ func TestFailedCaptureOfADeploymentIsNoFailureOfItsTable(t *testing.T) {
 	}
 }
 
-func TestI27RequesterCannotApproveACapture(t *testing.T) {
+func TestI27ApproverOfACaptureIsIdentifiedAndUninvolved(t *testing.T) {
 	l := newReviewLab(t)
 	rollback := l.holdRollback()
 	l.refused(l.approveCapture("Ann", rollback), fsm.ClassDenied, "initiator")
+	l.refused(l.approveCapture(fsm.Watcher, rollback), fsm.ClassDenied, "no_identity")
 	l.ok(l.rejectCapture(rollback))
 
 	owner := l.commit("production", "c2", func(m *pb.CreateDeployment) {
@@ -294,12 +309,16 @@ func TestI27OverrideOfACaptureNeedsAReason(t *testing.T) {
 	l.ok(l.publishCapture(id))
 }
 
-func TestCaptureNeedsApprovalConsultsItsTable(t *testing.T) {
+func TestCaptureNeedsApprovalConsultsTableAndComparison(t *testing.T) {
 	l := newReviewLab(t)
 	l.rejectLoad()
-	for table, want := range map[string]bool{roads: true, "db:rivers": false} {
-		if got := l.state.CaptureNeedsApproval("production", table, limited(fsm.Low)); got != want {
-			t.Errorf("%s: got %t, want %t", table, got, want)
+	for _, test := range []struct {
+		table string
+		risk  fsm.Risk
+		want  bool
+	}{{roads, fsm.Low, true}, {"db:rivers", fsm.Low, false}, {"db:rivers", fsm.High, true}} {
+		if got := l.state.CaptureNeedsApproval("production", test.table, limited(test.risk)); got != test.want {
+			t.Errorf("%+v: got %t", test, got)
 		}
 	}
 }

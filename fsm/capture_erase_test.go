@@ -340,15 +340,30 @@ func TestTableRemembersTheOriginsOfReleasedCaptures(t *testing.T) {
 	}
 }
 
-func TestSuccessorInheritsTheOriginsOfItsLayers(t *testing.T) {
-	l := newErasureLab(t)
-	owner := l.commit("production", "c2")
-	own := l.ok(l.propose("gis:streets", "second rows", &pb.CreateCapture{
-		DeploymentId: owner, Scope: scopeIn("gis"), Comparison: limited(fsm.Low),
-	})).Message
-	l.activateCapture(owner, own, roads)
-	want := []string{roadsIn(""), fsm.CaptureOrigin("streets", "gis")}
-	if got := l.state.CaptureOrigins(l.state.CapturedTable("production", "gis:streets")); !slices.Equal(got, want) {
-		t.Errorf("got %q, want %q", got, want)
+func TestOnlyASuccessorInheritsOriginsAndCaptures(t *testing.T) {
+	const streets = "gis:streets"
+	for _, isSuccessor := range []bool{true, false} {
+		l := newErasureLab(t)
+		first := l.table().Published()
+		var predecessors []string
+		wantOrigins := []string{fsm.CaptureOrigin("streets", "gis")}
+		if isSuccessor {
+			predecessors = []string{roads}
+			wantOrigins = slices.Insert(wantOrigins, 0, roadsIn(""))
+		}
+		owner := l.commit("production", "c2")
+		own := l.ok(l.propose(streets, "second rows", &pb.CreateCapture{
+			DeploymentId: owner, Scope: scopeIn("gis"), Comparison: limited(fsm.Low),
+		})).Message
+		l.activateCapture(owner, own, predecessors...)
+		if got := l.state.CaptureOrigins(l.state.CapturedTable("production", streets)); !slices.Equal(got, wantOrigins) {
+			t.Errorf("the origins are %q, want %q", got, wantOrigins)
+		}
+
+		l.activateCapture(l.commit("production", "c3"), own) // no rollback needs the first table any more
+		got := l.state.Capture(first)
+		if inherited := got != nil && got.Table == streets; inherited != isSuccessor {
+			t.Errorf("with the predecessors %q, the first capture is %+v", predecessors, got)
+		}
 	}
 }

@@ -240,6 +240,25 @@ func TestErasureAnswersWithTheRequestThatItsReadsAnswer(t *testing.T) {
 	}
 }
 
+// I3, I16.
+func TestRepeatedErasureIsAuditedOnce(t *testing.T) {
+	a := serveErasures(t)
+	a.deployLayer("development", databaseLayer{}, "rows")
+	next := a.state().Meta().AuditSequence + 1
+	request := eraseRequest("owners")
+	request.RequestId = "ticket-17"
+	request.Actor = "ada"
+	must(a.erase(request))(t)
+	must(a.erase(request))(t)
+	records := slices.Collect(a.state().Audit(next))
+	if len(records) != 1 {
+		t.Fatalf("there are %d new audit records", len(records))
+	}
+	if r := records[0]; r.Action != "capture.erase" || r.Object != "owners" || r.Actor != "ada" || r.Reason != "a request" {
+		t.Errorf("the record is %+v", r)
+	}
+}
+
 func TestErasureRefusesInvalidRequests(t *testing.T) {
 	a := serveErasures(t)
 	a.deployLayer("development", databaseLayer{}, "rows")

@@ -2,6 +2,7 @@ package pairing
 
 import (
 	"fmt"
+	"strings"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
@@ -93,6 +94,48 @@ func TestEachPairOfDatesIsJudgedByItself(t *testing.T) {
 	}
 }
 
+func TestDateColumnMakesNoOtherColumnRoutine(t *testing.T) {
+	side := func(day string, longitude float64) Side {
+		features := wells(20)
+		for _, f := range features {
+			f.values["day"] = day
+			f.values["text"] = day
+			f.values["x"] = f.positions[0][0] + longitude
+		}
+		s := export{}.side(features)
+		s.Columns[0].Type = "date"
+		return s
+	}
+	// The dates make every feature a candidate. Its x stays a coordinate, but follows no move.
+	got := limitCounts(t, side("2020-01-01", 0), side("2020-01-02", 0.0001), geo.WGS84).Columns
+	want := []changelimit.ColumnCount{{Name: "day", Changed: 20, Routine: 20}, {Name: "text", Changed: 20}, {Name: "x", Changed: 20}}
+	if diff := cmp.Diff(want, got); diff != "" {
+		t.Error(diff)
+	}
+}
+
+// I29: a load may give a new row the id of a deleted one, so only another value can identify a feature that moves.
+func TestMovedFeatureIsRecognizedOnlyByAValueBesideItsID(t *testing.T) {
+	for name, test := range map[string]struct {
+		key  func(id int) any
+		want int
+	}{
+		"a unique value": {func(id int) any { return fmt.Sprint("W", id) }, 0},
+		"its id":         {func(id int) any { return id }, 1},
+		"a blank":        {func(id int) any { return strings.TrimPrefix(fmt.Sprint("W", id), "W0") }, 1},
+	} {
+		before := wells(100)
+		for _, f := range before {
+			f.values["ref"] = test.key(f.id)
+		}
+		after := cloneAll(before)
+		after[0].positions = [][2]float64{{9, 49}}
+		if got := limitCounts(t, export{}.side(before), export{}.side(after), geo.WGS84); got.Unrecognized != test.want {
+			t.Errorf("%s: the counts are %+v", name, got)
+		}
+	}
+}
+
 // I29.
 func TestLimitsCountFeaturesByStableIDs(t *testing.T) {
 	renumber := func(count int) func([]feature) []feature {
@@ -124,6 +167,18 @@ func TestLimitsCountFeaturesByStableIDs(t *testing.T) {
 		"a move with its key": {edit: move(far, "W0"), want: changelimit.Counts{StableIDs: true, Moved: 1}},
 		"a move without its key": {
 			edit: move(far, "X"), want: changelimit.Counts{StableIDs: true, Moved: 1, Unrecognized: 1, Columns: newRef},
+		},
+		"a small move without its key": {
+			edit: move([][2]float64{{7, 47.000005}}, "X"), want: changelimit.Counts{StableIDs: true, Moved: 1, Columns: newRef},
+		},
+		"new features at old places": {
+			edit: func(features []feature) []feature {
+				for i := range 5 {
+					features[i].values["ref"] = fmt.Sprint("X", i)
+				}
+				return renumber(5)(features)
+			},
+			want: changelimit.Counts{StableIDs: true, Removed: 5, Added: 5},
 		},
 		"positions in a file": {
 			export: export{noIDs: true}, edit: func(features []feature) []feature { return append(features[1:], features[0]) },
