@@ -11,6 +11,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"sync"
 	"testing"
 	"testing/synctest"
@@ -39,6 +40,12 @@ const (
 	staging    = "staging"
 )
 
+// Capture settings of a data source.
+const (
+	alwaysApproved = `{"every": "1h", "approval": "always"}`
+	notCaptured    = "null"
+)
+
 func voters() []string { return []string{"n1", "n2", "n3"} }
 
 // version is a configuration with the layers a and b, on tables of the same names.
@@ -56,6 +63,8 @@ type version struct {
 	swapped bool
 	// check is a check of both layers, as JSON, or "".
 	check string
+	// expected is a sign that both layers expect, or "".
+	expected string
 	// projected gives the layers another CRS than WGS 84.
 	projected bool
 	// unlisted leaves out the layers' properties, so that they publish every column.
@@ -94,6 +103,9 @@ func (v version) files(environment string) []catalog.File {
 	if v.check != "" {
 		keys += `, "checks": [` + v.check + "]"
 	}
+	if v.expected != "" {
+		keys += `, "expectedChanges": ["` + v.expected + `"]`
+	}
 	srid := 4326
 	if v.projected {
 		srid = 27200
@@ -108,6 +120,12 @@ func (v version) files(environment string) []catalog.File {
 		{Path: "environments/" + environment + "/metadata.json", Content: []byte(
 			`{"services": [{"id": "s", "title": "S", "layers": [` + layer("a") + "," + layer("b") + `]}]}`)},
 	}
+}
+
+// serialOf returns the serial of a layer's version, which is its title.
+func serialOf(layer *catalog.Layer) int {
+	serial, _ := strconv.Atoi(layer.Title)
+	return serial
 }
 
 // cluster has the product's state machine, controller, importer and comparison. Raft is one log, the nodes report every file
@@ -365,8 +383,7 @@ func (c *cluster) waiting(name string) *fsm.Capture {
 
 // served returns the rows of the published capture of a table.
 func (c *cluster) served(name string) []row {
-	rows, _ := c.db.file(capture.FileOf(c.store.State().Capture(c.table(name).Published())).SHA256)
-	return rows
+	return c.db.file(capture.FileOf(c.store.State().Capture(c.table(name).Published())).SHA256)
 }
 
 // commit creates a deployment, which needs approval if it is critical.

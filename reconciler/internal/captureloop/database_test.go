@@ -35,6 +35,25 @@ func places(count int) (rows []row) {
 	return rows
 }
 
+// visible returns a copy of the rows that a layer shows.
+func visible(rows []row, filtered bool) []row {
+	return slices.DeleteFunc(slices.Clone(rows), func(r row) bool { return filtered && r.secret })
+}
+
+func idsOf(rows []row) map[int]bool {
+	ids := make(map[int]bool, len(rows))
+	for _, r := range rows {
+		ids[r.id] = true
+	}
+	return ids
+}
+
+// tableRead is a read for a layer. The reads of each table are numbered from 1.
+type tableRead struct {
+	layer  *catalog.Layer
+	number int
+}
+
 // database is a driver with one source, whose tables are in memory.
 type database struct {
 	registry.Source // readers never reach it
@@ -52,11 +71,10 @@ type database struct {
 	// version2 makes reads follow the request, as this build's driver does. Otherwise they are those of 0.7.0.
 	version2 bool
 	reads    map[string]int
-	// files has the rows of each file that was written, and unfiltered whether a layer without a filter asked for it.
-	files      map[string][]row
-	unfiltered map[string]bool
-	// readNumbers has for each file the number of the last read of its table that gave it.
-	readNumbers map[string]int
+	// files has the rows of each file that was written.
+	files map[string][]row
+	// readsByFile has the reads that gave each file. Two tables with the same rows give the same one.
+	readsByFile map[string][]tableRead
 	// onRead is told of each read, and may be nil.
 	onRead func(layer *catalog.Layer)
 }
@@ -64,7 +82,7 @@ type database struct {
 func newDatabase() *database {
 	return &database{
 		tables: map[string][]row{"a": places(100), "b": places(100)}, reads: map[string]int{},
-		files: map[string][]row{}, unfiltered: map[string]bool{}, readNumbers: map[string]int{},
+		files: map[string][]row{}, readsByFile: map[string][]tableRead{},
 	}
 }
 
@@ -90,17 +108,15 @@ func (d *database) readsOf(table string) (count int) {
 	return count
 }
 
-func (d *database) readNumber(hash string) (number int) {
-	d.locked(func() { number = d.readNumbers[hash] })
-	return number
+func (d *database) file(hash string) (rows []row) {
+	d.locked(func() { rows = d.files[hash] })
+	return rows
 }
 
-func (d *database) file(hash string) (rows []row, unfiltered bool) {
-	d.locked(func() {
-		rows = d.files[hash]
-		unfiltered = d.unfiltered[hash]
-	})
-	return rows, unfiltered
+// gave reports whether a file is the result of a read that meets a condition.
+func (d *database) gave(hash string, condition func(tableRead) bool) (found bool) {
+	d.locked(func() { found = slices.ContainsFunc(d.readsByFile[hash], condition) })
+	return found
 }
 
 func (d *database) Capture(_ context.Context, request capturefile.Request, to io.Writer) (capturefile.Result, error) {
@@ -140,8 +156,7 @@ func (d *database) Capture(_ context.Context, request capturefile.Request, to io
 	}
 	hash := hex.EncodeToString(sum.Sum(nil))
 	d.files[hash] = slices.Clone(rows)
-	d.readNumbers[hash] = d.reads[layer.Table]
-	d.unfiltered[hash] = d.unfiltered[hash] || layer.Filter == ""
+	d.readsByFile[hash] = append(d.readsByFile[hash], tableRead{layer: layer, number: d.reads[layer.Table]})
 	return capturefile.Result{Header: header, Rows: uint64(len(rows)), Definition: "digest of " + d.definition}, nil
 }
 
@@ -152,8 +167,9 @@ func writeRows(to io.Writer, header capturefile.Header, request capturefile.Requ
 	}
 	hasOwner := slices.ContainsFunc(header.Columns, func(c capturefile.Column) bool { return c.Name == "owner" })
 	for _, r := range rows {
+		// No two rows share a position, or one that replaces another would look like the same feature with a new id.
 		x := 10 + float64(r.id%13)/100 + float64(r.moves)/10_000
-		y := 50 + float64(r.id%7)/100
+		y := 50 + float64(r.id%7)/100 + float64(r.id/(13*7))/2000
 		cells := [][]byte{
 			[]byte(strconv.Itoa(r.id)),
 			point(x, y),

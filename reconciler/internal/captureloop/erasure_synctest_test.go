@@ -3,6 +3,7 @@ package captureloop_test
 import (
 	"slices"
 	"testing"
+	"time"
 
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/internal/geo"
@@ -26,7 +27,7 @@ func (c *cluster) erase(name string) fsm.Result {
 func (c *cluster) wantForgotten() {
 	c.t.Helper()
 	for f := range c.store.State().DataFiles() {
-		rows, _ := c.db.file(f.SHA256)
+		rows := c.db.file(f.SHA256)
 		if f.RemovedAtMs == 0 && slices.ContainsFunc(rows, func(r row) bool { return r.id == person }) {
 			c.t.Errorf("I30: the cluster keeps the person in %s", f.Path)
 		}
@@ -77,6 +78,29 @@ func TestErasureRenewsACaptureWithTheSameRows(t *testing.T) {
 
 		c.loadAndTake("a", places(100)) // no bytes are banned
 		c.want("a", 100, -1)
+	})
+}
+
+// The erasure comes with a backup, so no request makes the leader record a read without new rows.
+func TestScheduledReadRenewsAnErasedCapture(t *testing.T) {
+	var backup []byte
+	inCluster(t, func(c *cluster) {
+		c.deploy(hourly())
+		c.must(c.erase("a").Err())
+		backup = c.backup()
+	})
+	inCluster(t, func(c *cluster) {
+		c.deploy(hourly())
+		c.must(c.restore(backup).Err())
+		served := c.table("a").Published()
+		isErased := func() bool { return c.store.State().Erased(c.store.State().Capture(served)) }
+		if !isErased() {
+			t.Fatal("the erasure of the backup does not cover the capture")
+		}
+		time.Sleep(time.Hour + time.Minute)
+		if isErased() || c.table("a").Published() != served {
+			t.Errorf("capture %s was not renewed: %+v", served, c.table("a"))
+		}
 	})
 }
 

@@ -7,7 +7,9 @@ import (
 	"time"
 
 	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/internal/format"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
+	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/content"
 )
 
@@ -201,16 +203,94 @@ func TestScheduledReadThatNeedsApprovalWaitsForTheTableToRest(t *testing.T) {
 	})
 }
 
+// The table had 100 rows, and the last publication added 18.
 func TestCaptureThatUndoesTheLastPublicationNamesTheRollback(t *testing.T) {
-	for rows, wantAdvice := range map[int]bool{101: true, 60: false} {
-		inCluster(t, func(c *cluster) {
-			c.deploy(hourly())
+	load := func(rows []row) func(*cluster) { return func(c *cluster) { c.loadAndTake("a", rows) } }
+	for name, test := range map[string]struct {
+		then func(*cluster)
+		want bool
+	}{
+		"it removes those rows": {load(places(101)), true},
+		"it removes far more":   {load(places(60)), false},
+		"it removes other rows": {load(places(118)[17:]), false},
+		"it is a commit's capture": {func(c *cluster) {
+			c.db.load("a", places(101))
+			c.commit(version{serial: 2, capture: `{}`, filtered: true, check: `{"count": {"max": 105}}`}, false)
+			c.settle()
+			c.want("a", 118, 101)
+		}, false},
+		"it needs no approval": {func(c *cluster) {
+			c.deploy(version{serial: 2, capture: `{}`, filtered: true, limits: `{"removed": "any"}`})
+			c.loadAndTake("a", places(101))
+		}, false},
+		"it undoes a rollback": {func(c *cluster) {
+			c.must(c.ask("ann", &pb.RollbackCaptureCommand{Environment: production, Table: "db:a", Reason: "wrong"}).Err())
+			c.settle()
 			c.loadAndTake("a", places(118))
-			c.loadAndTake("a", places(rows))
-			c.want("a", 118, rows)
-			if advice := c.waiting("a").Comparison.Advice; strings.Contains(advice, "honua capture rollback a -e production") != wantAdvice {
-				t.Errorf("for %d rows, the advice is %q", rows, advice)
+		}, false},
+	} {
+		inCluster(t, func(c *cluster) {
+			c.deploy(version{serial: 1, capture: `{}`, filtered: true})
+			c.loadAndTake("a", places(118))
+			test.then(c)
+			advice := slices.Collect(c.store.State().Captures(production, "db:a"))[0].Comparison.Advice
+			if strings.Contains(advice, "honua capture rollback a -e production") != test.want {
+				t.Errorf("%s: the advice is %q", name, advice)
 			}
+		})
+	}
+}
+
+func TestCaptureRecordsItsCountsFromTheirFormatOn(t *testing.T) {
+	for enabled, want := range map[uint32]string{
+		format.Captures:     "",
+		format.ChangeLimits: `{"a":{"before":100,"after":103,"compared":true,"added":3,"stableIds":true,"idColumn":"id"}}`,
+	} {
+		inClusterWith(t, setup{format: enabled}, func(c *cluster) {
+			c.deploy(version{serial: 1, capture: `{}`, legacy: true})
+			c.loadAndTake("a", places(103))
+			c.want("a", 103, -1)
+			if got := c.store.State().Capture(c.table("a").Published()).Comparison.Counts; string(got) != want {
+				t.Errorf("in format %d, the counts are %s", enabled, got)
+			}
+		})
+	}
+}
+
+// The rows stay the same, and a commit cannot excuse its own capture.
+func TestChangedDefinitionPassesOnlyIfItWasExpectedBefore(t *testing.T) {
+	for expected, want := range map[string]fsm.DeploymentState{catalog.SignDefinitionChanged: fsm.Completed, "": fsm.Pending} {
+		inCluster(t, func(c *cluster) {
+			c.deploy(version{serial: 1, capture: `{}`, filtered: true, expected: expected})
+			c.db.locked(func() { c.db.definition = "another view" })
+			id := c.commit(version{serial: 2, capture: `{}`, expected: catalog.SignDefinitionChanged}, false)
+			c.settle()
+			if got := c.store.State().Deployment(id).State; got != want {
+				t.Errorf("after a version that expects %q, the deployment is %s", expected, got)
+			}
+		})
+	}
+}
+
+func TestVersionWithoutLimitsTakesNoCaptureForAChangedDefinition(t *testing.T) {
+	inCluster(t, func(c *cluster) {
+		c.deploy(version{serial: 1, capture: `{}`, legacy: true})
+		first := c.table("a").Published()
+		c.db.locked(func() { c.db.definition = "another view" })
+		c.loadAndTake("a", places(100))
+		if table := c.table("a"); table.Answer != first {
+			t.Errorf("the read is answered by %q, want %s", table.Answer, first)
+		}
+	})
+}
+
+func TestOnlyATableWithLimitsHasToRestBeforeItsReview(t *testing.T) {
+	for legacy, wantWaiting := range map[bool]int{false: -1, true: 101} {
+		inCluster(t, func(c *cluster) {
+			c.deploy(version{serial: 1, capture: alwaysApproved, legacy: legacy})
+			c.db.load("a", places(101))
+			time.Sleep(time.Hour + 10*time.Second)
+			c.want("a", 100, wantWaiting)
 		})
 	}
 }

@@ -40,7 +40,7 @@ func TestCommitWithANewCheckIsPreviewedFromThePublishedCapture(t *testing.T) {
 func TestChangedCheckGetsItsOwnCapture(t *testing.T) {
 	inCluster(t, func(c *cluster) {
 		c.deploy(version{serial: 1, capture: `{}`, check: `{"count": {"max": 100}}`})
-		for _, name := range tableNames() {
+		for _, name := range layerIDs() {
 			c.loadAndTake(name, places(101))
 		}
 		c.want("a", 100, -1)

@@ -4,10 +4,6 @@ import (
 	"fmt"
 	"math"
 	"slices"
-
-	"github.com/honua-io/honua-gitops/fsm"
-	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
-	"github.com/honua-io/honua-gitops/test/seed"
 )
 
 // allowance returns how many of a layer's features may change.
@@ -40,26 +36,23 @@ type limitModel struct {
 	inEffect, previous []limitChoice
 }
 
-// followLimits updates the model after an entry that may have activated a version.
-func (m *model) followLimits(before *fsm.Environment, after *fsm.State, payload *pb.Payload) {
-	if after.Environment(production).LastActivation == before.LastActivation {
-		return
-	}
-	v := m.activeVersion(after)
-	own := slices.DeleteFunc(limitChoices(), func(c limitChoice) bool { return v.capture == "null" || c.text != v.limits })
-	op := before.Operation
+func (l *limitModel) follow(c change) {
+	v := c.next.version
+	own := slices.DeleteFunc(limitChoices(), func(choice limitChoice) bool {
+		return v.capture == notCaptured || choice.text != v.limits
+	})
 	switch {
-	case payload.GetRestoreBackup() == nil && op.Kind == fsm.Deploy:
-		m.limits = limitModel{inEffect: own, previous: m.limits.inEffect}
-	case payload.GetRestoreBackup() == nil && op.Automatic:
-		m.limits.inEffect = slices.Concat(m.limits.previous, own)
-	default:
-		m.limits.inEffect = slices.Concat(m.limits.inEffect, own)
+	case c.cause == byCommit:
+		*l = limitModel{inEffect: own, previous: l.inEffect}
+	case c.cause == byAutomaticRollback:
+		l.inEffect = slices.Concat(l.previous, own)
+	case c.cause.goesBack():
+		l.inEffect = slices.Concat(l.inEffect, own)
 	}
 }
 
 // exceeded says which limit a change of the visible rows exceeds, or returns "".
-func (l limitModel) exceeded(old, next []row) string {
+func (l *limitModel) exceeded(old, next []row) string {
 	var removed, moved, changed int
 	for _, was := range old {
 		at := slices.IndexFunc(next, func(is row) bool { return is.id == was.id })
@@ -82,36 +75,4 @@ func (l limitModel) exceeded(old, next []row) string {
 		}
 	}
 	return ""
-}
-
-// damage changes a share of a table's rows that is near one of the limits, and has the table read.
-func (s *simulation) damage(name string) {
-	rows := s.db.rows(name)
-	count := len(rows) * seed.Pick(s.random, 2, 8, 15, 30) / 100
-	next := 1
-	if len(rows) > 0 {
-		next += rows[len(rows)-1].id
-	}
-	edit := func(change func(*row)) {
-		for _, at := range s.random.Perm(len(rows))[:count] {
-			change(&rows[at])
-		}
-	}
-	add := func() {
-		for id := next; id < next+count; id++ {
-			rows = append(rows, row{id: id})
-		}
-	}
-	seed.Pick(s.random,
-		add,
-		func() { rows = rows[count:] },
-		func() {
-			rows = rows[count:]
-			add()
-		},
-		func() { edit(func(r *row) { r.moves++ }) },
-		func() { edit(func(r *row) { r.edits++ }) },
-	)()
-	s.db.load(name, rows)
-	s.take(name)
 }

@@ -1,0 +1,339 @@
+package captureloop_test
+
+import (
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"slices"
+
+	"github.com/honua-io/honua-gitops/fsm"
+	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
+	"github.com/honua-io/honua-gitops/test/seed"
+)
+
+// action is something that the simulation does to a layer, its table or its environment. It has one of the functions.
+type action struct {
+	// weight is how often it is picked, relative to the others.
+	weight int
+	name   string
+
+	// load returns the next rows of the table, and may change those that it is given.
+	load func(s *simulation, rows []row) []row
+	// commit turns the active version into the next one.
+	commit func(s *simulation, v *version)
+	do     func(s *simulation, at layerKey)
+}
+
+func actions() []action {
+	return []action{
+		{weight: 9, name: "add a row or two", load: addFewRows},
+		{weight: 6, name: "delete two rows", load: deleteTwoRows},
+		{weight: 3, name: "delete the secret rows", load: deleteSecretRows},
+		{weight: 3, name: "add a share of rows", load: addShare},
+		{weight: 3, name: "delete a share of the rows", load: deleteShare},
+		{weight: 5, name: "replace a share of the rows", load: replaceShare},
+		{weight: 3, name: "move a share of the rows", load: editShare(func(r *row) { r.moves++ })},
+		{weight: 3, name: "rename a share of the rows", load: editShare(func(r *row) { r.edits++ })},
+		{weight: 1, name: "load none or half of the rows", load: truncateRows},
+		{weight: 3, name: "load the initial rows", load: func(*simulation, []row) []row { return places(initialRows) }},
+
+		{weight: 7, name: "toggle the filter", commit: func(_ *simulation, v *version) { v.filtered = !v.filtered }},
+		{weight: 4, name: "rename the data source", commit: func(_ *simulation, v *version) { v.renamed = !v.renamed }},
+		{weight: 3, name: "swap the table", commit: swapTable},
+		{weight: 4, name: "change the capture settings", commit: changeCaptureSettings},
+		{weight: 3, name: "change the limits", commit: changeLimits},
+		{weight: 3, name: "change filter, settings and limits", commit: changeEverything},
+		{weight: 3, name: "add a check", commit: addCheck},
+
+		{weight: 4, name: "request a capture", do: (*simulation).requestCapture},
+		{weight: 8, name: "decide about captures", do: (*simulation).decideCaptures},
+		{weight: 7, name: "decide about deployments", do: (*simulation).decideDeployments},
+		{weight: 5, name: "roll back the capture", do: thenMaybeRest(rollBackCapture)},
+		{weight: 5, name: "roll back the deployment", do: thenMaybeRest(rollBackDeployment)},
+		{weight: 2, name: "take a backup", do: takeBackup},
+		{weight: 3, name: "restore a backup", do: thenMaybeRest(restoreBackup)},
+		{weight: 2, name: "delete a row and erase it", do: eraseRow},
+		{weight: 1, name: "erase without deleting a row", do: func(s *simulation, at layerKey) { s.eraseLayer(at) }},
+
+		{weight: 3, name: "elect another leader", do: func(s *simulation, _ layerKey) { s.elect() }},
+		{weight: 1, name: "stop the database", do: setDatabaseError(errors.New("the database is down"))},
+		{weight: 2, name: "start the database", do: setDatabaseError(nil)},
+		{weight: 1, name: "pause", do: pause},
+		{weight: 2, name: "resume", do: resume},
+	}
+}
+
+func pickAction(random *rand.Rand, from []action) action {
+	total := 0
+	for _, a := range from {
+		total += a.weight
+	}
+	at := 0
+	for left := random.IntN(total); left >= from[at].weight; at++ {
+		left -= from[at].weight
+	}
+	return from[at]
+}
+
+// perform performs an action. A load or a commit is often followed to its decision, which single actions would rarely reach.
+func (s *simulation) perform(a action, at layerKey) {
+	s.note("%v: %s", at, a.name)
+	switch {
+	case a.load != nil:
+		s.performLoad(a, at)
+	case a.commit != nil:
+		s.performCommit(a, at)
+	default:
+		a.do(s, at)
+	}
+}
+
+func (s *simulation) performLoad(a action, at layerKey) {
+	table := s.activeVersion(at.env).table(at.id)
+	s.load(table, a.load(s, s.db.rows(table)))
+	steps := s.random.IntN(5)
+	if steps >= 1 {
+		s.requestCapture(at)
+	}
+	if steps >= 2 {
+		s.settleAll()
+		s.decideCaptures(at)
+	}
+}
+
+func (s *simulation) performCommit(a action, at layerKey) {
+	v := s.activeVersion(at.env)
+	v.check = ""
+	a.commit(s, &v)
+	needsApproval := s.random.IntN(3) == 0
+	s.in(at.env).commit(s.newVersion(at.env, v), needsApproval)
+	seed.Pick(s.random,
+		func() {},
+		s.settleAll,
+		func() {
+			s.settleAll()
+			s.decideCaptures(at)
+		},
+		func() { // the table changes while the commit's capture may wait
+			s.settleAll()
+			loads := slices.DeleteFunc(actions(), func(a action) bool { return a.load == nil })
+			s.perform(pickAction(s.random, loads), at)
+		},
+	)()
+}
+
+// load replaces the rows of a table.
+func (s *simulation) load(table string, rows []row) {
+	s.note("    table %s has %d rows", table, len(rows))
+	s.locked(func() { s.model.load(table, rows) })
+}
+
+func (s *simulation) activeVersion(env string) (v version) {
+	s.locked(func() { v = s.byDigest[s.in(env).environment().Base().Digest] })
+	return v
+}
+
+// newVersion gives a version of an environment its serial.
+func (s *simulation) newVersion(env string, v version) version {
+	s.locked(func() { v = s.model.addVersion(env, v) })
+	s.note("    %s gets the version %+v", env, v)
+	return v
+}
+
+func (s *simulation) withNewRows(rows []row, count int) []row {
+	for range count {
+		s.lastID++
+		rows = append(rows, row{id: s.lastID, secret: s.random.IntN(5) == 0})
+	}
+	return rows
+}
+
+func (s *simulation) withoutRows(rows []row, count int) []row {
+	for range min(count, len(rows)) {
+		at := s.random.IntN(len(rows))
+		rows = slices.Delete(rows, at, at+1)
+	}
+	return rows
+}
+
+// share returns a number of rows that is near one of the limits.
+func (s *simulation) share(rows []row) int {
+	return len(rows) * seed.Pick(s.random, 2, 8, 15, 30) / 100
+}
+
+func addFewRows(s *simulation, rows []row) []row       { return s.withNewRows(rows, 1+s.random.IntN(2)) }
+func deleteTwoRows(s *simulation, rows []row) []row    { return s.withoutRows(rows, 2) }
+func deleteSecretRows(_ *simulation, rows []row) []row { return visible(rows, true) }
+func addShare(s *simulation, rows []row) []row         { return s.withNewRows(rows, s.share(rows)) }
+func deleteShare(s *simulation, rows []row) []row      { return s.withoutRows(rows, s.share(rows)) }
+func truncateRows(s *simulation, rows []row) []row     { return rows[:seed.Pick(s.random, 0, len(rows)/2)] }
+
+func replaceShare(s *simulation, rows []row) []row {
+	count := s.share(rows)
+	return s.withNewRows(s.withoutRows(rows, count), count)
+}
+
+func editShare(edit func(*row)) func(*simulation, []row) []row {
+	return func(s *simulation, rows []row) []row {
+		for _, at := range s.random.Perm(len(rows))[:s.share(rows)] {
+			edit(&rows[at])
+		}
+		return rows
+	}
+}
+
+// swapTable makes the layer a read its other table. That usually gets a copy of the rows, except those deleted from it.
+func swapTable(s *simulation, v *version) {
+	rows := s.db.rows(v.table("a"))
+	v.swapped = !v.swapped
+	if s.random.IntN(3) == 0 {
+		return
+	}
+	table := v.table("a")
+	s.locked(func() {
+		rows = slices.DeleteFunc(rows, func(r row) bool { return s.model.deleted(rowKey{table, r.id}) })
+	})
+	s.load(table, rows)
+}
+
+func changeCaptureSettings(s *simulation, v *version) {
+	const everyHour, onRequest = `{"every": "1h"}`, `{}`
+	v.capture = seed.Pick(s.random, everyHour, everyHour, onRequest, onRequest, onRequest, alwaysApproved, notCaptured)
+}
+
+func changeLimits(s *simulation, v *version) { v.limits = seed.Pick(s.random, limitChoices()...).text }
+
+func changeEverything(s *simulation, v *version) {
+	v.filtered = s.random.IntN(2) == 0
+	changeCaptureSettings(s, v)
+	changeLimits(s, v)
+}
+
+// addCheck adds a check that the tables pass now, although their published captures may not.
+func addCheck(s *simulation, v *version) {
+	count := func(layer string) int { return len(visible(s.db.rows(v.table(layer)), true)) }
+	s.requireRows(v, max(1, min(count("a"), count("b"))))
+}
+
+func (s *simulation) requireRows(v *version, minimum int) {
+	v.check = fmt.Sprintf(`{"count": {"min": %d}}`, minimum)
+	s.minimum = max(s.minimum, minimum)
+}
+
+func (s *simulation) requestCapture(at layerKey) { s.in(at.env).take(at.id) }
+
+// decideCaptures decides about the waiting captures of a layer, also those of its other tables.
+func (s *simulation) decideCaptures(at layerKey) {
+	for waiting := range s.store.State().CapturesInUse() {
+		if !waiting.State.Waiting() || layerOf(waiting) != at {
+			continue
+		}
+		seed.Pick(s.random,
+			func() { s.approveCapture(waiting) },
+			func() { s.approveCapture(waiting) },
+			func() { s.approveCapture(waiting) },
+			func() { // somebody may approve twice, which is not enough
+				for range 1 + s.random.IntN(3) {
+					s.ask(seed.Pick(s.random, "ann", "bob", "cy"), &pb.ApproveCaptureCommand{CaptureId: waiting.ID})
+				}
+			},
+			func() { s.rejectCapture(waiting) },
+			func() {
+				s.rejectCapture(waiting)
+				s.shrinkLoad(at)
+			},
+		)()
+	}
+}
+
+func (s *simulation) approveCapture(c *fsm.Capture) {
+	s.ask("ann", &pb.ApproveCaptureCommand{CaptureId: c.ID})
+	s.ask("bob", &pb.ApproveCaptureCommand{CaptureId: c.ID})
+}
+
+func (s *simulation) rejectCapture(c *fsm.Capture) {
+	s.ask("ann", &pb.RejectCaptureCommand{CaptureId: c.ID, Reason: "wrong"})
+}
+
+// shrinkLoad deletes all but two of the rows that a rejected load added, so that the rest is within the limits.
+func (s *simulation) shrinkLoad(at layerKey) {
+	table := s.activeVersion(at.env).table(at.id)
+	served := idsOf(s.in(at.env).served(at.id))
+	added := 0
+	s.load(table, slices.DeleteFunc(s.db.rows(table), func(r row) bool {
+		if served[r.id] {
+			return false
+		}
+		added++
+		return added > 2
+	}))
+}
+
+func (s *simulation) decideDeployments(at layerKey) {
+	for _, id := range s.in(at.env).environment().Waiting {
+		if s.random.IntN(4) == 0 {
+			s.ask("ann", &pb.CancelCommand{DeploymentId: id, Reason: "not now"})
+			continue
+		}
+		s.ask("ann", &pb.ApproveCommand{DeploymentId: id})
+		s.ask("bob", &pb.ApproveCommand{DeploymentId: id})
+	}
+}
+
+// thenMaybeRest follows an action that may bring deleted rows back with the time in which they have to go again.
+func thenMaybeRest(do func(*simulation, layerKey)) func(*simulation, layerKey) {
+	return func(s *simulation, at layerKey) {
+		do(s, at)
+		if s.random.IntN(2) == 0 {
+			s.note("    all faults and pauses end")
+			s.rest()
+		}
+	}
+}
+
+func rollBackCapture(s *simulation, at layerKey) {
+	s.ask("ann", &pb.RollbackCaptureCommand{Environment: at.env, Table: s.in(at.env).tableName(at.id), Reason: "wrong"})
+}
+
+func rollBackDeployment(s *simulation, at layerKey) {
+	s.ask("ann", &pb.RollbackCommand{Environment: at.env, Reason: "wrong"})
+}
+
+func takeBackup(s *simulation, _ layerKey) { s.backups = append(s.backups, s.backup()) }
+
+func restoreBackup(s *simulation, _ layerKey) {
+	if len(s.backups) > 0 {
+		s.restore(seed.Pick(s.random, s.backups...))
+	}
+}
+
+// eraseRow deletes a served row from all tables of a layer, and erases their captures.
+func eraseRow(s *simulation, at layerKey) {
+	served := s.in(at.env).served(at.id)
+	if len(served) == 0 {
+		return
+	}
+	id := seed.Pick(s.random, served...).id
+	for _, table := range slices.Compact([]string{at.id, version{swapped: true}.table(at.id)}) {
+		s.load(table, slices.DeleteFunc(s.db.rows(table), func(r row) bool { return r.id == id }))
+	}
+	s.must(s.in(at.env).erase(at.id).Err())
+	s.locked(func() { s.model.noteErasedRow(at, id) })
+}
+
+// eraseLayer erases the captures of a layer, which may be live by now.
+func (s *simulation) eraseLayer(at layerKey) {
+	if c := s.in(at.env); c.table(at.id) != nil {
+		c.erase(at.id)
+	}
+}
+
+func setDatabaseError(err error) func(*simulation, layerKey) {
+	return func(s *simulation, _ layerKey) { s.db.fail(err) }
+}
+
+func pause(s *simulation, at layerKey) {
+	s.ask("ann", &pb.PauseCommand{Environment: at.env, Reason: "an incident"})
+}
+
+func resume(s *simulation, at layerKey) { s.ask("ann", &pb.ResumeCommand{Environment: at.env}) }
