@@ -303,7 +303,9 @@ func takeBackup(s *simulation, _ layerKey) { s.backups = append(s.backups, s.bac
 
 func restoreBackup(s *simulation, _ layerKey) {
 	if len(s.backups) > 0 {
-		s.restore(seed.Pick(s.random, s.backups...))
+		backup := seed.Pick(s.random, s.backups...)
+		s.noteLeakedFiles(backup)
+		s.restore(backup)
 	}
 }
 

@@ -30,7 +30,7 @@ func checks() []check {
 		{rule: "I27: only a restore leaves a layer without a capture", atEntry: eachChange(checkCaptureStays)},
 		{rule: "I27: a capture for a filtered layer serves none without the filter", atEntry: eachChange(checkFilter)},
 		{rule: "I27: a capture returns only with an earlier version", atEntry: eachChange(checkPublishedOnce)},
-		{rule: "I27: only a deployment ends approval: always", atEntry: checkApproveAlwaysStays},
+		{rule: "I27: only a deployment ends approval: always", atEntry: eachChange(checkApproveAlwaysStays)},
 		{rule: "I27: a protected layer changes only with approval", atEntry: eachUnapprovedChange(checkProtection)},
 		{rule: "I27: a refused row is shown only with approval", atEntry: eachNewRow(checkRowIsNotRefused)},
 		{rule: "I29: a change beyond a limit needs approval", atEntry: eachUnapprovedChange(checkLimits)},
@@ -81,25 +81,24 @@ func eachNewRow(rule func(*model, change, rowKey) error) func(*model, *entry) er
 
 // eachUnapprovedChange applies a rule to each new capture that replaces another one without approval, and has other rows.
 // Both sides have the earlier filter, because the approval of a commit covers what the commit itself hides or reveals.
-func eachUnapprovedChange(rule func(layer *layerHistory, old, next []row) error) func(*model, *entry) error {
-	return func(m *model, e *entry) error {
-		return eachChange(func(m *model, c change) error {
-			history := m.capture(c.next.captureID())
-			if !c.replacesCapture() || c.layer.capture == nil || history.publishedAt != 0 || history.isRollback || history.approved() {
-				return nil
-			}
-			base := c.layer.view
-			if newer := c.layer.displaced; newer != nil && c.cause == byRead && isRetained(e.before, newer.captureID()) {
-				base = *newer // the rows of an older capture need no approval to go away again
-			}
-			old := visible(base.rows, c.layer.version.filtered)
-			next := visible(c.next.rows, c.layer.version.filtered)
-			if slices.Equal(old, next) {
-				return nil
-			}
-			return rule(c.layer, old, next)
-		})(m, e)
-	}
+func eachUnapprovedChange(rule func(c change, old, next []row) error) func(*model, *entry) error {
+	return eachChange(func(m *model, c change) error {
+		history := m.capture(c.next.captureID())
+		replacesWithNew := c.replacesCapture() && c.layer.capture != nil && history.publishedAt == 0
+		if !replacesWithNew || history.isRollback || history.approved() {
+			return nil
+		}
+		base := c.layer.view
+		if newer := c.layer.displaced; newer != nil && c.cause == byRead && isRetained(c.entry.before, newer.captureID()) {
+			base = *newer // the rows of an older capture need no approval to go away again
+		}
+		old := visible(base.rows, c.layer.version.filtered)
+		next := visible(c.next.rows, c.layer.version.filtered)
+		if slices.Equal(old, next) {
+			return nil
+		}
+		return rule(c, old, next)
+	})
 }
 
 func isRetained(state *fsm.State, id string) bool {
@@ -157,19 +156,18 @@ func checkPublishedOnce(m *model, c change) error {
 	return nil
 }
 
-func checkApproveAlwaysStays(m *model, e *entry) error {
-	return eachChange(func(_ *model, c change) error {
-		record := e.after.CapturedTable(c.layer.env, c.next.version.tableName(c.layer.id))
-		if c.approveAlways() && (c.next.live || !record.Use.ApproveAlways) {
-			return errors.New("its changes no longer need approval")
-		}
-		return nil
-	})(m, e)
+func checkApproveAlwaysStays(_ *model, c change) error {
+	record := c.entry.after.CapturedTable(c.layer.env, c.next.version.tableName(c.layer.id))
+	if c.approveAlways() && (c.next.live || !record.Use.ApproveAlways) {
+		return errors.New("its changes no longer need approval")
+	}
+	return nil
 }
 
-func checkProtection(layer *layerHistory, _, _ []row) error {
+func checkProtection(c change, _, _ []row) error {
+	layer := c.layer
 	switch {
-	case layer.approveAlways:
+	case layer.approveAlways && !c.escapesApproveAlways():
 		return errors.New("every change needs approval")
 	case layer.afterRollback:
 		return errors.New("its capture was rolled back")
@@ -187,8 +185,8 @@ func checkRowIsNotRefused(m *model, c change, r rowKey) error {
 	return nil
 }
 
-func checkLimits(layer *layerHistory, old, next []row) error {
-	if excess := layer.limits.exceeded(old, next); excess != "" {
+func checkLimits(c change, old, next []row) error {
+	if excess := c.layer.limits.exceeded(old, next); excess != "" {
 		return errors.New(excess)
 	}
 	return nil
@@ -278,7 +276,7 @@ func checkCapturesInUse(_ *model, e *entry) error {
 	return nil
 }
 
-func checkFileReferences(_ *model, e *entry) error {
+func checkFileReferences(m *model, e *entry) error {
 	users := map[string]uint32{}
 	for _, c := range allCaptures(e.after) {
 		if c.Retained {
@@ -286,7 +284,8 @@ func checkFileReferences(_ *model, e *entry) error {
 		}
 	}
 	for f := range e.after.DataFiles() {
-		if f.Refs != users[f.SHA256] {
+		leaked := m.leakedFiles[f.SHA256] && f.Refs > users[f.SHA256]
+		if f.Refs != users[f.SHA256] && !leaked {
 			return fmt.Errorf("file %.8s has %d references, and %d captures", f.SHA256, f.Refs, users[f.SHA256])
 		}
 		delete(users, f.SHA256)

@@ -26,6 +26,8 @@ type model struct {
 	erasedReads map[string]int
 	// erasedRows says whether the erasure of a row has finished: the cluster has reported no capture that is left.
 	erasedRows map[rowKey]bool
+	// leakedFiles may have too many references: see [simulation.noteLeakedFiles].
+	leakedFiles map[string]bool
 }
 
 // rowKey is a row of a database table.
@@ -127,6 +129,7 @@ type entry struct {
 
 // change is a new version or capture for the readers of a layer. While the checks run, layer still has the earlier view.
 type change struct {
+	entry *entry
 	layer *layerHistory
 	next  view
 	cause cause
@@ -176,7 +179,7 @@ func (c change) approveAlways() bool {
 func newModel(db *database) *model {
 	m := &model{
 		db: db, deletedAt: map[rowKey]int{}, captures: map[string]*captureHistory{},
-		erasedReads: map[string]int{}, erasedRows: map[rowKey]bool{},
+		erasedReads: map[string]int{}, erasedRows: map[rowKey]bool{}, leakedFiles: map[string]bool{},
 	}
 	for _, env := range environments() {
 		for _, id := range layerIDs() {
@@ -267,7 +270,8 @@ func (m *model) noteErasedRow(at layerKey, id int) {
 // noteDecision notes what people decide with an entry, and the read that settles a rejection.
 func (m *model) noteDecision(e *entry) {
 	m.clock++
-	switch id := e.result.Message; {
+	id := e.result.Message
+	switch {
 	case e.payload.GetApproveCapture() != nil:
 		m.capture(id).approvers[e.who] = true
 	case e.payload.GetRollbackCapture() != nil:
@@ -323,7 +327,7 @@ func (m *model) changesBy(e *entry, byDigest map[string]version) (changes []chan
 		if next.capture != nil {
 			next.rows = m.db.file(next.capture.SHA256)
 		}
-		changes = append(changes, change{layer: layer, next: next, cause: m.causeOf(e, layer.env, next)})
+		changes = append(changes, change{entry: e, layer: layer, next: next, cause: m.causeOf(e, layer.env, next)})
 	}
 	return changes
 }
@@ -358,7 +362,7 @@ func (m *model) follow(e *entry, byDigest map[string]version) {
 		}
 	}
 	for _, c := range e.changes {
-		m.followChange(c, e.after)
+		m.followChange(c)
 	}
 	if len(m.erasedRows) > 0 && erasuresFinished(e.after) {
 		for r := range m.erasedRows {
@@ -372,11 +376,11 @@ func erasuresFinished(state *fsm.State) bool {
 	return !slices.ContainsFunc(slices.Collect(state.CapturesInUse()), state.Erased)
 }
 
-func (m *model) followChange(c change, state *fsm.State) {
+func (m *model) followChange(c change) {
 	layer := c.layer
 	layer.approveAlways = c.approveAlways()
 	layer.limits.follow(c)
-	layer.displaced = m.displacedBy(c, state)
+	layer.displaced = m.displacedBy(c)
 	if c.replacesCapture() {
 		m.followDecisions(c)
 	}
@@ -393,13 +397,14 @@ func (m *model) followChange(c change, state *fsm.State) {
 }
 
 // displacedBy returns the view that a change replaces by an older capture of the same table, or nil.
-func (m *model) displacedBy(c change, state *fsm.State) *view {
+func (m *model) displacedBy(c change) *view {
 	if !c.replacesCapture() || c.layer.capture == nil || c.layer.table != c.next.table {
 		return nil
 	}
 	publishedAt := m.capture(c.next.captureID()).publishedAt
 	isOlder := publishedAt != 0 && publishedAt < m.capture(c.layer.captureID()).publishedAt
-	if newer := state.Capture(c.layer.captureID()); isOlder && newer != nil && newer.State == fsm.CapturePublished {
+	newer := c.entry.after.Capture(c.layer.captureID())
+	if isOlder && newer != nil && newer.State == fsm.CapturePublished {
 		return new(c.layer.view)
 	}
 	return nil
