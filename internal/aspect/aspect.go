@@ -4,7 +4,7 @@
 //	changed := aspect.Changed(before, after) | aspect.Changed(oldSource, newSource)
 //	if changed.Any(aspect.Origin | aspect.Geometry) {
 //
-// Package catalog is one of the callers, so the table cannot import its types, and finds their fields by reflection.
+// The table finds the fields of both types by reflection.
 package aspect
 
 // Set is a set of aspects.

@@ -30,7 +30,7 @@ func (c *Cache) ParseShared(dialect Dialect, environment string, files []File, d
 	next := &sharedModel{dialect: dialect, files: hashOfFiles(environment, files), data: read}
 	if last, ok := c.models.Get(environment); ok && last.parsesLike(next) {
 		next.parsed = last.parsed
-		next.parsed.Model = last.parsed.Model.withContents(changedFiles(last.data, read))
+		next.parsed.Model = withContents(last.parsed.Model, changedFiles(last.data, read))
 	} else {
 		next.parsed = c.Parse(dialect, environment, files, data)
 		next.parsed.Problems = slices.Clip(next.parsed.Problems)
@@ -69,7 +69,7 @@ func changedFiles(before, after []DataFile) map[string]DataFile {
 }
 
 // withContents returns the model with new versions of some data files.
-func (m *Model) withContents(changed map[string]DataFile) *Model {
+func withContents(m *Model, changed map[string]DataFile) *Model {
 	if len(changed) == 0 {
 		return m
 	}

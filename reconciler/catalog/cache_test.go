@@ -4,6 +4,8 @@ import (
 	"reflect"
 	"strings"
 	"testing"
+
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 // One cache sees each content under each name and in each dialect.
@@ -39,7 +41,7 @@ func TestIgnoredFindsEverySpellingThatTheParserDoes(t *testing.T) {
 		`{"services": [{"acceſs": "private"}]}`:                  metadata,
 		`{"services": [{"layers": [{"\u0066ilter": "a = 1"}]}]}`: metadata,
 		`{"ogc": {"access": "private"}}`:                         AppSettingsPath("a"),
-		`settings: {Ogc: {Access: private}}`:                     commonFolder + "shared-config.yaml",
+		`settings: {Ogc: {Access: private}}`:                     model.CommonFolder + "shared-config.yaml",
 	} {
 		files := []File{{Path: path, Content: []byte(content)}}
 		want := ParseIn(DialectV4, "a", files).Ignored

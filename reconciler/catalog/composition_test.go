@@ -26,20 +26,22 @@ func TestComposition(t *testing.T) {
 	}
 	app, shared := AppSettingsPath("production"), SharedConfigPath
 	for _, want := range []ComposedSetting{
-		{"Ogc.MaxLimit", 500, FromEnvironment, Position{app, 1, 22}, Position{shared, 4, 35}},
-		{"Ogc.DefaultLimit", 20, FromShared, Position{shared, 4, 55}, Position{}},
-		{"ResponseCaching.MaxAgeSeconds", 90, FromShared, Position{shared, 4, 97}, Position{}},
-		{"Cors.MaxAgeSeconds", 600, FromDefault, Position{}, Position{}},
-		{"Cors.AllowedOrigins", []string{}, FromDefault, Position{}, Position{}},
-		{"Note", json.RawMessage(`{"a":[1]}`), FromEnvironment, Position{app, 1, 36}, Position{}},
+		{Name: "Ogc.MaxLimit", Value: 500, Origin: FromEnvironment, Source: Position{File: app, Line: 1, Column: 22},
+			Overrides: Position{File: shared, Line: 4, Column: 35}},
+		{Name: "Ogc.DefaultLimit", Value: 20, Origin: FromShared, Source: Position{File: shared, Line: 4, Column: 55}},
+		{Name: "ResponseCaching.MaxAgeSeconds", Value: 90, Origin: FromShared, Source: Position{File: shared, Line: 4, Column: 97}},
+		{Name: "Cors.MaxAgeSeconds", Value: 600, Origin: FromDefault},
+		{Name: "Cors.AllowedOrigins", Value: []string{}, Origin: FromDefault},
+		{Name: "Note", Value: json.RawMessage(`{"a":[1]}`), Origin: FromEnvironment, Source: Position{File: app, Line: 1, Column: 36}},
 	} {
 		if diff := cmp.Diff(want, settings[want.Name]); diff != "" {
 			t.Errorf("%s (-want +got):\n%s", want.Name, diff)
 		}
 	}
 	sources := []ComposedDataSource{
-		{"Main", "PostgreSQL", FromEnvironment, Position{DataSourcesPath("production"), 2, 3}, Position{shared, 2, 3}},
-		{"base", "GeoJSON", FromShared, Position{shared, 3, 3}, Position{}},
+		{ID: "Main", Type: "PostgreSQL", Origin: FromEnvironment, Source: Position{File: DataSourcesPath("production"), Line: 2, Column: 3},
+			Overrides: Position{File: shared, Line: 2, Column: 3}},
+		{ID: "base", Type: "GeoJSON", Origin: FromShared, Source: Position{File: shared, Line: 3, Column: 3}},
 	}
 	if diff := cmp.Diff(sources, got.DataSources); diff != "" {
 		t.Errorf("data sources (-want +got):\n%s", diff)

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/honua-io/honua-gitops/internal/aspect"
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 // DataPair is a layer that reads a file of the repository before or after a change, and whose features may therefore
@@ -51,8 +52,8 @@ func DataPairs(old, next *Model) []DataPair {
 
 // ChangedLayers is DataPairs for the layers of all data sources.
 func ChangedLayers(old, next *Model) []DataPair {
-	before, after := orEmpty(old), orEmpty(next)
-	earlier, later := layersByID(before), layersByID(after)
+	before, after := model.OrEmpty(old), model.OrEmpty(next)
+	earlier, later := model.LayersByID(before), model.LayersByID(after)
 	pairOf := pairer(before, after)
 	var pairs []DataPair
 	for s := range after.Services {
@@ -75,7 +76,7 @@ func ChangedLayers(old, next *Model) []DataPair {
 
 // pairer returns a function that pairs a layer of each model, or nil, and finds their data.
 func pairer(before, after *Model) func(old, next *Layer) DataPair {
-	oldSources, newSources := byID(before.DataSources, sourceID), byID(after.DataSources, sourceID)
+	oldSources, newSources := model.SourcesByID(before), model.SourcesByID(after)
 	find := func(sources map[string]*DataSource, layer *Layer) (*DataSource, DataFile) {
 		if layer != nil {
 			if source := sources[fold(layer.DataSource)]; source != nil {
@@ -90,15 +91,6 @@ func pairer(before, after *Model) func(old, next *Layer) DataPair {
 		p.NewSource, p.New = find(newSources, next)
 		return p
 	}
-}
-
-// committed reports whether the data are in the repository.
-func (s *DataSource) committed() bool { return s.Data.SHA256 != "" }
-
-// IsDatabase reports whether the source has tables whose rows change without a commit: PostgreSQL, or an SQLite or
-// GeoPackage file on the nodes. s may be nil.
-func (s *DataSource) IsDatabase() bool {
-	return s != nil && s.Path == "" && !s.committed() && s.Type != TypeGeoJSON
 }
 
 // changed returns the aspects in which the layer differs. An added or removed layer differs in all.
@@ -136,5 +128,5 @@ func (p DataPair) same() bool {
 	if changed.Any(aspect.Limits) && p.committed() && p.limitsNewColumn() {
 		return false
 	}
-	return !changed.Any(aspect.Checks) || !addsOrRewordsCheck(p.Before.Checks, p.After.Checks)
+	return !changed.Any(aspect.Checks) || !model.AddsOrRewordsCheck(p.Before.Checks, p.After.Checks)
 }

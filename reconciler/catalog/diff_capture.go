@@ -18,7 +18,7 @@ const captureDifferences = ": its layers will be served from captures, like file
 // captureChanges returns how the capture settings of a data source change.
 func (d *differ) captureChanges(before, after *DataSource) fieldList {
 	old, next := before.Capture, after.Capture
-	change := fieldChange{field: "capture", rule: changeCaptureSettings, before: old.text(), after: next.text()}
+	change := fieldChange{field: "capture", rule: changeCaptureSettings, before: captureText(old), after: captureText(next)}
 	switch {
 	case change.before == change.after:
 		return nil
@@ -44,7 +44,7 @@ func (l *fieldList) captureOfLayer(p DataPair) {
 	}
 	old := p.OldSource.Capture
 	next := p.NewSource.Capture
-	change := fieldChange{field: "capture", before: old.text(), after: next.text()}
+	change := fieldChange{field: "capture", before: captureText(old), after: captureText(next)}
 	switch {
 	case next == nil:
 		change.rule = changeCaptureOff
@@ -58,8 +58,8 @@ func (l *fieldList) captureOfLayer(p DataPair) {
 	*l = append(*l, change)
 }
 
-// text returns the settings in words. c may be nil.
-func (c *Capture) text() string {
+// captureText returns the settings in words. c may be nil.
+func captureText(c *Capture) string {
 	if c == nil {
 		return "off"
 	}

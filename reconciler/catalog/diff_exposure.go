@@ -6,7 +6,9 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/honua-io/honua-gitops/internal/datachange"
 	"github.com/honua-io/honua-gitops/internal/exposure"
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 // The changes of exposure.
@@ -35,8 +37,8 @@ type exposureDiff struct {
 // newExposureDiff compares two models, of which either may be nil. data has what is known of the new one's files, by
 // the folded ids of their layers.
 func newExposureDiff(old, next *Model, data map[string]*LayerData) *exposureDiff {
-	before, after := orEmpty(old), orEmpty(next)
-	grants := after.grants()
+	before, after := model.OrEmpty(old), model.OrEmpty(next)
+	grants := after.Grants()
 	e := &exposureDiff{first: old == nil, grants: map[string]*exposure.Grant{}, gains: map[string]*exposure.Gain{}, restricted: map[string]string{}}
 	for i := range grants {
 		g := &grants[i]
@@ -47,15 +49,15 @@ func newExposureDiff(old, next *Model, data map[string]*LayerData) *exposureDiff
 	for _, r := range grantRestrictions(before.InForce) {
 		remembered = append(remembered, r.Grant())
 	}
-	e.change = exposure.NewChange(before.grants(), grants, remembered)
+	e.change = exposure.NewChange(before.Grants(), grants, remembered)
 	for _, gain := range e.change.Gains() {
 		e.gains[gain.Layer] = &gain
 	}
-	if stored := indexRestrictions(before.InForce); len(stored) > 0 {
-		for layer, keys := range after.layerKeys() {
+	if stored := model.IndexRestrictions(before.InForce); len(stored) > 0 {
+		for layer, keys := range after.LayerKeys() {
 			i := slices.IndexFunc(keys, func(key string) bool {
 				_, found := stored[key]
-				return found && !(data[fold(layer.ID)].featureless() && strings.HasPrefix(key, keyContent))
+				return found && !(data[fold(layer.ID)].featureless() && strings.HasPrefix(key, model.KeyContent))
 			})
 			if i >= 0 && !layer.Private {
 				e.restricted[layer.ID] = keys[i]
@@ -91,10 +93,10 @@ func (e *exposureDiff) changes(old, next *Layer) (changes []fieldChange) {
 	switch {
 	case old != nil && old.Private && !next.Private:
 		changes = append(changes, fieldChange{
-			field: "access", rule: changePublic, detail: "the layer was private, and becomes public", before: accessPrivate, after: accessPublic,
+			field: "access", rule: changePublic, detail: "the layer was private, and becomes public", before: model.AccessPrivate, after: model.AccessPublic,
 		})
 	case old != nil && !old.Private && next.Private:
-		changes = append(changes, fieldChange{field: "access", rule: changePrivate, before: accessPublic, after: accessPrivate})
+		changes = append(changes, fieldChange{field: "access", rule: changePrivate, before: model.AccessPublic, after: model.AccessPrivate})
 	case disclosure != "" && e.first:
 		changes = append(changes, fieldChange{field: "access", rule: changePrivateData, detail: disclosure, atMost: RiskHigh})
 	case disclosure != "":
@@ -111,7 +113,7 @@ func (e *exposureDiff) changes(old, next *Layer) (changes []fieldChange) {
 	}
 	if hidden := e.change.HiddenFilterColumns(e.grants[next.ID], next.Filter); len(hidden) > 0 {
 		changes = append(changes, fieldChange{field: "filter", rule: changeFilterHidden, detail: fmt.Sprintf(
-			"the filter tests %s, which %s cannot read; the visible rows reveal something about it", theColumns(hidden), audienceText(e.grants[next.ID]))})
+			"the filter tests %s, which %s cannot read; the visible rows reveal something about it", datachange.NameColumns(hidden), audienceText(e.grants[next.ID]))})
 	}
 	return changes
 }
@@ -122,7 +124,7 @@ func (e *exposureDiff) disclosure(layer *Layer) string {
 	switch {
 	case layer.Private:
 		return ""
-	case strings.HasPrefix(key, keyLayer):
+	case strings.HasPrefix(key, model.KeyLayer):
 		return "the layer was private, and becomes public"
 	case gain != nil && gain.Private != nil && gain.Private.Layer != "":
 		return fmt.Sprintf("the public gains %s, which the private layer %s shows", columnsText(gain.Disclosed), gain.Private.Layer)
@@ -148,13 +150,13 @@ func columnsText(columns exposure.Columns) string {
 	case columns.HasGeometry() && all:
 		return "features with every column"
 	case columns.HasGeometry() && len(named) > 0:
-		return "features with " + theColumns(named)
+		return "features with " + datachange.NameColumns(named)
 	case columns.HasGeometry():
 		return "the geometries of features"
 	case all:
 		return "every other column"
 	case len(named) > 0:
-		return theColumns(named)
+		return datachange.NameColumns(named)
 	}
 	return "the ids of features"
 }
@@ -199,7 +201,7 @@ func filterChanges(old, next *Layer) []fieldChange {
 // access adds a change of the access of a service. Its layers have the risk.
 func (l *fieldList) access(old, next bool) {
 	if old != next {
-		*l = append(*l, fieldChange{field: "access", rule: "access", before: accessText(old), after: accessText(next)})
+		*l = append(*l, fieldChange{field: "access", rule: "access", before: model.AccessText(old), after: model.AccessText(next)})
 	}
 }
 
@@ -208,15 +210,15 @@ func (l *fieldList) access(old, next bool) {
 func publication(layer *Layer, source *DataSource, columns []string) string {
 	var parts []string
 	if layer.Private {
-		parts = append(parts, accessPrivate+", for service "+layer.Service)
+		parts = append(parts, model.AccessPrivate+", for service "+layer.Service)
 	}
 	switch {
 	case len(layer.Properties) > 0:
-		parts = append(parts, "publishes "+theColumns(propertyNames(layer.Properties)))
+		parts = append(parts, "publishes "+datachange.NameColumns(model.PropertyNames(layer.Properties)))
 	case len(columns) > 0:
-		parts = append(parts, source.everyColumn()+": "+enumerate(columns))
+		parts = append(parts, everyColumn(source)+": "+enumerate(columns))
 	default:
-		parts = append(parts, source.everyColumn())
+		parts = append(parts, everyColumn(source))
 	}
 	if layer.IDColumn != "" {
 		parts = append(parts, "ids from "+layer.IDColumn)

@@ -6,6 +6,8 @@ import (
 	"encoding/json"
 	"maps"
 	"slices"
+
+	"github.com/honua-io/honua-gitops/internal/syntax/excerpt"
 )
 
 // fieldChange is one difference: its field, the rule that judges it, and a text if that of the rule does not fit.
@@ -44,7 +46,7 @@ func (l *fieldList) extras(old, next map[string]json.RawMessage) {
 		case fold(name) == "enabled" && string(old[name])+string(next[name]) == "true":
 			l.stated(name, true)
 		default:
-			*l = append(*l, fieldChange{field: name, rule: changeUnknown, detail: "unknown property " + shorten(name) + " changed"})
+			*l = append(*l, fieldChange{field: name, rule: changeUnknown, detail: "unknown property " + excerpt.Quote(name) + " changed"})
 		}
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/honua-io/honua-gitops/internal/datasetinfo"
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 // The changes of a layer's list crs.
@@ -67,7 +68,7 @@ func (l fieldList) withoutSuperseded() fieldList {
 		if strings.EqualFold(key, temporalColumnKey) {
 			key = "time"
 		}
-		return c.rule == changeUnknown && spelled(key, layerInfoKeys()) != "" && slices.ContainsFunc(l, func(other fieldChange) bool {
+		return c.rule == changeUnknown && model.Spelled(key, layerInfoKeys()) != "" && slices.ContainsFunc(l, func(other fieldChange) bool {
 			return other.rule != changeUnknown && strings.EqualFold(other.field, key)
 		})
 	}

@@ -1,6 +1,11 @@
 package catalog
 
-import "fmt"
+import (
+	"fmt"
+
+	"github.com/honua-io/honua-gitops/internal/datachange"
+	"github.com/honua-io/honua-gitops/internal/model"
+)
 
 // tableKey names a table. With another connection it may be in another database, whatever the id of the data source.
 type tableKey struct{ sourceType, connection, table string }
@@ -17,11 +22,11 @@ type tableUse struct {
 	has     map[string]bool
 }
 
-// tables returns the tables of databases that a model reads, and their order.
-func (m *Model) tables(filterColumns func(string) []string) (map[tableKey]*tableUse, []tableKey) {
+// usedTables returns the tables of databases that a model reads, and their order.
+func usedTables(m *Model, filterColumns func(string) []string) (map[tableKey]*tableUse, []tableKey) {
 	uses := map[tableKey]*tableUse{}
 	var order []tableKey
-	sources := byID(m.DataSources, sourceID)
+	sources := model.SourcesByID(m)
 	for s := range m.Services {
 		for i := range m.Services[s].Layers {
 			layer := &m.Services[s].Layers[i]
@@ -36,7 +41,7 @@ func (m *Model) tables(filterColumns func(string) []string) (map[tableKey]*table
 				uses[key], order = use, append(order, key)
 			}
 			use.layers = append(use.layers, layer.ID)
-			columns := append([]string{layer.IDColumn, layer.GeometryColumn}, propertyNames(layer.Properties)...)
+			columns := append([]string{layer.IDColumn, layer.GeometryColumn}, model.PropertyNames(layer.Properties)...)
 			if filterColumns != nil && layer.Filter != "" {
 				columns = append(columns, filterColumns(layer.Filter)...)
 			}
@@ -62,12 +67,12 @@ func MigrationsWithData(before, after *Model, filterColumns func(filter string) 
 	for _, d := range data {
 		fits[d.Layer.ID] = d.Table != nil && d.Table.Fits
 	}
-	old, _ := orEmpty(before).tables(filterColumns)
-	now, order := orEmpty(after).tables(filterColumns)
+	old, _ := usedTables(model.OrEmpty(before), filterColumns)
+	now, order := usedTables(model.OrEmpty(after), filterColumns)
 	for _, key := range order {
 		use, earlier := now[key], old[key]
 		if earlier == nil {
-			list = append(list, fmt.Sprintf("%s needs the table %s with %s%s", use.source, key.table, theColumns(use.columns), use.mark(fits)))
+			list = append(list, fmt.Sprintf("%s needs the table %s with %s%s", use.source, key.table, datachange.NameColumns(use.columns), use.mark(fits)))
 			continue
 		}
 		var added []string
@@ -77,7 +82,7 @@ func MigrationsWithData(before, after *Model, filterColumns func(filter string) 
 			}
 		}
 		if len(added) > 0 {
-			list = append(list, fmt.Sprintf("%s needs %s in the table %s%s", use.source, theColumns(added), key.table, use.mark(fits)))
+			list = append(list, fmt.Sprintf("%s needs %s in the table %s%s", use.source, datachange.NameColumns(added), key.table, use.mark(fits)))
 		}
 	}
 	return list

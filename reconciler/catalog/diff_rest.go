@@ -7,15 +7,17 @@ import (
 	"reflect"
 	"slices"
 	"strings"
+
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 // policyFolder holds what decides about deployments.
 const policyFolder = ".gitops/"
 
 func (d *differ) dataSources(before, after *Model) {
-	old, now := byID(before.DataSources, sourceID), byID(after.DataSources, sourceID)
+	old, now := model.SourcesByID(before), model.SourcesByID(after)
 	unlisted := map[string]bool{} // the sources of layers without a list of columns
-	for _, layer := range layersByID(after) {
+	for _, layer := range model.LayersByID(after) {
 		if len(layer.Properties) == 0 {
 			unlisted[fold(layer.DataSource)] = true
 		}
@@ -29,15 +31,15 @@ func (d *differ) dataSources(before, after *Model) {
 			continue
 		}
 		if earlier.ConnectionString != source.ConnectionString && unlisted[fold(source.ID)] {
-			subject.detail = "a layer without properties " + source.everyColumn()
+			subject.detail = "a layer without properties " + everyColumn(source)
 		}
 		var fields fieldList
 		fields.check("id", earlier.ID != source.ID)
 		fields.check("type", earlier.Type != source.Type)
 		fields.check("connectionString", earlier.ConnectionString != source.ConnectionString)
 		fields.check("path", earlier.Data.Path != source.Data.Path)
-		was := earlier.Options.all()
-		for i, option := range source.Options.all() {
+		was := fileOptionsOf(&earlier.Options)
+		for i, option := range fileOptionsOf(&source.Options) {
 			if *option.value != *was[i].value {
 				fields = append(fields, fieldChange{field: option.name, rule: changeFileOption})
 			}
@@ -57,10 +59,10 @@ func (d *differ) dataSources(before, after *Model) {
 
 // settings compares the settings in the files. It leaves out those that no file has.
 func (d *differ) settings(before, after Settings) {
-	old, now := before.values(), after.values()
+	old, now := before.Values(), after.Values()
 	// settingChange returns the rule for a setting that is added or removed, which may leave its value as it is.
 	settingChange := func(name, change string) string {
-		if sameJSON(old[name], now[name]) || (name == accessSetting && before.Ogc.Private == after.Ogc.Private) {
+		if sameJSON(old[name], now[name]) || (name == model.AccessSetting && before.Ogc.Private == after.Ogc.Private) {
 			return changeStated
 		}
 		return change
@@ -94,7 +96,7 @@ func sameJSON(a, b any) bool {
 // files compares the digests of other files, and the unknown properties at the top of known ones.
 func (d *differ) files(before, after *Model) {
 	if len(before.DataFiles()) != len(after.DataFiles()) { // files for data are listed by one of the two models only
-		before, after = before.withoutDataFolders(), after.withoutDataFolders()
+		before, after = withoutDataFolders(before), withoutDataFolders(after)
 	}
 	old, now := digests(before.Files), digests(after.Files)
 	for _, file := range after.Files {

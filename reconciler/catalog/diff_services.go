@@ -3,6 +3,8 @@ package catalog
 import (
 	"slices"
 	"strings"
+
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 func (d *differ) services(before, after *Model) {
@@ -39,11 +41,11 @@ func serviceFields(old, next *Service) (fields fieldList) {
 }
 
 func (d *differ) layers(before, after *Model, gains *exposureDiff) {
-	old, now := layersByID(before), layersByID(after)
+	old, now := model.LayersByID(before), model.LayersByID(after)
 	pair := pairer(before, after)
 	public := PublicTablesOf(before, after)
 	d.plan.Removal.LayersBefore = before.LayerCount()
-	for layer := range after.layers() {
+	for layer := range after.Layers() {
 		p := pair(old[fold(layer.ID)], layer)
 		var table *TableData
 		if data := d.data[fold(layer.ID)]; data != nil {
@@ -56,7 +58,7 @@ func (d *differ) layers(before, after *Model, gains *exposureDiff) {
 			d.modifiedLayer(p, exposure)
 		}
 	}
-	for layer := range before.layers() {
+	for layer := range before.Layers() {
 		if _, found := now[fold(layer.ID)]; !found {
 			d.plan.Removal.LayersRemoved++
 			d.removed(layerSubject(layer))
@@ -154,7 +156,7 @@ func (p DataPair) layerFields(columns []fieldChange) []fieldChange {
 	fields.guards(old, next)
 	fields.changeLimits(p)
 	fields.layerInfo(old, next)
-	fields.extras(old.unknown(), next.unknown())
+	fields.extras(model.UnknownProperties(old), model.UnknownProperties(next))
 	return fields.withoutSuperseded()
 }
 
@@ -172,16 +174,7 @@ func sameButLabels(a, b Property) bool {
 	return a.Name == b.Name && a.Type == b.Type && len(slices.DeleteFunc(changedNames(a.Extra, b.Extra), isLabel)) == 0
 }
 
-func layersByID(m *Model) map[string]*Layer {
-	index := make(map[string]*Layer, m.LayerCount())
-	for layer := range m.layers() {
-		index[fold(layer.ID)] = layer
-	}
-	return index
-}
-
-func serviceID(s *Service) string   { return s.ID }
-func sourceID(s *DataSource) string { return s.ID }
+func serviceID(s *Service) string { return s.ID }
 
 // byID indexes a list by folded id.
 func byID[T any](list []T, id func(*T) string) map[string]*T {

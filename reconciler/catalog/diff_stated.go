@@ -1,6 +1,10 @@
 package catalog
 
-import "slices"
+import (
+	"slices"
+
+	"github.com/honua-io/honua-gitops/internal/model"
+)
 
 // Changes after which readers get the same features.
 const (
@@ -16,7 +20,7 @@ func sameFeatures(p DataPair, data *LayerData) bool {
 		return false
 	}
 	c := data.Change
-	return c.Added+c.Removed+c.Moved+c.Changed+c.Renumbered+c.Rounded == 0 && len(c.Columns.risks(true)) == 0
+	return c.Added+c.Removed+c.Moved+c.Changed+c.Renumbered+c.Rounded == 0 && len(columnRisks(c.Columns, true)) == 0
 }
 
 // adopt makes two values equal if exactly one of them is unset, which leaves it to detection, and reports whether it did.
@@ -34,9 +38,9 @@ func (d *differ) withStated(before, after *Model) *Model {
 	if len(d.data) == 0 {
 		return before
 	}
-	later, pair := layersByID(after), pairer(before, after)
+	later, pair := model.LayersByID(after), pairer(before, after)
 	unaffected := map[string]bool{} // by data source: none of its layers serves other features
-	before = before.mapLayers(func(old *Layer) {
+	before = before.MapLayers(func(old *Layer) {
 		next := later[fold(old.ID)]
 		same := next != nil && sameFeatures(pair(old, next), d.data[fold(old.ID)])
 		if earlier, seen := unaffected[fold(old.DataSource)]; !seen || earlier {
@@ -47,13 +51,13 @@ func (d *differ) withStated(before, after *Model) *Model {
 		}
 	})
 	before.DataSources = slices.Clone(before.DataSources)
-	sources := byID(after.DataSources, sourceID)
+	sources := model.SourcesByID(after)
 	for i := range before.DataSources {
 		old := &before.DataSources[i]
 		if next := sources[fold(old.ID)]; next != nil && unaffected[fold(old.ID)] {
 			var fields fieldList
-			now := next.Options.all()
-			for j, option := range old.Options.all() {
+			now := fileOptionsOf(&next.Options)
+			for j, option := range fileOptionsOf(&old.Options) {
 				fields.stated(option.name, adopt(option.value, *now[j].value, ""))
 			}
 			d.stated[ruleKey{KindDataSource, fold(old.ID)}] = fields

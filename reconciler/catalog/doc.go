@@ -2,6 +2,9 @@
 // settings. Parse reports all problems at once, each with file, line and column. Diff compares two models and judges
 // the risk of the change. The package uses no clock, no files and no network.
 //
+// The model itself is declared in internal/model, and the description of changed data in internal/datachange. Other
+// modules reach both through the aliases in this package.
+//
 // # Precedence
 //
 // A data source of environments/<environment>/datasources.json overrides the one of the same id (case-insensitively) in

@@ -6,75 +6,10 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/honua-io/honua-gitops/internal/model"
+	"github.com/honua-io/honua-gitops/internal/model/modeltest"
 )
-
-// exposureModel builds a model from layers separated by semicolons. A layer is written as
-//
-//	id[@service] source[:table] [columns] [id=column] [where filter]
-//
-// and is private if it has a service. A source is a name that exposureSource knows, or a repository file as path=content, or a
-// pattern as pattern=path=content,path=content.
-func exposureModel(text string) *Model {
-	m := &Model{Environment: "production", Settings: DefaultSettings()}
-	for written := range strings.SplitSeq(text, ";") {
-		written, filter, _ := strings.Cut(written, " where ")
-		words := strings.Fields(written)
-		if len(words) == 0 {
-			continue
-		}
-		l := Layer{Filter: strings.TrimSpace(filter), Service: "city"}
-		id, service, private := strings.Cut(words[0], "@")
-		l.ID, l.Private = id, private
-		if private {
-			l.Service = service
-		}
-		l.DataSource, l.Table, _ = strings.Cut(words[1], ":")
-		for _, word := range words[2:] {
-			if column, isID := strings.CutPrefix(word, "id="); isID {
-				l.IDColumn = column
-				continue
-			}
-			for name := range strings.SplitSeq(word, ",") {
-				l.Properties = append(l.Properties, Property{Name: name, Type: "string"})
-			}
-		}
-		source := exposureSource(l.DataSource)
-		l.DataSource = source.ID
-		if _, known := m.DataSource(source.ID); !known {
-			m.DataSources = append(m.DataSources, source)
-		}
-		at := slices.IndexFunc(m.Services, func(s Service) bool { return s.ID == l.Service })
-		if at < 0 {
-			at = len(m.Services)
-			m.Services = append(m.Services, Service{ID: l.Service})
-		}
-		m.Services[at].Layers = append(m.Services[at].Layers, l)
-	}
-	return m
-}
-
-func exposureSource(text string) DataSource {
-	if connection, found := map[string]string{
-		"db": "Host=db;Database=gis;Password=${A}", "db2": "Database=gis; Timeout=5; host=db;Password=${B}", "other": "Host=other;Search Path=gis",
-	}[text]; found {
-		return DataSource{ID: text, Type: TypePostgreSQL, ConnectionString: connection}
-	}
-	if connection, found := map[string]string{
-		"gpkg": "town.gpkg", "gpkg2": "Data Source=./town.gpkg;Mode=ReadOnly", "absolute": "/srv/data/town.gpkg", "village": "village.gpkg",
-	}[text]; found {
-		return DataSource{ID: text, Type: TypeSQLite, ConnectionString: connection}
-	}
-	name, files, _ := strings.Cut(text, "=")
-	if !strings.Contains(name, "*") {
-		files = text
-	}
-	s := DataSource{ID: name, Type: TypeGeoJSON, Path: "/" + name, Data: DataFile{Path: name, SHA256: files}}
-	for file := range strings.SplitSeq(files, ",") {
-		path, content, _ := strings.Cut(file, "=")
-		s.Files = append(s.Files, DataFile{Path: path, SHA256: content})
-	}
-	return s
-}
 
 const (
 	extract = "homes h=1 name where status = 'open'"
@@ -160,21 +95,21 @@ func TestGains(t *testing.T) {
 		"readable in another":  {"x h=1 a; y h=1 income", "x h=1 a where income > 9; y h=1 income", ""},
 		"a test of a geometry": {"x h=1 a", "x h=1 a where S_INTERSECTS(geom, BBOX(1,2,3,4))", ""},
 	} {
-		if got := exposureCodes(Diff(exposureModel(test.before), exposureModel(test.after))); got != test.want {
+		if got := exposureCodes(Diff(modeltest.FromText(test.before), modeltest.FromText(test.after))); got != test.want {
 			t.Errorf("%s: %q, want %q", name, got, test.want)
 		}
 	}
 }
 
 func TestGainsOfAFirstDeployment(t *testing.T) {
-	plan := Diff(nil, exposureModel("x h=1 name; y g=2 a; z g=2;"+whole))
+	plan := Diff(nil, modeltest.FromText("x h=1 name; y g=2 a; z g=2;"+whole))
 	if got := exposureCodes(plan); got != "x publishes-private-data High" || plan.Risk != RiskHigh {
 		t.Errorf("%s: %s", plan.Risk, got)
 	}
 }
 
 func TestEmptyFilesAreNotTheSameData(t *testing.T) {
-	before, after := exposureModel("x g=2; p@staff h=empty"), exposureModel("x g=empty; p@staff h=empty")
+	before, after := modeltest.FromText("x g=2; p@staff h=empty"), modeltest.FromText("x g=empty; p@staff h=empty")
 	for _, stored := range [][]string{nil, before.Restrictions(), before.RestrictionsIn(DialectV5)} {
 		for count, want := range map[int]Risk{0: RiskLow, 1: RiskCritical} {
 			data := []LayerData{{Layer: &after.Services[0].Layers[0], Change: DataChange{After: &count}}}
@@ -186,7 +121,7 @@ func TestEmptyFilesAreNotTheSameData(t *testing.T) {
 }
 
 func TestKnownColumnsOfANewLayer(t *testing.T) {
-	before, after := exposureModel("y h=1 a,b"), exposureModel("y h=1 a,b; x h=1")
+	before, after := modeltest.FromText("y h=1 a,b"), modeltest.FromText("y h=1 a,b; x h=1")
 	for columns, want := range map[string]string{"a b": "", "a b phone": "x: shows the column phone, which layer y of the same data withholds"} {
 		plan := DiffWithData(before, after, []LayerData{{Layer: &after.Services[0].Layers[1], Columns: strings.Fields(columns)}})
 		if got := strings.Trim(fmt.Sprint(plan.Reasons), "[]"); got != want || !strings.HasSuffix(plan.Added[0].Detail, strings.ReplaceAll(columns, " ", ", ")) {
@@ -207,7 +142,7 @@ func TestPlansNameGainsAndLosses(t *testing.T) {
 		{"y db:u", "y db:u; x db:t", "publishes every column of the table", ""},
 		{"x h=1 a;" + whole, "x h=1 a,phone;" + whole, "the public gains the column phone, which the private layer all shows", "the public gains the column phone"},
 	} {
-		plan := Diff(exposureModel(test.before), exposureModel(test.after))
+		plan := Diff(modeltest.FromText(test.before), modeltest.FromText(test.after))
 		var text strings.Builder
 		if err := WriteText(&text, plan); err != nil {
 			t.Fatal(err)
@@ -277,12 +212,12 @@ func TestRollbacksKeepGainsPrivate(t *testing.T) {
 				if i < upgraded {
 					dialect = DialectV4
 				}
-				e.deploy(exposureModel(text), dialect)
+				e.deploy(modeltest.FromText(text), dialect)
 				if e.kept() != "" {
 					t.Errorf("%s: deploying %s keeps %s private", name, text, e.kept())
 				}
 			}
-			target := exposureModel(test.deployed[0])
+			target := modeltest.FromText(test.deployed[0])
 			if upgraded == 0 && name != "nothing private" { // the stored restrictions suffice for a node that lags
 				if kept := strings.Join(slices.Sorted(maps.Keys(target.KeptPrivate(e.stored))), " "); kept != test.kept {
 					t.Errorf("%s: the stored restrictions keep %q private", name, kept)
@@ -305,23 +240,23 @@ func TestRollbacksKeepGainsPrivate(t *testing.T) {
 
 func TestRestrictionsOutliveThePrivateLayer(t *testing.T) {
 	var e restrictedEnvironment
-	e.deploy(exposureModel(both), DialectV5)
+	e.deploy(modeltest.FromText(both), DialectV5)
 	size := len(e.stored)
 	for i := range 5 {
-		e.deploy(exposureModel(strings.ReplaceAll(both, "h=1", fmt.Sprint("h=", i+2))), DialectV5)
+		e.deploy(modeltest.FromText(strings.ReplaceAll(both, "h=1", fmt.Sprint("h=", i+2))), DialectV5)
 	}
 	if len(e.stored) != size {
 		t.Errorf("data updates leave %q", e.stored)
 	}
-	e.deploy(exposureModel("homes h=7 name where status = 'open'"), DialectV5)
-	if got := exposureCodes(Diff(e.active.Restricted(e.stored), exposureModel("homes h=7 name,phone where status = 'open'"))); got != "homes publishes-private-data Critical" {
+	e.deploy(modeltest.FromText("homes h=7 name where status = 'open'"), DialectV5)
+	if got := exposureCodes(Diff(e.active.Restricted(e.stored), modeltest.FromText("homes h=7 name,phone where status = 'open'"))); got != "homes publishes-private-data Critical" {
 		t.Errorf("%q with %q", got, e.stored)
 	}
 }
 
 func TestRestrictionsFailClosed(t *testing.T) {
-	m := exposureModel("x h=1")
-	damaged := keyGrant + "{ staff"
+	m := modeltest.FromText("x h=1")
+	damaged := model.KeyGrant + "{ staff"
 	if m.KeptPrivate([]string{damaged})["x"] == "" || !m.Lifts()(damaged) {
 		t.Error("a restriction that cannot be read must keep everything private until the next deployment")
 	}
@@ -330,22 +265,10 @@ func TestRestrictionsFailClosed(t *testing.T) {
 		public = append(public, fmt.Sprintf("%0100d f%[1]d=%[1]d", i))
 		private = append(private, fmt.Sprintf("p%d@staff f%[1]d=%[1]d", i))
 	}
-	target := exposureModel(strings.Join(public, ";"))
-	added := RollbackRestrictions(nil, exposureModel(strings.Join(private, ";")), target)
+	target := modeltest.FromText(strings.Join(public, ";"))
+	added := RollbackRestrictions(nil, modeltest.FromText(strings.Join(private, ";")), target)
 	if kept := target.KeptPrivate(added); len(kept) != len(public) || len(strings.Join(added, "")) > maxAddedRestrictions {
 		t.Errorf("%d restrictions keep %d layers private", len(added), len(kept))
-	}
-}
-
-// Restrictions are stored, and are part of digests.
-func TestFormOfRestrictions(t *testing.T) {
-	want := []string{
-		`grant {"source":{"location":"repository:h","contents":["1"]},"columns":["\t*","\tgeometry ","\tid"],"public":[` +
-			`{"source":{"location":"repository:h","contents":["1"]},"columns":["\tgeometry ","\tid","name"],"rows":["8a2f187bc0f78f8790ea015b"]}]} staff`,
-		"layer all staff",
-	}
-	if got := exposureModel(both).RestrictionsIn(DialectV5); !slices.Equal(got, want) {
-		t.Errorf("%q", got)
 	}
 }
 
@@ -366,7 +289,7 @@ func TestNarrowing(t *testing.T) {
 		{"x@staff h=1", "x@firms h=1", false, false},
 		{"x h=1", "x h=2", false, false},
 	} {
-		before, after := exposureModel(test.before), exposureModel(test.after)
+		before, after := modeltest.FromText(test.before), modeltest.FromText(test.after)
 		if only, narrowed := OnlyNarrows(before, after), Narrowed(before, after)["Layer x"]; only != test.only || narrowed != test.narrowed {
 			t.Errorf("%+v: %t, %t", test, only, narrowed)
 		}
@@ -387,31 +310,9 @@ func TestWithheld(t *testing.T) {
 		{"x t/*=t/a=1", "x t/*=t/a=1,t/b=2", "x t/*=t/c=3", ""},
 		{"x t/*=t/a=1", "x t/*=t/a=1,t/b=2; p@staff t/b=2", "x t/*=t/a=1; p@staff u=2", "x (features with every column, for the public)"},
 	} {
-		if got := strings.Join(Withheld(exposureModel(test.active), exposureModel(test.waiting), exposureModel(test.newest)), "; "); got != test.want {
+		if got := strings.Join(Withheld(modeltest.FromText(test.active), modeltest.FromText(test.waiting), modeltest.FromText(test.newest)), "; "); got != test.want {
 			t.Errorf("%+v: %q", test, got)
 		}
-	}
-}
-
-func TestExposureWarningsInOrder(t *testing.T) {
-	staging := exposureModel("a@city f=7; b@city g=2")
-	staging.Environment, staging.Settings.Ogc.Private = "staging", true
-	test := exposureModel("b@staff g=2; c i=3")
-	test.Environment = "test"
-	production := exposureModel("id k=5 name id=phone; a f=7; b g=2; c@staff i=3; p@staff j=4; q j=4;" + both)
-	var got []string
-	for _, p := range production.Exposures(staging, test) {
-		got = append(got, strings.Join(strings.Fields(p.Message)[1:4], " "))
-	}
-	if want := []string{"p is private,", "c is private,", "b is public,", "id does not"}; !slices.Equal(got, want) {
-		t.Errorf("%q", got)
-	}
-	if found := staging.Exposures(production); len(found) > 0 {
-		t.Errorf("a private staging warns: %v", found)
-	}
-	staging.Environment = "prod"
-	if found := staging.Exposures(test, production); len(found) != 2 {
-		t.Errorf("a private production warns: %v", found)
 	}
 }
 
@@ -435,7 +336,7 @@ func TestExposureGrowsLinearly(t *testing.T) {
 	} {
 		cost := func(n int) float64 {
 			was, is := build(n)
-			before, after := exposureModel(was), exposureModel(is)
+			before, after := modeltest.FromText(was), modeltest.FromText(is)
 			return testing.AllocsPerRun(1, func() {
 				stored := before.RestrictionsIn(DialectV5)
 				Diff(before.Restricted(stored), after)
@@ -454,7 +355,7 @@ func TestExposureGrowsLinearly(t *testing.T) {
 func TestFilterOfAStoredPlanIsRedacted(t *testing.T) {
 	const stored = "publishes the column name; only rows where status = 'open'"
 	isLayer := func(item Item) bool { return item.Kind == KindLayer }
-	added := Diff(nil, exposureModel(extract)).Added
+	added := Diff(nil, modeltest.FromText(extract)).Added
 	if got := added[slices.IndexFunc(added, isLayer)].Detail; got != stored {
 		t.Errorf("a new plan has %q, which nodes of 0.5.0 cannot redact; want %q", got, stored)
 	}

@@ -5,6 +5,8 @@ import (
 	"strings"
 
 	"github.com/honua-io/honua-gitops/internal/format"
+	"github.com/honua-io/honua-gitops/internal/model"
+	"github.com/honua-io/honua-gitops/internal/syntax/excerpt"
 )
 
 // Honua.Server keeps layers, services and data sources side by side in one metadata.json. This file reads what that
@@ -114,7 +116,7 @@ func (p *parser) storage(v value, l *Layer) {
 	if l.SRID == 0 && crs.doc != nil && !v.has("srid") {
 		l.SRID = crsCode(crs.text())
 		if l.SRID == 0 {
-			crs.fail(CodeUnknownValue, "%s is not a known CRS; write it like EPSG:3857", shorten(crs.text()))
+			crs.fail(CodeUnknownValue, "%s is not a known CRS; write it like EPSG:3857", excerpt.Quote(crs.text()))
 		}
 	}
 }
@@ -186,7 +188,7 @@ func (p *parser) query(v value, l *Layer) {
 		if p.problems.dialect < format.DialectPrivateLayers {
 			l.Filter = "" // the last one counts
 		}
-		l.filter(member)
+		readFilter(l, member)
 		if l.Filter != "" {
 			member.must("query.autoFilter")
 		}
@@ -221,7 +223,7 @@ func (p *parser) pageLimit(v value) {
 // applyPageLimit uses the limit if appsettings.json has none.
 func (p *parser) applyPageLimit() {
 	s := &p.model.Settings
-	if source, given := s.Sources["Ogc.MaxLimit"]; p.limit == 0 || (given && originOf(source) == FromEnvironment) {
+	if source, given := s.Sources["Ogc.MaxLimit"]; p.limit == 0 || (given && model.OriginOf(source) == FromEnvironment) {
 		return
 	}
 	p.limited.need("a limit of pages")

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 // Files that are made to be expensive need only time and memory in proportion to their size. Otherwise this test hangs
@@ -49,11 +51,11 @@ func TestParseHostileFiles(t *testing.T) {
 }
 
 func checkHostile(t *testing.T, content, sources string) {
-	model, problems := Parse("production", []File{
+	m, problems := Parse("production", []File{
 		{MetadataPath("production"), []byte(content)}, {DataSourcesPath("production"), []byte(sources)},
 	})
-	if len(problems) == 0 || len(problems) > 2*maxProblems+2 {
-		t.Errorf("model %v, %d problems", model != nil, len(problems))
+	if len(problems) == 0 || len(problems) > 2*model.MaxProblems+2 {
+		t.Errorf("model %v, %d problems", m != nil, len(problems))
 	}
 	for _, problem := range problems {
 		if len(problem.Error()) > 1000 {

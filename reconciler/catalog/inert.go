@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/honua-io/honua-gitops/internal/format"
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 // described returns the properties that are kept without a warning, by their folded names. They are comments for people or
@@ -112,7 +113,7 @@ func (p *parser) ignoreOthers(v value, read ...string) {
 	for written, member := range v.members() {
 		name := fold(string(written))
 		reportedElsewhere := v.parent.parent == nil && hidingAdvice(name, string(member.raw())) != "" // see checkCatalog
-		if spelled(name, read) == "" && !p.described[name] && !reportedElsewhere {
+		if model.Spelled(name, read) == "" && !p.described[name] && !reportedElsewhere {
 			p.noteEffectless(member, "the keys that are read here are "+strings.Join(read, ", "))
 		}
 	}

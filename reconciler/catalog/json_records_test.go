@@ -40,12 +40,16 @@ func TestJSONRecordsNeedTheirDialect(t *testing.T) {
 func TestListsOfAJSONFileShareItsRestrictionsAndShowAsAGain(t *testing.T) {
 	stops, _ := parseRecords(NewestDialect, "type: JSON, records: stops")
 	homes, _ := parseRecords(NewestDialect, "type: JSON, records: homes")
-	a, b := &stops.DataSources[0], &homes.DataSources[0]
-	if !slices.Equal(a.dataKeys(""), b.dataKeys("other")) {
-		t.Error("the lists of one file have other keys")
-	}
-	layer := &stops.Services[0].Layers[0]
-	if slices.Equal(layer.publishedColumns(a), layer.publishedColumns(b)) {
+	if slices.Equal(stops.Grants()[0].Columns, homes.Grants()[0].Columns) {
 		t.Error("another list publishes the same")
+	}
+	keysOf := func(m *Model, table string) (keys []string) {
+		for _, layerKeys := range m.MapLayers(func(l *Layer) { l.Table = table }).LayerKeys() {
+			keys = append(keys, layerKeys...)
+		}
+		return keys
+	}
+	if !slices.Equal(keysOf(stops, ""), keysOf(homes, "other")) {
+		t.Error("the lists of one file have other keys")
 	}
 }

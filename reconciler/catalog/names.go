@@ -4,6 +4,7 @@ import (
 	"strings"
 
 	"github.com/honua-io/honua-gitops/internal/format"
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 // names has the properties that a dialect knows, by the object to which they belong. Other properties are kept as they
@@ -51,7 +52,7 @@ func namesOf(dialect Dialect) names {
 		n.dataSource = append(n.dataSource, "x", "y", "wkt", "delimiter", "encoding", "fileColumn")
 	}
 	if dialect >= format.DialectChecks {
-		n.layer = append(n.layer, "checks", expectedChangesKey)
+		n.layer = append(n.layer, "checks", model.ExpectedChangesKey)
 	}
 	if dialect >= format.DialectCaptures {
 		n.dataSource = append(n.dataSource, "capture")
@@ -84,3 +85,6 @@ func (v value) named(name string, known []string) (string, int) {
 	}
 	return "", -1
 }
+
+// fold returns the key under which ids that differ only in case are the same.
+func fold(id string) string { return strings.ToLower(id) }

@@ -3,6 +3,8 @@ package catalog
 import (
 	"fmt"
 	"slices"
+
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 // OnlyNarrows reports whether some audience loses access to something between two models, and none gains any.
@@ -13,11 +15,11 @@ func OnlyNarrows(old, next *Model) bool {
 
 // Narrowed returns the subjects of a plan whose change only narrows exposure, as Kind.Qualify names them.
 func Narrowed(old, next *Model) map[string]bool {
-	before, after := orEmpty(old), orEmpty(next)
+	before, after := model.OrEmpty(old), model.OrEmpty(next)
 	narrowed := map[string]bool{}
 	add := func(kind Kind, id string) { narrowed[kind.Qualify(id)] = true }
 	if after.Settings.Ogc.Private {
-		add(KindSetting, accessSetting)
+		add(KindSetting, model.AccessSetting)
 	}
 	services := byID(after.Services, serviceID)
 	for i := range before.Services {
@@ -26,8 +28,8 @@ func Narrowed(old, next *Model) map[string]bool {
 			add(KindService, was.ID)
 		}
 	}
-	gains, later, pair := newExposureDiff(old, next, nil).gains, layersByID(after), pairer(before, after)
-	for was := range before.layers() {
+	gains, later, pair := newExposureDiff(old, next, nil).gains, model.LayersByID(after), pairer(before, after)
+	for was := range before.Layers() {
 		if is := later[fold(was.ID)]; is == nil || (gains[is.ID] == nil && pair(was, is).onlyHides()) {
 			add(KindLayer, was.ID)
 		}
@@ -58,7 +60,7 @@ func (p DataPair) onlyHides() bool {
 // Withheld lists the access that the waiting version would newly grant, but that the newest version does not.
 // The list has one entry per layer and contains no filter text. active may be nil.
 func Withheld(active, waiting, newest *Model) (list []string) {
-	for _, gain := range newExposureDiff(active, waiting, nil).change.GainsWithheldBy(newest.grants()) {
+	for _, gain := range newExposureDiff(active, waiting, nil).change.GainsWithheldBy(newest.Grants()) {
 		list = append(list, fmt.Sprintf("%s (%s, for %s)", gain.Layer, columnsText(gain.Gained), audienceText(gain.Grant)))
 	}
 	return list

@@ -7,12 +7,17 @@ import (
 	"strings"
 
 	"github.com/honua-io/honua-gitops/internal/format"
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
-// SharedConfigPath is the file whose data sources and settings every environment inherits.
-const SharedConfigPath = commonFolder + "shared-config.json"
+// File is one file of a bundle: a slash-separated path from the repository's root and its bytes.
+type File struct {
+	Path    string
+	Content []byte
+}
 
-const commonFolder = "environments/common/"
+// SharedConfigPath is the file whose data sources and settings every environment inherits.
+const SharedConfigPath = model.CommonFolder + "shared-config.json"
 
 // MetadataPath returns the file with an environment's services and layers.
 func MetadataPath(environment string) string { return "environments/" + environment + "/metadata.json" }

@@ -5,32 +5,12 @@ import (
 	"strings"
 
 	"github.com/honua-io/honua-gitops/internal/format"
+	"github.com/honua-io/honua-gitops/internal/model"
+	"github.com/honua-io/honua-gitops/internal/syntax/excerpt"
 	"github.com/honua-io/honua-gitops/internal/syntax/levenshtein"
 )
 
-// The values of the property access and of the setting Ogc.Access.
-const (
-	accessPublic  = "public"
-	accessPrivate = "private"
-)
-
-// accessSetting is the name of the setting that makes all layers of an environment private.
-const accessSetting = "Ogc.Access"
-
-func accessValues() []string { return []string{accessPublic, accessPrivate} }
-
-func accessText(private bool) string {
-	if private {
-		return accessPrivate
-	}
-	return accessPublic
-}
-
-// HasAccess reports whether a file sets Ogc.Access, to either value.
-func (s Settings) HasAccess() bool {
-	_, given := s.Sources[accessSetting]
-	return given
-}
+func accessValues() []string { return []string{model.AccessPublic, model.AccessPrivate} }
 
 // mustAccessDialect records that a dialect before format.DialectPrivateLayers would ignore this value, and so publish what it hides.
 func (v value) mustAccessDialect(what string) {
@@ -45,7 +25,7 @@ func (v value) mustAccessDialect(what string) {
 // isPrivate reads the value of access.
 func (p *parser) isPrivate(v value) bool {
 	v.mustAccessDialect("access")
-	return p.word(v, "access", accessValues()) != accessPublic
+	return p.word(v, "access", accessValues()) != model.AccessPublic
 }
 
 // serviceAccess reads the access of a service. If several files define the service, each of them can make it private.
@@ -55,8 +35,8 @@ func (p *parser) serviceAccess(service, access value) {
 	}
 }
 
-// filter reads a layer's filter, under either of its names.
-func (l *Layer) filter(v value) {
+// readFilter reads a layer's filter, under either of its names.
+func readFilter(l *Layer, v value) {
 	text := strings.TrimSpace(v.text())
 	switch {
 	case l.Filter == "":
@@ -91,7 +71,7 @@ func (p *parser) unknownSection(section value) {
 	if p.problems.dialect < format.DialectPrivateLayers {
 		return
 	}
-	if access := section.get("Access"); access.doc != nil && access.kind() == kindString && spelled(access.text(), accessValues()) != "" {
+	if access := section.get("Access"); access.doc != nil && access.kind() == kindString && model.Spelled(access.text(), accessValues()) != "" {
 		access.refuseIfHiding(nil)
 	}
 	path, at := strings.Split(fold(section.name()), ":"), section
@@ -113,7 +93,7 @@ func (v value) refuseHidingMembers(known ...string) {
 		return
 	}
 	for name, member := range v.members() {
-		if spelled(string(name), known) == "" {
+		if model.Spelled(string(name), known) == "" {
 			member.refuseIfHiding(known)
 		}
 	}
@@ -143,7 +123,7 @@ func (v value) refuseIfHiding(known []string) bool {
 	}
 	for _, meant := range known {
 		if hides(meant) && isMisspelling(name, fold(meant)) {
-			advice = "did you mean " + shorten(meant) + "?"
+			advice = "did you mean " + excerpt.Quote(meant) + "?"
 		}
 	}
 	if advice == "" {

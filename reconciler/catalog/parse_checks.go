@@ -8,6 +8,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/internal/format"
 	"github.com/honua-io/honua-gitops/internal/syntax/duration"
+	"github.com/honua-io/honua-gitops/internal/syntax/excerpt"
 )
 
 // maxChecks limits the checks of one layer, each of which reads all rows.
@@ -48,13 +49,13 @@ func (p *parser) supportsChecks(v value, source *DataSource) bool {
 		return true
 	case p.problems.dialect < format.DialectTableChecks:
 		v.fail(CodeUnsupported, "checks run only on files of the repository, and data source %s has no path; in a database, use constraints",
-			shorten(source.ID))
+			excerpt.Quote(source.ID))
 	case source.IsDatabase():
 		v.needDialect(format.DialectTableChecks, "checks of a database layer")
 		return true
 	default:
 		v.fail(CodeUnsupported, "checks run only on files of the repository and on databases, and data source %s is neither; "+
-			"commit the file, and name it in path", shorten(source.ID))
+			"commit the file, and name it in path", excerpt.Quote(source.ID))
 	}
 	return false
 }
@@ -120,7 +121,7 @@ func uniqueColumns(v value) (columns []string) {
 	for element := range v.elements() {
 		name := element.text()
 		if element.kind() == kindString && slices.Contains(columns, name) {
-			element.fail(CodeDuplicateID, "the column %s is listed twice", shorten(name))
+			element.fail(CodeDuplicateID, "the column %s is listed twice", excerpt.Quote(name))
 		}
 		columns = append(columns, name)
 		if len(columns) > maxChecks {

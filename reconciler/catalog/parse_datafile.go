@@ -7,38 +7,15 @@ import (
 	"strings"
 
 	"github.com/honua-io/honua-gitops/internal/format"
+	"github.com/honua-io/honua-gitops/internal/model"
 )
-
-// DataFile is a file of the repository with the features of layers. A bundle has only its path, size and hash.
-type DataFile struct {
-	Path   string // from the root of the repository
-	SHA256 string // lower-case hex
-	Size   int64
-}
 
 // dataFolder is the name of the folders for data: one in the folder of each environment, and one in common.
 const dataFolder = "data/"
 
 // InDataFolder reports whether a file of the repository is in a folder for data that an environment can use.
 func InDataFolder(environment, name string) bool {
-	return strings.HasPrefix(name, "environments/"+environment+"/"+dataFolder) || strings.HasPrefix(name, commonFolder+dataFolder)
-}
-
-// DataFiles returns the data files that data sources name, each once, sorted by path.
-func (m *Model) DataFiles() []DataFile {
-	named := make([]DataFile, 0, len(m.DataSources))
-	for i := range m.DataSources {
-		source := &m.DataSources[i]
-		if len(source.Files) == 0 && source.Data.Path != "" { // a model that was not parsed
-			named = append(named, source.Data)
-		}
-		named = append(named, source.Files...)
-	}
-	if len(named) == 0 {
-		return nil
-	}
-	slices.SortFunc(named, func(a, b DataFile) int { return strings.Compare(a.Path, b.Path) })
-	return slices.CompactFunc(named, func(a, b DataFile) bool { return a.Path == b.Path })
+	return strings.HasPrefix(name, "environments/"+environment+"/"+dataFolder) || strings.HasPrefix(name, model.CommonFolder+dataFolder)
 }
 
 // other records a file that is not read here.
@@ -115,13 +92,13 @@ func (p *parser) dataPathProblem(name, sourceType string) string {
 	case p.problems.dialect >= format.DialectPatterns:
 		return p.forbiddenPathProblem(name)
 	case path.IsAbs(name) || !filepath.IsLocal(name) || !strings.HasPrefix(path.Clean(name), dataFolder):
-		return "must be a path like data/cities.geojson: a file in the folder data of the environment, or in " + commonFolder + dataFolder
+		return "must be a path like data/cities.geojson: a file in the folder data of the environment, or in " + model.CommonFolder + dataFolder
 	}
 	return ""
 }
 
 // withoutDataFolders returns the model without the files in folders for data that it only has by their hashes.
-func (m *Model) withoutDataFolders() *Model {
+func withoutDataFolders(m *Model) *Model {
 	reduced := *m
 	reduced.Files = slices.DeleteFunc(slices.Clone(m.Files), func(f FileDigest) bool { return InDataFolder(m.Environment, f.Path) })
 	return &reduced

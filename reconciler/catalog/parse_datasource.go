@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/honua-io/honua-gitops/internal/format"
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 // readDataSources reads the environment's data sources, then the shared ones that it does not override.
@@ -140,7 +141,7 @@ func (p *parser) sourceType(v value) string {
 	if !v.lenient() {
 		return p.word(v, "data-source type", slices.DeleteFunc(known, func(name string) bool { return name == TypeSQLite }))
 	}
-	if v.kind() == kindString && spelled(v.text(), known) == "" {
+	if v.kind() == kindString && model.Spelled(v.text(), known) == "" {
 		if name, supported := provider(v.text()); supported {
 			v.need("a provider as Honua.Server names it")
 			return name
@@ -184,20 +185,6 @@ func connectionProblem(sourceType, connection string) string {
 func IsAbsolute(name string) bool {
 	onDrive := len(name) > 2 && isLetter(name[0]) && name[1] == ':' && (name[2] == '/' || name[2] == '\\')
 	return path.IsAbs(name) || onDrive
-}
-
-// FilePath returns the path, relative to the data directory, that the connection string of a GeoJSON, GeoPackage or
-// SQLite source names, cleaned: the whole string, or the value of "File=…", "Data Source=…" or "Filename=…" up to a
-// semicolon. Of SQLite it may be absolute.
-func FilePath(connection string) string {
-	for part := range strings.SplitSeq(connection, ";") {
-		key, value, found := strings.Cut(part, "=")
-		if found && spelled(strings.TrimSpace(key), []string{"File", "Data Source", "DataSource", "Filename"}) != "" {
-			connection = strings.Trim(strings.TrimSpace(value), `"'`)
-			break
-		}
-	}
-	return path.Clean(strings.TrimSpace(connection))
 }
 
 // pathProblem says why a path leads out of the data directory. A path with placeholders is checked on the node, where

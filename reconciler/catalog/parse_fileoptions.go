@@ -8,17 +8,8 @@ import (
 	"github.com/honua-io/honua-gitops/internal/fileformat"
 	"github.com/honua-io/honua-gitops/internal/format"
 	"github.com/honua-io/honua-gitops/internal/syntax/charset"
+	"github.com/honua-io/honua-gitops/internal/syntax/excerpt"
 )
-
-// FileOptions say how the files of a data source are read. What is empty is detected.
-type FileOptions struct {
-	X, Y       string // CSV and JSON: the columns with longitude and latitude, or with easting and northing
-	WKT        string // CSV and JSON: the column with geometries as well-known text
-	Delimiter  string // CSV: one character of ASCII
-	Encoding   string // CSV and Shapefile: a name such as windows-1252
-	FileColumn string // a further column, with the path of the file that each feature comes from
-	Records    string `json:",omitempty"` // JSON: the path of the records, such as data.stops
-}
 
 // fileOption is one of the FileOptions: its name in files, and its value.
 type fileOption struct {
@@ -26,7 +17,7 @@ type fileOption struct {
 	value *string
 }
 
-func (o *FileOptions) all() []fileOption {
+func fileOptionsOf(o *FileOptions) []fileOption {
 	return []fileOption{
 		{"x", &o.X},
 		{"y", &o.Y},
@@ -53,7 +44,7 @@ func (p *parser) fileOptions(v value, s *DataSource) {
 	if knowsOptions {
 		v.needDialect(since, "a "+cmp.Or(fileFormat.Noun, s.Type)+" in the repository")
 	}
-	for _, option := range s.Options.all() {
+	for _, option := range fileOptionsOf(&s.Options) {
 		member := v.get(option.name)
 		switch {
 		case member.doc == nil:
@@ -96,11 +87,11 @@ func (p *parser) fileOption(name string, v value) string {
 			return character
 		}
 		if len(text) != 1 || isLetter(text[0]) || isDigit(text[0]) || strings.ContainsAny(text, "\"\r\n\x00") {
-			v.fail(CodeInvalid, `%s cannot separate columns; write one character, such as ";", or tab`, shorten(text))
+			v.fail(CodeInvalid, `%s cannot separate columns; write one character, such as ";", or tab`, excerpt.Quote(text))
 		}
 	case "encoding":
 		if _, known := charset.Lookup(text); !known {
-			v.fail(CodeUnknownValue, "unknown encoding %s; write it like utf-8, windows-1252, iso-8859-2 or shift_jis", shorten(text))
+			v.fail(CodeUnknownValue, "unknown encoding %s; write it like utf-8, windows-1252, iso-8859-2 or shift_jis", excerpt.Quote(text))
 		}
 	default:
 		return p.column(v)

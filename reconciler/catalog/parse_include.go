@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/honua-io/honua-gitops/internal/format"
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/internal/syntax/glob"
 )
 
@@ -23,7 +24,7 @@ func (p *parser) includePatterns() (patterns []string) {
 		switch {
 		case v.kind() != kindString:
 		case !isRelative(name) || strings.HasPrefix(name, dataFolder):
-			v.fail(CodeInvalid, "must be a path like layers/*.yaml, in the folder of the environment or in %s, and outside their folders data", commonFolder)
+			v.fail(CodeInvalid, "must be a path like layers/*.yaml, in the folder of the environment or in %s, and outside their folders data", model.CommonFolder)
 		case p.admitPattern(v, name):
 			places := p.candidatePaths(name)
 			if !glob.IsPattern(name) && p.files[places[0]].Path == "" && p.files[places[1]].Path == "" {
@@ -56,7 +57,7 @@ func (p *parser) openIncludes() (patterns []string) {
 		switch {
 		case !ok:
 			p.complete = false
-		case strings.HasPrefix(name, commonFolder):
+		case strings.HasPrefix(name, model.CommonFolder):
 			p.commonIncludes = append(p.commonIncludes, doc.root())
 		default:
 			p.ownIncludes = append(p.ownIncludes, doc.root())
@@ -114,7 +115,7 @@ func (p *parser) readInclude(root value) {
 				p.service(element)
 			}
 		case name != "": // data sources were read before
-		case spelled(v.name(), p.known.metadata) != "":
+		case model.Spelled(v.name(), p.known.metadata) != "":
 			v.fail(CodeUnsupported, "is read in metadata.json only; an included file has services and datasources")
 		default:
 			p.extra(v, known)
@@ -150,9 +151,9 @@ func idOf(v value) string {
 	return ""
 }
 
-// merge adds a later definition of the service. What was said first holds.
-func (s *Service) merge(later Service) {
-	s.Title, s.Description, s.Terms = cmp.Or(s.Title, later.Title), cmp.Or(s.Description, later.Description), s.Terms.or(later.Terms)
+// mergeService adds a later definition of the service. What was said first holds.
+func mergeService(s *Service, later Service) {
+	s.Title, s.Description, s.Terms = cmp.Or(s.Title, later.Title), cmp.Or(s.Description, later.Description), inheritTerms(s.Terms, later.Terms)
 	s.Info = s.Info.Or(later.Info)
 	if later.Extra != nil {
 		maps.Copy(later.Extra, s.Extra)
@@ -162,7 +163,7 @@ func (s *Service) merge(later Service) {
 		s.Layers = slices.Grow(s.Layers, len(s.Layers))
 	}
 	for _, layer := range later.Layers {
-		layer.Service, layer.Terms = s.ID, layer.Terms.or(later.Terms) // a licence stays with the layers for which it was written
+		layer.Service, layer.Terms = s.ID, inheritTerms(layer.Terms, later.Terms) // a licence stays with the layers for which it was written
 		s.Layers = append(s.Layers, layer)
 	}
 }

@@ -11,15 +11,12 @@ import (
 	"strings"
 
 	"github.com/honua-io/honua-gitops/internal/format"
+	"github.com/honua-io/honua-gitops/internal/model"
 )
-
-// CodeIneffective marks a key that is meant to hide something, and does not. It is a warning, and an error in the commit
-// that introduces it; see IntroducedErrors.
-const CodeIneffective = "ineffective"
 
 // IntroducedErrors returns the keys without their intended effect that next has and old lacks, as errors. old may be nil.
 func IntroducedErrors(old, next *Model) []Problem {
-	introduced := NewProblems(orEmpty(next).Ineffective, orEmpty(old).Ineffective)
+	introduced := NewProblems(model.OrEmpty(next).Ineffective, model.OrEmpty(old).Ineffective)
 	for i := range introduced {
 		introduced[i].Severity = Error
 	}
@@ -60,7 +57,7 @@ func saysPrivate(object value) value {
 }
 
 func isPrivateWord(v value) bool {
-	return v.doc != nil && v.kind() == kindString && strings.EqualFold(v.text(), accessPrivate)
+	return v.doc != nil && v.kind() == kindString && strings.EqualFold(v.text(), model.AccessPrivate)
 }
 
 // writtenFilter returns the filter of a layer under either of its names, or the zero value.
@@ -84,7 +81,7 @@ func (p *parser) checkHidingKeys() {
 	if !p.clean() || p.metadata.doc == nil {
 		return
 	}
-	layers := layersByID(p.model)
+	layers := model.LayersByID(p.model)
 	served := make(map[string]value, len(layers))
 	roots := slices.Concat([]value{p.metadata}, p.ownIncludes, p.commonIncludes)
 	for _, d := range definitions(roots...) {
@@ -109,7 +106,7 @@ func (p *parser) checkEmptyList(layer *Layer, v value) {
 		return
 	}
 	for name, member := range v.members() {
-		if spelled(string(name), []string{"properties", "fields"}) != "" {
+		if model.Spelled(string(name), []string{"properties", "fields"}) != "" {
 			p.ineffective(member, "an empty list publishes every column of layer %s; list at least one column, or remove the key to publish all", layer.ID)
 		}
 	}
@@ -139,7 +136,7 @@ func (p *parser) noteAccessFiles(roots []value, served map[string]value) {
 			}
 		}
 	}
-	for layer := range p.model.layers() {
+	for layer := range p.model.Layers() {
 		layer.AccessFile = services[fold(layer.Service)]
 		if saysPrivate(served[fold(layer.ID)]).doc != nil {
 			layer.AccessFile = layer.Pos.File
@@ -153,7 +150,7 @@ func (p *parser) checkCatalog() {
 		return
 	}
 	for name, member := range about.members() {
-		hidesNothing := member.kind() == kindNull || (member.kind() == kindString && strings.EqualFold(member.text(), accessPublic))
+		hidesNothing := member.kind() == kindNull || (member.kind() == kindString && strings.EqualFold(member.text(), model.AccessPublic))
 		if advice := hidingAdvice(fold(string(name)), string(member.raw())); advice != "" && !hidesNothing {
 			p.ineffective(member, "catalog.%s hides nothing; %s", name, advice)
 		}
@@ -183,7 +180,7 @@ func (p *parser) checkUnreadFiles(layers map[string]*Layer, served map[string]va
 
 func mentionsHiding(content []byte) bool {
 	lower := bytes.ToLower(content)
-	return bytes.Contains(lower, []byte(accessPrivate)) || bytes.Contains(lower, []byte("filter"))
+	return bytes.Contains(lower, []byte(model.AccessPrivate)) || bytes.Contains(lower, []byte("filter"))
 }
 
 func (p *parser) checkUnreadSettings(root value) {

@@ -3,6 +3,8 @@ package catalog
 import (
 	"strings"
 	"testing"
+
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 // hidingFiles has a common layer homes, which the environment overrides unless own is "-".
@@ -17,9 +19,9 @@ func (h hidingFiles) model(t *testing.T) *Model {
 	}
 	files := []File{
 		{Path: MetadataPath("e"), Content: []byte(`{"include":["layers/*.json"],"services":[{"id":"own","layers":[` + own + `]}],` + h.top + `}`)},
-		{Path: commonFolder + "layers/homes.json", Content: []byte(`{"datasources":[{"id":"d","type":"GeoJSON","path":"data/a.json"}],
+		{Path: model.CommonFolder + "layers/homes.json", Content: []byte(`{"datasources":[{"id":"d","type":"GeoJSON","path":"data/a.json"}],
 			"services":[{"id":"city","layers":[` + layer(h.common) + `],` + h.commonService + `}]}`)},
-		{Path: commonFolder + "data/a.json", Content: []byte(`{"Ogc":{"Access":"private"}}`)},
+		{Path: model.CommonFolder + "data/a.json", Content: []byte(`{"Ogc":{"Access":"private"}}`)},
 	}
 	if h.otherPath != "" {
 		files = append(files, File{Path: "environments/" + h.otherPath, Content: []byte(h.other)})

@@ -11,6 +11,8 @@ import (
 
 	"github.com/honua-io/honua-gitops/internal/datasetinfo"
 	"github.com/honua-io/honua-gitops/internal/format"
+	"github.com/honua-io/honua-gitops/internal/model"
+	"github.com/honua-io/honua-gitops/internal/syntax/excerpt"
 )
 
 // The keys in this file are not in the lists of names.go. Earlier dialects keep them with any value, even null, and a
@@ -26,7 +28,7 @@ func (p *parser) describesDatasets() bool { return p.problems.dialect >= format.
 
 // readsKey reports whether a member is one of some keys that describe a dataset, and the dialect reads them.
 func (p *parser) readsKey(member value, keys ...string) bool {
-	return p.describesDatasets() && spelled(member.name(), keys) != ""
+	return p.describesDatasets() && model.Spelled(member.name(), keys) != ""
 }
 
 // info reads contact, links and translations of an object.
@@ -139,7 +141,7 @@ func (p *parser) contact(v value) *datasetinfo.Contact {
 		Email: optionalText(v.get("email")), Phone: optionalText(v.get("phone")), URL: optionalText(v.get("url")),
 	}
 	if c.Email != "" && !isEmailAddress(c.Email) {
-		v.get("email").warn(CodeNoEffect, "is left out: %s is not an email address", shorten(c.Email))
+		v.get("email").warn(CodeNoEffect, "is left out: %s is not an email address", excerpt.Quote(c.Email))
 		c.Email = ""
 	}
 	if c.URL != "" && !isWebAddress(c.URL) {
@@ -197,7 +199,7 @@ func (p *parser) link(v value) (link datasetinfo.Link, ok bool) {
 		v.get("rel").warn(CodeNoEffect, "the link is left out: write one link for each relation")
 		return link, false
 	case isServerRelation(link.Rel):
-		v.get("rel").warn(CodeNoEffect, "the link is left out: the server writes the relation %s itself; use related", shorten(link.Rel))
+		v.get("rel").warn(CodeNoEffect, "the link is left out: the server writes the relation %s itself; use related", excerpt.Quote(link.Rel))
 		return link, false
 	}
 	if written := optionalText(v.get("hreflang")); written != "" {
@@ -247,7 +249,7 @@ func additionalCRS(v value, srid int) (codes []int) {
 		code := crsCode(written)
 		switch {
 		case code == 0:
-			element.warn(CodeNoEffect, "is left out: %s is not a known CRS; write it like 4258 or EPSG:4258", shorten(written))
+			element.warn(CodeNoEffect, "is left out: %s is not a known CRS; write it like 4258 or EPSG:4258", excerpt.Quote(written))
 		case len(codes) == maxAdditionalCRS:
 			element.warn(CodeNoEffect, "this CRS and all later ones are left out: a layer is limited to %d", maxAdditionalCRS)
 			return codes

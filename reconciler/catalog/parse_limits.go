@@ -6,6 +6,8 @@ import (
 
 	"github.com/honua-io/honua-gitops/internal/changelimit"
 	"github.com/honua-io/honua-gitops/internal/format"
+	"github.com/honua-io/honua-gitops/internal/model"
+	"github.com/honua-io/honua-gitops/internal/syntax/excerpt"
 )
 
 const changeLimitsKey = "changeLimits"
@@ -48,7 +50,7 @@ func (p *parser) changeLimits(v value, l *Layer) {
 	}
 	if source.Capture == nil && source.Path == "" { // no error, because environments often share the file of a layer
 		v.warn(CodeNoEffect, "has no effect, because data source %s is served live; limits apply to captured tables and to files of the repository",
-			shorten(source.ID))
+			excerpt.Quote(source.ID))
 		return
 	}
 	p.problems.must = true // an earlier dialect would publish what the limits hold back
@@ -62,7 +64,7 @@ func changeLimit(v value) changelimit.Limit {
 	}
 	limit, ok := changelimit.Parse(text)
 	if !ok {
-		v.fail(CodeInvalid, `must be a percentage such as "30%%", a number of features such as 12, or "any", not %s`, shorten(text))
+		v.fail(CodeInvalid, `must be a percentage such as "30%%", a number of features such as 12, or "any", not %s`, excerpt.Quote(text))
 	}
 	return limit
 }
@@ -71,7 +73,7 @@ func changeLimit(v value) changelimit.Limit {
 // the data do.
 func columnLimits(v value, l *Layer, source *DataSource) map[string]changelimit.Limit {
 	knowsID := l.IDColumn != "" || !source.IsDatabase()
-	known := append(propertyNames(l.Properties), cmp.Or(l.IDColumn, changelimit.DefaultIDName))
+	known := append(model.PropertyNames(l.Properties), cmp.Or(l.IDColumn, changelimit.DefaultIDName))
 	limits := map[string]changelimit.Limit{}
 	for written, member := range v.members() {
 		name := string(written)
@@ -80,15 +82,11 @@ func columnLimits(v value, l *Layer, source *DataSource) map[string]changelimit.
 			v.fail(CodeOutOfRange, "is limited to %d columns; set changed for the others", maxLimitedColumns)
 			return nil
 		case len(l.Properties) > 0 && knowsID && !slices.Contains(known, name):
-			member.failAt(v.doc.nodes[member.key()].start, CodeDangling, "%s", unknownLimitColumn(name, known))
+			member.failAt(v.doc.nodes[member.key()].start, CodeDangling, "%s", model.UnknownLimitColumn(name, known))
 		}
 		limits[name] = changeLimit(member)
 	}
 	return limits
-}
-
-func unknownLimitColumn(name string, known []string) string {
-	return "the layer publishes no column " + shorten(name) + Suggest(name, known)
 }
 
 func changeLimitsSchema() Schema {

@@ -5,6 +5,8 @@ import (
 	"strings"
 
 	"github.com/honua-io/honua-gitops/internal/format"
+	"github.com/honua-io/honua-gitops/internal/model"
+	"github.com/honua-io/honua-gitops/internal/syntax/excerpt"
 )
 
 // openMetadata reads metadata.json as a document: from format.DialectLenient on it may also hold data sources and server settings,
@@ -136,7 +138,7 @@ func (p *parser) service(v value) {
 	switch {
 	case !p.clean():
 	case earlier != nil:
-		p.model.Services[parts.index].merge(s)
+		mergeService(&p.model.Services[parts.index], s)
 	default:
 		p.model.Services = append(p.model.Services, s)
 	}
@@ -176,7 +178,7 @@ func (p *parser) topLayer(v value) {
 		if known := p.parts[fold(id.text())]; known != nil {
 			of = known
 		} else {
-			id.fail(CodeDangling, "there is no service %s%s", shorten(id.text()), Suggest(id.text(), p.serviceIDs()))
+			id.fail(CodeDangling, "there is no service %s%s", excerpt.Quote(id.text()), Suggest(id.text(), p.serviceIDs()))
 		}
 	}
 	layer, hidden := p.layer(v, of)
@@ -248,7 +250,7 @@ func (p *parser) id(v value) string {
 	id := v.text()
 	if !ValidID(id) {
 		v.fail(CodeInvalid, "%s is not a valid id: up to %d letters, digits, '.', '_', '-', beginning with a letter, a digit or '_'",
-			shorten(id), maxID)
+			excerpt.Quote(id), model.MaxIDBytes)
 		return ""
 	}
 	return id

@@ -12,6 +12,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/internal/fileformat"
 	"github.com/honua-io/honua-gitops/internal/format"
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/internal/syntax/glob"
 )
 
@@ -98,10 +99,10 @@ func (p *parser) forbiddenPathProblem(name string) string {
 	rest = path.Clean(rest)
 	switch {
 	case !isRelative(rest):
-		return "must be a path like data/cities.geojson, in the folder of the environment or in " + commonFolder +
+		return "must be a path like data/cities.geojson, in the folder of the environment or in " + model.CommonFolder +
 			", or like /maps/cities.geojson, from the root of the configuration; it cannot leave these"
 	case rooted && p.isForeign(rest) && !glob.IsPattern(strings.Split(rest, "/")[1]):
-		return "is in the folder of another environment; move the file to " + commonFolder + dataFolder + ", or out of environments/"
+		return "is in the folder of another environment; move the file to " + model.CommonFolder + dataFolder + ", or out of environments/"
 	}
 	return ""
 }
@@ -120,7 +121,7 @@ func (p *parser) isForeign(name string) bool {
 
 // shortName returns a path without the environment's folder or the common one.
 func (p *parser) shortName(name string) string {
-	if short, common := strings.CutPrefix(name, commonFolder); common {
+	if short, common := strings.CutPrefix(name, model.CommonFolder); common {
 		return short
 	}
 	return strings.TrimPrefix(name, p.ownFolder())
@@ -131,7 +132,7 @@ func (p *parser) candidatePaths(name string) []string {
 	if rest, rooted := strings.CutPrefix(name, "/"); rooted {
 		return []string{rest}
 	}
-	return []string{p.ownFolder() + name, commonFolder + name}
+	return []string{p.ownFolder() + name, model.CommonFolder + name}
 }
 
 // admitPattern counts the paths with wildcards, because each is compared with all files.

@@ -8,6 +8,7 @@ import (
 	"unicode"
 
 	"github.com/honua-io/honua-gitops/internal/format"
+	"github.com/honua-io/honua-gitops/internal/syntax/excerpt"
 )
 
 // columnRules say how a list of properties is read.
@@ -30,7 +31,7 @@ func (p *parser) properties(v value, rules columnRules) []Property {
 	for element := range v.elements() {
 		property := p.property(element, rules)
 		if i, twice := first[fold(property.Name)]; twice && property.Name != "" {
-			element.fail(CodeDuplicateID, "the property %s is already listed as %s[%d]", shorten(property.Name), v.path(), i)
+			element.fail(CodeDuplicateID, "the property %s is already listed as %s[%d]", excerpt.Quote(property.Name), v.path(), i)
 		} else {
 			first[fold(property.Name)] = int(element.index)
 		}
@@ -74,7 +75,7 @@ func (p *parser) property(v value, rules columnRules) Property {
 		case p.describesDatasets() && member.name() == "alias":
 			property.Extra = keepLabel(member, property.Extra, kindString)
 		case p.readsKey(member, "description"):
-			property.describe(member)
+			describeProperty(&property, member)
 		default:
 			property.Extra = p.keep(member, property.Extra, p.known.property)
 		}
@@ -92,8 +93,8 @@ func (p *parser) property(v value, rules columnRules) Property {
 	return property
 }
 
-// describe reads the description of a column. A value without effect is kept as in earlier dialects.
-func (p *Property) describe(v value) {
+// describeProperty reads the description of a column. A value without effect is kept as in earlier dialects.
+func describeProperty(p *Property, v value) {
 	if v.kind() != kindNull {
 		p.Description = optionalText(v)
 	}
@@ -124,7 +125,7 @@ func (p *parser) propertyType(v value, field bool) string {
 	}
 	if known == "" {
 		types := PropertyTypes()
-		v.fail(CodeUnknownValue, "unknown property type %s (known: %s)%s", shorten(text), strings.Join(types, ", "), Suggest(text, types))
+		v.fail(CodeUnknownValue, "unknown property type %s (known: %s)%s", excerpt.Quote(text), strings.Join(types, ", "), Suggest(text, types))
 	}
 	return known
 }
@@ -135,7 +136,7 @@ func (p *parser) freeName(v value) string {
 	}
 	name := v.text()
 	if name == "" || len(name) > 256 || strings.ContainsFunc(name, unicode.IsControl) {
-		v.fail(CodeInvalid, "%s is not the name of a property: up to 256 bytes without control characters", shorten(name))
+		v.fail(CodeInvalid, "%s is not the name of a property: up to 256 bytes without control characters", excerpt.Quote(name))
 	}
 	return p.intern(name)
 }

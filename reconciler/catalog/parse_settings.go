@@ -6,6 +6,9 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/honua-io/honua-gitops/internal/model"
+	"github.com/honua-io/honua-gitops/internal/syntax/excerpt"
 )
 
 const (
@@ -51,7 +54,7 @@ func (p *parser) settings(v value) {
 func serverSection(name string) string {
 	first, _, _ := strings.Cut(name, ":")
 	first, _, _ = strings.Cut(first, "__")
-	return spelled(first, []string{"GitOps", "Cluster", "Api"})
+	return model.Spelled(first, []string{"GitOps", "Cluster", "Api"})
 }
 
 // noteSource records the place of a setting, and that of the weaker value which it replaces.
@@ -140,7 +143,7 @@ func (p *parser) checkLimits() {
 		return
 	}
 	position, given := s.Sources["Ogc.DefaultLimit"]
-	if weaker := originOf(position) == FromShared && originOf(s.Sources["Ogc.MaxLimit"]) == FromEnvironment; given && !weaker {
+	if weaker := model.OriginOf(position) == FromShared && model.OriginOf(s.Sources["Ogc.MaxLimit"]) == FromEnvironment; given && !weaker {
 		p.problems.add(Problem{
 			Position: position, Field: "Ogc.DefaultLimit", Code: CodeOutOfRange, Message: "must not exceed Ogc.MaxLimit",
 		})
@@ -156,7 +159,7 @@ func (p *parser) checkCors() {
 			Message: "needs Cors.AllowedOrigins",
 		})
 	}
-	if s.Cors.AllowCredentials && spelled("*", s.Cors.AllowedOrigins) != "" {
+	if s.Cors.AllowCredentials && model.Spelled("*", s.Cors.AllowedOrigins) != "" {
 		p.problems.add(Problem{
 			Position: s.Sources["Cors.AllowCredentials"], Field: "Cors.AllowCredentials", Code: CodeInvalid,
 			Message: `must not be true together with the origin "*"`,
@@ -185,7 +188,7 @@ func texts(v value, valid func(string) bool, what string) []string {
 	for element := range v.elements() {
 		text := element.text()
 		if element.kind() == kindString && !valid(text) {
-			element.fail(CodeInvalid, "%s is not %s", shorten(text), what)
+			element.fail(CodeInvalid, "%s is not %s", excerpt.Quote(text), what)
 		}
 		list = append(list, text)
 	}

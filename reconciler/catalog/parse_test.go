@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"github.com/google/go-cmp/cmp"
+
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 func TestParseMeaning(t *testing.T) {
@@ -22,24 +24,25 @@ func TestParseMeaning(t *testing.T) {
 	})
 	want := []Service{{
 		ID: "s", Title: "Tä", Extra: map[string]json.RawMessage{"theme": json.RawMessage(`{"a":1}`)},
-		Pos: Position{MetadataPath("production"), 1, 15},
+		Pos: Position{File: MetadataPath("production"), Line: 1, Column: 15},
 		Layers: []Layer{{
 			ID: "cities", Title: "Cities", DataSource: "pg", Table: "public.cities", GeometryColumn: "geom", GeometryType: "Point",
 			SRID: 4326, Properties: []Property{{Name: "name", Type: "string"}}, IDColumn: "gid", BBox: []float64{-1, -2, 3, 4.5},
-			Service: "s", Pos: Position{MetadataPath("production"), 2, 1},
+			Service: "s", Pos: Position{File: MetadataPath("production"), Line: 2, Column: 1},
 		}},
 	}}
 	if diff := cmp.Diff(want, model.Services); diff != "" {
 		t.Errorf("services (-want +got):\n%s", diff)
 	}
 	sources := []DataSource{
-		{ID: "pg", Type: TypePostgreSQL, ConnectionString: "${DB}", Pos: Position{DataSourcesPath("production"), 1, 18}, Overrides: Position{SharedConfigPath, 1, 18}},
-		{ID: "files", Type: TypeGeoJSON, ConnectionString: "cities.geojson", Shared: true, Pos: Position{SharedConfigPath, 2, 1}},
+		{ID: "pg", Type: TypePostgreSQL, ConnectionString: "${DB}", Pos: Position{File: DataSourcesPath("production"), Line: 1, Column: 18},
+			Overrides: Position{File: SharedConfigPath, Line: 1, Column: 18}},
+		{ID: "files", Type: TypeGeoJSON, ConnectionString: "cities.geojson", Shared: true, Pos: Position{File: SharedConfigPath, Line: 2, Column: 1}},
 	}
 	if diff := cmp.Diff(sources, model.DataSources); diff != "" {
 		t.Errorf("data sources (-want +got):\n%s", diff)
 	}
-	digest := []FileDigest{{"environments/production/README.md", "2cf24dba5fb0a30e26e83b2ac5b9e29e1b161e5c1fa7425e73043362938b9824"}}
+	digest := []FileDigest{{Path: "environments/production/README.md", SHA256: "2cf24dba5fb0a30e26e83b2ac5b9e29e1b161e5c1fa7425e73043362938b9824"}}
 	if diff := cmp.Diff(digest, model.Files); diff != "" {
 		t.Errorf("files (-want +got):\n%s", diff)
 	}
@@ -59,14 +62,14 @@ func TestParseSettingsPrecedence(t *testing.T) {
 	want.Ogc = OgcSettings{DefaultLimit: 5, MaxLimit: 5}
 	want.Cors.Enabled, want.Cors.AllowedOrigins, want.Cors.MaxAge = true, []string{"https://a.example:8080"}, time.Minute
 	want.Sources = map[string]Position{
-		"Ogc.MaxLimit":        {AppSettingsPath("production"), 1, 22},
-		"Cors.MaxAgeSeconds":  {AppSettingsPath("production"), 1, 52},
-		"Cors.Enabled":        {SharedConfigPath, 2, 21},
-		"Cors.AllowedOrigins": {SharedConfigPath, 2, 45},
+		"Ogc.MaxLimit":        {File: AppSettingsPath("production"), Line: 1, Column: 22},
+		"Cors.MaxAgeSeconds":  {File: AppSettingsPath("production"), Line: 1, Column: 52},
+		"Cors.Enabled":        {File: SharedConfigPath, Line: 2, Column: 21},
+		"Cors.AllowedOrigins": {File: SharedConfigPath, Line: 2, Column: 45},
 	}
 	want.Overridden = map[string]Position{
-		"Ogc.MaxLimit":       {SharedConfigPath, 1, 35},
-		"Cors.MaxAgeSeconds": {SharedConfigPath, 2, 90},
+		"Ogc.MaxLimit":       {File: SharedConfigPath, Line: 1, Column: 35},
+		"Cors.MaxAgeSeconds": {File: SharedConfigPath, Line: 2, Column: 90},
 	}
 	if diff := cmp.Diff(want, model.Settings); diff != "" {
 		t.Errorf("settings (-want +got):\n%s", diff)
@@ -147,7 +150,7 @@ func TestParseManyDuplicateKeys(t *testing.T) {
 func TestParseBoundsProblems(t *testing.T) {
 	content := `{"services": [` + strings.TrimSuffix(strings.Repeat("1,", 5000), ",") + `]}`
 	_, problems := Parse("production", []File{{MetadataPath("production"), []byte(content)}})
-	if len(problems) != maxProblems+1 || problems[maxProblems].Message != "4000 more problems of severity error are not shown" {
+	if len(problems) != model.MaxProblems+1 || problems[model.MaxProblems].Message != "4000 more problems of severity error are not shown" {
 		t.Errorf("%d problems, the last %v", len(problems), problems[len(problems)-1])
 	}
 }

@@ -6,6 +6,8 @@ import (
 
 	"github.com/honua-io/honua-gitops/internal/datasetinfo"
 	"github.com/honua-io/honua-gitops/internal/format"
+	"github.com/honua-io/honua-gitops/internal/model"
+	"github.com/honua-io/honua-gitops/internal/syntax/excerpt"
 )
 
 // temporalColumnKey is Honua.Server's name for time.column, in the object storage.
@@ -62,9 +64,9 @@ func timeColumnProblem(name string, listed []Property) string {
 	case len(listed) == 0:
 		return ""
 	case at < 0: // requests with datetime would reveal its values (I19)
-		return "the layer does not publish the column " + shorten(name) + "; add it to properties" + Suggest(name, propertyNames(listed))
+		return "the layer does not publish the column " + excerpt.Quote(name) + "; add it to properties" + Suggest(name, model.PropertyNames(listed))
 	case !datasetinfo.IsTimeType(listed[at].Type):
-		return "the column " + shorten(name) + " has the type " + listed[at].Type + "; it must be date or datetime"
+		return "the column " + excerpt.Quote(name) + " has the type " + listed[at].Type + "; it must be date or datetime"
 	}
 	return ""
 }

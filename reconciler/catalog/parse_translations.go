@@ -8,6 +8,8 @@ import (
 
 	"github.com/honua-io/honua-gitops/internal/datasetinfo"
 	"github.com/honua-io/honua-gitops/internal/format"
+	"github.com/honua-io/honua-gitops/internal/model"
+	"github.com/honua-io/honua-gitops/internal/syntax/excerpt"
 )
 
 // maxLanguages limits the translations of one object.
@@ -72,11 +74,11 @@ func (p *parser) translation(v value, of translatable) (t datasetinfo.Translatio
 }
 
 func (p *parser) columnTexts(v value, published []Property) (texts []datasetinfo.ColumnText) {
-	names := propertyNames(published)
+	names := model.PropertyNames(published)
 	for written, member := range v.members() {
 		name := string(written)
 		if len(names) > 0 && !slices.Contains(names, name) {
-			member.warn(CodeNoEffect, "has no effect: the layer publishes no column %s%s", shorten(name), Suggest(name, names))
+			member.warn(CodeNoEffect, "has no effect: the layer publishes no column %s%s", excerpt.Quote(name), Suggest(name, names))
 			continue
 		}
 		if member.expectKind(kindObject) {
@@ -108,5 +110,5 @@ func canonicalLanguage(written string) string {
 }
 
 func unknownLanguage(written string) string {
-	return shorten(written) + " is not a known language tag; write it like fr or de-CH"
+	return excerpt.Quote(written) + " is not a known language tag; write it like fr or de-CH"
 }

@@ -9,35 +9,6 @@ import (
 	"testing"
 )
 
-func TestDataChangeInWords(t *testing.T) {
-	number := func(n int) *int { return &n }
-	for _, test := range []struct {
-		change DataChange
-		want   string
-	}{
-		{DataChange{Added: 12, Removed: 3, Moved: 2, Changed: 1, Compared: true}, "12 added, 3 removed, 2 moved, 1 changed"},
-		{DataChange{Added: 1234567, Compared: true}, "1,234,567 added"},
-		{DataChange{Compared: true, Before: number(7), After: number(7)}, "no feature changes"},
-		{DataChange{Before: number(3_000_000), After: number(3_000_120), Reason: "too many to compare"}, "3,000,000 features before, 3,000,120 after; too many to compare"},
-		{DataChange{After: number(7), Reason: "why"}, "7 features after; why"},
-		{DataChange{Before: number(7), After: number(7), Reason: "why", ExtentBefore: []float64{7, 47, 8, 48}, ExtentAfter: []float64{7, 47, 8.25, 48}},
-			"7 features before (in the box 7, 47, 8, 48), 7 after (in the box 7, 47, 8.25, 48); why"},
-		{DataChange{Reason: "why"}, "not compared: why"},
-		{DataChange{Removed: 900, Before: number(1000), Compared: true, Risk: RiskHigh}, "900 removed, of 1,000"},
-		{DataChange{Before: number(1000), After: number(100), Reason: "why", Risk: RiskHigh},
-			"1,000 features before, 100 after; why"},
-		{DataChange{Moved: 1, MedianMove: 12, LargestMove: 12, Compared: true}, "1 moved (12 m)"},
-		{DataChange{Moved: 1, Reshaped: 1, MedianMove: 0.4, LargestMove: 0.4, Compared: true}, "1 reshaped"},
-		{DataChange{Moved: 3, Reshaped: 1, MedianMove: 5, LargestMove: 90, Compared: true}, "2 moved, 1 reshaped (centres move up to 90 m)"},
-		{DataChange{Moved: 2, MedianMove: 228, LargestMove: 231, Compared: true}, "2 moved (median 230 m)"},
-		{DataChange{Compared: true, Incomplete: true}, "the export says that it is incomplete"}, // as an earlier release stored it
-	} {
-		if got := test.change.String(); got != test.want {
-			t.Errorf("%q, not %q", got, test.want)
-		}
-	}
-}
-
 // The data of a layer are in its own line, in every form of the plan. A layer that changes in nothing else gets one.
 func TestDataInThePlan(t *testing.T) {
 	model := func(layers ...string) *Model {
@@ -131,7 +102,7 @@ func TestLossInWords(t *testing.T) {
 		"at least 900 of 1,000 features are removed": {Before: new(1000), After: new(100)},
 		"nobody knows how many features are removed": {},
 	} {
-		if got := change.loss(); got != want {
+		if got := lossText(change); got != want {
 			t.Errorf("%q, not %q", got, want)
 		}
 	}

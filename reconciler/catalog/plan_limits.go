@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/honua-io/honua-gitops/internal/changelimit"
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 // reasonChangeLimit is the code of a change that exceeds a limit.
@@ -94,5 +95,5 @@ func (l *LayerData) suggestedLines() (lines []string) {
 	for i, code := range expected {
 		expected[i] = syntax.Quote(code)
 	}
-	return append(lines, syntax.Quote(expectedChangesKey)+": ["+strings.Join(expected, ", ")+"]"+separator)
+	return append(lines, syntax.Quote(model.ExpectedChangesKey)+": ["+strings.Join(expected, ", ")+"]"+separator)
 }

@@ -48,7 +48,7 @@ func (p Plan) KeepTableSigns(later []LayerData) {
 			data.FailedChecks = p.reasonMessages(data.Layer.ID, reasonCheckFailed)
 		}
 		if earlier := found[data.Layer.ID]; earlier != nil && !data.SameData {
-			data.Change.keep(earlier)
+			keepFindings(&data.Change, earlier)
 		}
 	}
 }
@@ -62,7 +62,7 @@ func (p Plan) reasonMessages(subject, code string) (messages []string) {
 	return messages
 }
 
-func (c *DataChange) keep(earlier *DataChange) {
+func keepFindings(c, earlier *DataChange) {
 	for _, sign := range earlier.Signs {
 		if !hasSign(c.Signs, sign.Code) {
 			c.Signs = append(slices.Clip(c.Signs), sign)

@@ -145,9 +145,9 @@ func (i Item) summary(wide bool) string {
 	case i.Data == nil:
 		return i.Detail
 	case i.Detail == "":
-		return i.Data.text(wide)
+		return i.Data.Text(wide)
 	}
-	return i.Detail + "; " + i.Data.text(wide)
+	return i.Detail + "; " + i.Data.Text(wide)
 }
 
 // dataText returns the summary as the end of a line, or nothing.

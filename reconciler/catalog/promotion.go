@@ -12,14 +12,14 @@ func Promotion(source, target *Model) Plan { return PromotionWithData(source, ta
 
 // PromotionWithData is Promotion for a caller that has compared the data, as in DiffWithData.
 func PromotionWithData(source, target *Model, data []LayerData) Plan {
-	plan := DiffWithData(target, source.movedTo(target.Environment), data)
+	plan := DiffWithData(target, movedTo(source, target.Environment), data)
 	plan.ConfigurationOf = source.Environment
 	return plan
 }
 
 // movedTo returns the model as if its files were in the folder of another environment. The places of its objects stay,
 // so that people find them.
-func (m *Model) movedTo(environment string) *Model {
+func movedTo(m *Model, environment string) *Model {
 	move := func(path string) string {
 		if rest, own := strings.CutPrefix(path, "environments/"+m.Environment+"/"); own {
 			return "environments/" + environment + "/" + rest

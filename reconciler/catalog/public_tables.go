@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/honua-io/honua-gitops/internal/exposure"
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/internal/syntax/cqltext"
 )
 
@@ -22,8 +23,8 @@ type PublicTables struct {
 func PublicTablesOf(models ...*Model) PublicTables {
 	public := PublicTables{layers: map[tableKey][]*Layer{}}
 	for _, m := range models {
-		sources := byID(orEmpty(m).DataSources, sourceID)
-		for layer := range orEmpty(m).layers() {
+		sources := model.SourcesByID(model.OrEmpty(m))
+		for layer := range model.OrEmpty(m).Layers() {
 			if source := sources[fold(layer.DataSource)]; source.IsDatabase() && !layer.Private {
 				key := tableKeyOf(source, layer)
 				public.layers[key] = append(public.layers[key], layer)
@@ -58,7 +59,7 @@ const geometryAlias = "geometry"
 
 // hasGeometryAlias reports whether geometryAlias means the geometry of a layer. A column of that name takes precedence.
 func (p PublicTables) hasGeometryAlias(layer *Layer) bool {
-	if layer.listedType(geometryAlias) != "" {
+	if listedType(layer, geometryAlias) != "" {
 		return false
 	}
 	return p.table == nil || (p.table.Fits && !slices.Contains(p.table.Columns, geometryAlias))
@@ -68,23 +69,23 @@ func (p PublicTables) hasGeometryAlias(layer *Layer) bool {
 func (p PublicTables) CoversLayer(source *DataSource, layer *Layer) bool {
 	return p.anyLayer(source, layer, func(public *Layer) bool {
 		showsUnlisted := len(layer.Properties) == 0 && len(public.Properties) > 0
-		return !showsUnlisted && public.showsAll(propertyNames(layer.Properties)) && public.coversFilter(layer)
+		return !showsUnlisted && showsAll(public, model.PropertyNames(layer.Properties)) && coversFilter(public, layer)
 	})
 }
 
 // coversFilter reports whether another layer keeps all terms of l's filter, and adds only tests of what l shows.
-func (l *Layer) coversFilter(other *Layer) bool {
+func coversFilter(l, other *Layer) bool {
 	if !exposure.ParseRows(other.Filter).Within(exposure.ParseRows(l.Filter)) {
 		return false
 	}
 	approved := cqltext.Terms(l.Filter)
-	retyped := func(column string) bool { return l.listedType(column) != other.listedType(column) }
+	retyped := func(column string) bool { return listedType(l, column) != listedType(other, column) }
 	for _, term := range cqltext.Terms(other.Filter) {
 		kept := slices.ContainsFunc(approved, func(t cqltext.Term) bool { return t.Key == term.Key })
 		if kept && slices.ContainsFunc(term.Properties, retyped) { // it may select other rows now
 			return false
 		}
-		if !kept && !l.showsAll(term.Properties) {
+		if !kept && !showsAll(l, term.Properties) {
 			return false
 		}
 	}
@@ -105,7 +106,7 @@ func (p PublicTables) CoversCheck(source *DataSource, layer *Layer, check Check)
 		columns = append(columns, check.Fresh.Column)
 	}
 	return p.anyLayer(source, layer, func(public *Layer) bool {
-		return len(exposure.ParseRows(public.Filter)) == 0 && public.showsAll(columns)
+		return len(exposure.ParseRows(public.Filter)) == 0 && showsAll(public, columns)
 	})
 }
 
@@ -124,20 +125,15 @@ func (p PublicTables) hiddenChecks(pair DataPair) (changes []fieldChange) {
 	return changes
 }
 
-// HasCheck reports whether the layer has an equal check, at any position. l may be nil.
-func (l *Layer) HasCheck(check Check) bool {
-	return l != nil && len(missingChecks([]Check{check}, l.Checks)) == 0
-}
-
-func (l *Layer) showsAll(columns []string) bool {
+func showsAll(l *Layer, columns []string) bool {
 	hidden := func(column string) bool {
-		return column != l.IDColumn && column != l.GeometryColumn && l.listedType(column) == ""
+		return column != l.IDColumn && column != l.GeometryColumn && listedType(l, column) == ""
 	}
 	return len(l.Properties) == 0 || !slices.ContainsFunc(columns, hidden)
 }
 
 // listedType returns the type of a column in the layer's properties, or "".
-func (l *Layer) listedType(column string) string {
+func listedType(l *Layer, column string) string {
 	for _, p := range l.Properties {
 		if p.Name == column {
 			return p.Type

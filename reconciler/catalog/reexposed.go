@@ -9,8 +9,8 @@ import (
 // Reexposed lists the layers in which a rollback to target shows an audience something that the active version withholds,
 // such as "wells (rows)". Another table or file counts, since it may have more of both; another host does not.
 func Reexposed(active, target *Model) (list []string) {
-	current := byID(active.grants(), func(g *exposure.Grant) string { return g.Layer })
-	before, after := active.databases(), target.databases()
+	current := byID(active.Grants(), func(g *exposure.Grant) string { return g.Layer })
+	before, after := layerDatabases(active), layerDatabases(target)
 	for _, gain := range newExposureDiff(active, target, nil).change.Gains() {
 		id := fold(gain.Layer)
 		now := current[id]

@@ -3,6 +3,8 @@ package catalog
 import (
 	"strings"
 	"testing"
+
+	"github.com/honua-io/honua-gitops/internal/model/modeltest"
 )
 
 func TestReexposedNamesWithdrawnRowsAndColumns(t *testing.T) {
@@ -15,7 +17,7 @@ func TestReexposedNamesWithdrawnRowsAndColumns(t *testing.T) {
 		{"x h=1", "x h=1 name where a = 1", ""},
 		{"x h=2", "x h=1", ""},
 	} {
-		if got := strings.Join(Reexposed(exposureModel(test.active), exposureModel(test.target)), ", "); got != test.want {
+		if got := strings.Join(Reexposed(modeltest.FromText(test.active), modeltest.FromText(test.target)), ", "); got != test.want {
 			t.Errorf("%q back to %q: %q, want %q", test.active, test.target, got, test.want)
 		}
 	}

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/honua-io/honua-gitops/internal/exposure"
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/internal/syntax/connstring"
 )
 
@@ -16,12 +17,12 @@ type rehosted struct {
 
 // rehostedLayers finds them. Either model may be nil.
 func rehostedLayers(active, target *Model) rehosted {
-	activeGrants := active.grants()
+	activeGrants := active.Grants()
 	current := byID(activeGrants, func(g *exposure.Grant) string { return g.Layer })
-	activeDatabases, targetDatabases := active.databases(), target.databases()
+	activeDatabases, targetDatabases := layerDatabases(active), layerDatabases(target)
 	found := rehosted{grants: map[string]exposure.Grant{}}
 	var grants []exposure.Grant
-	for _, g := range target.grants() {
+	for _, g := range target.Grants() {
 		id := fold(g.Layer)
 		if targetDatabases[id] == "" || targetDatabases[id] != activeDatabases[id] {
 			continue
@@ -42,12 +43,12 @@ func rehostedLayers(active, target *Model) rehosted {
 	return found
 }
 
-// databases identifies the database of each PostgreSQL layer regardless of its hosts, by folded layer id. m may be nil.
-func (m *Model) databases() map[string]string {
-	m = orEmpty(m)
-	sources := byID(m.DataSources, sourceID)
+// layerDatabases identifies the database of each PostgreSQL layer regardless of its hosts, by folded layer id. m may be nil.
+func layerDatabases(m *Model) map[string]string {
+	m = model.OrEmpty(m)
+	sources := model.SourcesByID(m)
 	databases := map[string]string{}
-	for layer := range m.layers() {
+	for layer := range m.Layers() {
 		if source := sources[fold(layer.DataSource)]; source != nil && source.Type == TypePostgreSQL {
 			databases[fold(layer.ID)] = connstring.DigestWithoutHosts(source.ConnectionString)
 		}

@@ -3,11 +3,13 @@ package catalog
 import (
 	"slices"
 	"testing"
+
+	"github.com/honua-io/honua-gitops/internal/model/modeltest"
 )
 
-// connected is exposureModel with connection strings for its data sources, in their order.
+// connected is modeltest.FromText with connection strings for its data sources, in their order.
 func connected(layers string, connections ...string) *Model {
-	m := exposureModel(layers)
+	m := modeltest.FromText(layers)
 	for i, connection := range connections {
 		m.DataSources[i].ConnectionString = connection
 	}

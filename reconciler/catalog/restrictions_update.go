@@ -2,9 +2,9 @@ package catalog
 
 import (
 	"slices"
-	"strings"
 
 	"github.com/honua-io/honua-gitops/internal/exposure"
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 // maxAddedRestrictions bounds the restrictions that one activation adds beside those of its bundle, in bytes. They
@@ -27,12 +27,12 @@ func (a *additions) add(entry string) (fits bool) {
 
 // unstoredRestrictions returns the restrictions on rows and columns of the active model that are not stored, because it
 // was deployed before format.DialectRowRestrictions. Earlier dialects restrict a source only if no public layer reads it.
-func (m *Model) unstoredRestrictions(stored []string) []exposure.Restriction {
+func unstoredRestrictions(m *Model, stored []string) []exposure.Restriction {
 	if m == nil || m.FirstPrivateLayer() == nil {
 		return nil
 	}
-	return slices.DeleteFunc(exposure.Restrict(m.storedGrants()), func(r exposure.Restriction) bool {
-		_, isStored := slices.BinarySearch(stored, grantEntry(&r))
+	return slices.DeleteFunc(exposure.Restrict(m.StoredGrants()), func(r exposure.Restriction) bool {
+		_, isStored := slices.BinarySearch(stored, model.GrantEntry(&r))
 		return isStored || len(r.Public) == 0
 	})
 }
@@ -41,15 +41,15 @@ func (m *Model) unstoredRestrictions(stored []string) []exposure.Restriction {
 // private layer showed stays restricted after the layer is gone, apart from exactly what next publishes.
 func DeploymentRestrictions(stored []string, active, next *Model) (lifts func(restriction string) bool, added []string) {
 	var changed additions
-	version, outdated := exposure.NewVersion(next.storedGrants()), map[string]bool{}
+	version, outdated := exposure.NewVersion(next.StoredGrants()), map[string]bool{}
 	for _, r := range grantRestrictions(stored) {
-		entry := grantEntry(&r)
+		entry := model.GrantEntry(&r)
 		carried, needed := version.Carry(r)
-		outdated[entry] = !needed || (grantEntry(&carried) != entry && changed.add(grantEntry(&carried)))
+		outdated[entry] = !needed || (model.GrantEntry(&carried) != entry && changed.add(model.GrantEntry(&carried)))
 	}
-	for _, r := range active.unstoredRestrictions(stored) {
+	for _, r := range unstoredRestrictions(active, stored) {
 		if carried, needed := version.Carry(r); needed {
-			changed.add(grantEntry(&carried))
+			changed.add(model.GrantEntry(&carried))
 		}
 	}
 	contradicted := next.Lifts()
@@ -74,49 +74,37 @@ func rollbackRestrictions(stored []string, active, target *Model, moved rehosted
 	var added additions
 	replaced := map[string]bool{}
 	for _, r := range grantRestrictions(stored) {
-		if exempting := moved.exempt(r); len(exempting.Public) > len(r.Public) && added.add(grantEntry(&exempting)) {
-			replaced[grantEntry(&r)] = true
+		if exempting := moved.exempt(r); len(exempting.Public) > len(r.Public) && added.add(model.GrantEntry(&exempting)) {
+			replaced[model.GrantEntry(&r)] = true
 		}
 	}
 	kept := slices.DeleteFunc(slices.Clone(stored), func(entry string) bool { return replaced[entry] })
-	before := orEmpty(active).Restricted(stored)
+	before := model.OrEmpty(active).Restricted(stored)
 	for found := target != nil; found; {
 		found = false
 		after := target.Restricted(slices.Concat(kept, added.entries))
 		e := newExposureDiff(before, after, nil)
-		for layer := range after.layers() {
+		for layer := range after.Layers() {
 			gain := e.gains[layer.ID]
 			if layer.Private || gain == nil || gain.Private == nil || moved.has(layer.ID) {
 				continue
 			}
-			if !added.add(keyLayer + fold(layer.ID) + " " + gain.Private.Audience) {
+			if !added.add(model.KeyLayer + fold(layer.ID) + " " + gain.Private.Audience) {
 				return nil, []string{PrivateEnvironment}
 			}
 			found = true // it is a private layer now, which others may disclose
 		}
 	}
-	for _, r := range active.unstoredRestrictions(stored) {
-		added.add(grantEntry(new(moved.exempt(r))))
+	for _, r := range unstoredRestrictions(active, stored) {
+		added.add(model.GrantEntry(new(moved.exempt(r))))
 	}
 	return replaced, added.entries
-}
-
-func grantEntry(r *exposure.Restriction) string { return keyGrant + r.String() + " " + r.Audience }
-
-// parseGrantEntry reads a restriction on rows and columns. isGrant is false for the other kinds.
-func parseGrantEntry(restriction string) (r exposure.Restriction, isGrant bool, err error) {
-	key, service := splitRestriction(restriction)
-	text, isGrant := strings.CutPrefix(key, keyGrant)
-	if isGrant {
-		r, err = exposure.ParseRestriction(text, service)
-	}
-	return r, isGrant, err
 }
 
 // grantRestrictions returns the restrictions on rows and columns that can be read.
 func grantRestrictions(restrictions []string) (list []exposure.Restriction) {
 	for _, entry := range restrictions {
-		if r, isGrant, err := parseGrantEntry(entry); isGrant && err == nil {
+		if r, isGrant, err := model.ParseGrantEntry(entry); isGrant && err == nil {
 			list = append(list, r)
 		}
 	}

@@ -1,5 +1,7 @@
 package catalog
 
+import "github.com/honua-io/honua-gitops/internal/model"
+
 // Schema is a JSON Schema, draft 2020-12, for editors. Unknown properties are allowed, because the parser keeps them.
 type Schema = map[string]any
 
@@ -36,13 +38,13 @@ func MetadataSchema() Schema {
 	property := object(append(n.property, "alias", "description"), Schema{"type": suggested(PropertyTypes()), "dataType": suggested(PropertyTypes())}, "name")
 	license := Schema{"type": []string{"string", "object"}}
 	about := withInfo(object([]string{"title", "description", "license", "attribution", "language"}, Schema{"license": license}), "title", "description")
-	zoom := Schema{"type": "integer", "minimum": 0, "maximum": lastZoom}
+	zoom := Schema{"type": "integer", "minimum": 0, "maximum": model.LastZoom}
 	layer := object(append(n.layer, "keywords", "time", "crs"), Schema{
 		"keywords":     listOf(typed("string")),
 		"geometryType": suggested(GeometryTypes()), "srid": Schema{"type": "integer", "minimum": 0, "maximum": MaxSRID},
 		"properties": listOf(property), "fields": listOf(property), "bbox": listOf(typed("number")), "enabled": typed("boolean"),
 		"storage": typed("object"), "extent": typed("object"), "query": typed("object"), "sqlView": typed("object"), "license": license,
-		"access": suggested(accessValues()), "checks": listOf(checkSchema()), expectedChangesKey: listOf(Schema{"enum": SignCodes()}),
+		"access": suggested(accessValues()), "checks": listOf(checkSchema()), model.ExpectedChangesKey: listOf(Schema{"enum": SignCodes()}),
 		"minZoom": zoom, "maxZoom": zoom, changeLimitsKey: changeLimitsSchema(),
 		"time": object(timeKeys(), nil), "crs": listOf(Schema{"type": []string{"integer", "string"}}),
 	}, "id")

@@ -4,6 +4,9 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/honua-io/honua-gitops/internal/model"
+	"github.com/honua-io/honua-gitops/internal/syntax/excerpt"
 )
 
 // StateFile has the deployments of a file {environment}.json, for an import. A node may have written the file, or it is
@@ -102,7 +105,7 @@ func (p *stateFileParser) deployment(v value) {
 			d.ID = p.id(m)
 		case "environment":
 			if text := m.text(); text != "" && text != p.parsed.Environment {
-				m.fail(CodeInvalid, "is %s, the file is of %s", shorten(text), shorten(p.parsed.Environment))
+				m.fail(CodeInvalid, "is %s, the file is of %s", excerpt.Quote(text), excerpt.Quote(p.parsed.Environment))
 			}
 		case "commit":
 			d.Commit = deployedOf(m)
@@ -143,7 +146,8 @@ func (d *StateDeployment) words() map[string]*string {
 func (p *stateFileParser) id(v value) string {
 	text := v.text()
 	if v.kind() == kindString && (!strings.HasPrefix(text, p.parsed.Environment+"-") || !plainID(text)) {
-		v.fail(CodeInvalid, "%s is not a deployment of %s: its id looks like %s-20251023-143022", shorten(text), shorten(p.parsed.Environment), p.parsed.Environment)
+		v.fail(CodeInvalid, "%s is not a deployment of %s: its id looks like %s-20251023-143022",
+			excerpt.Quote(text), excerpt.Quote(p.parsed.Environment), p.parsed.Environment)
 	}
 	return text
 }
@@ -167,7 +171,7 @@ func commitOf(v value) string {
 	text := strings.ToLower(written)
 	hexadecimal := strings.Trim(text, "0123456789abcdef") == ""
 	if len(text) < 7 || len(text) > 64 || !hexadecimal {
-		v.fail(CodeInvalid, "%s is not a commit: give 7 to 64 hexadecimal digits, as `git rev-parse HEAD` prints them", shorten(written))
+		v.fail(CodeInvalid, "%s is not a commit: give 7 to 64 hexadecimal digits, as `git rev-parse HEAD` prints them", excerpt.Quote(written))
 		return ""
 	}
 	return text
@@ -185,14 +189,15 @@ func deployedOf(v value) string {
 // unended reports whether a state is one of Honua.Server's for a deployment that is under way, such as Validating or
 // BackingUp. This program does not have these states.
 func unended(state string) bool {
-	return strings.Contains(strings.ToLower(state), "ing") && spelled(state, DeploymentStates()) == ""
+	return strings.Contains(strings.ToLower(state), "ing") && model.Spelled(state, DeploymentStates()) == ""
 }
 
 func stateOf(v value) string {
 	text := v.text()
-	state := spelled(text, DeploymentStates())
+	state := model.Spelled(text, DeploymentStates())
 	if state == "" && v.kind() == kindString {
-		v.fail(CodeUnknownValue, "unknown state %s (known: %s)%s", shorten(text), strings.Join(DeploymentStates(), ", "), Suggest(text, DeploymentStates()))
+		v.fail(CodeUnknownValue, "unknown state %s (known: %s)%s",
+			excerpt.Quote(text), strings.Join(DeploymentStates(), ", "), Suggest(text, DeploymentStates()))
 	}
 	return state
 }
@@ -205,7 +210,7 @@ func momentOf(v value) time.Time {
 	text := v.text()
 	at, err := time.Parse(time.RFC3339, text)
 	if err != nil && v.kind() == kindString {
-		v.fail(CodeInvalid, "%s is not a time: write it like 2025-10-23T14:30:22Z", shorten(text))
+		v.fail(CodeInvalid, "%s is not a time: write it like 2025-10-23T14:30:22Z", excerpt.Quote(text))
 	}
 	return at
 }

@@ -5,41 +5,11 @@ import (
 	"net/url"
 	"strings"
 
-	"github.com/honua-io/honua-gitops/internal/datasetinfo"
 	"github.com/honua-io/honua-gitops/internal/format"
 	"github.com/honua-io/honua-gitops/internal/syntax/lazyregexp"
 )
 
-// Terms say under which licence data may be used, and who has to be credited. Layers inherit each of the two from their
-// service, and services from the catalog.
-type Terms struct {
-	License     License
-	Attribution string // plain text
-}
-
-// License is zero if the files name none.
-type License struct {
-	Name string // an SPDX id, any other name, or the URL again
-	URL  string // of its text, with http or https; empty if it is not known
-}
-
-// String returns the name, and the URL if that says more.
-func (l License) String() string {
-	if l.URL == "" || l.URL == l.Name {
-		return l.Name
-	}
-	return l.Name + " (" + l.URL + ")"
-}
-
-// About is what the property catalog of metadata.json says about all services.
-type About struct {
-	Title, Description string
-	Terms              Terms
-	// Info is nil if the catalog states no language, contact, links or translations.
-	Info *datasetinfo.Info `json:",omitempty"`
-}
-
-func (t Terms) or(inherited Terms) Terms {
+func inheritTerms(t, inherited Terms) Terms {
 	return Terms{License: cmp.Or(t.License, inherited.License), Attribution: cmp.Or(t.Attribution, inherited.Attribution)}
 }
 
@@ -52,9 +22,9 @@ func (p *parser) readAbout() {
 	p.model.About = About{Title: caption(about.get("title")), Description: caption(about.get("description")), Terms: p.terms(about)}
 	for s := range p.model.Services {
 		service := &p.model.Services[s]
-		service.Terms = service.Terms.or(p.model.About.Terms)
+		service.Terms = inheritTerms(service.Terms, p.model.About.Terms)
 		for i := range service.Layers {
-			service.Layers[i].Terms = service.Layers[i].Terms.or(service.Terms)
+			service.Layers[i].Terms = inheritTerms(service.Layers[i].Terms, service.Terms)
 		}
 	}
 }

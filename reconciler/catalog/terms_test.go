@@ -21,9 +21,9 @@ func TestTermsAreInherited(t *testing.T) {
 		t.Fatalf("%+v", parsed)
 	}
 	for id, want := range map[string]Terms{
-		"a": {License{"CC-BY-4.0", "https://spdx.org/licenses/CC-BY-4.0.html"}, "Town"},
-		"b": {License{"https://example.org/l", "https://example.org/l"}, "Town"},
-		"c": {License{Name: "Ours"}, "County"},
+		"a": {License: License{Name: "CC-BY-4.0", URL: "https://spdx.org/licenses/CC-BY-4.0.html"}, Attribution: "Town"},
+		"b": {License: License{Name: "https://example.org/l", URL: "https://example.org/l"}, Attribution: "Town"},
+		"c": {License: License{Name: "Ours"}, Attribution: "County"},
 	} {
 		if layer, _ := parsed.Model.Layer(id); layer.Terms != want {
 			t.Errorf("%s: %+v", id, layer.Terms)

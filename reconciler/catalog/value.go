@@ -145,7 +145,7 @@ func (v value) integer(least, limit int) (int, bool) {
 		n, err = int(f), nil
 	}
 	if err != nil || n < least || n > limit {
-		v.fail(CodeOutOfRange, "must be an integer from %d to %d, not %s", least, limit, excerpt.Bytes(string(v.raw()), maxQuoted))
+		v.fail(CodeOutOfRange, "must be an integer from %d to %d, not %s", least, limit, excerpt.Bytes(string(v.raw()), excerpt.MaxQuoted))
 		return 0, false
 	}
 	return n, true
@@ -158,7 +158,7 @@ func (v value) number() (float64, bool) {
 	}
 	f, err := strconv.ParseFloat(string(v.raw()), 64)
 	if err != nil {
-		v.fail(CodeOutOfRange, "is too large a number: %s", excerpt.Bytes(string(v.raw()), maxQuoted))
+		v.fail(CodeOutOfRange, "is too large a number: %s", excerpt.Bytes(string(v.raw()), excerpt.MaxQuoted))
 		return 0, false
 	}
 	return f, true

@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/internal/syntax/quantity"
 )
 
@@ -27,7 +28,7 @@ type Value struct {
 // Values returns the values of the changes in a plan that Diff made of two models. Changes without a value of their own,
 // such as those of files, are left out.
 func Values(plan Plan, before, after *Model) []Value {
-	before, after = orEmpty(before), orEmpty(after)
+	before, after = model.OrEmpty(before), model.OrEmpty(after)
 	was, is := indexModel(before), indexModel(after)
 	var values []Value
 	for _, change := range plan.Modified {
@@ -46,7 +47,7 @@ func Values(plan Plan, before, after *Model) []Value {
 		}
 	}
 	// A setting that a file adds or leaves out has a default value on the other side.
-	old, next := before.Settings.values(), after.Settings.values()
+	old, next := before.Settings.Values(), after.Settings.Values()
 	for _, item := range slices.Concat(plan.Added, plan.Removed) {
 		if from, to := valueText(old[item.ID]), valueText(next[item.ID]); item.Kind == KindSetting && from != to {
 			values = append(values, Value{Kind: item.Kind, ID: item.ID, Field: changeValue, Before: from, After: to})
@@ -66,7 +67,7 @@ type modelIndex struct {
 
 func indexModel(m *Model) modelIndex {
 	x := modelIndex{
-		model: m, services: byID(m.Services, serviceID), layers: layersByID(m), sources: byID(m.DataSources, sourceID),
+		model: m, services: byID(m.Services, serviceID), layers: model.LayersByID(m), sources: model.SourcesByID(m),
 		layersBySource: map[string][]string{},
 	}
 	for _, service := range m.Services {
@@ -103,7 +104,7 @@ func (x modelIndex) fieldsOf(item Item) map[string]string {
 		first, last := l.ZoomRange()
 		fields["minZoom"] = strconv.Itoa(first)
 		fields["maxZoom"] = strconv.Itoa(last)
-		extras(l.unknown())
+		extras(model.UnknownProperties(l))
 		infoValues(fields, l.Info)
 		if l.Time != nil {
 			fields["time"] = l.Time.String()
@@ -130,12 +131,12 @@ func (x modelIndex) fieldsOf(item Item) map[string]string {
 		if s, found := x.sources[fold(item.ID)]; found {
 			extras(s.Extra)
 			fields["id"], fields["type"], fields["connectionString"], fields["description"] = s.ID, s.Type, s.ConnectionString, s.Description
-			for _, option := range s.Options.all() {
+			for _, option := range fileOptionsOf(&s.Options) {
 				fields[option.name] = *option.value
 			}
 		}
 	case KindSetting:
-		fields[changeValue] = valueText(x.model.Settings.values()[item.ID])
+		fields[changeValue] = valueText(x.model.Settings.Values()[item.ID])
 	case KindFile:
 		extras(x.model.Extra[item.ID])
 	}

@@ -6,19 +6,6 @@ import (
 	"github.com/honua-io/honua-gitops/internal/fileformat"
 )
 
-// The types of data sources.
-const (
-	TypePostgreSQL = "PostgreSQL"          // PostGIS
-	TypeGeoPackage = fileformat.GeoPackage // a file of the repository, or under the data directory
-	TypeGeoJSON    = fileformat.GeoJSON    // a file of the repository, or under the data directory
-	TypeSQLite     = "SQLite"              // a file under the data directory whose tables hold geometries
-	TypeCSV        = fileformat.CSV        // a table of the repository with coordinates or WKT
-	TypeShapefile  = fileformat.Shapefile  // a .shp of the repository with its sidecars, or a .zip
-)
-
-// MaxSRID is the largest code that PostGIS stores.
-const MaxSRID = 998_999
-
 // DataSourceTypes returns the types of data sources that are known.
 func DataSourceTypes() []string { return dataSourceTypesIn(NewestDialect) }
 
@@ -51,18 +38,6 @@ func provider(name string) (known string, supported bool) {
 		return strings.ToLower(name), false
 	}
 	return "", false
-}
-
-// GeometryTypes returns the geometry types that a layer can have.
-func GeometryTypes() []string {
-	return []string{
-		"Point", "LineString", "Polygon", "MultiPoint", "MultiLineString", "MultiPolygon", "GeometryCollection", "Geometry",
-	}
-}
-
-// PropertyTypes returns the types that a property has in a Model.
-func PropertyTypes() []string {
-	return []string{"string", "integer", "number", "boolean", "date", "datetime", "time", "uuid", "json"}
 }
 
 // propertyType returns the type for a name, or "". Besides PropertyTypes it knows the names that .NET and SQL use.
@@ -122,16 +97,6 @@ func esriGeometry(name string) string {
 		return "MultiPoint"
 	case "esrigeometrypolygon":
 		return "Polygon"
-	}
-	return ""
-}
-
-// spelled returns the word in the list that equals text, regardless of case, or "".
-func spelled(text string, words []string) string {
-	for _, word := range words {
-		if strings.EqualFold(text, word) {
-			return word
-		}
 	}
 	return ""
 }

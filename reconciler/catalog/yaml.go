@@ -12,6 +12,8 @@ import (
 	"unicode/utf8"
 
 	"go.yaml.in/yaml/v3"
+
+	"github.com/honua-io/honua-gitops/internal/syntax/excerpt"
 )
 
 // Bounds of YAML files. Their parser needs some hundred bytes of memory for each value, and an alias of a few bytes can
@@ -244,11 +246,11 @@ func (c *converter) scalar(n *yaml.Node) error {
 		c.literal(n, strings.ToLower(n.Value))
 	case "!!int", "!!float":
 		if !isNumber(n.Value) {
-			return failNode(n, "%s is not the same number to every reader of YAML; write it in decimal, or in quotes if it is a text", shorten(n.Value))
+			return failNode(n, "%s is not the same number to every reader of YAML; write it in decimal, or in quotes if it is a text", excerpt.Quote(n.Value))
 		}
 		c.literal(n, n.Value)
 	default:
-		return failNode(n, "the tag %s is not read", shorten(n.Tag))
+		return failNode(n, "the tag %s is not read", excerpt.Quote(n.Tag))
 	}
 	return nil
 }

@@ -5,10 +5,8 @@ import (
 	"strconv"
 
 	"github.com/honua-io/honua-gitops/internal/format"
+	"github.com/honua-io/honua-gitops/internal/model"
 )
-
-// lastZoom is the highest zoom level of tiles.
-const lastZoom = 24
 
 // The changes of a layer's zoom range.
 const (
@@ -16,25 +14,17 @@ const (
 	changeZoomWidened  = "zoom range widened"
 )
 
-// ZoomRange returns the first and the last zoom level at which the layer has tiles.
-func (l *Layer) ZoomRange() (first, last int) {
-	if l.MaxZoom == nil {
-		return l.MinZoom, lastZoom
-	}
-	return l.MinZoom, *l.MaxZoom
-}
-
 // zoom reads minZoom or maxZoom.
 func (p *parser) zoom(v value, name string, l *Layer) {
 	v.needDialect(format.DialectZoomRange, name)
 	p.problems.must = true // an earlier dialect would serve every level
-	level, ok := v.integer(0, lastZoom)
+	level, ok := v.integer(0, model.LastZoom)
 	switch {
 	case !ok:
 		return
 	case name == "minZoom":
 		l.MinZoom = level
-	case level < lastZoom:
+	case level < model.LastZoom:
 		l.MaxZoom = &level
 	}
 	if first, last := l.ZoomRange(); first > last {

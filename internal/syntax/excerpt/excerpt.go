@@ -1,7 +1,10 @@
 // Package excerpt shortens long texts for messages.
 package excerpt
 
-import "strings"
+import (
+	"strconv"
+	"strings"
+)
 
 const ellipsis = "…"
 
@@ -23,4 +26,15 @@ func Runes(text string, limit int) string {
 		count++
 	}
 	return text
+}
+
+// MaxQuoted is how many bytes of a file's text a message repeats.
+const MaxQuoted = 64
+
+// Quote quotes a text for a message, and cuts it after MaxQuoted bytes. The ellipsis follows the closing quote.
+func Quote(text string) string {
+	if len(text) <= MaxQuoted {
+		return strconv.Quote(text)
+	}
+	return strconv.Quote(strings.ToValidUTF8(text[:MaxQuoted], "")) + ellipsis
 }

@@ -1,6 +1,9 @@
 package excerpt
 
-import "testing"
+import (
+	"strings"
+	"testing"
+)
 
 func TestLongTextsAreCutBetweenCharacters(t *testing.T) {
 	for _, test := range []struct {
@@ -19,6 +22,19 @@ func TestLongTextsAreCutBetweenCharacters(t *testing.T) {
 		}
 		if got := Runes(test.text, test.limit); got != test.wantRunes {
 			t.Errorf("Runes(%q, %d) is %q, want %q", test.text, test.limit, got, test.wantRunes)
+		}
+	}
+}
+
+func TestQuoteCutsLongTextsBetweenCharacters(t *testing.T) {
+	long := strings.Repeat("x", 63)
+	for text, want := range map[string]string{
+		"a\nb":     `"a\nb"`,
+		long + "y": `"` + long + `y"`,
+		long + "ü": `"` + long + `"…`,
+	} {
+		if got := Quote(text); got != want {
+			t.Errorf("Quote(%q) = %s, want %s", text, got, want)
 		}
 	}
 }

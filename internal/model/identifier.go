@@ -1,4 +1,4 @@
-package catalog
+package model
 
 import (
 	"strings"
@@ -6,9 +6,10 @@ import (
 	"unicode/utf8"
 )
 
+// The limits of names.
 const (
-	maxID     = 128 // bytes of an id
-	maxColumn = 256 // bytes of a table's or column's name; sources have lower limits of their own
+	MaxIDBytes     = 128 // bytes of an id
+	MaxColumnBytes = 256 // bytes of a table's or column's name; sources have lower limits of their own
 )
 
 // ValidID reports whether an id can stand in a URL: up to 128 letters, digits, '.', '_' and '-' of ASCII, the first of
@@ -21,14 +22,14 @@ func ValidID(id string) bool {
 			return false
 		}
 	}
-	return id != "" && len(id) <= maxID
+	return id != "" && len(id) <= MaxIDBytes
 }
 
 // ValidColumn reports whether a name can be a column's: up to 256 bytes without control characters. Real tables have
 // names with spaces, hyphens, colons, quotes, leading digits and letters of any language. This is safe, because SQL
 // only gets names that the data source really has, and in quotes.
 func ValidColumn(name string) bool {
-	return name != "" && len(name) <= maxColumn && utf8.ValidString(name) && !strings.ContainsFunc(name, unicode.IsControl)
+	return name != "" && len(name) <= MaxColumnBytes && utf8.ValidString(name) && !strings.ContainsFunc(name, unicode.IsControl)
 }
 
 // ValidTable reports whether a name is a table's, with or without its schema: like cities or public.cities. The data
@@ -83,4 +84,17 @@ func cutQuoted(text string) (name, rest string, ok bool) {
 		b.WriteByte('"')
 		text = after[1:]
 	}
+}
+
+func isDigit(c byte) bool  { return '0' <= c && c <= '9' }
+func isLetter(c byte) bool { return 'a' <= c|0x20 && c|0x20 <= 'z' }
+
+// Spelled returns the word in the list that equals text, regardless of case, or "".
+func Spelled(text string, words []string) string {
+	for _, word := range words {
+		if strings.EqualFold(text, word) {
+			return word
+		}
+	}
+	return ""
 }

@@ -1,8 +1,7 @@
-package catalog
+package model
 
 import (
 	"cmp"
-	"iter"
 	"path"
 	"slices"
 	"strings"
@@ -13,28 +12,12 @@ import (
 	"github.com/honua-io/honua-gitops/internal/syntax/glob"
 )
 
-// layers yields the layers of all services.
-func (m *Model) layers() iter.Seq[*Layer] {
-	return func(yield func(*Layer) bool) {
-		for i := range m.Services {
-			for j := range m.Services[i].Layers {
-				if !yield(&m.Services[i].Layers[j]) {
-					return
-				}
-			}
-		}
-	}
-}
+// Grants returns the exposure of the model: one grant for each layer, in their order. The model may be nil.
+func (m *Model) Grants() []exposure.Grant { return m.grantsOver((*DataSource).withoutAuxiliaryFiles) }
 
-// grants returns the exposure of the model: one grant for each layer, in their order. The model may be nil.
-func (m *Model) grants() []exposure.Grant { return m.grantsOver((*DataSource).withoutAuxiliaryFiles) }
-
-// Grants returns the exposure of the model, for the cluster's own packages.
-func (m *Model) Grants() []exposure.Grant { return m.grants() }
-
-// storedGrants is grants with each auxiliary file as a source of its own, because stored restrictions and digests list it
+// StoredGrants is Grants with each auxiliary file as a source of its own, because stored restrictions and digests list it
 // so. It serves to maintain those entries, and never to decide who sees what.
-func (m *Model) storedGrants() []exposure.Grant {
+func (m *Model) StoredGrants() []exposure.Grant {
 	return m.grantsOver(func(s *DataSource) []DataFile { return s.Files })
 }
 
@@ -59,11 +42,11 @@ func (s *DataSource) withoutAuxiliaryFiles() (files []DataFile) {
 }
 
 func (m *Model) grantsOver(files func(*DataSource) []DataFile) []exposure.Grant {
-	m = orEmpty(m)
+	m = OrEmpty(m)
 	type table struct{ source, name string }
-	sources, resolved := byID(m.DataSources, sourceID), map[table][]exposure.Source{}
+	sources, resolved := SourcesByID(m), map[table][]exposure.Source{}
 	grants := make([]exposure.Grant, 0, m.LayerCount())
-	for layer := range m.layers() {
+	for layer := range m.Layers() {
 		g := exposure.Grant{Layer: layer.ID, Rows: exposure.ParseRows(layer.Filter)}
 		if layer.Private {
 			g.Audience = fold(cmp.Or(m.KeptFor[layer.ID], layer.Service))
@@ -82,7 +65,7 @@ func (m *Model) grantsOver(files func(*DataSource) []DataFile) []exposure.Grant 
 
 // publishedColumns returns all that a reader gets of each feature: properties, id and geometry.
 func (l *Layer) publishedColumns(source *DataSource) exposure.Columns {
-	columns := propertyNames(l.Properties)
+	columns := PropertyNames(l.Properties)
 	if len(columns) == 0 {
 		columns = append(columns, exposure.OtherColumns)
 	}

@@ -1,9 +1,11 @@
-package catalog
+package model
 
 import (
 	"errors"
 	"fmt"
 	"strings"
+
+	"github.com/honua-io/honua-gitops/internal/syntax/excerpt"
 )
 
 // ErrUnknownRisk is wrapped by the errors of texts that are no risk level.
@@ -12,7 +14,7 @@ var ErrUnknownRisk = errors.New("unknown risk level")
 // Risk is the level of risk of a change. Levels are ordered, and the zero value is none.
 type Risk int
 
-// The levels of risk. Rules has the level of each kind of change.
+// The levels of risk. catalog.Rules has the level of each kind of change.
 const (
 	RiskLow Risk = iota + 1
 	RiskMedium
@@ -30,7 +32,7 @@ func ParseRisk(text string) (Risk, error) {
 			return Risk(i + 1), nil
 		}
 	}
-	return 0, fmt.Errorf("%w %s (known: %s)", ErrUnknownRisk, shorten(text), strings.Join(RiskLevels(), ", "))
+	return 0, fmt.Errorf("%w %s (known: %s)", ErrUnknownRisk, excerpt.Quote(text), strings.Join(RiskLevels(), ", "))
 }
 
 // String returns the name of the level.

@@ -1,4 +1,4 @@
-package catalog
+package model
 
 import (
 	"encoding/json"
@@ -55,4 +55,27 @@ func DefaultSettings() Settings {
 		Cors:            CorsSettings{AllowedMethods: []string{"GET", "HEAD", "OPTIONS"}, MaxAge: 10 * time.Minute},
 		ResponseCaching: CacheSettings{MaxAge: time.Minute},
 	}
+}
+
+// AccessSetting is the name of the setting that makes all layers of an environment private.
+const AccessSetting = "Ogc.Access"
+
+// The values of the property access and of the setting Ogc.Access.
+const (
+	AccessPublic  = "public"
+	AccessPrivate = "private"
+)
+
+// AccessText returns AccessPrivate or AccessPublic.
+func AccessText(private bool) string {
+	if private {
+		return AccessPrivate
+	}
+	return AccessPublic
+}
+
+// HasAccess reports whether a file sets Ogc.Access, to either value.
+func (s Settings) HasAccess() bool {
+	_, given := s.Sources[AccessSetting]
+	return given
 }

@@ -1,4 +1,4 @@
-package catalog
+package model
 
 import (
 	"fmt"
@@ -9,13 +9,6 @@ import (
 	"github.com/honua-io/honua-gitops/internal/syntax/envname"
 )
 
-const (
-	// CodeExposed marks a warning that the data of a private layer are public in another one.
-	CodeExposed = "exposed"
-	// CodePublicID marks a warning that a column which a layer does not list is public as the id of its features.
-	CodePublicID = "public_id"
-)
-
 // Exposures warns of data that is public although the configuration suggests otherwise, the most serious first: each
 // private layer whose columns and rows are all public in another layer of the model, then the same between it and the
 // models of other environments, then id columns that are missing from properties. It names no private layer of another
@@ -24,21 +17,23 @@ func (m *Model) Exposures(others ...*Model) []Problem {
 	if m == nil {
 		return nil
 	}
-	var found problems
-	layers := layersByID(m)
+	var found []Problem
+	layers := LayersByID(m)
 	var own []exposure.Grant
 	if len(others) > 0 || m.FirstPrivateLayer() != nil { // else nothing is private
-		own = m.grants()
+		own = m.Grants()
 	}
 	warn := func(code, layer, format string, args ...any) {
-		found.add(Problem{Position: layers[fold(layer)].Pos, Severity: Warning, Code: code, Message: fmt.Sprintf(format, args...)})
+		if len(found) < MaxProblems {
+			found = append(found, Problem{Position: layers[fold(layer)].Pos, Severity: Warning, Code: code, Message: fmt.Sprintf(format, args...)})
+		}
 	}
 	for _, p := range exposure.Exposed(own, own) {
 		warn(CodeExposed, p.Private.Layer, "layer %s is private, but the same data are public as layer %s", p.Private.Layer, p.Public.Layer)
 	}
 	foreign := make([][]exposure.Grant, len(others))
 	for i, other := range others {
-		foreign[i] = other.grants()
+		foreign[i] = other.Grants()
 		if m.isPreview() {
 			continue
 		}
@@ -54,13 +49,13 @@ func (m *Model) Exposures(others ...*Model) []Problem {
 			warn(CodeExposed, p.Public.Layer, "layer %s is public, but the same data are private in %s", p.Public.Layer, other.Environment)
 		}
 	}
-	for layer := range m.layers() {
+	for layer := range m.Layers() {
 		if layer.hidesIDColumnInVain() {
 			warn(CodePublicID, layer.ID, "layer %s does not list %s in properties, but its values are public as feature ids; list it, or choose another idColumn",
 				layer.ID, layer.IDColumn)
 		}
 	}
-	return slices.Compact(found.list)
+	return slices.Compact(found)
 }
 
 // isPreview reports whether a known preview environment is private as a whole. That hides the environment, and
@@ -70,45 +65,23 @@ func (m *Model) isPreview() bool {
 }
 
 func (l *Layer) hidesIDColumnInVain() bool {
-	return !l.Private && l.IDColumn != "" && len(l.Properties) > 0 && !slices.Contains(propertyNames(l.Properties), l.IDColumn)
-}
-
-// NewProblems returns those of the problems that are not among the earlier ones. Positions do not count, because lines move.
-func NewProblems(problems, earlier []Problem) []Problem {
-	known := make(map[string]bool, len(earlier))
-	for _, p := range earlier {
-		known[p.Message] = true
-	}
-	return slices.DeleteFunc(slices.Clone(problems), func(p Problem) bool { return known[p.Message] })
+	return !l.Private && l.IDColumn != "" && len(l.Properties) > 0 && !slices.Contains(PropertyNames(l.Properties), l.IDColumn)
 }
 
 // WithSharedAccess returns the model of another environment as it becomes with the commit of next, as far as the layers
 // in common files tell: the commit changes their access in both environments.
 func (m *Model) WithSharedAccess(next *Model) *Model {
-	later := layersByID(next)
-	return m.mapLayers(func(l *Layer) {
+	later := LayersByID(next)
+	return m.MapLayers(func(l *Layer) {
 		same := later[fold(l.ID)]
-		if same == nil || same.Pos.File != l.Pos.File || !strings.HasPrefix(l.Pos.File, commonFolder) {
+		if same == nil || same.Pos.File != l.Pos.File || !strings.HasPrefix(l.Pos.File, CommonFolder) {
 			return
 		}
 		switch {
-		case strings.HasPrefix(same.AccessFile, commonFolder):
+		case strings.HasPrefix(same.AccessFile, CommonFolder):
 			l.Private = true
-		case strings.HasPrefix(l.AccessFile, commonFolder) && !same.Private:
+		case strings.HasPrefix(l.AccessFile, CommonFolder) && !same.Private:
 			l.Private = m.Settings.Ogc.Private
 		}
 	})
-}
-
-// mapLayers returns a copy of the model in which a function has changed each layer.
-func (m *Model) mapLayers(change func(*Layer)) *Model {
-	changed := *m
-	changed.Services = slices.Clone(m.Services)
-	for i := range changed.Services {
-		changed.Services[i].Layers = slices.Clone(changed.Services[i].Layers)
-	}
-	for layer := range changed.layers() {
-		change(layer)
-	}
-	return &changed
 }

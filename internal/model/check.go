@@ -1,4 +1,4 @@
-package catalog
+package model
 
 import (
 	"fmt"
@@ -10,9 +10,6 @@ import (
 	"github.com/honua-io/honua-gitops/internal/syntax/excerpt"
 	"github.com/honua-io/honua-gitops/internal/syntax/quantity"
 )
-
-// CodeCheckFailed is the code of a problem about a check that fails, or that cannot be evaluated.
-const CodeCheckFailed = "check_failed"
 
 // Check is what a publisher asserts about all rows of a layer's data, hidden ones included. Exactly one of Every, Unique,
 // Count and Fresh is set.
@@ -97,8 +94,8 @@ func (c Check) key() string {
 	return fmt.Sprintf("%q %q %v %v %v", c.Every, c.Unique, c.Count, c.Fresh, c.Severity)
 }
 
-// missingChecks returns those of the checks that the other list lacks.
-func missingChecks(checks, other []Check) []Check {
+// MissingChecks returns those of the checks that the other list lacks.
+func MissingChecks(checks, other []Check) []Check {
 	keys := make(map[string]bool, len(other))
 	for _, c := range other {
 		keys[c.key()] = true
@@ -106,44 +103,14 @@ func missingChecks(checks, other []Check) []Check {
 	return slices.DeleteFunc(slices.Clone(checks), func(c Check) bool { return keys[c.key()] })
 }
 
-// addsOrRewordsCheck reports whether one of the next checks is new, or has a new message.
-func addsOrRewordsCheck(old, next []Check) bool {
+// AddsOrRewordsCheck reports whether one of the next checks is new, or has a new message.
+func AddsOrRewordsCheck(old, next []Check) bool {
 	return slices.ContainsFunc(next, func(c Check) bool {
 		return !slices.ContainsFunc(old, func(was Check) bool { return was.Message == c.Message && was.key() == c.key() })
 	})
 }
 
-// The changes of what guards a layer's data.
-const (
-	changeCheckAdded      = "check added"
-	changeCheckHidden     = "check on hidden data"
-	changeCheckRemoved    = "check removed" // or changed
-	changeCheckReworded   = "check reworded"
-	changeExpectedAdded   = "expected change added"
-	changeExpectedRemoved = "expected change removed"
-)
-
-// guards adds the changes of a layer's checks and expectedChanges. Their order does not count.
-func (l *fieldList) guards(old, next *Layer) {
-	for _, c := range missingChecks(old.Checks, next.Checks) {
-		*l = append(*l, fieldChange{field: "checks", rule: changeCheckRemoved, detail: "the check " + c.Name() + " is removed or changed"})
-	}
-	if len(missingChecks(next.Checks, old.Checks)) > 0 {
-		*l = append(*l, fieldChange{field: "checks", rule: changeCheckAdded})
-	} else if addsOrRewordsCheck(old.Checks, next.Checks) {
-		*l = append(*l, fieldChange{field: "checks", rule: changeCheckReworded})
-	}
-	before, after := old.ExpectedChanges(), next.ExpectedChanges()
-	if slices.Equal(before, after) {
-		return
-	}
-	change := fieldChange{
-		field: expectedChangesKey, rule: changeExpectedRemoved,
-		before: "[" + strings.Join(before, ", ") + "]", after: "[" + strings.Join(after, ", ") + "]",
-	}
-	if added := slices.DeleteFunc(after, func(code string) bool { return slices.Contains(before, code) }); len(added) > 0 {
-		change.rule = changeExpectedAdded
-		change.detail = "expectedChanges gains " + strings.Join(added, ", ") + ", which will no longer raise the risk"
-	}
-	*l = append(*l, change)
+// HasCheck reports whether the layer has an equal check, at any position. l may be nil.
+func (l *Layer) HasCheck(check Check) bool {
+	return l != nil && len(MissingChecks([]Check{check}, l.Checks)) == 0
 }

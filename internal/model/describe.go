@@ -1,4 +1,4 @@
-package catalog
+package model
 
 import (
 	"encoding/json"
@@ -8,20 +8,17 @@ import (
 	"github.com/honua-io/honua-gitops/internal/datasetinfo"
 )
 
-// Link is a link that a configuration gives to a layer.
-type Link = datasetinfo.Link
-
 // Keywords returns the words under which people look for the layer. A value of another type counts as none.
 func (l *Layer) Keywords() []string { return kept[[]string](l.Extra, "keywords") }
 
 // Links returns the layer's links to descriptions elsewhere. It leaves out links with a relation that the server itself
 // uses, such as self, because a client would follow them to another server.
-func (l *Layer) Links() []Link {
+func (l *Layer) Links() []datasetinfo.Link {
 	if l.Info.Links != nil {
 		return slices.Clone(l.Info.Links)
 	}
 	// Before format.DialectDatasetInfo, links are an unknown property, and only a few relations are shown.
-	return slices.DeleteFunc(kept[[]Link](l.Extra, "links"), func(link Link) bool {
+	return slices.DeleteFunc(kept[[]datasetinfo.Link](l.Extra, "links"), func(link datasetinfo.Link) bool {
 		target, err := url.Parse(link.Href)
 		isWebURL := err == nil && target.Host != "" && (target.Scheme == "https" || target.Scheme == "http")
 		return !isWebURL || !slices.Contains([]string{"about", "canonical", "describedby", "license", "related", "via"}, link.Rel)

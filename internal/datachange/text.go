@@ -1,4 +1,4 @@
-package catalog
+package datachange
 
 import (
 	"cmp"
@@ -15,38 +15,28 @@ import (
 const mainColumns = 3
 
 // String returns the change in words, such as "12 added, 3 removed, of 1,855".
-func (c DataChange) String() string { return c.text(false) }
+func (c Summary) String() string { return c.Text(false) }
 
-// text is String. If it is wide, it names every changed column with its count.
-func (c DataChange) text(wide bool) string {
+// Text is String. If it is wide, it names every changed column with its count.
+func (c Summary) Text(wide bool) string {
 	return cmp.Or(strings.Join(c.clauses(wide), "; "), "no feature changes")
 }
 
-// loss says how many features are removed, as far as that is known.
-func (c DataChange) loss() string {
-	switch {
-	case c.Before == nil || (!c.Compared && (c.After == nil || (c.Estimated && *c.After >= *c.Before))):
-		return "nobody knows how many features are removed"
-	case c.LostGeometry > 0:
-		return fmt.Sprintf("%s of %s features are removed or lose their geometry", quantity.Number(c.Removed+c.LostGeometry), quantity.Number(*c.Before))
-	case c.Compared:
-		return fmt.Sprintf("%s of %s features are removed", quantity.Number(c.Removed), quantity.Number(*c.Before))
-	}
-	return fmt.Sprintf("at least %s of %s features are removed", quantity.Number(*c.Before-*c.After), quantity.Number(*c.Before))
-}
+// Empty reports whether Text has no change to name.
+func (c Summary) Empty() bool { return len(c.clauses(false)) == 0 }
 
 // clauses returns everything that changes for readers, in words.
-func (c DataChange) clauses(wide bool) []string {
+func (c Summary) clauses(wide bool) []string {
 	if !c.Compared {
-		return slices.Concat([]string{c.sizes()}, c.Columns.clauses(), c.signClauses())
+		return slices.Concat([]string{c.sizes()}, c.Columns.Clauses(), c.signClauses())
 	}
 	edited, rewritten := c.changedColumns()
 	list := []string{c.counts(), c.revealedClause(), c.editedClause(edited, wide), c.rewrittenClause(rewritten, wide), c.idClause()}
 	list = slices.DeleteFunc(list, func(clause string) bool { return clause == "" })
-	return slices.Concat(list, c.Columns.clauses(), c.signClauses())
+	return slices.Concat(list, c.Columns.Clauses(), c.signClauses())
 }
 
-func (c DataChange) counts() string {
+func (c Summary) counts() string {
 	changed := c.Changed
 	if c.Columns != nil { // plans of earlier releases have neither columns nor Edited
 		changed = c.Edited - c.Added - c.Removed - c.Moved
@@ -72,7 +62,7 @@ func appendCount(list []string, count int, singular, plural string) []string {
 
 // moves counts the features that are shifted, and those that are reshaped. The distances are those between the centres of
 // both kinds. An outline can grow around its centre, so a short distance says nothing about a reshape.
-func (c DataChange) moves() []string {
+func (c Summary) moves() []string {
 	const notableMetres = 10
 	shifted := c.Moved - c.LostGeometry - c.Reshaped
 	moved := "moved" + c.distances()
@@ -87,7 +77,7 @@ func (c DataChange) moves() []string {
 }
 
 // distances says in parentheses how far the moved features move, if that is known.
-func (c DataChange) distances() string {
+func (c Summary) distances() string {
 	median, largest := quantity.Distance(c.MedianMove), quantity.Distance(c.LargestMove)
 	switch {
 	case c.LargestMove == 0:
@@ -100,7 +90,7 @@ func (c DataChange) distances() string {
 	return " (median " + median + ", up to " + largest + ")"
 }
 
-func (c DataChange) revealedClause() string {
+func (c Summary) revealedClause() string {
 	if c.Revealed == 0 {
 		return ""
 	}
@@ -108,7 +98,7 @@ func (c DataChange) revealedClause() string {
 }
 
 // changedColumns returns the columns whose values change, the most frequent first.
-func (c DataChange) changedColumns() (edited, rewritten []string) {
+func (c Summary) changedColumns() (edited, rewritten []string) {
 	if c.Columns == nil {
 		return nil, nil
 	}
@@ -123,7 +113,7 @@ func (c DataChange) changedColumns() (edited, rewritten []string) {
 	return edited, rewritten
 }
 
-func (c DataChange) editedClause(columns []string, wide bool) string {
+func (c Summary) editedClause(columns []string, wide bool) string {
 	switch {
 	case len(columns) == 0:
 		return ""
@@ -135,7 +125,7 @@ func (c DataChange) editedClause(columns []string, wide bool) string {
 	return "mostly " + mainOf(columns)
 }
 
-func (c DataChange) rewrittenClause(columns []string, wide bool) string {
+func (c Summary) rewrittenClause(columns []string, wide bool) string {
 	switch {
 	case len(columns) == 0:
 		return ""
@@ -157,7 +147,7 @@ func mainOf(columns []string) string {
 	return fmt.Sprintf("%s (%s)", strings.Join(columns[:mainColumns], ", "), quantity.Count(len(columns)-mainColumns, "more column", "more columns"))
 }
 
-func (c DataChange) withCounts(columns []string) string {
+func (c Summary) withCounts(columns []string) string {
 	texts := make([]string, len(columns))
 	for i, name := range columns {
 		texts[i] = fmt.Sprintf("%s (%s)", name, quantity.Number(c.Columns.Changed[name]))
@@ -165,7 +155,7 @@ func (c DataChange) withCounts(columns []string) string {
 	return strings.Join(texts, ", ")
 }
 
-func (c DataChange) idClause() string {
+func (c Summary) idClause() string {
 	if c.Renumbered == 0 {
 		return ""
 	}
@@ -182,9 +172,9 @@ func (c DataChange) idClause() string {
 
 // signClauses names the signs that the layer expects. The others are among the plan's reasons or warnings, except in plans
 // of earlier releases.
-func (c DataChange) signClauses() (list []string) {
+func (c Summary) signClauses() (list []string) {
 	if len(c.Signs) == 0 {
-		for _, sign := range c.establishedSigns() {
+		for _, sign := range c.EstablishedSigns() {
 			list = append(list, sign.Message)
 		}
 		return list
@@ -200,7 +190,7 @@ func (c DataChange) signClauses() (list []string) {
 	return []string{"expectedChanges: " + strings.Join(list, ", ")}
 }
 
-func (c DataChange) sizes() string {
+func (c Summary) sizes() string {
 	var parts []string
 	for _, side := range []struct {
 		count  *int
@@ -237,3 +227,43 @@ func boxText(box []float64) string {
 	}
 	return strings.Join(texts, ", ")
 }
+
+// Clauses says which columns come, go or get another name or type. c may be nil.
+func (c *ColumnChanges) Clauses() (list []string) {
+	if c == nil {
+		return nil
+	}
+	if len(c.Added) > 0 {
+		list = append(list, "publishes "+NameColumns(c.Added))
+	}
+	if len(c.Removed) > 0 {
+		list = append(list, "removes "+NameColumns(c.Removed))
+	}
+	var others []string
+	for _, r := range c.Renamed {
+		others = append(others, r.From+" is renamed to "+r.To)
+	}
+	for _, r := range c.Retyped {
+		others = append(others, fmt.Sprintf("%s changes from %s to %s", r.Name, r.From, r.To))
+	}
+	if len(others) > 0 {
+		list = append(list, enumerate(others))
+	}
+	if len(c.Unpublished) > 0 {
+		list = append(list, "new and not published: "+enumerate(c.Unpublished))
+	}
+	return list
+}
+
+// NameColumns returns "the column a", or "the columns" and their list.
+func NameColumns(names []string) string {
+	if len(names) == 1 {
+		return "the column " + names[0]
+	}
+	return "the columns " + enumerate(names)
+}
+
+// MaxEnumerated limits the names in one sentence of a plan.
+const MaxEnumerated = 100
+
+func enumerate(texts []string) string { return quantity.List(texts, MaxEnumerated) }

@@ -1,4 +1,6 @@
-package catalog
+package model
+
+import "slices"
 
 // Severity says whether a problem stops a configuration.
 type Severity int
@@ -51,3 +53,16 @@ func HasErrors(problems []Problem) bool {
 	}
 	return false
 }
+
+// NewProblems returns those of the problems that are not among the earlier ones. Positions do not count, because lines move.
+func NewProblems(problems, earlier []Problem) []Problem {
+	known := make(map[string]bool, len(earlier))
+	for _, p := range earlier {
+		known[p.Message] = true
+	}
+	return slices.DeleteFunc(slices.Clone(problems), func(p Problem) bool { return known[p.Message] })
+}
+
+// MaxProblems is the number of problems of each severity that are reported, so that a file full of mistakes needs
+// little memory.
+const MaxProblems = 1000

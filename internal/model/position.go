@@ -1,9 +1,6 @@
-package catalog
+package model
 
-import (
-	"fmt"
-	"strings"
-)
+import "fmt"
 
 // Position is a place in a file. Line and Column count from 1; Column counts bytes of UTF-8, as compilers do.
 // Both are 0 where a problem concerns the whole file.
@@ -19,6 +16,3 @@ func (p Position) String() string {
 	}
 	return fmt.Sprintf("%s:%d:%d", p.File, p.Line, p.Column)
 }
-
-// fold returns the key under which ids that differ only in case are the same.
-func fold(id string) string { return strings.ToLower(id) }

@@ -1,4 +1,4 @@
-package catalog
+package model
 
 import (
 	"cmp"
@@ -21,14 +21,14 @@ import (
 const (
 	keyEnvironment = "environment *"
 	keyService     = "service "
-	keyLayer       = "layer "
+	KeyLayer       = "layer "
 	keyFile        = "file "    // by its path
-	keyContent     = "content " // a file by its hash, because it may be renamed
+	KeyContent     = "content " // a file by its hash, because it may be renamed
 	keyTable       = "table "   // by its name alone, because many connection strings lead to one database
 	keyDataset     = "dataset " // one table of one file or connection
-	// keyGrant restricts rows and columns. Its name is an exposure.Restriction. From format.DialectRowRestrictions on it replaces the four
+	// KeyGrant restricts rows and columns. Its name is an exposure.Restriction. From format.DialectRowRestrictions on it replaces the four
 	// kinds above, which restrict a source only as a whole.
-	keyGrant = "grant "
+	KeyGrant = "grant "
 )
 
 // PrivateEnvironment is the restriction that keeps every layer of an environment private.
@@ -61,20 +61,20 @@ func (m *Model) RestrictionsIn(dialect Dialect) []string {
 }
 
 func (m *Model) layerAndGrantEntries() (entries []string) {
-	for layer := range m.layers() {
+	for layer := range m.Layers() {
 		if layer.Private {
-			entries = append(entries, keyLayer+fold(layer.ID)+" "+fold(layer.Service))
+			entries = append(entries, KeyLayer+fold(layer.ID)+" "+fold(layer.Service))
 		}
 	}
-	for _, r := range exposure.Restrict(m.storedGrants()) {
-		entries = append(entries, grantEntry(&r))
+	for _, r := range exposure.Restrict(m.StoredGrants()) {
+		entries = append(entries, GrantEntry(&r))
 	}
 	return entries
 }
 
 func (m *Model) layerAndSourceEntries() (entries []string) {
 	public := m.keysOf(func(l *Layer) bool { return !l.Private })
-	for layer, keys := range m.layerKeys() {
+	for layer, keys := range m.LayerKeys() {
 		for _, key := range keys {
 			if !public[key] {
 				entries = append(entries, key+" "+fold(layer.Service))
@@ -91,7 +91,7 @@ func (m *Model) Restricted(restrictions []string) *Model {
 		return m
 	}
 	kept := m.KeptPrivate(restrictions)
-	restricted := orEmpty(m).mapLayers(func(l *Layer) {
+	restricted := OrEmpty(m).MapLayers(func(l *Layer) {
 		_, found := kept[l.ID]
 		l.Private = l.Private || found
 	})
@@ -101,7 +101,7 @@ func (m *Model) Restricted(restrictions []string) *Model {
 
 // FirstPrivateLayer returns a private layer, or nil if all are public.
 func (m *Model) FirstPrivateLayer() *Layer {
-	for layer := range m.layers() {
+	for layer := range m.Layers() {
 		if layer.Private {
 			return layer
 		}
@@ -126,13 +126,13 @@ func (m *Model) WithoutAuth() []Problem {
 // may publish it.
 func (m *Model) Lifts() func(restriction string) bool {
 	used := m.keysOf(func(*Layer) bool { return true })
-	version := exposure.NewVersion(m.storedGrants())
+	version := exposure.NewVersion(m.StoredGrants())
 	return func(restriction string) bool {
-		if r, isGrant, err := parseGrantEntry(restriction); isGrant {
+		if r, isGrant, err := ParseGrantEntry(restriction); isGrant {
 			return err != nil || len(version.Violations(&r)) > 0
 		}
 		key, _ := splitRestriction(restriction)
-		return used[key] || key == keyEnvironment || strings.HasPrefix(key, keyService) || strings.HasPrefix(key, keyContent)
+		return used[key] || key == keyEnvironment || strings.HasPrefix(key, keyService) || strings.HasPrefix(key, KeyContent)
 	}
 }
 
@@ -142,12 +142,12 @@ func (m *Model) KeptPrivate(restrictions []string) map[string]string {
 	if m == nil || len(restrictions) == 0 {
 		return nil
 	}
-	services := indexRestrictions(restrictions)
+	services := IndexRestrictions(restrictions)
 	kept, unreadable := m.violations(restrictions)
 	if unreadable {
 		services[keyEnvironment] = ""
 	}
-	for layer, keys := range m.layerKeys() {
+	for layer, keys := range m.LayerKeys() {
 		if layer.Private {
 			continue
 		}
@@ -165,9 +165,9 @@ func (m *Model) KeptPrivate(restrictions []string) map[string]string {
 // reports whether such a restriction cannot be read.
 func (m *Model) violations(restrictions []string) (layers map[string]string, unreadable bool) {
 	layers = map[string]string{}
-	version := sync.OnceValue(func() *exposure.Version { return exposure.NewVersion(m.grants()) })
+	version := sync.OnceValue(func() *exposure.Version { return exposure.NewVersion(m.Grants()) })
 	for _, entry := range restrictions {
-		r, isGrant, err := parseGrantEntry(entry)
+		r, isGrant, err := ParseGrantEntry(entry)
 		unreadable = unreadable || err != nil
 		if !isGrant || err != nil {
 			continue
@@ -184,8 +184,8 @@ func splitRestriction(restriction string) (key, service string) {
 	return restriction[:max(i, 0)], restriction[i+1:]
 }
 
-// indexRestrictions returns the services of restrictions by their keys.
-func indexRestrictions(restrictions []string) map[string]string {
+// IndexRestrictions returns the services of restrictions by their keys.
+func IndexRestrictions(restrictions []string) map[string]string {
 	services := make(map[string]string, len(restrictions))
 	for _, restriction := range restrictions {
 		key, service := splitRestriction(restriction)
@@ -197,7 +197,7 @@ func indexRestrictions(restrictions []string) map[string]string {
 // keysOf returns the keys of some layers.
 func (m *Model) keysOf(selected func(*Layer) bool) map[string]bool {
 	all := map[string]bool{}
-	for layer, keys := range m.layerKeys() {
+	for layer, keys := range m.LayerKeys() {
 		for _, key := range keys {
 			all[key] = all[key] || selected(layer)
 		}
@@ -205,12 +205,12 @@ func (m *Model) keysOf(selected func(*Layer) bool) map[string]bool {
 	return all
 }
 
-// layerKeys yields each layer with the key of its id, followed by those of its data.
-func (m *Model) layerKeys() iter.Seq2[*Layer, []string] {
+// LayerKeys yields each layer with the key of its id, followed by those of its data.
+func (m *Model) LayerKeys() iter.Seq2[*Layer, []string] {
 	return func(yield func(*Layer, []string) bool) {
-		sources := byID(m.DataSources, sourceID)
-		for layer := range m.layers() {
-			keys := []string{keyLayer + fold(layer.ID)}
+		sources := SourcesByID(m)
+		for layer := range m.Layers() {
+			keys := []string{KeyLayer + fold(layer.ID)}
 			if source := sources[fold(layer.DataSource)]; source != nil {
 				keys = append(keys, source.dataKeys(layer.Table)...)
 			}
@@ -241,8 +241,21 @@ func (s *DataSource) dataKeys(table string) (keys []string) {
 	for _, file := range s.Files {
 		// These sidecars are often equal for unrelated layers.
 		if !slices.Contains([]string{".prj", ".cpg", ".shx", ".csvt"}, fold(path.Ext(file.Path))) {
-			keys = append(keys, dataset(file.Path), keyFile+url.PathEscape(file.Path), keyContent+file.SHA256+"/"+table)
+			keys = append(keys, dataset(file.Path), keyFile+url.PathEscape(file.Path), KeyContent+file.SHA256+"/"+table)
 		}
 	}
 	return keys
+}
+
+// GrantEntry returns a restriction on rows and columns as it is stored.
+func GrantEntry(r *exposure.Restriction) string { return KeyGrant + r.String() + " " + r.Audience }
+
+// ParseGrantEntry reads a restriction on rows and columns. isGrant is false for the other kinds.
+func ParseGrantEntry(restriction string) (r exposure.Restriction, isGrant bool, err error) {
+	key, service := splitRestriction(restriction)
+	text, isGrant := strings.CutPrefix(key, KeyGrant)
+	if isGrant {
+		r, err = exposure.ParseRestriction(text, service)
+	}
+	return r, isGrant, err
 }

@@ -1,0 +1,80 @@
+package datachange
+
+import (
+	"fmt"
+
+	"github.com/honua-io/honua-gitops/internal/model"
+	"github.com/honua-io/honua-gitops/internal/syntax/quantity"
+)
+
+// Sign is evidence that an export is broken.
+type Sign struct {
+	Code string `json:"code"`
+	// Message has counts, distances and column names, and never a feature's values, id or position.
+	Message string `json:"message"`
+	// Status is SignRaised, SignExpected or SignWarning. catalog.Plan.AddData sets it, and does not raise a file's SignWarning.
+	Status string `json:"status,omitempty"`
+	// Rows names the first affected rows, as in catalog.Reason.
+	Rows string `json:"rows,omitempty"`
+}
+
+// The values of Sign.Status.
+const (
+	SignRaised   = "raised"   // it makes the risk High
+	SignExpected = "expected" // the layer expects it
+	SignWarning  = "warning"  // it will make the risk High once the upgrade is finished
+)
+
+// EstablishedSigns returns the signs that made the risk High before format 5 too. They follow from the counts, so plans of
+// earlier releases have them as well.
+func (c Summary) EstablishedSigns() (signs []Sign) {
+	add := func(code, template string, args ...any) {
+		signs = append(signs, Sign{Code: code, Message: fmt.Sprintf(template, args...)})
+	}
+	if c.mostly(c.Displaced) {
+		add(model.SignMostMoved, "%s of %s features move far, by a median of %s", quantity.Number(c.Displaced), quantity.Number(c.kept()), quantity.Distance(c.Distance))
+	}
+	if c.mostly(c.Replaced) {
+		add(model.SignMostReplaced, "%s of %s features are replaced by others", quantity.Number(c.Replaced), quantity.Number(c.kept()))
+	}
+	if c.Columns != nil && len(c.Columns.Emptied) > 0 {
+		signs = append(signs, ColumnsEmptied(c.Columns.Emptied))
+	}
+	if c.leavesExtent() {
+		add(model.SignOutliers, "no feature is left in the earlier extent")
+	}
+	if c.Incomplete {
+		add(model.SignIncomplete, "the export says that it is incomplete")
+	}
+	return signs
+}
+
+// leavesExtent sees lost geometries and swapped axes in a layer that was too large to be compared feature by feature.
+func (c Summary) leavesExtent() bool {
+	was, is := c.ExtentBefore, c.ExtentAfter
+	if c.Columns == nil || len(was) != 4 || c.After == nil || *c.After == 0 { // plans of earlier releases have no columns
+		return false
+	}
+	return len(is) != 4 || is[0] > was[2] || is[2] < was[0] || is[1] > was[3] || is[3] < was[1]
+}
+
+// ColumnsEmptied returns the sign column-emptied for ColumnChanges.Emptied.
+func ColumnsEmptied(names []string) Sign {
+	return Sign{Code: model.SignColumnEmptied, Message: "more than half of the values are lost in " + NameColumns(names)}
+}
+
+// CountDropped returns the sign count-dropped if a layer shrinks by a fifth, and by five or more features. Otherwise it
+// returns nothing.
+func CountDropped(before, after int) []Sign { return CountDroppedBy(20, before, after) }
+
+// CountDroppedBy is CountDropped for another percentage.
+func CountDroppedBy(percent, before, after int) []Sign {
+	const minDrop = 5
+	drop := before - after
+	if drop < minDrop || 100*drop < percent*before {
+		return nil
+	}
+	message := fmt.Sprintf("the layer shrinks by %d%%, from %s features to %s",
+		100*drop/before, quantity.Number(before), quantity.Number(after))
+	return []Sign{{Code: model.SignCountDropped, Message: message}}
+}

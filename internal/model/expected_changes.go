@@ -1,0 +1,115 @@
+package model
+
+import (
+	"encoding/json"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/honua-io/honua-gitops/internal/format"
+)
+
+// The codes of the signs of a broken export. A layer can list them in expectedChanges.
+const (
+	SignOutliers         = "outliers"           // features newly lie at 0,0 or far outside the old extent
+	SignCountDropped     = "count-dropped"      // the layer shrinks
+	SignDuplicates       = "duplicates"         // exact copies appear
+	SignMostMoved        = "most-moved"         // most features move, or values are shuffled against geometries
+	SignGarbledText      = "garbled-text"       // text is encoded twice, or loses letters
+	SignColumnUniform    = "column-uniform"     // a column of mostly distinct values collapses to a few
+	SignColumnEmptied    = "column-emptied"     // a column loses many of its values
+	SignMostReplaced     = "most-replaced"      // most features are replaced by others
+	SignIncomplete       = "incomplete"         // the file says that it lacks features
+	SignHiddenRowsAppear = "hidden-rows-appear" // the layer's filter may have stopped matching
+	SignNotCompared      = "not-compared"       // the layer exceeds the size limits of the comparison
+	SignNewDefects       = "new-defects"        // there are more unreadable positions, short or long rows, or repeated ids
+	SignColumnsShifted   = "columns-shifted"    // a column gets the values of another
+	SignFormChanged      = "form-changed"       // a new value breaks the form or the range of its column
+	SignCellsEmptied     = "cells-emptied"      // a column loses values, but too few for SignColumnEmptied
+	// SignDefinitionChanged means that the SQL which decides the rows of a captured table has changed.
+	SignDefinitionChanged = "definition-changed"
+)
+
+// knownSign is the code of a sign, and the first dialect in which expectedChanges can list it.
+type knownSign struct {
+	code  string
+	since Dialect
+}
+
+// knownSigns is the one list of all signs.
+var knownSigns = []knownSign{
+	{SignOutliers, format.DialectChecks},
+	{SignCountDropped, format.DialectChecks},
+	{SignDuplicates, format.DialectChecks},
+	{SignMostMoved, format.DialectChecks},
+	{SignGarbledText, format.DialectChecks},
+	{SignColumnUniform, format.DialectChecks},
+	{SignColumnEmptied, format.DialectChecks},
+	{SignMostReplaced, format.DialectChecks},
+	{SignIncomplete, format.DialectChecks},
+	{SignHiddenRowsAppear, format.DialectChecks},
+	{SignNotCompared, format.DialectChecks},
+	{SignNewDefects, format.DialectDefects},
+	{SignColumnsShifted, format.DialectDefects},
+	{SignFormChanged, format.DialectValueSigns},
+	{SignCellsEmptied, format.DialectValueSigns},
+	{SignDefinitionChanged, format.DialectChangeLimits},
+}
+
+// SignCodes returns the codes of all signs of a broken export.
+func SignCodes() []string { return SignCodesIn(NewestDialect) }
+
+// SignCodesIn returns the codes that a dialect knows.
+func SignCodesIn(dialect Dialect) (codes []string) {
+	for _, sign := range knownSigns {
+		if sign.since <= dialect {
+			codes = append(codes, sign.code)
+		}
+	}
+	return codes
+}
+
+// SignDialect returns the first dialect in which expectedChanges can list a code, or 0 for an unknown code.
+func SignDialect(code string) Dialect {
+	for _, sign := range knownSigns {
+		if sign.code == code {
+			return sign.since
+		}
+	}
+	return 0
+}
+
+// ExpectedChangesKey is the property in which a layer lists the signs that it expects.
+const ExpectedChangesKey = "expectedChanges"
+
+// ExpectedChanges returns the signs of a broken export that are normal for the layer, as sorted codes of SignCodes.
+//
+// The key stays in Extra in every dialect, as in the releases that do not know it. So it takes effect before format 5 is
+// enabled, and changes no digest that a gate compares.
+func (l *Layer) ExpectedChanges() (codes []string) {
+	for name, raw := range l.Extra {
+		if !IsExpectedChangesKey(name) {
+			continue
+		}
+		var listed []any
+		_ = json.Unmarshal(raw, &listed) // a version of an earlier dialect may have anything here
+		for _, item := range listed {
+			text, _ := item.(string)
+			if code := Spelled(text, SignCodes()); code != "" {
+				codes = append(codes, code)
+			}
+		}
+	}
+	slices.Sort(codes)
+	return slices.Compact(codes)
+}
+
+// IsExpectedChangesKey reports whether a property's name is ExpectedChangesKey, in any case.
+func IsExpectedChangesKey(name string) bool { return strings.EqualFold(name, ExpectedChangesKey) }
+
+// UnknownProperties returns the properties of the layer that this version does not know.
+func UnknownProperties(l *Layer) map[string]json.RawMessage {
+	extra := maps.Clone(l.Extra)
+	maps.DeleteFunc(extra, func(name string, _ json.RawMessage) bool { return IsExpectedChangesKey(name) })
+	return extra
+}

@@ -1,0 +1,90 @@
+package model
+
+import (
+	"encoding/json"
+
+	"github.com/honua-io/honua-gitops/internal/changelimit"
+	"github.com/honua-io/honua-gitops/internal/datasetinfo"
+)
+
+// Layer is one collection of features.
+type Layer struct {
+	ID, Title, Description string
+	Terms                  Terms
+	DataSource             string // id as the data source itself spells it
+	Table                  string // table or schema.table; for GeoJSON the file's collection, may be empty
+	GeometryColumn         string
+	GeometryType           string // as in GeometryTypes, in their spelling
+	SRID                   int    // EPSG code; 0 if it is left to a file of the repository
+	Properties             []Property
+	IDColumn               string    // empty: the source's primary key
+	Filter                 string    // in CQL2 text: only what it selects is public; empty: everything is
+	BBox                   []float64 // nil, or 4 (minx miny maxx maxy) or 6 numbers
+	Extra                  map[string]json.RawMessage
+	Checks                 []Check `json:",omitempty"`
+	Service                string  // id of the owning service
+	Pos                    Position
+	// Field is the path of the layer in its file, such as layers[3], if it is not services[i].layers[j].
+	Field string
+	// Private means that only readers see it: the layer, its service or its environment says so.
+	Private bool
+	// AccessFile is the file in which the layer or its service says so. It is empty if neither does.
+	AccessFile string `json:",omitempty"`
+	// MinZoom and MaxZoom limit the zoom levels of tiles; see ZoomRange.
+	MinZoom int  `json:",omitempty"`
+	MaxZoom *int `json:",omitempty"`
+	// ChangeLimits are those that this version gives the layer. They are nil for a live table, for a file without the key, and
+	// in earlier dialects.
+	ChangeLimits *changelimit.Limits `json:",omitempty"`
+	// RetainedLimits apply too, because a rollback or a restore kept them; see Model.WithLimits.
+	RetainedLimits changelimit.Set `json:",omitempty"`
+	// Info includes what the layer inherits from its service and the catalog.
+	Info datasetinfo.Info `json:",omitzero"`
+	// Time is nil if the layer names no time columns.
+	Time *datasetinfo.Time `json:",omitempty"`
+	// CRS are the EPSG codes that the layer asks for besides WGS 84, Web Mercator and its SRID.
+	CRS []int `json:",omitempty"`
+}
+
+// Property is a column that features show. Type is one of PropertyTypes.
+type Property struct {
+	Name, Type string
+	Extra      map[string]json.RawMessage
+	// Description explains the column to readers.
+	Description string `json:",omitempty"`
+}
+
+// MaxSRID is the largest code that PostGIS stores.
+const MaxSRID = 998_999
+
+// GeometryTypes returns the geometry types that a layer can have.
+func GeometryTypes() []string {
+	return []string{
+		"Point", "LineString", "Polygon", "MultiPoint", "MultiLineString", "MultiPolygon", "GeometryCollection", "Geometry",
+	}
+}
+
+// PropertyTypes returns the types that a property has in a Model.
+func PropertyTypes() []string {
+	return []string{"string", "integer", "number", "boolean", "date", "datetime", "time", "uuid", "json"}
+}
+
+// PropertyNames returns the names of the properties, in their order.
+func PropertyNames(list []Property) []string {
+	names := make([]string, len(list))
+	for i, p := range list {
+		names[i] = p.Name
+	}
+	return names
+}
+
+// LastZoom is the highest zoom level of tiles.
+const LastZoom = 24
+
+// ZoomRange returns the first and the last zoom level at which the layer has tiles.
+func (l *Layer) ZoomRange() (first, last int) {
+	if l.MaxZoom == nil {
+		return l.MinZoom, LastZoom
+	}
+	return l.MinZoom, *l.MaxZoom
+}

@@ -1,0 +1,38 @@
+package model
+
+// The codes of problems, for tools and tests.
+const (
+	CodeSyntax          = "syntax"           // not strict JSON
+	CodeEncoding        = "encoding"         // a byte order mark, or not UTF-8
+	CodeTooLarge        = "too_large"        // a file beyond what is read
+	CodeDuplicateKey    = "duplicate_key"    // a property given twice
+	CodeWrongType       = "wrong_type"       // a value of another JSON type
+	CodeMissing         = "missing"          // a required file or property
+	CodeOutOfRange      = "out_of_range"     // a number outside its range
+	CodeInvalid         = "invalid"          // a text that is not what its field asks for
+	CodeUnknownValue    = "unknown_value"    // none of the values that a field knows
+	CodeDuplicateID     = "duplicate_id"     // an id or name given twice
+	CodeDangling        = "dangling"         // a reference to nothing
+	CodeForbidden       = "forbidden"        // settings that Git may not hold
+	CodeUnknownProperty = "unknown_property" // a warning
+	CodeUnsupported     = "unsupported"      // a property that this server cannot follow, although it hides data
+	CodeHidden          = "hidden"           // a warning: a service or layer that the files hide
+	CodeNoEffect        = "no_effect"        // a warning: a property without effect on this server
+	CodeMoved           = "moved"            // a warning: a file that nodes look for in another folder
+	CodeDialect         = "dialect"          // a form of input that an earlier release does not read
+	CodeMore            = "more"             // problems that are not shown
+)
+
+// CodeCheckFailed is the code of a problem about a check that fails, or that cannot be evaluated.
+const CodeCheckFailed = "check_failed"
+
+const (
+	// CodeExposed marks a warning that the data of a private layer are public in another one.
+	CodeExposed = "exposed"
+	// CodePublicID marks a warning that a column which a layer does not list is public as the id of its features.
+	CodePublicID = "public_id"
+)
+
+// CodeIneffective marks a key that is meant to hide something, and does not. It is a warning, and an error in the commit
+// that introduces it; see catalog.IntroducedErrors.
+const CodeIneffective = "ineffective"

@@ -1,0 +1,24 @@
+package model_test
+
+import (
+	"slices"
+	"testing"
+
+	"github.com/honua-io/honua-gitops/internal/model"
+	"github.com/honua-io/honua-gitops/internal/model/modeltest"
+)
+
+// extractAndWhole is a public extract of a file, and a private layer with all of it.
+const extractAndWhole = "homes h=1 name where status = 'open'; all@staff h=1"
+
+// Restrictions are stored, and are part of digests.
+func TestFormOfRestrictions(t *testing.T) {
+	want := []string{
+		`grant {"source":{"location":"repository:h","contents":["1"]},"columns":["\t*","\tgeometry ","\tid"],"public":[` +
+			`{"source":{"location":"repository:h","contents":["1"]},"columns":["\tgeometry ","\tid","name"],"rows":["8a2f187bc0f78f8790ea015b"]}]} staff`,
+		"layer all staff",
+	}
+	if got := modeltest.FromText(extractAndWhole).RestrictionsIn(model.DialectV5); !slices.Equal(got, want) {
+		t.Errorf("%q", got)
+	}
+}

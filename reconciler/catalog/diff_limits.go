@@ -1,0 +1,71 @@
+package catalog
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"github.com/honua-io/honua-gitops/internal/changelimit"
+)
+
+// The changes of a layer's change limits.
+const (
+	changeLimitRaised  = "change limit raised" // or removed
+	changeLimitLowered = "change limit lowered"
+)
+
+// changeLimits adds the change of a layer's limits. The defaults that come with capturing are no change of the layer.
+func (l *fieldList) changeLimits(p DataPair) {
+	before := p.Before.Limits()
+	after := p.After.Limits()
+	change := fieldChange{field: changeLimitsKey, rule: changeLimitRaised, before: limitsText(before), after: limitsText(after)}
+	var effects []string
+	switch {
+	case len(after) == 0 && len(before) > 0:
+		effects = append(effects, "the layer no longer has change limits")
+	case len(before) > 0:
+		if raised := before.Raises(after); len(raised) > 0 {
+			effects = append(effects, "the change limits rise: "+enumerate(raised))
+		}
+	}
+	if after.StatesRemoved() && !before.StatesRemoved() {
+		effects = append(effects, "the limit removed replaces the sign "+SignCountDropped)
+	}
+	if after.StatesMoved() && !before.StatesMoved() {
+		effects = append(effects, "the limit moved replaces the sign "+SignMostMoved)
+	}
+	change.detail = strings.Join(effects, "; ")
+	switch {
+	case len(effects) > 0:
+	case change.before == change.after:
+		return
+	case change.after == defaultLimitsText && len(before) == 0 && p.NewSource != nil && p.NewSource.Capture != nil:
+		return
+	default:
+		change.rule = changeLimitLowered
+	}
+	*l = append(*l, change)
+}
+
+const defaultLimitsText = "the defaults"
+
+func limitsText(set changelimit.Set) string {
+	var texts []string
+	for _, limits := range set {
+		text := limits.Format(changelimit.YAML)
+		if text == "{}" {
+			text = defaultLimitsText
+		}
+		texts = append(texts, text)
+	}
+	return cmp.Or(strings.Join(slices.Compact(texts), " and "), "none")
+}
+
+// limitsNewColumn reports whether the layer gives a column its own limit that had none, which only the data can confirm.
+func (p DataPair) limitsNewColumn() bool {
+	if p.After.ChangeLimits == nil {
+		return false
+	}
+	before := cmp.Or(p.Before.ChangeLimits, &changelimit.Limits{})
+	return slices.ContainsFunc(p.After.ChangeLimits.ColumnNames(), func(name string) bool { return before.Columns[name] == "" })
+}
