@@ -7,8 +7,8 @@ import (
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/internal/capture"
 	"github.com/honua-io/honua-gitops/internal/format"
+	"github.com/honua-io/honua-gitops/internal/model"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
 // erasures is the ErasureService.
@@ -86,17 +86,17 @@ func (s *erasures) originsOf(state *fsm.State, environment, id string) (origins 
 }
 
 // databaseTableOf returns the PostgreSQL table of an active layer, or of a captured table's name. Otherwise the source is nil.
-func (s *erasures) databaseTableOf(state *fsm.State, environment, id string) (*catalog.DataSource, string) {
+func (s *erasures) databaseTableOf(state *fsm.State, environment, id string) (*model.DataSource, string) {
 	env := state.Environment(environment)
 	if named := capture.Named(s.activeTables(state, env), id); named != nil {
 		return named.Source, named.Layers[0].Table
 	}
-	model := activeModel(state, env)
-	if model == nil {
+	m := activeModel(state, env)
+	if m == nil {
 		return nil, ""
 	}
-	layer, _ := model.Layer(id)
-	if source, _ := model.DataSource(layer.DataSource); source.Type == catalog.TypePostgreSQL {
+	layer, _ := m.Layer(id)
+	if source, _ := m.DataSource(layer.DataSource); source.Type == model.TypePostgreSQL {
 		return &source, layer.Table
 	}
 	return nil, ""

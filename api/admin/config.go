@@ -11,6 +11,7 @@ import (
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/credentials"
 
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/internal/planning"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
@@ -79,7 +80,7 @@ type Config struct {
 }
 
 // Compare compares the data files of two models. open returns the content of a file, or nil if the cluster does not have it.
-type Compare func(ctx context.Context, before, after *catalog.Model, open func(sha256 string) io.WriterTo) []catalog.LayerData
+type Compare func(ctx context.Context, before, after *model.Model, open func(sha256 string) io.WriterTo) []catalog.LayerData
 
 // Limits bound what one client may use of the server.
 type Limits struct {

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 
 	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/internal/model"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/content"
@@ -27,7 +28,7 @@ func (c *core) configuration(state *fsm.State, e *fsm.Environment) *pb.Configura
 	return configurationMessage(e.Active.Digest, catalog.ComposeIn(opened.Dialect, e.Name, opened.Files))
 }
 
-func configurationMessage(digest string, composed catalog.Composition) *pb.Configuration {
+func configurationMessage(digest string, composed model.Composition) *pb.Configuration {
 	m := &pb.Configuration{Digest: digest}
 	for _, s := range composed.Settings {
 		value, err := json.Marshal(s.Value)

@@ -8,6 +8,8 @@ import (
 	"google.golang.org/protobuf/testing/protocmp"
 
 	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/internal/datachange"
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/internal/planning"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
@@ -16,23 +18,23 @@ import (
 
 // I19: the API shows all that a stored plan says.
 func TestPlanMessageIsWhole(t *testing.T) {
-	data := &catalog.DataChange{
+	data := &datachange.Summary{
 		Added: 1, Removed: 2, Moved: 3, Changed: 4, Edited: 5, Renumbered: 6, Rounded: 7, LostGeometry: 8, Displaced: 9, Replaced: 10, Distance: 11,
-		Before: new(12), After: new(13), Compared: true, Incomplete: true, Reason: "why", MatchedBy: catalog.MatchedByID, Risk: catalog.RiskHigh,
+		Before: new(12), After: new(13), Compared: true, Incomplete: true, Reason: "why", MatchedBy: datachange.MatchedByID, Risk: model.RiskHigh,
 		ExtentBefore: []float64{1, 2, 3, 4}, ExtentAfter: []float64{2, 3, 4, 5},
-		Reshaped: 18, MedianMove: 14, LargestMove: 15, Revealed: 16, StableIDColumn: "ref", StableIDGaps: 17, Signs: []catalog.Sign{{Code: "outliers", Message: "far", Status: "raised"}},
-		Columns: &catalog.ColumnChanges{
+		Reshaped: 18, MedianMove: 14, LargestMove: 15, Revealed: 16, StableIDColumn: "ref", StableIDGaps: 17, Signs: []datachange.Sign{{Code: "outliers", Message: "far", Status: "raised"}},
+		Columns: &datachange.ColumnChanges{
 			Added: []string{"phone"}, Removed: []string{"fax"}, Emptied: []string{"use"}, Unpublished: []string{"owner"}, Changed: map[string]int{"name": 2, "zip": 3},
-			Renamed: []catalog.RenamedColumn{{From: "depth", To: "DEPTH"}}, Retyped: []catalog.RetypedColumn{{Name: "zip", From: "string", To: "integer"}},
+			Renamed: []datachange.RenamedColumn{{From: "depth", To: "DEPTH"}}, Retyped: []datachange.RetypedColumn{{Name: "zip", From: "string", To: "integer"}},
 		},
 	}
-	earlier := &catalog.DataChange{Added: 1, Removed: 2, Moved: 4, Changed: 8, Compared: true} // as releases without columns stored it
-	item := func(id string, data *catalog.DataChange) catalog.Item {
+	earlier := &datachange.Summary{Added: 1, Removed: 2, Moved: 4, Changed: 8, Compared: true} // as releases without columns stored it
+	item := func(id string, data *datachange.Summary) catalog.Item {
 		return catalog.Item{Kind: catalog.KindLayer, ID: id, Service: "gis", File: id + ".yaml", Line: 3, Column: 5, Detail: "about " + id, Data: data}
 	}
 	got := planMessage(&fsm.Deployment{Environment: "production", PreviousCommit: "c1", Commit: "c2", Risk: fsm.Critical, EstimatedMs: 1001}, catalog.Plan{
 		Warnings: []string{"a warning"}, Migrations: []string{"a table"}, RiskReasons: []string{"a reason"},
-		Reasons: []catalog.Reason{{Code: "layer-removed", Risk: catalog.RiskHigh, Subject: "parks", Message: "gone"}}, OmittedReasons: 2,
+		Reasons: []catalog.Reason{{Code: "layer-removed", Risk: model.RiskHigh, Subject: "parks", Message: "gone"}}, OmittedReasons: 2,
 		Added: []catalog.Item{item("roads", nil)}, Removed: []catalog.Item{item("parks", earlier)},
 		Modified: []catalog.Change{{
 			Item: item("wells", data), Fields: []string{"access"}, Breaking: true, Values: []catalog.FieldChange{{Field: "access", Before: "public", After: "private"}},

@@ -11,6 +11,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/api/admin/admintest"
 	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/internal/model"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
@@ -206,7 +207,7 @@ func TestPromotionsNeedBothContents(t *testing.T) {
 	for name, digest := range map[string]string{"both": here.Digest, "one": "gone"} {
 		d := *here
 		d.Digest = digest
-		_, err := promotion(a.node.Store().State(), &d, "development", func(_, _ *catalog.Model) []catalog.LayerData { return nil })
+		_, err := promotion(a.node.Store().State(), &d, "development", func(_, _ *model.Model) []catalog.LayerData { return nil })
 		var p *problem
 		if missing := errors.As(err, &p) && p.reason == "no_content"; missing != (name == "one") {
 			t.Errorf("with %s: %v", name, err)

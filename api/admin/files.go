@@ -12,6 +12,7 @@ import (
 	"github.com/rogpeppe/go-internal/diff"
 
 	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/internal/planning"
 	"github.com/honua-io/honua-gitops/internal/scheduler"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
@@ -116,11 +117,11 @@ func against(answer *pb.PlanDeploymentResponse, state *fsm.State, d, other *fsm.
 }
 
 // features says how the features of the layers change that read files of the repository.
-type features func(before, after *catalog.Model) []catalog.LayerData
+type features func(before, after *model.Model) []catalog.LayerData
 
 // features returns a function that compares the data files of a state.
 func (s *deployments) features(ctx context.Context, state *fsm.State) features {
-	return func(before, after *catalog.Model) []catalog.LayerData {
+	return func(before, after *model.Model) []catalog.LayerData {
 		if s.Compare == nil {
 			return nil
 		}

@@ -13,6 +13,8 @@ import (
 
 	"github.com/honua-io/honua-gitops/api/admin/admintest"
 	"github.com/honua-io/honua-gitops/fsm/bundle"
+	"github.com/honua-io/honua-gitops/internal/datachange"
+	"github.com/honua-io/honua-gitops/internal/model"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/content"
@@ -44,7 +46,7 @@ func (a *api) commit(t *testing.T, sha string, files map[string]string) string {
 func (a *api) commitTo(t *testing.T, environment, sha string, files map[string]string) string {
 	t.Helper()
 	a.node.Advance(time.Second)
-	parse := func(digest string) *catalog.Model {
+	parse := func(digest string) *model.Model {
 		c, err := bundleOf(a.node.Store().State(), digest)
 		if err != nil || c == nil {
 			return nil
@@ -60,7 +62,7 @@ func (a *api) commitTo(t *testing.T, environment, sha string, files map[string]s
 		t.Fatal(err)
 	}
 	env := a.node.Environment(environment)
-	before := (*catalog.Model)(nil)
+	before := (*model.Model)(nil)
 	if env.Active != nil {
 		before = parse(env.Active.Digest)
 	}
@@ -169,10 +171,10 @@ func TestFeaturesOfTwoContents(t *testing.T) {
 }
 
 // compareTitles says from which title to which other one the layer roads changes.
-func compareTitles(_ context.Context, before, after *catalog.Model, _ func(string) io.WriterTo) []catalog.LayerData {
+func compareTitles(_ context.Context, before, after *model.Model, _ func(string) io.WriterTo) []catalog.LayerData {
 	old, _ := before.Layer("roads")
 	now, _ := after.Layer("roads")
-	return []catalog.LayerData{{Layer: &now, Change: catalog.DataChange{Reason: old.Title + " to " + now.Title}}}
+	return []catalog.LayerData{{Layer: &now, Change: datachange.Summary{Reason: old.Title + " to " + now.Title}}}
 }
 
 // The console compares two environments at one commit, as honua plan --between does.

@@ -16,10 +16,10 @@ import (
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/fsm/bundle"
 	"github.com/honua-io/honua-gitops/internal/blobstore"
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/internal/planning"
 	"github.com/honua-io/honua-gitops/internal/syntax/uuid"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
 // DataStore has the data files that are beside the state.
@@ -101,7 +101,7 @@ func restoreRestrictions(state, saved *fsm.State) (all []*pb.RestrictionsValue) 
 		entries := planning.NewVersions(nil).RollbackRestrictions(state, saved, env.Name, env.Base().Digest)
 		added := &pb.RestrictionsValue{Environment: env.Name, Entries: entries}
 		if size+proto.Size(added) > maxRestoreRestrictions && len(added.GetEntries()) > 0 {
-			added.Entries = []string{catalog.PrivateEnvironment}
+			added.Entries = []string{model.PrivateEnvironment}
 		}
 		if len(added.GetEntries()) > 0 {
 			all, size = append(all, added), size+proto.Size(added)

@@ -12,6 +12,7 @@ import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 
 	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/internal/model"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
@@ -81,7 +82,7 @@ func hideServed(m *pb.Server, hidden func(string) bool) {
 
 // withheldFiles returns the paths of the files of a version whose text plans do not show. Of those that are no configuration
 // of its environment, these are the common ones, which another environment may keep private, and all that may hold features.
-func withheldFiles(model *catalog.Model, files map[string][]byte) map[string]bool {
+func withheldFiles(model *model.Model, files map[string][]byte) map[string]bool {
 	withheld := map[string]bool{}
 	if model == nil {
 		for name := range files {

@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"github.com/honua-io/honua-gitops/api/admin/admintest"
+	"github.com/honua-io/honua-gitops/internal/model"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
 func TestFilesWithFeaturesAreNotShown(t *testing.T) {
@@ -52,8 +52,8 @@ func TestCommandWithoutEnvironmentNeedsTheRoleEverywhere(t *testing.T) {
 func TestFormerDataFileIsNotShown(t *testing.T) {
 	const name = "environments/development/owners.txt"
 	texts := map[string][]byte{name: []byte("x;y;owner\n1;2;withheld\n")}
-	named := withheldFiles(&catalog.Model{Environment: "development", DataSources: []catalog.DataSource{{Files: []catalog.DataFile{{Path: name}}}}}, nil)
-	unnamed := withheldFiles(&catalog.Model{Environment: "development", Files: []catalog.FileDigest{{Path: name}}}, texts)
+	named := withheldFiles(&model.Model{Environment: "development", DataSources: []model.DataSource{{Files: []model.DataFile{{Path: name}}}}}, nil)
+	unnamed := withheldFiles(&model.Model{Environment: "development", Files: []model.FileDigest{{Path: name}}}, texts)
 	if shown := fmt.Sprint(fileDifferences(nil, texts, named, unnamed), fileDifferences(texts, nil, unnamed, named)); strings.Contains(shown, "withheld") {
 		t.Error(shown)
 	}

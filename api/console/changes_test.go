@@ -11,7 +11,7 @@ import (
 	"testing"
 
 	"github.com/honua-io/honua-gitops/api/admin"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 	"github.com/honua-io/honua-gitops/reconciler/registry/compare"
 )
@@ -32,11 +32,11 @@ func TestChangesOfALayer(t *testing.T) {
 	if err := os.WriteFile(filepath.Join(folder, "nameless"), []byte(`{"type":"FeatureCollection","features":[{"type":"Feature"}]}`), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	model := func(wells string) *catalog.Model {
-		layer := catalog.Layer{ID: "wells", DataSource: "wells", Properties: []catalog.Property{{Name: "depth", Type: "integer"}}, Filter: "depth < 40"}
-		other := catalog.Layer{ID: "nameless", DataSource: "nameless"}
-		return &catalog.Model{Environment: "production", Services: []catalog.Service{{ID: "gis", Layers: []catalog.Layer{layer, other}}}, DataSources: []catalog.DataSource{
-			{ID: "wells", Type: catalog.TypeGeoJSON, ConnectionString: wells}, {ID: "nameless", Type: catalog.TypeGeoJSON, ConnectionString: "nameless"},
+	model := func(wells string) *model.Model {
+		layer := model.Layer{ID: "wells", DataSource: "wells", Properties: []model.Property{{Name: "depth", Type: "integer"}}, Filter: "depth < 40"}
+		other := model.Layer{ID: "nameless", DataSource: "nameless"}
+		return &model.Model{Environment: "production", Services: []model.Service{{ID: "gis", Layers: []model.Layer{layer, other}}}, DataSources: []model.DataSource{
+			{ID: "wells", Type: model.TypeGeoJSON, ConnectionString: wells}, {ID: "nameless", Type: model.TypeGeoJSON, ConnectionString: "nameless"},
 		}}
 	}
 	b := newBuilderOf(t, folder)

@@ -17,7 +17,7 @@ import (
 	"testing"
 
 	"github.com/honua-io/honua-gitops/internal/dataset"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 	"github.com/honua-io/honua-gitops/reconciler/registry/geojson"
 	"github.com/honua-io/honua-gitops/test/wait"
@@ -36,7 +36,7 @@ func TestThreeValuesInAMillionRowsAreShownInBoundedMemory(t *testing.T) {
 		t.Fatal(err)
 	}
 	r, err := registry.New(registry.Config{
-		Drivers: map[string]registry.Driver{catalog.TypeGeoJSON: files}, Logger: quiet, LookupEnv: os.LookupEnv, ReadFile: os.ReadFile,
+		Drivers: map[string]registry.Driver{model.TypeGeoJSON: files}, Logger: quiet, LookupEnv: os.LookupEnv, ReadFile: os.ReadFile,
 	})
 	if err != nil {
 		t.Fatal(err)

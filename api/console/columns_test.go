@@ -17,14 +17,14 @@ import (
 
 	"github.com/honua-io/honua-gitops/api/admin"
 	"github.com/honua-io/honua-gitops/internal/geo"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 )
 
 // wellsModel has the given layers. They are called wells unless they have an id, and all read one source.
-func wellsModel(source catalog.DataSource, layers ...catalog.Layer) *catalog.Model {
+func wellsModel(source model.DataSource, layers ...model.Layer) *model.Model {
 	source.ID = "source"
-	service := catalog.Service{ID: "gis"}
+	service := model.Service{ID: "gis"}
 	for _, layer := range layers {
 		if layer.ID == "" {
 			layer.ID = "wells"
@@ -33,17 +33,17 @@ func wellsModel(source catalog.DataSource, layers ...catalog.Layer) *catalog.Mod
 		layer.DataSource = source.ID
 		service.Layers = append(service.Layers, layer)
 	}
-	return &catalog.Model{Environment: "production", Services: []catalog.Service{service}, DataSources: []catalog.DataSource{source}}
+	return &model.Model{Environment: "production", Services: []model.Service{service}, DataSources: []model.DataSource{source}}
 }
 
-func wellsFile() catalog.DataSource {
-	return catalog.DataSource{Type: catalog.TypeGeoJSON, ConnectionString: "wells.geojson"}
+func wellsFile() model.DataSource {
+	return model.DataSource{Type: model.TypeGeoJSON, ConnectionString: "wells.geojson"}
 }
 
 // listing returns a layer that publishes some text columns.
-func listing(names ...string) (layer catalog.Layer) {
+func listing(names ...string) (layer model.Layer) {
 	for _, name := range names {
-		layer.Properties = append(layer.Properties, catalog.Property{Name: name, Type: "string"})
+		layer.Properties = append(layer.Properties, model.Property{Name: name, Type: "string"})
 	}
 	return layer
 }
@@ -64,7 +64,7 @@ func writeWells(t *testing.T, properties ...string) string {
 }
 
 // columnsSite serves one model from a registry, and previews that of a builder. It returns the path of the columns.
-func columnsSite(t *testing.T, serving *registry.Registry, served *catalog.Model, b *builder) (*site, string) {
+func columnsSite(t *testing.T, serving *registry.Registry, served *model.Model, b *builder) (*site, string) {
 	t.Helper()
 	now, problems := serving.Build(t.Context(), registry.BuildInput{Environment: "production", Digest: "now", Model: served})
 	if now == nil {
@@ -86,14 +86,14 @@ func (s *site) gained(path string) (found gainedColumns) {
 
 func TestColumnsAreThoseThatTheAudienceGains(t *testing.T) {
 	const wells, longer = `"name":"Mill","owner":"Town"`, `"name":"Mill","owner":"Town","key":"K1"`
-	type layers = []catalog.Layer
-	with := func(layer catalog.Layer, change func(*catalog.Layer)) catalog.Layer {
+	type layers = []model.Layer
+	with := func(layer model.Layer, change func(*model.Layer)) model.Layer {
 		change(&layer)
 		return layer
 	}
 	named := listing("name")
-	private := with(named, func(l *catalog.Layer) { l.Private = true })
-	filtered := with(named, func(l *catalog.Layer) { l.Filter = "owner = 'Town'" })
+	private := with(named, func(l *model.Layer) { l.Private = true })
+	filtered := with(named, func(l *model.Layer) { l.Filter = "owner = 'Town'" })
 	for name, test := range map[string]struct {
 		before, after layers
 		nextEdition   string
@@ -110,7 +110,7 @@ func TestColumnsAreThoseThatTheAudienceGains(t *testing.T) {
 		"a removed layer":          {layers{named}, nil, wells, ""},
 		"a narrower filter":        {layers{named}, layers{filtered}, wells, ""},
 		"a wider filter":           {layers{filtered}, layers{listing("name", "owner")}, wells, "name in more rows, owner, id as ids in more rows"},
-		"a hidden column as ids":   {layers{named}, layers{with(named, func(l *catalog.Layer) { l.IDColumn = "owner" })}, wells, "owner as ids"},
+		"a hidden column as ids":   {layers{named}, layers{with(named, func(l *model.Layer) { l.IDColumn = "owner" })}, wells, "owner as ids"},
 		"the same unlisted ones":   {layers{{}}, layers{{}}, wells, ""},
 		"a file brings a column":   {layers{{}}, layers{{}}, longer, "key"},
 		"it does so in two layers": {layers{{}, {ID: "twin"}}, layers{{}, {ID: "twin"}}, longer, "key"},
@@ -191,7 +191,7 @@ func (d *table) Open(context.Context, registry.Spec) (registry.Source, error) {
 	return d, nil
 }
 
-func (d *table) Query(_ context.Context, _ *catalog.Layer, _ geo.Query, emit func([]byte) error) (geo.Page, error) {
+func (d *table) Query(_ context.Context, _ *model.Layer, _ geo.Query, emit func([]byte) error) (geo.Page, error) {
 	for range d.rows {
 		if err := emit([]byte(`{"id": 1, "properties": {"name": "Mill", "tags": {"mail": "mill@example.org"}}}`)); err != nil {
 			return geo.Page{}, err
@@ -203,16 +203,16 @@ func (d *table) Query(_ context.Context, _ *catalog.Layer, _ geo.Query, emit fun
 func (*table) Close() error { return nil }
 
 // tableSite previews a layer on a table, whose served version publishes only the column name.
-func tableSite(t *testing.T, d *table, next catalog.Layer) (*site, string) {
+func tableSite(t *testing.T, d *table, next model.Layer) (*site, string) {
 	t.Helper()
 	r, err := registry.New(registry.Config{
-		Drivers: map[string]registry.Driver{catalog.TypePostgreSQL: d}, Logger: slog.New(slog.DiscardHandler),
+		Drivers: map[string]registry.Driver{model.TypePostgreSQL: d}, Logger: slog.New(slog.DiscardHandler),
 		LookupEnv: os.LookupEnv, ReadFile: os.ReadFile,
 	})
 	if err != nil {
 		t.Fatal(err)
 	}
-	source := catalog.DataSource{Type: catalog.TypePostgreSQL, ConnectionString: "Host=db"}
+	source := model.DataSource{Type: model.TypePostgreSQL, ConnectionString: "Host=db"}
 	served := listing("name")
 	served.Table = "wells"
 	next.Table = "wells"

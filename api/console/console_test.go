@@ -24,8 +24,8 @@ import (
 	"github.com/honua-io/honua-gitops/api/admin/admintest"
 	"github.com/honua-io/honua-gitops/api/auth"
 	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/internal/model"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 	"github.com/honua-io/honua-gitops/reconciler/registry/geojson"
 	"github.com/honua-io/honua-gitops/test/wait"
@@ -425,7 +425,7 @@ func TestPagesAndTheirPolicy(t *testing.T) {
 // builder makes previews of a catalog without layers, or of a model.
 type builder struct {
 	registry *registry.Registry
-	model    *catalog.Model
+	model    *model.Model
 	// hangs is a deployment whose data source does not answer. begun is closed when its preview is begun.
 	hangs  string
 	begun  chan struct{}
@@ -442,7 +442,7 @@ func (b *builder) Preview(ctx context.Context, id string) (*registry.Catalog, []
 		return nil, nil, ctx.Err()
 	}
 	b.built++
-	built, problems := b.registry.Build(ctx, registry.BuildInput{Environment: "production", Digest: id, Model: cmp.Or(b.model, &catalog.Model{Environment: "production"})})
+	built, problems := b.registry.Build(ctx, registry.BuildInput{Environment: "production", Digest: id, Model: cmp.Or(b.model, &model.Model{Environment: "production"})})
 	if built == nil {
 		return nil, nil, errors.New(problems[0].Message)
 	}
@@ -457,7 +457,7 @@ func newBuilderOf(t *testing.T, folder string) *builder {
 		t.Fatal(err)
 	}
 	r, err := registry.New(registry.Config{
-		Drivers: map[string]registry.Driver{catalog.TypeGeoJSON: files}, Logger: slog.New(slog.DiscardHandler),
+		Drivers: map[string]registry.Driver{model.TypeGeoJSON: files}, Logger: slog.New(slog.DiscardHandler),
 		LookupEnv: func(string) (string, bool) { return "", false }, ReadFile: func(string) ([]byte, error) { return nil, errWho },
 	})
 	if err != nil {
@@ -512,16 +512,16 @@ func TestPreviews(t *testing.T) {
 
 func TestLayersAreListedInParts(t *testing.T) {
 	b := newBuilder(t)
-	model := &catalog.Model{Environment: "production", DataSources: []catalog.DataSource{{ID: "files", Type: catalog.TypeGeoJSON, ConnectionString: "x.geojson"}}}
-	service := catalog.Service{ID: "gis"}
+	m := &model.Model{Environment: "production", DataSources: []model.DataSource{{ID: "files", Type: model.TypeGeoJSON, ConnectionString: "x.geojson"}}}
+	service := model.Service{ID: "gis"}
 	for i := range 2*layersAtOnce + 1 {
-		service.Layers = append(service.Layers, catalog.Layer{
+		service.Layers = append(service.Layers, model.Layer{
 			ID: fmt.Sprintf("layer-%03d", i), Title: fmt.Sprintf("Title %d", i), DataSource: "files", GeometryType: "Point", SRID: 4326, Service: "gis",
 		})
 	}
-	model.Services = []catalog.Service{service}
+	m.Services = []model.Service{service}
 	for _, environment := range []string{"archive", "production", "staging"} { // the pages show production first
-		built, problems := b.registry.Build(t.Context(), registry.BuildInput{Environment: environment, Digest: "d", Model: model})
+		built, problems := b.registry.Build(t.Context(), registry.BuildInput{Environment: environment, Digest: "d", Model: m})
 		if built == nil {
 			t.Fatal(problems)
 		}

@@ -6,7 +6,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/internal/exposure"
 	"github.com/honua-io/honua-gitops/internal/geo"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 // gain is what the audience of one layer can read in a preview, and could not read before.
@@ -54,7 +54,7 @@ func earlierGrants(ctx context.Context, b base, id string) []exposure.Grant {
 		if layer != nil && !layer.InMemory() {
 			continue
 		}
-		var published []catalog.Property
+		var published []model.Property
 		if layer != nil && g.Layer == id {
 			if description, err := layer.Describe(ctx); err == nil { // an unreadable layer shows nothing
 				published = description.Properties
@@ -66,7 +66,7 @@ func earlierGrants(ctx context.Context, b base, id string) []exposure.Grant {
 }
 
 // withNames replaces the placeholder for all columns of a source with their names.
-func withNames(columns exposure.Columns, published []catalog.Property) exposure.Columns {
+func withNames(columns exposure.Columns, published []model.Property) exposure.Columns {
 	if !columns.Contains(exposure.OtherColumns) {
 		return columns
 	}

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/honua-io/honua-gitops/api/admin"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 )
 
@@ -65,13 +65,13 @@ func (h *Handler) layers(w http.ResponseWriter, r *http.Request) {
 }
 
 // privateLayers returns a function that reports whether a layer of a catalog is served privately.
-func (h *Handler) privateLayers(current *registry.Catalog) func(*catalog.Layer) bool {
+func (h *Handler) privateLayers(current *registry.Catalog) func(*model.Layer) bool {
 	var kept map[string]string
 	if h.config.Restrictions != nil {
 		restrictions, _ := h.config.Restrictions(current.Environment(), current.Digest())
 		kept = current.Model().KeptPrivate(restrictions)
 	}
-	return func(layer *catalog.Layer) bool { return layer.Private || kept[layer.ID] != "" }
+	return func(layer *model.Layer) bool { return layer.Private || kept[layer.ID] != "" }
 }
 
 // productionFirst moves the environments whose names begin with "prod" to the front, as the pages of the console do.
@@ -86,7 +86,7 @@ func productionFirst(names []string) []string {
 }
 
 // mentions reports whether the id, title or description of a layer contains a text. wanted must be in lower case.
-func mentions(d *catalog.Layer, wanted string) bool {
+func mentions(d *model.Layer, wanted string) bool {
 	return wanted == "" || slices.ContainsFunc([]string{d.ID, d.Title, d.Description}, func(text string) bool {
 		return strings.Contains(strings.ToLower(text), wanted)
 	})

@@ -14,7 +14,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/honua-io/honua-gitops/api/admin"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 )
 
@@ -27,9 +27,9 @@ func (l leaving) Environments() []string {
 
 func TestEnvironmentThatEndsIsNotListed(t *testing.T) {
 	b := newBuilder(t)
-	built, problems := b.registry.Build(t.Context(), registry.BuildInput{Environment: "production", Digest: "d", Model: &catalog.Model{
-		DataSources: []catalog.DataSource{{ID: "files", Type: catalog.TypeGeoJSON}},
-		Services:    []catalog.Service{{ID: "gis", Layers: []catalog.Layer{{ID: "roads", DataSource: "files"}}}},
+	built, problems := b.registry.Build(t.Context(), registry.BuildInput{Environment: "production", Digest: "d", Model: &model.Model{
+		DataSources: []model.DataSource{{ID: "files", Type: model.TypeGeoJSON}},
+		Services:    []model.Service{{ID: "gis", Layers: []model.Layer{{ID: "roads", DataSource: "files"}}}},
 	}})
 	if built == nil {
 		t.Fatal(problems)

@@ -11,7 +11,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 // serviceReader reads one service of production.
@@ -39,13 +39,13 @@ func identifyByService(w http.ResponseWriter, r *http.Request) (Reader, error) {
 // privateBench serves the public towns, and the private layers pipes and cables of the services water and power.
 func privateBench(t *testing.T) *bench {
 	b := townBench(t, func(c *Config) { c.Identify, c.Pages = identifyByService, &Pages{} })
-	model := townModel()
-	model.Settings.ResponseCaching.Enabled, model.Settings.ResponseCaching.Public = true, true
-	model.Settings.Cors.Enabled, model.Settings.Cors.AllowedOrigins = true, []string{"*"}
+	m := townModel()
+	m.Settings.ResponseCaching.Enabled, m.Settings.ResponseCaching.Public = true, true
+	m.Settings.Cors.Enabled, m.Settings.Cors.AllowedOrigins = true, []string{"*"}
 	for service, id := range map[string]string{"water": "pipes", "power": "cables"} {
-		model.Services = append(model.Services, catalog.Service{ID: service, Layers: []catalog.Layer{{ID: id, DataSource: "towns", Service: service, Private: true}}})
+		m.Services = append(m.Services, model.Service{ID: service, Layers: []model.Layer{{ID: id, DataSource: "towns", Service: service, Private: true}}})
 	}
-	b.activate("digest-2", model)
+	b.activate("digest-2", m)
 	return b
 }
 

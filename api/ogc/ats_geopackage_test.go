@@ -9,7 +9,7 @@ import (
 	"github.com/paulmach/orb"
 	"github.com/paulmach/orb/encoding/wkb"
 
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 const packageTables = `
@@ -65,7 +65,7 @@ func geoPackageWorld(b *bench) world {
 	if err := db.Close(); err != nil {
 		b.t.Fatal(err)
 	}
-	return world{geometry: "geom", sources: [2]catalog.DataSource{
+	return world{geometry: "geom", sources: [2]model.DataSource{
 		{ID: "towns", Type: "GeoPackage", ConnectionString: "world.gpkg"}, {ID: "places", Type: "GeoPackage", ConnectionString: "File=world.gpkg"},
 	}}
 }

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/reconciler/registry/postgis"
 	"github.com/honua-io/honua-gitops/test/postgres"
 )
@@ -37,7 +37,7 @@ func TestAbstractTestSuiteOnPostGIS(t *testing.T) {
 		b.drivers["PostgreSQL"] = driver
 		b.t.Cleanup(func() { b.registry.Swap("production", nil) }) // closes the connections
 		connection := server.URL(postgres.Admin, postgres.AdminPassword, "postgres")
-		return world{geometry: "geom", sources: [2]catalog.DataSource{
+		return world{geometry: "geom", sources: [2]model.DataSource{
 			{ID: "towns", Type: "PostgreSQL", ConnectionString: connection}, {ID: "places", Type: "PostgreSQL", ConnectionString: connection},
 		}}
 	}

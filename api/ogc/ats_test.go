@@ -13,7 +13,7 @@ import (
 
 	"github.com/santhosh-tekuri/jsonschema/v6"
 
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 // abstractTests returns, by their identifiers, all abstract tests of the conformance classes that the server names: annex A of OGC
@@ -160,14 +160,14 @@ func runAbstractTests(t *testing.T, w func(*bench) world) {
 
 // world describes the data of the suite: the data sources towns and places, each with one table of the same name.
 type world struct {
-	sources  [2]catalog.DataSource
+	sources  [2]model.DataSource
 	geometry string // name of the geometry column; empty if the source has no columns
 }
 
 func geoJSONWorld(b *bench) world {
 	b.write("towns.geojson", towns(100, "a"))
 	b.write("places.geojson", places)
-	return world{sources: [2]catalog.DataSource{
+	return world{sources: [2]model.DataSource{
 		{ID: "towns", Type: "GeoJSON", ConnectionString: "towns.geojson"}, {ID: "places", Type: "GeoJSON", ConnectionString: "places.geojson"},
 	}}
 }
@@ -191,19 +191,19 @@ func newSuite(t *testing.T, makeWorld func(*bench) world) *suite {
 	s := &suite{T: t, began: time.Now().UTC().Truncate(time.Second)}
 	s.bench = newBench(t, func(c *Config) { c.Now = time.Now })
 	w := makeWorld(s.bench)
-	model := townModel()
-	model.DataSources = w.sources[:]
-	layers := model.Services[0].Layers
-	layers[2] = catalog.Layer{
+	m := townModel()
+	m.DataSources = w.sources[:]
+	layers := m.Services[0].Layers
+	layers[2] = model.Layer{
 		ID: "places", Title: "Places", DataSource: "places", Service: "gis-service", GeometryType: "Geometry", SRID: 4326,
 		BBox:       []float64{-180, -90, 180, 90},
-		Properties: []catalog.Property{{Name: "kind", Type: "string"}, {Name: "seen", Type: "datetime"}},
+		Properties: []model.Property{{Name: "kind", Type: "string"}, {Name: "seen", Type: "datetime"}},
 	}
 	layers[1].GeometryType, layers[1].SRID = "Point", 4326
 	for i := range layers {
 		layers[i].Table, layers[i].GeometryColumn = layers[i].DataSource, w.geometry
 	}
-	s.activate("digest-1", model)
+	s.activate("digest-1", m)
 	return s
 }
 

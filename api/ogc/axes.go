@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"github.com/honua-io/honua-gitops/internal/geo/projection"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 // codeRange is a range of EPSG codes, both ends included.
@@ -42,7 +42,7 @@ func isGeographic(code int) bool {
 // northFirst reports whether the system of an EPSG code puts latitude or northing before longitude or easting. Data
 // sources always put the easting first.
 func northFirst(code int) bool {
-	code = projection.RulesOf(catalog.NewestDialect).Horizontal(code) // a CRS with heights has the order of its horizontal part
+	code = projection.RulesOf(model.NewestDialect).Horizontal(code) // a CRS with heights has the order of its horizontal part
 	return inRanges([]codeRange{
 		{2036, 2036}, {2044, 2045}, {2081, 2083}, {2085, 2086}, {2091, 2093}, {2096, 2098}, {2105, 2132}, {2166, 2180},
 		{2193, 2193}, {2199, 2200}, {2206, 2212}, {2319, 2549}, {2551, 2735}, {2738, 2758}, {2935, 2941}, {2953, 2953},

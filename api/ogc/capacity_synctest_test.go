@@ -16,8 +16,8 @@ import (
 	"time"
 
 	"github.com/honua-io/honua-gitops/internal/geo"
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/internal/network/admission"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 )
 
@@ -40,7 +40,7 @@ func border() []byte {
 
 func (b *borders) Open(context.Context, registry.Spec) (registry.Source, error) { return b, nil }
 
-func (b *borders) Query(ctx context.Context, _ *catalog.Layer, _ geo.Query, emit func([]byte) error) (geo.Page, error) {
+func (b *borders) Query(ctx context.Context, _ *model.Layer, _ geo.Query, emit func([]byte) error) (geo.Page, error) {
 	b.working.Add(1)
 	defer b.working.Add(-1)
 	if b.hang != nil {
@@ -55,12 +55,12 @@ func (b *borders) Query(ctx context.Context, _ *catalog.Layer, _ geo.Query, emit
 	return geo.Page{Matched: 3, Returned: 3}, nil
 }
 
-func (b *borders) Get(ctx context.Context, l *catalog.Layer, _ string, _ geo.CRS) ([]byte, error) {
+func (b *borders) Get(ctx context.Context, l *model.Layer, _ string, _ geo.CRS) ([]byte, error) {
 	_, err := b.Query(ctx, l, geo.Query{}, func([]byte) error { return nil })
 	return border(), err
 }
 
-func (b *borders) Tile(ctx context.Context, l *catalog.Layer, _ geo.Tile) ([]byte, error) {
+func (b *borders) Tile(ctx context.Context, l *model.Layer, _ geo.Tile) ([]byte, error) {
 	return b.Get(ctx, l, "", geo.CRS{})
 }
 
@@ -72,11 +72,11 @@ func crowdHandler(t *testing.T, kind string, source *borders) *Handler {
 	if err != nil {
 		t.Fatal(err)
 	}
-	model := generation(0)
-	model.DataSources[0].Type = kind
-	layer := &model.Services[0].Layers[0]
-	layer.Description, layer.Properties = strings.Repeat("long ", 20_000), []catalog.Property{{Name: "name", Type: "string"}}
-	c, problems := r.Build(t.Context(), registry.BuildInput{Environment: "production", Digest: "d", Model: model})
+	m := generation(0)
+	m.DataSources[0].Type = kind
+	layer := &m.Services[0].Layers[0]
+	layer.Description, layer.Properties = strings.Repeat("long ", 20_000), []model.Property{{Name: "name", Type: "string"}}
+	c, problems := r.Build(t.Context(), registry.BuildInput{Environment: "production", Digest: "d", Model: m})
 	if c == nil {
 		t.Fatal(problems)
 	}
@@ -153,7 +153,7 @@ func TestSlowReadersHoldNeitherSlotNorSource(t *testing.T) {
 }
 
 func TestSlotsAreForLocalSources(t *testing.T) {
-	for kind, working := range map[string]int32{"Scripted": 2, catalog.TypePostgreSQL: 3} {
+	for kind, working := range map[string]int32{"Scripted": 2, model.TypePostgreSQL: 3} {
 		for _, path := range featurePaths() {
 			synctest.Test(t, func(t *testing.T) {
 				source := &borders{hang: context.Canceled}
@@ -176,7 +176,7 @@ func TestBusyDatabaseIsNoBadRequest(t *testing.T) {
 	for cause, want := range map[error]int{registry.ErrBusy: http.StatusServiceUnavailable, geo.ErrUnavailable: http.StatusBadRequest} {
 		for _, path := range []string{"/towns/items?sortby=name", "/towns/tiles/WebMercatorQuad/0/0/0"} {
 			synctest.Test(t, func(t *testing.T) {
-				v := visit(t, crowdHandler(t, catalog.TypePostgreSQL, &borders{hang: cause}), 1, path)
+				v := visit(t, crowdHandler(t, model.TypePostgreSQL, &borders{hang: cause}), 1, path)
 				time.Sleep(time.Hour)
 				if v.read().Code != want {
 					t.Errorf("%s: status %d, want %d", path, v.Code, want)
@@ -189,7 +189,7 @@ func TestBusyDatabaseIsNoBadRequest(t *testing.T) {
 func TestResponsesWithoutASpool(t *testing.T) {
 	for _, path := range featurePaths() {
 		synctest.Test(t, func(t *testing.T) {
-			h := withoutSpool(crowdHandler(t, catalog.TypePostgreSQL, &borders{}))
+			h := withoutSpool(crowdHandler(t, model.TypePostgreSQL, &borders{}))
 			h.spool.Memory = admission.NewQuota(2) // the first response begins in the spool
 			first, second := visit(t, h, 1, path), visit(t, h, 2, path)
 			if third, page := visit(t, h, 3, path).read(), visit(t, h, 3, "?f=html").read(); !third.isBusy() || !page.isBusy() {

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 func TestSearchOfCollections(t *testing.T) {
@@ -44,13 +44,13 @@ func TestPagesHaveNoTraceOfWhatIsHidden(t *testing.T) {
 	b := pageBench(t)
 	pages := func(digest, features string, private ...string) (all []string) {
 		b.write("towns.geojson", `{"type":"FeatureCollection","features":[`+features+`]}`)
-		model := townModel()
-		layers := []catalog.Layer{{ID: "wells", DataSource: "towns", Service: "gis-service", Filter: "status = 'open'"}}
+		m := townModel()
+		layers := []model.Layer{{ID: "wells", DataSource: "towns", Service: "gis-service", Filter: "status = 'open'"}}
 		for _, id := range private {
-			layers = append(layers, catalog.Layer{ID: id, Title: "Secret wells", DataSource: "gone", Service: "gis-service", Private: true})
+			layers = append(layers, model.Layer{ID: id, Title: "Secret wells", DataSource: "gone", Service: "gis-service", Private: true})
 		}
-		model.Services[0].Layers = layers
-		b.activate(digest, model)
+		m.Services[0].Layers = layers
+		b.activate(digest, m)
 		for _, path := range []string{"?", "/collections?", "/collections?q=wells&", "/collections?q=secret&", "/collections/wells?"} {
 			all = append(all, string(b.get("/ogc"+path+"f=html").body))
 		}
@@ -66,11 +66,11 @@ func TestPagesHaveNoTraceOfWhatIsHidden(t *testing.T) {
 }
 
 func TestPageOfALayer(t *testing.T) {
-	b, model := pageBench(t), townModel()
-	layer := &model.Services[0].Layers[0]
+	b, m := pageBench(t), townModel()
+	layer := &m.Services[0].Layers[0]
 	layer.BBox = []float64{-71.15973344377686, 42.35350619765158, -71.06729690368995, 42.402529952644386}
-	layer.Terms.License = catalog.License{Name: "CC0", URL: "https://example.org/cc0"}
-	b.activate("digest-2", model)
+	layer.Terms.License = model.License{Name: "CC0", URL: "https://example.org/cc0"}
+	b.activate("digest-2", m)
 	page := b.get("/ogc/collections/towns?f=html")
 	page.shows(t, "100 features", "71.160° W to 71.067° W<br>42.354° N to 42.403° N", "WGS 84", `href="https://example.org/cc0">CC0`,
 		"<code>founded</code></td><td>date", "Download as CSV", "<details><summary>MapLibre")
@@ -81,8 +81,8 @@ func TestPageOfALayer(t *testing.T) {
 }
 
 func TestCardNamesTheGeometryOfAnUntypedFile(t *testing.T) {
-	b, model := pageBench(t), townModel()
-	model.Services[0].Layers = []catalog.Layer{{ID: "towns", DataSource: "towns", Service: "gis-service", GeometryType: "Geometry"}}
-	b.activate("digest-2", model)
+	b, m := pageBench(t), townModel()
+	m.Services[0].Layers = []model.Layer{{ID: "towns", DataSource: "towns", Service: "gis-service", GeometryType: "Geometry"}}
+	b.activate("digest-2", m)
 	b.get("/ogc/collections?f=html").shows(t, "Points")
 }

@@ -18,7 +18,7 @@ import (
 	gocmp "github.com/google/go-cmp/cmp"
 	"github.com/google/go-cmp/cmp/cmpopts"
 
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/reconciler/registry/postgis"
 	"github.com/honua-io/honua-gitops/test/postgres"
 )
@@ -92,15 +92,15 @@ func (c *clients) run(program string, args ...string) []byte {
 // serve serves one layer for each table, under the table's name. Each table has its own data source.
 func (c *clients) serve(source func(table string) (kind, connection string, srid int)) {
 	c.Helper()
-	model := &catalog.Model{Environment: "production", Settings: catalog.DefaultSettings(), Services: []catalog.Service{{ID: "gis-service"}}}
+	m := &model.Model{Environment: "production", Settings: model.DefaultSettings(), Services: []model.Service{{ID: "gis-service"}}}
 	for table := range shownLayers() {
 		kind, connection, srid := source(table)
-		model.DataSources = append(model.DataSources, catalog.DataSource{ID: table, Type: kind, ConnectionString: connection})
-		model.Services[0].Layers = append(model.Services[0].Layers, catalog.Layer{
+		m.DataSources = append(m.DataSources, model.DataSource{ID: table, Type: kind, ConnectionString: connection})
+		m.Services[0].Layers = append(m.Services[0].Layers, model.Layer{
 			ID: table, Service: "gis-service", DataSource: table, Table: table, GeometryColumn: "geom", SRID: srid,
 		})
 	}
-	c.activate(fmt.Sprint("digest-", time.Now().UnixNano()), model)
+	c.activate(fmt.Sprint("digest-", time.Now().UnixNano()), m)
 }
 
 // plainFeature is a feature without the parts that depend on how it is stored.

@@ -9,11 +9,11 @@ import (
 	"testing"
 
 	"github.com/honua-io/honua-gitops/internal/geo"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 // manyLayers returns a model with count layers, all of the same file.
-func manyLayers(count int) *catalog.Model {
+func manyLayers(count int) *model.Model {
 	model := townModel()
 	layer := model.Services[0].Layers[0]
 	layer.BBox, model.Services[0].Layers = nil, nil
@@ -93,11 +93,11 @@ func TestManyCollections(t *testing.T) {
 }
 
 func TestCollectionHasAllOfItsDefinition(t *testing.T) {
-	b, model := townBench(t, nil), townModel()
-	layer := &model.Services[0].Layers[0]
+	b, m := townBench(t, nil), townModel()
+	layer := &m.Services[0].Layers[0]
 	layer.Title, layer.Description = "Towns", "All of them"
-	layer.Terms.License = catalog.License{Name: "CC0", URL: "https://example.org/cc0"}
-	b.activate("digest-2", model)
+	layer.Terms.License = model.License{Name: "CC0", URL: "https://example.org/cc0"}
+	b.activate("digest-2", m)
 	got := decode[collection](t, b.get("/ogc/collections/"+layer.ID))
 	if got.ID != layer.ID || got.Title != "Towns" || got.Description != "All of them" || got.License != "CC0" || got.StorageCRS != crs84 || got.Extent == nil {
 		t.Errorf("%+v", got)
@@ -110,9 +110,9 @@ func TestCollectionHasAllOfItsDefinition(t *testing.T) {
 }
 
 func TestSystemsOfALayer(t *testing.T) {
-	usual := len(systems(&catalog.Layer{}))
+	usual := len(systems(&model.Layer{}))
 	for srid, added := range map[int]int{geo.WebMercator: 0, 25832: 1} {
-		if got := systems(&catalog.Layer{SRID: srid}); len(got) != usual+added {
+		if got := systems(&model.Layer{SRID: srid}); len(got) != usual+added {
 			t.Errorf("%d: %q", srid, got)
 		}
 	}

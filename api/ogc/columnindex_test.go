@@ -10,8 +10,8 @@ import (
 
 	"github.com/honua-io/honua-gitops/internal/dataset"
 	"github.com/honua-io/honua-gitops/internal/geo"
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/internal/scheduler"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/registry/geojson"
 	"github.com/honua-io/honua-gitops/test/wait"
 )
@@ -26,7 +26,7 @@ func homesBench(t *testing.T, secret uint64, columns dataset.Scheduler) (*bench,
 	if err != nil {
 		t.Fatal(err)
 	}
-	b.drivers[catalog.TypeGeoJSON] = driver
+	b.drivers[model.TypeGeoJSON] = driver
 	public, hidden := rand.New(rand.NewPCG(1, 0)), rand.New(rand.NewPCG(secret, 1))
 	features := make([]string, 1500)
 	for i := range features {
@@ -41,14 +41,14 @@ func homesBench(t *testing.T, secret uint64, columns dataset.Scheduler) (*bench,
 			id, r.IntN(20), r.IntN(20), r.IntN(40), quote+fmt.Sprint(r.IntN(9))+quote, status, hidden.IntN(100))
 	}
 	b.write("towns.geojson", `{"type":"FeatureCollection","features":[`+strings.Join(features, ",")+`]}`)
-	model := townModel()
-	listed := model.Services[0].Layers[0]
+	m := townModel()
+	listed := m.Services[0].Layers[0]
 	listed.ID, listed.Filter, listed.IDColumn = "listed", "status = 'open'", ""
 	unlisted := listed
 	unlisted.ID, unlisted.Properties = "unlisted", nil
-	listed.Properties = []catalog.Property{{Name: "street", Type: "string"}, {Name: "rooms", Type: "integer"}}
-	model.Services[0].Layers = []catalog.Layer{listed, unlisted}
-	b.activate("digest", model)
+	listed.Properties = []model.Property{{Name: "street", Type: "string"}, {Name: "rooms", Type: "integer"}}
+	m.Services[0].Layers = []model.Layer{listed, unlisted}
+	b.activate("digest", m)
 	return b, cache
 }
 

@@ -7,12 +7,12 @@ import (
 	"strings"
 	"time"
 
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 // cors holds the CORS settings of an environment, with the header values ready to be written.
 type cors struct {
-	settings catalog.CorsSettings
+	settings model.CorsSettings
 	any      bool
 	methods  string
 	headers  string
@@ -20,7 +20,7 @@ type cors struct {
 	maxAge   string
 }
 
-func newCORS(s catalog.CorsSettings) cors {
+func newCORS(s model.CorsSettings) cors {
 	return cors{
 		settings: s, any: slices.Contains(s.AllowedOrigins, "*") && !s.AllowCredentials,
 		methods: strings.Join(s.AllowedMethods, ", "), headers: strings.Join(s.AllowedHeaders, ", "),

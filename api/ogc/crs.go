@@ -8,7 +8,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/geo/projection"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 )
 
@@ -20,7 +20,7 @@ const epsgPrefix = "http://www.opengis.net/def/crs/EPSG/0/"
 
 // declaredCodes returns the EPSG codes of a layer's CRSs: the two that every source knows, the layer's own, and those that it
 // adds.
-func declaredCodes(layer *catalog.Layer) []int {
+func declaredCodes(layer *model.Layer) []int {
 	codes := []int{geo.WGS84, geo.WebMercator}
 	if layer.SRID > 0 && !slices.Contains(codes, layer.SRID) {
 		codes = append(codes, layer.SRID)
@@ -30,7 +30,7 @@ func declaredCodes(layer *catalog.Layer) []int {
 }
 
 // systems returns the identifiers of the CRSs that a layer declares, beginning with the default.
-func systems(layer *catalog.Layer) []string { return identifiers(declaredCodes(layer)) }
+func systems(layer *model.Layer) []string { return identifiers(declaredCodes(layer)) }
 
 func identifiers(codes []int) []string {
 	list := []string{crs84}
@@ -59,7 +59,7 @@ type system struct {
 
 // systemParameter reads crs, bbox-crs or filter-crs: one of the layer's systems, or CRS84 if the parameter is missing
 // (/req/crs/fc-crs-valid-value, /req/crs/fc-crs-default-value and the same of bbox-crs).
-func systemParameter(p params, name string, layer *catalog.Layer) (system, error) {
+func systemParameter(p params, name string, layer *model.Layer) (system, error) {
 	uri, given := p.lookup(name)
 	if !given || uri == crs84 {
 		return system{uri: crs84}, nil

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 )
@@ -103,7 +104,7 @@ func FuzzItemQuery(f *testing.F) {
 		f.Add(seed)
 	}
 	layer := &townModel().Services[0].Layers[0]
-	settings := catalog.DefaultSettings().Ogc
+	settings := model.DefaultSettings().Ogc
 	f.Fuzz(func(t *testing.T, raw string) {
 		p, err := parseParams(raw)
 		if err != nil {

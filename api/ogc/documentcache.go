@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/internal/platform/lru"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 )
 
@@ -74,7 +74,7 @@ func (h *Handler) documentCacheOf(c *registry.Catalog, restrictions []string) *d
 	return e
 }
 
-func cacheControl(s catalog.CacheSettings) []string {
+func cacheControl(s model.CacheSettings) []string {
 	if !s.Enabled {
 		return nil
 	}

@@ -18,7 +18,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/honua-io/honua-gitops/internal/geo"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 // A CSV file has all selected features in the requested order, not only those of one page.
@@ -58,17 +58,17 @@ func TestDownloadAsGeoPackage(t *testing.T) {
 		}
 		s.write(id+".gpkg", string(got.body))
 	}
-	model := townModel()
-	model.DataSources = nil
-	layers := model.Services[0].Layers[:0]
-	for id, properties := range map[string][]catalog.Property{
+	m := townModel()
+	m.DataSources = nil
+	layers := m.Services[0].Layers[:0]
+	for id, properties := range map[string][]model.Property{
 		"towns": townModel().Services[0].Layers[0].Properties, "places": {{Name: "kind", Type: "string"}, {Name: "seen", Type: "datetime"}},
 	} {
-		model.DataSources = append(model.DataSources, catalog.DataSource{ID: id, Type: "GeoPackage", ConnectionString: id + ".gpkg"})
-		layers = append(layers, catalog.Layer{ID: id, DataSource: id, Service: "gis-service", Table: id, GeometryColumn: "geom", SRID: 4326, Properties: properties})
+		m.DataSources = append(m.DataSources, model.DataSource{ID: id, Type: "GeoPackage", ConnectionString: id + ".gpkg"})
+		layers = append(layers, model.Layer{ID: id, DataSource: id, Service: "gis-service", Table: id, GeometryColumn: "geom", SRID: 4326, Properties: properties})
 	}
-	model.Services[0].Layers = layers
-	s.activate("digest-2", model)
+	m.Services[0].Layers = layers
+	s.activate("digest-2", m)
 	for id, before := range want {
 		after := decode[featurePage](t, s.get("/ogc/collections/"+id+"/items?limit=1000"))
 		for i := range before.Features {
@@ -187,9 +187,9 @@ func TestDownloadsKeepIDsAndProperties(t *testing.T) {
 {"type":"Feature","id":11,"properties":{"id":5},"geometry":{"type":"Point","coordinates":[1,2]}},
 {"type":"Feature","id":12,"properties":{"id":5},"geometry":{"type":"Point","coordinates":[2,2]}},
 {"type":"Feature","id":13,"properties":{"id":null},"geometry":{"type":"Point","coordinates":[3,2]}}]}`)
-	model := townModel()
-	model.Services[0].Layers[0].Properties = []catalog.Property{{Name: "id", Type: "integer"}}
-	b.activate("digest-2", model)
+	m := townModel()
+	m.Services[0].Layers[0].Properties = []model.Property{{Name: "id", Type: "integer"}}
+	b.activate("digest-2", m)
 	if got := b.get("/ogc/collections/towns/items?f=csv"); !strings.HasPrefix(string(got.body), "id_2,id,longitude,latitude,WKT\n11,5,1,2,") {
 		t.Errorf("CSV: %s %s", got.Status, got.body)
 	}
@@ -215,12 +215,12 @@ func TestDownloadsKeepIDsAndProperties(t *testing.T) {
 // What can never work is not answered "try again in two seconds".
 func TestDownloadsThatCannotWork(t *testing.T) {
 	b := townBench(t, nil)
-	model := townModel()
-	layer := &model.Services[0].Layers[0]
+	m := townModel()
+	layer := &m.Services[0].Layers[0]
 	for i := range 2000 {
-		layer.Properties = append(layer.Properties, catalog.Property{Name: fmt.Sprint("p", i), Type: "string"})
+		layer.Properties = append(layer.Properties, model.Property{Name: fmt.Sprint("p", i), Type: "string"})
 	}
-	b.activate("digest-2", model)
+	b.activate("digest-2", m)
 	if got := b.get("/ogc/collections/towns/items?f=gpkg"); got.StatusCode != http.StatusBadRequest || got.Header.Get("Retry-After") != "" || !strings.Contains(string(got.body), "f=csv") {
 		t.Errorf("too many columns: %s %v %s", got.Status, got.Header, got.body)
 	}

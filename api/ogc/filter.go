@@ -8,7 +8,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/geo/cql"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 // The languages of the parameter filter.
@@ -21,7 +21,7 @@ const (
 var errFilterTime = errors.New("the filter took too long")
 
 // where reads the parameters filter, filter-lang and filter-crs into a query.
-func where(p params, layer *catalog.Layer, q *geo.Query) error {
+func where(p params, layer *model.Layer, q *geo.Query) error {
 	in, err := systemParameter(p, "filter-crs", layer)
 	if err != nil {
 		return err
@@ -62,8 +62,8 @@ func where(p params, layer *catalog.Layer, q *geo.Query) error {
 // byValue treats a parameter such as filter as a comparison with the property of the same name, and reports whether there is
 // such a property and the text is a value of its type. Requests from before the parameter had its own meaning still work in
 // this way.
-func byValue(q *geo.Query, name, text string, layer *catalog.Layer) bool {
-	i := slices.IndexFunc(layer.Properties, func(p catalog.Property) bool { return p.Name == name && p.Type != "json" })
+func byValue(q *geo.Query, name, text string, layer *model.Layer) bool {
+	i := slices.IndexFunc(layer.Properties, func(p model.Property) bool { return p.Name == name && p.Type != "json" })
 	if i < 0 {
 		return false
 	}

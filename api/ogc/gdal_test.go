@@ -10,7 +10,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 // mixed is a collection whose first values do not reveal the types of the later ones.
@@ -26,14 +26,14 @@ const mixed = `{"type":"FeatureCollection","features":[
 func TestRoundTripWithGDAL(t *testing.T) {
 	b := newBench(t, nil)
 	b.write("mixed.geojson", mixed)
-	model := func(source catalog.DataSource, layer catalog.Layer) *catalog.Model {
+	modelOf := func(source model.DataSource, layer model.Layer) *model.Model {
 		source.ID, layer.DataSource, layer.Service = "source", "source", "gis-service"
-		return &catalog.Model{
-			Environment: "production", Settings: catalog.DefaultSettings(), DataSources: []catalog.DataSource{source},
-			Services: []catalog.Service{{ID: "gis-service", Layers: []catalog.Layer{layer}}},
+		return &model.Model{
+			Environment: "production", Settings: model.DefaultSettings(), DataSources: []model.DataSource{source},
+			Services: []model.Service{{ID: "gis-service", Layers: []model.Layer{layer}}},
 		}
 	}
-	b.activate("digest-1", model(catalog.DataSource{Type: "GeoJSON", ConnectionString: "mixed.geojson"}, catalog.Layer{ID: "mixed"}))
+	b.activate("digest-1", modelOf(model.DataSource{Type: "GeoJSON", ConnectionString: "mixed.geojson"}, model.Layer{ID: "mixed"}))
 	want := decode[featurePage](t, b.get("/ogc/collections/mixed/items"))
 	run := func(program string, args ...string) string {
 		t.Helper()
@@ -49,7 +49,7 @@ func TestRoundTripWithGDAL(t *testing.T) {
 		t.Error(info)
 	}
 	run("ogr2ogr", "-oo", "PAGE_SIZE=1", filepath.Join(b.directory, "copy.gpkg"), at, "mixed")
-	b.activate("digest-2", model(catalog.DataSource{Type: "GeoPackage", ConnectionString: "copy.gpkg"}, catalog.Layer{ID: "copy", Table: "mixed"}))
+	b.activate("digest-2", modelOf(model.DataSource{Type: "GeoPackage", ConnectionString: "copy.gpkg"}, model.Layer{ID: "copy", Table: "mixed"}))
 	got := decode[featurePage](t, b.get("/ogc/collections/copy/items"))
 	// From a schema, GDAL cannot make a number column that holds integers beyond 2^53, so they become texts.
 	want.Features[0].Properties["widest"], want.Features[1].Properties["widest"] = "1", "9007199254740993"

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 // A property that a layer does not publish is nowhere: not in features, schemas, tiles, downloads or messages, and no request
@@ -16,10 +16,10 @@ func TestHiddenProperties(t *testing.T) {
 	b.write("towns.geojson", `{"type":"FeatureCollection","features":[
 		{"type":"Feature","id":1,"salary":77001,"geometry":{"type":"Point","coordinates":[1,2],"salary":77001},"properties":{"name":"a","salary":77001}},
 		{"type":"Feature","id":2,"geometry":{"type":"GeometryCollection","geometries":[{"type":"Point","coordinates":[1,2],"salary":77002}]},"properties":{"salary":77002,"name":"b"}}]}`)
-	model := townModel()
-	layer := &model.Services[0].Layers[0]
-	layer.Properties, layer.GeometryType = []catalog.Property{{Name: "name", Type: "string"}}, "Geometry"
-	b.activate("digest-1", model)
+	m := townModel()
+	layer := &m.Services[0].Layers[0]
+	layer.Properties, layer.GeometryType = []model.Property{{Name: "name", Type: "string"}}, "Geometry"
+	b.activate("digest-1", m)
 	const collection = "/ogc/collections/towns"
 	for _, path := range []string{
 		"", "/items", "/items/1", "/items/2", "/items?f=csv", "/items?f=gpkg", "/queryables", "/sortables", "/schema", "/schema/feature", "/tiles/WebMercatorQuad",

@@ -19,8 +19,8 @@ import (
 
 	"github.com/honua-io/honua-gitops/api/ogc/internal/spool"
 	"github.com/honua-io/honua-gitops/internal/datasetinfo"
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/internal/network/admission"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
 // Pages configures the HTML pages for browsers: they show the same documents that programs get, with a map.
@@ -131,7 +131,7 @@ type pageData struct {
 	StreetsURL                   string
 	// Catalog is the title of all services. Terms are those of the layer, or on the landing page those of the catalog.
 	Catalog string
-	Terms   catalog.Terms
+	Terms   model.Terms
 	// Home is the path of the landing page, Self the URL of the JSON document.
 	Home, Self string
 	// Inner is Home without the path that a proxy adds, as scripts need it.
@@ -145,7 +145,7 @@ type pageData struct {
 	Cards  []card
 	Search string
 	// Properties are the columns that the layer publishes.
-	Properties []catalog.Property
+	Properties []model.Property
 	// Columns are the properties of the features, in the order of the layer.
 	Columns []column
 	// IDColumn is the column that has the feature ids. If it is empty, a table adds one.
@@ -236,7 +236,7 @@ func (h *Handler) servePage(w http.ResponseWriter, r *http.Request) {
 	if len(data.Chips) > 0 && at.route == routeItems && answer.status == http.StatusOK {
 		data.All = h.countAll(r)
 	}
-	if slices.ContainsFunc(about.properties, func(p catalog.Property) bool { return p.Name == about.idColumn }) {
+	if slices.ContainsFunc(about.properties, func(p model.Property) bool { return p.Name == about.idColumn }) {
 		data.IDColumn = about.idColumn
 	}
 	x.offerSignIn(&data, w, r)
@@ -325,7 +325,7 @@ func (h *Handler) pagePolicy() string {
 }
 
 // complete fills in the title, the breadcrumbs and the columns from the document.
-func (d *pageData) complete(query url.Values, properties []catalog.Property) {
+func (d *pageData) complete(query url.Values, properties []model.Property) {
 	d.Crumbs = []crumb{{cmp.Or(d.Catalog, defaultTitle), d.Home + d.Language.Query}}
 	collection := d.Home + "/collections/" + url.PathEscape(d.Collection)
 	switch d.Route {
@@ -403,11 +403,11 @@ func (d *pageData) complete(query url.Values, properties []catalog.Property) {
 
 // layerFacts is what a page says about a layer beside its document.
 type layerFacts struct {
-	properties  []catalog.Property // in the order of the layer
-	web         bool               // pages of any origin may read it, as a saved sample must
-	catalog     string             // the title of all services
-	description string             // of all services
-	terms       catalog.Terms
+	properties  []model.Property // in the order of the layer
+	web         bool             // pages of any origin may read it, as a saved sample must
+	catalog     string           // the title of all services
+	description string           // of all services
+	terms       model.Terms
 	info        datasetinfo.Info
 	idColumn    string
 }
@@ -473,7 +473,7 @@ func (h *Handler) countAll(r *http.Request) any {
 }
 
 // featureTitle returns the first text of a feature, or its id.
-func featureTitle(feature map[string]any, properties []catalog.Property) string {
+func featureTitle(feature map[string]any, properties []model.Property) string {
 	values, _ := feature["properties"].(map[string]any)
 	for _, p := range properties {
 		if text, ok := values[p.Name].(string); ok && p.Type == "string" && strings.TrimSpace(text) != "" && len(text) <= 100 {
@@ -535,7 +535,7 @@ func firstPage(query url.Values) url.Values {
 
 // propertyNames returns the names of all properties of a document's features, or of the one feature that it is: first those
 // of the layer in their order, then others as they come.
-func propertyNames(document map[string]any, properties []catalog.Property) []string {
+func propertyNames(document map[string]any, properties []model.Property) []string {
 	features, _ := document["features"].([]any)
 	if _, one := document["geometry"]; one {
 		features = []any{document}

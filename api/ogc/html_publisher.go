@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"github.com/honua-io/honua-gitops/internal/datasetinfo"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 // pageLanguage is what an HTML page needs to mark the publisher's texts. The portal's own words are English.
@@ -29,7 +29,7 @@ type languageChoice struct {
 }
 
 // pageLanguage returns the languages of a page whose document this exchange has made.
-func (x *exchange) pageLanguage(query url.Values, properties []catalog.Property) pageLanguage {
+func (x *exchange) pageLanguage(query url.Values, properties []model.Property) pageLanguage {
 	l := pageLanguage{locale: x.locale, translated: map[string]bool{}}
 	if x.documents == nil {
 		return l
@@ -102,7 +102,7 @@ func (d pageData) LanguageOfDescription() string {
 
 // IsPublisherLink reports whether a link of the document comes from the configuration, and so leads to another site.
 func (d pageData) IsPublisherLink(href string) bool {
-	return slices.ContainsFunc(d.Info.Links, func(l catalog.Link) bool { return l.Href == href })
+	return slices.ContainsFunc(d.Info.Links, func(l datasetinfo.Link) bool { return l.Href == href })
 }
 
 // structuredData returns the catalog or the layer of a page in the vocabulary of schema.org, for search engines. It is nil
@@ -154,7 +154,7 @@ func (x *exchange) dataset(catalogTitle string) object {
 }
 
 // creativeWork returns the members that a catalog and a dataset have in common.
-func (x *exchange) creativeWork(kind, at string, info datasetinfo.Info, terms catalog.Terms) object {
+func (x *exchange) creativeWork(kind, at string, info datasetinfo.Info, terms model.Terms) object {
 	data := object{"@context": "https://schema.org", "@type": kind, "url": at}
 	setText(data, "inLanguage", x.locale.tag)
 	setText(data, "license", terms.License.URL)

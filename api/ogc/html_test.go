@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 // testPagesForBrowsers checks which requests get an HTML page and which a JSON document, and that each links to the
@@ -264,7 +264,7 @@ func TestTitlesAndCrumbsOfPages(t *testing.T) {
 }
 
 func TestFormKeepsTheAddressWithoutPositionAndFault(t *testing.T) {
-	properties := []catalog.Property{{Name: "width"}, {Name: "kind"}, {Name: "limit"}, {Name: "id"}}
+	properties := []model.Property{{Name: "width"}, {Name: "kind"}, {Name: "limit"}, {Name: "id"}}
 	query := url.Values{"width": {"wide"}, "kind": {"road"}, "limit": {"5"}, "offset": {"9"}, cursorParameter: {"c"}, fieldValue: {"v"}}
 	for status, want := range map[int][]field{200: {{"kind", "road"}, {"limit", "5"}, {"width", "wide"}}, 400: {{"kind", "road"}, {"limit", "5"}}} {
 		d := pageData{Route: routeItems, Status: status, Document: map[string]any{"detail": "width has no limit"}}
@@ -276,7 +276,7 @@ func TestFormKeepsTheAddressWithoutPositionAndFault(t *testing.T) {
 }
 
 func TestColumnsOfAFeature(t *testing.T) {
-	properties := []catalog.Property{{Name: "day", Type: "date"}, {Name: "blank", Type: "string"}, {Name: "long", Type: "string"}, {Name: "name", Type: "string"}}
+	properties := []model.Property{{Name: "day", Type: "date"}, {Name: "blank", Type: "string"}, {Name: "long", Type: "string"}, {Name: "name", Type: "string"}}
 	feature := map[string]any{"geometry": nil, "properties": map[string]any{"day": "2026-01-02", "blank": " ", "long": strings.Repeat("x", 101), "name": "Aosta", "added": 1}}
 	for _, document := range []map[string]any{feature, {"features": []any{feature, feature}}} {
 		if names := propertyNames(document, properties); !slices.Equal(names, []string{"day", "blank", "long", "name", "added"}) {
@@ -299,7 +299,7 @@ func TestTextsForTheirPlaces(t *testing.T) {
 	for want, got := range map[string]string{
 		"1,234,567": groupDigits("1234567"), "/ogc?f=json": localPath("https://ada@gis.example.org/ogc?f=json"), "a b c": headerText("a\nbéc"), "a-b-c": fileName("a\nb/c"),
 		`"a\n"`: string(appendText(nil, "a\n")), `"a\""`: string(appendText(nil, `a"`)), `"a\\"`: string(appendText(nil, `a\`)), `"a\ufffd"`: string(appendText(nil, "a\xff")),
-		"CC0": creditOf(catalog.Terms{License: catalog.License{Name: "CC0"}}), "the town": creditOf(catalog.Terms{Attribution: "the town"}),
+		"CC0": creditOf(model.Terms{License: model.License{Name: "CC0"}}), "the town": creditOf(model.Terms{Attribution: "the town"}),
 	} {
 		if got != want {
 			t.Errorf("got %q, want %q", got, want)

@@ -11,8 +11,8 @@ import (
 
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/geo/cql"
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/internal/syntax/uuid"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
 // errParameter is returned for a parameter with an invalid value; the text names the parameter and says what it must
@@ -35,8 +35,8 @@ func reserved() []string {
 }
 
 // filterable returns the properties that a request can filter by with a parameter of the same name.
-func filterable(layer *catalog.Layer) []catalog.Property {
-	var properties []catalog.Property
+func filterable(layer *model.Layer) []model.Property {
+	var properties []model.Property
 	for _, p := range layer.Properties {
 		if p.Type != "json" && !isReserved(p.Name) {
 			properties = append(properties, p)
@@ -46,7 +46,7 @@ func filterable(layer *catalog.Layer) []catalog.Property {
 }
 
 // itemParams returns all parameters that a request for a layer's items may have.
-func itemParams(layer *catalog.Layer) []string {
+func itemParams(layer *model.Layer) []string {
 	names := reserved()
 	for _, p := range filterable(layer) {
 		names = append(names, p.Name)
@@ -59,7 +59,7 @@ func isReserved(name string) bool {
 }
 
 // itemQuery reads the parameters of an items request. Its errors wrap errParameter.
-func itemQuery(p params, layer *catalog.Layer, settings catalog.OgcSettings) (geo.Query, error) {
+func itemQuery(p params, layer *model.Layer, settings model.OgcSettings) (geo.Query, error) {
 	q := geo.Query{Limit: settings.DefaultLimit}
 	if len(p.values) == 0 {
 		return q, nil
@@ -121,7 +121,7 @@ func also(q *geo.Query, conditions ...cql.Node) {
 }
 
 // parseCRSAndBBox reads the CRS of the response, and the bounding box to search, which may be in another CRS.
-func parseCRSAndBBox(p params, layer *catalog.Layer) (geo.CRS, *geo.BBox, error) {
+func parseCRSAndBBox(p params, layer *model.Layer) (geo.CRS, *geo.BBox, error) {
 	answer, err := systemParameter(p, "crs", layer)
 	if err != nil {
 		return geo.CRS{}, nil, err
@@ -152,7 +152,7 @@ func count(text string) (int, error) {
 }
 
 // parseFilters reads the parameters that have the name of a property.
-func parseFilters(p params, layer *catalog.Layer) ([]cql.Node, error) {
+func parseFilters(p params, layer *model.Layer) ([]cql.Node, error) {
 	var filters []cql.Node
 	for _, property := range filterable(layer) {
 		text, given := p.lookup(property.Name)
@@ -170,7 +170,7 @@ func parseFilters(p params, layer *catalog.Layer) ([]cql.Node, error) {
 
 // equality returns the condition that a property equals a value. For a text that is no value of the property's type, must
 // says what is expected; otherwise must is empty.
-func equality(property catalog.Property, text string) (condition cql.Node, must string) {
+func equality(property model.Property, text string) (condition cql.Node, must string) {
 	value, must := filterValue(property.Type, text)
 	if at, isTime := value.(time.Time); isTime && !at.Equal(at.Truncate(time.Microsecond)) {
 		return cql.Any{}, must // no database has a time that is more precise than microseconds

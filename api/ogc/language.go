@@ -10,7 +10,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/internal/datasetinfo"
 	"github.com/honua-io/honua-gitops/internal/geo"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 )
 
@@ -102,8 +102,8 @@ func (x *exchange) hasLanguageProperty(ctx context.Context) bool {
 	return err != nil || filtersByLanguage(definition.Properties) // the route reports the error
 }
 
-func filtersByLanguage(properties []catalog.Property) bool {
-	return slices.ContainsFunc(properties, func(p catalog.Property) bool { return p.Name == languageParameter && p.Type != "json" })
+func filtersByLanguage(properties []model.Property) bool {
+	return slices.ContainsFunc(properties, func(p model.Property) bool { return p.Name == languageParameter && p.Type != "json" })
 }
 
 // translatedLanguages returns a new list of the languages into which the resource is translated. Layers that the sender may
@@ -168,7 +168,7 @@ func languageRanges(header string) []string {
 }
 
 // about returns what the catalog says about itself, in the language of the response.
-func (x *exchange) about() catalog.About {
+func (x *exchange) about() model.About {
 	about := x.documents.catalog.Model().About
 	t := about.Info.OrZero().In(x.locale.tag)
 	about.Title = cmp.Or(t.Title, about.Title)
@@ -178,7 +178,7 @@ func (x *exchange) about() catalog.About {
 
 // localized returns the definition of a layer with its texts in the language of the response. It is only for documents: sources
 // cache what they derive from a definition.
-func (x *exchange) localized(layer *catalog.Layer) *catalog.Layer {
+func (x *exchange) localized(layer *model.Layer) *model.Layer {
 	t := layer.Info.In(x.locale.tag)
 	if t.Language == "" {
 		return layer
@@ -194,16 +194,16 @@ func (x *exchange) localized(layer *catalog.Layer) *catalog.Layer {
 }
 
 // localizedDescription returns the definition of a layer and the description of its features in the language of the response.
-func (x *exchange) localizedDescription(layer *registry.Layer, description *geo.Description) (*catalog.Layer, *geo.Description) {
+func (x *exchange) localizedDescription(layer *registry.Layer, description *geo.Description) (*model.Layer, *geo.Description) {
 	shown := *description
 	shown.Properties = x.localizedProperties(layer.Definition(), description.Properties)
 	return x.localized(layer.Definition()), &shown
 }
 
 // localizedProperties returns properties of a layer with their texts in the language of the response.
-func (x *exchange) localizedProperties(layer *catalog.Layer, properties []catalog.Property) []catalog.Property {
+func (x *exchange) localizedProperties(layer *model.Layer, properties []model.Property) []model.Property {
 	t := layer.Info.In(x.locale.tag)
-	isDescribed := func(p catalog.Property) bool { return p.Description != "" }
+	isDescribed := func(p model.Property) bool { return p.Description != "" }
 	if !x.documents.languages.stated() && !slices.ContainsFunc(layer.Properties, isDescribed) {
 		return properties
 	}
@@ -211,7 +211,7 @@ func (x *exchange) localizedProperties(layer *catalog.Layer, properties []catalo
 	for i := range properties {
 		p := &properties[i]
 		// A database describes its columns without the texts of the configuration.
-		if at := slices.IndexFunc(layer.Properties, func(listed catalog.Property) bool { return listed.Name == p.Name }); at >= 0 {
+		if at := slices.IndexFunc(layer.Properties, func(listed model.Property) bool { return listed.Name == p.Name }); at >= 0 {
 			p.Description = layer.Properties[at].Description
 			p.Extra = layer.Properties[at].Extra
 		}

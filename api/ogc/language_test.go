@@ -12,6 +12,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	formats "github.com/honua-io/honua-gitops/internal/format"
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 	"github.com/honua-io/honua-gitops/test/pages"
@@ -53,7 +54,7 @@ const permits = `{"type":"FeatureCollection","features":[
 {"type":"Feature","id":2,"geometry":{"type":"Point","coordinates":[10,51]},"properties":{"lang":"de","entered":"2020-05-01","issued":"2024-06-01","expires":null}},
 {"type":"Feature","id":3,"geometry":{"type":"Point","coordinates":[11,52]},"properties":{"lang":"fr","entered":"2020-05-01","issued":"2023-01-01","expires":"2023-12-31T00:00:00Z"}}]}`
 
-func parseMetadata(t *testing.T, dialect catalog.Dialect, metadata string) *catalog.Model {
+func parseMetadata(t *testing.T, dialect model.Dialect, metadata string) *model.Model {
 	t.Helper()
 	parsed := catalog.ParseIn(dialect, "production", []catalog.File{{Path: "environments/production/metadata.yaml", Content: []byte(metadata)}})
 	if parsed.Model == nil {
@@ -62,7 +63,7 @@ func parseMetadata(t *testing.T, dialect catalog.Dialect, metadata string) *cata
 	return parsed.Model
 }
 
-func agencyBench(t *testing.T, dialect catalog.Dialect, metadata string) *bench {
+func agencyBench(t *testing.T, dialect model.Dialect, metadata string) *bench {
 	t.Helper()
 	b := newBench(t, func(c *Config) {
 		c.Identify = identifyByService
@@ -85,7 +86,7 @@ func TestLanguageLookup(t *testing.T) {
 }
 
 func TestNoCacheServesOneLanguageForAnother(t *testing.T) {
-	b := agencyBench(t, catalog.NewestDialect, agency)
+	b := agencyBench(t, model.NewestDialect, agency)
 	const at = "/collections/permits"
 	for path, texts := range map[string][2]string{
 		"?f=json": {`"Geodaten"`, "Données"}, "?f=html": {`lang="de">Bewilligungen`, `<h1 lang="fr">Données`},
@@ -112,7 +113,7 @@ func TestNoCacheServesOneLanguageForAnother(t *testing.T) {
 		t.Errorf("the download is not described in French: %s", r.Status)
 	}
 	before := b.get("/ogc" + at + "/items?lang=fr").Header.Get("ETag")
-	b.activate("digest-2", parseMetadata(t, catalog.NewestDialect, strings.Replace(agency, "Permis", "Autorisations", 1)))
+	b.activate("digest-2", parseMetadata(t, model.NewestDialect, strings.Replace(agency, "Permis", "Autorisations", 1)))
 	if r := b.get("/ogc"+at+"/items?lang=fr", "If-None-Match", before); r.StatusCode != http.StatusOK {
 		t.Errorf("after a new translation: %s", r.Status)
 	}
@@ -122,7 +123,7 @@ func TestNoCacheServesOneLanguageForAnother(t *testing.T) {
 }
 
 func TestPropertyNamedLangWins(t *testing.T) {
-	b := agencyBench(t, catalog.NewestDialect, agency)
+	b := agencyBench(t, model.NewestDialect, agency)
 	r := b.get("/ogc/collections/signs/items?lang=fr")
 	if ids := decode[featurePage](t, r).ids(); ids != "3" || r.Header.Get("Content-Language") != "de" {
 		t.Errorf("features %s, %v", ids, r.Header)
@@ -136,7 +137,7 @@ func TestPropertyNamedLangWins(t *testing.T) {
 }
 
 func TestContactAndLinksAreWhereClientsLook(t *testing.T) {
-	b := agencyBench(t, catalog.NewestDialect, agency)
+	b := agencyBench(t, model.NewestDialect, agency)
 	const email, terms = `"emails":[{"value":"geo@example.org"}]`, `"https://example.org/terms","rel":"terms-of-service"`
 	for path, wanted := range map[string][]string{
 		"":                     {email, terms, `/ogc?lang=fr","rel":"alternate"`},
@@ -158,7 +159,7 @@ func TestContactAndLinksAreWhereClientsLook(t *testing.T) {
 }
 
 func TestPrivateDescriptionReachesNoStranger(t *testing.T) {
-	b := agencyBench(t, catalog.NewestDialect, agency)
+	b := agencyBench(t, model.NewestDialect, agency)
 	for _, path := range []string{"?f=json", "?f=html", "/api?f=json", "/collections?f=json", "/collections?q=secret", "/collections?f=html", "/collections/pipes?f=html"} {
 		for _, tag := range []string{"de", "fr", "it"} {
 			reader := b.get("/ogc"+path+"&lang="+tag, "Authorization", "water") // fills the caches
@@ -179,7 +180,7 @@ func TestDescriptionsStayText(t *testing.T) {
 	quoted := fmt.Sprintf("%q", hostile)
 	replace := strings.NewReplacer("Permis", quoted, "Geodatenstelle", quoted, "Données", quoted, "Bedingungen", quoted, "Archiv", quoted,
 		"Remis", quoted, "Date du permis", quoted, "chantier", quoted, "example.org/concept", `example.org/\"><b`)
-	b := agencyBench(t, catalog.NewestDialect, replace.Replace(agency))
+	b := agencyBench(t, model.NewestDialect, replace.Replace(agency))
 	for _, path := range []string{"", "/collections", "/collections/permits", "/collections/permits/items", "/collections/permits/items/1"} {
 		for _, tag := range []string{"fr", "%22%3E%3Cb%20%0D%0AX:y"} {
 			r := b.get("/ogc" + path + "?f=html&lang=" + tag)
@@ -196,7 +197,7 @@ func TestDescriptionsStayText(t *testing.T) {
 }
 
 func TestTimeColumnsDecideAboutDatetime(t *testing.T) {
-	b := agencyBench(t, catalog.NewestDialect, agency)
+	b := agencyBench(t, model.NewestDialect, agency)
 	for query, want := range map[string]string{
 		"permits/items?datetime=2024-02-01": "1", "permits/items?datetime=2024-03-01T12:00:00Z": "1", "permits/items?datetime=2024-03-01T12:00:01Z": "",
 		"permits/items?datetime=2030-01-01": "2", "permits/items?datetime=../2024-01-10T00:00:00Z": "1 3", "permits/items?datetime=2024-01-01/..": "1 2",
@@ -227,7 +228,7 @@ func TestTimeColumnsDecideAboutDatetime(t *testing.T) {
 }
 
 func TestOnlyDeliverableCRSIsOffered(t *testing.T) {
-	b := agencyBench(t, catalog.NewestDialect, agency)
+	b := agencyBench(t, model.NewestDialect, agency)
 	want := []string{crs84, epsgPrefix + "4326", epsgPrefix + "3857", epsgPrefix + "4258", epsgPrefix + "25832"}
 	if diff := cmp.Diff(want, decode[collection](t, b.get("/ogc/collections/permits")).CRS); diff != "" {
 		t.Error(diff)
@@ -238,16 +239,16 @@ func TestOnlyDeliverableCRSIsOffered(t *testing.T) {
 	if page.ids() != "1" || json.Unmarshal(page.Features[0].Geometry, &point) != nil || point.Coordinates != [2]float32{50, 9} {
 		t.Errorf("%+v", page)
 	}
-	problems := registry.CheckFilters(parseMetadata(t, catalog.NewestDialect, agency))
-	if len(problems) != 1 || problems[0].Severity != catalog.Warning || problems[0].Line == 0 || !strings.Contains(problems[0].Message, "EPSG:27200") {
+	problems := registry.CheckFilters(parseMetadata(t, model.NewestDialect, agency))
+	if len(problems) != 1 || problems[0].Severity != model.Warning || problems[0].Line == 0 || !strings.Contains(problems[0].Message, "EPSG:27200") {
 		t.Errorf("%v", problems)
 	}
 }
 
 func TestTimeColumnOfUnlistedPropertiesIsChecked(t *testing.T) {
-	b := agencyBench(t, catalog.NewestDialect, agency)
-	for key, want := range map[string]catalog.Severity{"time: {column: lang}": catalog.Error, "storage: {temporalColumn: gone}": catalog.Warning} {
-		b.activate(key, parseMetadata(t, catalog.NewestDialect, strings.Replace(agency, "storage: {temporalColumn: issued}", key, 1)))
+	b := agencyBench(t, model.NewestDialect, agency)
+	for key, want := range map[string]model.Severity{"time: {column: lang}": model.Error, "storage: {temporalColumn: gone}": model.Warning} {
+		b.activate(key, parseMetadata(t, model.NewestDialect, strings.Replace(agency, "storage: {temporalColumn: issued}", key, 1)))
 		c, release, _ := b.registry.Current("production")
 		layer, _ := c.Layer("moved")
 		source, err := layer.Source(t.Context())
@@ -256,7 +257,7 @@ func TestTimeColumnOfUnlistedPropertiesIsChecked(t *testing.T) {
 		}
 		findings, err := source.Check(t.Context(), layer.Definition())
 		release()
-		if err != nil || len(findings) != 1 || findings[0].Warning != (want == catalog.Warning) {
+		if err != nil || len(findings) != 1 || findings[0].Warning != (want == model.Warning) {
 			t.Errorf("%s: %v %+v", key, err, findings)
 		}
 	}
@@ -278,7 +279,7 @@ func TestEarlierDialectIgnoresDescriptions(t *testing.T) {
 }
 
 func TestDocumentedDescriptionHasNoProblems(t *testing.T) {
-	parsed := catalog.ParseIn(catalog.NewestDialect, "production", []catalog.File{
+	parsed := catalog.ParseIn(model.NewestDialect, "production", []catalog.File{
 		{Path: "data/permits.geojson", Content: []byte(permits)},
 		{Path: "environments/production/metadata.yaml", Content: []byte(pages.One(t, "yaml description").Text)},
 	})

@@ -5,7 +5,7 @@ import (
 	"strconv"
 
 	"github.com/honua-io/honua-gitops/internal/geo"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 // link is a link object of the standard.
@@ -90,7 +90,7 @@ func (l *linkList) representations(offers []format, chosen format) {
 
 // appendPageLinks adds the links of a page of features: to itself, to the next and previous page, and to its
 // collection.
-func (x *exchange) appendPageLinks(out []byte, layer *catalog.Layer, chosen format, q geo.Query, page geo.Page) []byte {
+func (x *exchange) appendPageLinks(out []byte, layer *model.Layer, chosen format, q geo.Query, page geo.Page) []byte {
 	collection := collectionURL(x.base, layer.ID)
 	l := x.beginLinks(out, collection+"/items")
 	l.representations(x.h.offers.items, chosen)
@@ -131,7 +131,7 @@ func (l *linkList) continued(at *geo.Cursor, rel, mediaType, title string) {
 	l.close(rel, mediaType, title)
 }
 
-func titleOf(layer *catalog.Layer) string {
+func titleOf(layer *model.Layer) string {
 	if layer.Title != "" {
 		return layer.Title
 	}

@@ -17,20 +17,20 @@ import (
 	"time"
 
 	"github.com/honua-io/honua-gitops/internal/geo"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 	"github.com/honua-io/honua-gitops/test/wait"
 )
 
 // generation returns a model whose features, schema, titles and file all contain the number n.
-func generation(n int) *catalog.Model {
+func generation(n int) *model.Model {
 	column := fmt.Sprintf("column%d", n)
-	return &catalog.Model{
-		Environment: "production", Settings: catalog.DefaultSettings(),
-		DataSources: []catalog.DataSource{{ID: "towns", Type: "GeoJSON", ConnectionString: fmt.Sprintf("gen%d.geojson", n)}},
-		Services: []catalog.Service{{ID: "s", Layers: []catalog.Layer{{
+	return &model.Model{
+		Environment: "production", Settings: model.DefaultSettings(),
+		DataSources: []model.DataSource{{ID: "towns", Type: "GeoJSON", ConnectionString: fmt.Sprintf("gen%d.geojson", n)}},
+		Services: []model.Service{{ID: "s", Layers: []model.Layer{{
 			ID: "towns", Title: fmt.Sprintf("generation %d", n), DataSource: "towns", Service: "s",
-			Properties: []catalog.Property{{Name: column, Type: "string"}},
+			Properties: []model.Property{{Name: column, Type: "string"}},
 		}}}},
 	}
 }
@@ -134,7 +134,7 @@ func (s scripted) Open(context.Context, registry.Spec) (registry.Source, error) 
 func (s scripted) Version(context.Context) (string, error)                      { return "", nil }
 func (s scripted) Close() error                                                 { return nil }
 
-func (s scripted) Query(_ context.Context, _ *catalog.Layer, q geo.Query, emit func([]byte) error) (geo.Page, error) {
+func (s scripted) Query(_ context.Context, _ *model.Layer, q geo.Query, emit func([]byte) error) (geo.Page, error) {
 	if s.queries != nil {
 		*s.queries++
 	}
@@ -154,7 +154,7 @@ func scriptedHandler(t testing.TB, source scripted) *Handler {
 	t.Helper()
 	logger := slog.New(slog.DiscardHandler)
 	r, err := registry.New(registry.Config{
-		Drivers: map[string]registry.Driver{"Scripted": source, catalog.TypeGeoJSON: source}, Logger: logger, LookupEnv: os.LookupEnv, ReadFile: os.ReadFile,
+		Drivers: map[string]registry.Driver{"Scripted": source, model.TypeGeoJSON: source}, Logger: logger, LookupEnv: os.LookupEnv, ReadFile: os.ReadFile,
 	})
 	if err != nil {
 		t.Fatal(err)

@@ -6,7 +6,7 @@ import (
 	"runtime"
 	"testing"
 
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 // weighing is a client that measures the memory in use whenever a part of the response arrives.
@@ -42,16 +42,16 @@ func TestMemoryDoesNotGrowWithTheLayer(t *testing.T) {
 	for _, count := range []int{few, many} {
 		b := newBench(t, func(c *Config) { c.Observe = nil })
 		b.write("towns.geojson", towns(count, "a"))
-		model := townModel()
-		model.Services[0].Layers = model.Services[0].Layers[:1]
-		b.activate("digest-1", model)
+		m := townModel()
+		m.Services[0].Layers = m.Services[0].Layers[:1]
+		b.activate("digest-1", m)
 		b.write("towns.gpkg", string(b.get("/ogc/collections/towns/items?f=gpkg").body))
 		for _, kind := range []string{"GeoJSON", "GeoPackage"} {
 			if kind == "GeoPackage" {
-				model.DataSources[0] = catalog.DataSource{ID: "towns", Type: kind, ConnectionString: "towns.gpkg"}
-				layer := &model.Services[0].Layers[0]
+				m.DataSources[0] = model.DataSource{ID: "towns", Type: kind, ConnectionString: "towns.gpkg"}
+				layer := &m.Services[0].Layers[0]
 				layer.Table, layer.GeometryColumn = "towns", "geom"
-				b.activate("digest-2", model)
+				b.activate("digest-2", m)
 			}
 			for _, query := range []string{
 				"", "&offset=900", "&bbox=-180,-90,180,90", "&port=true", "&sortby=-name", "&filter=size%3E=0%20AND%20name%20LIKE%20%27%25o%25%27",

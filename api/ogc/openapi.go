@@ -5,7 +5,7 @@ import (
 	"net/url"
 	"slices"
 
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 // maxDescribed is how many collections the API definition describes one by one. If there are more, one general
@@ -120,7 +120,7 @@ func operationOf(path any) object {
 
 // describedItems returns the path of one collection's items, with a parameter for each property that can be filtered
 // by.
-func describedItems(layer *catalog.Layer) object {
+func describedItems(layer *model.Layer) object {
 	parameters := itemReferences()
 	for _, p := range filterable(layer) {
 		parameters = append(parameters, object{

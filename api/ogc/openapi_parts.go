@@ -1,13 +1,13 @@
 package ogc
 
 import (
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 )
 
 // apiParameters returns the parameters as the requirements /req/core/fc-limit-definition, fc-bbox-definition and
 // fc-time-definition prescribe them.
-func apiParameters(settings catalog.OgcSettings, layers []*registry.Layer) object {
+func apiParameters(settings model.OgcSettings, layers []*registry.Layer) object {
 	return object{
 		"collectionId": object{"name": "collectionId", "in": "path", "required": true, "schema": idSchema(layers)},
 		"featureId":    object{"name": "featureId", "in": "path", "required": true, "schema": object{"type": "string"}},

@@ -11,7 +11,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 // The fields of the form that adds a condition to a page. They are no parameters of items: the page leads the browser to
@@ -49,8 +49,8 @@ type chip struct{ Text, Path string }
 var errCondition = errors.New("the value does not fit")
 
 // condition writes the form's condition in CQL2 text.
-func (f conditionForm) condition(properties []catalog.Property) (string, error) {
-	i := slices.IndexFunc(properties, func(p catalog.Property) bool { return p.Name == f.Property })
+func (f conditionForm) condition(properties []model.Property) (string, error) {
+	i := slices.IndexFunc(properties, func(p model.Property) bool { return p.Name == f.Property })
 	if i < 0 {
 		return "", fmt.Errorf("%w: there is no such property", errCondition)
 	}
@@ -115,7 +115,7 @@ func literal(propertyType, value string) (string, error) {
 
 // addCondition leads a browser that sent the form to the page with the condition. If the value does not fit, it returns
 // the form with the problem.
-func (d *pageData) addCondition(w http.ResponseWriter, r *http.Request, properties []catalog.Property) (redirected bool) {
+func (d *pageData) addCondition(w http.ResponseWriter, r *http.Request, properties []model.Property) (redirected bool) {
 	query := r.URL.Query()
 	d.Form = conditionForm{Property: query.Get(fieldProperty), Comparison: cmp.Or(query.Get(fieldComparison), "="), Value: query.Get(fieldValue)}
 	if !query.Has(fieldProperty) {

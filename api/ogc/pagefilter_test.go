@@ -7,7 +7,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 func TestValuesOfTheFormAsLiterals(t *testing.T) {
@@ -15,7 +15,7 @@ func TestValuesOfTheFormAsLiterals(t *testing.T) {
 		{"number", "12.5", "12.5"}, {"number", "NaN", ""}, {"integer", "0x1p4", ""}, {"boolean", "false", "false"}, {"boolean", "no", ""},
 		{"datetime", "2026-01-31", "TIMESTAMP('2026-01-31T00:00:00Z')"}, {"string", " it's ", "' it''s '"},
 	} {
-		got, err := conditionForm{Property: "p", Comparison: "=", Value: test[1]}.condition([]catalog.Property{{Name: "p", Type: test[0]}})
+		got, err := conditionForm{Property: "p", Comparison: "=", Value: test[1]}.condition([]model.Property{{Name: "p", Type: test[0]}})
 		if (err != nil) != (test[2] == "") || (err == nil && got != `"p" = `+test[2]) {
 			t.Errorf("%q: %s, %v", test, got, err)
 		}
@@ -25,7 +25,7 @@ func TestValuesOfTheFormAsLiterals(t *testing.T) {
 func TestConditionIsAddedToTheEarlierOnes(t *testing.T) {
 	w := httptest.NewRecorder()
 	r := httptest.NewRequestWithContext(t.Context(), http.MethodGet, "/a%2Fb/items?filter=x+OR+y&offset=9&page-property=p&page-value=1", nil)
-	(&pageData{}).addCondition(w, r, []catalog.Property{{Name: "p", Type: "integer"}})
+	(&pageData{}).addCondition(w, r, []model.Property{{Name: "p", Type: "integer"}})
 	if got := w.Header().Get("Location"); got != "/a%2Fb/items?filter="+url.QueryEscape(`(x OR y) AND "p" = 1`) {
 		t.Error(got)
 	}

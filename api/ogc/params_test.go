@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"github.com/honua-io/honua-gitops/internal/geo"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 func TestRefusedParameters(t *testing.T) {
@@ -26,9 +26,9 @@ func TestRefusedParameters(t *testing.T) {
 }
 
 func TestSortingByManyProperties(t *testing.T) {
-	layer, names := &catalog.Layer{}, []string{}
+	layer, names := &model.Layer{}, []string{}
 	for _, letter := range strings.Split("abcdefghi", "") {
-		layer.Properties = append(layer.Properties, catalog.Property{Name: letter, Type: "string"})
+		layer.Properties = append(layer.Properties, model.Property{Name: letter, Type: "string"})
 		names = append(names, letter)
 	}
 	if keys, err := parseSort(strings.Join(names[:maxSortKeys], ","), layer); err != nil || len(keys) != maxSortKeys {
@@ -42,7 +42,7 @@ func TestSortingByManyProperties(t *testing.T) {
 // A parameter that is named like a property selects by it, unless the property has values that no parameter can have.
 func TestParametersNamedLikeProperties(t *testing.T) {
 	for kind, want := range map[string]bool{"string": true, "json": false} {
-		layer := &catalog.Layer{Properties: []catalog.Property{{Name: "filter", Type: kind}}}
+		layer := &model.Layer{Properties: []model.Property{{Name: "filter", Type: kind}}}
 		if got := byValue(&geo.Query{}, "filter", "x", layer); got != want {
 			t.Errorf("a property of the type %s: %t", kind, got)
 		}

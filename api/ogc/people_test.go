@@ -18,7 +18,7 @@ import (
 	gocmp "github.com/google/go-cmp/cmp"
 	"github.com/google/go-cmp/cmp/cmpopts"
 
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/reconciler/registry/geopackage"
 	"github.com/honua-io/honua-gitops/reconciler/registry/postgis"
 	"github.com/honua-io/honua-gitops/test/postgres"
@@ -76,7 +76,7 @@ INSERT INTO towns VALUES (1, CAST(x'5AFC72696368' AS TEXT), 'POINT(8.5 47.4)'), 
 type peoples struct {
 	*clients
 
-	model   *catalog.Model
+	model   *model.Model
 	sources map[string][]string
 }
 
@@ -84,11 +84,11 @@ func newPeoples(t *testing.T) *peoples {
 	t.Helper()
 	return &peoples{
 		clients: &clients{T: t, bench: newBench(t, nil), home: t.TempDir()}, sources: map[string][]string{},
-		model: &catalog.Model{Environment: "production", Settings: catalog.DefaultSettings(), Services: []catalog.Service{{ID: "gis"}}},
+		model: &model.Model{Environment: "production", Settings: model.DefaultSettings(), Services: []model.Service{{ID: "gis"}}},
 	}
 }
 
-func (p *peoples) add(source catalog.DataSource, layer catalog.Layer, forGDAL ...string) {
+func (p *peoples) add(source model.DataSource, layer model.Layer, forGDAL ...string) {
 	layer.Title, layer.Service, layer.DataSource, layer.GeometryColumn = layer.ID, "gis", layer.ID, "geom"
 	source.ID = layer.ID
 	p.model.DataSources = append(p.model.DataSources, source)
@@ -123,7 +123,7 @@ func TestRoundTripOfPeoplesFiles(t *testing.T) {
 		"pacific": {"Geometry", peoplesPacific}, "corners": {"Polygon", peoplesCorners}, "numbers": {"Point", peoplesNumbers}, "ids": {"Point", peoplesIDs},
 	} {
 		p.write(id+".geojson", file.text)
-		p.add(catalog.DataSource{Type: "GeoJSON", ConnectionString: id + ".geojson"}, catalog.Layer{ID: id, GeometryType: file.geometry, SRID: 4326},
+		p.add(model.DataSource{Type: "GeoJSON", ConnectionString: id + ".geojson"}, model.Layer{ID: id, GeometryType: file.geometry, SRID: 4326},
 			filepath.Join(p.directory, id+".geojson"))
 	}
 	driver, err := geopackage.NewSQLite(geopackage.Config{DataDirectory: p.directory, Logger: p.logger})
@@ -149,7 +149,7 @@ func TestRoundTripOfPeoplesFiles(t *testing.T) {
 			ELSE strftime('%Y-%m-%dT%H:%M:%SZ', taken / iif(taken > 1e11, 1000, 1), 'unixepoch') END AS taken`,
 	} {
 		p.write(table+".vrt", fmt.Sprintf(peoplesFormsForGDAL, table, forms, html.EscapeString(columns)))
-		p.add(catalog.DataSource{Type: "SQLite", ConnectionString: "forms.db"}, catalog.Layer{ID: table, Table: table, GeometryType: "Geometry", SRID: 4326},
+		p.add(model.DataSource{Type: "SQLite", ConnectionString: "forms.db"}, model.Layer{ID: table, Table: table, GeometryType: "Geometry", SRID: 4326},
 			filepath.Join(p.directory, table+".vrt"), table)
 	}
 	p.compare()
@@ -182,8 +182,8 @@ func TestRoundTripOfPeoplesTables(t *testing.T) {
 		{"mixed", "Point", 4326, postgres.Admin, []string{"-sql", "SELECT name, ST_Transform(geom, 4326)::geometry(Point, 4326) AS geom FROM mixed"}},
 		{"people", "Point", 4326, "clerk", []string{"-sql", "SELECT name, geom FROM people"}},
 	} {
-		p.add(catalog.DataSource{Type: "PostgreSQL", ConnectionString: server.URL(one.user, postgres.AdminPassword, "postgres")},
-			catalog.Layer{ID: one.table, Table: one.table, IDColumn: "id", GeometryType: one.geometry, SRID: one.srid}, append([]string{forGDAL}, one.forGDAL...)...)
+		p.add(model.DataSource{Type: "PostgreSQL", ConnectionString: server.URL(one.user, postgres.AdminPassword, "postgres")},
+			model.Layer{ID: one.table, Table: one.table, IDColumn: "id", GeometryType: one.geometry, SRID: one.srid}, append([]string{forGDAL}, one.forGDAL...)...)
 	}
 	p.compare()
 }

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 // problemDocument is an error in the form of RFC 9457, with the members of the exception schema of OGC API - Features
@@ -50,7 +50,7 @@ func (x *exchange) problemWith(status int, detail string, links ...link) {
 }
 
 // outdatedCursor answers 400 for a link to a page that was made before the layer's order or file changed.
-func (x *exchange) outdatedCursor(layer *catalog.Layer) {
+func (x *exchange) outdatedCursor(layer *model.Layer) {
 	start := collectionURL(x.base, layer.ID) + "/items" + x.params.fromStart().query()
 	x.problemWith(http.StatusBadRequest, "This link to a page is from an earlier state of the collection. Begin again at "+start,
 		link{Href: start, Rel: "start", Type: typeGeoJSON, Title: "First page"})

@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"github.com/honua-io/honua-gitops/internal/datasetinfo"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
 // contact is a contact as OGC API - Records (OGC 20-004r1) writes it.
@@ -39,7 +38,7 @@ func contactsOf(c *datasetinfo.Contact) []contact {
 }
 
 // publisherLinks converts the links of a configuration.
-func publisherLinks(written []catalog.Link) (links []link) {
+func publisherLinks(written []datasetinfo.Link) (links []link) {
 	for _, l := range written {
 		links = append(links, link{Href: l.Href, Rel: l.Rel, Type: l.Type, Title: l.Title, Hreflang: l.Hreflang})
 	}
@@ -55,7 +54,7 @@ func addPublisher(info object, about datasetinfo.Info) {
 		setText(shown, "url", c.URL)
 		info["contact"] = shown
 	}
-	if at := slices.IndexFunc(about.Links, func(l catalog.Link) bool { return l.Rel == "terms-of-service" }); at >= 0 {
+	if at := slices.IndexFunc(about.Links, func(l datasetinfo.Link) bool { return l.Rel == "terms-of-service" }); at >= 0 {
 		info["termsOfService"] = about.Links[at].Href
 	}
 }

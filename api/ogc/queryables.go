@@ -4,7 +4,7 @@ import (
 	"context"
 	"strings"
 
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 )
 
@@ -18,7 +18,7 @@ func (x *exchange) queryables(ctx context.Context, layer *registry.Layer) {
 
 // propertiesDocument answers with a schema of some of a layer's properties. The document is kept only if the configuration
 // lists the properties, because otherwise they come from the data source and can change.
-func (x *exchange) propertiesDocument(ctx context.Context, layer *registry.Layer, document func(base string, layer *catalog.Layer) object) {
+func (x *exchange) propertiesDocument(ctx context.Context, layer *registry.Layer, document func(base string, layer *model.Layer) object) {
 	if len(layer.Definition().Properties) > 0 {
 		x.page(x.h.offers.schema, func() any { return document(x.base, x.localized(layer.Definition())) })
 		return
@@ -33,7 +33,7 @@ func (x *exchange) propertiesDocument(ctx context.Context, layer *registry.Layer
 
 // queryablesDocument returns the JSON Schema of the queryables: the properties that are parameters of the collection's
 // items, and the geometry, which the parameter bbox searches.
-func queryablesDocument(base string, layer *catalog.Layer) object {
+func queryablesDocument(base string, layer *model.Layer) object {
 	document := propertiesSchema(base, layer, "queryables", filterable(layer))
 	properties, _ := document["properties"].(object)
 	if name := geometryName(layer); properties[name] == nil {
@@ -44,7 +44,7 @@ func queryablesDocument(base string, layer *catalog.Layer) object {
 
 // propertiesSchema returns the JSON Schema of the given properties. The path below the collection becomes part of its
 // $id.
-func propertiesSchema(base string, layer *catalog.Layer, path string, shown []catalog.Property) object {
+func propertiesSchema(base string, layer *model.Layer, path string, shown []model.Property) object {
 	properties := object{}
 	for _, p := range shown {
 		schema := propertySchema(p.Type)
@@ -61,13 +61,13 @@ func propertiesSchema(base string, layer *catalog.Layer, path string, shown []ca
 }
 
 // geometrySchema describes a layer's geometry as OGC 23-058r1 does, because JSON Schema has no type for geometries.
-func geometrySchema(layer *catalog.Layer) object {
+func geometrySchema(layer *model.Layer) object {
 	return object{
 		"title": "Geometry", "format": "geometry-" + geometryFormat(layer.GeometryType), "x-ogc-role": "primary-geometry",
 	}
 }
 
-func geometryName(layer *catalog.Layer) string {
+func geometryName(layer *model.Layer) string {
 	if layer.GeometryColumn != "" {
 		return layer.GeometryColumn
 	}

@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"github.com/honua-io/honua-gitops/internal/geo"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 )
 
@@ -72,7 +72,7 @@ func (x *exchange) schema(ctx context.Context, layer *registry.Layer) {
 
 // schemaDocument returns the logical schema of a collection's features: properties and geometry side by side, with their
 // roles.
-func schemaDocument(base string, layer *catalog.Layer, description *geo.Description) members {
+func schemaDocument(base string, layer *model.Layer, description *geo.Description) members {
 	times, spatial := geo.TimeColumns(layer, description.Properties), geometryName(layer)
 	var properties members
 	identified := false
@@ -114,7 +114,7 @@ func schemaDocument(base string, layer *catalog.Layer, description *geo.Descript
 }
 
 // featureSchema returns the schema of one feature in GeoJSON, for programs that make the columns of a table from it.
-func featureSchema(base string, layer *catalog.Layer, description *geo.Description) members {
+func featureSchema(base string, layer *model.Layer, description *geo.Description) members {
 	var properties members
 	for _, p := range description.Properties {
 		properties = append(properties, member{p.Name, columnSchema(p, description)})
@@ -136,7 +136,7 @@ func featureSchema(base string, layer *catalog.Layer, description *geo.Descripti
 
 // shapeSchema returns the schema of a geometry in GeoJSON. Layers of lines or polygons may also contain multi-geometries
 // (see geo.FitsType).
-func shapeSchema(layer *catalog.Layer) object {
+func shapeSchema(layer *model.Layer) object {
 	names := map[string][]string{
 		"point": {"Point"}, "linestring": {"LineString", "MultiLineString"}, "polygon": {"Polygon", "MultiPolygon"},
 		"multipoint": {"MultiPoint"}, "multilinestring": {"MultiLineString"}, "multipolygon": {"MultiPolygon"}, "geometrycollection": {"GeometryCollection"},
@@ -151,7 +151,7 @@ func shapeSchema(layer *catalog.Layer) object {
 // columnSchema returns the schema of a property's values in such a form that GDAL makes a column that can hold all of them.
 // GDAL reads "integer" as 32 bits and "number" as a floating-point number, and makes a text column if there are several types
 // (ogroapifdriver.cpp, BuildExampleRecursively).
-func columnSchema(p catalog.Property, description *geo.Description) object {
+func columnSchema(p model.Property, description *geo.Description) object {
 	bits := description.Bits[p.Name]
 	switch {
 	case p.Type == "json" && slices.Contains(description.TextLists, p.Name):

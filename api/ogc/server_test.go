@@ -15,8 +15,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/internal/platform/logging"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 	"github.com/honua-io/honua-gitops/reconciler/registry/geojson"
 	"github.com/honua-io/honua-gitops/reconciler/registry/geopackage"
@@ -92,7 +92,7 @@ func (b *bench) write(name, content string) {
 }
 
 // activate builds a catalog from a model, without checking the data sources, and serves it under a digest.
-func (b *bench) activate(digest string, model *catalog.Model) {
+func (b *bench) activate(digest string, model *model.Model) {
 	b.t.Helper()
 	c, problems := b.registry.Build(b.t.Context(), registry.BuildInput{Environment: "production", Digest: digest, Model: model})
 	if c == nil {
@@ -194,18 +194,18 @@ func towns(n int, mark string) string {
 	return s.String() + "]}"
 }
 
-func townModel() *catalog.Model {
-	return &catalog.Model{
-		Environment: "production", Settings: catalog.DefaultSettings(),
-		DataSources: []catalog.DataSource{
+func townModel() *model.Model {
+	return &model.Model{
+		Environment: "production", Settings: model.DefaultSettings(),
+		DataSources: []model.DataSource{
 			{ID: "towns", Type: "GeoJSON", ConnectionString: "towns.geojson"},
 			{ID: "gone", Type: "GeoJSON", ConnectionString: "gone.geojson"},
 		},
-		Services: []catalog.Service{{ID: "gis-service", Layers: []catalog.Layer{
+		Services: []model.Service{{ID: "gis-service", Layers: []model.Layer{
 			{
 				ID: "towns", Title: "Towns", Description: "All of them", DataSource: "towns", Service: "gis-service",
 				GeometryType: "Point", SRID: 4326, BBox: []float64{-180, -90, 180, 90},
-				Properties: []catalog.Property{
+				Properties: []model.Property{
 					{Name: "name", Type: "string"}, {Name: "mark", Type: "string"}, {Name: "size", Type: "integer"},
 					{Name: "share", Type: "number"}, {Name: "port", Type: "boolean"}, {Name: "founded", Type: "date"},
 					{Name: "uid", Type: "uuid"}, {Name: "extra", Type: "json"},

@@ -7,7 +7,8 @@ import (
 	"strings"
 
 	"github.com/honua-io/honua-gitops/internal/geo"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
+	"github.com/honua-io/honua-gitops/internal/syntax/levenshtein"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 )
 
@@ -22,15 +23,15 @@ const (
 
 // sortable returns the properties that a request can sort by. Names with a comma are excluded, because commas separate
 // the names in the parameter.
-func sortable(layer *catalog.Layer) []catalog.Property {
-	return slices.DeleteFunc(slices.Clone(layer.Properties), func(p catalog.Property) bool {
+func sortable(layer *model.Layer) []model.Property {
+	return slices.DeleteFunc(slices.Clone(layer.Properties), func(p model.Property) bool {
 		return p.Type == "json" || strings.Contains(p.Name, ",")
 	})
 }
 
 // parseSort reads property names, separated by commas. A - before a name means descending; + or no sign means ascending. A
 // plus that is not escaped in the URL arrives as a space.
-func parseSort(text string, layer *catalog.Layer) ([]geo.Sort, error) {
+func parseSort(text string, layer *model.Layer) ([]geo.Sort, error) {
 	var keys []geo.Sort
 	properties := sortable(layer)
 	for name := range strings.SplitSeq(text, ",") {
@@ -38,13 +39,13 @@ func parseSort(text string, layer *catalog.Layer) ([]geo.Sort, error) {
 		if name != "" && strings.ContainsAny(name[:1], "+- ") {
 			key = geo.Sort{Property: name[1:], Descending: name[0] == '-'}
 		}
-		if !slices.ContainsFunc(properties, func(p catalog.Property) bool { return p.Name == key.Property }) {
+		if !slices.ContainsFunc(properties, func(p model.Property) bool { return p.Name == key.Property }) {
 			var names []string
 			for _, p := range properties {
 				names = append(names, p.Name)
 			}
 			return nil, fmt.Errorf("%w: %s names %q, which is not one of the collection's sortables%s", errParameter, sortParameter, key.Property,
-				catalog.Suggest(key.Property, names))
+				levenshtein.Suggest(key.Property, names))
 		}
 		if slices.ContainsFunc(keys, func(k geo.Sort) bool { return k.Property == key.Property }) {
 			return nil, badParameter(sortParameter, "different properties")
@@ -58,7 +59,7 @@ func parseSort(text string, layer *catalog.Layer) ([]geo.Sort, error) {
 }
 
 // sorted reads the parameter sortby into a query.
-func sorted(p params, layer *catalog.Layer, q *geo.Query) error {
+func sorted(p params, layer *model.Layer, q *geo.Query) error {
 	text, given := p.lookup(sortParameter)
 	if !given {
 		return nil
@@ -76,6 +77,6 @@ func (x *exchange) sortables(ctx context.Context, layer *registry.Layer) {
 	x.propertiesDocument(ctx, layer, sortablesDocument)
 }
 
-func sortablesDocument(base string, layer *catalog.Layer) object {
+func sortablesDocument(base string, layer *model.Layer) object {
 	return propertiesSchema(base, layer, "sortables", sortable(layer))
 }

@@ -5,7 +5,7 @@ import (
 	"html"
 	"strings"
 
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 // catalogTitle returns the title of an environment's services.
@@ -14,7 +14,7 @@ func (x *exchange) catalogTitle() string {
 }
 
 // licenseLinks returns the link to a licence (OGC 17-069r4, /rec/core/fc-md-license), if it has an address.
-func licenseLinks(license catalog.License) []link {
+func licenseLinks(license model.License) []link {
 	if license.URL == "" {
 		return nil
 	}
@@ -23,12 +23,12 @@ func licenseLinks(license catalog.License) []link {
 
 // attributionOf returns the attribution for JSON documents. Clients put it into their pages as HTML, so it must not be able to
 // begin a tag. All else stays as it is, for clients that show it as text.
-func attributionOf(terms catalog.Terms) string {
+func attributionOf(terms model.Terms) string {
 	return strings.NewReplacer("<", "&lt;", ">", "&gt;").Replace(terms.Attribution)
 }
 
 // creditOf returns attribution and licence as HTML, because TileJSON has one member for both.
-func creditOf(terms catalog.Terms) string {
+func creditOf(terms model.Terms) string {
 	license := html.EscapeString(terms.License.Name)
 	if terms.License.URL != "" {
 		license = `<a href="` + html.EscapeString(terms.License.URL) + `">` + license + "</a>"

@@ -4,15 +4,15 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 func TestTermsAndTitleAreWhereClientsLook(t *testing.T) {
 	b := townBench(t, func(c *Config) { c.Pages = &Pages{Assets: "/ui/static"} })
-	model := townModel()
-	model.About = catalog.About{Title: "Open maps", Terms: catalog.Terms{License: catalog.License{Name: "CC0-1.0", URL: "https://example.org/zero"}}}
-	model.Services[0].Layers[0].Terms = catalog.Terms{Attribution: "The <script> town", License: catalog.License{Name: "ODbL-1.0", URL: "https://example.org/odbl"}}
-	b.activate("digest-2", model)
+	m := townModel()
+	m.About = model.About{Title: "Open maps", Terms: model.Terms{License: model.License{Name: "CC0-1.0", URL: "https://example.org/zero"}}}
+	m.Services[0].Layers[0].Terms = model.Terms{Attribution: "The <script> town", License: model.License{Name: "ODbL-1.0", URL: "https://example.org/odbl"}}
+	b.activate("digest-2", m)
 	const tiles, credit = "/collections/towns/tiles/WebMercatorQuad", "The &lt;script&gt; town"
 	const anchor = `<a rel="license" href="https://example.org/odbl">ODbL-1.0</a>`
 	for path, wanted := range map[string][]string{
@@ -32,9 +32,9 @@ func TestTermsAndTitleAreWhereClientsLook(t *testing.T) {
 			}
 		}
 	}
-	model = townModel()
-	model.Services[0].Layers[0].Private, model.Services[0].Layers[0].Terms.Attribution = true, "confidential"
-	b.activate("digest-3", model)
+	m = townModel()
+	m.Services[0].Layers[0].Private, m.Services[0].Layers[0].Terms.Attribution = true, "confidential"
+	b.activate("digest-3", m)
 	if body := string(b.get("/ogc/collections/towns?f=html").body); strings.Contains(body, "confidential") {
 		t.Errorf("the page of a private layer shows its terms:\n%s", body)
 	}

@@ -13,7 +13,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/geo/mvt"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 )
 
@@ -26,7 +26,7 @@ const (
 func tileParams() []string { return []string{"datetime", "filter", "filter-lang", "filter-crs"} }
 
 // requestedTile returns the tile that the path names, or answers 404.
-func (x *exchange) requestedTile(layer *catalog.Layer) (t geo.Tile, exists bool) {
+func (x *exchange) requestedTile(layer *model.Layer) (t geo.Tile, exists bool) {
 	t = geo.Tile{Name: layer.ID, Limit: geo.TileFeatures}
 	for i, into := range []*int{&t.Matrix, &t.Row, &t.Column} {
 		number, err := count(x.at.tile[i])

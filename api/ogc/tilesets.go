@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/honua-io/honua-gitops/internal/geo"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 )
 
@@ -58,7 +58,7 @@ func matrixSetDocument() object {
 	}
 }
 
-func tilesetsDocument(base string, layer *catalog.Layer) object {
+func tilesetsDocument(base string, layer *model.Layer) object {
 	at := collectionURL(base, layer.ID) + "/tiles"
 	return object{
 		"links": []link{{Href: at, Rel: "self", Type: typeJSON, Title: "This document"}},
@@ -105,7 +105,7 @@ type templated struct {
 	Templated bool `json:"templated"`
 }
 
-func tilesetDocument(base, query string, layer *catalog.Layer, description *geo.Description, box []float64) object {
+func tilesetDocument(base, query string, layer *model.Layer, description *geo.Description, box []float64) object {
 	collection := collectionURL(base, layer.ID)
 	at := collection + "/tiles/" + webMercatorQuad
 	properties := object{}
@@ -162,7 +162,7 @@ func matrixLimits(first, last int) (limits []object) {
 
 // tileJSON returns the description of tiles that MapLibre, Leaflet and others read
 // (https://github.com/mapbox/tilejson-spec, version 3.0.0). query ends the URL of the tiles.
-func tileJSON(base, query string, layer *catalog.Layer, description *geo.Description, box []float64) object {
+func tileJSON(base, query string, layer *model.Layer, description *geo.Description, box []float64) object {
 	first, last := layer.ZoomRange()
 	fields := object{}
 	for _, p := range description.Properties {

@@ -9,8 +9,8 @@ import (
 	"strings"
 
 	"github.com/honua-io/honua-gitops/internal/geo/mvt"
+	"github.com/honua-io/honua-gitops/internal/model"
 
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 )
 
@@ -62,12 +62,12 @@ func (x *exchange) tileQuery(ctx context.Context, layer *registry.Layer) (string
 
 // takeURLVersion removes the version from the parameters. A node that lags behind it, or is ahead, must not fill caches under
 // that URL. If the layer has a property of the same name, any value that does not look like a version still selects features.
-func (x *exchange) takeURLVersion(layer *registry.Layer, described *catalog.Layer) {
+func (x *exchange) takeURLVersion(layer *registry.Layer, described *model.Layer) {
 	value, given := x.params.lookup(tileVersionParameter)
 	if !given {
 		return
 	}
-	isProperty := slices.ContainsFunc(described.Properties, func(p catalog.Property) bool { return p.Name == tileVersionParameter })
+	isProperty := slices.ContainsFunc(described.Properties, func(p model.Property) bool { return p.Name == tileVersionParameter })
 	own := strings.HasPrefix(value, x.deployedVersion(layer))
 	taken := isVersion(value) || !isProperty
 	if x.at.route == routeItems { // where any other value has always been a property's, or an error

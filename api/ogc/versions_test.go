@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 // withoutIDs returns towns that are paged by position.
@@ -34,9 +34,9 @@ func (b *bench) tileURL(layer string) string {
 
 func TestPagesByPositionDoNotMixVersions(t *testing.T) {
 	const first = "/ogc/collections/towns/items?limit=3&port=true"
-	for name, change := range map[string]func(*bench, *catalog.Layer){
-		"file":   func(b *bench, _ *catalog.Layer) { b.write("towns.geojson", withoutIDs(30, "other")) },
-		"filter": func(_ *bench, layer *catalog.Layer) { layer.Filter = "size > 20" },
+	for name, change := range map[string]func(*bench, *model.Layer){
+		"file":   func(b *bench, _ *model.Layer) { b.write("towns.geojson", withoutIDs(30, "other")) },
+		"filter": func(_ *bench, layer *model.Layer) { layer.Filter = "size > 20" },
 	} {
 		b, model := pageBench(t), townModel()
 		b.write("towns.geojson", withoutIDs(30, "a"))
@@ -106,10 +106,10 @@ func TestLinksDuringAnUpgradeHaveNoVersions(t *testing.T) {
 }
 
 func TestOnlyTheNodesOwnVersionIsCacheable(t *testing.T) {
-	b, model := townBench(t, nil), townModel()
+	b, m := townBench(t, nil), townModel()
 	foreign := b.tileURL("towns")
-	model.Settings.ResponseCaching = catalog.CacheSettings{Enabled: true, Public: true, MaxAge: time.Hour}
-	b.activate("digest-2", model)
+	m.Settings.ResponseCaching = model.CacheSettings{Enabled: true, Public: true, MaxAge: time.Hour}
+	b.activate("digest-2", m)
 	own := b.tileURL("towns")
 	b.write("towns.geojson", towns(100, "changed without a deployment"))
 	const tileset, cacheable = "/ogc/collections/towns/tiles/WebMercatorQuad", "public, max-age=3600"
@@ -131,18 +131,18 @@ func TestOnlyTheNodesOwnVersionIsCacheable(t *testing.T) {
 
 func TestETagsFollowTheLayerAndNotTheDeployment(t *testing.T) {
 	for name, test := range map[string]struct {
-		change func(*catalog.Model)
+		change func(*model.Model)
 		want   int
 	}{
-		"another layer": {func(m *catalog.Model) {
+		"another layer": {func(m *model.Model) {
 			other := m.Services[0].Layers[0]
 			other.ID = "other"
 			m.Services[0].Layers[0].Pos.Line += 9
 			m.Services[0].Layers = slices.Insert(m.Services[0].Layers, 0, other)
 		}, http.StatusNotModified},
-		"filter":     {func(m *catalog.Model) { m.Services[0].Layers[0].Filter = "size > 20" }, http.StatusOK},
-		"properties": {func(m *catalog.Model) { m.Services[0].Layers[0].Properties = m.Services[0].Layers[0].Properties[:1] }, http.StatusOK},
-		"page size":  {func(m *catalog.Model) { m.Settings.Ogc.DefaultLimit = 3 }, http.StatusOK},
+		"filter":     {func(m *model.Model) { m.Services[0].Layers[0].Filter = "size > 20" }, http.StatusOK},
+		"properties": {func(m *model.Model) { m.Services[0].Layers[0].Properties = m.Services[0].Layers[0].Properties[:1] }, http.StatusOK},
+		"page size":  {func(m *model.Model) { m.Settings.Ogc.DefaultLimit = 3 }, http.StatusOK},
 	} {
 		for _, path := range []string{"/ogc/collections/towns/tiles/WebMercatorQuad/0/0/0", "/ogc/collections/towns/items"} {
 			b, model := townBench(t, nil), townModel()

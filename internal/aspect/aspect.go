@@ -1,5 +1,5 @@
-// Package aspect answers "did this layer change?". One table says which aspect of a layer each field of catalog.Layer
-// and catalog.DataSource affects, and a caller names the aspects that it depends on:
+// Package aspect answers "did this layer change?". One table says which aspect of a layer each field of model.Layer
+// and model.DataSource affects, and a caller names the aspects that it depends on:
 //
 //	changed := aspect.Changed(before, after) | aspect.Changed(oldSource, newSource)
 //	if changed.Any(aspect.Origin | aspect.Geometry) {

@@ -7,11 +7,11 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/honua-io/honua-gitops/internal/aspect"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 func TestEveryFieldIsClassified(t *testing.T) {
-	for _, model := range []reflect.Type{reflect.TypeFor[catalog.Layer](), reflect.TypeFor[catalog.DataSource]()} {
+	for _, model := range []reflect.Type{reflect.TypeFor[model.Layer](), reflect.TypeFor[model.DataSource]()} {
 		for _, problem := range aspect.Unclassified(model) {
 			t.Errorf("internal/aspect/table.go: %s", problem)
 		}
@@ -27,7 +27,7 @@ func TestUnclassifiedFieldIsReported(t *testing.T) {
 }
 
 func TestConnectionStringChangesTheDatabaseOnlyIfItNamesAnother(t *testing.T) {
-	const postgres, sqlite = catalog.TypePostgreSQL, catalog.TypeSQLite
+	const postgres, sqlite = model.TypePostgreSQL, model.TypeSQLite
 	const moved = aspect.Connection | aspect.Database
 	for _, test := range []struct {
 		kind, before, after string
@@ -48,8 +48,8 @@ func TestConnectionStringChangesTheDatabaseOnlyIfItNamesAnother(t *testing.T) {
 		{postgres, "${A}", "${B}", moved},
 		{sqlite, "pools.db", "timeouts.db", moved},
 	} {
-		before := catalog.DataSource{Type: test.kind, ConnectionString: test.before}
-		after := catalog.DataSource{Type: test.kind, ConnectionString: test.after}
+		before := model.DataSource{Type: test.kind, ConnectionString: test.before}
+		after := model.DataSource{Type: test.kind, ConnectionString: test.after}
 		if got := aspect.Changed(&before, &after); got != test.want {
 			t.Errorf("from %q to %q: got %b, want %b", test.before, test.after, got, test.want)
 		}
@@ -57,16 +57,16 @@ func TestConnectionStringChangesTheDatabaseOnlyIfItNamesAnother(t *testing.T) {
 }
 
 func TestListsChangeByLengthAndByElement(t *testing.T) {
-	name := catalog.Property{Name: "name", Type: "string"}
+	name := model.Property{Name: "name", Type: "string"}
 	for description, test := range map[string]struct {
-		before, after catalog.Layer
+		before, after model.Layer
 		want          aspect.Set
 	}{
-		"empty and nil":  {catalog.Layer{BBox: []float64{}, Checks: []catalog.Check{}}, catalog.Layer{}, aspect.None},
-		"a first column": {catalog.Layer{}, catalog.Layer{Properties: []catalog.Property{name}}, aspect.Columns},
+		"empty and nil":  {model.Layer{BBox: []float64{}, Checks: []model.Check{}}, model.Layer{}, aspect.None},
+		"a first column": {model.Layer{}, model.Layer{Properties: []model.Property{name}}, aspect.Columns},
 		"a removed check": {
-			catalog.Layer{Checks: []catalog.Check{{Every: "a > 1"}, {Every: "b > 1"}}},
-			catalog.Layer{Checks: []catalog.Check{{Every: "a > 1"}}},
+			model.Layer{Checks: []model.Check{{Every: "a > 1"}, {Every: "b > 1"}}},
+			model.Layer{Checks: []model.Check{{Every: "a > 1"}}},
 			aspect.Checks,
 		},
 	} {
@@ -77,16 +77,16 @@ func TestListsChangeByLengthAndByElement(t *testing.T) {
 }
 
 func TestAddedOrRemovedLayerChangesEverything(t *testing.T) {
-	layer := &catalog.Layer{}
+	layer := &model.Layer{}
 	if aspect.Changed(nil, layer) != aspect.All || aspect.Changed(layer, nil) != aspect.All {
 		t.Error("a missing side is not reported as a change of all aspects")
 	}
 }
 
 func TestOnlyLeavesTheOriginalUnchanged(t *testing.T) {
-	at := catalog.Position{File: "metadata.json", Line: 3}
-	layer := catalog.Layer{ID: "wells", Title: "Wells", Pos: at, Checks: []catalog.Check{{Every: "depth > 0", Pos: at}}}
-	want := catalog.Layer{Title: "Wells", Checks: []catalog.Check{{Every: "depth > 0"}}}
+	at := model.Position{File: "metadata.json", Line: 3}
+	layer := model.Layer{ID: "wells", Title: "Wells", Pos: at, Checks: []model.Check{{Every: "depth > 0", Pos: at}}}
+	want := model.Layer{Title: "Wells", Checks: []model.Check{{Every: "depth > 0"}}}
 	if diff := cmp.Diff(want, aspect.Only(layer, aspect.Labels|aspect.Checks)); diff != "" {
 		t.Error(diff)
 	}

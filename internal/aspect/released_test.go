@@ -17,6 +17,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/internal/aspect"
 	"github.com/honua-io/honua-gitops/internal/datasetinfo"
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/internal/planning"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
@@ -70,9 +71,9 @@ func storedDigests(t *testing.T) (lines []string) {
 		"host=db dbname=gis password=x",
 		"postgres://honua:x@db:5433/gis?search_path=staff&pool_max_conns=4",
 	} {
-		model := sample("table")
-		model.DataSources[0].ConnectionString = connection
-		for _, restriction := range model.RestrictionsIn(catalog.DialectV6) {
+		m := sample("table")
+		m.DataSources[0].ConnectionString = connection
+		for _, restriction := range m.RestrictionsIn(model.DialectV6) {
 			lines = append(lines, connection+" restriction "+restriction)
 		}
 	}
@@ -80,38 +81,38 @@ func storedDigests(t *testing.T) (lines []string) {
 }
 
 // sample returns a model with one layer, in which each field of 0.6.0 that fits the kind of source is set.
-func sample(kind string) *catalog.Model {
-	at := catalog.Position{File: "metadata.json", Line: 1, Column: 1}
+func sample(kind string) *model.Model {
+	at := model.Position{File: "metadata.json", Line: 1, Column: 1}
 	extra := func() map[string]json.RawMessage { return map[string]json.RawMessage{"custom": []byte("1")} }
-	layer := catalog.Layer{
+	layer := model.Layer{
 		ID: "wells", Title: "Wells", Description: "Of the town", Service: "town", DataSource: "source",
-		Terms: catalog.Terms{License: catalog.License{Name: "CC0-1.0", URL: "https://example.com"}, Attribution: "The town"},
+		Terms: model.Terms{License: model.License{Name: "CC0-1.0", URL: "https://example.com"}, Attribution: "The town"},
 		Table: "wells", GeometryColumn: "geom", GeometryType: "Point", SRID: 4326, IDColumn: "code", Filter: "depth > 1",
-		Properties: []catalog.Property{{Name: "name", Type: "string", Extra: extra()}},
-		Checks: []catalog.Check{{
-			Every: "depth > 0", Unique: []string{"name"}, Count: &catalog.CountRange{Min: new(1), Max: new(9)},
-			Message: "Plausible", Severity: catalog.Warning, Pos: at,
+		Properties: []model.Property{{Name: "name", Type: "string", Extra: extra()}},
+		Checks: []model.Check{{
+			Every: "depth > 0", Unique: []string{"name"}, Count: &model.CountRange{Min: new(1), Max: new(9)},
+			Message: "Plausible", Severity: model.Warning, Pos: at,
 		}},
 		BBox: []float64{1, 2, 3, 4}, Extra: extra(), Pos: at, Field: "layers[0]", Private: true, AccessFile: "metadata.json",
 	}
-	source := catalog.DataSource{ID: "source", Description: "A source", Overrides: at, Extra: extra(), Pos: at, Field: "dataSources[0]"}
+	source := model.DataSource{ID: "source", Description: "A source", Overrides: at, Extra: extra(), Pos: at, Field: "dataSources[0]"}
 	if kind == "table" {
-		source.Type = catalog.TypePostgreSQL
+		source.Type = model.TypePostgreSQL
 		source.ConnectionString = "Host=db;Database=gis"
 	} else {
-		source.Type = catalog.TypeCSV
+		source.Type = model.TypeCSV
 		source.Path = "/wells.csv"
-		source.Data = catalog.DataFile{Path: "wells.csv", SHA256: "ab", Size: 2}
-		source.Files = []catalog.DataFile{source.Data}
-		source.Dialect = catalog.DialectV6
-		source.Options = catalog.FileOptions{X: "x", Y: "y", Delimiter: ";", Encoding: "gbk"}
+		source.Data = model.DataFile{Path: "wells.csv", SHA256: "ab", Size: 2}
+		source.Files = []model.DataFile{source.Data}
+		source.Dialect = model.DialectV6
+		source.Options = model.FileOptions{X: "x", Y: "y", Delimiter: ";", Encoding: "gbk"}
 	}
 	if kind == "files" {
 		source.Options.FileColumn = "file"
 	}
-	return &catalog.Model{
-		Environment: "production", DataSources: []catalog.DataSource{source},
-		Services: []catalog.Service{{ID: "town", Layers: []catalog.Layer{layer}}},
+	return &model.Model{
+		Environment: "production", DataSources: []model.DataSource{source},
+		Services: []model.Service{{ID: "town", Layers: []model.Layer{layer}}},
 	}
 }
 
@@ -120,8 +121,8 @@ func effectsOf(t *testing.T, kind, path string) (effects string) {
 	before, after := sample(kind), sample(kind)
 	layer, source := &after.Services[0].Layers[0], &after.DataSources[0]
 	value := reflect.ValueOf(struct {
-		Layer      *catalog.Layer
-		DataSource *catalog.DataSource
+		Layer      *model.Layer
+		DataSource *model.DataSource
 	}{layer, source})
 	for name := range strings.SplitSeq(path, ".") {
 		value = element(value).FieldByName(name)
@@ -187,12 +188,12 @@ func alter(v reflect.Value) {
 	}
 }
 
-func fingerprintOf(model *catalog.Model) planning.LayerFingerprint {
+func fingerprintOf(model *model.Model) planning.LayerFingerprint {
 	return maps.Collect(planning.LayerFingerprints(model))[model.Services[0].Layers[0].ID]
 }
 
-func componentsOf(model *catalog.Model) (list []string) {
-	for _, c := range (planning.Version{Model: model, Dialect: catalog.DialectV6}).Components() {
+func componentsOf(m *model.Model) (list []string) {
+	for _, c := range (planning.Version{Model: m, Dialect: model.DialectV6}).Components() {
 		list = append(list, strings.TrimSpace(c.Name+" "+c.Definition+" "+c.Data))
 	}
 	return list
@@ -206,7 +207,7 @@ func (unreachable) Open(context.Context, registry.Spec) (registry.Source, error)
 }
 
 // serve returns the revision of the layer of the next model, and whether its deployment would probe it.
-func serve(t *testing.T, active, next *catalog.Model) (revision string, probed bool) {
+func serve(t *testing.T, active, next *model.Model) (revision string, probed bool) {
 	t.Helper()
 	r, err := registry.New(registry.Config{
 		Drivers:   map[string]registry.Driver{next.DataSources[0].Type: unreachable{}},
@@ -234,7 +235,7 @@ func serve(t *testing.T, active, next *catalog.Model) (revision string, probed b
 
 // A field that the plan does not compare would be deployed without a review.
 func TestPlanShowsEachFieldOfALayerThatHasAnAspect(t *testing.T) {
-	for field := range reflect.TypeFor[catalog.Layer]().Fields() {
+	for field := range reflect.TypeFor[model.Layer]().Fields() {
 		before, after := sample("table"), sample("table")
 		layer := &after.Services[0].Layers[0]
 		alter(reflect.ValueOf(layer).Elem().FieldByName(field.Name))

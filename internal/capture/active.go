@@ -6,16 +6,16 @@ import (
 	"time"
 
 	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/internal/planning"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
 // activeInputs is all that the captured tables of an active version depend on. The captures themselves are no part of it.
 type activeInputs struct {
-	model        *catalog.Model
+	model        *model.Model
 	restrictions []string
 	limits       string
-	settings     map[string]catalog.Capture // by table
+	settings     map[string]model.Capture // by table
 }
 
 func (a *activeInputs) equal(b *activeInputs) bool {
@@ -33,7 +33,7 @@ type activeTables struct {
 //
 // Each step of each capture needs them, so without the cache a round of captures would take quadratic time.
 func Active(versions *planning.Versions, state *fsm.State, env *fsm.Environment) ([]*Table, error) {
-	in := activeInputs{settings: map[string]catalog.Capture{}}
+	in := activeInputs{settings: map[string]model.Capture{}}
 	for t := range state.CapturedTables(env.Name) {
 		if t.Use != nil {
 			in.settings[t.Name] = *settingsOf(t.Use)
@@ -64,7 +64,7 @@ func Active(versions *planning.Versions, state *fsm.State, env *fsm.Environment)
 
 func (a *activeInputs) find() []*Table {
 	inEffect := a.model.Restricted(a.restrictions).WithLimits(a.limits)
-	return slices.Clip(tablesOf(inEffect, func(layer *catalog.Layer) *catalog.Capture {
+	return slices.Clip(tablesOf(inEffect, func(layer *model.Layer) *model.Capture {
 		if settings, ok := a.settings[Name(layer)]; ok {
 			return &settings
 		}

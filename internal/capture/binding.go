@@ -7,7 +7,7 @@ import (
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/internal/fileformat"
 	"github.com/honua-io/honua-gitops/internal/format"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 // File is the capture from which a table is served. The zero value means that there is none. Nodes store it as JSON.
@@ -73,34 +73,34 @@ func (b Binding) Hashes() (hashes []string) {
 // result is the model itself, which may be nil.
 //
 // The result says how layers are read, and nothing else. Exposure and plans need the model that was parsed.
-func (b Binding) Apply(model *catalog.Model) *catalog.Model {
-	if model == nil {
+func (b Binding) Apply(m *model.Model) *model.Model {
+	if m == nil {
 		return nil
 	}
 	captured := map[string]bool{}
-	for _, source := range model.DataSources {
+	for _, source := range m.DataSources {
 		if source.Capture != nil {
 			captured[source.ID] = true
 		}
 	}
 	if len(b) == 0 && len(captured) == 0 {
-		return model
+		return m
 	}
-	return b.bind(model, func(layer *catalog.Layer) bool {
+	return b.bind(m, func(layer *model.Layer) bool {
 		_, found := b[Name(layer)]
 		return found || captured[layer.DataSource]
 	})
 }
 
 // Preview is Apply for a deployment that waits: a table without a capture is read live, as any other table would be.
-func (b Binding) Preview(model *catalog.Model) *catalog.Model {
+func (b Binding) Preview(m *model.Model) *model.Model {
 	if len(b) == 0 {
-		return model
+		return m
 	}
-	return b.bind(model, func(layer *catalog.Layer) bool { return b[Name(layer)].SHA256 != "" })
+	return b.bind(m, func(layer *model.Layer) bool { return b[Name(layer)].SHA256 != "" })
 }
 
-func (b Binding) bind(model *catalog.Model, isCaptured func(*catalog.Layer) bool) *catalog.Model {
+func (b Binding) bind(model *model.Model, isCaptured func(*model.Layer) bool) *model.Model {
 	bound := *model
 	bound.DataSources = slices.Clip(model.DataSources)
 	bound.Services = slices.Clone(model.Services)
@@ -122,17 +122,17 @@ func (b Binding) bind(model *catalog.Model, isCaptured func(*catalog.Layer) bool
 	return &bound
 }
 
-func (f File) source(table string) catalog.DataSource {
-	source := catalog.DataSource{ID: table, Type: fileformat.Capture, Path: table, Dialect: format.DialectCaptures}
+func (f File) source(table string) model.DataSource {
+	source := model.DataSource{ID: table, Type: fileformat.Capture, Path: table, Dialect: format.DialectCaptures}
 	if f.SHA256 != "" {
-		source.Data = catalog.DataFile{Path: table, SHA256: f.SHA256, Size: f.Size}
-		source.Files = []catalog.DataFile{source.Data}
+		source.Data = model.DataFile{Path: table, SHA256: f.SHA256, Size: f.Size}
+		source.Files = []model.DataFile{source.Data}
 	}
 	return source
 }
 
 // Model returns a model with only some layers of the table, which read a capture. Without layers, it has all of the table's.
-func (t *Table) Model(environment string, file File, layers ...*catalog.Layer) *catalog.Model {
+func (t *Table) Model(environment string, file File, layers ...*model.Layer) *model.Model {
 	if len(layers) == 0 {
 		layers = t.Layers
 	}
@@ -140,14 +140,14 @@ func (t *Table) Model(environment string, file File, layers ...*catalog.Layer) *
 }
 
 // Live returns a model with only the layers of the table, which read the database.
-func (t *Table) Live(environment string) *catalog.Model {
+func (t *Table) Live(environment string) *model.Model {
 	return reduced(environment, t.Source, t.Layers)
 }
 
-func reduced(environment string, source *catalog.DataSource, layers []*catalog.Layer) *catalog.Model {
-	var service catalog.Service
+func reduced(environment string, source *model.DataSource, layers []*model.Layer) *model.Model {
+	var service model.Service
 	for _, layer := range layers {
 		service.Layers = append(service.Layers, *layer)
 	}
-	return &catalog.Model{Environment: environment, Services: []catalog.Service{service}, DataSources: []catalog.DataSource{*source}}
+	return &model.Model{Environment: environment, Services: []model.Service{service}, DataSources: []model.DataSource{*source}}
 }

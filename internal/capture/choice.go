@@ -6,9 +6,9 @@ import (
 
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/internal/format"
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/internal/planning"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
 // Choice has the captured tables of a version, and the capture that each would be served from.
@@ -55,7 +55,7 @@ func ForDeployment(versions *planning.Versions, state *fsm.State, d *fsm.Deploym
 	if err != nil {
 		return c, err
 	}
-	c.Tables = tablesOf(next.Model, func(*catalog.Layer) *catalog.Capture { return nil })
+	c.Tables = tablesOf(next.Model, func(*model.Layer) *model.Capture { return nil })
 	if err := c.loadActive(versions); err != nil {
 		return c, err
 	}
@@ -157,7 +157,7 @@ func ForRestore(versions *planning.Versions, state, saved *fsm.State, env *fsm.E
 		return c, err
 	}
 	restricted := next.Model.Restricted(slices.Concat(state.Restrictions(env.Name), saved.Restrictions(env.Name)))
-	c.Tables = tablesOf(restricted, func(layer *catalog.Layer) *catalog.Capture {
+	c.Tables = tablesOf(restricted, func(layer *model.Layer) *model.Capture {
 		if t := saved.CapturedTable(env.Name, Name(layer)); t != nil {
 			return stricter(settingsOf(t.Use), present(layer))
 		}
@@ -225,7 +225,7 @@ func presentSettings(versions *planning.Versions, state *fsm.State, env *fsm.Env
 			return nil, err
 		}
 	}
-	return func(layer *catalog.Layer) *catalog.Capture {
+	return func(layer *model.Layer) *model.Capture {
 		if t, _ := TableOf(tables, layer.ID); t != nil {
 			return &t.Settings
 		}
@@ -238,7 +238,7 @@ func presentSettings(versions *planning.Versions, state *fsm.State, env *fsm.Env
 
 // previousSettings returns to the settings that were in effect before the last activation.
 func previousSettings(state *fsm.State, environment string) inherited {
-	return func(layer *catalog.Layer) *catalog.Capture {
+	return func(layer *model.Layer) *model.Capture {
 		if t := state.CapturedTable(environment, Name(layer)); t != nil {
 			return settingsOf(t.Previous)
 		}

@@ -5,18 +5,18 @@ import (
 	"strings"
 
 	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/internal/syntax/connstring"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
 // Origin returns the origin of the captures of a table in a data source.
-func Origin(source *catalog.DataSource, table string) string {
+func Origin(source *model.DataSource, table string) string {
 	return fsm.CaptureOrigin(table, connstring.DigestWithoutHosts(source.ConnectionString))
 }
 
 // MayRead reports whether t may be a table of a data source, although the role or the spelling of its name differs. An erasure
 // rather covers too much than too little.
-func (t *Table) MayRead(source *catalog.DataSource, table string) bool {
+func (t *Table) MayRead(source *model.DataSource, table string) bool {
 	if unqualified(t.Layers[0].Table) != unqualified(table) {
 		return false
 	}

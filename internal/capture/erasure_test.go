@@ -5,8 +5,8 @@ import (
 	"testing"
 
 	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/internal/model"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
 // I30: an erasure of the table homes also covers the other ways to name it.
@@ -36,10 +36,10 @@ func TestMayReadRecognizesOtherRolesAndSpellings(t *testing.T) {
 		"the erased one is unreadable": {connection: "postgres://", erased: "${GIS}"},
 	} {
 		table := &Table{
-			Source: &catalog.DataSource{ConnectionString: cmp.Or(test.connection, usual)},
-			Layers: []*catalog.Layer{{Table: cmp.Or(test.table, "homes")}},
+			Source: &model.DataSource{ConnectionString: cmp.Or(test.connection, usual)},
+			Layers: []*model.Layer{{Table: cmp.Or(test.table, "homes")}},
 		}
-		erased := &catalog.DataSource{ConnectionString: cmp.Or(test.erased, usual)}
+		erased := &model.DataSource{ConnectionString: cmp.Or(test.erased, usual)}
 		if got := table.MayRead(erased, "homes"); got != test.want {
 			t.Errorf("%s: got %t, want %t", name, got, test.want)
 		}

@@ -11,6 +11,7 @@ import (
 	"github.com/honua-io/honua-gitops/fsm/bundle"
 	"github.com/honua-io/honua-gitops/internal/dataset/reader/capturefile"
 	"github.com/honua-io/honua-gitops/internal/format"
+	"github.com/honua-io/honua-gitops/internal/model"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/content"
@@ -32,7 +33,7 @@ type version struct {
 	limited bool
 }
 
-func (v version) dialect() catalog.Dialect {
+func (v version) dialect() model.Dialect {
 	if v.limited {
 		return format.DialectChangeLimits
 	}
@@ -61,7 +62,7 @@ func tableOf(t *testing.T, v version) *Table {
 	if parsed.Model == nil {
 		t.Fatal(parsed.Problems)
 	}
-	return tablesOf(parsed.Model, func(*catalog.Layer) *catalog.Capture { return nil })[0]
+	return tablesOf(parsed.Model, func(*model.Layer) *model.Capture { return nil })[0]
 }
 
 // headerFor returns the header that a read for a table writes. The database has the columns name, status and phone.

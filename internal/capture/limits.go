@@ -8,7 +8,9 @@ import (
 
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/internal/changelimit"
+	"github.com/honua-io/honua-gitops/internal/datachange"
 	"github.com/honua-io/honua-gitops/internal/dataset/reader/capturefile"
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/content"
 )
@@ -18,7 +20,7 @@ const maxCountedColumns = 10
 
 // Limited reports whether change limits apply to a layer of the table. They do not if an earlier release deployed its version.
 func (t *Table) Limited() bool {
-	return slices.ContainsFunc(t.Layers, func(layer *catalog.Layer) bool { return len(layer.Limits()) > 0 })
+	return slices.ContainsFunc(t.Layers, func(layer *model.Layer) bool { return len(layer.Limits()) > 0 })
 }
 
 // UnknownLimitColumns returns a message for each limit on a column that a capture does not give its layer.
@@ -67,7 +69,7 @@ func CountsOf(c *fsm.Capture) map[string]changelimit.Counts {
 }
 
 // estimateCounts takes every changed date for one that moves forward, which a plan does not tell.
-func estimateCounts(data *catalog.DataChange, header *capturefile.Header) changelimit.Counts {
+func estimateCounts(data *datachange.Summary, header *capturefile.Header) changelimit.Counts {
 	counts := changelimit.Counts{
 		Before: *data.Before, After: *data.After, Compared: data.Compared, IDs: data.Renumbered,
 		Removed: data.Removed + data.LostGeometry, Added: data.Added, Moved: data.Moved - data.LostGeometry,

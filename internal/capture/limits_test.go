@@ -8,7 +8,9 @@ import (
 
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/internal/changelimit"
+	"github.com/honua-io/honua-gitops/internal/datachange"
 	"github.com/honua-io/honua-gitops/internal/dataset/reader/capturefile"
+	"github.com/honua-io/honua-gitops/internal/model"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/content"
@@ -16,14 +18,14 @@ import (
 
 func TestTableIsLimitedIfAnyLayerIs(t *testing.T) {
 	for name, test := range map[string]struct {
-		second catalog.Layer
+		second model.Layer
 		want   bool
 	}{
-		"no limits":       {catalog.Layer{}, false},
-		"its own limits":  {catalog.Layer{ChangeLimits: &changelimit.Limits{}}, true},
-		"retained limits": {catalog.Layer{RetainedLimits: changelimit.Set{{}}}, true},
+		"no limits":       {model.Layer{}, false},
+		"its own limits":  {model.Layer{ChangeLimits: &changelimit.Limits{}}, true},
+		"retained limits": {model.Layer{RetainedLimits: changelimit.Set{{}}}, true},
 	} {
-		table := &Table{Layers: []*catalog.Layer{{}, &test.second}}
+		table := &Table{Layers: []*model.Layer{{}, &test.second}}
 		if got := table.Limited(); got != test.want {
 			t.Errorf("%s: got %t, want %t", name, got, test.want)
 		}
@@ -45,8 +47,8 @@ func TestStoredCountsHaveTheTenColumnsThatChangeMost(t *testing.T) {
 	for changed := 11; changed > 0; changed-- {
 		columns = append(columns, changelimit.ColumnCount{Name: fmt.Sprint("c", changed), Changed: changed})
 	}
-	uncounted := catalog.LayerData{Layer: &catalog.Layer{ID: "new"}}
-	counted := catalog.LayerData{Layer: &catalog.Layer{ID: "Homes"}, Counts: &changelimit.Counts{Added: 3, Columns: columns}}
+	uncounted := catalog.LayerData{Layer: &model.Layer{ID: "new"}}
+	counted := catalog.LayerData{Layer: &model.Layer{ID: "Homes"}, Counts: &changelimit.Counts{Added: 3, Columns: columns}}
 	stored := &fsm.Capture{Comparison: fsm.CaptureComparison{Counts: EncodeCounts([]catalog.LayerData{uncounted, counted})}}
 	want := map[string]changelimit.Counts{"homes": {Added: 3, Columns: columns[:10]}}
 	if diff := cmp.Diff(want, CountsOf(stored)); diff != "" {
@@ -68,15 +70,15 @@ func TestCountsAreEstimatedFromThePlan(t *testing.T) {
 	ten := new(10)
 	for name, test := range map[string]struct {
 		first bool
-		data  *catalog.DataChange
+		data  *datachange.Summary
 		want  *changelimit.Counts
 	}{
-		"a first capture":  {first: true, data: &catalog.DataChange{Before: ten, After: ten}},
+		"a first capture":  {first: true, data: &datachange.Summary{Before: ten, After: ten}},
 		"no data":          {},
-		"no earlier total": {data: &catalog.DataChange{After: ten}},
-		"no later total":   {data: &catalog.DataChange{Before: ten}},
+		"no earlier total": {data: &datachange.Summary{After: ten}},
+		"no later total":   {data: &datachange.Summary{Before: ten}},
 		"a lost geometry counts as removed": {
-			data: &catalog.DataChange{
+			data: &datachange.Summary{
 				Before: ten, After: new(13), Compared: true, Removed: 1, Added: 4, Moved: 5, LostGeometry: 2, Renumbered: 6,
 			},
 			want: &changelimit.Counts{
@@ -84,9 +86,9 @@ func TestCountsAreEstimatedFromThePlan(t *testing.T) {
 			},
 		},
 		"only dates are routine": {
-			data: &catalog.DataChange{
+			data: &datachange.Summary{
 				Before: ten, After: ten,
-				Columns: &catalog.ColumnChanges{Changed: map[string]int{"built": 1, "loaded": 2, "name": 3}},
+				Columns: &datachange.ColumnChanges{Changed: map[string]int{"built": 1, "loaded": 2, "name": 3}},
 			},
 			want: &changelimit.Counts{Before: 10, After: 10, IDColumn: "fid", Columns: []changelimit.ColumnCount{
 				{Name: "built", Changed: 1, Routine: 1}, {Name: "loaded", Changed: 2, Routine: 2}, {Name: "name", Changed: 3},
@@ -94,7 +96,7 @@ func TestCountsAreEstimatedFromThePlan(t *testing.T) {
 		},
 	} {
 		line := catalog.Change{Item: catalog.Item{ID: "Homes", Data: test.data}}
-		plan, err := content.EncodePlan(catalog.Plan{Risk: catalog.RiskLow, Modified: []catalog.Change{line}})
+		plan, err := content.EncodePlan(catalog.Plan{Risk: model.RiskLow, Modified: []catalog.Change{line}})
 		if err != nil {
 			t.Fatal(err)
 		}

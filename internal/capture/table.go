@@ -11,17 +11,17 @@ import (
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/internal/aspect"
 	"github.com/honua-io/honua-gitops/internal/exposure"
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/internal/planning"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
 // Table is a captured table as one version reads it. It is never changed.
 type Table struct {
 	Name     string
-	Source   *catalog.DataSource
-	Settings catalog.Capture
+	Source   *model.DataSource
+	Settings model.Capture
 	// Layers are sorted by id, so that their order in the configuration does not matter.
-	Layers []*catalog.Layer
+	Layers []*model.Layer
 
 	grants []exposure.Grant
 	// definition caches Definition.
@@ -29,7 +29,7 @@ type Table struct {
 }
 
 // Name returns the name under which the cluster records the table of a layer.
-func Name(layer *catalog.Layer) string { return layer.DataSource + ":" + layer.Table }
+func Name(layer *model.Layer) string { return layer.DataSource + ":" + layer.Table }
 
 // Definition identifies everything in the version on which the verdict about a capture depends.
 func (t *Table) Definition() string {
@@ -46,22 +46,22 @@ func (t *Table) Definition() string {
 }
 
 // inherited returns the capture settings that a layer has beside those of its data source, or nil.
-type inherited func(layer *catalog.Layer) *catalog.Capture
+type inherited func(layer *model.Layer) *model.Capture
 
 // tablesOf returns the captured tables of a model, sorted by name. The model may be nil.
-func tablesOf(model *catalog.Model, also inherited) []*Table {
-	if model == nil {
+func tablesOf(m *model.Model, also inherited) []*Table {
+	if m == nil {
 		return nil
 	}
-	sources := map[string]*catalog.DataSource{}
-	for i := range model.DataSources {
-		if source := &model.DataSources[i]; source.Type == catalog.TypePostgreSQL {
+	sources := map[string]*model.DataSource{}
+	for i := range m.DataSources {
+		if source := &m.DataSources[i]; source.Type == model.TypePostgreSQL {
 			sources[source.ID] = source
 		}
 	}
 	byName := map[string]*Table{}
 	byLayer := map[string]*Table{}
-	for _, layer := range layersOf(model) {
+	for _, layer := range layersOf(m) {
 		source := sources[layer.DataSource]
 		if source == nil {
 			continue
@@ -73,24 +73,24 @@ func tablesOf(model *catalog.Model, also inherited) []*Table {
 	if len(byName) == 0 {
 		return nil
 	}
-	for _, layer := range layersOf(model) {
+	for _, layer := range layersOf(m) {
 		if t := byName[Name(layer)]; t != nil {
 			t.Layers = append(t.Layers, layer)
 			byLayer[layer.ID] = t
 		}
 	}
-	for _, grant := range model.Grants() {
+	for _, grant := range m.Grants() {
 		if t := byLayer[grant.Layer]; t != nil {
 			t.grants = append(t.grants, grant)
 		}
 	}
 	for _, t := range byName {
-		slices.SortFunc(t.Layers, func(a, b *catalog.Layer) int { return strings.Compare(a.ID, b.ID) })
+		slices.SortFunc(t.Layers, func(a, b *model.Layer) int { return strings.Compare(a.ID, b.ID) })
 	}
 	return slices.SortedFunc(maps.Values(byName), func(a, b *Table) int { return strings.Compare(a.Name, b.Name) })
 }
 
-func layersOf(model *catalog.Model) (layers []*catalog.Layer) {
+func layersOf(model *model.Model) (layers []*model.Layer) {
 	for s := range model.Services {
 		for l := range model.Services[s].Layers {
 			layers = append(layers, &model.Services[s].Layers[l])
@@ -100,22 +100,22 @@ func layersOf(model *catalog.Model) (layers []*catalog.Layer) {
 }
 
 // stricter returns a version's own settings, with the protection of inherited ones. Either may be nil.
-func stricter(own, other *catalog.Capture) *catalog.Capture {
+func stricter(own, other *model.Capture) *model.Capture {
 	if own == nil || other == nil {
 		return cmp.Or(own, other)
 	}
-	return &catalog.Capture{Every: own.Every, ApproveAlways: own.ApproveAlways || other.ApproveAlways}
+	return &model.Capture{Every: own.Every, ApproveAlways: own.ApproveAlways || other.ApproveAlways}
 }
 
-func settingsOf(use *fsm.TableUse) *catalog.Capture {
+func settingsOf(use *fsm.TableUse) *model.Capture {
 	if use == nil {
 		return nil
 	}
-	return &catalog.Capture{Every: time.Duration(use.Every) * time.Millisecond, ApproveAlways: use.ApproveAlways}
+	return &model.Capture{Every: time.Duration(use.Every) * time.Millisecond, ApproveAlways: use.ApproveAlways}
 }
 
 // TableOf returns the table of a layer, or nil. Layer ids are case-insensitive.
-func TableOf(tables []*Table, layerID string) (*Table, *catalog.Layer) {
+func TableOf(tables []*Table, layerID string) (*Table, *model.Layer) {
 	for _, t := range tables {
 		for _, layer := range t.Layers {
 			if strings.EqualFold(layer.ID, layerID) {
@@ -148,7 +148,7 @@ func (t *Table) Predecessors(active []*Table) (names []string) {
 func (t *Table) addsChecksTo(before *Table) bool {
 	for _, layer := range t.Layers {
 		_, old := TableOf([]*Table{before}, layer.ID)
-		isNew := func(check catalog.Check) bool { return check.Fresh == nil && (old == nil || !old.HasCheck(check)) }
+		isNew := func(check model.Check) bool { return check.Fresh == nil && (old == nil || !old.HasCheck(check)) }
 		if slices.ContainsFunc(layer.Checks, isNew) {
 			return true
 		}

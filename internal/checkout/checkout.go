@@ -12,6 +12,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/gitsync"
 	"github.com/honua-io/honua-gitops/internal/fileformat"
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
@@ -23,7 +24,7 @@ type Checkout struct {
 	data   *temporaryStore
 	cache  *catalog.Cache
 	// These cache what Exposures has read.
-	models  map[environmentAt]*catalog.Model
+	models  map[environmentAt]*model.Model
 	private map[environmentAt]bool
 }
 
@@ -36,7 +37,7 @@ func Open(dir string, limits gitsync.Limits) (*Checkout, error) {
 	return &Checkout{
 		dir: dir, limits: limits, cache: catalog.NewCache(nil),
 		data:   &temporaryStore{dir: data, unwritten: map[string][]byte{}},
-		models: map[environmentAt]*catalog.Model{}, private: map[environmentAt]bool{},
+		models: map[environmentAt]*model.Model{}, private: map[environmentAt]bool{},
 	}, nil
 }
 
@@ -47,7 +48,7 @@ func (c *Checkout) Close() { _ = os.RemoveAll(c.DataDirectory()) }
 func (c *Checkout) DataDirectory() string { return c.data.dir }
 
 // Locate returns the copy of a data file that was read.
-func (c *Checkout) Locate(file catalog.DataFile) string {
+func (c *Checkout) Locate(file model.DataFile) string {
 	_ = c.data.flush(file.SHA256) // if that fails, so does opening the file
 	return c.data.path(file.SHA256)
 }
@@ -82,14 +83,14 @@ type Version struct {
 	Reading     *gitsync.Reading
 	// Files are all files except the Data.
 	Files []catalog.File
-	Data  []catalog.DataFile
+	Data  []model.DataFile
 
 	cache *catalog.Cache
 }
 
 // Parse reads the files in the newest dialect.
 func (v *Version) Parse() catalog.Parsed {
-	return v.cache.Parse(catalog.NewestDialect, v.Environment, v.Files, append(Unread(v.Reading), v.Data...))
+	return v.cache.Parse(model.NewestDialect, v.Environment, v.Files, append(Unread(v.Reading), v.Data...))
 }
 
 // Read reads an environment at a revision, or from the files on disk if revision is empty.
@@ -106,10 +107,10 @@ func (c *Checkout) read(ctx context.Context, revision, environment string, selec
 	return &Version{Environment: environment, Reading: reading, Files: files, Data: data, cache: c.cache}, nil
 }
 
-// Match reads the files on disk that a new data source with this path would have, as in catalog.DataSource.Files. The
+// Match reads the files on disk that a new data source with this path would have, as in model.DataSource.Files. The
 // other files that were read follow, because it depends on the type which of them are sidecars. It fails if there is no match.
-func (c *Checkout) Match(ctx context.Context, environment, name string) ([]catalog.DataFile, error) {
-	source := map[string]string{"id": "new", "type": catalog.TypeGeoJSON, "path": name}
+func (c *Checkout) Match(ctx context.Context, environment, name string) ([]model.DataFile, error) {
+	source := map[string]string{"id": "new", "type": model.TypeGeoJSON, "path": name}
 	if format, _ := fileformat.ByPath(name); format.HasParts() && format.IsMain(name) {
 		source["type"] = format.Name
 	}
@@ -126,7 +127,7 @@ func (c *Checkout) Match(ctx context.Context, environment, name string) ([]catal
 	v.Files = files
 	parsed := v.Parse()
 	for _, problem := range parsed.Problems {
-		if problem.Severity == catalog.Error {
+		if problem.Severity == model.Error {
 			return nil, errors.New(problem.Message)
 		}
 	}
@@ -135,7 +136,7 @@ func (c *Checkout) Match(ctx context.Context, environment, name string) ([]catal
 	for _, file := range matches {
 		found[file.Path] = true
 	}
-	return slices.Concat(matches, slices.DeleteFunc(v.Data, func(f catalog.DataFile) bool { return found[f.Path] })), nil
+	return slices.Concat(matches, slices.DeleteFunc(v.Data, func(f model.DataFile) bool { return found[f.Path] })), nil
 }
 
 // trialSelector selects the data files of its patterns. Of those that the configuration names, it keeps only the ones

@@ -6,32 +6,33 @@ import (
 	"slices"
 
 	"github.com/honua-io/honua-gitops/gitsync"
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
 // Exposures warns of data that are private in a version and public in it or in another environment of the same revision, and the
 // reverse. An environment with errors is left out: its own validation reports them. model is that of the version.
-func (c *Checkout) Exposures(ctx context.Context, revision string, version *Version, model *catalog.Model) []catalog.Problem {
-	if model == nil {
+func (c *Checkout) Exposures(ctx context.Context, revision string, version *Version, m *model.Model) []model.Problem {
+	if m == nil {
 		return nil
 	}
-	var others []*catalog.Model
+	var others []*model.Model
 	for _, name := range version.Reading.Environments {
-		if name == version.Environment || (model.FirstPrivateLayer() == nil && !c.mentionsPrivate(ctx, revision, name)) {
+		if name == version.Environment || (m.FirstPrivateLayer() == nil && !c.mentionsPrivate(ctx, revision, name)) {
 			continue
 		}
 		if other := c.modelOf(ctx, revision, name); other != nil {
 			others = append(others, other)
 		}
 	}
-	return model.Exposures(others...)
+	return m.Exposures(others...)
 }
 
 // environmentAt is a key of the caches that keep a check of all environments from reading each one for every other.
 type environmentAt struct{ revision, environment string }
 
 // modelOf returns the model of an environment, or nil if it has errors.
-func (c *Checkout) modelOf(ctx context.Context, revision, environment string) *catalog.Model {
+func (c *Checkout) modelOf(ctx context.Context, revision, environment string) *model.Model {
 	key := environmentAt{revision, environment}
 	model, known := c.models[key]
 	if known {

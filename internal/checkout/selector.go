@@ -4,6 +4,7 @@ package checkout
 
 import (
 	"github.com/honua-io/honua-gitops/gitsync"
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
@@ -24,20 +25,20 @@ func (s Selector) Select(environment string, read []gitsync.File) gitsync.Select
 }
 
 // Split separates the data files from the others.
-func Split(read []gitsync.File) (files []catalog.File, data []catalog.DataFile) {
+func Split(read []gitsync.File) (files []catalog.File, data []model.DataFile) {
 	for _, f := range read {
 		if f.SHA256 == "" {
 			files = append(files, catalog.File{Path: f.Path, Content: f.Content})
 		} else {
-			data = append(data, catalog.DataFile{Path: f.Path, SHA256: f.SHA256, Size: f.Size})
+			data = append(data, model.DataFile{Path: f.Path, SHA256: f.SHA256, Size: f.Size})
 		}
 	}
 	return files, data
 }
 
 // Unread returns the files that a reading passed by, as catalog.ParseWith takes them.
-func Unread(reading *gitsync.Reading) []catalog.DataFile {
-	files := make([]catalog.DataFile, len(reading.Unread))
+func Unread(reading *gitsync.Reading) []model.DataFile {
+	files := make([]model.DataFile, len(reading.Unread))
 	for i, name := range reading.Unread {
 		files[i].Path = name
 	}

@@ -15,9 +15,9 @@ import (
 
 	"github.com/honua-io/honua-gitops/internal/dataset/index"
 	"github.com/honua-io/honua-gitops/internal/dataset/reader"
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/internal/platform/diskspace"
 	"github.com/honua-io/honua-gitops/internal/scheduler"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
 // Config holds the settings of a Cache. All of them are optional.
@@ -27,7 +27,7 @@ type Config struct {
 	// Executable is this program, which is started with WorkerCommand to import. If it is empty, this process imports.
 	Executable string
 	// Locate returns where a file is on this machine.
-	Locate func(catalog.DataFile) string
+	Locate func(model.DataFile) string
 	// Verified means that the caller has just hashed the files, so that imports in this process need not. With many
 	// tables in one file, that would take most of the time.
 	Verified bool
@@ -106,7 +106,7 @@ func (e *entry) building() bool { return e.index == nil && e.err == nil }
 // request is what a caller wants.
 type request struct {
 	spec     Spec
-	locate   func(catalog.DataFile) (string, error)
+	locate   func(model.DataFile) (string, error)
 	progress func(done int64)
 	// requester is that of the caller's context.
 	requester scheduler.Requester
@@ -138,7 +138,7 @@ func (c *Cache) Open(ctx context.Context, spec Spec) (*index.Index, error) {
 }
 
 // OpenFrom is Open for files that are elsewhere. It calls locate only if it has to read them.
-func (c *Cache) OpenFrom(ctx context.Context, spec Spec, locate func(catalog.DataFile) (string, error)) (*index.Index, error) {
+func (c *Cache) OpenFrom(ctx context.Context, spec Spec, locate func(model.DataFile) (string, error)) (*index.Index, error) {
 	return c.open(ctx, request{spec: spec, locate: locate})
 }
 
@@ -151,7 +151,7 @@ func (c *Cache) Import(ctx context.Context, spec Spec, progress func(done int64)
 	return err
 }
 
-func (c *Cache) locate(file catalog.DataFile) (string, error) {
+func (c *Cache) locate(file model.DataFile) (string, error) {
 	if c.config.Locate == nil {
 		return "", &FileError{Path: file.Path, Reason: "files of the repository are not available here"}
 	}

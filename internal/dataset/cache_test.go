@@ -12,8 +12,8 @@ import (
 	"testing"
 
 	"github.com/honua-io/honua-gitops/internal/geo"
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/internal/platform/confined"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/test/wait"
 )
 
@@ -28,7 +28,7 @@ func TestChildBuildsTheSameIndex(t *testing.T) {
 			t.Errorf("progress in %d bytes: %v", spec.Size(), steps)
 		}
 		x := l.open(c, spec)
-		if got, err := x.Get(t.Context(), &catalog.Layer{}, "9000", nil, geo.CRS{}); err != nil || !bytes.HasSuffix(got, []byte(`{"n":9000}}`)) {
+		if got, err := x.Get(t.Context(), &model.Layer{}, "9000", nil, geo.CRS{}); err != nil || !bytes.HasSuffix(got, []byte(`{"n":9000}}`)) {
 			t.Errorf("%s, %v", got, err)
 		}
 		content, err := os.ReadFile(x.Path())
@@ -130,26 +130,26 @@ func TestIndexInMemoryIfTheDiskTakesNone(t *testing.T) {
 }
 
 func TestKeys(t *testing.T) {
-	key := func(change func(*catalog.DataSource, *catalog.Layer)) string {
-		source, layer := catalog.DataSource{Type: catalog.TypeCSV, Data: catalog.DataFile{Path: "a/f", SHA256: "1"}}, catalog.Layer{}
+	key := func(change func(*model.DataSource, *model.Layer)) string {
+		source, layer := model.DataSource{Type: model.TypeCSV, Data: model.DataFile{Path: "a/f", SHA256: "1"}}, model.Layer{}
 		change(&source, &layer)
 		return SpecOf(source, &layer).Key()
 	}
 	seen := map[string]string{}
-	for name, change := range map[string]func(s *catalog.DataSource, l *catalog.Layer){
-		"nothing": func(*catalog.DataSource, *catalog.Layer) {},
-		"content": func(s *catalog.DataSource, _ *catalog.Layer) { s.Data.SHA256 = "2" },
-		"type":    func(s *catalog.DataSource, _ *catalog.Layer) { s.Type = catalog.TypeGeoJSON },
-		"dialect": func(s *catalog.DataSource, _ *catalog.Layer) {
-			s.Type, s.Dialect = catalog.TypeGeoJSON, catalog.DialectV4
+	for name, change := range map[string]func(s *model.DataSource, l *model.Layer){
+		"nothing": func(*model.DataSource, *model.Layer) {},
+		"content": func(s *model.DataSource, _ *model.Layer) { s.Data.SHA256 = "2" },
+		"type":    func(s *model.DataSource, _ *model.Layer) { s.Type = model.TypeGeoJSON },
+		"dialect": func(s *model.DataSource, _ *model.Layer) {
+			s.Type, s.Dialect = model.TypeGeoJSON, model.DialectV4
 		},
-		"option":     func(s *catalog.DataSource, _ *catalog.Layer) { s.Options.X = "east" },
-		"fileColumn": func(s *catalog.DataSource, _ *catalog.Layer) { s.Options.FileColumn = "f" },
-		"its value":  func(s *catalog.DataSource, _ *catalog.Layer) { s.Options.FileColumn, s.Data.Path = "f", "b/f" },
-		"table":      func(_ *catalog.DataSource, l *catalog.Layer) { l.Table = "t" },
-		"srid":       func(_ *catalog.DataSource, l *catalog.Layer) { l.SRID = 3857 },
-		"listed type": func(_ *catalog.DataSource, l *catalog.Layer) {
-			l.Properties = []catalog.Property{{Name: "zip", Type: "string"}}
+		"option":     func(s *model.DataSource, _ *model.Layer) { s.Options.X = "east" },
+		"fileColumn": func(s *model.DataSource, _ *model.Layer) { s.Options.FileColumn = "f" },
+		"its value":  func(s *model.DataSource, _ *model.Layer) { s.Options.FileColumn, s.Data.Path = "f", "b/f" },
+		"table":      func(_ *model.DataSource, l *model.Layer) { l.Table = "t" },
+		"srid":       func(_ *model.DataSource, l *model.Layer) { l.SRID = 3857 },
+		"listed type": func(_ *model.DataSource, l *model.Layer) {
+			l.Properties = []model.Property{{Name: "zip", Type: "string"}}
 		},
 	} {
 		if other := seen[key(change)]; other != "" {
@@ -157,7 +157,7 @@ func TestKeys(t *testing.T) {
 		}
 		seen[key(change)] = name
 	}
-	if seen[key(func(s *catalog.DataSource, l *catalog.Layer) { s.Data.Path, l.Title = "b/f", "Copy" })] != "nothing" {
+	if seen[key(func(s *model.DataSource, l *model.Layer) { s.Data.Path, l.Title = "b/f", "Copy" })] != "nothing" {
 		t.Error("a copy in another folder has another key")
 	}
 }

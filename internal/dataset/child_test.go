@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/test/wait"
 )
 
@@ -24,7 +24,7 @@ func (l *lab) startSharing() *Cache {
 
 func (l *lab) commitCSV(content string) Spec {
 	spec := l.commit(content)
-	spec.Type = catalog.TypeCSV
+	spec.Type = model.TypeCSV
 	return spec
 }
 

@@ -16,9 +16,9 @@ import (
 
 	"github.com/honua-io/honua-gitops/internal/dataset/index"
 	"github.com/honua-io/honua-gitops/internal/geo"
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/internal/platform/diskspace"
 	"github.com/honua-io/honua-gitops/internal/scheduler"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
 const tableRows = 1000
@@ -40,7 +40,7 @@ func tableFile(sparse int) string {
 func (l *lab) sortBy(x *index.Index, column string) {
 	l.Helper()
 	var first []byte
-	page, err := x.Query(l.Context(), &catalog.Layer{}, geo.Query{Limit: 1, Sort: []geo.Sort{{Property: column, Descending: true}}}, func(feature []byte) error {
+	page, err := x.Query(l.Context(), &model.Layer{}, geo.Query{Limit: 1, Sort: []geo.Sort{{Property: column, Descending: true}}}, func(feature []byte) error {
 		first = slices.Clone(feature)
 		return nil
 	})

@@ -13,18 +13,18 @@ import (
 	"testing"
 
 	"github.com/honua-io/honua-gitops/internal/geo"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 // store adds a file to the node's disk.
-func (l *lab) store(name string, content []byte) catalog.DataFile {
-	file := catalog.DataFile{Path: name, SHA256: fmt.Sprintf("%x", sha256.Sum256(content)), Size: int64(len(content))}
+func (l *lab) store(name string, content []byte) model.DataFile {
+	file := model.DataFile{Path: name, SHA256: fmt.Sprintf("%x", sha256.Sum256(content)), Size: int64(len(content))}
 	l.must(os.WriteFile(filepath.Join(l.data, file.SHA256), content, 0o600))
 	return file
 }
 
 // pointsIn returns a source with points, as x, y, x, y, …. It is a Shapefile if crs is a .prj, and otherwise GeoJSON.
-func (l *lab) pointsIn(crs string, xy []float64) catalog.DataSource {
+func (l *lab) pointsIn(crs string, xy []float64) model.DataSource {
 	if !strings.Contains(crs, "[") {
 		var points []string
 		for p := range slices.Chunk(xy, 2) {
@@ -34,14 +34,14 @@ func (l *lab) pointsIn(crs string, xy []float64) catalog.DataSource {
 		if crs != "" {
 			text = fmt.Sprintf(`{"crs":{"properties":{"name":%q}},`, crs) + text[1:]
 		}
-		return catalog.DataSource{Type: catalog.TypeGeoJSON, Files: []catalog.DataFile{l.store("a.geojson", []byte(text))}}
+		return model.DataSource{Type: model.TypeGeoJSON, Files: []model.DataFile{l.store("a.geojson", []byte(text))}}
 	}
 	shp := append([]byte{0, 0, 0x27, 0x0a}, make([]byte, 32)...)
 	shp, _ = binary.Append(shp, binary.LittleEndian, [8]float64{xy[0], xy[1], xy[0], xy[1]})
 	for p := range slices.Chunk(xy, 2) {
 		shp, _ = binary.Append(append(shp, 0, 0, 0, 1, 0, 0, 0, 10, 1, 0, 0, 0), binary.LittleEndian, p)
 	}
-	return catalog.DataSource{Type: catalog.TypeShapefile, Files: []catalog.DataFile{l.store("a.shp", shp), l.store("a.prj", []byte(crs))}}
+	return model.DataSource{Type: model.TypeShapefile, Files: []model.DataFile{l.store("a.shp", shp), l.store("a.prj", []byte(crs))}}
 }
 
 func geographic(datum, spheroid string) string {
@@ -114,8 +114,8 @@ func TestCRSIsObeyedOrRefused(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			l := newLab(t)
-			source, layer := l.pointsIn(test.crs, test.xy), &catalog.Layer{SRID: test.srid, GeometryType: "Point"}
-			source.Dialect = catalog.DialectV5
+			source, layer := l.pointsIn(test.crs, test.xy), &model.Layer{SRID: test.srid, GeometryType: "Point"}
+			source.Dialect = model.DialectV5
 			x := l.open(l.start(Config{}), SpecOf(source, layer))
 			findings := slices.DeleteFunc(x.Check(layer), func(f geo.Finding) bool { return f.Code != geo.CodeSRID })
 			refused := slices.ContainsFunc(findings, func(f geo.Finding) bool { return !f.Warning })
@@ -135,16 +135,16 @@ func TestCRSIsObeyedOrRefused(t *testing.T) {
 	// The released dialect keeps its result, although that is wrong, because nodes of 0.4.0 serve it for the same digest.
 	l := newLab(t)
 	source := l.pointsIn(lo19, []float64{53000, 3755000})
-	if got := string(l.open(l.start(Config{}), SpecOf(source, &catalog.Layer{})).Geometry(0)); !strings.Contains(got, ",33.92") {
+	if got := string(l.open(l.start(Config{}), SpecOf(source, &model.Layer{})).Geometry(0)); !strings.Contains(got, ",33.92") {
 		t.Errorf("the dialect of 0.4.0 serves %s", got)
 	}
 }
 
 func TestGeoPackageWithUnmergedEditsIsRefused(t *testing.T) {
 	l := newLab(t)
-	files := []catalog.DataFile{l.store("my wells.gpkg", []byte("SQLite format 3\x00")), l.store("my wells.gpkg-wal", []byte("frames"))}
-	source := catalog.DataSource{Type: catalog.TypeGeoPackage, Dialect: catalog.DialectV5, Files: files}
-	_, err := l.start(Config{}).Open(t.Context(), SpecOf(source, &catalog.Layer{}))
+	files := []model.DataFile{l.store("my wells.gpkg", []byte("SQLite format 3\x00")), l.store("my wells.gpkg-wal", []byte("frames"))}
+	source := model.DataSource{Type: model.TypeGeoPackage, Dialect: model.DialectV5, Files: files}
+	_, err := l.start(Config{}).Open(t.Context(), SpecOf(source, &model.Layer{}))
 	if err == nil || !strings.Contains(err.Error(), "`sqlite3 'my wells.gpkg' 'PRAGMA wal_checkpoint(TRUNCATE)'`") {
 		t.Errorf("got %v", err)
 	}
@@ -157,14 +157,14 @@ func TestMessagesQuoteNoFeature(t *testing.T) {
 		collectionOf(shape("Point", "[1,2]"), shape("secret", "[1,2]")),
 		collectionOf(shape("Point", "[4711,4711]")),
 	} {
-		for _, dialect := range []catalog.Dialect{catalog.DialectV3, catalog.DialectV4, catalog.DialectV5} {
+		for _, dialect := range []model.Dialect{model.DialectV3, model.DialectV4, model.DialectV5} {
 			l := newLab(t)
 			spec := l.commit(text)
 			spec.Dialect = dialect
 			x, err := l.start(Config{}).Open(t.Context(), spec)
 			said := fmt.Sprint(err)
 			if err == nil {
-				said = fmt.Sprint(x.Check(&catalog.Layer{GeometryType: "Point"}))
+				said = fmt.Sprint(x.Check(&model.Layer{GeometryType: "Point"}))
 				x.Close()
 			}
 			if said == "[]" || strings.Contains(said, "secret") || strings.Contains(said, "4711") {

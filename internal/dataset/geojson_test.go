@@ -8,11 +8,11 @@ import (
 	"testing"
 
 	"github.com/honua-io/honua-gitops/internal/dataset/index"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 // verdict returns the findings about a layer as one text.
-func verdict(x *index.Index, layer *catalog.Layer) string {
+func verdict(x *index.Index, layer *model.Layer) string {
 	var text strings.Builder
 	for _, f := range x.Check(layer) {
 		fmt.Fprintf(&text, "%s: %s\n", map[bool]string{true: "warning", false: "error"}[f.Warning], f.Message)
@@ -56,11 +56,11 @@ func TestRepairsFollowTheDialect(t *testing.T) {
 		l := newLab(t)
 		c, spec := l.start(Config{}), l.commit(collectionOf(shape("Point", "[1,1]"), test.in))
 		x := l.open(c, spec)
-		found := verdict(x, &catalog.Layer{})
+		found := verdict(x, &model.Layer{})
 		if string(x.Geometry(1)) != test.want || !strings.Contains(found, test.warning) || (found == "") != (test.warning == "") || strings.Contains(found, "error:") {
 			t.Errorf("%s:\n got %s\nwant %s\n%s", test.in, x.Geometry(1), test.want, found)
 		}
-		spec.Dialect = catalog.DialectV3
+		spec.Dialect = model.DialectV3
 		if got := string(l.open(c, spec).Geometry(1)); got != map[bool]string{true: test.in}[test.servedBefore] {
 			t.Errorf("%s in the third dialect: %s", test.in, got)
 		}
@@ -75,21 +75,21 @@ func TestSystemOfAFile(t *testing.T) {
 	for _, test := range []struct {
 		file    string
 		srid    int
-		dialect catalog.Dialect
+		dialect model.Dialect
 		refusal string
 	}{
-		{degrees, 0, catalog.DialectV4, ""},
-		{metres, 3857, catalog.DialectV4, ""},
-		{named(metres, "EPSG:3857"), 0, catalog.DialectV4, ""},
-		{metres, 0, catalog.DialectV4, "set srid"},
-		{degrees, 3857, catalog.DialectV4, "leave srid out"},
-		{named(metres, "CRS84"), 0, catalog.DialectV4, "names the wrong system"},
-		{named(metres, "EPSG:3857"), 25832, catalog.DialectV4, "found 3857 in the file; expected 25832"},
-		{metres, 2, catalog.DialectV4, "EPSG:2, which cannot be converted"},
-		{metres, 3857, catalog.DialectV3, "found 4326"},
+		{degrees, 0, model.DialectV4, ""},
+		{metres, 3857, model.DialectV4, ""},
+		{named(metres, "EPSG:3857"), 0, model.DialectV4, ""},
+		{metres, 0, model.DialectV4, "set srid"},
+		{degrees, 3857, model.DialectV4, "leave srid out"},
+		{named(metres, "CRS84"), 0, model.DialectV4, "names the wrong system"},
+		{named(metres, "EPSG:3857"), 25832, model.DialectV4, "found 3857 in the file; expected 25832"},
+		{metres, 2, model.DialectV4, "EPSG:2, which cannot be converted"},
+		{metres, 3857, model.DialectV3, "found 4326"},
 	} {
-		l, layer := newLab(t), &catalog.Layer{SRID: test.srid}
-		x := l.open(l.start(Config{}), SpecOf(catalog.DataSource{Type: catalog.TypeGeoJSON, Files: l.commit(test.file).Files, Dialect: test.dialect}, layer))
+		l, layer := newLab(t), &model.Layer{SRID: test.srid}
+		x := l.open(l.start(Config{}), SpecOf(model.DataSource{Type: model.TypeGeoJSON, Files: l.commit(test.file).Files, Dialect: test.dialect}, layer))
 		found := verdict(x, layer)
 		if (test.refusal == "" && (found != "" || string(x.Geometry(0)) != shape("Point", "[10,0]"))) ||
 			(test.refusal != "" && (!strings.HasPrefix(found, "error:") || !strings.Contains(found, test.refusal))) {
@@ -103,13 +103,13 @@ func TestFeatureWithoutItsTypeFollowsTheDialect(t *testing.T) {
 	parts := `"properties":{"n":1},"geometry":` + point
 	for _, test := range []struct {
 		element string
-		dialect catalog.Dialect
+		dialect model.Dialect
 		served  bool
 	}{
-		{`{` + parts + `}`, catalog.DialectV4, true},
-		{`{"type":"feature",` + parts + `}`, catalog.DialectV4, true},
-		{`{"properties":{"n":1}}`, catalog.DialectV4, false},
-		{`{` + parts + `}`, catalog.DialectV3, false},
+		{`{` + parts + `}`, model.DialectV4, true},
+		{`{"type":"feature",` + parts + `}`, model.DialectV4, true},
+		{`{"properties":{"n":1}}`, model.DialectV4, false},
+		{`{` + parts + `}`, model.DialectV3, false},
 	} {
 		l := newLab(t)
 		spec := l.commit(`{"type":"FeatureCollection","features":[{"type":"Feature","id":1,` + parts + `},` + test.element + `]}`)
@@ -118,7 +118,7 @@ func TestFeatureWithoutItsTypeFollowsTheDialect(t *testing.T) {
 		if hasGeometry, hasValues := string(x.Geometry(1)) == point, string(x.Properties(1)) == `{"n":1}`; hasGeometry != test.served || hasValues != test.served {
 			t.Errorf("%+v: %s, %s", test, x.Geometry(1), x.Properties(1))
 		}
-		if found := verdict(x, &catalog.Layer{}); !strings.Contains(found, "features[1]: its type is") {
+		if found := verdict(x, &model.Layer{}); !strings.Contains(found, "features[1]: its type is") {
 			t.Errorf("%+v: %s", test, found)
 		}
 	}
@@ -137,7 +137,7 @@ func TestFindingsAboutAWholeFile(t *testing.T) {
 	} {
 		l := newLab(t)
 		x := l.open(l.start(Config{}), l.commit(file))
-		found := verdict(x, &catalog.Layer{ID: "wells", Properties: []catalog.Property{{Name: "n", Type: "number"}}})
+		found := verdict(x, &model.Layer{ID: "wells", Properties: []model.Property{{Name: "n", Type: "number"}}})
 		if !strings.Contains(found, want) || (found == "") != (want == "") || x.Incomplete() != strings.Contains(want, "incomplete") {
 			t.Errorf("%s: %s", file, found)
 		}
@@ -155,7 +155,7 @@ func TestManyFilesAreOneLayer(t *testing.T) {
 		got = append(got, string(x.Geometry(i))+string(x.Properties(i)))
 	}
 	want := []string{shape("Point", "[10,0]") + `{"file":"data/0.geojson"}`, shape("Point", "[1,2]") + `{"n":0,"file":"data/2.geojson"}`, `{"n":1,"file":"data/2.geojson"}`}
-	if found := verdict(x, &catalog.Layer{}); !slices.Equal(got, want) || !strings.Contains(found, "features[1] of data/2.geojson: geometry") {
+	if found := verdict(x, &model.Layer{}); !slices.Equal(got, want) || !strings.Contains(found, "features[1] of data/2.geojson: geometry") {
 		t.Errorf("%q\n%s", got, found)
 	}
 	spec.FileColumn = "n"

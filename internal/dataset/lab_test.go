@@ -12,7 +12,7 @@ import (
 	"testing"
 
 	"github.com/honua-io/honua-gitops/internal/dataset/index"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 func TestMain(m *testing.M) {
@@ -37,7 +37,7 @@ func newLab(t *testing.T) *lab {
 // start returns the cache of a new process.
 func (l *lab) start(config Config) *Cache {
 	config.Directory = l.indexes
-	config.Locate = func(file catalog.DataFile) string {
+	config.Locate = func(file model.DataFile) string {
 		l.reads.Add(1)
 		return filepath.Join(l.data, file.SHA256)
 	}
@@ -55,13 +55,13 @@ func (l *lab) must(err error) {
 
 // commit stores GeoJSON files, named data/0.geojson and so on, as one data source.
 func (l *lab) commit(contents ...string) Spec {
-	source := catalog.DataSource{Type: catalog.TypeGeoJSON, Dialect: catalog.DialectV4}
+	source := model.DataSource{Type: model.TypeGeoJSON, Dialect: model.DialectV4}
 	for i, content := range contents {
-		file := catalog.DataFile{Path: fmt.Sprintf("data/%d.geojson", i), SHA256: fmt.Sprintf("%x", sha256.Sum256([]byte(content))), Size: int64(len(content))}
+		file := model.DataFile{Path: fmt.Sprintf("data/%d.geojson", i), SHA256: fmt.Sprintf("%x", sha256.Sum256([]byte(content))), Size: int64(len(content))}
 		l.must(os.WriteFile(filepath.Join(l.data, file.SHA256), []byte(content), 0o600))
 		source.Files = append(source.Files, file)
 	}
-	return SpecOf(source, &catalog.Layer{})
+	return SpecOf(source, &model.Layer{})
 }
 
 func (l *lab) open(c *Cache, spec Spec) *index.Index {

@@ -12,8 +12,8 @@ import (
 	"time"
 
 	"github.com/honua-io/honua-gitops/internal/fileformat"
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/internal/platform/durable"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
 // errRemoved ends the import of a file that must not be kept.
@@ -25,13 +25,13 @@ const trashPrefix = "deleted."
 // Kept names an index that Prune retains, by the Key and the Files of its Spec.
 type Kept struct {
 	Key   string
-	Files []catalog.DataFile
+	Files []model.DataFile
 }
 
 // Prune deletes unused indexes, their column indexes, and files left by a crash. It retains indexes that are listed in keep, in
 // use or new, unless removed reports their data file as removed: those are always deleted and revoked. removed may be nil.
 func (c *Cache) Prune(keep []Kept, removed func(sha256 string) bool) error {
-	isRemoved := func(file catalog.DataFile) bool { return removed != nil && removed(file.SHA256) }
+	isRemoved := func(file model.DataFile) bool { return removed != nil && removed(file.SHA256) }
 	kept := make(map[string]bool, len(keep))
 	for _, k := range keep {
 		kept[k.Key] = !slices.ContainsFunc(k.Files, isRemoved)

@@ -6,14 +6,14 @@ import (
 	"slices"
 
 	"github.com/honua-io/honua-gitops/internal/dataset/index"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 // Scrub verifies the checksums of the open indexes and their column indexes, and reports whether one was damaged. A damaged
 // index is revoked, so that its users open it again, which rebuilds it. include selects the indexes by the SHA-256 of one of
 // their files. pace is called with the size of each read, and may sleep.
 func (c *Cache) Scrub(ctx context.Context, include func(sha256 string) bool, pace func(bytes int)) (damaged bool) {
-	included := func(file catalog.DataFile) bool { return include(file.SHA256) }
+	included := func(file model.DataFile) bool { return include(file.SHA256) }
 	for _, e := range c.openEntries() {
 		if !slices.ContainsFunc(e.spec.Files, included) || !e.index.Retain() {
 			continue

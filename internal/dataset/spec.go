@@ -33,7 +33,7 @@ import (
 	"github.com/honua-io/honua-gitops/internal/fileformat"
 	"github.com/honua-io/honua-gitops/internal/format"
 	"github.com/honua-io/honua-gitops/internal/geo"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 // Spec is all that the content of an index depends on.
@@ -43,7 +43,7 @@ type Spec struct {
 	// Type is that of the data source.
 	Type string
 	// Files are read in their order. Each is followed by its sidecars.
-	Files []catalog.DataFile
+	Files []model.DataFile
 	// FileColumn and IDColumn are as in index.Options.
 	FileColumn, IDColumn string
 	// View is set for a capture.
@@ -52,12 +52,12 @@ type Spec struct {
 
 // SpecOf returns how a layer reads a source with files of the repository. It leaves out what does not matter for the format,
 // so that layers share an index where they can.
-func SpecOf(source catalog.DataSource, layer *catalog.Layer) Spec {
+func SpecOf(source model.DataSource, layer *model.Layer) Spec {
 	spec := Spec{Type: source.Type, Files: FilesOf(&source), FileColumn: source.Options.FileColumn, IDColumn: layer.IDColumn}
 	if source.Type == fileformat.Capture {
 		return Spec{Options: reader.Options{Dialect: source.Dialect}, Type: spec.Type, Files: spec.Files, View: capturefile.ViewOf(layer)}
 	}
-	if source.Type == catalog.TypeGeoJSON {
+	if source.Type == model.TypeGeoJSON {
 		spec.Dialect = max(source.Dialect, format.DialectDataFiles)
 		if spec.StrictImport() || (spec.Dialect >= format.DialectFileFormats && layer.SRID != geo.WGS84) {
 			spec.SRID = layer.SRID
@@ -80,9 +80,9 @@ func SpecOf(source catalog.DataSource, layer *catalog.Layer) Spec {
 }
 
 // FilesOf returns the files from which a source's indexes are built.
-func FilesOf(source *catalog.DataSource) []catalog.DataFile {
+func FilesOf(source *model.DataSource) []model.DataFile {
 	if len(source.Files) == 0 {
-		return []catalog.DataFile{source.Data}
+		return []model.DataFile{source.Data}
 	}
 	return source.Files
 }
@@ -121,5 +121,5 @@ func (s Spec) groups() [][]int {
 // has reports whether one of the files has a hash that matches. matches may be nil. A file in a node's data directory never
 // matches: it is the operator's, and may have been moved there from the repository.
 func (s Spec) has(matches func(sha256 string) bool) bool {
-	return matches != nil && s.Dialect >= format.DialectDataFiles && slices.ContainsFunc(s.Files, func(file catalog.DataFile) bool { return matches(file.SHA256) })
+	return matches != nil && s.Dialect >= format.DialectDataFiles && slices.ContainsFunc(s.Files, func(file model.DataFile) bool { return matches(file.SHA256) })
 }

@@ -7,16 +7,16 @@ import (
 
 	"github.com/honua-io/honua-gitops/internal/dataset/reader"
 	"github.com/honua-io/honua-gitops/internal/fileformat"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 func TestSpecHasTheOptionsOfSourceAndLayer(t *testing.T) {
-	file := catalog.DataFile{Path: "a.csv"}
-	source := catalog.DataSource{Type: "CSV", Data: file}
+	file := model.DataFile{Path: "a.csv"}
+	source := model.DataSource{Type: "CSV", Data: file}
 	source.Options.X, source.Options.Y, source.Options.WKT, source.Options.Delimiter, source.Options.Encoding, source.Options.FileColumn = "x", "y", "wkt", ";", "latin1", "file"
-	layer := &catalog.Layer{Table: "t", IDColumn: "id", GeometryColumn: "shape", SRID: 25832, Properties: []catalog.Property{{Name: "n", Type: "integer"}}}
-	want := Spec{Type: "CSV", Files: []catalog.DataFile{file}, FileColumn: "file", IDColumn: "id", Options: reader.Options{
-		Dialect: catalog.DialectV4, X: "x", Y: "y", WKT: "wkt", Delimiter: ";", Encoding: "latin1", Table: "t", GeometryColumn: "shape", SRID: 25832, Types: map[string]string{"n": "integer"},
+	layer := &model.Layer{Table: "t", IDColumn: "id", GeometryColumn: "shape", SRID: 25832, Properties: []model.Property{{Name: "n", Type: "integer"}}}
+	want := Spec{Type: "CSV", Files: []model.DataFile{file}, FileColumn: "file", IDColumn: "id", Options: reader.Options{
+		Dialect: model.DialectV4, X: "x", Y: "y", WKT: "wkt", Delimiter: ";", Encoding: "latin1", Table: "t", GeometryColumn: "shape", SRID: 25832, Types: map[string]string{"n": "integer"},
 	}}
 	if got := SpecOf(source, layer); !reflect.DeepEqual(got, want) {
 		t.Errorf("%+v", got)
@@ -34,7 +34,7 @@ func TestEveryFileFormatHasAReader(t *testing.T) {
 func TestOnlyASingleFileKeepsItsKeyInAnotherFolder(t *testing.T) {
 	for count, same := range map[int]bool{1: true, 2: false} {
 		in := func(folder string) Spec {
-			return Spec{Files: slices.Repeat([]catalog.DataFile{{Path: folder + "/a.csv"}}, count)}
+			return Spec{Files: slices.Repeat([]model.DataFile{{Path: folder + "/a.csv"}}, count)}
 		}
 		if spec := in("old"); (spec.Key() == in("new").Key()) != same || spec.Files[0].Path != "old/a.csv" {
 			t.Errorf("%d files: %+v", count, spec)

@@ -1,7 +1,7 @@
 // Package fileformat describes the formats of the data files in a repository: their extensions, sidecar files and
 // options. The parser, the exposure model, the importer and the CLI all consult its one table.
 //
-// It judges files by their names, and extensions are case-insensitive. A dialect is the number of a catalog.Dialect.
+// It judges files by their names, and extensions are case-insensitive. A dialect is the number of a model.Dialect.
 package fileformat
 
 import (

@@ -1,15 +1,15 @@
 package geo
 
-import "github.com/honua-io/honua-gitops/reconciler/catalog"
+import "github.com/honua-io/honua-gitops/internal/model"
 
 // Description is what the features of a layer look like.
 type Description struct {
 	// Properties are the properties of the features, in their order: those that the layer declares, or else all that the
 	// source has.
-	Properties []catalog.Property
+	Properties []model.Property
 	// Filterable are the properties that the layer's own filter can use, also those that only hidden features have, and
 	// those of UnlistedInFilter. If it is empty, they are the same as Properties.
-	Filterable []catalog.Property
+	Filterable []model.Property
 	// Key names the unique key, such as a column, from whose values pages continue. It is empty if the layer has no
 	// unique key without nulls; pages then continue from offsets.
 	Key string

@@ -4,18 +4,18 @@ import (
 	"slices"
 
 	"github.com/honua-io/honua-gitops/internal/geo/cql"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 // UnlistedInFilter returns the names in a layer's own filter that its list of properties lacks. A source lets the filter
 // use these columns, and never shows them. There are none if the layer has no list.
-func UnlistedInFilter(layer *catalog.Layer) []string {
+func UnlistedInFilter(layer *model.Layer) []string {
 	if layer.Filter == "" || len(layer.Properties) == 0 {
 		return nil
 	}
 	names := slices.Compact(slices.Sorted(slices.Values(cql.PropertyNames(layer.Filter))))
 	return slices.DeleteFunc(names, func(name string) bool {
-		return slices.ContainsFunc(layer.Properties, func(p catalog.Property) bool { return p.Name == name })
+		return slices.ContainsFunc(layer.Properties, func(p model.Property) bool { return p.Name == name })
 	})
 }
 

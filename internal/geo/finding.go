@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 // Finding is one difference between a layer's definition and the live source.
@@ -15,7 +15,7 @@ type Finding struct {
 	Warning bool   // it is shown, but does not prevent anything
 	// Redacted must be set if Message quotes values, ids or positions of features. It says the same without them.
 	Redacted string
-	// Topic and Count are those of a catalog.Problem. A warning about a data file needs a Topic, or it is always new.
+	// Topic and Count are those of a model.Problem. A warning about a data file needs a Topic, or it is always new.
 	Topic string `json:",omitempty"`
 	Count int    `json:",omitempty"`
 }
@@ -55,7 +55,7 @@ func Redact(f Finding) Finding {
 }
 
 // Problem reports a finding about a layer of a model, in the words and at the position that a strict build uses.
-func (f Finding) Problem(model *catalog.Model, definition *catalog.Layer) catalog.Problem {
+func (f Finding) Problem(model *model.Model, definition *model.Layer) model.Problem {
 	var service, layer int
 	for s := range model.Services {
 		for l := range model.Services[s].Layers {
@@ -68,7 +68,7 @@ func (f Finding) Problem(model *catalog.Model, definition *catalog.Layer) catalo
 }
 
 // ProblemAt reports a finding at the position of a layer's definition. service and layer are its indexes in the model.
-func ProblemAt(f Finding, definition *catalog.Layer, service, layer int) catalog.Problem {
+func ProblemAt(f Finding, definition *model.Layer, service, layer int) model.Problem {
 	field := definition.Field
 	if field == "" {
 		field = fmt.Sprintf("services[%d].layers[%d]", service, layer)
@@ -76,11 +76,11 @@ func ProblemAt(f Finding, definition *catalog.Layer, service, layer int) catalog
 	if f.Field != "" {
 		field += "." + f.Field
 	}
-	severity := catalog.Error
+	severity := model.Error
 	if f.Warning {
-		severity = catalog.Warning
+		severity = model.Warning
 	}
-	return catalog.Problem{
+	return model.Problem{
 		Position: definition.Pos, Field: field, Code: f.Code, Severity: severity, Topic: f.Topic, Count: f.Count,
 		Message: fmt.Sprintf("layer %q, data source %q: %s", definition.ID, definition.DataSource, ForLayer(f.Message, definition.ID)),
 	}

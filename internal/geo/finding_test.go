@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 func TestRedactionFollowsTheFieldAndNotTheWording(t *testing.T) {
@@ -16,8 +16,8 @@ func TestRedactionFollowsTheFieldAndNotTheWording(t *testing.T) {
 	if got := Redact(harmless); got != harmless {
 		t.Errorf("%+v", got)
 	}
-	public := &catalog.Layer{}
-	if problem := quoting.Problem(&catalog.Model{}, public); strings.Contains(problem.Message, "4711") {
+	public := &model.Layer{}
+	if problem := quoting.Problem(&model.Model{}, public); strings.Contains(problem.Message, "4711") {
 		t.Errorf("the problem for a plan is %q", problem.Message)
 	}
 }

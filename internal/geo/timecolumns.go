@@ -5,12 +5,12 @@ import (
 	"slices"
 
 	"github.com/honua-io/honua-gitops/internal/datasetinfo"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 // TimeColumns returns the columns by which the parameter datetime selects, given the properties that a layer publishes. They
 // are those that the layer names, as far as they are published dates, or else its first date-time, or else its first date.
-func TimeColumns(layer *catalog.Layer, published []catalog.Property) datasetinfo.Time {
+func TimeColumns(layer *model.Layer, published []model.Property) datasetinfo.Time {
 	if layer.Time != nil {
 		var usable datasetinfo.Time
 		if isTimeColumn(layer.Time.Start, published) {
@@ -35,7 +35,7 @@ func TimeColumns(layer *catalog.Layer, published []catalog.Property) datasetinfo
 
 // CheckTimeColumns compares the time columns of a layer with the columns of its data. It finds nothing if the layer lists its
 // properties, because the parser has then done that.
-func CheckTimeColumns(layer *catalog.Layer, columns []catalog.Property) (findings []Finding) {
+func CheckTimeColumns(layer *model.Layer, columns []model.Property) (findings []Finding) {
 	if layer.Time == nil || len(layer.Properties) > 0 {
 		return nil
 	}
@@ -54,6 +54,6 @@ func CheckTimeColumns(layer *catalog.Layer, columns []catalog.Property) (finding
 	return findings
 }
 
-func isTimeColumn(name string, columns []catalog.Property) bool {
-	return slices.ContainsFunc(columns, func(p catalog.Property) bool { return p.Name == name && datasetinfo.IsTimeType(p.Type) })
+func isTimeColumn(name string, columns []model.Property) bool {
+	return slices.ContainsFunc(columns, func(p model.Property) bool { return p.Name == name && datasetinfo.IsTimeType(p.Type) })
 }

@@ -2,21 +2,22 @@ package planning
 
 import (
 	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/policy"
 )
 
 // Capture returns the plan of a capture that changes the features of some layers, judged by the policy in effect. It also
 // returns the errors that keep the capture from being published.
-func Capture(state *fsm.State, environment string, changes []catalog.LayerData) (catalog.Plan, []catalog.Problem) {
+func Capture(state *fsm.State, environment string, changes []catalog.LayerData) (catalog.Plan, []model.Problem) {
 	r := Request{Environment: environment, Before: Version{Policy: fsm.PolicyInForce(state, environment).Canonical}}
-	plan := catalog.Plan{Environment: environment, Risk: catalog.RiskLow}
+	plan := catalog.Plan{Environment: environment, Risk: model.RiskLow}
 	policy.LossIn(r.policyOf(r.Before)).JudgeAll(changes)
 	r.applySignRules(changes)
 	plan.AddData(changes)
 	r.suggestLossRule(&plan, changes)
 	warnOfDefaultLimits(&plan, changes)
-	var errs []catalog.Problem
+	var errs []model.Problem
 	for _, change := range changes {
 		errs = append(errs, addDataWarnings(&plan, change)...)
 	}

@@ -12,7 +12,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/internal/format"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 // Components returns what a version consists of, sorted by name. The digests do not depend on the environment, nor on
@@ -27,7 +27,7 @@ func (v Version) Components() []fsm.Component {
 	if len(v.Policy) > 0 {
 		list = append(list, fsm.Component{Name: "the policy", Definition: Digest(string(v.Policy))})
 	}
-	sources := make(map[string]catalog.DataSource, len(v.Model.DataSources))
+	sources := make(map[string]model.DataSource, len(v.Model.DataSources))
 	for _, s := range v.Model.DataSources {
 		sources[s.ID] = s
 		if s.Data.SHA256 == "" { // each environment has a database of its own, which says nothing about the layers
@@ -55,18 +55,18 @@ func (v Version) Components() []fsm.Component {
 
 // hasAccessComponent reports whether a layer is private in a way that a gate has to notice. An environment that is private
 // as a whole would hide that a commit makes one of its layers private. Earlier dialects keep the manifests that are stored.
-func (v Version) hasAccessComponent(layer *catalog.Layer) bool {
+func (v Version) hasAccessComponent(layer *model.Layer) bool {
 	return layer.Private && (v.Dialect < format.DialectRowRestrictions || layer.AccessFile != "")
 }
 
 // dataDigest leaves out the paths, so that files which are copied to another environment stay the same.
-func dataDigest(source catalog.DataSource) string {
+func dataDigest(source model.DataSource) string {
 	if source.Data.SHA256 == "" {
 		return ""
 	}
 	files := source.Files
 	if len(files) == 0 {
-		files = []catalog.DataFile{source.Data}
+		files = []model.DataFile{source.Data}
 	}
 	hashes := make([]string, len(files))
 	for i, file := range files {
@@ -98,7 +98,7 @@ func appendValue(text []byte, v reflect.Value) []byte {
 	switch v.Kind() {
 	case reflect.Struct:
 		for i := range v.NumField() {
-			if field := v.Field(i); !field.IsZero() && field.Type() != reflect.TypeFor[catalog.Position]() {
+			if field := v.Field(i); !field.IsZero() && field.Type() != reflect.TypeFor[model.Position]() {
 				text = append(text, v.Type().Field(i).Name...)
 				text = appendValue(text, field)
 			}

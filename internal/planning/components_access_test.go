@@ -5,13 +5,13 @@ import (
 	"testing"
 
 	"github.com/honua-io/honua-gitops/fsm"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 // A private staging vouches for the layers of a public production.
 func TestAccessIsAComponentOfItsOwn(t *testing.T) {
 	components := func(private bool) []fsm.Component {
-		model := &catalog.Model{Services: []catalog.Service{{ID: "s", Layers: []catalog.Layer{{ID: "wells", Private: private}}}}}
+		model := &model.Model{Services: []model.Service{{ID: "s", Layers: []model.Layer{{ID: "wells", Private: private}}}}}
 		model.Settings.Ogc.Private = private
 		return Version{Model: model}.Components()
 	}
@@ -26,11 +26,11 @@ func TestAccessIsAComponentOfItsOwn(t *testing.T) {
 
 // I21: a gate sees that a commit makes a layer private, also where the whole environment is private.
 func TestAccessOfALayerInAPrivateEnvironment(t *testing.T) {
-	components := func(dialect catalog.Dialect, accessFile string) []fsm.Component {
-		layer := catalog.Layer{ID: "wells", Private: true, AccessFile: accessFile}
-		return Version{Dialect: dialect, Model: &catalog.Model{Services: []catalog.Service{{ID: "s", Layers: []catalog.Layer{layer}}}}}.Components()
+	components := func(dialect model.Dialect, accessFile string) []fsm.Component {
+		layer := model.Layer{ID: "wells", Private: true, AccessFile: accessFile}
+		return Version{Dialect: dialect, Model: &model.Model{Services: []model.Service{{ID: "s", Layers: []model.Layer{layer}}}}}.Components()
 	}
-	for dialect, want := range map[catalog.Dialect][]string{catalog.DialectV4: nil, catalog.DialectV5: {"access to wells"}} {
+	for dialect, want := range map[model.Dialect][]string{model.DialectV4: nil, model.DialectV5: {"access to wells"}} {
 		var differing []string
 		for _, is := range fsm.ChangedComponents(components(dialect, ""), components(dialect, "wells.yaml")) {
 			differing = append(differing, is.Name)

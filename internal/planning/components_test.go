@@ -5,34 +5,34 @@ import (
 	"testing"
 
 	"github.com/honua-io/honua-gitops/fsm"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 // Two environments have the same components, wherever their files are, until readers would get something else.
 func TestComponentsFollowTheContent(t *testing.T) {
-	model := func(environment string) *catalog.Model {
-		at := catalog.Position{File: environment, Line: len(environment)}
-		return &catalog.Model{
+	modelOf := func(environment string) *model.Model {
+		at := model.Position{File: environment, Line: len(environment)}
+		return &model.Model{
 			Environment: environment,
-			DataSources: []catalog.DataSource{{ID: environment, Data: catalog.DataFile{Path: environment, SHA256: "1"}, Pos: at}, {ID: "db", ConnectionString: "one"}},
-			Services: []catalog.Service{{ID: "maps", Pos: at, Layers: []catalog.Layer{
+			DataSources: []model.DataSource{{ID: environment, Data: model.DataFile{Path: environment, SHA256: "1"}, Pos: at}, {ID: "db", ConnectionString: "one"}},
+			Services: []model.Service{{ID: "maps", Pos: at, Layers: []model.Layer{
 				{ID: "Wells", DataSource: environment, Pos: at, Field: environment}, {ID: "roads", DataSource: "db"},
 			}}},
 		}
 	}
 	for i, test := range []struct {
-		change func(*catalog.Model)
+		change func(*model.Model)
 		want   string
 	}{
-		{func(m *catalog.Model) { m.DataSources[0].Data.SHA256 = "2" }, "wells"},
-		{func(m *catalog.Model) { m.DataSources[0].Options.X = "lat" }, "wells"},
-		{func(m *catalog.Model) { m.Services[0].Layers[1].Private = true }, "access to roads"},
-		{func(m *catalog.Model) { m.Services[0].Layers = m.Services[0].Layers[:1] }, "roads"},
-		{func(m *catalog.Model) { m.DataSources[1].ConnectionString = "two" }, "data source db"},
-		{func(m *catalog.Model) { m.Services[0].Title = "Maps" }, "service maps"},
-		{func(m *catalog.Model) { m.Settings.Ogc.MaxLimit = 5 }, "the settings"},
+		{func(m *model.Model) { m.DataSources[0].Data.SHA256 = "2" }, "wells"},
+		{func(m *model.Model) { m.DataSources[0].Options.X = "lat" }, "wells"},
+		{func(m *model.Model) { m.Services[0].Layers[1].Private = true }, "access to roads"},
+		{func(m *model.Model) { m.Services[0].Layers = m.Services[0].Layers[:1] }, "roads"},
+		{func(m *model.Model) { m.DataSources[1].ConnectionString = "two" }, "data source db"},
+		{func(m *model.Model) { m.Services[0].Title = "Maps" }, "service maps"},
+		{func(m *model.Model) { m.Settings.Ogc.MaxLimit = 5 }, "the settings"},
 	} {
-		staging, production := Version{Model: model("staging")}, Version{Model: model("production")}
+		staging, production := Version{Model: modelOf("staging")}, Version{Model: modelOf("production")}
 		test.change(production.Model)
 		var got []string
 		for _, is := range fsm.ChangedComponents(staging.Components(), production.Components()) {

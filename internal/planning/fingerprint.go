@@ -5,7 +5,7 @@ import (
 	"strconv"
 
 	"github.com/honua-io/honua-gitops/internal/aspect"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 // visible has the aspects of a layer that its readers can notice.
@@ -21,19 +21,19 @@ type LayerFingerprint struct {
 
 // fingerprintedLayer is a fingerprint with the parts of a model that it covers.
 type fingerprintedLayer struct {
-	layer       *catalog.Layer
-	source      *catalog.DataSource // nil if the model does not define it
+	layer       *model.Layer
+	source      *model.DataSource // nil if the model does not define it
 	fingerprint LayerFingerprint
 }
 
 // LayerFingerprints yields the id and the fingerprint of each layer of a model.
-func LayerFingerprints(model *catalog.Model) iter.Seq2[string, LayerFingerprint] {
+func LayerFingerprints(model *model.Model) iter.Seq2[string, LayerFingerprint] {
 	return byLayerID(fingerprintLayers(model, nil))
 }
 
 // LayerFingerprints is like the function of that name, for an immutable model. It reuses the fingerprints of the layers
 // that the model shares with the environment's last one.
-func (c *Versions) LayerFingerprints(model *catalog.Model) iter.Seq2[string, LayerFingerprint] {
+func (c *Versions) LayerFingerprints(model *model.Model) iter.Seq2[string, LayerFingerprint] {
 	if c == nil {
 		return LayerFingerprints(model)
 	}
@@ -43,11 +43,11 @@ func (c *Versions) LayerFingerprints(model *catalog.Model) iter.Seq2[string, Lay
 	return byLayerID(layers)
 }
 
-func fingerprintLayers(model *catalog.Model, last []fingerprintedLayer) []fingerprintedLayer {
+func fingerprintLayers(m *model.Model, last []fingerprintedLayer) []fingerprintedLayer {
 	type sourceDigests struct{ definition, data string }
 	var d digester
-	digests := map[*catalog.DataSource]sourceDigests{nil: {}}
-	layers := layersWithSources(model)
+	digests := map[*model.DataSource]sourceDigests{nil: {}}
+	layers := layersWithSources(m)
 	for i := range layers {
 		l := &layers[i]
 		if i < len(last) && last[i].layer == l.layer && aspect.Changed(last[i].source, l.source) == aspect.None {
@@ -67,13 +67,13 @@ func fingerprintLayers(model *catalog.Model, last []fingerprintedLayer) []finger
 	return layers
 }
 
-func layersWithSources(model *catalog.Model) []fingerprintedLayer {
-	sources := make(map[string]*catalog.DataSource, len(model.DataSources))
-	for i := range model.DataSources {
-		sources[model.DataSources[i].ID] = &model.DataSources[i]
+func layersWithSources(m *model.Model) []fingerprintedLayer {
+	sources := make(map[string]*model.DataSource, len(m.DataSources))
+	for i := range m.DataSources {
+		sources[m.DataSources[i].ID] = &m.DataSources[i]
 	}
-	layers := make([]fingerprintedLayer, 0, model.LayerCount())
-	for _, service := range model.Services {
+	layers := make([]fingerprintedLayer, 0, m.LayerCount())
+	for _, service := range m.Services {
 		for i := range service.Layers {
 			layer := &service.Layers[i]
 			layers = append(layers, fingerprintedLayer{layer: layer, source: sources[layer.DataSource]})

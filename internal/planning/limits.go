@@ -6,11 +6,12 @@ import (
 
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/internal/changelimit"
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/policy"
 )
 
-// RetainedLimits returns the entries of the change limits in effect, for catalog.Model.WithLimits. After a deployment it
+// RetainedLimits returns the entries of the change limits in effect, for model.Model.WithLimits. After a deployment it
 // returns "", because the active version then has them all.
 func RetainedLimits(env *fsm.Environment) string {
 	if env.Active == nil || env.Active.Kind == fsm.Deploy {
@@ -24,7 +25,7 @@ func (r Request) suggestLossRule(plan *catalog.Plan, changes []catalog.LayerData
 	rule := policy.LossIn(r.policyOf(r.Before))
 	share := rule.Share
 	for _, c := range changes {
-		held := c.Change.Risk > catalog.RiskLow
+		held := c.Change.Risk > model.RiskLow
 		if c.Counts == nil || len(c.Limits()) == 0 || (!held && len(c.Limits().Exceeded(*c.Counts)) == 0) {
 			continue
 		}
@@ -32,7 +33,7 @@ func (r Request) suggestLossRule(plan *catalog.Plan, changes []catalog.LayerData
 			share = max(share, suggested)
 		}
 	}
-	if share > rule.Share && rule.Risk > catalog.RiskLow {
+	if share > rule.Share && rule.Risk > model.RiskLow {
 		plan.Suggestions = append(plan.Suggestions, catalog.Suggestion{
 			Place: "the policy of " + r.Environment + ", which applies to all its layers",
 			Lines: []string{fmt.Sprintf("removedFeaturesRisk: { share: %g, risk: %s }", share, rule.Risk)},
@@ -87,7 +88,7 @@ func (r Request) announceDefaultLimits(plan *catalog.Plan) {
 }
 
 // newlyLimited returns the layers of after that are captured in both models, and have limits only in after.
-func newlyLimited(before, after *catalog.Model) (layers []*catalog.Layer) {
+func newlyLimited(before, after *model.Model) (layers []*model.Layer) {
 	if before == nil || after == nil {
 		return nil
 	}

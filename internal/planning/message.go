@@ -6,6 +6,7 @@ import (
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/known/timestamppb"
 
+	"github.com/honua-io/honua-gitops/internal/datachange"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/content"
@@ -57,7 +58,7 @@ func itemMessages(items []catalog.Item, reasons map[string][]string) []*pb.PlanC
 	return messages
 }
 
-func dataMessage(c *catalog.DataChange) *pb.DataChange {
+func dataMessage(c *datachange.Summary) *pb.DataChange {
 	if c == nil {
 		return nil
 	}
@@ -82,14 +83,14 @@ func dataMessage(c *catalog.DataChange) *pb.DataChange {
 	}
 }
 
-func signMessages(signs []catalog.Sign) (list []*pb.ExportSign) {
+func signMessages(signs []datachange.Sign) (list []*pb.ExportSign) {
 	for _, s := range signs {
 		list = append(list, &pb.ExportSign{Code: s.Code, Message: s.Message, Status: s.Status, Rows: s.Rows})
 	}
 	return list
 }
 
-func columnsMessage(c *catalog.ColumnChanges) *pb.ColumnChanges {
+func columnsMessage(c *datachange.ColumnChanges) *pb.ColumnChanges {
 	if c == nil {
 		return nil
 	}

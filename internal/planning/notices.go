@@ -4,9 +4,9 @@ import (
 	"slices"
 
 	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/internal/datachange"
 	"github.com/honua-io/honua-gitops/internal/exposure"
 	"github.com/honua-io/honua-gitops/internal/health"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/content"
 )
 
@@ -143,7 +143,7 @@ func withdrawnLayers(active, waiting []exposure.Grant, d *fsm.Deployment, isReve
 	return sortedSet(layers)
 }
 
-func losesData(c *catalog.DataChange) bool {
+func losesData(c *datachange.Summary) bool {
 	if c == nil {
 		return false
 	}

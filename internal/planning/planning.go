@@ -16,6 +16,7 @@ import (
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/internal/format"
 	"github.com/honua-io/honua-gitops/internal/geo/cql"
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/policy"
 )
@@ -23,19 +24,19 @@ import (
 // Version is one side of a plan. The zero value is an environment that serves nothing.
 type Version struct {
 	Commit string
-	Model  *catalog.Model
+	Model  *model.Model
 	// Policy is the normalised policy; nil if the repository has none for the environment.
 	Policy []byte
 	// PolicyFile is the policy file of the commit, with the entries of all environments. It is nil if it is not known.
 	PolicyFile *policy.Document
 	// Warnings are those about the configuration files.
-	Warnings []catalog.Problem
-	// Exposures are the result of catalog.Model.Exposures. A plan has only those that the earlier version lacks.
-	Exposures []catalog.Problem
+	Warnings []model.Problem
+	// Exposures are the result of model.Model.Exposures. A plan has only those that the earlier version lacks.
+	Exposures []model.Problem
 	// Dialect is that of its bundle, if it has one.
-	Dialect catalog.Dialect
+	Dialect model.Dialect
 	// Ignored is the first key about access that this dialect is too old to obey, or zero.
-	Ignored catalog.Problem
+	Ignored model.Problem
 }
 
 // Request says what to plan.
@@ -45,11 +46,11 @@ type Request struct {
 	// Fallback is the normalised policy of a version that has none. If it is empty, that is the environment's default.
 	Fallback []byte
 	// ClusterDialect is the newest dialect that every node can read. Zero stands for the newest of this build.
-	ClusterDialect catalog.Dialect
+	ClusterDialect model.Dialect
 	// Signs say how the cluster judges the signs of a broken export.
 	Signs SignRules
 	// Compare checks and compares the data, which can take long. If it is nil, only the configurations are compared.
-	Compare func(before, after *catalog.Model) []catalog.LayerData
+	Compare func(before, after *model.Model) []catalog.LayerData
 }
 
 // FallbackPolicy returns the normalised policy that the settings of a cluster give to an environment, or nil.
@@ -62,7 +63,7 @@ func FallbackPolicy(state *fsm.State, environment string) []byte {
 
 // Make returns the plan, and the errors that keep the new version from being deployed. The caller sets the list of commits
 // and the duration.
-func Make(r Request) (catalog.Plan, []catalog.Problem) {
+func Make(r Request) (catalog.Plan, []model.Problem) {
 	changes := r.compare()
 	plan := catalog.DiffWithData(r.Before.Model, r.After.Model, changes)
 	plan.Environment = r.Environment
@@ -121,15 +122,15 @@ func (r Request) compare() []catalog.LayerData {
 }
 
 // Promotion is Make for two environments: After is the one whose configuration Before gets. Policies are not compared.
-func Promotion(r Request) (catalog.Plan, []catalog.Problem) {
+func Promotion(r Request) (catalog.Plan, []model.Problem) {
 	changes := r.compare()
 	return r.complete(catalog.PromotionWithData(r.After.Model, r.Before.Model, changes), changes)
 }
 
 // complete adds the commits, the warnings, the columns of filters and the data to the difference of the configurations.
-func (r Request) complete(plan catalog.Plan, changes []catalog.LayerData) (catalog.Plan, []catalog.Problem) {
+func (r Request) complete(plan catalog.Plan, changes []catalog.LayerData) (catalog.Plan, []model.Problem) {
 	plan.FromCommit, plan.ToCommit = r.Before.Commit, r.After.Commit
-	addWarnings(&plan, catalog.NewProblems(r.After.Exposures, r.Before.Exposures), nil) // first, because lists are truncated
+	addWarnings(&plan, model.NewProblems(r.After.Exposures, r.Before.Exposures), nil) // first, because lists are truncated
 	addWarnings(&plan, r.After.Warnings, r.Before.Warnings)
 	plan.Migrations = catalog.MigrationsWithData(r.Before.Model, r.After.Model, cql.PropertyNames, changes)
 	if r.Compare != nil {
@@ -138,7 +139,7 @@ func (r Request) complete(plan catalog.Plan, changes []catalog.LayerData) (catal
 		plan.AddData(changes)
 		r.suggestLossRule(&plan, changes)
 	}
-	var errs []catalog.Problem
+	var errs []model.Problem
 	for _, change := range changes {
 		errs = append(errs, addDataWarnings(&plan, change)...)
 	}

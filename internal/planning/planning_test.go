@@ -5,6 +5,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/honua-io/honua-gitops/internal/datachange"
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/content"
 	"github.com/honua-io/honua-gitops/reconciler/policy"
@@ -13,7 +15,7 @@ import (
 // version has one layer of a database, with some more members.
 func version(t *testing.T, layer, settings string) Version {
 	t.Helper()
-	v, err := NewVersions(nil).Parse("production", content.Bundle{Dialect: catalog.NewestDialect, Files: []catalog.File{
+	v, err := NewVersions(nil).Parse("production", content.Bundle{Dialect: model.NewestDialect, Files: []catalog.File{
 		{Path: catalog.MetadataPath("production"), Content: []byte(`{"services":[{"id":"s","title":"S","layers":[
 			{"id":"parcels","title":"P","datasource":"pg","geometryColumn":"geom","geometryType":"Point","srid":4326,` + layer + `}]}]}`)},
 		{Path: catalog.DataSourcesPath("production"), Content: []byte(`{"datasources":[{"id":"pg","type":"PostgreSQL","connectionString":"Host=db"}]}`)},
@@ -48,7 +50,7 @@ func TestWhatAPlanNames(t *testing.T) {
 		return Request{Before: version(t, all, before), After: version(t, all, after)}
 	}
 	about := func(members string) Version {
-		v, err := NewVersions(nil).Parse("production", content.Bundle{Dialect: catalog.NewestDialect, Files: []catalog.File{
+		v, err := NewVersions(nil).Parse("production", content.Bundle{Dialect: model.NewestDialect, Files: []catalog.File{
 			{Path: catalog.MetadataPath("production"), Content: []byte(`{"services":[],"catalog":{` + members + `}}`)},
 		}})
 		if err != nil {
@@ -61,31 +63,31 @@ func TestWhatAPlanNames(t *testing.T) {
 	elsewhere.After.Model.DataSources[0].ConnectionString = "Host=other;Password=hunter2"
 	for name, test := range map[string]struct {
 		request Request
-		risk    catalog.Risk
+		risk    model.Risk
 		want    []string
 	}{
-		"a deleted list":   {layers(use+"]", all), catalog.RiskHigh, []string{"publishes every column of the table"}},
-		"a new list":       {layers(all, use+"]"), catalog.RiskHigh, []string{"publishes only the column use"}},
-		"a listed column":  {layers(use+"]", use+`,{"name":"owner","type":"string"}]`), catalog.RiskMedium, []string{"publishes the column owner", "pg needs the column owner in the table parcels"}},
-		"another database": {elsewhere, catalog.RiskMedium, []string{"publishes every column of the table", "pg needs the table parcels"}},
-		"another table":    {layers(all, `"table":"owners"`), catalog.RiskHigh, []string{"publishes every column of the table", "pg needs the table owners with the column geom"}},
+		"a deleted list":   {layers(use+"]", all), model.RiskHigh, []string{"publishes every column of the table"}},
+		"a new list":       {layers(all, use+"]"), model.RiskHigh, []string{"publishes only the column use"}},
+		"a listed column":  {layers(use+"]", use+`,{"name":"owner","type":"string"}]`), model.RiskMedium, []string{"publishes the column owner", "pg needs the column owner in the table parcels"}},
+		"another database": {elsewhere, model.RiskMedium, []string{"publishes every column of the table", "pg needs the table parcels"}},
+		"another table":    {layers(all, `"table":"owners"`), model.RiskHigh, []string{"publishes every column of the table", "pg needs the table owners with the column geom"}},
 
-		"a second layer": {layers(use+"]", use+`]},{"id":"copy","title":"C","datasource":"pg","geometryColumn":"geom","geometryType":"Point","srid":4326,`+all), catalog.RiskHigh,
+		"a second layer": {layers(use+"]", use+`]},{"id":"copy","title":"C","datasource":"pg","geometryColumn":"geom","geometryType":"Point","srid":4326,`+all), model.RiskHigh,
 			[]string{"shows every other column, which layer parcels of the same data withholds"}},
-		"another id column": {layers(use+`],"idColumn":"id"`, use+`],"idColumn":"owner"`), catalog.RiskHigh, []string{"idColumn: id -> owner"}},
+		"another id column": {layers(use+`],"idColumn":"id"`, use+`],"idColumn":"owner"`), model.RiskHigh, []string{"idColumn: id -> owner"}},
 
-		"a filter":    {layers(all+`,"filter":"open = TRUE"`, all+filter), catalog.RiskHigh, []string{"pg needs the columns land use, date, area in the table parcels"}},
-		"the catalog": {Request{Before: about(`"title":"Maps"`), After: about(`"title":"Atlas","contact":"hunter2"`)}, catalog.RiskMedium, []string{"catalog.title: Maps -> Atlas"}},
+		"a filter":    {layers(all+`,"filter":"open = TRUE"`, all+filter), model.RiskHigh, []string{"pg needs the columns land use, date, area in the table parcels"}},
+		"the catalog": {Request{Before: about(`"title":"Maps"`), After: about(`"title":"Atlas","contact":"hunter2"`)}, model.RiskMedium, []string{"catalog.title: Maps -> Atlas"}},
 
-		"a first policy":             {Request{After: Version{Policy: lax}}, catalog.RiskHigh, []string{"requiresApproval: true -> false"}},
-		"back to the settings":       {Request{Before: Version{Policy: two}, Fallback: lax}, catalog.RiskCritical, []string{"minimumApprovers: 2 -> 1", "requiresApproval: true -> false"}},
-		"an equal policy":            {Request{After: Version{Policy: lax}, Fallback: lax}, catalog.RiskLow, []string{"the settings of the cluster -> the repository, with the same values"}},
-		"an equal policy, taken out": {Request{Before: Version{Policy: lax}, Fallback: lax}, catalog.RiskHigh, []string{"who can change it"}},
+		"a first policy":             {Request{After: Version{Policy: lax}}, model.RiskHigh, []string{"requiresApproval: true -> false"}},
+		"back to the settings":       {Request{Before: Version{Policy: two}, Fallback: lax}, model.RiskCritical, []string{"minimumApprovers: 2 -> 1", "requiresApproval: true -> false"}},
+		"an equal policy":            {Request{After: Version{Policy: lax}, Fallback: lax}, model.RiskLow, []string{"the settings of the cluster -> the repository, with the same values"}},
+		"an equal policy, taken out": {Request{Before: Version{Policy: lax}, Fallback: lax}, model.RiskHigh, []string{"who can change it"}},
 
-		"a default, written down": {settings(``, `"Cors":{"AllowedOrigins":[]}`), catalog.RiskLow, []string{"[], the default"}},
-		"a default, taken out":    {settings(`"Cors":{"AllowedOrigins":[]}`, ``), catalog.RiskLow, []string{"[], the default"}},
-		"a known setting":         {settings(``, `"Cors":{"AllowedOrigins":["*"]}`), catalog.RiskMedium, []string{`[] -> ["*"]`}},
-		"unknown settings": {settings(`"Mail":{"Port":25,"Url":"hunter2"}`, `"Mail":{"Port":587,"Url":["hunter2"],"Password":4711}`), catalog.RiskMedium,
+		"a default, written down": {settings(``, `"Cors":{"AllowedOrigins":[]}`), model.RiskLow, []string{"[], the default"}},
+		"a default, taken out":    {settings(`"Cors":{"AllowedOrigins":[]}`, ``), model.RiskLow, []string{"[], the default"}},
+		"a known setting":         {settings(``, `"Cors":{"AllowedOrigins":["*"]}`), model.RiskMedium, []string{`[] -> ["*"]`}},
+		"unknown settings": {settings(`"Mail":{"Port":25,"Url":"hunter2"}`, `"Mail":{"Port":587,"Url":["hunter2"],"Password":4711}`), model.RiskMedium,
 			[]string{"Port: 25 -> 587", "Url: *** -> ***", "Password: none -> ***"}},
 	} {
 		test.request.Environment = "production"
@@ -111,9 +113,9 @@ func TestWhatAPlanNames(t *testing.T) {
 // A policy that lets features go does not let unknown columns be published.
 func TestUnknownColumnsAreARisk(t *testing.T) {
 	lax := normalised(t, func(p *policy.Policy) { p.RemovedFeaturesRisk.Share = 1 })
-	for want, layer := range map[catalog.Risk]*catalog.Layer{catalog.RiskHigh: {}, catalog.RiskLow: {Properties: []catalog.Property{{Name: "use"}}}} {
-		plan, _ := Make(Request{Fallback: lax, Compare: func(_, _ *catalog.Model) []catalog.LayerData {
-			return []catalog.LayerData{{Layer: layer, Replaced: true, Change: catalog.DataChange{Reason: "the earlier data cannot be read"}}}
+	for want, layer := range map[model.Risk]*model.Layer{model.RiskHigh: {}, model.RiskLow: {Properties: []model.Property{{Name: "use"}}}} {
+		plan, _ := Make(Request{Fallback: lax, Compare: func(_, _ *model.Model) []catalog.LayerData {
+			return []catalog.LayerData{{Layer: layer, Replaced: true, Change: datachange.Summary{Reason: "the earlier data cannot be read"}}}
 		}})
 		if plan.Risk != want {
 			t.Errorf("%v, not %v", plan.Risk, want)
@@ -132,19 +134,19 @@ func TestRiskOfAPolicyChange(t *testing.T) {
 		}
 		return text
 	}
-	builtIn, two, three, model := normalised(1), normalised(2), normalised(3), &catalog.Model{}
+	builtIn, two, three, m := normalised(1), normalised(2), normalised(3), &model.Model{}
 	for name, test := range map[string]struct {
 		before   Version
 		fallback []byte
-		want     catalog.Risk
+		want     model.Risk
 	}{
-		"the active policy":                {Version{Model: model, Policy: two}, nil, catalog.RiskCritical},
-		"the default of a running one":     {Version{Model: model}, builtIn, catalog.RiskCritical},
-		"the same values as the settings":  {Version{Model: model}, three, catalog.RiskLow},
-		"a first one, over the default":    {Version{}, builtIn, catalog.RiskHigh},
-		"a first one, over a chosen value": {Version{}, two, catalog.RiskCritical},
+		"the active policy":                {Version{Model: m, Policy: two}, nil, model.RiskCritical},
+		"the default of a running one":     {Version{Model: m}, builtIn, model.RiskCritical},
+		"the same values as the settings":  {Version{Model: m}, three, model.RiskLow},
+		"a first one, over the default":    {Version{}, builtIn, model.RiskHigh},
+		"a first one, over a chosen value": {Version{}, two, model.RiskCritical},
 	} {
-		plan, _ := Make(Request{Environment: "production", Before: test.before, After: Version{Model: model, Policy: three}, Fallback: test.fallback})
+		plan, _ := Make(Request{Environment: "production", Before: test.before, After: Version{Model: m, Policy: three}, Fallback: test.fallback})
 		if plan.Risk != test.want {
 			t.Errorf("%s: %s %q", name, plan.Risk, plan.RiskReasons)
 		}
@@ -152,9 +154,9 @@ func TestRiskOfAPolicyChange(t *testing.T) {
 }
 
 func TestPlansHaveOnlyNewExposuresAndErrors(t *testing.T) {
-	old, added := catalog.Problem{Message: "old", Severity: catalog.Warning}, catalog.Problem{Message: "new", Severity: catalog.Warning}
-	version := func(problems ...catalog.Problem) Version {
-		return Version{Model: &catalog.Model{Ineffective: problems}, Exposures: problems, Warnings: []catalog.Problem{{Message: "other"}}}
+	old, added := model.Problem{Message: "old", Severity: model.Warning}, model.Problem{Message: "new", Severity: model.Warning}
+	version := func(problems ...model.Problem) Version {
+		return Version{Model: &model.Model{Ineffective: problems}, Exposures: problems, Warnings: []model.Problem{{Message: "other"}}}
 	}
 	plan, errs := Make(Request{Environment: "production", Before: version(old), After: version(old, added)})
 	if !slices.Equal(plan.Warnings, []string{"new", "other"}) || len(errs) != 1 || errs[0].Message != "new" {
@@ -167,15 +169,15 @@ func TestAdoptingThePolicyInEffectRaisesNoRisk(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	model := &catalog.Model{}
+	m := &model.Model{}
 	for name, test := range map[string]struct {
 		request  Request
 		risks    []string
 		warnings int
 	}{
 		"a first deployment": {request: Request{Fallback: inEffect, ClusterDialect: 8}},
-		"a later deployment": {request: Request{Before: Version{Model: model}, Fallback: inEffect, ClusterDialect: 8}},
-		"offline":            {request: Request{Before: Version{Model: model}}, warnings: 1},
+		"a later deployment": {request: Request{Before: Version{Model: m}, Fallback: inEffect, ClusterDialect: 8}},
+		"offline":            {request: Request{Before: Version{Model: m}}, warnings: 1},
 		// The text is that of 0.7.0, whose leaders compare its digest.
 		"beside 0.7.0": {
 			request: Request{Fallback: inEffect, ClusterDialect: 7},
@@ -183,9 +185,9 @@ func TestAdoptingThePolicyInEffectRaisesNoRisk(t *testing.T) {
 		},
 	} {
 		test.request.Environment = "production"
-		test.request.After = Version{Model: model, Policy: inEffect}
+		test.request.After = Version{Model: m, Policy: inEffect}
 		plan, _ := Make(test.request)
-		if !slices.Equal(plan.Risks, test.risks) || (plan.Risk == catalog.RiskLow) != (test.risks == nil) {
+		if !slices.Equal(plan.Risks, test.risks) || (plan.Risk == model.RiskLow) != (test.risks == nil) {
 			t.Errorf("%s: risk %s, because of %q", name, plan.Risk, plan.Risks)
 		}
 		if len(plan.Modified) != 1 || len(plan.Warnings) != test.warnings {

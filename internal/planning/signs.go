@@ -6,7 +6,9 @@ import (
 
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/internal/changelimit"
+	"github.com/honua-io/honua-gitops/internal/datachange"
 	"github.com/honua-io/honua-gitops/internal/format"
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/policy"
 )
@@ -58,7 +60,7 @@ func (r Request) applySignRules(changes []catalog.LayerData) {
 			}
 		}
 		if ownLossRule {
-			c.Change.Signs = slices.DeleteFunc(slices.Clone(c.Change.Signs), func(s catalog.Sign) bool { return s.Code == catalog.SignCountDropped })
+			c.Change.Signs = slices.DeleteFunc(slices.Clone(c.Change.Signs), func(s datachange.Sign) bool { return s.Code == model.SignCountDropped })
 		}
 	}
 }

@@ -8,6 +8,8 @@ import (
 	"strings"
 
 	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/internal/datachange"
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/content"
 	"github.com/honua-io/honua-gitops/reconciler/policy"
@@ -45,13 +47,13 @@ func SignedLayers(state *fsm.State, env *fsm.Environment) []SignedLayer {
 			unattended := found[strings.ToLower(layer.ID)]
 			maps.DeleteFunc(unattended, func(code string, _ bool) bool {
 				expectedOfFeed := feeds.IsFeed(layer.ID) && slices.Contains(catalog.FeedSigns(), code)
-				implied := code == catalog.SignCellsEmptied && slices.Contains(layer.ExpectedChanges(), catalog.SignColumnEmptied)
+				implied := code == model.SignCellsEmptied && slices.Contains(layer.ExpectedChanges(), model.SignColumnEmptied)
 				return expectedOfFeed || implied || slices.Contains(layer.ExpectedChanges(), code)
 			})
 			if len(unattended) == 0 {
 				continue
 			}
-			stops := slices.Contains(slices.Collect(maps.Values(unattended)), true) && rules.MinimumRiskLevelForApproval <= catalog.RiskHigh
+			stops := slices.Contains(slices.Collect(maps.Values(unattended)), true) && rules.MinimumRiskLevelForApproval <= model.RiskHigh
 			layers = append(layers, SignedLayer{ID: layer.ID, Codes: slices.Sorted(maps.Keys(unattended)), Stops: stops})
 		}
 	}
@@ -99,7 +101,7 @@ func warnedSigns(line catalog.Change, countsDrops bool) (codes []string) {
 		return nil
 	}
 	for _, sign := range c.Signs {
-		if sign.Status == catalog.SignWarning {
+		if sign.Status == datachange.SignWarning {
 			codes = append(codes, sign.Code)
 		}
 	}
@@ -109,10 +111,10 @@ func warnedSigns(line catalog.Change, countsDrops bool) (codes []string) {
 	const minMovers = 10
 	kept, moved := *c.Before-c.Removed, c.Moved-c.LostGeometry
 	if hasDistances := c.LargestMove > 0; !hasDistances && kept >= minMovers && 2*moved > kept {
-		codes = append(codes, catalog.SignMostMoved)
+		codes = append(codes, model.SignMostMoved)
 	}
-	if countsDrops && len(catalog.CountDropped(*c.Before, *c.After)) > 0 {
-		codes = append(codes, catalog.SignCountDropped)
+	if countsDrops && len(datachange.CountDropped(*c.Before, *c.After)) > 0 {
+		codes = append(codes, model.SignCountDropped)
 	}
 	return codes
 }

@@ -7,13 +7,14 @@ import (
 	"testing"
 
 	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/content"
 )
 
 func TestVersionsShareAModelUntilItIsDropped(t *testing.T) {
 	versions := NewVersions(nil)
-	get := func(environment, digest string) *catalog.Model {
+	get := func(environment, digest string) *model.Model {
 		version, err := versions.Get(environment, digest, func() (content.Bundle, error) {
 			return content.Bundle{Files: []catalog.File{{Path: catalog.MetadataPath(environment), Content: []byte(`{"services": []}`)}}}, nil
 		})
@@ -44,18 +45,18 @@ func TestStoredRefusesAVersionThatIsNotRetained(t *testing.T) {
 }
 
 // feedModel returns a version with two layers, of which the first one's data file differs with the size.
-func feedModel(t *testing.T, versions *Versions, title string, size int64) *catalog.Model {
+func feedModel(t *testing.T, versions *Versions, title string, size int64) *model.Model {
 	t.Helper()
 	const sources = `{"datasources": [{"id": "x", "type": "CSV", "path": "/x.csv"}, {"id": "y", "type": "CSV", "path": "/y.csv"}]}`
 	const metadata = `{"services": [{"id": "maps", "title": "Maps", "layers": [
 		{"id": "x", "title": "X", "datasource": "x"}, {"id": "y", "title": %q, "datasource": "y"}]}]}`
 	b := content.Bundle{
-		Dialect: catalog.NewestDialect,
+		Dialect: model.NewestDialect,
 		Files: []catalog.File{
 			{Path: catalog.DataSourcesPath("a"), Content: []byte(sources)},
 			{Path: catalog.MetadataPath("a"), Content: fmt.Appendf(nil, metadata, title)},
 		},
-		Data: []catalog.DataFile{
+		Data: []model.DataFile{
 			{Path: "x.csv", SHA256: fmt.Sprintf("%064d", size), Size: size},
 			{Path: "y.csv", SHA256: fmt.Sprintf("%064d", 0), Size: 1},
 		},

@@ -5,17 +5,18 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
 // warningKind is what a warning has in common with the same warning of another version, in which lines, list items and
 // rows may have moved.
 type warningKind struct {
-	severity                 catalog.Severity
+	severity                 model.Severity
 	code, topic, file, field string
 }
 
-func kindOf(p catalog.Problem) warningKind {
+func kindOf(p model.Problem) warningKind {
 	return warningKind{severity: p.Severity, code: p.Code, topic: p.Topic, file: p.File, field: withoutIndexes(p.Field)}
 }
 
@@ -33,7 +34,7 @@ func withoutIndexes(path string) string {
 
 // addWarnings adds warnings to a plan. Those whose kind occurs no more often than among the earlier ones are existing
 // warnings too. A warning without a code is always new.
-func addWarnings(plan *catalog.Plan, warnings, earlier []catalog.Problem) {
+func addWarnings(plan *catalog.Plan, warnings, earlier []model.Problem) {
 	growth := map[warningKind]int{}
 	for _, p := range earlier {
 		growth[kindOf(p)] -= max(1, p.Count)
@@ -50,17 +51,17 @@ func addWarnings(plan *catalog.Plan, warnings, earlier []catalog.Problem) {
 }
 
 // addDataWarnings adds the warnings about the data of a layer, and returns its errors.
-func addDataWarnings(plan *catalog.Plan, change catalog.LayerData) (errs []catalog.Problem) {
-	var warnings []catalog.Problem
+func addDataWarnings(plan *catalog.Plan, change catalog.LayerData) (errs []model.Problem) {
+	var warnings []model.Problem
 	for _, p := range change.Problems {
-		if p.Severity == catalog.Error {
+		if p.Severity == model.Error {
 			errs = append(errs, p)
 		} else {
 			warnings = append(warnings, p)
 		}
 	}
 	// Indexes of earlier builds have warnings without a topic. Those cannot be told apart, so they match nothing.
-	earlier := slices.DeleteFunc(slices.Clone(change.EarlierProblems), func(p catalog.Problem) bool { return p.Topic == "" })
+	earlier := slices.DeleteFunc(slices.Clone(change.EarlierProblems), func(p model.Problem) bool { return p.Topic == "" })
 	addWarnings(plan, warnings, earlier)
 	return errs
 }

@@ -4,39 +4,40 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
 func TestConfigurationWarningsAreComparedByCodeAndField(t *testing.T) {
-	unknown := func(file string, line int, field string) catalog.Problem {
-		return catalog.Problem{
-			Position: catalog.Position{File: file, Line: line, Column: 5}, Field: field,
-			Severity: catalog.Warning, Code: catalog.CodeUnknownProperty, Message: "is unknown",
+	unknown := func(file string, line int, field string) model.Problem {
+		return model.Problem{
+			Position: model.Position{File: file, Line: line, Column: 5}, Field: field,
+			Severity: model.Warning, Code: model.CodeUnknownProperty, Message: "is unknown",
 		}
 	}
 	earlier := unknown("a.yaml", 3, "layers[0].colour")
 	reworded := earlier
 	reworded.Message = "has no meaning; remove it"
 	otherCode := earlier
-	otherCode.Code = catalog.CodeNoEffect
-	uncoded := catalog.Problem{Message: "some text"}
+	otherCode.Code = model.CodeNoEffect
+	uncoded := model.Problem{Message: "some text"}
 	quotedKey := unknown("a.yaml", 4, `layers[0]["my key"]`)
 
 	for name, test := range map[string]struct {
-		warnings []catalog.Problem
+		warnings []model.Problem
 		existing bool
 	}{
-		"it has moved":       {[]catalog.Problem{unknown("a.yaml", 9, "layers[12].colour")}, true},
-		"it is reworded":     {[]catalog.Problem{reworded}, true},
-		"it occurs twice":    {[]catalog.Problem{earlier, unknown("a.yaml", 9, "layers[1].colour")}, false},
-		"another file":       {[]catalog.Problem{unknown("b.yaml", 3, "layers[0].colour")}, false},
-		"another key":        {[]catalog.Problem{unknown("a.yaml", 3, "layers[0].shade")}, false},
-		"another quoted key": {[]catalog.Problem{unknown("a.yaml", 4, `layers[0]["our key"]`)}, false},
-		"another code":       {[]catalog.Problem{otherCode}, false},
-		"no code":            {[]catalog.Problem{uncoded}, false},
+		"it has moved":       {[]model.Problem{unknown("a.yaml", 9, "layers[12].colour")}, true},
+		"it is reworded":     {[]model.Problem{reworded}, true},
+		"it occurs twice":    {[]model.Problem{earlier, unknown("a.yaml", 9, "layers[1].colour")}, false},
+		"another file":       {[]model.Problem{unknown("b.yaml", 3, "layers[0].colour")}, false},
+		"another key":        {[]model.Problem{unknown("a.yaml", 3, "layers[0].shade")}, false},
+		"another quoted key": {[]model.Problem{unknown("a.yaml", 4, `layers[0]["our key"]`)}, false},
+		"another code":       {[]model.Problem{otherCode}, false},
+		"no code":            {[]model.Problem{uncoded}, false},
 	} {
 		plan, _ := Make(Request{
-			Before: Version{Warnings: []catalog.Problem{earlier, uncoded, quotedKey}},
+			Before: Version{Warnings: []model.Problem{earlier, uncoded, quotedKey}},
 			After:  Version{Warnings: test.warnings},
 		})
 		if len(plan.Warnings) != len(test.warnings) || (len(plan.ExistingWarnings) > 0) != test.existing {
@@ -47,15 +48,15 @@ func TestConfigurationWarningsAreComparedByCodeAndField(t *testing.T) {
 
 func TestDataWarningsAreComparedByLayerTopicAndCount(t *testing.T) {
 	layer := func(name, earlierTopic string, earlierCount int, topic string, count int) catalog.LayerData {
-		warning := func(topic string, count int) []catalog.Problem {
-			return []catalog.Problem{{Severity: catalog.Warning, Code: "source_data", Topic: topic, Count: count, Message: name}}
+		warning := func(topic string, count int) []model.Problem {
+			return []model.Problem{{Severity: model.Warning, Code: "source_data", Topic: topic, Count: count, Message: name}}
 		}
 		return catalog.LayerData{
-			Layer: &catalog.Layer{ID: name}, SameData: true,
+			Layer: &model.Layer{ID: name}, SameData: true,
 			EarlierProblems: warning(earlierTopic, earlierCount), Problems: warning(topic, count),
 		}
 	}
-	plan, _ := Make(Request{Compare: func(_, _ *catalog.Model) []catalog.LayerData {
+	plan, _ := Make(Request{Compare: func(_, _ *model.Model) []catalog.LayerData {
 		return []catalog.LayerData{
 			layer("as many", "short_row", 3, "short_row", 3),
 			layer("fewer", "short_row", 9, "short_row", 1),

@@ -7,13 +7,15 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 // accessFiles is an environment with the service s, whose one layer is wells unless id names another, and the service t with
 // the layer roads. The other fields are further members of their objects.
 type accessFiles struct{ id, source, layer, service, roads, settings string }
 
-func (a accessFiles) parse(dialect Dialect) Parsed {
+func (a accessFiles) parse(dialect model.Dialect) Parsed {
 	const rest = `"title":"T","geometryColumn":"g","geometryType":"Point","srid":4326`
 	return ParseIn(dialect, "e", []File{
 		{Path: MetadataPath("e"), Content: fmt.Appendf(nil, `{"services":[{"id":"s","title":"S","layers":[{"id":%q,%s,%s,%s}],%s},
@@ -27,9 +29,9 @@ func (a accessFiles) parse(dialect Dialect) Parsed {
 	})
 }
 
-func (a accessFiles) model(t *testing.T) *Model {
+func (a accessFiles) model(t *testing.T) *model.Model {
 	t.Helper()
-	parsed := a.parse(DialectV4)
+	parsed := a.parse(model.DialectV4)
 	if parsed.Model == nil {
 		t.Fatalf("%+v: %v", a, parsed.Problems)
 	}
@@ -44,8 +46,8 @@ func TestAnyPrivateWins(t *testing.T) {
 		{layer: isPublic, service: isPrivate}: {true, false}, {layer: isPublic, settings: allPrivate}: {true, true},
 		{settings: `"Ogc":{"Access":"public"},"honua":{"authentication":{"enforce":true}}`}: {},
 	} {
-		s, parsed := files.model(t).Services, files.parse(DialectV4)
-		if got := [2]bool{s[0].Layers[0].Private, s[1].Layers[0].Private}; got != want || !parsed.Must || parsed.Dialect != DialectV4 || parsed.Ignored.Line == 0 {
+		s, parsed := files.model(t).Services, files.parse(model.DialectV4)
+		if got := [2]bool{s[0].Layers[0].Private, s[1].Layers[0].Private}; got != want || !parsed.Must || parsed.Dialect != model.DialectV4 || parsed.Ignored.Line == 0 {
 			t.Errorf("%+v: %v, %+v", files, got, parsed)
 		}
 	}
@@ -61,7 +63,7 @@ func TestKeysThatWouldHideNothing(t *testing.T) {
 		{settings: `"Access":"private"`}, {settings: `"Ogc:Access":"private"`}, {settings: `"Ocg":{"Access":"private"}`}, {settings: `"Ogc":{"Acces":"private"}`},
 		{settings: `"honua":{"authentication":{"enforce":true}}`}, {settings: `"honua:authentication:enforce":"True"`},
 	} {
-		if now, earlier := files.parse(DialectV4), files.parse(DialectV3); now.Model != nil || earlier.Model == nil {
+		if now, earlier := files.parse(model.DialectV4), files.parse(model.DialectV3); now.Model != nil || earlier.Model == nil {
 			t.Errorf("%+v: %v; earlier %v", files, now.Problems, earlier.Problems)
 		}
 	}
@@ -75,19 +77,19 @@ func TestPublishingWhatWasPrivate(t *testing.T) {
 	private := accessFiles{layer: isPrivate}
 	for name, test := range map[string]struct {
 		before, after accessFiles
-		risk          Risk
+		risk          model.Risk
 		kept          string
 	}{
-		"the same id":        {private, accessFiles{source: otherFile}, RiskCritical, "wells"},
-		"another id":         {private, accessFiles{id: "x"}, RiskCritical, "x"},
-		"a renamed file":     {private, accessFiles{id: "x", source: `"datasource":"copy"`}, RiskCritical, "x"},
-		"an existing layer":  {private, accessFiles{layer: isPrivate, roads: `"datasource":"a"`}, RiskCritical, "roads"},
-		"another connection": {accessFiles{layer: isPrivate, source: `"datasource":"db","table":"w"`}, accessFiles{id: "x", source: `"datasource":"db2","table":"public.w"`}, RiskCritical, "x"},
-		"other data":         {private, accessFiles{id: "x", source: otherFile}, RiskHigh, ""},
-		"public already":     {accessFiles{layer: isPrivate, roads: `"datasource":"a"`}, accessFiles{id: "x"}, RiskHigh, ""},
-		"a private service":  {accessFiles{service: isPrivate}, accessFiles{id: "x", source: otherFile}, RiskHigh, "x"},
-		"an environment":     {accessFiles{settings: allPrivate}, accessFiles{id: "x", source: otherFile}, RiskCritical, "roads x"},
-		"made private":       {accessFiles{}, private, RiskHigh, ""},
+		"the same id":        {private, accessFiles{source: otherFile}, model.RiskCritical, "wells"},
+		"another id":         {private, accessFiles{id: "x"}, model.RiskCritical, "x"},
+		"a renamed file":     {private, accessFiles{id: "x", source: `"datasource":"copy"`}, model.RiskCritical, "x"},
+		"an existing layer":  {private, accessFiles{layer: isPrivate, roads: `"datasource":"a"`}, model.RiskCritical, "roads"},
+		"another connection": {accessFiles{layer: isPrivate, source: `"datasource":"db","table":"w"`}, accessFiles{id: "x", source: `"datasource":"db2","table":"public.w"`}, model.RiskCritical, "x"},
+		"other data":         {private, accessFiles{id: "x", source: otherFile}, model.RiskHigh, ""},
+		"public already":     {accessFiles{layer: isPrivate, roads: `"datasource":"a"`}, accessFiles{id: "x"}, model.RiskHigh, ""},
+		"a private service":  {accessFiles{service: isPrivate}, accessFiles{id: "x", source: otherFile}, model.RiskHigh, "x"},
+		"an environment":     {accessFiles{settings: allPrivate}, accessFiles{id: "x", source: otherFile}, model.RiskCritical, "roads x"},
+		"made private":       {accessFiles{}, private, model.RiskHigh, ""},
 	} {
 		before, after := test.before.model(t), test.after.model(t)
 		restrictions := before.Restrictions()
@@ -97,7 +99,7 @@ func TestPublishingWhatWasPrivate(t *testing.T) {
 		if kept := strings.Join(slices.Sorted(maps.Keys(after.KeptPrivate(restrictions))), " "); kept != test.kept {
 			t.Errorf("%s: a rollback keeps %q private", name, kept)
 		}
-		if plan := Diff(after.Restricted(restrictions), after); (plan.Risk == RiskCritical) != (test.kept != "") {
+		if plan := Diff(after.Restricted(restrictions), after); (plan.Risk == model.RiskCritical) != (test.kept != "") {
 			t.Errorf("%s: the deployment after the rollback is %s", name, plan.Risk)
 		}
 		if kept := after.KeptPrivate(append(slices.DeleteFunc(restrictions, after.Lifts()), after.Restrictions()...)); len(kept) > 0 {
@@ -109,7 +111,7 @@ func TestPublishingWhatWasPrivate(t *testing.T) {
 func TestRemovingALayerLiftsNothing(t *testing.T) {
 	public, without := accessFiles{}.model(t), accessFiles{id: "x", source: otherFile}.model(t)
 	left := slices.DeleteFunc(accessFiles{layer: isPrivate}.model(t).Restrictions(), without.Lifts())
-	if public.KeptPrivate(left)["wells"] != "s" || Diff(without.Restricted(left), public).Risk != RiskCritical {
+	if public.KeptPrivate(left)["wells"] != "s" || Diff(without.Restricted(left), public).Risk != model.RiskCritical {
 		t.Errorf("left are %q", left)
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"encoding/binary"
 	"log/slog"
 
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/internal/platform/lru"
 )
 
@@ -49,7 +50,7 @@ func NewCache(logger *slog.Logger) *Cache {
 }
 
 // Parse is like ParseWith, but reuses cached syntax trees. It always builds a new model.
-func (c *Cache) Parse(dialect Dialect, environment string, files []File, data []DataFile) Parsed {
+func (c *Cache) Parse(dialect model.Dialect, environment string, files []File, data []model.DataFile) Parsed {
 	if c != nil {
 		c.logger.Debug("building a model", "environment", environment, "dialect", int(dialect))
 	}
@@ -65,7 +66,7 @@ func (c *Cache) NamedFiles(environment string, files []File) (configuration, dat
 	if known, ok := c.named.Get(key); ok {
 		return known.configuration, known.data
 	}
-	configuration, data = newParser(c, NewestDialect, environment).namedFiles(files)
+	configuration, data = newParser(c, model.NewestDialect, environment).namedFiles(files)
 	c.named.Add(key, namedFiles{configuration, data}, sizeOfStrings(configuration)+sizeOfStrings(data))
 	return configuration, data
 }

@@ -3,6 +3,8 @@ package catalog
 import (
 	"crypto/sha256"
 	"slices"
+
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 // maxSharedModels and maxSharedBytes limit the results of ParseShared. A model counts with the size of its files.
@@ -13,17 +15,17 @@ const (
 
 // sharedModel is an environment's latest valid result, with the input that it was parsed from.
 type sharedModel struct {
-	dialect Dialect
+	dialect model.Dialect
 	files   [sha256.Size]byte
-	data    []DataFile
+	data    []model.DataFile
 	parsed  Parsed
 }
 
 // ParseShared is like Parse, but its results share memory and must not be changed. If only the contents of data files have
 // changed since the last call for the environment, as with each commit of a feed, it parses nothing.
-func (c *Cache) ParseShared(dialect Dialect, environment string, files []File, data []DataFile) Parsed {
+func (c *Cache) ParseShared(dialect model.Dialect, environment string, files []File, data []model.DataFile) Parsed {
 	// Files that were not read appear only in errors, and results with errors are not cached.
-	read := slices.DeleteFunc(slices.Clone(data), func(f DataFile) bool { return f.SHA256 == "" })
+	read := slices.DeleteFunc(slices.Clone(data), func(f model.DataFile) bool { return f.SHA256 == "" })
 	if c == nil || len(read) == 0 {
 		return c.Parse(dialect, environment, files, data)
 	}
@@ -36,7 +38,7 @@ func (c *Cache) ParseShared(dialect Dialect, environment string, files []File, d
 		next.parsed.Problems = slices.Clip(next.parsed.Problems)
 	}
 	// A model that reads no data file lists their hashes in Model.Files, which withContents does not update.
-	hasFiles := func(s DataSource) bool { return len(s.Files) > 0 }
+	hasFiles := func(s model.DataSource) bool { return len(s.Files) > 0 }
 	if model := next.parsed.Model; model != nil && slices.ContainsFunc(model.DataSources, hasFiles) {
 		c.models.Add(environment, next, SizeOf(files, read))
 	}
@@ -53,13 +55,13 @@ func (c *Cache) Forget(environment string) {
 // parsesLike reports whether the parser takes the same decisions for both inputs. Of a data file it considers the path, and
 // whether it is empty.
 func (s *sharedModel) parsesLike(other *sharedModel) bool {
-	alike := func(a, b DataFile) bool { return a.Path == b.Path && (a.Size == 0) == (b.Size == 0) }
+	alike := func(a, b model.DataFile) bool { return a.Path == b.Path && (a.Size == 0) == (b.Size == 0) }
 	return s.dialect == other.dialect && s.files == other.files && slices.EqualFunc(s.data, other.data, alike)
 }
 
 // changedFiles compares two lists with the same paths, and returns the new versions by path.
-func changedFiles(before, after []DataFile) map[string]DataFile {
-	changed := map[string]DataFile{}
+func changedFiles(before, after []model.DataFile) map[string]model.DataFile {
+	changed := map[string]model.DataFile{}
 	for i, file := range after {
 		if file != before[i] {
 			changed[file.Path] = file
@@ -69,13 +71,13 @@ func changedFiles(before, after []DataFile) map[string]DataFile {
 }
 
 // withContents returns the model with new versions of some data files.
-func withContents(m *Model, changed map[string]DataFile) *Model {
+func withContents(m *model.Model, changed map[string]model.DataFile) *model.Model {
 	if len(changed) == 0 {
 		return m
 	}
 	next := *m
 	next.DataSources = slices.Clone(m.DataSources)
-	isChanged := func(file DataFile) bool { return changed[file.Path].Path != "" }
+	isChanged := func(file model.DataFile) bool { return changed[file.Path].Path != "" }
 	for i := range next.DataSources {
 		source := &next.DataSources[i]
 		if !slices.ContainsFunc(source.Files, isChanged) {
@@ -98,7 +100,7 @@ func withContents(m *Model, changed map[string]DataFile) *Model {
 }
 
 // SizeOf returns the bytes with which the model of some files counts in a cache.
-func SizeOf(files []File, data []DataFile) (size int) {
+func SizeOf(files []File, data []model.DataFile) (size int) {
 	for _, file := range files {
 		size += len(file.Content)
 	}

@@ -7,6 +7,8 @@ import (
 	"reflect"
 	"strings"
 	"testing"
+
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 // feedSources name data files in each possible way.
@@ -26,8 +28,8 @@ func feedFiles(sources string) []File {
 	}
 }
 
-func dataFileOfSize(path string, size int) DataFile {
-	return DataFile{Path: path, SHA256: fmt.Sprintf("%x", sha256.Sum256(make([]byte, size))), Size: int64(size)}
+func dataFileOfSize(path string, size int) model.DataFile {
+	return model.DataFile{Path: path, SHA256: fmt.Sprintf("%x", sha256.Sum256(make([]byte, size))), Size: int64(size)}
 }
 
 // I6: a shared model equals the one that a restarted node parses, and later commits leave it unchanged.
@@ -36,7 +38,7 @@ func TestParseSharedEqualsAFullParse(t *testing.T) {
 	cache := NewCache(nil)
 	paths := strings.Fields("environments/a/data/a.csv environments/a/data/a.csvt environments/common/data/b.csv maps/c.geojson")
 	files := feedFiles(feedSources[0])
-	dialect := NewestDialect
+	dialect := model.NewestDialect
 	var lastGot, lastWant Parsed
 	shared := 0
 	for step := range 2000 {
@@ -44,14 +46,14 @@ func TestParseSharedEqualsAFullParse(t *testing.T) {
 		case 0, 1:
 			files = feedFiles(feedSources[r.IntN(len(feedSources))])
 		case 2:
-			dialect = NewestDialect - Dialect(r.IntN(4))
+			dialect = model.NewestDialect - model.Dialect(r.IntN(4))
 		}
-		var data []DataFile
+		var data []model.DataFile
 		for _, path := range paths {
 			switch r.IntN(40) {
 			case 0: // deleted
 			case 1:
-				data = append(data, DataFile{Path: path}) // not read
+				data = append(data, model.DataFile{Path: path}) // not read
 			case 2:
 				data = append(data, dataFileOfSize(path, 0))
 			default:
@@ -77,6 +79,6 @@ func TestParseSharedEqualsAFullParse(t *testing.T) {
 	}
 }
 
-func sharesServices(a, b *Model) bool {
+func sharesServices(a, b *model.Model) bool {
 	return a != nil && b != nil && &a.Services[0] == &b.Services[0]
 }

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/honua-io/honua-gitops/internal/format"
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 // capturedFiles returns an environment whose database has the given capture settings.
@@ -20,11 +21,11 @@ func capturedFiles(capture string) []File {
 
 func TestCaptureIsObeyedOrRefused(t *testing.T) {
 	files := capturedFiles(`{"every": "90m", "approval": "always"}`)
-	parsed := ParseIn(NewestDialect, "production", files)
+	parsed := ParseIn(model.NewestDialect, "production", files)
 	if parsed.Model == nil || parsed.Dialect != format.DialectCaptures {
 		t.Fatalf("dialect %d: %v", parsed.Dialect, parsed.Problems)
 	}
-	if source, _ := parsed.Model.DataSource("gis"); *source.Capture != (Capture{Every: 90 * time.Minute, ApproveAlways: true}) {
+	if source, _ := parsed.Model.DataSource("gis"); *source.Capture != (model.Capture{Every: 90 * time.Minute, ApproveAlways: true}) {
 		t.Errorf("the settings are %+v", source.Capture)
 	}
 	if !parsed.Must {
@@ -50,9 +51,9 @@ func TestRiskOfCaptureSettings(t *testing.T) {
 	const off, hourly, always = `null`, `{"every": "1h"}`, `{"every": "1h", "approval": "always"}`
 	for _, test := range []struct {
 		before, after string
-		want          Risk
+		want          model.Risk
 	}{
-		{off, hourly, RiskMedium}, {hourly, off, RiskHigh}, {always, hourly, RiskHigh}, {hourly, always, RiskLow}, {hourly, `{}`, RiskLow},
+		{off, hourly, model.RiskMedium}, {hourly, off, model.RiskHigh}, {always, hourly, model.RiskHigh}, {hourly, always, model.RiskLow}, {hourly, `{}`, model.RiskLow},
 	} {
 		before, _ := Parse("production", capturedFiles(test.before))
 		after, _ := Parse("production", capturedFiles(test.after))
@@ -66,8 +67,8 @@ func TestLayerThatMovesToALaxerSourceIsHigh(t *testing.T) {
 	const off, hourly, always = `null`, `{"every": "1h"}`, `{"approval": "always"}`
 	for _, test := range []struct {
 		before, after string
-		want          Risk
-	}{{hourly, off, RiskHigh}, {always, hourly, RiskHigh}, {hourly, always, RiskLow}, {always, always, RiskLow}} {
+		want          model.Risk
+	}{{hourly, off, model.RiskHigh}, {always, hourly, model.RiskHigh}, {hourly, always, model.RiskLow}, {always, always, model.RiskLow}} {
 		renamed := capturedFiles(test.after)
 		for i := range renamed {
 			renamed[i].Content = []byte(strings.ReplaceAll(string(renamed[i].Content), `"gis"`, `"other"`))

@@ -5,6 +5,8 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 // appsettings.json overrides the shared settings, which override the defaults; the environment's data sources override
@@ -20,28 +22,28 @@ func TestComposition(t *testing.T) {
  "settings": {"Ogc": {"MaxLimit": 50, "DefaultLimit": 20}, "ResponseCaching": {"MaxAgeSeconds": 90}}}`)},
 	}
 	got := Compose("production", files)
-	settings := map[string]ComposedSetting{}
+	settings := map[string]model.ComposedSetting{}
 	for _, s := range got.Settings {
 		settings[s.Name] = s
 	}
 	app, shared := AppSettingsPath("production"), SharedConfigPath
-	for _, want := range []ComposedSetting{
-		{Name: "Ogc.MaxLimit", Value: 500, Origin: FromEnvironment, Source: Position{File: app, Line: 1, Column: 22},
-			Overrides: Position{File: shared, Line: 4, Column: 35}},
-		{Name: "Ogc.DefaultLimit", Value: 20, Origin: FromShared, Source: Position{File: shared, Line: 4, Column: 55}},
-		{Name: "ResponseCaching.MaxAgeSeconds", Value: 90, Origin: FromShared, Source: Position{File: shared, Line: 4, Column: 97}},
-		{Name: "Cors.MaxAgeSeconds", Value: 600, Origin: FromDefault},
-		{Name: "Cors.AllowedOrigins", Value: []string{}, Origin: FromDefault},
-		{Name: "Note", Value: json.RawMessage(`{"a":[1]}`), Origin: FromEnvironment, Source: Position{File: app, Line: 1, Column: 36}},
+	for _, want := range []model.ComposedSetting{
+		{Name: "Ogc.MaxLimit", Value: 500, Origin: model.FromEnvironment, Source: model.Position{File: app, Line: 1, Column: 22},
+			Overrides: model.Position{File: shared, Line: 4, Column: 35}},
+		{Name: "Ogc.DefaultLimit", Value: 20, Origin: model.FromShared, Source: model.Position{File: shared, Line: 4, Column: 55}},
+		{Name: "ResponseCaching.MaxAgeSeconds", Value: 90, Origin: model.FromShared, Source: model.Position{File: shared, Line: 4, Column: 97}},
+		{Name: "Cors.MaxAgeSeconds", Value: 600, Origin: model.FromDefault},
+		{Name: "Cors.AllowedOrigins", Value: []string{}, Origin: model.FromDefault},
+		{Name: "Note", Value: json.RawMessage(`{"a":[1]}`), Origin: model.FromEnvironment, Source: model.Position{File: app, Line: 1, Column: 36}},
 	} {
 		if diff := cmp.Diff(want, settings[want.Name]); diff != "" {
 			t.Errorf("%s (-want +got):\n%s", want.Name, diff)
 		}
 	}
-	sources := []ComposedDataSource{
-		{ID: "Main", Type: "PostgreSQL", Origin: FromEnvironment, Source: Position{File: DataSourcesPath("production"), Line: 2, Column: 3},
-			Overrides: Position{File: shared, Line: 2, Column: 3}},
-		{ID: "base", Type: "GeoJSON", Origin: FromShared, Source: Position{File: shared, Line: 3, Column: 3}},
+	sources := []model.ComposedDataSource{
+		{ID: "Main", Type: "PostgreSQL", Origin: model.FromEnvironment, Source: model.Position{File: DataSourcesPath("production"), Line: 2, Column: 3},
+			Overrides: model.Position{File: shared, Line: 2, Column: 3}},
+		{ID: "base", Type: "GeoJSON", Origin: model.FromShared, Source: model.Position{File: shared, Line: 3, Column: 3}},
 	}
 	if diff := cmp.Diff(sources, got.DataSources); diff != "" {
 		t.Errorf("data sources (-want +got):\n%s", diff)

@@ -11,15 +11,15 @@ import (
 // change.
 type DataPair struct {
 	// Before and After are the layer. One of them is nil if the layer is added or removed.
-	Before, After *Layer
+	Before, After *model.Layer
 	// Old and New are the files that it reads. One of them is zero if the layer does not exist then, or reads other data.
-	Old, New DataFile
+	Old, New model.DataFile
 	// OldSource and NewSource are its data sources. They are nil where the layer is.
-	OldSource, NewSource *DataSource
+	OldSource, NewSource *model.DataSource
 }
 
 // Layer returns the layer as it will be, or as it was if it is removed.
-func (p DataPair) Layer() *Layer {
+func (p DataPair) Layer() *model.Layer {
 	if p.After != nil {
 		return p.After
 	}
@@ -29,7 +29,7 @@ func (p DataPair) Layer() *Layer {
 // Columns returns the properties that the layer shows both before and after, or nil if these are all.
 func (p DataPair) Columns() []string {
 	var columns []string
-	for i, layer := range []*Layer{p.Before, p.After} {
+	for i, layer := range []*model.Layer{p.Before, p.After} {
 		if layer == nil || len(layer.Properties) == 0 {
 			continue
 		}
@@ -46,12 +46,12 @@ func (p DataPair) Columns() []string {
 
 // DataPairs returns the layers of two models that read a file of the repository, and whose features or columns may differ
 // or have to be checked again: first those of the new model, then those that are removed. Either model may be nil.
-func DataPairs(old, next *Model) []DataPair {
+func DataPairs(old, next *model.Model) []DataPair {
 	return slices.DeleteFunc(ChangedLayers(old, next), func(p DataPair) bool { return p.Old.SHA256 == "" && p.New.SHA256 == "" })
 }
 
 // ChangedLayers is DataPairs for the layers of all data sources.
-func ChangedLayers(old, next *Model) []DataPair {
+func ChangedLayers(old, next *model.Model) []DataPair {
 	before, after := model.OrEmpty(old), model.OrEmpty(next)
 	earlier, later := model.LayersByID(before), model.LayersByID(after)
 	pairOf := pairer(before, after)
@@ -75,17 +75,17 @@ func ChangedLayers(old, next *Model) []DataPair {
 }
 
 // pairer returns a function that pairs a layer of each model, or nil, and finds their data.
-func pairer(before, after *Model) func(old, next *Layer) DataPair {
+func pairer(before, after *model.Model) func(old, next *model.Layer) DataPair {
 	oldSources, newSources := model.SourcesByID(before), model.SourcesByID(after)
-	find := func(sources map[string]*DataSource, layer *Layer) (*DataSource, DataFile) {
+	find := func(sources map[string]*model.DataSource, layer *model.Layer) (*model.DataSource, model.DataFile) {
 		if layer != nil {
 			if source := sources[fold(layer.DataSource)]; source != nil {
 				return source, source.Data
 			}
 		}
-		return nil, DataFile{}
+		return nil, model.DataFile{}
 	}
-	return func(old, next *Layer) DataPair {
+	return func(old, next *model.Layer) DataPair {
 		p := DataPair{Before: old, After: next}
 		p.OldSource, p.Old = find(oldSources, old)
 		p.NewSource, p.New = find(newSources, next)

@@ -1,39 +1,42 @@
 package catalog
 
-import "github.com/honua-io/honua-gitops/internal/format"
+import (
+	"github.com/honua-io/honua-gitops/internal/format"
+	"github.com/honua-io/honua-gitops/internal/model"
+)
 
 // Parsed is the result of reading files in a dialect.
 type Parsed struct {
 	// Model is nil exactly when a problem is an Error.
-	Model    *Model
-	Problems []Problem // sorted by file and place
+	Model    *model.Model
+	Problems []model.Problem // sorted by file and place
 	// Dialect is the earliest one in which the files mean the same.
-	Dialect Dialect
+	Dialect model.Dialect
 	// Need is the first place that an earlier dialect would refuse or read differently, or zero.
-	Need Problem
+	Need model.Problem
 	// Must means that an earlier dialect would publish what these files hide, or serve other data than they name.
 	Must bool
 	// Ignored is the first place for which Must holds in the dialects without private layers only, or zero.
-	Ignored Problem
+	Ignored model.Problem
 	// Disabled are the layers that the model leaves out, because they or their services are not enabled.
-	Disabled []Layer
+	Disabled []model.Layer
 }
 
 // need records a place at which a dialect before format.DialectLenient would refuse the file or read something else.
-func (p *problems) need(at Position, field, what string) {
+func (p *problems) need(at model.Position, field, what string) {
 	p.needFrom(format.DialectLenient, at, field, what)
 }
 
 // needFrom is need for a given dialect. The place that needs the latest dialect is kept.
-func (p *problems) needFrom(dialect Dialect, at Position, field, what string) {
+func (p *problems) needFrom(dialect model.Dialect, at model.Position, field, what string) {
 	if dialect > p.least {
 		p.least = dialect
-		p.needed = Problem{Position: at, Field: field, Message: what, Severity: Warning, Code: CodeDialect}
+		p.needed = model.Problem{Position: at, Field: field, Message: what, Severity: model.Warning, Code: model.CodeDialect}
 	}
 }
 
 // earliest returns the earliest dialect in which the files have the same meaning.
-func (p *problems) earliest() Dialect {
+func (p *problems) earliest() model.Dialect {
 	return max(p.least, format.DialectInitial)
 }
 
@@ -41,7 +44,7 @@ func (p *problems) earliest() Dialect {
 func (v value) need(what string) { v.needDialect(format.DialectLenient, what) }
 
 // needDialect records that the dialects before the given one refuse or ignore this value.
-func (v value) needDialect(dialect Dialect, what string) {
+func (v value) needDialect(dialect model.Dialect, what string) {
 	if v.doc.problems.least < dialect { // else the path would be made for nothing
 		v.doc.problems.needFrom(dialect, v.position(), v.path(), what)
 	}

@@ -1,6 +1,9 @@
 package catalog
 
-import "github.com/honua-io/honua-gitops/internal/syntax/duration"
+import (
+	"github.com/honua-io/honua-gitops/internal/model"
+	"github.com/honua-io/honua-gitops/internal/syntax/duration"
+)
 
 // The changes of a data source's capture settings.
 const (
@@ -16,7 +19,7 @@ const captureDifferences = ": its layers will be served from captures, like file
 	"See \"What differs\" in the guide to captured tables"
 
 // captureChanges returns how the capture settings of a data source change.
-func (d *differ) captureChanges(before, after *DataSource) fieldList {
+func (d *differ) captureChanges(before, after *model.DataSource) fieldList {
 	old, next := before.Capture, after.Capture
 	change := fieldChange{field: "capture", rule: changeCaptureSettings, before: captureText(old), after: captureText(next)}
 	switch {
@@ -59,7 +62,7 @@ func (l *fieldList) captureOfLayer(p DataPair) {
 }
 
 // captureText returns the settings in words. c may be nil.
-func captureText(c *Capture) string {
+func captureText(c *model.Capture) string {
 	if c == nil {
 		return "off"
 	}

@@ -18,7 +18,7 @@ const (
 )
 
 // guards adds the changes of a layer's checks and expectedChanges. Their order does not count.
-func (l *fieldList) guards(old, next *Layer) {
+func (l *fieldList) guards(old, next *model.Layer) {
 	for _, c := range model.MissingChecks(old.Checks, next.Checks) {
 		*l = append(*l, fieldChange{field: "checks", rule: changeCheckRemoved, detail: "the check " + c.Name() + " is removed or changed"})
 	}

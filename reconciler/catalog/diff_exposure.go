@@ -36,7 +36,7 @@ type exposureDiff struct {
 
 // newExposureDiff compares two models, of which either may be nil. data has what is known of the new one's files, by
 // the folded ids of their layers.
-func newExposureDiff(old, next *Model, data map[string]*LayerData) *exposureDiff {
+func newExposureDiff(old, next *model.Model, data map[string]*LayerData) *exposureDiff {
 	before, after := model.OrEmpty(old), model.OrEmpty(next)
 	grants := after.Grants()
 	e := &exposureDiff{first: old == nil, grants: map[string]*exposure.Grant{}, gains: map[string]*exposure.Gain{}, restricted: map[string]string{}}
@@ -87,7 +87,7 @@ func (l *LayerData) refine(g *exposure.Grant) {
 }
 
 // changes returns what the rules of exposure say about a layer. old is nil if the layer is new.
-func (e *exposureDiff) changes(old, next *Layer) (changes []fieldChange) {
+func (e *exposureDiff) changes(old, next *model.Layer) (changes []fieldChange) {
 	gain := e.gains[next.ID]
 	disclosure := e.disclosure(next)
 	switch {
@@ -98,7 +98,7 @@ func (e *exposureDiff) changes(old, next *Layer) (changes []fieldChange) {
 	case old != nil && !old.Private && next.Private:
 		changes = append(changes, fieldChange{field: "access", rule: changePrivate, before: model.AccessPublic, after: model.AccessPrivate})
 	case disclosure != "" && e.first:
-		changes = append(changes, fieldChange{field: "access", rule: changePrivateData, detail: disclosure, atMost: RiskHigh})
+		changes = append(changes, fieldChange{field: "access", rule: changePrivateData, detail: disclosure, atMost: model.RiskHigh})
 	case disclosure != "":
 		changes = append(changes, fieldChange{field: "access", rule: changePrivateData, detail: disclosure})
 	}
@@ -119,7 +119,7 @@ func (e *exposureDiff) changes(old, next *Layer) (changes []fieldChange) {
 }
 
 // disclosure says which private data a layer makes public, or returns "".
-func (e *exposureDiff) disclosure(layer *Layer) string {
+func (e *exposureDiff) disclosure(layer *model.Layer) string {
 	gain, key := e.gains[layer.ID], e.restricted[layer.ID]
 	switch {
 	case layer.Private:
@@ -169,7 +169,7 @@ func withheldText(gain *exposure.Gain) string {
 }
 
 // filterChanges says how the filter of a layer changes. Only the quoted message has the text of the filter.
-func filterChanges(old, next *Layer) []fieldChange {
+func filterChanges(old, next *model.Layer) []fieldChange {
 	if old.Filter == next.Filter {
 		return nil
 	}
@@ -207,7 +207,7 @@ func (l *fieldList) access(old, next bool) {
 
 // publication describes what a new layer shows: its audience, columns, id and filter. columns are those that its file
 // has, if they are known.
-func publication(layer *Layer, source *DataSource, columns []string) string {
+func publication(layer *model.Layer, source *model.DataSource, columns []string) string {
 	var parts []string
 	if layer.Private {
 		parts = append(parts, model.AccessPrivate+", for service "+layer.Service)

@@ -7,6 +7,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/internal/syntax/excerpt"
 )
 
@@ -17,7 +18,7 @@ type fieldChange struct {
 	// quoted replaces detail in Reason.Message. It quotes a filter, which notifications must not.
 	quoted string
 	// atMost lowers the risk of the rule, unless it is zero.
-	atMost Risk
+	atMost model.Risk
 }
 
 // fieldList collects the changed fields of one subject.

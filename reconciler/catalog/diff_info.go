@@ -24,7 +24,7 @@ func (l *fieldList) info(old, next datasetinfo.Info) {
 }
 
 // layerInfo adds the changes of the keys that describe a layer.
-func (l *fieldList) layerInfo(old, next *Layer) {
+func (l *fieldList) layerInfo(old, next *model.Layer) {
 	l.info(old.Info, next.Info)
 	l.values("time", timeText(old), timeText(next))
 	if slices.Equal(old.CRS, next.CRS) {
@@ -40,7 +40,7 @@ func (l *fieldList) layerInfo(old, next *Layer) {
 	*l = append(*l, change)
 }
 
-func timeText(l *Layer) string {
+func timeText(l *model.Layer) string {
 	if l.Time == nil {
 		return ""
 	}

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/honua-io/honua-gitops/internal/changelimit"
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 // The changes of a layer's change limits.
@@ -29,10 +30,10 @@ func (l *fieldList) changeLimits(p DataPair) {
 		}
 	}
 	if after.StatesRemoved() && !before.StatesRemoved() {
-		effects = append(effects, "the limit removed replaces the sign "+SignCountDropped)
+		effects = append(effects, "the limit removed replaces the sign "+model.SignCountDropped)
 	}
 	if after.StatesMoved() && !before.StatesMoved() {
-		effects = append(effects, "the limit moved replaces the sign "+SignMostMoved)
+		effects = append(effects, "the limit moved replaces the sign "+model.SignMostMoved)
 	}
 	change.detail = strings.Join(effects, "; ")
 	switch {

@@ -10,7 +10,7 @@ import (
 // tableKey names a table. With another connection it may be in another database, whatever the id of the data source.
 type tableKey struct{ sourceType, connection, table string }
 
-func tableKeyOf(source *DataSource, layer *Layer) tableKey {
+func tableKeyOf(source *model.DataSource, layer *model.Layer) tableKey {
 	return tableKey{source.Type, source.ConnectionString, layer.Table}
 }
 
@@ -23,7 +23,7 @@ type tableUse struct {
 }
 
 // usedTables returns the tables of databases that a model reads, and their order.
-func usedTables(m *Model, filterColumns func(string) []string) (map[tableKey]*tableUse, []tableKey) {
+func usedTables(m *model.Model, filterColumns func(string) []string) (map[tableKey]*tableUse, []tableKey) {
 	uses := map[tableKey]*tableUse{}
 	var order []tableKey
 	sources := model.SourcesByID(m)
@@ -57,12 +57,12 @@ func usedTables(m *Model, filterColumns func(string) []string) (map[tableKey]*ta
 
 // Migrations lists the tables and columns that only the new model names: somebody must have created them first.
 // filterColumns returns the columns in a filter, which this package cannot read. It and the models may be nil.
-func Migrations(before, after *Model, filterColumns func(filter string) []string) (list []string) {
+func Migrations(before, after *model.Model, filterColumns func(filter string) []string) (list []string) {
 	return MigrationsWithData(before, after, filterColumns, nil)
 }
 
 // MigrationsWithData is Migrations for a caller that has looked up the tables. It marks what exists already.
-func MigrationsWithData(before, after *Model, filterColumns func(filter string) []string, data []LayerData) (list []string) {
+func MigrationsWithData(before, after *model.Model, filterColumns func(filter string) []string, data []LayerData) (list []string) {
 	fits := map[string]bool{}
 	for _, d := range data {
 		fits[d.Layer.ID] = d.Table != nil && d.Table.Fits

@@ -14,7 +14,7 @@ import (
 // policyFolder holds what decides about deployments.
 const policyFolder = ".gitops/"
 
-func (d *differ) dataSources(before, after *Model) {
+func (d *differ) dataSources(before, after *model.Model) {
 	old, now := model.SourcesByID(before), model.SourcesByID(after)
 	unlisted := map[string]bool{} // the sources of layers without a list of columns
 	for _, layer := range model.LayersByID(after) {
@@ -58,7 +58,7 @@ func (d *differ) dataSources(before, after *Model) {
 }
 
 // settings compares the settings in the files. It leaves out those that no file has.
-func (d *differ) settings(before, after Settings) {
+func (d *differ) settings(before, after model.Settings) {
 	old, now := before.Values(), after.Values()
 	// settingChange returns the rule for a setting that is added or removed, which may leave its value as it is.
 	settingChange := func(name, change string) string {
@@ -94,7 +94,7 @@ func sameJSON(a, b any) bool {
 }
 
 // files compares the digests of other files, and the unknown properties at the top of known ones.
-func (d *differ) files(before, after *Model) {
+func (d *differ) files(before, after *model.Model) {
 	if len(before.DataFiles()) != len(after.DataFiles()) { // files for data are listed by one of the two models only
 		before, after = withoutDataFolders(before), withoutDataFolders(after)
 	}
@@ -130,7 +130,7 @@ func (d *differ) files(before, after *Model) {
 		if written != nil && bytes.Equal(written, before.Extra[path]["catalog"]) && !reflect.DeepEqual(before.About.Info, after.About.Info) {
 			fields = append(fields, fieldChange{field: "catalog", rule: changeUnknown, detail: "the language, contact, links or translations of the catalog change"})
 		}
-		d.modified(subject{kind: KindFile, id: path, at: Position{File: path}}, fields)
+		d.modified(subject{kind: KindFile, id: path, at: model.Position{File: path}}, fields)
 	}
 }
 
@@ -155,12 +155,12 @@ func catalogChanges(old, next []byte) (changes []fieldChange) {
 
 func fileSubject(path string) subject {
 	if strings.HasPrefix(path, policyFolder) {
-		return subject{kind: KindPolicy, id: path, at: Position{File: path}}
+		return subject{kind: KindPolicy, id: path, at: model.Position{File: path}}
 	}
-	return subject{kind: KindFile, id: path, at: Position{File: path}}
+	return subject{kind: KindFile, id: path, at: model.Position{File: path}}
 }
 
-func digests(files []FileDigest) map[string]string {
+func digests(files []model.FileDigest) map[string]string {
 	index := make(map[string]string, len(files))
 	for _, file := range files {
 		index[file.Path] = file.SHA256

@@ -7,7 +7,7 @@ import (
 	"github.com/honua-io/honua-gitops/internal/model"
 )
 
-func (d *differ) services(before, after *Model) {
+func (d *differ) services(before, after *model.Model) {
 	old, now := byID(before.Services, serviceID), byID(after.Services, serviceID)
 	d.plan.Removal.ServicesBefore = len(before.Services)
 	for i := range after.Services {
@@ -29,7 +29,7 @@ func (d *differ) services(before, after *Model) {
 	}
 }
 
-func serviceFields(old, next *Service) (fields fieldList) {
+func serviceFields(old, next *model.Service) (fields fieldList) {
 	fields.check("id", old.ID != next.ID)
 	fields.check("title", old.Title != next.Title)
 	fields.check("description", old.Description != next.Description)
@@ -40,7 +40,7 @@ func serviceFields(old, next *Service) (fields fieldList) {
 	return fields.withoutSuperseded()
 }
 
-func (d *differ) layers(before, after *Model, gains *exposureDiff) {
+func (d *differ) layers(before, after *model.Model, gains *exposureDiff) {
 	old, now := model.LayersByID(before), model.LayersByID(after)
 	pair := pairer(before, after)
 	public := PublicTablesOf(before, after)
@@ -120,7 +120,7 @@ func joinClauses(clauses []string) string {
 	return strings.Join(slices.DeleteFunc(clauses, func(clause string) bool { return clause == "" }), "; ")
 }
 
-func layerSubject(l *Layer) subject {
+func layerSubject(l *model.Layer) subject {
 	return subject{kind: KindLayer, id: l.ID, service: l.Service, at: l.Pos}
 }
 
@@ -160,21 +160,21 @@ func (p DataPair) layerFields(columns []fieldChange) []fieldChange {
 	return fields.withoutSuperseded()
 }
 
-func (l *fieldList) terms(old, next Terms) {
+func (l *fieldList) terms(old, next model.Terms) {
 	l.check("license", old.License != next.License)
 	l.check("attribution", old.Attribution != next.Attribution)
 }
 
-func sameProperty(a, b Property) bool {
+func sameProperty(a, b model.Property) bool {
 	return a.Name == b.Name && a.Type == b.Type && a.Description == b.Description && len(changedNames(a.Extra, b.Extra)) == 0
 }
 
 // sameButLabels is sameProperty without keywords, aliases and descriptions.
-func sameButLabels(a, b Property) bool {
+func sameButLabels(a, b model.Property) bool {
 	return a.Name == b.Name && a.Type == b.Type && len(slices.DeleteFunc(changedNames(a.Extra, b.Extra), isLabel)) == 0
 }
 
-func serviceID(s *Service) string { return s.ID }
+func serviceID(s *model.Service) string { return s.ID }
 
 // byID indexes a list by folded id.
 func byID[T any](list []T, id func(*T) string) map[string]*T {

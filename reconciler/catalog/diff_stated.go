@@ -34,13 +34,13 @@ func adopt[T comparable](old *T, next, unset T) bool {
 
 // withStated returns the old model with the values that the new one merely writes down, or leaves to detection again, so
 // that they do not count as changes. It notes their fields in d.stated.
-func (d *differ) withStated(before, after *Model) *Model {
+func (d *differ) withStated(before, after *model.Model) *model.Model {
 	if len(d.data) == 0 {
 		return before
 	}
 	later, pair := model.LayersByID(after), pairer(before, after)
 	unaffected := map[string]bool{} // by data source: none of its layers serves other features
-	before = before.MapLayers(func(old *Layer) {
+	before = before.MapLayers(func(old *model.Layer) {
 		next := later[fold(old.ID)]
 		same := next != nil && sameFeatures(pair(old, next), d.data[fold(old.ID)])
 		if earlier, seen := unaffected[fold(old.DataSource)]; !seen || earlier {
@@ -66,7 +66,7 @@ func (d *differ) withStated(before, after *Model) *Model {
 	return before
 }
 
-func adoptLayer(old, next *Layer) (fields fieldList) {
+func adoptLayer(old, next *model.Layer) (fields fieldList) {
 	fields.stated("table", adopt(&old.Table, next.Table, ""))
 	fields.stated("geometryColumn", adopt(&old.GeometryColumn, next.GeometryColumn, ""))
 	fields.stated("geometryType", adopt(&old.GeometryType, next.GeometryType, "Geometry"))

@@ -4,6 +4,8 @@ import (
 	"bytes"
 	"encoding/json"
 	"sort"
+
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 // kind is the JSON type of a node.
@@ -48,12 +50,12 @@ type document struct {
 func (d *document) root() value { return value{doc: d, index: -1} }
 
 // position turns a byte offset into line and column.
-func (d *document) position(offset int32) Position {
+func (d *document) position(offset int32) model.Position {
 	if d.marks != nil {
 		return d.yamlPosition(offset)
 	}
 	line := sort.Search(len(d.lines), func(i int) bool { return d.lines[i] > offset })
-	return Position{File: d.file, Line: line, Column: int(offset-d.lines[line-1]) + 1}
+	return model.Position{File: d.file, Line: line, Column: int(offset-d.lines[line-1]) + 1}
 }
 
 // text returns the decoded text of a string node.

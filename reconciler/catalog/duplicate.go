@@ -3,6 +3,8 @@ package catalog
 import (
 	"bytes"
 	"slices"
+
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 // findDuplicates records the keys of the object that repeat an earlier one.
@@ -50,7 +52,7 @@ func (d *document) reportDuplicatesIn(v value) {
 	case kindObject:
 		for _, member := range v.members() {
 			if _, found := slices.BinarySearch(d.duplicates, member.key()); found {
-				member.failAt(d.nodes[member.key()].start, CodeDuplicateKey, "the property is given twice")
+				member.failAt(d.nodes[member.key()].start, model.CodeDuplicateKey, "the property is given twice")
 			}
 			d.reportDuplicatesIn(member)
 		}

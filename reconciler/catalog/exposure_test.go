@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/honua-io/honua-gitops/internal/datachange"
 	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/internal/model/modeltest"
 )
@@ -103,16 +104,16 @@ func TestGains(t *testing.T) {
 
 func TestGainsOfAFirstDeployment(t *testing.T) {
 	plan := Diff(nil, modeltest.FromText("x h=1 name; y g=2 a; z g=2;"+whole))
-	if got := exposureCodes(plan); got != "x publishes-private-data High" || plan.Risk != RiskHigh {
+	if got := exposureCodes(plan); got != "x publishes-private-data High" || plan.Risk != model.RiskHigh {
 		t.Errorf("%s: %s", plan.Risk, got)
 	}
 }
 
 func TestEmptyFilesAreNotTheSameData(t *testing.T) {
 	before, after := modeltest.FromText("x g=2; p@staff h=empty"), modeltest.FromText("x g=empty; p@staff h=empty")
-	for _, stored := range [][]string{nil, before.Restrictions(), before.RestrictionsIn(DialectV5)} {
-		for count, want := range map[int]Risk{0: RiskLow, 1: RiskCritical} {
-			data := []LayerData{{Layer: &after.Services[0].Layers[0], Change: DataChange{After: &count}}}
+	for _, stored := range [][]string{nil, before.Restrictions(), before.RestrictionsIn(model.DialectV5)} {
+		for count, want := range map[int]model.Risk{0: model.RiskLow, 1: model.RiskCritical} {
+			data := []LayerData{{Layer: &after.Services[0].Layers[0], Change: datachange.Summary{After: &count}}}
 			if plan := DiffWithData(before.Restricted(stored), after, data); plan.Risk != want {
 				t.Errorf("%d features with %q: %s %q", count, stored, plan.Risk, plan.RiskReasons)
 			}
@@ -158,17 +159,17 @@ func TestPlansNameGainsAndLosses(t *testing.T) {
 
 // restrictedEnvironment keeps restrictions as the state machine does.
 type restrictedEnvironment struct {
-	active *Model
+	active *model.Model
 	stored []string
 }
 
-func (e *restrictedEnvironment) activate(m *Model, dialect Dialect, added []string) {
+func (e *restrictedEnvironment) activate(m *model.Model, dialect model.Dialect, added []string) {
 	e.active, e.stored = m, slices.Compact(slices.Sorted(slices.Values(slices.Concat(e.stored, added, m.RestrictionsIn(dialect)))))
 }
 
-func (e *restrictedEnvironment) deploy(m *Model, dialect Dialect) {
+func (e *restrictedEnvironment) deploy(m *model.Model, dialect model.Dialect) {
 	lifts, added := DeploymentRestrictions(e.stored, e.active, m)
-	if dialect < DialectV5 {
+	if dialect < model.DialectV5 {
 		lifts, added = m.Lifts(), nil
 	}
 	e.stored = slices.DeleteFunc(e.stored, lifts)
@@ -208,9 +209,9 @@ func TestRollbacksKeepGainsPrivate(t *testing.T) {
 		for upgraded := range min(len(test.deployed), 2) + 1 {
 			var e restrictedEnvironment
 			for i, text := range test.deployed {
-				dialect := DialectV5
+				dialect := model.DialectV5
 				if i < upgraded {
-					dialect = DialectV4
+					dialect = model.DialectV4
 				}
 				e.deploy(modeltest.FromText(text), dialect)
 				if e.kept() != "" {
@@ -223,14 +224,14 @@ func TestRollbacksKeepGainsPrivate(t *testing.T) {
 					t.Errorf("%s: the stored restrictions keep %q private", name, kept)
 				}
 			}
-			e.activate(target, DialectV4, RollbackRestrictions(e.stored, e.active, target))
+			e.activate(target, model.DialectV4, RollbackRestrictions(e.stored, e.active, target))
 			if e.kept() != test.kept {
 				t.Errorf("%s, %d before the upgrade: %q is kept private, want %q", name, upgraded, e.kept(), test.kept)
 			}
-			if plan := Diff(target.Restricted(e.stored), target); (plan.Risk == RiskCritical) != (test.kept != "") {
+			if plan := Diff(target.Restricted(e.stored), target); (plan.Risk == model.RiskCritical) != (test.kept != "") {
 				t.Errorf("%s: deploying the same again is %s", name, plan.Risk)
 			}
-			e.deploy(target, DialectV5)
+			e.deploy(target, model.DialectV5)
 			if e.kept() != "" {
 				t.Errorf("%s: the next deployment keeps %s private", name, e.kept())
 			}
@@ -240,15 +241,15 @@ func TestRollbacksKeepGainsPrivate(t *testing.T) {
 
 func TestRestrictionsOutliveThePrivateLayer(t *testing.T) {
 	var e restrictedEnvironment
-	e.deploy(modeltest.FromText(both), DialectV5)
+	e.deploy(modeltest.FromText(both), model.DialectV5)
 	size := len(e.stored)
 	for i := range 5 {
-		e.deploy(modeltest.FromText(strings.ReplaceAll(both, "h=1", fmt.Sprint("h=", i+2))), DialectV5)
+		e.deploy(modeltest.FromText(strings.ReplaceAll(both, "h=1", fmt.Sprint("h=", i+2))), model.DialectV5)
 	}
 	if len(e.stored) != size {
 		t.Errorf("data updates leave %q", e.stored)
 	}
-	e.deploy(modeltest.FromText("homes h=7 name where status = 'open'"), DialectV5)
+	e.deploy(modeltest.FromText("homes h=7 name where status = 'open'"), model.DialectV5)
 	if got := exposureCodes(Diff(e.active.Restricted(e.stored), modeltest.FromText("homes h=7 name,phone where status = 'open'"))); got != "homes publishes-private-data Critical" {
 		t.Errorf("%q with %q", got, e.stored)
 	}
@@ -338,7 +339,7 @@ func TestExposureGrowsLinearly(t *testing.T) {
 			was, is := build(n)
 			before, after := modeltest.FromText(was), modeltest.FromText(is)
 			return testing.AllocsPerRun(1, func() {
-				stored := before.RestrictionsIn(DialectV5)
+				stored := before.RestrictionsIn(model.DialectV5)
 				Diff(before.Restricted(stored), after)
 				DeploymentRestrictions(stored, before, after)
 				after.Exposures()

@@ -6,6 +6,8 @@ import (
 	"testing"
 
 	"github.com/rogpeppe/go-internal/txtar"
+
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 // FuzzParseMetadata checks that any bytes lead either to a model or to an error with a place inside the file, that
@@ -27,16 +29,16 @@ func FuzzParseMetadata(f *testing.F) {
 	f.Add([]byte(`{"services": [{"id": "\ud83d\ude00"}]}`))
 	sources := File{DataSourcesPath("fuzz"), []byte(`{"datasources":[{"id":"pg","type":"PostgreSQL","connectionString":"${DB}"}]}`)}
 	f.Fuzz(func(t *testing.T, content []byte) {
-		model, problems := Parse("fuzz", []File{{MetadataPath("fuzz"), content}, sources})
-		if (model == nil) != HasErrors(problems) {
-			t.Fatalf("model %v, problems %v", model, problems)
+		m, problems := Parse("fuzz", []File{{MetadataPath("fuzz"), content}, sources})
+		if (m == nil) != model.HasErrors(problems) {
+			t.Fatalf("model %v, problems %v", m, problems)
 		}
 		for _, problem := range problems {
 			if problem.Line < 1 || problem.Column < 1 || problem.Column > len(content)+1 {
 				t.Fatalf("%v has no place in the file", problem)
 			}
 		}
-		if strict := ParseIn(DialectV1, "fuzz", []File{{MetadataPath("fuzz"), content}, sources}).Model; strict != nil && !json.Valid(content) {
+		if strict := ParseIn(model.DialectV1, "fuzz", []File{{MetadataPath("fuzz"), content}, sources}).Model; strict != nil && !json.Valid(content) {
 			t.Fatal("accepted what encoding/json refuses")
 		}
 		checkNeed(t, "fuzz", []File{{MetadataPath("fuzz"), content}, sources})

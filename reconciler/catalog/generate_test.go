@@ -4,6 +4,8 @@ import (
 	"bytes"
 	"fmt"
 	"testing"
+
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 // largeFiles returns an environment with this number of layers, about 600 bytes each, in 10 services.
@@ -48,7 +50,7 @@ func comma(i int) string {
 }
 
 // mustParse returns the model of files that have no errors.
-func mustParse(t testing.TB, files []File) *Model {
+func mustParse(t testing.TB, files []File) *model.Model {
 	t.Helper()
 	model, problems := Parse("production", files)
 	if model == nil {

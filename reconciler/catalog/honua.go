@@ -35,7 +35,7 @@ func (h *honuaLayer) take(name string, v value) bool {
 }
 
 // fill completes a layer from these parts and from its service.
-func (p *parser) fill(v value, l *Layer, own honuaLayer, of *serviceParts) {
+func (p *parser) fill(v value, l *model.Layer, own honuaLayer, of *serviceParts) {
 	if !v.lenient() {
 		return
 	}
@@ -49,7 +49,7 @@ func (p *parser) fill(v value, l *Layer, own honuaLayer, of *serviceParts) {
 	p.extent(own.extent, l)
 	p.query(own.query, l)
 	if own.sqlView.doc != nil {
-		own.sqlView.fail(CodeUnsupported, "a query cannot stand for a table; create a view in the database and name it as the table")
+		own.sqlView.fail(model.CodeUnsupported, "a query cannot stand for a table; create a view in the database and name it as the table")
 	}
 	if p.flat {
 		p.honuaDefaults(v, l, of)
@@ -57,7 +57,7 @@ func (p *parser) fill(v value, l *Layer, own honuaLayer, of *serviceParts) {
 }
 
 // honuaDefaults sets the defaults of Honua.Server for missing properties of a layer.
-func (p *parser) honuaDefaults(v value, l *Layer, of *serviceParts) {
+func (p *parser) honuaDefaults(v value, l *model.Layer, of *serviceParts) {
 	if l.Title == "" {
 		l.Title = l.ID
 	}
@@ -90,7 +90,7 @@ func (p *parser) honuaDefaults(v value, l *Layer, of *serviceParts) {
 }
 
 // storage reads the table and the columns of a layer.
-func (p *parser) storage(v value, l *Layer) {
+func (p *parser) storage(v value, l *model.Layer) {
 	if v.doc == nil {
 		return
 	}
@@ -104,7 +104,7 @@ func (p *parser) storage(v value, l *Layer) {
 		case "primaryKey":
 			l.IDColumn = p.column(member)
 		case "srid":
-			l.SRID, _ = member.integer(1, MaxSRID)
+			l.SRID, _ = member.integer(1, model.MaxSRID)
 		case "crs":
 			crs = member
 		case temporalColumnKey: // layerInfo reads it
@@ -116,21 +116,21 @@ func (p *parser) storage(v value, l *Layer) {
 	if l.SRID == 0 && crs.doc != nil && !v.has("srid") {
 		l.SRID = crsCode(crs.text())
 		if l.SRID == 0 {
-			crs.fail(CodeUnknownValue, "%s is not a known CRS; write it like EPSG:3857", excerpt.Quote(crs.text()))
+			crs.fail(model.CodeUnknownValue, "%s is not a known CRS; write it like EPSG:3857", excerpt.Quote(crs.text()))
 		}
 	}
 }
 
 // extent reads the first bounding box, which is the whole extent. It ignores one that cannot be used, because the
 // extent is only shown.
-func (p *parser) extent(v value, l *Layer) {
+func (p *parser) extent(v value, l *model.Layer) {
 	if v.doc == nil {
 		return
 	}
 	if temporal := v.get("temporal"); temporal.doc != nil {
 		l.Extra = temporal.store(l.Extra)
 		if p.describesDatasets() && len(l.Intervals()) == 0 {
-			temporal.warn(CodeNoEffect, `is left out: write it like {"interval": [["2020-01-01T00:00:00Z", null]]}`)
+			temporal.warn(model.CodeNoEffect, `is left out: write it like {"interval": [["2020-01-01T00:00:00Z", null]]}`)
 		}
 	}
 	p.ignoreOthers(v, "bbox", "crs", "spatial", "temporal")
@@ -153,11 +153,11 @@ func (p *parser) extent(v value, l *Layer) {
 		return
 	}
 	if crs := v.get("crs"); crs.doc != nil && crsCode(crs.text()) != 4326 {
-		first.warn(CodeNoEffect, "the extent is not used: only one in longitudes and latitudes (EPSG:4326) can be")
+		first.warn(model.CodeNoEffect, "the extent is not used: only one in longitudes and latitudes (EPSG:4326) can be")
 		return
 	}
 	if _, problem := boxProblem(box); problem != "" {
-		first.warn(CodeNoEffect, "the extent is not used: %s", problem)
+		first.warn(model.CodeNoEffect, "the extent is not used: %s", problem)
 		return
 	}
 	l.BBox = box
@@ -165,7 +165,7 @@ func (p *parser) extent(v value, l *Layer) {
 
 // query reads the limit of a layer's answers and the fixed filter for them. It refuses a filter that it does not
 // understand, because hidden rows would become public without it.
-func (p *parser) query(v value, l *Layer) {
+func (p *parser) query(v value, l *model.Layer) {
 	if v.doc == nil {
 		return
 	}
@@ -182,7 +182,7 @@ func (p *parser) query(v value, l *Layer) {
 	}
 	for name, member := range filter.fields([]string{"cql"}) {
 		if name == "" {
-			member.fail(CodeUnsupported, "a filter that hides rows must be written as cql, like \"cql\": \"status = 'active'\"")
+			member.fail(model.CodeUnsupported, "a filter that hides rows must be written as cql, like \"cql\": \"status = 'active'\"")
 			continue
 		}
 		if p.problems.dialect < format.DialectPrivateLayers {
@@ -223,7 +223,7 @@ func (p *parser) pageLimit(v value) {
 // applyPageLimit uses the limit if appsettings.json has none.
 func (p *parser) applyPageLimit() {
 	s := &p.model.Settings
-	if source, given := s.Sources["Ogc.MaxLimit"]; p.limit == 0 || (given && model.OriginOf(source) == FromEnvironment) {
+	if source, given := s.Sources["Ogc.MaxLimit"]; p.limit == 0 || (given && model.OriginOf(source) == model.FromEnvironment) {
 		return
 	}
 	p.limited.need("a limit of pages")
@@ -269,7 +269,7 @@ func crsCode(name string) int {
 	}
 	digits := name[strings.LastIndexAny(name, ":/")+1:]
 	code, err := strconv.Atoi(digits)
-	if err != nil || code < 1 || code > MaxSRID {
+	if err != nil || code < 1 || code > model.MaxSRID {
 		return 0
 	}
 	return code

@@ -4,10 +4,11 @@ import (
 	"bytes"
 
 	"github.com/honua-io/honua-gitops/internal/format"
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 // Ignored returns Parsed.Ignored for format.DialectPrivateLayers. It builds no model unless a file has a key that may matter.
-func (c *Cache) Ignored(environment string, files []File, data []DataFile) Problem {
+func (c *Cache) Ignored(environment string, files []File, data []model.DataFile) model.Problem {
 	p := newParser(c, format.DialectPrivateLayers, environment)
 	p.index(files)
 	for _, path := range p.paths() { // other files are read only if one of these has the key include
@@ -15,7 +16,7 @@ func (c *Cache) Ignored(environment string, files []File, data []DataFile) Probl
 			return c.Parse(format.DialectPrivateLayers, environment, files, data).Ignored
 		}
 	}
-	return Problem{}
+	return model.Problem{}
 }
 
 // mayNeedAccessDialect is true for the keys for which format.DialectPrivateLayers calls mustAccessDialect.

@@ -13,7 +13,7 @@ import (
 
 // described returns the properties that are kept without a warning, by their folded names. They are comments for people or
 // editors, and promise nothing about what is served.
-func described(dialect Dialect) map[string]bool {
+func described(dialect model.Dialect) map[string]bool {
 	known := map[string]bool{}
 	for name := range strings.FieldsSeq(`$schema $comment editable folderid folders itemtype maxlength nullable precision scale
 		servicetype storagetype`) {
@@ -66,7 +66,7 @@ func inert() map[string]string {
 
 // effectless is a property without effect: its first place, and how often it occurs.
 type effectless struct {
-	first       Problem
+	first       model.Problem
 	occurrences int
 }
 
@@ -96,8 +96,8 @@ func (p *parser) noteEffectless(v value, reason string) {
 	key := strings.ToLower(v.name()) + " " + reason
 	seen := p.effectless[key]
 	if seen == nil {
-		seen = &effectless{first: Problem{
-			Position: v.doc.position(v.doc.nodes[v.key()].start), Field: v.path(), Severity: Warning, Code: CodeNoEffect,
+		seen = &effectless{first: model.Problem{
+			Position: v.doc.position(v.doc.nodes[v.key()].start), Field: v.path(), Severity: model.Warning, Code: model.CodeNoEffect,
 			Message: "has no effect: " + reason,
 		}}
 		p.effectless[key] = seen
@@ -126,7 +126,7 @@ func keepLabel(v value, extra map[string]json.RawMessage, wanted kind) map[strin
 	}
 	for keyword := range v.elements() {
 		if keyword.kind() != kindString {
-			keyword.warn(CodeNoEffect, "all keywords are left out: each must be %s%s", kindString, keyword.quoteHint(kindString))
+			keyword.warn(model.CodeNoEffect, "all keywords are left out: each must be %s%s", kindString, keyword.quoteHint(kindString))
 		}
 	}
 	return v.store(extra)

@@ -6,19 +6,20 @@ import (
 	"testing"
 
 	"github.com/honua-io/honua-gitops/internal/format"
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
-func parseRecords(dialect Dialect, source string) (*Model, []Problem) {
+func parseRecords(dialect model.Dialect, source string) (*model.Model, []model.Problem) {
 	metadata := "datasources: [{id: file, path: /a.json, " + source + "}]\n" +
 		"services: [{id: city, title: City, layers: [{id: stops, title: Stops, datasource: file}]}]"
 	parsed := ParseWith(dialect, "production", []File{{Path: "environments/production/metadata.yaml", Content: []byte(metadata)}},
-		[]DataFile{{Path: "a.json", SHA256: "1", Size: 1}})
+		[]model.DataFile{{Path: "a.json", SHA256: "1", Size: 1}})
 	return parsed.Model, parsed.Problems
 }
 
 func TestJSONRecordsNeedTheirDialect(t *testing.T) {
 	for _, test := range []struct {
-		dialect      Dialect
+		dialect      model.Dialect
 		source, says string
 		valid        bool
 	}{
@@ -38,13 +39,13 @@ func TestJSONRecordsNeedTheirDialect(t *testing.T) {
 
 // I19: another list is other data for readers, but no way around the restriction of a file.
 func TestListsOfAJSONFileShareItsRestrictionsAndShowAsAGain(t *testing.T) {
-	stops, _ := parseRecords(NewestDialect, "type: JSON, records: stops")
-	homes, _ := parseRecords(NewestDialect, "type: JSON, records: homes")
+	stops, _ := parseRecords(model.NewestDialect, "type: JSON, records: stops")
+	homes, _ := parseRecords(model.NewestDialect, "type: JSON, records: homes")
 	if slices.Equal(stops.Grants()[0].Columns, homes.Grants()[0].Columns) {
 		t.Error("another list publishes the same")
 	}
-	keysOf := func(m *Model, table string) (keys []string) {
-		for _, layerKeys := range m.MapLayers(func(l *Layer) { l.Table = table }).LayerKeys() {
+	keysOf := func(m *model.Model, table string) (keys []string) {
+		for _, layerKeys := range m.MapLayers(func(l *model.Layer) { l.Table = table }).LayerKeys() {
 			keys = append(keys, layerKeys...)
 		}
 		return keys

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/honua-io/honua-gitops/internal/format"
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 // limitedFiles returns capturedFiles with some more members of the layer.
@@ -17,7 +18,7 @@ func limitedFiles(capture, members string) []File {
 	return files
 }
 
-func limitedModel(t *testing.T, members string) *Model {
+func limitedModel(t *testing.T, members string) *model.Model {
 	t.Helper()
 	model, problems := Parse("production", limitedFiles(`{}`, members))
 	if model == nil {
@@ -27,7 +28,7 @@ func limitedModel(t *testing.T, members string) *Model {
 }
 
 func TestChangeLimitsAreObeyedOrRefused(t *testing.T) {
-	parsed := ParseIn(NewestDialect, "production", limitedFiles(`{}`, `"changeLimits": {"removed": 0}`))
+	parsed := ParseIn(model.NewestDialect, "production", limitedFiles(`{}`, `"changeLimits": {"removed": 0}`))
 	if parsed.Dialect != format.DialectChangeLimits || !parsed.Must {
 		t.Errorf("a cluster with an earlier format would ignore the key: dialect %d", parsed.Dialect)
 	}
@@ -51,13 +52,13 @@ func TestChangeLimitsAreObeyedOrRefused(t *testing.T) {
 
 func TestOnlyCapturedLayersOfTheNewDialectHaveDefaultLimits(t *testing.T) {
 	for _, test := range []struct {
-		dialect          Dialect
+		dialect          model.Dialect
 		capture, members string
 		want             int
 		warning          string
 	}{
-		{NewestDialect, `{}`, "", 1, ""},
-		{NewestDialect, `null`, `"changeLimits": {"added": 3}`, 0, "has no effect"},
+		{model.NewestDialect, `{}`, "", 1, ""},
+		{model.NewestDialect, `null`, `"changeLimits": {"added": 3}`, 0, "has no effect"},
 		{format.DialectCaptures, `{}`, `"changeLimits": {"added": 3}`, 0, "unknown property"},
 	} {
 		parsed := ParseIn(test.dialect, "production", limitedFiles(test.capture, test.members))
@@ -76,19 +77,19 @@ func TestOnlyCapturedLayersOfTheNewDialectHaveDefaultLimits(t *testing.T) {
 func TestRiskOfChangeLimits(t *testing.T) {
 	for _, test := range []struct {
 		before, after string
-		want          Risk
+		want          model.Risk
 	}{
-		{`{}`, `{"added": "21%"}`, RiskHigh},
-		{`{}`, `{"added": "19%"}`, RiskLow},
-		{`{}`, `{"added": 4}`, RiskLow},
-		{`{}`, `{"added": 5}`, RiskHigh},      // more than 20 % of a small layer
-		{`{}`, `{"removed": "1%"}`, RiskHigh}, // it replaces a sign
-		{`{}`, `{"moved": 0}`, RiskHigh},
-		{`{"removed": 9}`, `{"removed": 8}`, RiskLow},
-		{`{"removed": 0}`, `{}`, RiskHigh},
-		{`{}`, `{"columns": {"status": "any"}}`, RiskHigh},
-		{`{"columns": {"status": "any"}}`, `{}`, RiskLow},
-		{`{"columns": {"day": "20%"}}`, `{}`, RiskHigh}, // later dates no longer count
+		{`{}`, `{"added": "21%"}`, model.RiskHigh},
+		{`{}`, `{"added": "19%"}`, model.RiskLow},
+		{`{}`, `{"added": 4}`, model.RiskLow},
+		{`{}`, `{"added": 5}`, model.RiskHigh},      // more than 20 % of a small layer
+		{`{}`, `{"removed": "1%"}`, model.RiskHigh}, // it replaces a sign
+		{`{}`, `{"moved": 0}`, model.RiskHigh},
+		{`{"removed": 9}`, `{"removed": 8}`, model.RiskLow},
+		{`{"removed": 0}`, `{}`, model.RiskHigh},
+		{`{}`, `{"columns": {"status": "any"}}`, model.RiskHigh},
+		{`{"columns": {"status": "any"}}`, `{}`, model.RiskLow},
+		{`{"columns": {"day": "20%"}}`, `{}`, model.RiskHigh}, // later dates no longer count
 	} {
 		plan := Diff(limitedModel(t, `"changeLimits": `+test.before), limitedModel(t, `"changeLimits": `+test.after))
 		if plan.Risk != test.want || len(plan.Modified) != 1 {
@@ -101,10 +102,10 @@ func TestRiskOfChangeLimits(t *testing.T) {
 func TestLiftingRetainedLimitsIsHigh(t *testing.T) {
 	lax := limitedModel(t, `"changeLimits": {"added": "any"}`)
 	entries := strings.Join(append(lax.LimitEntries(), limitedModel(t, "").LimitEntries()...), "\n")
-	if plan := Diff(lax.WithLimits(entries), lax); plan.Risk != RiskHigh || plan.Reasons[0].Message != "the change limits rise: added from 20 % to any" {
+	if plan := Diff(lax.WithLimits(entries), lax); plan.Risk != model.RiskHigh || plan.Reasons[0].Message != "the change limits rise: added from 20 % to any" {
 		t.Errorf("the reasons are %+v", plan.Reasons)
 	}
-	if plan := Diff(lax.WithLimits(entries), limitedModel(t, "")); plan.Risk != RiskLow {
+	if plan := Diff(lax.WithLimits(entries), limitedModel(t, "")); plan.Risk != model.RiskLow {
 		t.Errorf("the return to the limits in effect has the reasons %+v", plan.Reasons)
 	}
 }

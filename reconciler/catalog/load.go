@@ -6,6 +6,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/honua-io/honua-gitops/internal/format"
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 // maxFile is the size in bytes beyond which a file is refused unread.
@@ -22,23 +23,23 @@ const byteOrderMark = "\xef\xbb\xbf"
 func load(cache *Cache, file File, problems *problems) (doc *document, ok bool) {
 	doc = &document{file: file.Path, content: file.Content, problems: problems}
 	if len(file.Content) > maxFile {
-		problems.add(Problem{
-			Position: Position{File: file.Path}, Code: CodeTooLarge,
+		problems.add(model.Problem{
+			Position: model.Position{File: file.Path}, Code: model.CodeTooLarge,
 			Message: fmt.Sprintf("is %d bytes; at most %d are read", len(file.Content), maxFile),
 		})
 		return nil, false
 	}
 	if content, marked := bytes.CutPrefix(file.Content, []byte(byteOrderMark)); marked && problems.dialect >= format.DialectLenient {
 		doc.content = content
-		problems.need(Position{File: file.Path, Line: 1, Column: 1}, "", "a byte order mark")
+		problems.need(model.Position{File: file.Path, Line: 1, Column: 1}, "", "a byte order mark")
 	}
 	doc.lines = lineStarts(doc.content)
 	if offset, message := encoding(doc.content); message != "" {
-		doc.refuse(offset, CodeEncoding, message)
+		doc.refuse(offset, model.CodeEncoding, message)
 		return nil, false
 	}
 	if isYAML(file.Path) {
-		problems.need(Position{File: file.Path, Line: 1, Column: 1}, "", "a YAML file")
+		problems.need(model.Position{File: file.Path, Line: 1, Column: 1}, "", "a YAML file")
 	}
 	if !doc.adopt(cache.syntaxOf(file.Path, doc.content, problems.dialect >= format.DialectLenient)) {
 		return nil, false
@@ -51,7 +52,7 @@ func load(cache *Cache, file File, problems *problems) (doc *document, ok bool) 
 func (d *document) adopt(s *syntax) bool {
 	d.source = d.content
 	if err := s.yamlErr; err != nil {
-		d.problems.add(Problem{Position: d.inSource(err.line, err.column), Message: invalidYAML + ": " + err.message, Code: CodeSyntax})
+		d.problems.add(model.Problem{Position: d.inSource(err.line, err.column), Message: invalidYAML + ": " + err.message, Code: model.CodeSyntax})
 		return false
 	}
 	if s.strict != nil {
@@ -64,13 +65,13 @@ func (d *document) adopt(s *syntax) bool {
 		d.problems.need(d.position(int32(s.relaxedAt)), "", "a comment or a trailing comma")
 	}
 	if s.jsonErr != nil {
-		d.refuse(s.jsonErr.offset, CodeSyntax, s.jsonErr.message)
+		d.refuse(s.jsonErr.offset, model.CodeSyntax, s.jsonErr.message)
 	}
 	return s.jsonErr == nil
 }
 
 func (d *document) refuse(offset int, code, message string) {
-	d.problems.add(Problem{Position: d.position(int32(offset)), Message: invalidJSON + ": " + message, Code: code})
+	d.problems.add(model.Problem{Position: d.position(int32(offset)), Message: invalidJSON + ": " + message, Code: code})
 }
 
 // encoding says where and why content is not UTF-8 without a byte order mark; the message is empty if it is.

@@ -15,7 +15,7 @@ type names struct {
 	settings, ogc, cors, caching       []string
 }
 
-func namesOf(dialect Dialect) names {
+func namesOf(dialect model.Dialect) names {
 	n := names{
 		metadata: []string{"services"},
 		service:  []string{"id", "title", "description", "layers"},

@@ -4,17 +4,18 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/honua-io/honua-gitops/internal/datachange"
 	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 // OnlyNarrows reports whether some audience loses access to something between two models, and none gains any.
-func OnlyNarrows(old, next *Model) bool {
+func OnlyNarrows(old, next *model.Model) bool {
 	e := newExposureDiff(old, next, nil)
 	return len(e.gains) == 0 && e.change.HasLoss()
 }
 
 // Narrowed returns the subjects of a plan whose change only narrows exposure, as Kind.Qualify names them.
-func Narrowed(old, next *Model) map[string]bool {
+func Narrowed(old, next *model.Model) map[string]bool {
 	before, after := model.OrEmpty(old), model.OrEmpty(next)
 	narrowed := map[string]bool{}
 	add := func(kind Kind, id string) { narrowed[kind.Qualify(id)] = true }
@@ -43,7 +44,7 @@ func (p DataPair) onlyHides() bool {
 	if !p.sameTable() || p.OldSource.Options != p.NewSource.Options {
 		return false
 	}
-	columns := DiffColumns(p.Before.Properties, p.After.Properties)
+	columns := datachange.DiffColumns(p.Before.Properties, p.After.Properties)
 	if len(columns.Retyped) > 0 {
 		return false
 	}
@@ -54,12 +55,12 @@ func (p DataPair) onlyHides() bool {
 	}
 	p.Before = &hidden
 	rules := ruleIndex()
-	return !slices.ContainsFunc(p.layerFields(nil), func(c fieldChange) bool { return rules[ruleKey{KindLayer, c.rule}].Risk > RiskLow })
+	return !slices.ContainsFunc(p.layerFields(nil), func(c fieldChange) bool { return rules[ruleKey{KindLayer, c.rule}].Risk > model.RiskLow })
 }
 
 // Withheld lists the access that the waiting version would newly grant, but that the newest version does not.
 // The list has one entry per layer and contains no filter text. active may be nil.
-func Withheld(active, waiting, newest *Model) (list []string) {
+func Withheld(active, waiting, newest *model.Model) (list []string) {
 	for _, gain := range newExposureDiff(active, waiting, nil).change.GainsWithheldBy(newest.Grants()) {
 		list = append(list, fmt.Sprintf("%s (%s, for %s)", gain.Layer, columnsText(gain.Gained), audienceText(gain.Grant)))
 	}

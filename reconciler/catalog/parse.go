@@ -40,23 +40,23 @@ func AppSettingsPath(environment string) string {
 // Required are: the file metadata.json with "services"; of a service id, title, layers; of a layer id, title,
 // datasource; unless its file is in the repository also geometryType, srid, and, except for GeoJSON, table and
 // geometryColumn; of a property name and type; of a data source id, type, and connectionString or path.
-func Parse(environment string, files []File) (*Model, []Problem) {
-	parsed := ParseIn(NewestDialect, environment, files)
+func Parse(environment string, files []File) (*model.Model, []model.Problem) {
+	parsed := ParseIn(model.NewestDialect, environment, files)
 	return parsed.Model, parsed.Problems
 }
 
 // ParseIn is Parse in a given dialect.
-func ParseIn(dialect Dialect, environment string, files []File) Parsed {
+func ParseIn(dialect model.Dialect, environment string, files []File) Parsed {
 	return ParseWith(dialect, environment, files, nil)
 }
 
 // ParseWith is ParseIn with data files of which only the hash is known. Those without a hash were not read: they are
 // only suggested for misspelt paths.
-func ParseWith(dialect Dialect, environment string, files []File, data []DataFile) Parsed {
+func ParseWith(dialect model.Dialect, environment string, files []File, data []model.DataFile) Parsed {
 	return newParser(nil, dialect, environment).parse(files, data)
 }
 
-func (p *parser) parse(files []File, data []DataFile) Parsed {
+func (p *parser) parse(files []File, data []model.DataFile) Parsed {
 	p.index(files)
 	p.indexData(data)
 	p.checkNames()
@@ -78,7 +78,7 @@ func (p *parser) parse(files []File, data []DataFile) Parsed {
 		Model: p.model, Problems: p.problems.sorted(), Dialect: p.problems.earliest(), Need: p.problems.needed, Must: p.problems.must,
 		Ignored: p.problems.ignored, Disabled: p.disabled,
 	}
-	if HasErrors(parsed.Problems) {
+	if model.HasErrors(parsed.Problems) {
 		parsed.Model = nil
 	}
 	return parsed
@@ -91,15 +91,15 @@ type parser struct {
 	described map[string]bool
 	inert     map[string]string
 
-	model    *Model
+	model    *model.Model
 	files    map[string]File
-	data     map[string]DataFile // the files that can be data, by path
+	data     map[string]model.DataFile // the files that can be data, by path
 	problems problems
 
 	sources  map[string]int // index in model.DataSources, by folded id
 	complete bool           // every file that may define data sources could be read
-	services map[string]Position
-	layers   map[string]Position
+	services map[string]model.Position
+	layers   map[string]model.Position
 	names    map[string]string // column names, which repeat from layer to layer, stored once
 	missing  bool              // the absence of datasources.json has been reported
 
@@ -123,21 +123,21 @@ type parser struct {
 	unread            []string // files that exist, and were not read
 	patterns, matches int      // the numbers of paths with wildcards, and of their files
 
-	disabled []Layer
+	disabled []model.Layer
 
-	ownIncludes, commonIncludes []value             // the roots of the included files
-	ownLayers                   map[string]Position // by folded id, while the common files are read
+	ownIncludes, commonIncludes []value                   // the roots of the included files
+	ownLayers                   map[string]model.Position // by folded id, while the common files are read
 }
 
-func newParser(cache *Cache, dialect Dialect, environment string) *parser {
+func newParser(cache *Cache, dialect model.Dialect, environment string) *parser {
 	return &parser{
 		cache:    cache,
 		problems: problems{dialect: dialect},
 		known:    namesOf(dialect), described: described(dialect), inert: inert(),
 		parts: map[string]*serviceParts{}, effectless: map[string]*effectless{},
-		model:    &Model{Environment: environment, Settings: DefaultSettings()},
-		services: map[string]Position{},
-		layers:   map[string]Position{},
+		model:    &model.Model{Environment: environment, Settings: model.DefaultSettings()},
+		services: map[string]model.Position{},
+		layers:   map[string]model.Position{},
 		names:    map[string]string{},
 		complete: true,
 
@@ -148,10 +148,10 @@ func newParser(cache *Cache, dialect Dialect, environment string) *parser {
 // index sorts the files into those with a meaning and those of which only the digest counts.
 func (p *parser) index(files []File) {
 	p.files = make(map[string]File, len(files))
-	p.data = make(map[string]DataFile, 2*len(files)) // usually each has a data file
+	p.data = make(map[string]model.DataFile, 2*len(files)) // usually each has a data file
 	for _, file := range files {
 		if _, twice := p.files[file.Path]; twice {
-			p.problems.add(Problem{Position: Position{File: file.Path}, Message: "the file is given twice", Code: CodeInvalid})
+			p.problems.add(model.Problem{Position: model.Position{File: file.Path}, Message: "the file is given twice", Code: model.CodeInvalid})
 		}
 		p.files[file.Path] = file
 	}
@@ -164,7 +164,7 @@ func (p *parser) index(files []File) {
 	for _, file := range files { // usually they are sorted already
 		if path := file.Path; !read[path] {
 			sum := sha256.Sum256(file.Content)
-			p.other(DataFile{Path: path, SHA256: hex.EncodeToString(sum[:]), Size: int64(len(file.Content))})
+			p.other(model.DataFile{Path: path, SHA256: hex.EncodeToString(sum[:]), Size: int64(len(file.Content))})
 		}
 	}
 }
@@ -219,8 +219,8 @@ func (p *parser) checkNames() {
 			known[fold(spelling)] = spelling
 			_, found := p.files[spelling]
 			if found && first != "" {
-				p.problems.add(Problem{
-					Position: Position{File: spelling}, Code: CodeDuplicateID,
+				p.problems.add(model.Problem{
+					Position: model.Position{File: spelling}, Code: model.CodeDuplicateID,
 					Message: "says the same as " + first + "; keep one of the two files",
 				})
 			} else if found {
@@ -230,7 +230,7 @@ func (p *parser) checkNames() {
 	}
 	for path := range p.files {
 		if right := known[fold(path)]; right != "" && right != path {
-			p.problems.add(Problem{Position: Position{File: path}, Code: CodeInvalid, Message: "is not read under this name; rename it to " + right})
+			p.problems.add(model.Problem{Position: model.Position{File: path}, Code: model.CodeInvalid, Message: "is not read under this name; rename it to " + right})
 		}
 	}
 }
@@ -249,7 +249,7 @@ func (p *parser) setExtra(file string, extra map[string]json.RawMessage) {
 
 // clean reports whether there is no error yet. After the first error, the parser only looks for further problems and
 // builds no model.
-func (p *parser) clean() bool { return p.problems.counts[Error] == 0 }
+func (p *parser) clean() bool { return p.problems.counts[model.Error] == 0 }
 
 // intern returns b as a string. Equal strings share their memory.
 func (p *parser) intern(b string) string {

@@ -18,7 +18,7 @@ func (v value) mustAccessDialect(what string) {
 	p := v.doc.problems
 	p.must = true
 	if p.ignored.Message == "" {
-		p.ignored = Problem{Position: v.position(), Field: v.path(), Message: what, Code: CodeDialect}
+		p.ignored = model.Problem{Position: v.position(), Field: v.path(), Message: what, Code: model.CodeDialect}
 	}
 }
 
@@ -36,13 +36,13 @@ func (p *parser) serviceAccess(service, access value) {
 }
 
 // readFilter reads a layer's filter, under either of its names.
-func readFilter(l *Layer, v value) {
+func readFilter(l *model.Layer, v value) {
 	text := strings.TrimSpace(v.text())
 	switch {
 	case l.Filter == "":
 		l.Filter = text
 	case text != "" && text != l.Filter:
-		v.fail(CodeInvalid, "the layer has another filter already; join both with AND in one of them")
+		v.fail(model.CodeInvalid, "the layer has another filter already; join both with AND in one of them")
 	}
 }
 
@@ -52,8 +52,8 @@ func (p *parser) inheritAccess() {
 		service := &p.model.Services[i]
 		service.Private = p.privateServices[fold(service.ID)]
 		if service.Private && len(service.Layers) == 0 { // its id may be a misspelling of another one
-			p.problems.add(Problem{
-				Position: service.Pos, Severity: Warning, Code: CodeNoEffect, Message: "service " + service.ID + " has no layers, so its access hides nothing",
+			p.problems.add(model.Problem{
+				Position: service.Pos, Severity: model.Warning, Code: model.CodeNoEffect, Message: "service " + service.ID + " has no layers, so its access hides nothing",
 			})
 		}
 		for j := range service.Layers {
@@ -62,7 +62,7 @@ func (p *parser) inheritAccess() {
 		}
 	}
 	if v := p.enforced; v.doc != nil && !p.model.Settings.HasAccess() {
-		v.fail(CodeUnsupported, `has no effect here, so everybody could read the layers; set Ogc.Access to "private" or "public"`)
+		v.fail(model.CodeUnsupported, `has no effect here, so everybody could read the layers; set Ogc.Access to "private" or "public"`)
 	}
 }
 
@@ -104,7 +104,7 @@ func (v value) refuseHidingMembers(known ...string) {
 func (v value) refuseIfHiding(known []string) bool {
 	// YAML takes such an indentation for a part of the name, so the key has left the layer that it was meant for.
 	if v.doc.problems.dialect >= format.DialectNoBreakSpaces && strings.HasPrefix(v.name(), noBreakSpace) {
-		v.failAt(v.doc.nodes[v.key()].start, CodeInvalid, "is indented with a no-break space (U+00A0): use ordinary spaces")
+		v.failAt(v.doc.nodes[v.key()].start, model.CodeInvalid, "is indented with a no-break space (U+00A0): use ordinary spaces")
 		return true
 	}
 	if v.doc.problems.dialect < format.DialectPrivateLayers || v.kind() == kindNull {
@@ -129,7 +129,7 @@ func (v value) refuseIfHiding(known []string) bool {
 	if advice == "" {
 		return false
 	}
-	v.failAt(v.doc.nodes[v.key()].start, CodeUnsupported, "is unknown here and would hide nothing; %s", advice)
+	v.failAt(v.doc.nodes[v.key()].start, model.CodeUnsupported, "is unknown here and would hide nothing; %s", advice)
 	return true
 }
 

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/honua-io/honua-gitops/internal/format"
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/internal/syntax/duration"
 )
 
@@ -20,14 +21,14 @@ func captureKeys() []string      { return []string{"every", "approval"} }
 func captureApprovals() []string { return []string{approvalByRisk, approvalAlways} }
 
 // capture reads the capture settings of a data source, once its type is known.
-func (p *parser) capture(v value, s *DataSource) {
+func (p *parser) capture(v value, s *model.DataSource) {
 	p.problems.needFrom(format.DialectCaptures, v.position(), v.path(), "capture")
 	p.problems.must = true // an earlier dialect would serve the live rows
-	if s.Type != TypePostgreSQL {
-		v.fail(CodeUnsupported, "only the tables of a PostgreSQL data source can be captured")
+	if s.Type != model.TypePostgreSQL {
+		v.fail(model.CodeUnsupported, "only the tables of a PostgreSQL data source can be captured")
 		return
 	}
-	s.Capture = &Capture{}
+	s.Capture = &model.Capture{}
 	for name, member := range v.fields(captureKeys()) {
 		switch name {
 		case "every":
@@ -46,7 +47,7 @@ func captureInterval(v value) time.Duration {
 	}
 	every, err := duration.Parse(v.text())
 	if err != nil || every < minCaptureInterval {
-		v.fail(CodeOutOfRange, `must be a duration of at least one minute, such as "15m" or "1h"`)
+		v.fail(model.CodeOutOfRange, `must be a duration of at least one minute, such as "15m" or "1h"`)
 	}
 	return every
 }

@@ -7,8 +7,10 @@ import (
 	"time"
 
 	"github.com/honua-io/honua-gitops/internal/format"
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/internal/syntax/duration"
 	"github.com/honua-io/honua-gitops/internal/syntax/excerpt"
+	"github.com/honua-io/honua-gitops/internal/syntax/levenshtein"
 )
 
 // maxChecks limits the checks of one layer, each of which reads all rows.
@@ -19,10 +21,10 @@ func checkKeys() []string {
 }
 func freshKeys() []string  { return []string{"within", "column"} }
 func countKeys() []string  { return []string{"min", "max"} }
-func severities() []string { return []string{Error.String(), Warning.String()} }
+func severities() []string { return []string{model.Error.String(), model.Warning.String()} }
 
 // checks reads the checks of a layer, once its data source is known. Their columns and CQL2 are validated with the data.
-func (p *parser) checks(v value, l *Layer) {
+func (p *parser) checks(v value, l *model.Layer) {
 	p.problems.needFrom(format.DialectChecks, v.position(), v.path(), "checks")
 	p.problems.must = true // an earlier dialect would deploy what they refuse
 	live := false
@@ -34,7 +36,7 @@ func (p *parser) checks(v value, l *Layer) {
 		live = source.IsDatabase() && source.Capture == nil
 	}
 	if v.count() > maxChecks {
-		v.fail(CodeOutOfRange, "a layer is limited to %d checks; join conditions with AND", maxChecks)
+		v.fail(model.CodeOutOfRange, "a layer is limited to %d checks; join conditions with AND", maxChecks)
 		return
 	}
 	for element := range v.elements() {
@@ -43,26 +45,26 @@ func (p *parser) checks(v value, l *Layer) {
 }
 
 // supportsChecks reports whether checks can run on a data source, and reports a problem if not.
-func (p *parser) supportsChecks(v value, source *DataSource) bool {
+func (p *parser) supportsChecks(v value, source *model.DataSource) bool {
 	switch {
 	case source.Path != "":
 		return true
 	case p.problems.dialect < format.DialectTableChecks:
-		v.fail(CodeUnsupported, "checks run only on files of the repository, and data source %s has no path; in a database, use constraints",
+		v.fail(model.CodeUnsupported, "checks run only on files of the repository, and data source %s has no path; in a database, use constraints",
 			excerpt.Quote(source.ID))
 	case source.IsDatabase():
 		v.needDialect(format.DialectTableChecks, "checks of a database layer")
 		return true
 	default:
-		v.fail(CodeUnsupported, "checks run only on files of the repository and on databases, and data source %s is neither; "+
+		v.fail(model.CodeUnsupported, "checks run only on files of the repository and on databases, and data source %s is neither; "+
 			"commit the file, and name it in path", excerpt.Quote(source.ID))
 	}
 	return false
 }
 
 // check reads one check. live says that its layer is served from a database.
-func (p *parser) check(v value, live bool) Check {
-	c := Check{Pos: v.position()}
+func (p *parser) check(v value, live bool) model.Check {
+	c := model.Check{Pos: v.position()}
 	var rules []string
 	misspelled, hasSeverity := false, false
 	for name, member := range v.fields(checkKeys()) {
@@ -79,8 +81,8 @@ func (p *parser) check(v value, live bool) Check {
 			c.Message = member.text()
 		case "severity":
 			hasSeverity = true
-			if p.word(member, "severity", severities()) == Warning.String() {
-				c.Severity = Warning
+			if p.word(member, "severity", severities()) == model.Warning.String() {
+				c.Severity = model.Warning
 			}
 		default:
 			member.refuseUnknown(checkKeys())
@@ -89,26 +91,26 @@ func (p *parser) check(v value, live bool) Check {
 	}
 	switch {
 	case len(rules) > 1:
-		v.fail(CodeInvalid, "has %s; write one check for each", strings.Join(rules, " and "))
+		v.fail(model.CodeInvalid, "has %s; write one check for each", strings.Join(rules, " and "))
 	case len(rules) == 0 && v.kind() == kindObject && !misspelled:
-		v.fail(CodeMissing, "needs one of every, unique, count and fresh")
-	case c.Fresh != nil && hasSeverity && c.Severity == Error:
-		v.fail(CodeInvalid, "fresh only raises a finding, and cannot fail a deployment; remove severity")
+		v.fail(model.CodeMissing, "needs one of every, unique, count and fresh")
+	case c.Fresh != nil && hasSeverity && c.Severity == model.Error:
+		v.fail(model.CodeInvalid, "fresh only raises a finding, and cannot fail a deployment; remove severity")
 	case c.Fresh != nil:
-		c.Severity = Warning
+		c.Severity = model.Warning
 	}
 	return c
 }
 
 // refuseUnknown reports an unknown key as an error: ignoring it would weaken a check.
 func (v value) refuseUnknown(known []string) {
-	v.failAt(v.doc.nodes[v.key()].start, CodeInvalid, "unknown key (known: %s)%s", strings.Join(known, ", "), Suggest(v.name(), known))
+	v.failAt(v.doc.nodes[v.key()].start, model.CodeInvalid, "unknown key (known: %s)%s", strings.Join(known, ", "), levenshtein.Suggest(v.name(), known))
 }
 
 func condition(v value) string {
 	text := strings.TrimSpace(v.text())
 	if text == "" && v.kind() == kindString {
-		v.fail(CodeInvalid, `must be a condition in CQL2 text, such as "name IS NOT NULL"`)
+		v.fail(model.CodeInvalid, `must be a condition in CQL2 text, such as "name IS NOT NULL"`)
 	}
 	return text
 }
@@ -121,22 +123,22 @@ func uniqueColumns(v value) (columns []string) {
 	for element := range v.elements() {
 		name := element.text()
 		if element.kind() == kindString && slices.Contains(columns, name) {
-			element.fail(CodeDuplicateID, "the column %s is listed twice", excerpt.Quote(name))
+			element.fail(model.CodeDuplicateID, "the column %s is listed twice", excerpt.Quote(name))
 		}
 		columns = append(columns, name)
 		if len(columns) > maxChecks {
-			v.fail(CodeOutOfRange, "is limited to %d columns", maxChecks)
+			v.fail(model.CodeOutOfRange, "is limited to %d columns", maxChecks)
 			break
 		}
 	}
 	if len(columns) == 0 && v.kind() == kindArray {
-		v.fail(CodeInvalid, "must list at least one column")
+		v.fail(model.CodeInvalid, "must list at least one column")
 	}
 	return columns
 }
 
-func countRange(v value) *CountRange {
-	var r CountRange
+func countRange(v value) *model.CountRange {
+	var r model.CountRange
 	given := false
 	for name, member := range v.fields(countKeys()) {
 		given = true
@@ -155,20 +157,20 @@ func countRange(v value) *CountRange {
 	}
 	switch {
 	case !given && v.kind() == kindObject:
-		v.fail(CodeMissing, "needs min, max or both")
+		v.fail(model.CodeMissing, "needs min, max or both")
 	case r.Min != nil && r.Max != nil && *r.Min > *r.Max:
-		v.fail(CodeOutOfRange, "min %d is greater than max %d", *r.Min, *r.Max)
+		v.fail(model.CodeOutOfRange, "min %d is greater than max %d", *r.Min, *r.Max)
 	}
 	return &r
 }
 
-func (p *parser) freshness(v value, live bool) *Freshness {
+func (p *parser) freshness(v value, live bool) *model.Freshness {
 	if p.problems.dialect < format.DialectFreshness {
 		v.refuseUnknown(slices.DeleteFunc(checkKeys(), func(key string) bool { return key == "fresh" }))
 		return nil
 	}
 	v.needDialect(format.DialectFreshness, "fresh")
-	var f Freshness
+	var f model.Freshness
 	hasLimit := false
 	for name, member := range v.fields(freshKeys()) {
 		switch name {
@@ -184,9 +186,9 @@ func (p *parser) freshness(v value, live bool) *Freshness {
 	switch {
 	case v.kind() != kindObject:
 	case !hasLimit:
-		v.fail(CodeMissing, "needs within, such as 36h")
+		v.fail(model.CodeMissing, "needs within, such as 36h")
 	case live && f.Column == "":
-		v.fail(CodeMissing, "needs column, because a live table does not tell when it has changed")
+		v.fail(model.CodeMissing, "needs column, because a live table does not tell when it has changed")
 	}
 	return &f
 }
@@ -194,7 +196,7 @@ func (p *parser) freshness(v value, live bool) *Freshness {
 func ageLimit(v value) time.Duration {
 	limit, err := duration.Parse(v.text())
 	if v.kind() == kindString && (err != nil || limit < time.Second) {
-		v.fail(CodeInvalid, "must be a duration of at least a second, such as 90m or 36h")
+		v.fail(model.CodeInvalid, "must be a duration of at least a second, such as 90m or 36h")
 	}
 	return limit
 }

@@ -7,10 +7,11 @@ import (
 	"testing"
 
 	"github.com/honua-io/honua-gitops/internal/format"
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 // stopsWith parses a layer with more members, which begin on line 7. The data source "csv" is a file of the repository.
-func stopsWith(dialect Dialect, source, members string) Parsed {
+func stopsWith(dialect model.Dialect, source, members string) Parsed {
 	const metadata = `dataSources: [{id: csv, type: CSV, path: data/a}, {id: pg, type: PostgreSQL, connectionString: Host=db}]
 services:
 - id: s
@@ -26,8 +27,8 @@ services:
 
 func TestParseChecks(t *testing.T) {
 	const checks = `checks: [{every: " name IS NOT NULL", message: Named}, {unique: [a, b]}, {unique: a}, {count: {min: 1500, max: 3000}, severity: warning}]`
-	parsed := stopsWith(DialectV5, "csv", checks)
-	if len(parsed.Problems) > 0 || parsed.Dialect != DialectV5 || !parsed.Must {
+	parsed := stopsWith(model.DialectV5, "csv", checks)
+	if len(parsed.Problems) > 0 || parsed.Dialect != model.DialectV5 || !parsed.Must {
 		t.Fatalf("%+v", parsed)
 	}
 	var got []string
@@ -64,15 +65,15 @@ func TestMistakesInChecks(t *testing.T) {
 		`expectedChanges: [comparison-failed]`:                    "unknown sign",
 		`expectedChanges: most-moved`:                             "expectedChanges: must be",
 	} {
-		parsed := stopsWith(DialectV5, "csv", members)
+		parsed := stopsWith(model.DialectV5, "csv", members)
 		if got := fmt.Sprint(parsed.Problems); parsed.Model != nil || !strings.Contains(got, want) || !strings.Contains(got, "metadata.yaml:7:") {
 			t.Errorf("%.60s: %.300s", members, got)
 		}
-		if stopsWith(DialectV4, "csv", members).Model == nil {
+		if stopsWith(model.DialectV4, "csv", members).Model == nil {
 			t.Errorf("%.60s: a version that was deployed with this cannot be read any more", members)
 		}
 	}
-	if parsed := stopsWith(DialectV5, "pg", "checks: [{every: a}]"); parsed.Model != nil || !strings.Contains(fmt.Sprint(parsed.Problems), "use constraints") {
+	if parsed := stopsWith(model.DialectV5, "pg", "checks: [{every: a}]"); parsed.Model != nil || !strings.Contains(fmt.Sprint(parsed.Problems), "use constraints") {
 		t.Errorf("a database: %v", parsed.Problems)
 	}
 }
@@ -80,18 +81,18 @@ func TestMistakesInChecks(t *testing.T) {
 // expectedChanges needs no dialect, so a list that was deployed before the upgrade does not count as added after it.
 func TestExpectedChangesInEveryDialect(t *testing.T) {
 	const listed = "expectedChanges: [Most-Moved, duplicates]"
-	before, after := stopsWith(DialectV4, "csv", listed), stopsWith(DialectV5, "csv", listed)
+	before, after := stopsWith(model.DialectV4, "csv", listed), stopsWith(model.DialectV5, "csv", listed)
 	for _, parsed := range []Parsed{before, after} {
 		codes := parsed.Model.Services[0].Layers[0].ExpectedChanges()
-		if len(parsed.Problems) > 0 || parsed.Dialect != DialectV4 || !slices.Equal(codes, []string{"duplicates", "most-moved"}) {
+		if len(parsed.Problems) > 0 || parsed.Dialect != model.DialectV4 || !slices.Equal(codes, []string{"duplicates", "most-moved"}) {
 			t.Errorf("%q in dialect %d; %v", codes, parsed.Dialect, parsed.Problems)
 		}
 	}
-	for members, want := range map[string]Risk{
-		listed: RiskLow, "expectedChanges: [duplicates, most-moved]": RiskLow, "expectedChanges: [duplicates]": RiskLow, "": RiskLow,
-		"expectedChanges: [outliers]": RiskHigh,
+	for members, want := range map[string]model.Risk{
+		listed: model.RiskLow, "expectedChanges: [duplicates, most-moved]": model.RiskLow, "expectedChanges: [duplicates]": model.RiskLow, "": model.RiskLow,
+		"expectedChanges: [outliers]": model.RiskHigh,
 	} {
-		if plan := Diff(before.Model, stopsWith(DialectV5, "csv", members).Model); plan.Risk != want {
+		if plan := Diff(before.Model, stopsWith(model.DialectV5, "csv", members).Model); plan.Risk != want {
 			t.Errorf("%s: %v because of %v", members, plan.Risk, plan.Reasons)
 		}
 	}
@@ -99,17 +100,17 @@ func TestExpectedChangesInEveryDialect(t *testing.T) {
 
 func TestFreshnessCheck(t *testing.T) {
 	const check = "checks: [{fresh: {within: 36h, column: loaded_at}}]"
-	parsed := stopsWith(NewestDialect, "pg", check)
+	parsed := stopsWith(model.NewestDialect, "pg", check)
 	if len(parsed.Problems) > 0 || parsed.Dialect != format.DialectFreshness {
 		t.Fatalf("%+v", parsed)
 	}
-	if c := parsed.Model.Services[0].Layers[0].Checks[0]; c.String() != "fresh: loaded_at within 36h" || c.Severity != Warning {
+	if c := parsed.Model.Services[0].Layers[0].Checks[0]; c.String() != "fresh: loaded_at within 36h" || c.Severity != model.Warning {
 		t.Errorf("%v has the severity %v", c, c.Severity)
 	}
 	if stopsWith(format.DialectFreshness-1, "pg", check).Model != nil {
 		t.Error("an earlier dialect ignores the check")
 	}
-	if problems := stopsWith(NewestDialect, "csv", "checks: [{fresh: {within: 36h}}]").Problems; len(problems) > 0 {
+	if problems := stopsWith(model.NewestDialect, "csv", "checks: [{fresh: {within: 36h}}]").Problems; len(problems) > 0 {
 		t.Errorf("a file needs no column: %v", problems)
 	}
 	for members, want := range map[string]string{
@@ -121,7 +122,7 @@ func TestFreshnessCheck(t *testing.T) {
 		"{fresh: {within: 1h, column: a}, severity: error}": "only raises a finding",
 		"{fresh: {within: 1h, column: a}, count: {min: 1}}": "has fresh and count",
 	} {
-		parsed := stopsWith(NewestDialect, "pg", "checks: ["+members+"]")
+		parsed := stopsWith(model.NewestDialect, "pg", "checks: ["+members+"]")
 		if parsed.Model != nil || !strings.Contains(fmt.Sprint(parsed.Problems), want) {
 			t.Errorf("%s: %v", members, parsed.Problems)
 		}

@@ -19,16 +19,16 @@ func InDataFolder(environment, name string) bool {
 }
 
 // other records a file that is not read here.
-func (p *parser) other(file DataFile) {
+func (p *parser) other(file model.DataFile) {
 	p.data[file.Path] = file
-	p.model.Files = append(p.model.Files, FileDigest{Path: file.Path, SHA256: file.SHA256})
+	p.model.Files = append(p.model.Files, model.FileDigest{Path: file.Path, SHA256: file.SHA256})
 }
 
 // indexData adds the data files whose content is not at hand.
-func (p *parser) indexData(data []DataFile) {
+func (p *parser) indexData(data []model.DataFile) {
 	for _, file := range data {
 		if _, twice := p.data[file.Path]; twice {
-			p.problems.add(Problem{Position: Position{File: file.Path}, Message: "the file is given twice", Code: CodeInvalid})
+			p.problems.add(model.Problem{Position: model.Position{File: file.Path}, Message: "the file is given twice", Code: model.CodeInvalid})
 			continue
 		}
 		switch {
@@ -40,7 +40,7 @@ func (p *parser) indexData(data []DataFile) {
 			p.data[file.Path] = file
 		}
 	}
-	slices.SortFunc(p.model.Files, func(a, b FileDigest) int { return strings.Compare(a.Path, b.Path) })
+	slices.SortFunc(p.model.Files, func(a, b model.FileDigest) int { return strings.Compare(a.Path, b.Path) })
 }
 
 // leaveOutData forgets the files in the folders for data if a data source has a path. A bundle then has only the files
@@ -53,7 +53,7 @@ func (p *parser) leaveOutData() {
 	for _, file := range p.model.DataFiles() {
 		named[file.Path] = true
 	}
-	p.model.Files = slices.DeleteFunc(p.model.Files, func(f FileDigest) bool { return named[f.Path] || InDataFolder(p.model.Environment, f.Path) })
+	p.model.Files = slices.DeleteFunc(p.model.Files, func(f model.FileDigest) bool { return named[f.Path] || InDataFolder(p.model.Environment, f.Path) })
 }
 
 // requirePlace reports a data source that does not say where its data are, or says it twice.
@@ -68,7 +68,7 @@ func (p *parser) requirePlace(v value) {
 	file, connection := v.get("path"), v.get("connectionString")
 	switch {
 	case file.doc != nil && connection.doc != nil:
-		file.fail(CodeInvalid, "is given together with connectionString; keep path for a file of this repository, or connectionString for other data")
+		file.fail(model.CodeInvalid, "is given together with connectionString; keep path for a file of this repository, or connectionString for other data")
 	case file.doc == nil && connection.doc == nil:
 		v.missing("connectionString", "is required, or path for a file of this repository")
 	}
@@ -79,12 +79,12 @@ func (p *parser) dataPathProblem(name, sourceType string) string {
 	switch {
 	case sourceType == "":
 		return "" // the type is wrong, which is reported already
-	case sourceType == TypePostgreSQL:
+	case sourceType == model.TypePostgreSQL:
 		return "a database is not a file of this repository; use connectionString"
-	case sourceType == TypeSQLite && p.problems.dialect >= format.DialectFileFormats:
+	case sourceType == model.TypeSQLite && p.problems.dialect >= format.DialectFileFormats:
 		return "SQLite cannot be in the repository; convert the file with `ogr2ogr -preserve_fid cities.gpkg cities.db`, or put it into the data " +
 			"directory of every node (Registry.DataDirectory) and name it in connectionString"
-	case sourceType != TypeGeoJSON && p.problems.dialect < format.DialectFileFormats:
+	case sourceType != model.TypeGeoJSON && p.problems.dialect < format.DialectFileFormats:
 		return "only GeoJSON can be in the repository; convert the file with `ogr2ogr -preserve_fid cities.geojson cities.gpkg`, or put it into the data " +
 			"directory of every node (Registry.DataDirectory) and name it in connectionString"
 	case strings.ContainsAny(name, "\x00\\"):
@@ -98,8 +98,8 @@ func (p *parser) dataPathProblem(name, sourceType string) string {
 }
 
 // withoutDataFolders returns the model without the files in folders for data that it only has by their hashes.
-func withoutDataFolders(m *Model) *Model {
+func withoutDataFolders(m *model.Model) *model.Model {
 	reduced := *m
-	reduced.Files = slices.DeleteFunc(slices.Clone(m.Files), func(f FileDigest) bool { return InDataFolder(m.Environment, f.Path) })
+	reduced.Files = slices.DeleteFunc(slices.Clone(m.Files), func(f model.FileDigest) bool { return InDataFolder(m.Environment, f.Path) })
 	return &reduced
 }

@@ -16,7 +16,7 @@ func (p *parser) readDataSources() {
 	expected := len(p.ownIncludes) + len(p.commonIncludes) // usually each has one
 	p.sources = make(map[string]int, expected)
 	p.selfDescribing = make(map[string]bool, expected)
-	taken := make(map[string]Position, expected)
+	taken := make(map[string]model.Position, expected)
 	if root, present, ok := p.open(DataSourcesPath(p.model.Environment)); ok {
 		root.require("datasources")
 		for name, v := range root.fields(p.known.dataSources) {
@@ -39,7 +39,7 @@ func (p *parser) readDataSources() {
 	p.includedDataSources(p.commonIncludes, taken, true)
 }
 
-func (p *parser) readSharedConfig(taken map[string]Position) {
+func (p *parser) readSharedConfig(taken map[string]model.Position) {
 	root, present, ok := p.open(SharedConfigPath)
 	if !ok {
 		p.complete = p.complete && !present
@@ -57,7 +57,7 @@ func (p *parser) readSharedConfig(taken map[string]Position) {
 	}
 }
 
-func (p *parser) dataSources(list value, taken map[string]Position, shared bool) {
+func (p *parser) dataSources(list value, taken map[string]model.Position, shared bool) {
 	for v := range list.elements() {
 		source := p.dataSource(v, taken)
 		if source.ID == "" {
@@ -77,8 +77,8 @@ func (p *parser) dataSources(list value, taken map[string]Position, shared bool)
 	}
 }
 
-func (p *parser) dataSource(v value, taken map[string]Position) DataSource {
-	s := DataSource{Pos: v.position()}
+func (p *parser) dataSource(v value, taken map[string]model.Position) model.DataSource {
+	s := model.DataSource{Pos: v.position()}
 	v.require("id")
 	if !v.lenient() || !v.has("provider") {
 		v.require("type")
@@ -126,9 +126,9 @@ func (p *parser) dataSource(v value, taken map[string]Position) DataSource {
 	if connection.doc != nil && connection.expectKind(kindString) {
 		s.ConnectionString = connection.text()
 		if message := connectionProblem(s.Type, s.ConnectionString); message != "" {
-			connection.fail(CodeInvalid, "%s", message)
-		} else if s.Type == TypeSQLite && IsAbsolute(FilePath(s.ConnectionString)) {
-			connection.warn(CodeMoved, "the path is absolute: a node looks for the file in its data directory (Registry.DataDirectory), "+
+			connection.fail(model.CodeInvalid, "%s", message)
+		} else if s.Type == model.TypeSQLite && IsAbsolute(model.FilePath(s.ConnectionString)) {
+			connection.warn(model.CodeMoved, "the path is absolute: a node looks for the file in its data directory (Registry.DataDirectory), "+
 				"at this path if that lies there, else by the file's name")
 		}
 	}
@@ -139,20 +139,20 @@ func (p *parser) dataSource(v value, taken map[string]Position) DataSource {
 func (p *parser) sourceType(v value) string {
 	known := dataSourceTypesIn(p.problems.dialect)
 	if !v.lenient() {
-		return p.word(v, "data-source type", slices.DeleteFunc(known, func(name string) bool { return name == TypeSQLite }))
+		return p.word(v, "data-source type", slices.DeleteFunc(known, func(name string) bool { return name == model.TypeSQLite }))
 	}
 	if v.kind() == kindString && model.Spelled(v.text(), known) == "" {
 		if name, supported := provider(v.text()); supported {
 			v.need("a provider as Honua.Server names it")
 			return name
 		} else if name != "" {
-			v.fail(CodeUnknownValue, "%s is not read by this server (it reads %s); copy the data to one of these, with ogr2ogr for example",
+			v.fail(model.CodeUnknownValue, "%s is not read by this server (it reads %s); copy the data to one of these, with ogr2ogr for example",
 				name, strings.Join(known, ", "))
 			return ""
 		}
 	}
 	name := p.word(v, "data-source type", known)
-	if name == TypeSQLite {
+	if name == model.TypeSQLite {
 		v.need("the data-source type SQLite")
 	}
 	return name
@@ -167,15 +167,15 @@ func connectionProblem(sourceType, connection string) string {
 		return "has a ${ without its }; write ${NAME} or ${file:PATH}"
 	}
 	switch sourceType {
-	case TypeGeoJSON, TypeGeoPackage, TypeSQLite:
+	case model.TypeGeoJSON, model.TypeGeoPackage, model.TypeSQLite:
 	default:
 		return ""
 	}
-	name := FilePath(connection)
-	if sourceType == TypeSQLite && (strings.Contains(connection, ":memory:") || strings.Contains(connection, "mode=memory")) {
+	name := model.FilePath(connection)
+	if sourceType == model.TypeSQLite && (strings.Contains(connection, ":memory:") || strings.Contains(connection, "mode=memory")) {
 		return "names a database in memory, which holds nothing; name a file in the data directory, like Data Source=cities.db"
 	}
-	if sourceType == TypeSQLite && IsAbsolute(name) && !strings.ContainsRune(name, 0) {
+	if sourceType == model.TypeSQLite && IsAbsolute(name) && !strings.ContainsRune(name, 0) {
 		return "" // as Honua.Server has them
 	}
 	return pathProblem(name)

@@ -6,7 +6,7 @@ import (
 )
 
 // expectedChanges validates the list of codes. The key needs no dialect, because ignoring it only makes plans more cautious.
-func (p *parser) expectedChanges(v value, l *Layer) {
+func (p *parser) expectedChanges(v value, l *model.Layer) {
 	l.Extra = v.store(l.Extra)
 	if p.problems.dialect < format.DialectChecks || v.kind() == kindNull {
 		return

@@ -7,6 +7,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/internal/fileformat"
 	"github.com/honua-io/honua-gitops/internal/format"
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/internal/syntax/charset"
 	"github.com/honua-io/honua-gitops/internal/syntax/excerpt"
 )
@@ -17,7 +18,7 @@ type fileOption struct {
 	value *string
 }
 
-func fileOptionsOf(o *FileOptions) []fileOption {
+func fileOptionsOf(o *model.FileOptions) []fileOption {
 	return []fileOption{
 		{"x", &o.X},
 		{"y", &o.Y},
@@ -30,16 +31,16 @@ func fileOptionsOf(o *FileOptions) []fileOption {
 }
 
 // fileOptions reads the options of a data source whose type is known.
-func (p *parser) fileOptions(v value, s *DataSource) {
+func (p *parser) fileOptions(v value, s *model.DataSource) {
 	if p.problems.dialect < format.DialectFileFormats || s.Type == "" {
 		return
 	}
 	fileFormat, isFile := fileformat.ByName(s.Type)
 	inRepository := v.has("path")
 	if connection := v.get("connectionString"); connection.doc != nil && !inRepository && isFile && !fileFormat.InDataDirectory {
-		connection.fail(CodeInvalid, "a %s is read from this repository only; commit it, and name it in path", fileFormat.Noun)
+		connection.fail(model.CodeInvalid, "a %s is read from this repository only; commit it, and name it in path", fileFormat.Noun)
 	}
-	since := cmp.Or(Dialect(fileFormat.Since), format.DialectFileFormats) // a database with a path is refused elsewhere
+	since := cmp.Or(model.Dialect(fileFormat.Since), format.DialectFileFormats) // a database with a path is refused elsewhere
 	knowsOptions := inRepository && since >= format.DialectFileFormats
 	if knowsOptions {
 		v.needDialect(since, "a "+cmp.Or(fileFormat.Noun, s.Type)+" in the repository")
@@ -50,14 +51,14 @@ func (p *parser) fileOptions(v value, s *DataSource) {
 		case member.doc == nil:
 		case option.name == "records" && p.problems.dialect < format.DialectJSONRecords: // it is an unknown key
 		case option.name == "records" && s.Type != fileformat.JSON: // earlier dialects accept it with any value
-			member.warn(CodeNoEffect, "has no effect: it is an option of JSON, not of %s", s.Type)
+			member.warn(model.CodeNoEffect, "has no effect: it is an option of JSON, not of %s", s.Type)
 			s.Extra = member.store(s.Extra)
 		case inRepository && slices.Contains(fileFormat.Options, option.name):
 			member.needDialect(format.DialectFileFormats, option.name)
 			p.problems.must = true // an earlier dialect would serve other columns
 			*option.value = p.fileOption(option.name, member)
 		case knowsOptions:
-			member.fail(CodeInvalid, "is an option of %s, not of %s", strings.Join(fileformat.WithOption(option.name), " and "), s.Type)
+			member.fail(model.CodeInvalid, "is an option of %s, not of %s", strings.Join(fileformat.WithOption(option.name), " and "), s.Type)
 		default: // earlier dialects accept such a data source
 			s.Extra = p.keep(member, s.Extra, nil)
 		}
@@ -65,13 +66,13 @@ func (p *parser) fileOptions(v value, s *DataSource) {
 	o := s.Options
 	switch {
 	case o.WKT != "" && (o.X != "" || o.Y != ""):
-		v.get("wkt").fail(CodeInvalid, "is given together with x and y; keep what names the geometry")
+		v.get("wkt").fail(model.CodeInvalid, "is given together with x and y; keep what names the geometry")
 	case o.X != "" && !v.has("y"):
 		v.missing("y", "is required together with x")
 	case o.Y != "" && !v.has("x"):
 		v.missing("x", "is required together with y")
 	case o.X != "" && o.X == o.Y:
-		v.get("y").fail(CodeInvalid, "names the same column as x")
+		v.get("y").fail(model.CodeInvalid, "names the same column as x")
 	}
 }
 
@@ -87,11 +88,11 @@ func (p *parser) fileOption(name string, v value) string {
 			return character
 		}
 		if len(text) != 1 || isLetter(text[0]) || isDigit(text[0]) || strings.ContainsAny(text, "\"\r\n\x00") {
-			v.fail(CodeInvalid, `%s cannot separate columns; write one character, such as ";", or tab`, excerpt.Quote(text))
+			v.fail(model.CodeInvalid, `%s cannot separate columns; write one character, such as ";", or tab`, excerpt.Quote(text))
 		}
 	case "encoding":
 		if _, known := charset.Lookup(text); !known {
-			v.fail(CodeUnknownValue, "unknown encoding %s; write it like utf-8, windows-1252, iso-8859-2 or shift_jis", excerpt.Quote(text))
+			v.fail(model.CodeUnknownValue, "unknown encoding %s; write it like utf-8, windows-1252, iso-8859-2 or shift_jis", excerpt.Quote(text))
 		}
 	default:
 		return p.column(v)
@@ -104,7 +105,7 @@ func (p *parser) describesItself(source string) bool { return p.selfDescribing[f
 
 // requireGeometry reports a layer that lacks geometryType or srid, unless its file tells them. The layer then has
 // geometries of any type, and the SRID 0.
-func (p *parser) requireGeometry(v value, l *Layer) {
+func (p *parser) requireGeometry(v value, l *model.Layer) {
 	names := []string{"geometryType", "srid"}
 	if p.flat {
 		names = names[:1]

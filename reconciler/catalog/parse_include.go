@@ -24,11 +24,11 @@ func (p *parser) includePatterns() (patterns []string) {
 		switch {
 		case v.kind() != kindString:
 		case !isRelative(name) || strings.HasPrefix(name, dataFolder):
-			v.fail(CodeInvalid, "must be a path like layers/*.yaml, in the folder of the environment or in %s, and outside their folders data", model.CommonFolder)
+			v.fail(model.CodeInvalid, "must be a path like layers/*.yaml, in the folder of the environment or in %s, and outside their folders data", model.CommonFolder)
 		case p.admitPattern(v, name):
 			places := p.candidatePaths(name)
 			if !glob.IsPattern(name) && p.files[places[0]].Path == "" && p.files[places[1]].Path == "" {
-				v.fail(CodeDangling, "there is neither %s nor %s", places[0], places[1])
+				v.fail(model.CodeDangling, "there is neither %s nor %s", places[0], places[1])
 			}
 			patterns = append(patterns, places...)
 		}
@@ -63,7 +63,7 @@ func (p *parser) openIncludes() (patterns []string) {
 			p.ownIncludes = append(p.ownIncludes, doc.root())
 		}
 	}
-	p.model.Files = slices.DeleteFunc(p.model.Files, func(f FileDigest) bool { return p.data[f.Path].Path == "" })
+	p.model.Files = slices.DeleteFunc(p.model.Files, func(f model.FileDigest) bool { return p.data[f.Path].Path == "" })
 	return patterns
 }
 
@@ -71,13 +71,13 @@ func (p *parser) openIncludes() (patterns []string) {
 func (p *parser) warnOfEnding(name string, wanted *glob.Set) {
 	stem := strings.TrimSuffix(name, path.Ext(name))
 	if isYAML(fold(name)) && (wanted.Match(stem+".yaml") || wanted.Match(stem+".yml")) {
-		p.problems.add(Problem{
-			Position: Position{File: name}, Severity: Warning, Code: CodeNoEffect, Message: "is not read, because include names files with another ending",
+		p.problems.add(model.Problem{
+			Position: model.Position{File: name}, Severity: model.Warning, Code: model.CodeNoEffect, Message: "is not read, because include names files with another ending",
 		})
 	}
 }
 
-func (p *parser) includedDataSources(roots []value, taken map[string]Position, shared bool) {
+func (p *parser) includedDataSources(roots []value, taken map[string]model.Position, shared bool) {
 	for i, root := range roots {
 		if list := root.get("datasources"); list.doc != nil {
 			p.model.DataSources = slices.Grow(p.model.DataSources, len(roots)-i)
@@ -94,7 +94,7 @@ func (p *parser) readIncludes() {
 	for _, root := range p.ownIncludes {
 		p.readInclude(root)
 	}
-	p.ownLayers, p.layers = p.layers, map[string]Position{}
+	p.ownLayers, p.layers = p.layers, map[string]model.Position{}
 	for _, root := range p.commonIncludes {
 		p.readInclude(root)
 	}
@@ -116,7 +116,7 @@ func (p *parser) readInclude(root value) {
 			}
 		case name != "": // data sources were read before
 		case model.Spelled(v.name(), p.known.metadata) != "":
-			v.fail(CodeUnsupported, "is read in metadata.json only; an included file has services and datasources")
+			v.fail(model.CodeUnsupported, "is read in metadata.json only; an included file has services and datasources")
 		default:
 			p.extra(v, known)
 		}
@@ -152,7 +152,7 @@ func idOf(v value) string {
 }
 
 // mergeService adds a later definition of the service. What was said first holds.
-func mergeService(s *Service, later Service) {
+func mergeService(s *model.Service, later model.Service) {
 	s.Title, s.Description, s.Terms = cmp.Or(s.Title, later.Title), cmp.Or(s.Description, later.Description), inheritTerms(s.Terms, later.Terms)
 	s.Info = s.Info.Or(later.Info)
 	if later.Extra != nil {

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
@@ -48,19 +49,19 @@ func TestInclude(t *testing.T) {
 		for path, text := range all {
 			files = append(files, catalog.File{Path: inFolders(path), Content: []byte(text)})
 		}
-		parsed := catalog.ParseWith(catalog.DialectV4, "production", files, dataNamed("1 2 3"))
+		parsed := catalog.ParseWith(model.DialectV4, "production", files, dataNamed("1 2 3"))
 		got := fmt.Sprint(parsed.Problems)
 		if parsed.Model != nil {
 			got += fmt.Sprint(" ", layersWithFiles(parsed.Model))
 		}
-		if !strings.Contains(got, c.want) || !parsed.Must || parsed.Dialect != catalog.DialectV4 {
+		if !strings.Contains(got, c.want) || !parsed.Must || parsed.Dialect != model.DialectV4 {
 			t.Errorf("%s: %s, must %v, dialect %d", name, got, parsed.Must, parsed.Dialect)
 		}
 	}
 }
 
 // layersWithFiles marks private layers with "!".
-func layersWithFiles(model *catalog.Model) (list []string) {
+func layersWithFiles(model *model.Model) (list []string) {
 	for _, service := range model.Services {
 		for _, layer := range service.Layers {
 			source, _ := model.DataSource(layer.DataSource)
@@ -73,7 +74,7 @@ func layersWithFiles(model *catalog.Model) (list []string) {
 // Earlier dialects ignore include, so they still need the services and their layers in metadata.json.
 func TestIncludeExcusesNothingInEarlierDialects(t *testing.T) {
 	for _, text := range []string{`{"include":["*.yaml"]}`, `{"include":["*.yaml"],"services":[{"id":"maps","title":"Maps"}]}`} {
-		for dialect, valid := range map[catalog.Dialect]bool{catalog.DialectV3: false, catalog.DialectV4: true} {
+		for dialect, valid := range map[model.Dialect]bool{model.DialectV3: false, model.DialectV4: true} {
 			parsed := catalog.ParseWith(dialect, "production", []catalog.File{{Path: catalog.MetadataPath("production"), Content: []byte(text)}}, nil)
 			if (parsed.Model != nil) != valid {
 				t.Errorf("%s in dialect %d: %v", text, dialect, parsed.Problems)

@@ -15,10 +15,10 @@ import (
 )
 
 // IntroducedErrors returns the keys without their intended effect that next has and old lacks, as errors. old may be nil.
-func IntroducedErrors(old, next *Model) []Problem {
-	introduced := NewProblems(model.OrEmpty(next).Ineffective, model.OrEmpty(old).Ineffective)
+func IntroducedErrors(old, next *model.Model) []model.Problem {
+	introduced := model.NewProblems(model.OrEmpty(next).Ineffective, model.OrEmpty(old).Ineffective)
 	for i := range introduced {
-		introduced[i].Severity = Error
+		introduced[i].Severity = model.Error
 	}
 	return introduced
 }
@@ -71,7 +71,7 @@ func writtenFilter(layer value) value {
 }
 
 func (p *parser) ineffective(at value, format string, args ...any) {
-	problem := Problem{Position: at.position(), Field: at.path(), Severity: Warning, Code: CodeIneffective, Message: fmt.Sprintf(format, args...)}
+	problem := model.Problem{Position: at.position(), Field: at.path(), Severity: model.Warning, Code: model.CodeIneffective, Message: fmt.Sprintf(format, args...)}
 	p.problems.add(problem)
 	p.model.Ineffective = append(p.model.Ineffective, problem)
 }
@@ -101,7 +101,7 @@ func (p *parser) checkHidingKeys() {
 	p.checkUnreadFiles(layers, served)
 }
 
-func (p *parser) checkEmptyList(layer *Layer, v value) {
+func (p *parser) checkEmptyList(layer *model.Layer, v value) {
 	if len(layer.Properties) > 0 {
 		return
 	}
@@ -113,7 +113,7 @@ func (p *parser) checkEmptyList(layer *Layer, v value) {
 }
 
 // checkOverride reports what a common layer hides, if the environment's own definition drops it without saying so.
-func (p *parser) checkOverride(layer *Layer, own value, common definition) {
+func (p *parser) checkOverride(layer *model.Layer, own value, common definition) {
 	access := cmp.Or(saysPrivate(common.layer), saysPrivate(common.service))
 	if access.doc != nil && !layer.Private && !own.has("access") {
 		p.ineffective(access, `has no effect, because %s overrides layer %s; repeat "access": "private" there, or write "access": "public"`, p.model.Environment, layer.ID)
@@ -158,14 +158,14 @@ func (p *parser) checkCatalog() {
 }
 
 // checkUnreadFiles looks into the JSON and YAML files that the environment does not read.
-func (p *parser) checkUnreadFiles(layers map[string]*Layer, served map[string]value) {
+func (p *parser) checkUnreadFiles(layers map[string]*model.Layer, served map[string]value) {
 	for _, name := range slices.Sorted(maps.Keys(p.data)) {
 		file, readable := p.files[name]
 		isDocument := isYAML(fold(name)) || fold(path.Ext(name)) == ".json"
 		if !readable || !isDocument || InDataFolder(p.model.Environment, name) || !mentionsHiding(file.Content) {
 			continue
 		}
-		doc, ok := load(p.cache, file, &problems{dialect: NewestDialect}) // its own mistakes do not matter
+		doc, ok := load(p.cache, file, &problems{dialect: model.NewestDialect}) // its own mistakes do not matter
 		if !ok {
 			continue
 		}
@@ -195,7 +195,7 @@ func (p *parser) checkUnreadSettings(root value) {
 }
 
 // checkUnreadLayer reports what an unread file hides of a served layer, unless the layer states that key itself.
-func (p *parser) checkUnreadLayer(layer *Layer, own value, d definition) {
+func (p *parser) checkUnreadLayer(layer *model.Layer, own value, d definition) {
 	const format = "has no effect on layer %s, because %s does not read %s; move the key to the layer's definition"
 	if access := cmp.Or(saysPrivate(d.layer), saysPrivate(d.service)); access.doc != nil && !layer.Private && !own.has("access") {
 		p.ineffective(access, format, layer.ID, p.model.Environment, access.doc.file)

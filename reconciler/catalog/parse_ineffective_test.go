@@ -10,7 +10,7 @@ import (
 // hidingFiles has a common layer homes, which the environment overrides unless own is "-".
 type hidingFiles struct{ common, commonService, own, top, otherPath, other string }
 
-func (h hidingFiles) model(t *testing.T) *Model {
+func (h hidingFiles) model(t *testing.T) *model.Model {
 	t.Helper()
 	layer := func(more string) string { return `{"id":"homes","title":"T","datasource":"d",` + more + `}` }
 	own := layer(h.own)
@@ -30,7 +30,7 @@ func (h hidingFiles) model(t *testing.T) *Model {
 	if m == nil {
 		t.Fatalf("%+v: %v", h, problems)
 	}
-	if len(m.Ineffective) > 0 && len(NewProblems(m.Ineffective, problems)) > 0 {
+	if len(m.Ineffective) > 0 && len(model.NewProblems(m.Ineffective, problems)) > 0 {
 		t.Errorf("%+v: validate does not warn: %v", h, problems)
 	}
 	return m
@@ -72,7 +72,7 @@ func TestIneffectiveKeys(t *testing.T) {
 		if want == "" && len(errs) == 0 {
 			continue
 		}
-		if len(errs) != 1 || want == "" || !strings.Contains(errs[0].Message, want) || !HasErrors(errs) || errs[0].Line == 0 {
+		if len(errs) != 1 || want == "" || !strings.Contains(errs[0].Message, want) || !model.HasErrors(errs) || errs[0].Line == 0 {
 			t.Errorf("%+v: %v", files, errs)
 		}
 		if len(IntroducedErrors(nil, m)) != 1 || len(IntroducedErrors(m, m)) != 0 {
@@ -84,7 +84,7 @@ func TestIneffectiveKeys(t *testing.T) {
 // A commit that makes a common layer private does so in every environment that includes it.
 func TestSharedAccessIsNoExposure(t *testing.T) {
 	public, private := hidingFiles{own: "-"}.model(t), hidingFiles{own: "-", common: isPrivate}.model(t)
-	for _, pair := range [][2]*Model{{public, private}, {private, public}} {
+	for _, pair := range [][2]*model.Model{{public, private}, {private, public}} {
 		next, other := pair[0], pair[1]
 		if len(next.Exposures(other)) != 1 || len(next.Exposures(other.WithSharedAccess(next))) != 0 {
 			t.Errorf("%v", next.Exposures(other.WithSharedAccess(next)))

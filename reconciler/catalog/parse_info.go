@@ -44,7 +44,7 @@ func (p *parser) info(v value, of translatable) datasetinfo.Info {
 }
 
 // layerInfo reads the keys that describe a layer, once its columns are known.
-func (p *parser) layerInfo(v value, l *Layer) {
+func (p *parser) layerInfo(v value, l *model.Layer) {
 	if !p.describesDatasets() {
 		return
 	}
@@ -94,7 +94,7 @@ func (p *parser) readCatalogInfo() {
 		info.Language = languageTag(tag, tag.node().start, tag.text())
 	}
 	if first := p.firstTranslations; first.doc != nil && !about.has("language") {
-		first.warn(CodeMissing, "set catalog.language to the language of the untranslated texts; without it, readers who prefer "+
+		first.warn(model.CodeMissing, "set catalog.language to the language of the untranslated texts; without it, readers who prefer "+
 			"that language may get a translation")
 	}
 	if about.doc != nil && isUsable(about, kindObject) {
@@ -118,7 +118,7 @@ func isUsable(v value, wanted kind) bool {
 		return false
 	}
 	if v.kind() != wanted {
-		v.warn(CodeNoEffect, "is left out: it must be %s, not %s%s", wanted, v.kind(), v.quoteHint(wanted))
+		v.warn(model.CodeNoEffect, "is left out: it must be %s, not %s%s", wanted, v.kind(), v.quoteHint(wanted))
 	}
 	return v.kind() == wanted
 }
@@ -141,11 +141,11 @@ func (p *parser) contact(v value) *datasetinfo.Contact {
 		Email: optionalText(v.get("email")), Phone: optionalText(v.get("phone")), URL: optionalText(v.get("url")),
 	}
 	if c.Email != "" && !isEmailAddress(c.Email) {
-		v.get("email").warn(CodeNoEffect, "is left out: %s is not an email address", excerpt.Quote(c.Email))
+		v.get("email").warn(model.CodeNoEffect, "is left out: %s is not an email address", excerpt.Quote(c.Email))
 		c.Email = ""
 	}
 	if c.URL != "" && !isWebAddress(c.URL) {
-		v.get("url").warn(CodeNoEffect, "is left out: the URL must begin with https:// or http://")
+		v.get("url").warn(model.CodeNoEffect, "is left out: the URL must begin with https:// or http://")
 		c.URL = ""
 	}
 	if c == (datasetinfo.Contact{}) {
@@ -190,22 +190,22 @@ func (p *parser) link(v value) (link datasetinfo.Link, ok bool) {
 	}
 	switch {
 	case link.Href == "" || link.Rel == "":
-		v.warn(CodeNoEffect, "is left out: a link needs href and rel")
+		v.warn(model.CodeNoEffect, "is left out: a link needs href and rel")
 		return link, false
 	case !isLinkTarget(link.Href):
-		v.get("href").warn(CodeNoEffect, "the link is left out: its URL must begin with https://, http:// or mailto:")
+		v.get("href").warn(model.CodeNoEffect, "the link is left out: its URL must begin with https://, http:// or mailto:")
 		return link, false
 	case strings.ContainsFunc(link.Rel, unicode.IsSpace):
-		v.get("rel").warn(CodeNoEffect, "the link is left out: write one link for each relation")
+		v.get("rel").warn(model.CodeNoEffect, "the link is left out: write one link for each relation")
 		return link, false
 	case isServerRelation(link.Rel):
-		v.get("rel").warn(CodeNoEffect, "the link is left out: the server writes the relation %s itself; use related", excerpt.Quote(link.Rel))
+		v.get("rel").warn(model.CodeNoEffect, "the link is left out: the server writes the relation %s itself; use related", excerpt.Quote(link.Rel))
 		return link, false
 	}
 	if written := optionalText(v.get("hreflang")); written != "" {
 		link.Hreflang = canonicalLanguage(written)
 		if link.Hreflang == "" {
-			v.get("hreflang").warn(CodeNoEffect, "is left out: %s", unknownLanguage(written))
+			v.get("hreflang").warn(model.CodeNoEffect, "is left out: %s", unknownLanguage(written))
 		}
 	}
 	return link, true
@@ -249,9 +249,9 @@ func additionalCRS(v value, srid int) (codes []int) {
 		code := crsCode(written)
 		switch {
 		case code == 0:
-			element.warn(CodeNoEffect, "is left out: %s is not a known CRS; write it like 4258 or EPSG:4258", excerpt.Quote(written))
+			element.warn(model.CodeNoEffect, "is left out: %s is not a known CRS; write it like 4258 or EPSG:4258", excerpt.Quote(written))
 		case len(codes) == maxAdditionalCRS:
-			element.warn(CodeNoEffect, "this CRS and all later ones are left out: a layer is limited to %d", maxAdditionalCRS)
+			element.warn(model.CodeNoEffect, "this CRS and all later ones are left out: a layer is limited to %d", maxAdditionalCRS)
 			return codes
 		case code != 4326 && code != 3857 && code != srid && !slices.Contains(codes, code):
 			v.needDialect(format.DialectDatasetInfo, "crs")

@@ -10,10 +10,11 @@ import (
 
 	"github.com/honua-io/honua-gitops/internal/datasetinfo"
 	"github.com/honua-io/honua-gitops/internal/format"
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 // permitsWith parses a configuration with further members of the catalog (line 1), the service (line 5) and the layer (line 9).
-func permitsWith(dialect Dialect, about, service, layer string) Parsed {
+func permitsWith(dialect model.Dialect, about, service, layer string) Parsed {
 	return ParseIn(dialect, "production", []File{{Path: "environments/production/metadata.yaml", Content: []byte(`catalog: {` + about + `}
 dataSources: [{id: d, type: GeoJSON, connectionString: a}]
 services:
@@ -26,7 +27,7 @@ services:
 }
 
 func TestLayersInheritTheirDescription(t *testing.T) {
-	parsed := permitsWith(NewestDialect,
+	parsed := permitsWith(model.NewestDialect,
 		`language: DE-ch, contact: {name: Office, email: geo@example.org}, links: [{rel: about, href: "https://example.org/"}]`,
 		`links: [{rel: Tag, href: "mailto:a@example.org"}], translations: {it: {properties: {name: {alias: Nome}}}, fr: {properties: {name: {alias: Nom}}}},`,
 		`time: {start: issued, end: expires}, crs: [4258, "EPSG:4326", "http://www.opengis.net/def/crs/EPSG/0/25832"],
@@ -41,7 +42,7 @@ func TestLayersInheritTheirDescription(t *testing.T) {
 	}
 	want := []any{
 		datasetinfo.Contact{Name: "Office", Email: "geo@example.org"},
-		[]Link{{Href: "https://example.org/a.zip", Rel: "enclosure", Hreflang: "fr"}, {Href: "mailto:a@example.org", Rel: "tag"}},
+		[]datasetinfo.Link{{Href: "https://example.org/a.zip", Rel: "enclosure", Hreflang: "fr"}, {Href: "mailto:a@example.org", Rel: "tag"}},
 		datasetinfo.Time{Start: "issued", End: "expires"}, []int{4258, 25832}, 0,
 		"Permis", "Objet", "Nome",
 	}
@@ -56,7 +57,7 @@ func TestDescriptionNeedsItsDialect(t *testing.T) {
 		`contact: {name: A}`: "contact", `links: [{rel: tag, href: "https://a.example"}]`: "links", `crs: [4258]`: "crs",
 		`translations: {fr: {title: A}}`: "translations", `time: {column: issued}`: "time", `storage: {temporalColumn: issued}`: "time",
 	} {
-		parsed := permitsWith(NewestDialect, "", "", members)
+		parsed := permitsWith(model.NewestDialect, "", "", members)
 		if parsed.Dialect != format.DialectDatasetInfo || parsed.Must {
 			t.Errorf("%s: %+v", members, parsed)
 		}
@@ -69,18 +70,18 @@ func TestDescriptionNeedsItsDialect(t *testing.T) {
 		}
 	}
 	stored := permitsWith(format.DialectDatasetInfo-1, "language: de", "", "").Model
-	if plan := Diff(stored, permitsWith(NewestDialect, "language: de", "", "").Model); stored.About.Info != nil || len(plan.Modified) != 1 {
+	if plan := Diff(stored, permitsWith(model.NewestDialect, "language: de", "", "").Model); stored.About.Info != nil || len(plan.Modified) != 1 {
 		t.Errorf("the language of the catalog: %+v", plan.Modified)
 	}
 }
 
 func TestKeysWithoutEffectKeepTheEarlierDialect(t *testing.T) {
 	const members = `crs: ["EPSG:4326", 3857], contact: null, links: [], translations: {}, storage: {temporalColumn: hidden}`
-	parsed := permitsWith(NewestDialect, "", "", members)
-	if parsed.Dialect != DialectV2 {
+	parsed := permitsWith(model.NewestDialect, "", "", members)
+	if parsed.Dialect != model.DialectV2 {
 		t.Fatalf("%+v", parsed)
 	}
-	if diff := cmp.Diff(permitsWith(DialectV2, "", "", members).Model, parsed.Model); diff != "" {
+	if diff := cmp.Diff(permitsWith(model.DialectV2, "", "", members).Model, parsed.Model); diff != "" {
 		t.Error(diff)
 	}
 }
@@ -88,30 +89,30 @@ func TestKeysWithoutEffectKeepTheEarlierDialect(t *testing.T) {
 func TestUnusableDescriptionIsReportedAtItsPosition(t *testing.T) {
 	for _, test := range []struct {
 		members, at, message string
-		severity             Severity
+		severity             model.Severity
 	}{
-		{`translations: {french: {title: A}}`, "french", "not a known language tag", Error},
-		{`translations: {xx: {title: A}}`, "xx", "not a known language tag", Error},
-		{`translations: {"fr\r\nX: y": {title: A}}`, `"fr`, "not a known language tag", Error},
-		{`translations: {fr-CH: {title: A}, fr_ch: {title: B}}`, "fr_ch", "given twice", Error},
-		{`time: {start: issued, end: secret}`, "secret", "does not publish", Error},
-		{`time: {column: name}`, "name", "must be date or datetime", Error},
-		{`time: {column: issued, end: expires}`, "{", "either column, or start and end", Error},
-		{`time: issued`, "issued", "must be", Error},
-		{`storage: {temporalColumn: secret}`, "secret", "does not publish", Warning},
-		{`links: [{rel: tag, href: "javascript:alert(1)"}]`, `"java`, "must begin with", Warning},
-		{`links: [{rel: NEXT, href: "https://a.example"}]`, "NEXT", "writes the relation", Warning},
-		{`links: [{rel: "http://www.opengis.net/def/rel/ogc/1.0/schema", href: "https://a.example"}]`, `"http:`, "writes the relation", Warning},
-		{`links: [{href: "https://a.example"}]`, "{", "needs href and rel", Warning},
-		{`contact: somebody`, "somebody", "is left out", Warning},
-		{`contact: {email: "a@example.org?bcc=b"}`, `"a@`, "not an email address", Warning},
-		{`contact: {name: A, fax: "1"}`, "fax", "has no effect", Warning},
-		{`crs: [ETRS89]`, "ETRS89", "not a known CRS", Warning},
-		{`translations: {fr: {properties: {secret: {alias: A}}}}`, "{alias", "publishes no column", Warning},
-		{`keywords: [a, 1]`, "1", "keywords are left out", Warning},
-		{`query: {supportedParameters: [bbox]}`, "supported", "has no effect", Warning},
+		{`translations: {french: {title: A}}`, "french", "not a known language tag", model.Error},
+		{`translations: {xx: {title: A}}`, "xx", "not a known language tag", model.Error},
+		{`translations: {"fr\r\nX: y": {title: A}}`, `"fr`, "not a known language tag", model.Error},
+		{`translations: {fr-CH: {title: A}, fr_ch: {title: B}}`, "fr_ch", "given twice", model.Error},
+		{`time: {start: issued, end: secret}`, "secret", "does not publish", model.Error},
+		{`time: {column: name}`, "name", "must be date or datetime", model.Error},
+		{`time: {column: issued, end: expires}`, "{", "either column, or start and end", model.Error},
+		{`time: issued`, "issued", "must be", model.Error},
+		{`storage: {temporalColumn: secret}`, "secret", "does not publish", model.Warning},
+		{`links: [{rel: tag, href: "javascript:alert(1)"}]`, `"java`, "must begin with", model.Warning},
+		{`links: [{rel: NEXT, href: "https://a.example"}]`, "NEXT", "writes the relation", model.Warning},
+		{`links: [{rel: "http://www.opengis.net/def/rel/ogc/1.0/schema", href: "https://a.example"}]`, `"http:`, "writes the relation", model.Warning},
+		{`links: [{href: "https://a.example"}]`, "{", "needs href and rel", model.Warning},
+		{`contact: somebody`, "somebody", "is left out", model.Warning},
+		{`contact: {email: "a@example.org?bcc=b"}`, `"a@`, "not an email address", model.Warning},
+		{`contact: {name: A, fax: "1"}`, "fax", "has no effect", model.Warning},
+		{`crs: [ETRS89]`, "ETRS89", "not a known CRS", model.Warning},
+		{`translations: {fr: {properties: {secret: {alias: A}}}}`, "{alias", "publishes no column", model.Warning},
+		{`keywords: [a, 1]`, "1", "keywords are left out", model.Warning},
+		{`query: {supportedParameters: [bbox]}`, "supported", "has no effect", model.Warning},
 	} {
-		problems := permitsWith(NewestDialect, "language: de", "", test.members).Problems
+		problems := permitsWith(model.NewestDialect, "language: de", "", test.members).Problems
 		if len(problems) != 1 {
 			t.Errorf("%s: %v", test.members, problems)
 			continue
@@ -121,10 +122,10 @@ func TestUnusableDescriptionIsReportedAtItsPosition(t *testing.T) {
 			t.Errorf("%s: %v: %v", test.members, p.Severity, p)
 		}
 	}
-	if parsed := permitsWith(NewestDialect, "language: german", "", ""); parsed.Model != nil || parsed.Problems[0].Field != "catalog.language" {
+	if parsed := permitsWith(model.NewestDialect, "language: german", "", ""); parsed.Model != nil || parsed.Problems[0].Field != "catalog.language" {
 		t.Errorf("an unknown language of the catalog: %v", parsed.Problems)
 	}
-	if problems := permitsWith(NewestDialect, "", "", "translations: {fr: {title: A}}").Problems; len(problems) != 1 {
+	if problems := permitsWith(model.NewestDialect, "", "", "translations: {fr: {title: A}}").Problems; len(problems) != 1 {
 		t.Errorf("translations without the language of the catalog: %v", problems)
 	}
 }
@@ -134,7 +135,7 @@ func TestEachAcceptedKeyWorksOrWarns(t *testing.T) {
 		"$comment", "$schema", "editable", "folderid", "folders", "itemtype", "maxlength", "nullable", "precision", "scale",
 		"servicetype", "storagetype",
 	}
-	if diff := cmp.Diff(comments, slices.Sorted(maps.Keys(described(NewestDialect)))); diff != "" {
+	if diff := cmp.Diff(comments, slices.Sorted(maps.Keys(described(model.NewestDialect)))); diff != "" {
 		t.Errorf("the keys that are accepted without a warning: %s", diff)
 	}
 	for key := range described(format.DialectDatasetInfo - 1) {
@@ -143,10 +144,10 @@ func TestEachAcceptedKeyWorksOrWarns(t *testing.T) {
 		}
 		member := key + ": [1]" // of no use under any of these keys
 		for place, parsed := range map[string]Parsed{
-			"catalog": permitsWith(NewestDialect, member, "", ""),
-			"service": permitsWith(NewestDialect, "", member+",", ""),
-			"storage": permitsWith(NewestDialect, "", "", "storage: {"+member+"}"),
-			"layer":   permitsWith(NewestDialect, "", "", strings.Replace(member, "[1]", "[true]", 1)),
+			"catalog": permitsWith(model.NewestDialect, member, "", ""),
+			"service": permitsWith(model.NewestDialect, "", member+",", ""),
+			"storage": permitsWith(model.NewestDialect, "", "", "storage: {"+member+"}"),
+			"layer":   permitsWith(model.NewestDialect, "", "", strings.Replace(member, "[1]", "[true]", 1)),
 		} {
 			if len(parsed.Problems) == 0 {
 				t.Errorf("%s of the %s is ignored silently", key, place)
@@ -157,20 +158,20 @@ func TestEachAcceptedKeyWorksOrWarns(t *testing.T) {
 
 func TestRisksOfDescriptions(t *testing.T) {
 	const before = `crs: [4258]`
-	for members, want := range map[string]Risk{
-		`crs: [4258, 25832]`: RiskLow, before + `, contact: {name: A}`: RiskLow, before + `, translations: {fr: {title: A}}`: RiskLow,
-		before + `, time: {column: issued}`: RiskMedium, before + `, links: [{rel: tag, href: "https://a.example"}]`: RiskMedium,
-		`crs: [25832]`: RiskHigh,
+	for members, want := range map[string]model.Risk{
+		`crs: [4258, 25832]`: model.RiskLow, before + `, contact: {name: A}`: model.RiskLow, before + `, translations: {fr: {title: A}}`: model.RiskLow,
+		before + `, time: {column: issued}`: model.RiskMedium, before + `, links: [{rel: tag, href: "https://a.example"}]`: model.RiskMedium,
+		`crs: [25832]`: model.RiskHigh,
 	} {
-		plan := Diff(permitsWith(NewestDialect, "", "", before).Model, permitsWith(NewestDialect, "", "", members).Model)
+		plan := Diff(permitsWith(model.NewestDialect, "", "", before).Model, permitsWith(model.NewestDialect, "", "", members).Model)
 		if plan.Risk != want || len(plan.Modified) != 1 {
 			t.Errorf("%s: want %v, got %+v", members, want, plan)
 		}
 	}
-	column := func(text string) *Model {
-		return stopsWith(NewestDialect, "pg", "properties: [{name: a, type: date, description: "+text+"}]").Model
+	column := func(text string) *model.Model {
+		return stopsWith(model.NewestDialect, "pg", "properties: [{name: a, type: date, description: "+text+"}]").Model
 	}
-	if plan := Diff(column("Old"), column("New")); plan.Risk != RiskLow || len(plan.Modified) != 1 {
+	if plan := Diff(column("Old"), column("New")); plan.Risk != model.RiskLow || len(plan.Modified) != 1 {
 		t.Errorf("the description of a column: %+v", plan)
 	}
 }

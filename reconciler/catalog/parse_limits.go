@@ -18,7 +18,7 @@ const maxLimitedColumns = 100
 func changeLimitKeys() []string { return []string{"removed", "added", "moved", "changed", "columns"} }
 
 // changeLimits gives a layer its limits, once its data source and its columns are known. v is zero if it lacks the key.
-func (p *parser) changeLimits(v value, l *Layer) {
+func (p *parser) changeLimits(v value, l *model.Layer) {
 	i, found := p.sources[fold(l.DataSource)]
 	if !found || p.problems.dialect < format.DialectChangeLimits {
 		return
@@ -49,7 +49,7 @@ func (p *parser) changeLimits(v value, l *Layer) {
 		}
 	}
 	if source.Capture == nil && source.Path == "" { // no error, because environments often share the file of a layer
-		v.warn(CodeNoEffect, "has no effect, because data source %s is served live; limits apply to captured tables and to files of the repository",
+		v.warn(model.CodeNoEffect, "has no effect, because data source %s is served live; limits apply to captured tables and to files of the repository",
 			excerpt.Quote(source.ID))
 		return
 	}
@@ -64,14 +64,14 @@ func changeLimit(v value) changelimit.Limit {
 	}
 	limit, ok := changelimit.Parse(text)
 	if !ok {
-		v.fail(CodeInvalid, `must be a percentage such as "30%%", a number of features such as 12, or "any", not %s`, excerpt.Quote(text))
+		v.fail(model.CodeInvalid, `must be a percentage such as "30%%", a number of features such as 12, or "any", not %s`, excerpt.Quote(text))
 	}
 	return limit
 }
 
 // columnLimits reads the limits of single columns. It checks their names if the configuration tells all of them. Otherwise
 // the data do.
-func columnLimits(v value, l *Layer, source *DataSource) map[string]changelimit.Limit {
+func columnLimits(v value, l *model.Layer, source *model.DataSource) map[string]changelimit.Limit {
 	knowsID := l.IDColumn != "" || !source.IsDatabase()
 	known := append(model.PropertyNames(l.Properties), cmp.Or(l.IDColumn, changelimit.DefaultIDName))
 	limits := map[string]changelimit.Limit{}
@@ -79,10 +79,10 @@ func columnLimits(v value, l *Layer, source *DataSource) map[string]changelimit.
 		name := string(written)
 		switch {
 		case len(limits) == maxLimitedColumns:
-			v.fail(CodeOutOfRange, "is limited to %d columns; set changed for the others", maxLimitedColumns)
+			v.fail(model.CodeOutOfRange, "is limited to %d columns; set changed for the others", maxLimitedColumns)
 			return nil
 		case len(l.Properties) > 0 && knowsID && !slices.Contains(known, name):
-			member.failAt(v.doc.nodes[member.key()].start, CodeDangling, "%s", model.UnknownLimitColumn(name, known))
+			member.failAt(v.doc.nodes[member.key()].start, model.CodeDangling, "%s", model.UnknownLimitColumn(name, known))
 		}
 		limits[name] = changeLimit(member)
 	}

@@ -7,6 +7,7 @@ import (
 	"github.com/honua-io/honua-gitops/internal/format"
 	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/internal/syntax/excerpt"
+	"github.com/honua-io/honua-gitops/internal/syntax/levenshtein"
 )
 
 // openMetadata reads metadata.json as a document: from format.DialectLenient on it may also hold data sources and server settings,
@@ -14,8 +15,8 @@ import (
 func (p *parser) openMetadata() {
 	root, present, ok := p.open(MetadataPath(p.model.Environment))
 	if !present {
-		p.problems.add(Problem{
-			Position: Position{File: MetadataPath(p.model.Environment)}, Message: "the file is required, but missing", Code: CodeMissing,
+		p.problems.add(model.Problem{
+			Position: model.Position{File: MetadataPath(p.model.Environment)}, Message: "the file is required, but missing", Code: model.CodeMissing,
 		})
 	}
 	if !ok {
@@ -79,7 +80,7 @@ func (p *parser) readMetadata() {
 
 // service reads a service with the layers that stand in it, and adds it to the model as long as there is no error.
 func (p *parser) service(v value) {
-	s := Service{Pos: v.position(), Terms: p.terms(v)}
+	s := model.Service{Pos: v.position(), Terms: p.terms(v)}
 	if p.flat || p.isIncluded(v) || p.hasInclude() {
 		v.require("id")
 	} else {
@@ -149,15 +150,15 @@ func (s *serviceParts) hide(v value, shown bool, because string) {
 	if !shown && v.kind() == kindBoolean {
 		v.must(because)
 		s.hidden = because
-		v.warn(CodeHidden, "the service and its layers are not served")
+		v.warn(model.CodeHidden, "the service and its layers are not served")
 	}
 }
 
 // layersOf reads a list of layers.
-func (p *parser) layersOf(v value, of *serviceParts) []Layer {
-	var layers []Layer
+func (p *parser) layersOf(v value, of *serviceParts) []model.Layer {
+	var layers []model.Layer
 	if p.clean() {
-		layers = make([]Layer, 0, min(v.count(), 1<<16))
+		layers = make([]model.Layer, 0, min(v.count(), 1<<16))
 	}
 	for element := range v.elements() {
 		if p.isReplaced(element) {
@@ -178,7 +179,7 @@ func (p *parser) topLayer(v value) {
 		if known := p.parts[fold(id.text())]; known != nil {
 			of = known
 		} else {
-			id.fail(CodeDangling, "there is no service %s%s", excerpt.Quote(id.text()), Suggest(id.text(), p.serviceIDs()))
+			id.fail(model.CodeDangling, "there is no service %s%s", excerpt.Quote(id.text()), levenshtein.Suggest(id.text(), p.serviceIDs()))
 		}
 	}
 	layer, hidden := p.layer(v, of)
@@ -217,7 +218,7 @@ func (p *parser) hide() {
 	if len(hidden) == 0 {
 		return
 	}
-	var shown []Service
+	var shown []model.Service
 	for i, service := range p.model.Services {
 		if hidden[i] {
 			p.disabled = append(p.disabled, service.Layers...)
@@ -229,13 +230,13 @@ func (p *parser) hide() {
 }
 
 // uniqueID reads an id. If another object has it already, regardless of case, the problem names that object.
-func (p *parser) uniqueID(v value, taken map[string]Position, what string) string {
+func (p *parser) uniqueID(v value, taken map[string]model.Position, what string) string {
 	id := p.id(v)
 	if id == "" {
 		return ""
 	}
 	if first, duplicate := taken[fold(id)]; duplicate {
-		v.fail(CodeDuplicateID, "the %s id %q is already used at %s (ids are compared case-insensitively)", what, id, first)
+		v.fail(model.CodeDuplicateID, "the %s id %q is already used at %s (ids are compared case-insensitively)", what, id, first)
 		return id
 	}
 	taken[fold(id)] = v.position()
@@ -248,8 +249,8 @@ func (p *parser) id(v value) string {
 		return ""
 	}
 	id := v.text()
-	if !ValidID(id) {
-		v.fail(CodeInvalid, "%s is not a valid id: up to %d letters, digits, '.', '_', '-', beginning with a letter, a digit or '_'",
+	if !model.ValidID(id) {
+		v.fail(model.CodeInvalid, "%s is not a valid id: up to %d letters, digits, '.', '_', '-', beginning with a letter, a digit or '_'",
 			excerpt.Quote(id), model.MaxIDBytes)
 		return ""
 	}
@@ -260,7 +261,7 @@ func (p *parser) id(v value) string {
 func (p *parser) title(v value) string {
 	title := v.text()
 	if title == "" && v.kind() == kindString {
-		v.fail(CodeInvalid, "must not be empty")
+		v.fail(model.CodeInvalid, "must not be empty")
 	}
 	return title
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/honua-io/honua-gitops/internal/format"
 	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/internal/syntax/glob"
+	"github.com/honua-io/honua-gitops/internal/syntax/levenshtein"
 )
 
 const (
@@ -26,7 +27,7 @@ const (
 // NamedFiles returns the paths and patterns, from the root of the configuration, of the files that an environment's
 // configuration is written in and of its data files, as far as the given files tell. It reports no mistakes.
 func NamedFiles(environment string, files []File) (configuration, data []string) {
-	return newParser(nil, NewestDialect, environment).namedFiles(files)
+	return newParser(nil, model.NewestDialect, environment).namedFiles(files)
 }
 
 func (p *parser) namedFiles(files []File) (configuration, data []string) {
@@ -43,14 +44,14 @@ func (p *parser) namedFiles(files []File) (configuration, data []string) {
 }
 
 // readPath finds the files that a data source names.
-func (p *parser) readPath(v value, s *DataSource) {
+func (p *parser) readPath(v value, s *model.DataSource) {
 	v.needDialect(format.DialectDataFiles, "a data file in the repository")
 	if !v.expectKind(kindString) {
 		return
 	}
 	s.Path, s.Dialect = v.text(), p.problems.dialect
 	if problem := p.dataPathProblem(s.Path, s.Type); problem != "" {
-		v.fail(CodeInvalid, "%s", problem)
+		v.fail(model.CodeInvalid, "%s", problem)
 		return
 	}
 	name := path.Clean(s.Path)
@@ -142,14 +143,14 @@ func (p *parser) admitPattern(v value, name string) bool {
 	}
 	p.patterns++
 	if p.patterns > maxPatterns || p.matches > maxMatches {
-		v.fail(CodeTooLarge, "an environment can have %d patterns, with %d matches in all", maxPatterns, maxMatches)
+		v.fail(model.CodeTooLarge, "an environment can have %d patterns, with %d matches in all", maxPatterns, maxMatches)
 		return false
 	}
 	return true
 }
 
 // find returns the files that a path names, in the order of their names, and reports if there are none.
-func (p *parser) find(v value, name, sourceType string) (matches []DataFile, exact bool) {
+func (p *parser) find(v value, name, sourceType string) (matches []model.DataFile, exact bool) {
 	places := p.candidatePaths(name)
 	matches = p.existing(places)
 	exact = len(matches) > 0
@@ -161,26 +162,26 @@ func (p *parser) find(v value, name, sourceType string) (matches []DataFile, exa
 	if path.IsAbs(name) {
 		key = func(name string) string { return name }
 	}
-	slices.SortStableFunc(matches, func(a, b DataFile) int { return strings.Compare(key(a.Path), key(b.Path)) })
+	slices.SortStableFunc(matches, func(a, b model.DataFile) int { return strings.Compare(key(a.Path), key(b.Path)) })
 	for i := 1; i < len(matches); i++ {
 		if a, b := matches[i-1].Path, matches[i].Path; key(a) == key(b) {
-			v.fail(CodeDuplicateID, "names two files: %s and %s; rename one of them", a, b)
+			v.fail(model.CodeDuplicateID, "names two files: %s and %s; rename one of them", a, b)
 			return nil, false
 		}
 	}
 	switch {
-	case len(matches) > 0 || p.naming || p.problems.full(Error):
+	case len(matches) > 0 || p.naming || p.problems.full(model.Error):
 	case pattern:
-		v.fail(CodeDangling, "no file matches %s", strings.Join(places, " or "))
+		v.fail(model.CodeDangling, "no file matches %s", strings.Join(places, " or "))
 	case path.IsAbs(name):
-		v.fail(CodeDangling, "there is no file %s in the configuration%s", places[0], p.suggestFile(name))
+		v.fail(model.CodeDangling, "there is no file %s in the configuration%s", places[0], p.suggestFile(name))
 	default:
-		v.fail(CodeDangling, "there is neither %s nor %s%s", places[0], places[1], p.suggestFile(name))
+		v.fail(model.CodeDangling, "there is neither %s nor %s%s", places[0], places[1], p.suggestFile(name))
 	}
 	return matches, exact
 }
 
-func (p *parser) existing(names []string) (files []DataFile) {
+func (p *parser) existing(names []string) (files []model.DataFile) {
 	for _, name := range names {
 		if file, found := p.data[name]; found && !p.isForeign(name) {
 			files = append(files, file)
@@ -189,7 +190,7 @@ func (p *parser) existing(names []string) (files []DataFile) {
 	return files
 }
 
-func (p *parser) match(patterns []string, sourceType string) (files []DataFile) {
+func (p *parser) match(patterns []string, sourceType string) (files []model.DataFile) {
 	format, _ := fileformat.ByName(sourceType)
 	for _, text := range patterns {
 		pattern := glob.Compile(text)
@@ -204,18 +205,18 @@ func (p *parser) match(patterns []string, sourceType string) (files []DataFile) 
 }
 
 // sidecarsOf returns the sidecars that a file has, and that its type reads in this dialect.
-func (p *parser) sidecarsOf(file DataFile, sourceType string) []DataFile {
+func (p *parser) sidecarsOf(file model.DataFile, sourceType string) []model.DataFile {
 	format, _ := fileformat.ByName(sourceType)
 	sidecars := p.existing(format.SidecarPaths(int(p.problems.dialect), file.Path))
-	return slices.DeleteFunc(sidecars, func(f DataFile) bool {
+	return slices.DeleteFunc(sidecars, func(f model.DataFile) bool {
 		return f.Size == 0 && format.Sidecar(f.Path).Role == fileformat.Auxiliary
 	})
 }
 
 // summary returns one digest and one size for all files of a data source. Equal copies in the folders of two
 // environments have the same digest, unless readers see the paths.
-func (p *parser) summary(name string, s *DataSource) DataFile {
-	all, digest := DataFile{Path: name}, sha256.New()
+func (p *parser) summary(name string, s *model.DataSource) model.DataFile {
+	all, digest := model.DataFile{Path: name}, sha256.New()
 	for _, file := range s.Files {
 		if s.Options.FileColumn == "" {
 			file.Path = p.shortName(file.Path)
@@ -237,5 +238,5 @@ func (p *parser) suggestFile(name string) string {
 		}
 	}
 	slices.Sort(known)
-	return Suggest(name, known)
+	return levenshtein.Suggest(name, known)
 }

@@ -3,24 +3,26 @@ package catalog
 import (
 	"strings"
 	"testing"
+
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 func TestCompanionsOfTablesDependOnTheDialect(t *testing.T) {
-	var data []DataFile
+	var data []model.DataFile
 	for name := range strings.FieldsSeq("t/a.csv t/a.csvt t/b.csv g/a.gpkg g/a.gpkg-wal g/b.gpkg") {
-		data = append(data, DataFile{Path: name, SHA256: "00", Size: 1})
+		data = append(data, model.DataFile{Path: name, SHA256: "00", Size: 1})
 	}
-	data = append(data, DataFile{Path: "g/b.gpkg-wal", SHA256: "00"}) // an empty log has no edits
+	data = append(data, model.DataFile{Path: "g/b.gpkg-wal", SHA256: "00"}) // an empty log has no edits
 	for _, test := range []struct {
-		dialect                Dialect
+		dialect                model.Dialect
 		sourceType, path, want string
 	}{
-		{DialectV5, TypeCSV, "/t/*", "t/a.csv t/a.csvt t/b.csv"},
-		{DialectV5, TypeCSV, "/t/a.csv", "t/a.csv t/a.csvt"},
-		{DialectV5, TypeGeoJSON, "/t/a.csv", "t/a.csv"},
-		{DialectV5, TypeGeoPackage, "/g/*", "g/a.gpkg g/a.gpkg-wal g/b.gpkg"},
-		{DialectV4, TypeCSV, "/t/a.csv", "t/a.csv"},
-		{DialectV4, TypeGeoPackage, "/g/*.gpkg", "g/a.gpkg g/b.gpkg"},
+		{model.DialectV5, model.TypeCSV, "/t/*", "t/a.csv t/a.csvt t/b.csv"},
+		{model.DialectV5, model.TypeCSV, "/t/a.csv", "t/a.csv t/a.csvt"},
+		{model.DialectV5, model.TypeGeoJSON, "/t/a.csv", "t/a.csv"},
+		{model.DialectV5, model.TypeGeoPackage, "/g/*", "g/a.gpkg g/a.gpkg-wal g/b.gpkg"},
+		{model.DialectV4, model.TypeCSV, "/t/a.csv", "t/a.csv"},
+		{model.DialectV4, model.TypeGeoPackage, "/g/*.gpkg", "g/a.gpkg g/b.gpkg"},
 	} {
 		metadata := `{"services": [], "datasources": [{"id": "a", "type": "` + test.sourceType + `", "path": "` + test.path + `"}]}`
 		parsed := ParseWith(test.dialect, "production", []File{{Path: MetadataPath("production"), Content: []byte(metadata)}}, data)
@@ -31,7 +33,7 @@ func TestCompanionsOfTablesDependOnTheDialect(t *testing.T) {
 		for _, file := range parsed.Model.DataSources[0].Files {
 			got = append(got, file.Path)
 		}
-		if strings.Join(got, " ") != test.want || parsed.Dialect > DialectV4 {
+		if strings.Join(got, " ") != test.want || parsed.Dialect > model.DialectV4 {
 			t.Errorf("%+v: %q in dialect %d", test, got, parsed.Dialect)
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/internal/syntax/glob"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
@@ -22,10 +23,10 @@ func withPath(sourceType, path string) []catalog.File {
 	}}
 }
 
-func dataNamed(names string) (data []catalog.DataFile) {
+func dataNamed(names string) (data []model.DataFile) {
 	for name := range strings.FieldsSeq(inFolders(names)) {
 		name, content, _ := strings.Cut(name, "=")
-		data = append(data, catalog.DataFile{Path: name, SHA256: "hash" + content, Size: 1})
+		data = append(data, model.DataFile{Path: name, SHA256: "hash" + content, Size: 1})
 	}
 	return data
 }
@@ -33,7 +34,7 @@ func dataNamed(names string) (data []catalog.DataFile) {
 func TestPaths(t *testing.T) {
 	data := dataNamed("z.json t/b.json t/a/c.json OWN/data/b.json COMMON/data/a.json COMMON/data/c.json OWN/o.json OTHER/data/s.json " +
 		"OWN/x.csv COMMON/x.csv OWN/data/*.txt OWN/data/1.txt s/A.SHP s/A.DBF s/A.prj s/A.xml s/b.shp s/b.dbf")
-	data = append(data, catalog.DataFile{Path: "t/unread.json"})
+	data = append(data, model.DataFile{Path: "t/unread.json"})
 	for _, c := range []struct{ sourceType, path, files, problem string }{
 		{"GeoJSON", "data/a.json", "COMMON/data/a.json", ""},
 		{"GeoJSON", "data/*.txt", "OWN/data/*.txt", ""},
@@ -52,7 +53,7 @@ func TestPaths(t *testing.T) {
 		{"GeoJSON", "/OTHER/data/s.json", "", "another environment"},
 	} {
 		files := withPath(c.sourceType, c.path)
-		parsed := catalog.ParseWith(catalog.DialectV4, "production", files, data)
+		parsed := catalog.ParseWith(model.DialectV4, "production", files, data)
 		if said := fmt.Sprint(parsed.Problems); (parsed.Model == nil) != (c.problem != "") || !strings.Contains(said, c.problem) {
 			t.Errorf("%s: %s", c.path, said)
 		}
@@ -64,7 +65,7 @@ func TestPaths(t *testing.T) {
 			t.Errorf("%s: %v, and other files %v", c.path, source.Files, parsed.Model.Files)
 		}
 		_, patterns := catalog.NamedFiles("production", files)
-		if slices.ContainsFunc(source.Files, func(f catalog.DataFile) bool { return !glob.NewSet(patterns...).Match(f.Path) }) {
+		if slices.ContainsFunc(source.Files, func(f model.DataFile) bool { return !glob.NewSet(patterns...).Match(f.Path) }) {
 			t.Errorf("%s: only %v would be read", c.path, patterns)
 		}
 		// I6: a node has only the files of the bundle.
@@ -77,7 +78,7 @@ func TestPaths(t *testing.T) {
 func TestDigestOfSeveralFiles(t *testing.T) {
 	seen := map[string]string{}
 	for _, names := range []string{"a.shp a.dbf", "a.shp a.dbf=2", "a.shp a.dbf a.prj", "b.shp b.dbf", "a.shp a.dbf b.shp"} {
-		all := catalog.ParseWith(catalog.DialectV4, "production", withPath("Shapefile", "/*.shp"), dataNamed(names)).Model.DataSources[0].Data
+		all := catalog.ParseWith(model.DialectV4, "production", withPath("Shapefile", "/*.shp"), dataNamed(names)).Model.DataSources[0].Data
 		if other, same := seen[all.SHA256]; same || all.Size != int64(len(strings.Fields(names))) {
 			t.Errorf("%s: %v, like %q", names, all, other)
 		}

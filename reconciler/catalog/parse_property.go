@@ -8,7 +8,9 @@ import (
 	"unicode"
 
 	"github.com/honua-io/honua-gitops/internal/format"
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/internal/syntax/excerpt"
+	"github.com/honua-io/honua-gitops/internal/syntax/levenshtein"
 )
 
 // columnRules say how a list of properties is read.
@@ -21,17 +23,17 @@ type columnRules struct {
 }
 
 // properties reads a layer's properties.
-func (p *parser) properties(v value, rules columnRules) []Property {
+func (p *parser) properties(v value, rules columnRules) []model.Property {
 	if v.kind() != kindArray {
 		v.expectKind(kindArray)
 		return nil
 	}
-	list := make([]Property, 0, min(v.count(), 64))
+	list := make([]model.Property, 0, min(v.count(), 64))
 	first := make(map[string]int, cap(list))
 	for element := range v.elements() {
 		property := p.property(element, rules)
 		if i, twice := first[fold(property.Name)]; twice && property.Name != "" {
-			element.fail(CodeDuplicateID, "the property %s is already listed as %s[%d]", excerpt.Quote(property.Name), v.path(), i)
+			element.fail(model.CodeDuplicateID, "the property %s is already listed as %s[%d]", excerpt.Quote(property.Name), v.path(), i)
 		} else {
 			first[fold(property.Name)] = int(element.index)
 		}
@@ -44,19 +46,19 @@ func (p *parser) properties(v value, rules columnRules) []Property {
 
 // fields reads Honua.Server's list of the columns that features show. The geometry may be among them. It refuses a list
 // without any other column, because the layer would then show all columns.
-func (p *parser) fields(v value, rules columnRules) []Property {
+func (p *parser) fields(v value, rules columnRules) []model.Property {
 	rules.fields = true
-	list := slices.DeleteFunc(p.properties(v, rules), func(property Property) bool {
+	list := slices.DeleteFunc(p.properties(v, rules), func(property model.Property) bool {
 		return property.Type == typeGeometry || (rules.geometry != "" && property.Name == rules.geometry)
 	})
 	if len(list) == 0 && v.count() > 0 && p.clean() {
-		v.fail(CodeInvalid, "names no column besides the geometry; name at least one, or leave it out to show all")
+		v.fail(model.CodeInvalid, "names no column besides the geometry; name at least one, or leave it out to show all")
 	}
 	return list
 }
 
-func (p *parser) property(v value, rules columnRules) Property {
-	var property Property
+func (p *parser) property(v value, rules columnRules) model.Property {
+	var property model.Property
 	v.require("name")
 	if !v.lenient() || !v.has("dataType") {
 		v.require("type")
@@ -94,7 +96,7 @@ func (p *parser) property(v value, rules columnRules) Property {
 }
 
 // describeProperty reads the description of a column. A value without effect is kept as in earlier dialects.
-func describeProperty(p *Property, v value) {
+func describeProperty(p *model.Property, v value) {
 	if v.kind() != kindNull {
 		p.Description = optionalText(v)
 	}
@@ -124,8 +126,8 @@ func (p *parser) propertyType(v value, field bool) string {
 		}
 	}
 	if known == "" {
-		types := PropertyTypes()
-		v.fail(CodeUnknownValue, "unknown property type %s (known: %s)%s", excerpt.Quote(text), strings.Join(types, ", "), Suggest(text, types))
+		types := model.PropertyTypes()
+		v.fail(model.CodeUnknownValue, "unknown property type %s (known: %s)%s", excerpt.Quote(text), strings.Join(types, ", "), levenshtein.Suggest(text, types))
 	}
 	return known
 }
@@ -136,7 +138,7 @@ func (p *parser) freeName(v value) string {
 	}
 	name := v.text()
 	if name == "" || len(name) > 256 || strings.ContainsFunc(name, unicode.IsControl) {
-		v.fail(CodeInvalid, "%s is not the name of a property: up to 256 bytes without control characters", excerpt.Quote(name))
+		v.fail(model.CodeInvalid, "%s is not the name of a property: up to 256 bytes without control characters", excerpt.Quote(name))
 	}
 	return p.intern(name)
 }
@@ -171,19 +173,19 @@ func numbers(v value) (list []float64, valid bool) {
 // boxProblem says why numbers are no extent. The message is empty if they are one.
 func boxProblem(box []float64) (code, message string) {
 	if len(box) != 4 && len(box) != 6 {
-		return CodeInvalid, "must have 4 numbers (west, south, east, north) or 6, not " + strconv.Itoa(len(box))
+		return model.CodeInvalid, "must have 4 numbers (west, south, east, north) or 6, not " + strconv.Itoa(len(box))
 	}
 	half := len(box) / 2
 	west, south, east, north := box[0], box[1], box[half], box[half+1]
 	switch {
 	case math.Abs(west) > 180 || math.Abs(east) > 180:
-		return CodeOutOfRange, "longitudes must be from -180 to 180"
+		return model.CodeOutOfRange, "longitudes must be from -180 to 180"
 	case math.Abs(south) > 90 || math.Abs(north) > 90:
-		return CodeOutOfRange, "latitudes must be from -90 to 90"
+		return model.CodeOutOfRange, "latitudes must be from -90 to 90"
 	case south > north:
-		return CodeInvalid, "the southern edge must not be north of the northern one (order: west, south, east, north)"
+		return model.CodeInvalid, "the southern edge must not be north of the northern one (order: west, south, east, north)"
 	case half == 3 && box[2] > box[5]:
-		return CodeInvalid, "the least height must not be above the greatest"
+		return model.CodeInvalid, "the least height must not be above the greatest"
 	}
 	return "", ""
 }

@@ -39,7 +39,7 @@ func (p *parser) settings(v value) {
 		default:
 			written := section.name()
 			if word := serverSection(written); word != "" {
-				section.fail(CodeForbidden, "%s is each server's own and may not be set in Git; set it in the appsettings.json on each node", word)
+				section.fail(model.CodeForbidden, "%s is each server's own and may not be set in Git; set it in the appsettings.json on each node", word)
 				continue
 			}
 			p.unknownSection(section)
@@ -61,11 +61,11 @@ func serverSection(name string) string {
 func (p *parser) noteSource(v value, name string) {
 	s := &p.model.Settings
 	if s.Sources == nil {
-		s.Sources = map[string]Position{}
+		s.Sources = map[string]model.Position{}
 	}
 	if before, twice := s.Sources[name]; twice && before.File != v.doc.file {
 		if s.Overridden == nil {
-			s.Overridden = map[string]Position{}
+			s.Overridden = map[string]model.Position{}
 		}
 		s.Overridden[name] = before
 	}
@@ -143,9 +143,9 @@ func (p *parser) checkLimits() {
 		return
 	}
 	position, given := s.Sources["Ogc.DefaultLimit"]
-	if weaker := model.OriginOf(position) == FromShared && model.OriginOf(s.Sources["Ogc.MaxLimit"]) == FromEnvironment; given && !weaker {
-		p.problems.add(Problem{
-			Position: position, Field: "Ogc.DefaultLimit", Code: CodeOutOfRange, Message: "must not exceed Ogc.MaxLimit",
+	if weaker := model.OriginOf(position) == model.FromShared && model.OriginOf(s.Sources["Ogc.MaxLimit"]) == model.FromEnvironment; given && !weaker {
+		p.problems.add(model.Problem{
+			Position: position, Field: "Ogc.DefaultLimit", Code: model.CodeOutOfRange, Message: "must not exceed Ogc.MaxLimit",
 		})
 	}
 	s.Ogc.DefaultLimit = s.Ogc.MaxLimit
@@ -154,14 +154,14 @@ func (p *parser) checkLimits() {
 func (p *parser) checkCors() {
 	s := &p.model.Settings
 	if s.Cors.Enabled && len(s.Cors.AllowedOrigins) == 0 {
-		p.problems.add(Problem{
-			Position: s.Sources["Cors.Enabled"], Field: "Cors.Enabled", Code: CodeMissing,
+		p.problems.add(model.Problem{
+			Position: s.Sources["Cors.Enabled"], Field: "Cors.Enabled", Code: model.CodeMissing,
 			Message: "needs Cors.AllowedOrigins",
 		})
 	}
 	if s.Cors.AllowCredentials && model.Spelled("*", s.Cors.AllowedOrigins) != "" {
-		p.problems.add(Problem{
-			Position: s.Sources["Cors.AllowCredentials"], Field: "Cors.AllowCredentials", Code: CodeInvalid,
+		p.problems.add(model.Problem{
+			Position: s.Sources["Cors.AllowCredentials"], Field: "Cors.AllowCredentials", Code: model.CodeInvalid,
 			Message: `must not be true together with the origin "*"`,
 		})
 	}
@@ -188,7 +188,7 @@ func texts(v value, valid func(string) bool, what string) []string {
 	for element := range v.elements() {
 		text := element.text()
 		if element.kind() == kindString && !valid(text) {
-			element.fail(CodeInvalid, "%s is not %s", excerpt.Quote(text), what)
+			element.fail(model.CodeInvalid, "%s is not %s", excerpt.Quote(text), what)
 		}
 		list = append(list, text)
 	}

@@ -13,7 +13,7 @@ import (
 )
 
 func TestParseMeaning(t *testing.T) {
-	model := mustParse(t, []File{
+	m := mustParse(t, []File{
 		{Path: MetadataPath("production"), Content: []byte(`{"services": [{"id": "s", "title": "T\u00e4", "theme": {"a" : 1}, "layers": [
 {"id": "cities", "title": "Cities", "datasource": "PG", "table": "public.cities", "geometryColumn": "geom", "geometryType": "point",
  "srid": 4326, "properties": [{"name": "name", "type": "text"}], "idColumn": "gid", "bbox": [-1, -2, 3, 4.5]}]}]}`)},
@@ -22,56 +22,56 @@ func TestParseMeaning(t *testing.T) {
 {"id": "files", "type": "GeoJSON", "connectionString": "cities.geojson"}]}`)},
 		{Path: "environments/production/README.md", Content: []byte("hello")},
 	})
-	want := []Service{{
+	want := []model.Service{{
 		ID: "s", Title: "Tä", Extra: map[string]json.RawMessage{"theme": json.RawMessage(`{"a":1}`)},
-		Pos: Position{File: MetadataPath("production"), Line: 1, Column: 15},
-		Layers: []Layer{{
+		Pos: model.Position{File: MetadataPath("production"), Line: 1, Column: 15},
+		Layers: []model.Layer{{
 			ID: "cities", Title: "Cities", DataSource: "pg", Table: "public.cities", GeometryColumn: "geom", GeometryType: "Point",
-			SRID: 4326, Properties: []Property{{Name: "name", Type: "string"}}, IDColumn: "gid", BBox: []float64{-1, -2, 3, 4.5},
-			Service: "s", Pos: Position{File: MetadataPath("production"), Line: 2, Column: 1},
+			SRID: 4326, Properties: []model.Property{{Name: "name", Type: "string"}}, IDColumn: "gid", BBox: []float64{-1, -2, 3, 4.5},
+			Service: "s", Pos: model.Position{File: MetadataPath("production"), Line: 2, Column: 1},
 		}},
 	}}
-	if diff := cmp.Diff(want, model.Services); diff != "" {
+	if diff := cmp.Diff(want, m.Services); diff != "" {
 		t.Errorf("services (-want +got):\n%s", diff)
 	}
-	sources := []DataSource{
-		{ID: "pg", Type: TypePostgreSQL, ConnectionString: "${DB}", Pos: Position{File: DataSourcesPath("production"), Line: 1, Column: 18},
-			Overrides: Position{File: SharedConfigPath, Line: 1, Column: 18}},
-		{ID: "files", Type: TypeGeoJSON, ConnectionString: "cities.geojson", Shared: true, Pos: Position{File: SharedConfigPath, Line: 2, Column: 1}},
+	sources := []model.DataSource{
+		{ID: "pg", Type: model.TypePostgreSQL, ConnectionString: "${DB}", Pos: model.Position{File: DataSourcesPath("production"), Line: 1, Column: 18},
+			Overrides: model.Position{File: SharedConfigPath, Line: 1, Column: 18}},
+		{ID: "files", Type: model.TypeGeoJSON, ConnectionString: "cities.geojson", Shared: true, Pos: model.Position{File: SharedConfigPath, Line: 2, Column: 1}},
 	}
-	if diff := cmp.Diff(sources, model.DataSources); diff != "" {
+	if diff := cmp.Diff(sources, m.DataSources); diff != "" {
 		t.Errorf("data sources (-want +got):\n%s", diff)
 	}
-	digest := []FileDigest{{Path: "environments/production/README.md", SHA256: "2cf24dba5fb0a30e26e83b2ac5b9e29e1b161e5c1fa7425e73043362938b9824"}}
-	if diff := cmp.Diff(digest, model.Files); diff != "" {
+	digest := []model.FileDigest{{Path: "environments/production/README.md", SHA256: "2cf24dba5fb0a30e26e83b2ac5b9e29e1b161e5c1fa7425e73043362938b9824"}}
+	if diff := cmp.Diff(digest, m.Files); diff != "" {
 		t.Errorf("files (-want +got):\n%s", diff)
 	}
-	if _, found := model.Layer("CITIES"); !found {
+	if _, found := m.Layer("CITIES"); !found {
 		t.Error("layers are not found in another case")
 	}
 }
 
 func TestParseSettingsPrecedence(t *testing.T) {
-	model := mustParse(t, []File{
+	m := mustParse(t, []File{
 		{Path: MetadataPath("production"), Content: []byte(`{"services": []}`)},
 		{Path: AppSettingsPath("production"), Content: []byte(`{"Ogc": {"MaxLimit": 5}, "Cors": {"MaxAgeSeconds": 60}}`)},
 		{Path: SharedConfigPath, Content: []byte(`{"settings": {"Ogc": {"MaxLimit": 50},
 "Cors": {"Enabled": true, "AllowedOrigins": ["https://a.example:8080"], "MaxAgeSeconds": 1}}}`)},
 	})
-	want := DefaultSettings()
-	want.Ogc = OgcSettings{DefaultLimit: 5, MaxLimit: 5}
+	want := model.DefaultSettings()
+	want.Ogc = model.OgcSettings{DefaultLimit: 5, MaxLimit: 5}
 	want.Cors.Enabled, want.Cors.AllowedOrigins, want.Cors.MaxAge = true, []string{"https://a.example:8080"}, time.Minute
-	want.Sources = map[string]Position{
+	want.Sources = map[string]model.Position{
 		"Ogc.MaxLimit":        {File: AppSettingsPath("production"), Line: 1, Column: 22},
 		"Cors.MaxAgeSeconds":  {File: AppSettingsPath("production"), Line: 1, Column: 52},
 		"Cors.Enabled":        {File: SharedConfigPath, Line: 2, Column: 21},
 		"Cors.AllowedOrigins": {File: SharedConfigPath, Line: 2, Column: 45},
 	}
-	want.Overridden = map[string]Position{
+	want.Overridden = map[string]model.Position{
 		"Ogc.MaxLimit":       {File: SharedConfigPath, Line: 1, Column: 35},
 		"Cors.MaxAgeSeconds": {File: SharedConfigPath, Line: 2, Column: 90},
 	}
-	if diff := cmp.Diff(want, model.Settings); diff != "" {
+	if diff := cmp.Diff(want, m.Settings); diff != "" {
 		t.Errorf("settings (-want +got):\n%s", diff)
 	}
 }
@@ -114,7 +114,7 @@ func TestParseRefusesSyntax(t *testing.T) {
 		strings.Repeat("\r\n", 3) + "{,": {4, 2, "found ','"},
 	}
 	for content, want := range cases {
-		parsed := ParseIn(DialectV1, "production", []File{{MetadataPath("production"), []byte(content)}})
+		parsed := ParseIn(model.DialectV1, "production", []File{{MetadataPath("production"), []byte(content)}})
 		problems := parsed.Problems
 		if parsed.Model != nil || len(problems) != 1 {
 			t.Errorf("%q: model %v, problems %v", content, parsed.Model, problems)
@@ -138,7 +138,7 @@ func TestParseManyDuplicateKeys(t *testing.T) {
 	_, problems := Parse("production", []File{{MetadataPath("production"), content.Bytes()}})
 	count := 0
 	for _, problem := range problems {
-		if problem.Code == CodeDuplicateKey {
+		if problem.Code == model.CodeDuplicateKey {
 			count++
 		}
 	}
@@ -165,8 +165,8 @@ func TestParseFileGivenTwice(t *testing.T) {
 // I17: absent and empty files are errors. They never mean that there are no services.
 func TestI17NothingIsNoConfiguration(t *testing.T) {
 	for _, files := range [][]File{nil, {{Path: MetadataPath("production")}}, {{MetadataPath("production"), []byte("{}")}}, {{MetadataPath("production"), []byte("null")}}} {
-		if model, problems := Parse("production", files); model != nil || !HasErrors(problems) {
-			t.Errorf("%v: model %v, problems %v", files, model, problems)
+		if m, problems := Parse("production", files); m != nil || !model.HasErrors(problems) {
+			t.Errorf("%v: model %v, problems %v", files, m, problems)
 		}
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/honua-io/honua-gitops/internal/format"
 	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/internal/syntax/excerpt"
+	"github.com/honua-io/honua-gitops/internal/syntax/levenshtein"
 )
 
 // temporalColumnKey is Honua.Server's name for time.column, in the object storage.
@@ -16,13 +17,13 @@ const temporalColumnKey = "temporalColumn"
 func timeKeys() []string { return []string{"column", "start", "end"} }
 
 // time reads the time columns of a layer. If the layer lists no columns, only its data can tell whether they exist.
-func (p *parser) time(layer value, l *Layer) *datasetinfo.Time {
+func (p *parser) time(layer value, l *model.Layer) *datasetinfo.Time {
 	v, legacy := layer.get("time"), layer.get("storage").get(temporalColumnKey)
 	if v.doc == nil {
 		return temporalColumn(legacy, l)
 	}
 	if legacy.doc != nil {
-		legacy.warn(CodeNoEffect, "has no effect, because the layer has the key time")
+		legacy.warn(model.CodeNoEffect, "has no effect, because the layer has the key time")
 	}
 	v.needDialect(format.DialectDatasetInfo, "time")
 	columns := map[string]string{}
@@ -33,24 +34,24 @@ func (p *parser) time(layer value, l *Layer) *datasetinfo.Time {
 		}
 		columns[name] = p.freeName(member)
 		if problem := timeColumnProblem(columns[name], l.Properties); problem != "" && columns[name] != "" {
-			member.fail(CodeDangling, "%s", problem)
+			member.fail(model.CodeDangling, "%s", problem)
 		}
 	}
 	_, isInstant := columns["column"]
 	ambiguous := isInstant && len(columns) > 1
 	if v.kind() == kindObject && (len(columns) == 0 || ambiguous) {
-		v.fail(CodeInvalid, "must have either column, or start and end")
+		v.fail(model.CodeInvalid, "must have either column, or start and end")
 	}
 	return &datasetinfo.Time{Start: cmp.Or(columns["column"], columns["start"]), End: cmp.Or(columns["column"], columns["end"])}
 }
 
-func temporalColumn(v value, l *Layer) *datasetinfo.Time {
+func temporalColumn(v value, l *model.Layer) *datasetinfo.Time {
 	name := optionalText(v)
 	if name == "" {
 		return nil
 	}
 	if problem := timeColumnProblem(name, l.Properties); problem != "" {
-		v.warn(CodeNoEffect, "has no effect, so datetime does not select by this column: %s", problem)
+		v.warn(model.CodeNoEffect, "has no effect, so datetime does not select by this column: %s", problem)
 		return nil
 	}
 	v.needDialect(format.DialectDatasetInfo, temporalColumnKey)
@@ -58,13 +59,13 @@ func temporalColumn(v value, l *Layer) *datasetinfo.Time {
 }
 
 // timeColumnProblem says why a column cannot be the time of a layer with these listed properties, or returns "".
-func timeColumnProblem(name string, listed []Property) string {
-	at := slices.IndexFunc(listed, func(p Property) bool { return p.Name == name })
+func timeColumnProblem(name string, listed []model.Property) string {
+	at := slices.IndexFunc(listed, func(p model.Property) bool { return p.Name == name })
 	switch {
 	case len(listed) == 0:
 		return ""
 	case at < 0: // requests with datetime would reveal its values (I19)
-		return "the layer does not publish the column " + excerpt.Quote(name) + "; add it to properties" + Suggest(name, model.PropertyNames(listed))
+		return "the layer does not publish the column " + excerpt.Quote(name) + "; add it to properties" + levenshtein.Suggest(name, model.PropertyNames(listed))
 	case !datasetinfo.IsTimeType(listed[at].Type):
 		return "the column " + excerpt.Quote(name) + " has the type " + listed[at].Type + "; it must be date or datetime"
 	}

@@ -10,6 +10,7 @@ import (
 	"github.com/honua-io/honua-gitops/internal/format"
 	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/internal/syntax/excerpt"
+	"github.com/honua-io/honua-gitops/internal/syntax/levenshtein"
 )
 
 // maxLanguages limits the translations of one object.
@@ -19,7 +20,7 @@ const maxLanguages = 64
 type translatable struct {
 	keys []string
 	// columns are those that the object publishes, or nil if the configuration does not tell.
-	columns []Property
+	columns []model.Property
 }
 
 // translations reads the texts of an object in other languages.
@@ -33,9 +34,9 @@ func (p *parser) translations(v value, of translatable) (list []datasetinfo.Tran
 		switch {
 		case tag == "" || member.kind() == kindNull || !member.expectKind(kindObject):
 		case slices.ContainsFunc(list, func(t datasetinfo.Translation) bool { return t.Language == tag }):
-			member.failAt(key, CodeDuplicateKey, "the language %s is given twice", tag)
+			member.failAt(key, model.CodeDuplicateKey, "the language %s is given twice", tag)
 		case len(list) == maxLanguages:
-			member.failAt(key, CodeOutOfRange, "translations are limited to %d languages", maxLanguages)
+			member.failAt(key, model.CodeOutOfRange, "translations are limited to %d languages", maxLanguages)
 			return nil
 		default:
 			if t, translates := p.translation(member, of); translates {
@@ -73,12 +74,12 @@ func (p *parser) translation(v value, of translatable) (t datasetinfo.Translatio
 	return t, t.Title != "" || t.Description != "" || t.Keywords != nil || t.Columns != nil
 }
 
-func (p *parser) columnTexts(v value, published []Property) (texts []datasetinfo.ColumnText) {
+func (p *parser) columnTexts(v value, published []model.Property) (texts []datasetinfo.ColumnText) {
 	names := model.PropertyNames(published)
 	for written, member := range v.members() {
 		name := string(written)
 		if len(names) > 0 && !slices.Contains(names, name) {
-			member.warn(CodeNoEffect, "has no effect: the layer publishes no column %s%s", excerpt.Quote(name), Suggest(name, names))
+			member.warn(model.CodeNoEffect, "has no effect: the layer publishes no column %s%s", excerpt.Quote(name), levenshtein.Suggest(name, names))
 			continue
 		}
 		if member.expectKind(kindObject) {
@@ -95,7 +96,7 @@ func (p *parser) columnTexts(v value, published []Property) (texts []datasetinfo
 func languageTag(v value, offset int32, written string) string {
 	tag := canonicalLanguage(written)
 	if tag == "" {
-		v.failAt(offset, CodeUnknownValue, "%s", unknownLanguage(written))
+		v.failAt(offset, model.CodeUnknownValue, "%s", unknownLanguage(written))
 	}
 	return tag
 }

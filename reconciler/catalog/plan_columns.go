@@ -12,7 +12,7 @@ import (
 
 // columnRisks returns a change for each column that readers gain or lose. listed says that the new layer lists its columns, so
 // that somebody chose to publish the new ones.
-func columnRisks(c *ColumnChanges, listed bool) (changes []fieldChange) {
+func columnRisks(c *datachange.ColumnChanges, listed bool) (changes []fieldChange) {
 	if c == nil {
 		return nil
 	}
@@ -64,25 +64,25 @@ func (p DataPair) columnChanges() (changes []fieldChange, words string) {
 	return []fieldChange{{field: "properties", rule: rule, detail: words}}, words
 }
 
-func everyColumn(s *DataSource) string {
-	if s != nil && (s.Data.SHA256 != "" || s.Type == TypeGeoJSON) {
+func everyColumn(s *model.DataSource) string {
+	if s != nil && (s.Data.SHA256 != "" || s.Type == model.TypeGeoJSON) {
 		return "publishes every column of the file"
 	}
 	return "publishes every column of the table"
 }
 
 // listChanges compares properties by name. A name in another case is another property, because clients see it like that.
-func listChanges(old, next []Property) (changes []fieldChange, words string) {
+func listChanges(old, next []model.Property) (changes []fieldChange, words string) {
 	if slices.EqualFunc(old, next, sameProperty) {
 		return nil, ""
 	}
-	columns := DiffColumns(old, next)
+	columns := datachange.DiffColumns(old, next)
 	changes = columnRisks(&columns, true)
 	if len(changes) > 0 {
 		return changes, strings.Join(columns.Clauses(), "; ")
 	}
-	sorted := func(list []Property) []Property {
-		return slices.SortedFunc(slices.Values(list), func(a, b Property) int { return strings.Compare(a.Name, b.Name) })
+	sorted := func(list []model.Property) []model.Property {
+		return slices.SortedFunc(slices.Values(list), func(a, b model.Property) int { return strings.Compare(a.Name, b.Name) })
 	}
 	if slices.EqualFunc(sorted(old), sorted(next), sameProperty) {
 		return []fieldChange{{field: "properties", rule: changePropertyOrder}}, ""

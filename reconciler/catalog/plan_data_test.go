@@ -7,26 +7,29 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/honua-io/honua-gitops/internal/datachange"
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 // The data of a layer are in its own line, in every form of the plan. A layer that changes in nothing else gets one.
 func TestDataInThePlan(t *testing.T) {
-	model := func(layers ...string) *Model {
-		m := &Model{Services: []Service{{ID: "gis"}}, DataSources: []DataSource{{ID: "files"}}}
+	modelOf := func(layers ...string) *model.Model {
+		m := &model.Model{Services: []model.Service{{ID: "gis"}}, DataSources: []model.DataSource{{ID: "files"}}}
 		for _, title := range layers {
-			m.Services[0].Layers = append(m.Services[0].Layers, Layer{ID: title[:1], Title: title, Service: "gis", DataSource: "files", Pos: Position{File: "metadata.json", Line: 3}})
+			m.Services[0].Layers = append(m.Services[0].Layers, model.Layer{ID: title[:1], Title: title, Service: "gis", DataSource: "files", Pos: model.Position{File: "metadata.json", Line: 3}})
 		}
 		return m
 	}
-	before, after := model("a", "b", "c", "gone"), model("a", "b too", "c", "new")
+	before, after := modelOf("a", "b", "c", "gone"), modelOf("a", "b too", "c", "new")
 	after.DataSources[0].Description = "changed"
 	plan := Diff(before, after)
-	changed := DataChange{Changed: 3, Compared: true}
+	changed := datachange.Summary{Changed: 3, Compared: true}
 	var changes []LayerData
 	for _, layer := range append(after.Services[0].Layers, before.Services[0].Layers[3]) {
 		changes = append(changes, LayerData{Layer: &layer, Change: changed})
 	}
-	changes[0].Change.Risk, changes[3].Change.Risk = RiskCritical, RiskMedium
+	changes[0].Change.Risk, changes[3].Change.Risk = model.RiskCritical, model.RiskMedium
 	plan.AddData(changes)
 	var lines []string
 	for _, c := range plan.Modified {
@@ -41,7 +44,7 @@ func TestDataInThePlan(t *testing.T) {
 	if plan.Added[0].Data == nil || plan.Removed[0].Data == nil {
 		t.Error("a new or removed layer has no data")
 	}
-	if plan.Risk != RiskCritical || len(plan.RiskReasons) != 1 || !strings.HasPrefix(plan.RiskReasons[0], "Layer a: ") {
+	if plan.Risk != model.RiskCritical || len(plan.RiskReasons) != 1 || !strings.HasPrefix(plan.RiskReasons[0], "Layer a: ") {
 		t.Errorf("the risk is %v because of %q", plan.Risk, plan.RiskReasons)
 	}
 	var text, wide, markdown bytes.Buffer
@@ -71,25 +74,25 @@ func TestDataInThePlan(t *testing.T) {
 // The risk of a loss has its reason first, and never lowers that of the plan.
 func TestLossRaisesTheRisk(t *testing.T) {
 	for _, test := range []struct {
-		before, loss, want Risk
+		before, loss, want model.Risk
 		reasons            int
 	}{
-		{RiskLow, RiskHigh, RiskHigh, 1}, {RiskHigh, RiskHigh, RiskHigh, 2}, {RiskCritical, RiskHigh, RiskCritical, 1}, {RiskLow, RiskLow, RiskLow, 0}, {RiskLow, 0, RiskLow, 0},
+		{model.RiskLow, model.RiskHigh, model.RiskHigh, 1}, {model.RiskHigh, model.RiskHigh, model.RiskHigh, 2}, {model.RiskCritical, model.RiskHigh, model.RiskCritical, 1}, {model.RiskLow, model.RiskLow, model.RiskLow, 0}, {model.RiskLow, 0, model.RiskLow, 0},
 	} {
 		plan := Plan{Risk: test.before}
-		if test.before > RiskLow {
+		if test.before > model.RiskLow {
 			plan.RiskReasons = []string{"other"}
 		}
-		plan.AddData([]LayerData{{Layer: &Layer{ID: "trees"}, Change: DataChange{Compared: true, Before: new(int), Risk: test.loss}}})
+		plan.AddData([]LayerData{{Layer: &model.Layer{ID: "trees"}, Change: datachange.Summary{Compared: true, Before: new(int), Risk: test.loss}}})
 		if plan.Risk != test.want || len(plan.RiskReasons) != test.reasons || (test.reasons == 2 && plan.RiskReasons[1] != "other") {
 			t.Errorf("%v and %v: %v, %q", test.before, test.loss, plan.Risk, plan.RiskReasons)
 		}
 	}
 	var many []LayerData
 	for range maxRiskReasons + 2 {
-		many = append(many, LayerData{Layer: &Layer{ID: "trees"}, Change: DataChange{Risk: RiskHigh}})
+		many = append(many, LayerData{Layer: &model.Layer{ID: "trees"}, Change: datachange.Summary{Risk: model.RiskHigh}})
 	}
-	plan := Plan{Risk: RiskLow}
+	plan := Plan{Risk: model.RiskLow}
 	plan.AddData(many)
 	if n := len(plan.RiskReasons); n != maxRiskReasons+1 || plan.RiskReasons[n-1] != "and 2 more" {
 		t.Errorf("the reasons are %q", plan.RiskReasons)
@@ -97,7 +100,7 @@ func TestLossRaisesTheRisk(t *testing.T) {
 }
 
 func TestLossInWords(t *testing.T) {
-	for want, change := range map[string]DataChange{
+	for want, change := range map[string]datachange.Summary{
 		"900 of 1,000 features are removed":          {Removed: 900, Before: new(1000), Compared: true},
 		"at least 900 of 1,000 features are removed": {Before: new(1000), After: new(100)},
 		"nobody knows how many features are removed": {},
@@ -110,11 +113,11 @@ func TestLossInWords(t *testing.T) {
 
 // A line names the three most changed columns, and its wide form all of them.
 func TestColumnsInWords(t *testing.T) {
-	change := DataChange{
+	change := datachange.Summary{
 		Changed: 100, Edited: 13, Before: new(100), Compared: true,
-		Columns: &ColumnChanges{Changed: map[string]int{"a": 1, "b": 13, "c": 2, "d": 9, "e": 1, "guid": 100, "stamp": 95}},
+		Columns: &datachange.ColumnChanges{Changed: map[string]int{"a": 1, "b": 13, "c": 2, "d": 9, "e": 1, "guid": 100, "stamp": 95}},
 	}
-	plan := Plan{Risk: RiskLow, Modified: []Change{{Item: Item{Kind: KindLayer, ID: "streets", Data: &change}}}}
+	plan := Plan{Risk: model.RiskLow, Modified: []Change{{Item: Item{Kind: KindLayer, ID: "streets", Data: &change}}}}
 	var text, wide strings.Builder
 	if err := errors.Join(WriteText(&text, plan), WriteWideText(&wide, plan)); err != nil {
 		t.Fatal(err)

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/honua-io/honua-gitops/internal/changelimit"
+	"github.com/honua-io/honua-gitops/internal/datachange"
 	"github.com/honua-io/honua-gitops/internal/model"
 )
 
@@ -40,9 +41,9 @@ func (l *LayerData) counts() changelimit.Counts { return *cmp.Or(l.Counts, &chan
 // limitReplaces reports whether a limit that is stated both before and after takes the place of a sign.
 func (l *LayerData) limitReplaces(code string) bool {
 	switch code {
-	case SignCountDropped:
+	case model.SignCountDropped:
 		return l.LimitsBefore.StatesRemoved() && l.Limits().StatesRemoved()
-	case SignMostMoved:
+	case model.SignMostMoved:
 		// The totals do not show moves, so without a comparison the limit cannot stand in for the sign.
 		return l.LimitsBefore.StatesMoved() && l.Limits().StatesMoved() && l.counts().Compared
 	}
@@ -56,7 +57,7 @@ func (d *differ) limits(s subject, c *LayerData) {
 		return
 	}
 	for _, violation := range limits.Violations(c.counts()) {
-		d.raise(s, reasonChangeLimit, RiskHigh, violation)
+		d.raise(s, reasonChangeLimit, model.RiskHigh, violation)
 	}
 	if lines := c.suggestedLines(); len(lines) > 0 {
 		d.plan.Suggestions = append(d.plan.Suggestions, Suggestion{Place: "layer " + c.Layer.ID + " in " + c.Layer.Pos.File, Lines: lines})
@@ -84,8 +85,8 @@ func (l *LayerData) suggestedLines() (lines []string) {
 	expected := l.Layer.ExpectedChanges()
 	listed := len(expected)
 	for _, sign := range l.Change.Signs {
-		replaced := (sign.Code == SignCountDropped && limits.Removed != "") || (sign.Code == SignMostMoved && limits.Moved != "")
-		if sign.Status == SignRaised && !replaced && !slices.Contains(expected, sign.Code) {
+		replaced := (sign.Code == model.SignCountDropped && limits.Removed != "") || (sign.Code == model.SignMostMoved && limits.Moved != "")
+		if sign.Status == datachange.SignRaised && !replaced && !slices.Contains(expected, sign.Code) {
 			expected = append(expected, sign.Code)
 		}
 	}

@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"github.com/honua-io/honua-gitops/internal/changelimit"
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 // I29: the stricter of the limits before and after a commit judges its data.
@@ -25,7 +26,7 @@ func TestCommitCannotRaiseTheLimitsOfItsOwnData(t *testing.T) {
 		"the default limits":    {change: func(*LayerData) {}, wantHeld: true},
 		"a feed":                {change: func(d *LayerData) { d.Feed = true }},
 	} {
-		data := LayerData{Layer: &Layer{ChangeLimits: &test.after}, LimitsBefore: changelimit.Set{test.before}, Replaced: true}
+		data := LayerData{Layer: &model.Layer{ChangeLimits: &test.after}, LimitsBefore: changelimit.Set{test.before}, Replaced: true}
 		test.change(&data)
 		if violations := data.Limits().Violations(loss); (len(violations) > 0) != test.wantHeld {
 			t.Errorf("%s: the violations are %q", name, violations)

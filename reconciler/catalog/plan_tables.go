@@ -1,6 +1,10 @@
 package catalog
 
-import "slices"
+import (
+	"slices"
+
+	"github.com/honua-io/honua-gitops/internal/datachange"
+)
 
 // reasonCheckFailed is the code of the reason for a failing check with the severity Warning.
 const reasonCheckFailed = "check-failed"
@@ -33,7 +37,7 @@ func (d *differ) keyByCode(first int) {
 // KeepTableSigns copies what the plan found in each table to a later look at it that is incomplete. A timeout thus
 // neither lowers the risk, nor makes an approved sign count as new in the plan after it.
 func (p Plan) KeepTableSigns(later []LayerData) {
-	found := map[string]*DataChange{}
+	found := map[string]*datachange.Summary{}
 	for _, line := range p.Modified {
 		if line.Kind == KindLayer {
 			found[line.ID] = line.Data
@@ -62,7 +66,7 @@ func (p Plan) reasonMessages(subject, code string) (messages []string) {
 	return messages
 }
 
-func keepFindings(c, earlier *DataChange) {
+func keepFindings(c, earlier *datachange.Summary) {
 	for _, sign := range earlier.Signs {
 		if !hasSign(c.Signs, sign.Code) {
 			c.Signs = append(slices.Clip(c.Signs), sign)

@@ -12,17 +12,17 @@ import (
 
 // problems collects findings about files that are read in one dialect.
 type problems struct {
-	dialect Dialect
-	needed  Problem // the first place that an earlier dialect would refuse or read otherwise
-	least   Dialect // the earliest dialect that reads needed as it is meant; 0 if every dialect does
-	must    bool    // an earlier dialect would publish what the files hide
-	list    []Problem
-	counts  [2]int  // by severity, shown or not
-	ignored Problem // see Parsed.Ignored
+	dialect model.Dialect
+	needed  model.Problem // the first place that an earlier dialect would refuse or read otherwise
+	least   model.Dialect // the earliest dialect that reads needed as it is meant; 0 if every dialect does
+	must    bool          // an earlier dialect would publish what the files hide
+	list    []model.Problem
+	counts  [2]int        // by severity, shown or not
+	ignored model.Problem // see Parsed.Ignored
 }
 
 // full reports whether there are too many problems of this severity already. It then counts one more.
-func (p *problems) full(severity Severity) bool {
+func (p *problems) full(severity model.Severity) bool {
 	if p.counts[severity] < model.MaxProblems {
 		return false
 	}
@@ -30,7 +30,7 @@ func (p *problems) full(severity Severity) bool {
 	return true
 }
 
-func (p *problems) add(problem Problem) {
+func (p *problems) add(problem model.Problem) {
 	if p.full(problem.Severity) {
 		return
 	}
@@ -39,15 +39,15 @@ func (p *problems) add(problem Problem) {
 }
 
 // sorted returns the problems by file and place, followed by the numbers of those that were only counted.
-func (p *problems) sorted() []Problem {
-	slices.SortStableFunc(p.list, func(a, b Problem) int {
+func (p *problems) sorted() []model.Problem {
+	slices.SortStableFunc(p.list, func(a, b model.Problem) int {
 		return cmp.Or(strings.Compare(a.File, b.File), cmp.Compare(a.Line, b.Line), cmp.Compare(a.Column, b.Column))
 	})
 	for severity, count := range p.counts {
 		if count > model.MaxProblems {
-			p.list = append(p.list, Problem{
-				Severity: Severity(severity), Code: CodeMore, Count: count - model.MaxProblems,
-				Message: fmt.Sprintf("%d more problems of severity %s are not shown", count-model.MaxProblems, Severity(severity)),
+			p.list = append(p.list, model.Problem{
+				Severity: model.Severity(severity), Code: model.CodeMore, Count: count - model.MaxProblems,
+				Message: fmt.Sprintf("%d more problems of severity %s are not shown", count-model.MaxProblems, model.Severity(severity)),
 			})
 		}
 	}

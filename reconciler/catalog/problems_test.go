@@ -9,6 +9,8 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 	"github.com/rogpeppe/go-internal/txtar"
+
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 var update = flag.Bool("update", false, "write the golden files anew")
@@ -16,7 +18,7 @@ var update = flag.Bool("update", false, "write the golden files anew")
 // Each archive holds the files of a repository; its last section lists every problem that is found in them. There is a
 // folder for each dialect. The results in the strict dialect must never change.
 func TestProblemsGolden(t *testing.T) {
-	for folder, dialect := range map[string]Dialect{"problems": DialectV1, "lenient": DialectV2} {
+	for folder, dialect := range map[string]model.Dialect{"problems": model.DialectV1, "lenient": model.DialectV2} {
 		paths, err := filepath.Glob("testdata/" + folder + "/*.txtar")
 		if err != nil || len(paths) == 0 {
 			t.Fatalf("no golden files: %v", err)
@@ -27,16 +29,16 @@ func TestProblemsGolden(t *testing.T) {
 	}
 }
 
-func checkGolden(t *testing.T, path string, dialect Dialect) {
+func checkGolden(t *testing.T, path string, dialect model.Dialect) {
 	archive, err := txtar.ParseFile(path)
 	if err != nil {
 		t.Fatal(err)
 	}
 	files, want := split(archive)
 	parsed := ParseIn(dialect, "production", files)
-	model, problems := parsed.Model, parsed.Problems
-	if (model == nil) != HasErrors(problems) {
-		t.Errorf("model is nil: %v, has errors: %v", model == nil, HasErrors(problems))
+	m, problems := parsed.Model, parsed.Problems
+	if (m == nil) != model.HasErrors(problems) {
+		t.Errorf("model is nil: %v, has errors: %v", m == nil, model.HasErrors(problems))
 	}
 	got := listing(problems)
 	if strings.Contains(got, "hunter2") {
@@ -64,7 +66,7 @@ func split(archive *txtar.Archive) (files []File, problems string) {
 	return files, ""
 }
 
-func listing(problems []Problem) string {
+func listing(problems []model.Problem) string {
 	var text strings.Builder
 	for _, problem := range problems {
 		text.WriteString(problem.Severity.String() + " " + problem.Code + " " + problem.Error() + "\n")

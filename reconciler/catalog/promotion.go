@@ -4,14 +4,16 @@ import (
 	"encoding/json"
 	"slices"
 	"strings"
+
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 // Promotion compares two environments: the plan has what changes in one of them if it gets the configuration of the
 // other. A file in the folder of the one is the same as the file with this name in the folder of the other.
-func Promotion(source, target *Model) Plan { return PromotionWithData(source, target, nil) }
+func Promotion(source, target *model.Model) Plan { return PromotionWithData(source, target, nil) }
 
 // PromotionWithData is Promotion for a caller that has compared the data, as in DiffWithData.
-func PromotionWithData(source, target *Model, data []LayerData) Plan {
+func PromotionWithData(source, target *model.Model, data []LayerData) Plan {
 	plan := DiffWithData(target, movedTo(source, target.Environment), data)
 	plan.ConfigurationOf = source.Environment
 	return plan
@@ -19,7 +21,7 @@ func PromotionWithData(source, target *Model, data []LayerData) Plan {
 
 // movedTo returns the model as if its files were in the folder of another environment. The places of its objects stay,
 // so that people find them.
-func movedTo(m *Model, environment string) *Model {
+func movedTo(m *model.Model, environment string) *model.Model {
 	move := func(path string) string {
 		if rest, own := strings.CutPrefix(path, "environments/"+m.Environment+"/"); own {
 			return "environments/" + environment + "/" + rest
@@ -32,7 +34,7 @@ func movedTo(m *Model, environment string) *Model {
 	for i := range moved.Files {
 		moved.Files[i].Path = move(moved.Files[i].Path)
 	}
-	slices.SortFunc(moved.Files, func(a, b FileDigest) int { return strings.Compare(a.Path, b.Path) })
+	slices.SortFunc(moved.Files, func(a, b model.FileDigest) int { return strings.Compare(a.Path, b.Path) })
 	moved.DataSources = slices.Clone(m.DataSources)
 	for i := range moved.DataSources {
 		source := &moved.DataSources[i]

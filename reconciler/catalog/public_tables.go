@@ -14,14 +14,14 @@ import (
 //
 // It fails closed: one public layer must show everything, under the same spelling of connection and table.
 type PublicTables struct {
-	layers map[tableKey][]*Layer
+	layers map[tableKey][]*model.Layer
 	// table is that of the layer in question. It is nil in a plan that is made without a database, and decides nothing.
 	table *TableData
 }
 
 // PublicTablesOf returns what is public in any of the models, which may be nil.
-func PublicTablesOf(models ...*Model) PublicTables {
-	public := PublicTables{layers: map[tableKey][]*Layer{}}
+func PublicTablesOf(models ...*model.Model) PublicTables {
+	public := PublicTables{layers: map[tableKey][]*model.Layer{}}
 	for _, m := range models {
 		sources := model.SourcesByID(model.OrEmpty(m))
 		for layer := range model.OrEmpty(m).Layers() {
@@ -43,9 +43,9 @@ func (p PublicTables) WithTable(table *TableData) PublicTables {
 
 // anyLayer reports whether a test holds for some public layer that reads the same geometries as the given one. The
 // test sees the primary key as IDColumn, if that is known.
-func (p PublicTables) anyLayer(source *DataSource, layer *Layer, test func(public *Layer) bool) bool {
+func (p PublicTables) anyLayer(source *model.DataSource, layer *model.Layer, test func(public *model.Layer) bool) bool {
 	knowsPrimaryKey := p.table != nil && layer.IDColumn == ""
-	return slices.ContainsFunc(p.layers[tableKeyOf(source, layer)], func(declared *Layer) bool {
+	return slices.ContainsFunc(p.layers[tableKeyOf(source, layer)], func(declared *model.Layer) bool {
 		public := *declared
 		if public.IDColumn == "" && knowsPrimaryKey {
 			public.IDColumn = p.table.Key
@@ -58,7 +58,7 @@ func (p PublicTables) anyLayer(source *DataSource, layer *Layer, test func(publi
 const geometryAlias = "geometry"
 
 // hasGeometryAlias reports whether geometryAlias means the geometry of a layer. A column of that name takes precedence.
-func (p PublicTables) hasGeometryAlias(layer *Layer) bool {
+func (p PublicTables) hasGeometryAlias(layer *model.Layer) bool {
 	if listedType(layer, geometryAlias) != "" {
 		return false
 	}
@@ -66,15 +66,15 @@ func (p PublicTables) hasGeometryAlias(layer *Layer) bool {
 }
 
 // CoversLayer reports whether all that a layer shows, and all that its filter newly tests, is public.
-func (p PublicTables) CoversLayer(source *DataSource, layer *Layer) bool {
-	return p.anyLayer(source, layer, func(public *Layer) bool {
+func (p PublicTables) CoversLayer(source *model.DataSource, layer *model.Layer) bool {
+	return p.anyLayer(source, layer, func(public *model.Layer) bool {
 		showsUnlisted := len(layer.Properties) == 0 && len(public.Properties) > 0
 		return !showsUnlisted && showsAll(public, model.PropertyNames(layer.Properties)) && coversFilter(public, layer)
 	})
 }
 
 // coversFilter reports whether another layer keeps all terms of l's filter, and adds only tests of what l shows.
-func coversFilter(l, other *Layer) bool {
+func coversFilter(l, other *model.Layer) bool {
 	if !exposure.ParseRows(other.Filter).Within(exposure.ParseRows(l.Filter)) {
 		return false
 	}
@@ -93,7 +93,7 @@ func coversFilter(l, other *Layer) bool {
 }
 
 // CoversCheck reports whether all that a check of a layer reads is public. A check reads every row.
-func (p PublicTables) CoversCheck(source *DataSource, layer *Layer, check Check) bool {
+func (p PublicTables) CoversCheck(source *model.DataSource, layer *model.Layer, check model.Check) bool {
 	var columns []string
 	for _, term := range cqltext.Terms(check.Every) {
 		columns = append(columns, term.Properties...)
@@ -105,7 +105,7 @@ func (p PublicTables) CoversCheck(source *DataSource, layer *Layer, check Check)
 	if check.Fresh != nil && check.Fresh.Column != "" {
 		columns = append(columns, check.Fresh.Column)
 	}
-	return p.anyLayer(source, layer, func(public *Layer) bool {
+	return p.anyLayer(source, layer, func(public *model.Layer) bool {
 		return len(exposure.ParseRows(public.Filter)) == 0 && showsAll(public, columns)
 	})
 }
@@ -125,7 +125,7 @@ func (p PublicTables) hiddenChecks(pair DataPair) (changes []fieldChange) {
 	return changes
 }
 
-func showsAll(l *Layer, columns []string) bool {
+func showsAll(l *model.Layer, columns []string) bool {
 	hidden := func(column string) bool {
 		return column != l.IDColumn && column != l.GeometryColumn && listedType(l, column) == ""
 	}
@@ -133,7 +133,7 @@ func showsAll(l *Layer, columns []string) bool {
 }
 
 // listedType returns the type of a column in the layer's properties, or "".
-func listedType(l *Layer, column string) string {
+func listedType(l *model.Layer, column string) string {
 	for _, p := range l.Properties {
 		if p.Name == column {
 			return p.Type

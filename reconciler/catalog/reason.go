@@ -4,6 +4,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 // reasonUnclassified is the code of the reasons in plans that releases before 0.5.0 have stored.
@@ -12,8 +14,8 @@ const reasonUnclassified = "unclassified"
 // Reason explains one change whose risk is Medium or more.
 type Reason struct {
 	// Code names the kind of change, such as "layer-removed". Codes are stable; messages are not.
-	Code string `json:"code"`
-	Risk Risk   `json:"risk"`
+	Code string     `json:"code"`
+	Risk model.Risk `json:"risk"`
 	// Subject is the id of the layer, service, data source or setting. It is empty for the whole environment.
 	Subject string `json:"subject"`
 	Message string `json:"message"`
@@ -67,7 +69,7 @@ func (p Plan) LimitReasons(limit int) Plan {
 // WithReasons returns the plan with Reasons, which plans of releases before 0.5.0 lack. They are derived from RiskReasons,
 // and have the code "unclassified".
 func (p Plan) WithReasons() Plan {
-	if len(p.Reasons) > 0 || p.Risk <= RiskLow {
+	if len(p.Reasons) > 0 || p.Risk <= model.RiskLow {
 		return p
 	}
 	p.Reasons = nil

@@ -6,17 +6,19 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 // manyReasons returns a plan in which one different reason follows 10,000 similar ones.
 func manyReasons() Plan {
-	plan := Plan{Risk: RiskCritical, Reasons: []Reason{{Code: "service-removed", Risk: RiskCritical, Subject: "gis", Message: "the service is removed"}}}
+	plan := Plan{Risk: model.RiskCritical, Reasons: []Reason{{Code: "service-removed", Risk: model.RiskCritical, Subject: "gis", Message: "the service is removed"}}}
 	for i := range 10_000 {
-		plan.Reasons = append(plan.Reasons, Reason{Code: "layer-table", Risk: RiskHigh, Subject: fmt.Sprint("l", i), Message: "the table changes"})
+		plan.Reasons = append(plan.Reasons, Reason{Code: "layer-table", Risk: model.RiskHigh, Subject: fmt.Sprint("l", i), Message: "the table changes"})
 	}
 	plan.Reasons = append(plan.Reasons,
-		Reason{Code: "layer-srid", Risk: RiskHigh, Subject: "wells", Message: "the SRID changes"},
-		Reason{Code: "layer-license", Risk: RiskMedium, Subject: "roads", Message: "license changed"})
+		Reason{Code: "layer-srid", Risk: model.RiskHigh, Subject: "wells", Message: "the SRID changes"},
+		Reason{Code: "layer-license", Risk: model.RiskMedium, Subject: "roads", Message: "license changed"})
 	return plan
 }
 
@@ -53,10 +55,10 @@ func TestVerdictIsBounded(t *testing.T) {
 }
 
 func TestReasonsOfEarlierReleases(t *testing.T) {
-	plan := Plan{Risk: RiskCritical, RiskReasons: []string{"Service gis: value: 1 -> 2", "3 of 4 layers are removed", "and 6 more"}}.WithReasons()
+	plan := Plan{Risk: model.RiskCritical, RiskReasons: []string{"Service gis: value: 1 -> 2", "3 of 4 layers are removed", "and 6 more"}}.WithReasons()
 	want := []Reason{
-		{Code: "unclassified", Risk: RiskCritical, Subject: "gis", Message: "value: 1 -> 2"},
-		{Code: "unclassified", Risk: RiskCritical, Message: "3 of 4 layers are removed"},
+		{Code: "unclassified", Risk: model.RiskCritical, Subject: "gis", Message: "value: 1 -> 2"},
+		{Code: "unclassified", Risk: model.RiskCritical, Message: "3 of 4 layers are removed"},
 	}
 	if diff := cmp.Diff(want, plan.WithReasons().Reasons); diff != "" || plan.WithReasons().OmittedReasons != 6 {
 		t.Errorf("%d omitted; (-want +got):\n%s", plan.OmittedReasons, diff)

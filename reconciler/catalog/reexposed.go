@@ -4,11 +4,12 @@ import (
 	"slices"
 
 	"github.com/honua-io/honua-gitops/internal/exposure"
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 // Reexposed lists the layers in which a rollback to target shows an audience something that the active version withholds,
 // such as "wells (rows)". Another table or file counts, since it may have more of both; another host does not.
-func Reexposed(active, target *Model) (list []string) {
+func Reexposed(active, target *model.Model) (list []string) {
 	current := byID(active.Grants(), func(g *exposure.Grant) string { return g.Layer })
 	before, after := layerDatabases(active), layerDatabases(target)
 	for _, gain := range newExposureDiff(active, target, nil).change.Gains() {

@@ -16,7 +16,7 @@ type rehosted struct {
 }
 
 // rehostedLayers finds them. Either model may be nil.
-func rehostedLayers(active, target *Model) rehosted {
+func rehostedLayers(active, target *model.Model) rehosted {
 	activeGrants := active.Grants()
 	current := byID(activeGrants, func(g *exposure.Grant) string { return g.Layer })
 	activeDatabases, targetDatabases := layerDatabases(active), layerDatabases(target)
@@ -44,12 +44,12 @@ func rehostedLayers(active, target *Model) rehosted {
 }
 
 // layerDatabases identifies the database of each PostgreSQL layer regardless of its hosts, by folded layer id. m may be nil.
-func layerDatabases(m *Model) map[string]string {
+func layerDatabases(m *model.Model) map[string]string {
 	m = model.OrEmpty(m)
 	sources := model.SourcesByID(m)
 	databases := map[string]string{}
 	for layer := range m.Layers() {
-		if source := sources[fold(layer.DataSource)]; source != nil && source.Type == TypePostgreSQL {
+		if source := sources[fold(layer.DataSource)]; source != nil && source.Type == model.TypePostgreSQL {
 			databases[fold(layer.ID)] = connstring.DigestWithoutHosts(source.ConnectionString)
 		}
 	}

@@ -4,11 +4,12 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/internal/model/modeltest"
 )
 
 // connected is modeltest.FromText with connection strings for its data sources, in their order.
-func connected(layers string, connections ...string) *Model {
+func connected(layers string, connections ...string) *model.Model {
 	m := modeltest.FromText(layers)
 	for i, connection := range connections {
 		m.DataSources[i].ConnectionString = connection
@@ -17,7 +18,7 @@ func connected(layers string, connections ...string) *Model {
 }
 
 // keptByRollback deploys two versions, rolls back to the first, and returns the layers that stay private.
-func keptByRollback(dialect Dialect, target, active *Model) string {
+func keptByRollback(dialect model.Dialect, target, active *model.Model) string {
 	var e restrictedEnvironment
 	e.deploy(target, dialect)
 	e.deploy(active, dialect)
@@ -44,7 +45,7 @@ func TestRollbackAcrossHostsKeepsALayerPublic(t *testing.T) {
 		{"postgres://owner@a/gis", "postgres://web@b/gis", "open"},
 		{"${PRIMARY}", "${COPY}", "open"},
 	} {
-		for _, dialect := range []Dialect{DialectV4, DialectV5} {
+		for _, dialect := range []model.Dialect{model.DialectV4, model.DialectV5} {
 			if kept := keptByRollback(dialect, connected(sharedTable, test.target), connected(sharedTable, test.active)); kept != test.kept {
 				t.Errorf("dialect %d, %q back to %q keeps %q private", dialect, test.active, test.target, kept)
 			}
@@ -56,7 +57,7 @@ func TestRollbackAcrossHostsPublishesNothingElse(t *testing.T) {
 	onB := connected(sharedTable, "Host=b")
 	for name, test := range map[string]struct {
 		target string
-		active *Model
+		active *model.Model
 		kept   string
 	}{
 		"more rows":      {"open db:homes name", onB, "open"},
@@ -68,7 +69,7 @@ func TestRollbackAcrossHostsPublishesNothingElse(t *testing.T) {
 			"open db:homes", connected("all@staff db:homes; open other:homes", "Host=a", "Host=b"), "open",
 		},
 	} {
-		if kept := keptByRollback(DialectV5, connected(test.target, "Host=a"), test.active); kept != test.kept {
+		if kept := keptByRollback(model.DialectV5, connected(test.target, "Host=a"), test.active); kept != test.kept {
 			t.Errorf("%s: %q is kept private, want %q", name, kept, test.kept)
 		}
 	}

@@ -27,7 +27,7 @@ func (a *additions) add(entry string) (fits bool) {
 
 // unstoredRestrictions returns the restrictions on rows and columns of the active model that are not stored, because it
 // was deployed before format.DialectRowRestrictions. Earlier dialects restrict a source only if no public layer reads it.
-func unstoredRestrictions(m *Model, stored []string) []exposure.Restriction {
+func unstoredRestrictions(m *model.Model, stored []string) []exposure.Restriction {
 	if m == nil || m.FirstPrivateLayer() == nil {
 		return nil
 	}
@@ -39,7 +39,7 @@ func unstoredRestrictions(m *Model, stored []string) []exposure.Restriction {
 
 // DeploymentRestrictions returns how the stored restrictions change when next replaces active, which may be nil. What a
 // private layer showed stays restricted after the layer is gone, apart from exactly what next publishes.
-func DeploymentRestrictions(stored []string, active, next *Model) (lifts func(restriction string) bool, added []string) {
+func DeploymentRestrictions(stored []string, active, next *model.Model) (lifts func(restriction string) bool, added []string) {
 	var changed additions
 	version, outdated := exposure.NewVersion(next.StoredGrants()), map[string]bool{}
 	for _, r := range grantRestrictions(stored) {
@@ -59,18 +59,18 @@ func DeploymentRestrictions(stored []string, active, next *Model) (lifts func(re
 // RollbackRestrictions returns the restrictions that a rollback or a restore adds to the stored ones when target replaces
 // active. They keep private each layer with which the public would gain something that a private layer shows. Either model
 // may be nil.
-func RollbackRestrictions(stored []string, active, target *Model) []string {
+func RollbackRestrictions(stored []string, active, target *model.Model) []string {
 	_, added := rollbackRestrictions(stored, active, target, rehosted{})
 	return added
 }
 
 // RollbackRestrictionChanges is RollbackRestrictions, except that a public layer stays public if only the hosts of its
 // connection differ. The stored restrictions that would hide it are replaced by added ones, which exempt it.
-func RollbackRestrictionChanges(stored []string, active, target *Model) (replaced map[string]bool, added []string) {
+func RollbackRestrictionChanges(stored []string, active, target *model.Model) (replaced map[string]bool, added []string) {
 	return rollbackRestrictions(stored, active, target, rehostedLayers(active.Restricted(stored), target))
 }
 
-func rollbackRestrictions(stored []string, active, target *Model, moved rehosted) (map[string]bool, []string) {
+func rollbackRestrictions(stored []string, active, target *model.Model, moved rehosted) (map[string]bool, []string) {
 	var added additions
 	replaced := map[string]bool{}
 	for _, r := range grantRestrictions(stored) {
@@ -90,7 +90,7 @@ func rollbackRestrictions(stored []string, active, target *Model, moved rehosted
 				continue
 			}
 			if !added.add(model.KeyLayer + fold(layer.ID) + " " + gain.Private.Audience) {
-				return nil, []string{PrivateEnvironment}
+				return nil, []string{model.PrivateEnvironment}
 			}
 			found = true // it is a private layer now, which others may disclose
 		}

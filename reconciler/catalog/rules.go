@@ -3,6 +3,8 @@ package catalog
 import (
 	"strings"
 	"unicode"
+
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 // Kind is the kind of object that changes.
@@ -41,7 +43,7 @@ const (
 type Rule struct {
 	Kind     Kind
 	Change   string // "added", "removed", or the name of a field
-	Risk     Risk
+	Risk     model.Risk
 	Breaking bool   // clients that worked before can fail after
 	Reason   string // why it is breaking
 }
@@ -66,106 +68,106 @@ func (r Rule) code() string {
 // source breaks clients, because its ids and features may be others.
 func Rules() []Rule {
 	return []Rule{
-		{KindService, changeAdded, RiskLow, false, ""},
-		{KindService, changeRemoved, RiskCritical, true, "the service is removed"},
-		{KindService, "id", RiskHigh, true, "the id is spelled differently"},
-		{KindService, "title", RiskLow, false, ""},
-		{KindService, "description", RiskLow, false, ""},
-		{KindService, "license", RiskMedium, false, ""},
-		{KindService, "attribution", RiskLow, false, ""},
-		{KindService, "contact", RiskLow, false, ""},
-		{KindService, "translations", RiskLow, false, ""},
-		{KindService, "links", RiskMedium, false, ""},
-		{KindService, "access", RiskMedium, false, ""},
-		{KindService, changeLabel, RiskLow, false, ""},
-		{KindService, changeStated, RiskLow, false, ""},
-		{KindService, changeUnknown, RiskMedium, false, ""},
+		{KindService, changeAdded, model.RiskLow, false, ""},
+		{KindService, changeRemoved, model.RiskCritical, true, "the service is removed"},
+		{KindService, "id", model.RiskHigh, true, "the id is spelled differently"},
+		{KindService, "title", model.RiskLow, false, ""},
+		{KindService, "description", model.RiskLow, false, ""},
+		{KindService, "license", model.RiskMedium, false, ""},
+		{KindService, "attribution", model.RiskLow, false, ""},
+		{KindService, "contact", model.RiskLow, false, ""},
+		{KindService, "translations", model.RiskLow, false, ""},
+		{KindService, "links", model.RiskMedium, false, ""},
+		{KindService, "access", model.RiskMedium, false, ""},
+		{KindService, changeLabel, model.RiskLow, false, ""},
+		{KindService, changeStated, model.RiskLow, false, ""},
+		{KindService, changeUnknown, model.RiskMedium, false, ""},
 
-		{KindLayer, changeAdded, RiskLow, false, ""},
-		{KindLayer, changeRemoved, RiskHigh, true, "the layer is removed"},
-		{KindLayer, "id", RiskHigh, true, "the id is spelled differently"},
-		{KindLayer, "service", RiskHigh, true, "the layer moves to another service"},
-		{KindLayer, "title", RiskLow, false, ""},
-		{KindLayer, "description", RiskLow, false, ""},
-		{KindLayer, "license", RiskMedium, false, ""},
-		{KindLayer, "attribution", RiskLow, false, ""},
-		{KindLayer, "contact", RiskLow, false, ""},
-		{KindLayer, "translations", RiskLow, false, ""},
-		{KindLayer, "links", RiskMedium, false, ""},
-		{KindLayer, "datasource", RiskHigh, true, "the data source changes"},
-		{KindLayer, changeSourceRenamed, RiskLow, false, ""},
-		{KindLayer, "table", RiskHigh, true, "the table changes"},
-		{KindLayer, "geometryColumn", RiskHigh, true, "the geometry column changes"},
-		{KindLayer, "geometryType", RiskHigh, true, "the geometry type changes"},
-		{KindLayer, "srid", RiskHigh, true, "the SRID changes"},
-		{KindLayer, "idColumn", RiskHigh, true, "the id column changes, and features' ids with it"},
-		{KindLayer, changePublic, RiskCritical, false, ""},
-		{KindLayer, changePrivateData, RiskCritical, false, ""},
-		{KindLayer, changeOtherService, RiskHigh, false, ""},
-		{KindLayer, changeWithheldData, RiskHigh, false, ""},
-		{KindLayer, changePrivate, RiskHigh, true, "the layer becomes private, so clients need credentials"},
-		{KindLayer, "filter", RiskHigh, false, ""}, // it decides which features are public
-		{KindLayer, changeFilterWider, RiskHigh, false, ""},
-		{KindLayer, changeFilterHidden, RiskHigh, false, ""},
-		{KindLayer, changeFilterSpacing, RiskLow, false, ""},
-		{KindLayer, "properties", RiskMedium, false, ""},
-		{KindLayer, changePropertyRemoved, RiskHigh, true, "a property is removed"},
-		{KindLayer, changePropertyType, RiskHigh, true, "a property's type changes"},
-		{KindLayer, changePropertyOrder, RiskLow, false, ""},
-		{KindLayer, changeUnlistedColumn, RiskHigh, false, ""},
-		{KindLayer, changeBrokenExport, RiskHigh, false, ""},
-		{KindLayer, changeCheckAdded, RiskLow, false, ""},
-		{KindLayer, changeCheckReworded, RiskLow, false, ""},
-		{KindLayer, changeCheckHidden, RiskHigh, false, ""},
-		{KindLayer, changeCheckRemoved, RiskHigh, false, ""},
-		{KindLayer, changeExpectedAdded, RiskHigh, false, ""},
-		{KindLayer, changeExpectedRemoved, RiskLow, false, ""},
-		{KindLayer, changeLimitRaised, RiskHigh, false, ""},
-		{KindLayer, changeCaptureOff, RiskHigh, false, ""},
-		{KindLayer, changeCaptureApproval, RiskHigh, false, ""},
-		{KindLayer, changeLimitLowered, RiskLow, false, ""},
-		{KindLayer, "bbox", RiskLow, false, ""},
-		{KindLayer, "time", RiskMedium, false, ""},
-		{KindLayer, changeCRSAdded, RiskLow, false, ""},
-		{KindLayer, changeCRSRemoved, RiskHigh, true, "a CRS is no longer offered"},
-		{KindLayer, changeZoomNarrowed, RiskMedium, false, ""},
-		{KindLayer, changeZoomWidened, RiskLow, false, ""},
-		{KindLayer, changeFeatures, RiskLow, false, ""}, // the policy says from which loss on the risk is higher
-		{KindLayer, changeLabel, RiskLow, false, ""},
-		{KindLayer, changeStated, RiskLow, false, ""},
-		{KindLayer, changeUnknown, RiskMedium, false, ""},
+		{KindLayer, changeAdded, model.RiskLow, false, ""},
+		{KindLayer, changeRemoved, model.RiskHigh, true, "the layer is removed"},
+		{KindLayer, "id", model.RiskHigh, true, "the id is spelled differently"},
+		{KindLayer, "service", model.RiskHigh, true, "the layer moves to another service"},
+		{KindLayer, "title", model.RiskLow, false, ""},
+		{KindLayer, "description", model.RiskLow, false, ""},
+		{KindLayer, "license", model.RiskMedium, false, ""},
+		{KindLayer, "attribution", model.RiskLow, false, ""},
+		{KindLayer, "contact", model.RiskLow, false, ""},
+		{KindLayer, "translations", model.RiskLow, false, ""},
+		{KindLayer, "links", model.RiskMedium, false, ""},
+		{KindLayer, "datasource", model.RiskHigh, true, "the data source changes"},
+		{KindLayer, changeSourceRenamed, model.RiskLow, false, ""},
+		{KindLayer, "table", model.RiskHigh, true, "the table changes"},
+		{KindLayer, "geometryColumn", model.RiskHigh, true, "the geometry column changes"},
+		{KindLayer, "geometryType", model.RiskHigh, true, "the geometry type changes"},
+		{KindLayer, "srid", model.RiskHigh, true, "the SRID changes"},
+		{KindLayer, "idColumn", model.RiskHigh, true, "the id column changes, and features' ids with it"},
+		{KindLayer, changePublic, model.RiskCritical, false, ""},
+		{KindLayer, changePrivateData, model.RiskCritical, false, ""},
+		{KindLayer, changeOtherService, model.RiskHigh, false, ""},
+		{KindLayer, changeWithheldData, model.RiskHigh, false, ""},
+		{KindLayer, changePrivate, model.RiskHigh, true, "the layer becomes private, so clients need credentials"},
+		{KindLayer, "filter", model.RiskHigh, false, ""}, // it decides which features are public
+		{KindLayer, changeFilterWider, model.RiskHigh, false, ""},
+		{KindLayer, changeFilterHidden, model.RiskHigh, false, ""},
+		{KindLayer, changeFilterSpacing, model.RiskLow, false, ""},
+		{KindLayer, "properties", model.RiskMedium, false, ""},
+		{KindLayer, changePropertyRemoved, model.RiskHigh, true, "a property is removed"},
+		{KindLayer, changePropertyType, model.RiskHigh, true, "a property's type changes"},
+		{KindLayer, changePropertyOrder, model.RiskLow, false, ""},
+		{KindLayer, changeUnlistedColumn, model.RiskHigh, false, ""},
+		{KindLayer, changeBrokenExport, model.RiskHigh, false, ""},
+		{KindLayer, changeCheckAdded, model.RiskLow, false, ""},
+		{KindLayer, changeCheckReworded, model.RiskLow, false, ""},
+		{KindLayer, changeCheckHidden, model.RiskHigh, false, ""},
+		{KindLayer, changeCheckRemoved, model.RiskHigh, false, ""},
+		{KindLayer, changeExpectedAdded, model.RiskHigh, false, ""},
+		{KindLayer, changeExpectedRemoved, model.RiskLow, false, ""},
+		{KindLayer, changeLimitRaised, model.RiskHigh, false, ""},
+		{KindLayer, changeCaptureOff, model.RiskHigh, false, ""},
+		{KindLayer, changeCaptureApproval, model.RiskHigh, false, ""},
+		{KindLayer, changeLimitLowered, model.RiskLow, false, ""},
+		{KindLayer, "bbox", model.RiskLow, false, ""},
+		{KindLayer, "time", model.RiskMedium, false, ""},
+		{KindLayer, changeCRSAdded, model.RiskLow, false, ""},
+		{KindLayer, changeCRSRemoved, model.RiskHigh, true, "a CRS is no longer offered"},
+		{KindLayer, changeZoomNarrowed, model.RiskMedium, false, ""},
+		{KindLayer, changeZoomWidened, model.RiskLow, false, ""},
+		{KindLayer, changeFeatures, model.RiskLow, false, ""}, // the policy says from which loss on the risk is higher
+		{KindLayer, changeLabel, model.RiskLow, false, ""},
+		{KindLayer, changeStated, model.RiskLow, false, ""},
+		{KindLayer, changeUnknown, model.RiskMedium, false, ""},
 
-		{KindDataSource, changeAdded, RiskLow, false, ""},
-		{KindDataSource, changeRemoved, RiskLow, false, ""}, // no layer names it any more, or the parse had failed
-		{KindDataSource, "id", RiskLow, false, ""},
-		{KindDataSource, "type", RiskHigh, false, ""},
-		{KindDataSource, "connectionString", RiskMedium, false, ""},
-		{KindDataSource, "path", RiskLow, false, ""}, // what changes in the data has a risk of its own
-		{KindDataSource, changeFileOption, RiskMedium, false, ""},
-		{KindDataSource, changeCaptureOn, RiskMedium, false, ""},
-		{KindDataSource, changeCaptureOff, RiskHigh, false, ""},
-		{KindDataSource, changeCaptureApproval, RiskHigh, false, ""},
-		{KindDataSource, changeCaptureSettings, RiskLow, false, ""},
-		{KindDataSource, "description", RiskLow, false, ""},
-		{KindDataSource, changeLabel, RiskLow, false, ""},
-		{KindDataSource, changeStated, RiskLow, false, ""},
-		{KindDataSource, changeUnknown, RiskMedium, false, ""},
+		{KindDataSource, changeAdded, model.RiskLow, false, ""},
+		{KindDataSource, changeRemoved, model.RiskLow, false, ""}, // no layer names it any more, or the parse had failed
+		{KindDataSource, "id", model.RiskLow, false, ""},
+		{KindDataSource, "type", model.RiskHigh, false, ""},
+		{KindDataSource, "connectionString", model.RiskMedium, false, ""},
+		{KindDataSource, "path", model.RiskLow, false, ""}, // what changes in the data has a risk of its own
+		{KindDataSource, changeFileOption, model.RiskMedium, false, ""},
+		{KindDataSource, changeCaptureOn, model.RiskMedium, false, ""},
+		{KindDataSource, changeCaptureOff, model.RiskHigh, false, ""},
+		{KindDataSource, changeCaptureApproval, model.RiskHigh, false, ""},
+		{KindDataSource, changeCaptureSettings, model.RiskLow, false, ""},
+		{KindDataSource, "description", model.RiskLow, false, ""},
+		{KindDataSource, changeLabel, model.RiskLow, false, ""},
+		{KindDataSource, changeStated, model.RiskLow, false, ""},
+		{KindDataSource, changeUnknown, model.RiskMedium, false, ""},
 
-		{KindSetting, changeAdded, RiskMedium, false, ""},
-		{KindSetting, changeRemoved, RiskMedium, false, ""},
-		{KindSetting, changeValue, RiskMedium, false, ""},
-		{KindSetting, changeStated, RiskLow, false, ""},
+		{KindSetting, changeAdded, model.RiskMedium, false, ""},
+		{KindSetting, changeRemoved, model.RiskMedium, false, ""},
+		{KindSetting, changeValue, model.RiskMedium, false, ""},
+		{KindSetting, changeStated, model.RiskLow, false, ""},
 
-		{KindFile, changeAdded, RiskLow, false, ""}, // nothing that is served comes from such a file
-		{KindFile, changeRemoved, RiskLow, false, ""},
-		{KindFile, changeContent, RiskLow, false, ""},
-		{KindFile, changeLabel, RiskLow, false, ""},
-		{KindFile, changeUnknown, RiskMedium, false, ""},
+		{KindFile, changeAdded, model.RiskLow, false, ""}, // nothing that is served comes from such a file
+		{KindFile, changeRemoved, model.RiskLow, false, ""},
+		{KindFile, changeContent, model.RiskLow, false, ""},
+		{KindFile, changeLabel, model.RiskLow, false, ""},
+		{KindFile, changeUnknown, model.RiskMedium, false, ""},
 
-		{KindPolicy, changeAdded, RiskHigh, false, ""}, // the policy decides who may approve changes
-		{KindPolicy, changeRemoved, RiskHigh, false, ""},
-		{KindPolicy, changeContent, RiskHigh, false, ""},
-		{KindPolicy, changeValue, RiskCritical, false, ""}, // so that every policy with a threshold asks before it is weakened
+		{KindPolicy, changeAdded, model.RiskHigh, false, ""}, // the policy decides who may approve changes
+		{KindPolicy, changeRemoved, model.RiskHigh, false, ""},
+		{KindPolicy, changeContent, model.RiskHigh, false, ""},
+		{KindPolicy, changeValue, model.RiskCritical, false, ""}, // so that every policy with a threshold asks before it is weakened
 	}
 }
 

@@ -34,17 +34,17 @@ func object(names []string, types Schema, required ...string) Schema {
 
 // MetadataSchema describes metadata.json.
 func MetadataSchema() Schema {
-	n := namesOf(NewestDialect)
-	property := object(append(n.property, "alias", "description"), Schema{"type": suggested(PropertyTypes()), "dataType": suggested(PropertyTypes())}, "name")
+	n := namesOf(model.NewestDialect)
+	property := object(append(n.property, "alias", "description"), Schema{"type": suggested(model.PropertyTypes()), "dataType": suggested(model.PropertyTypes())}, "name")
 	license := Schema{"type": []string{"string", "object"}}
 	about := withInfo(object([]string{"title", "description", "license", "attribution", "language"}, Schema{"license": license}), "title", "description")
 	zoom := Schema{"type": "integer", "minimum": 0, "maximum": model.LastZoom}
 	layer := object(append(n.layer, "keywords", "time", "crs"), Schema{
 		"keywords":     listOf(typed("string")),
-		"geometryType": suggested(GeometryTypes()), "srid": Schema{"type": "integer", "minimum": 0, "maximum": MaxSRID},
+		"geometryType": suggested(model.GeometryTypes()), "srid": Schema{"type": "integer", "minimum": 0, "maximum": model.MaxSRID},
 		"properties": listOf(property), "fields": listOf(property), "bbox": listOf(typed("number")), "enabled": typed("boolean"),
 		"storage": typed("object"), "extent": typed("object"), "query": typed("object"), "sqlView": typed("object"), "license": license,
-		"access": suggested(accessValues()), "checks": listOf(checkSchema()), model.ExpectedChangesKey: listOf(Schema{"enum": SignCodes()}),
+		"access": suggested(accessValues()), "checks": listOf(checkSchema()), model.ExpectedChangesKey: listOf(Schema{"enum": model.SignCodes()}),
 		"minZoom": zoom, "maxZoom": zoom, changeLimitsKey: changeLimitsSchema(),
 		"time": object(timeKeys(), nil), "crs": listOf(Schema{"type": []string{"integer", "string"}}),
 	}, "id")
@@ -79,13 +79,13 @@ func dataSourceSchema(n names) Schema {
 
 // DataSourcesSchema describes datasources.json.
 func DataSourcesSchema() Schema {
-	n := namesOf(NewestDialect)
+	n := namesOf(model.NewestDialect)
 	return object(n.dataSources, Schema{"datasources": listOf(dataSourceSchema(n))}, "datasources")
 }
 
 // SettingsSchema describes the appsettings.json of an environment.
 func SettingsSchema() Schema {
-	n := namesOf(NewestDialect)
+	n := namesOf(model.NewestDialect)
 	whole, flag, texts := typed("integer"), typed("boolean"), listOf(typed("string"))
 	return object(n.settings, Schema{
 		"Ogc": object(n.ogc, Schema{"DefaultLimit": whole, "MaxLimit": whole, "Access": suggested(accessValues())}),

@@ -7,6 +7,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/internal/syntax/excerpt"
+	"github.com/honua-io/honua-gitops/internal/syntax/levenshtein"
 )
 
 // StateFile has the deployments of a file {environment}.json, for an import. A node may have written the file, or it is
@@ -40,8 +41,8 @@ func stateFileNames() []string {
 
 // ParseStateFile reads a state file and returns all problems at once. If one of them is an Error, the result must not
 // be used.
-func ParseStateFile(file File) (StateFile, []Problem) {
-	found := problems{dialect: NewestDialect}
+func ParseStateFile(file File) (StateFile, []model.Problem) {
+	found := problems{dialect: model.NewestDialect}
 	p := stateFileParser{known: map[string]int{}}
 	if doc, ok := load(nil, file, &found); ok {
 		p.file(doc.root())
@@ -68,7 +69,7 @@ func (p *stateFileParser) file(root value) {
 		case "environment":
 			p.parsed.Environment = v.text()
 			if p.parsed.Environment == "" && v.kind() == kindString {
-				v.fail(CodeInvalid, "must name the environment")
+				v.fail(model.CodeInvalid, "must name the environment")
 			}
 		case "deployedCommit":
 			p.parsed.DeployedCommit = commitOf(v)
@@ -105,7 +106,7 @@ func (p *stateFileParser) deployment(v value) {
 			d.ID = p.id(m)
 		case "environment":
 			if text := m.text(); text != "" && text != p.parsed.Environment {
-				m.fail(CodeInvalid, "is %s, the file is of %s", excerpt.Quote(text), excerpt.Quote(p.parsed.Environment))
+				m.fail(model.CodeInvalid, "is %s, the file is of %s", excerpt.Quote(text), excerpt.Quote(p.parsed.Environment))
 			}
 		case "commit":
 			d.Commit = deployedOf(m)
@@ -146,7 +147,7 @@ func (d *StateDeployment) words() map[string]*string {
 func (p *stateFileParser) id(v value) string {
 	text := v.text()
 	if v.kind() == kindString && (!strings.HasPrefix(text, p.parsed.Environment+"-") || !plainID(text)) {
-		v.fail(CodeInvalid, "%s is not a deployment of %s: its id looks like %s-20251023-143022",
+		v.fail(model.CodeInvalid, "%s is not a deployment of %s: its id looks like %s-20251023-143022",
 			excerpt.Quote(text), excerpt.Quote(p.parsed.Environment), p.parsed.Environment)
 	}
 	return text
@@ -171,7 +172,7 @@ func commitOf(v value) string {
 	text := strings.ToLower(written)
 	hexadecimal := strings.Trim(text, "0123456789abcdef") == ""
 	if len(text) < 7 || len(text) > 64 || !hexadecimal {
-		v.fail(CodeInvalid, "%s is not a commit: give 7 to 64 hexadecimal digits, as `git rev-parse HEAD` prints them", excerpt.Quote(written))
+		v.fail(model.CodeInvalid, "%s is not a commit: give 7 to 64 hexadecimal digits, as `git rev-parse HEAD` prints them", excerpt.Quote(written))
 		return ""
 	}
 	return text
@@ -180,7 +181,7 @@ func commitOf(v value) string {
 // deployedOf returns the commit of a deployment, and reports a missing one.
 func deployedOf(v value) string {
 	if v.kind() == kindNull || (v.kind() == kindString && v.text() == "") {
-		v.fail(CodeInvalid, "names no commit: give the one that was deployed, as `git rev-parse` prints it")
+		v.fail(model.CodeInvalid, "names no commit: give the one that was deployed, as `git rev-parse` prints it")
 		return ""
 	}
 	return commitOf(v)
@@ -196,8 +197,8 @@ func stateOf(v value) string {
 	text := v.text()
 	state := model.Spelled(text, DeploymentStates())
 	if state == "" && v.kind() == kindString {
-		v.fail(CodeUnknownValue, "unknown state %s (known: %s)%s",
-			excerpt.Quote(text), strings.Join(DeploymentStates(), ", "), Suggest(text, DeploymentStates()))
+		v.fail(model.CodeUnknownValue, "unknown state %s (known: %s)%s",
+			excerpt.Quote(text), strings.Join(DeploymentStates(), ", "), levenshtein.Suggest(text, DeploymentStates()))
 	}
 	return state
 }
@@ -210,7 +211,7 @@ func momentOf(v value) time.Time {
 	text := v.text()
 	at, err := time.Parse(time.RFC3339, text)
 	if err != nil && v.kind() == kindString {
-		v.fail(CodeInvalid, "%s is not a time: write it like 2025-10-23T14:30:22Z", excerpt.Quote(text))
+		v.fail(model.CodeInvalid, "%s is not a time: write it like 2025-10-23T14:30:22Z", excerpt.Quote(text))
 	}
 	return at
 }

@@ -4,6 +4,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 // minimal is the file that operators write by hand, as the runbook shows it.
@@ -59,7 +61,7 @@ func TestStatesOfAHonuaServer(t *testing.T) {
 		"Validating": "Failed", "planning": "Failed", "BackingUp": "Failed", "RollingBack": "Failed", "Applying": "Applying", "pending": "Pending", "Complete": "",
 	} {
 		got, problems := ParseStateFile(File{"production.json", []byte(strings.ReplaceAll(minimal, `"completed"`, `"`+state+`"`))})
-		if HasErrors(problems) != (want == "") {
+		if model.HasErrors(problems) != (want == "") {
 			t.Errorf("%s: %v", state, problems)
 		}
 		if want == "" {
@@ -111,7 +113,7 @@ func FuzzParseStateFile(f *testing.F) {
 	f.Add([]byte(`{"environment":1,"currentDeployment":[],"history":null,"history":{}}`))
 	f.Fuzz(func(t *testing.T, content []byte) {
 		got, problems := ParseStateFile(File{"f.json", content})
-		if HasErrors(problems) {
+		if model.HasErrors(problems) {
 			return
 		}
 		if got.Environment == "" {

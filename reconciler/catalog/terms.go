@@ -6,11 +6,12 @@ import (
 	"strings"
 
 	"github.com/honua-io/honua-gitops/internal/format"
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/internal/syntax/lazyregexp"
 )
 
-func inheritTerms(t, inherited Terms) Terms {
-	return Terms{License: cmp.Or(t.License, inherited.License), Attribution: cmp.Or(t.Attribution, inherited.Attribution)}
+func inheritTerms(t, inherited model.Terms) model.Terms {
+	return model.Terms{License: cmp.Or(t.License, inherited.License), Attribution: cmp.Or(t.Attribution, inherited.Attribution)}
 }
 
 // readAbout reads the catalog, and passes its terms and those of services on.
@@ -19,7 +20,7 @@ func (p *parser) readAbout() {
 		return
 	}
 	about := p.metadata.get("catalog")
-	p.model.About = About{Title: caption(about.get("title")), Description: caption(about.get("description")), Terms: p.terms(about)}
+	p.model.About = model.About{Title: caption(about.get("title")), Description: caption(about.get("description")), Terms: p.terms(about)}
 	for s := range p.model.Services {
 		service := &p.model.Services[s]
 		service.Terms = inheritTerms(service.Terms, p.model.About.Terms)
@@ -30,11 +31,11 @@ func (p *parser) readAbout() {
 }
 
 // terms reads license and attribution of a layer, a service or the catalog.
-func (p *parser) terms(v value) Terms {
+func (p *parser) terms(v value) model.Terms {
 	if p.problems.dialect < format.DialectTerms {
-		return Terms{}
+		return model.Terms{}
 	}
-	return Terms{License: license(v.get("license")), Attribution: caption(v.get("attribution"))}
+	return model.Terms{License: license(v.get("license")), Attribution: caption(v.get("attribution"))}
 }
 
 // caption reads a text for readers. Anything else is only a warning, because earlier dialects accept it.
@@ -43,7 +44,7 @@ func caption(v value) string {
 		return ""
 	}
 	if v.kind() != kindString {
-		v.warn(CodeNoEffect, "is not shown: it must be %s, not %s%s", kindString, v.kind(), v.quoteHint(kindString))
+		v.warn(model.CodeNoEffect, "is not shown: it must be %s, not %s%s", kindString, v.kind(), v.quoteHint(kindString))
 		return ""
 	}
 	v.needDialect(format.DialectTerms, v.name())
@@ -55,10 +56,10 @@ func caption(v value) string {
 var spdxID = lazyregexp.New(`^([A-Za-z][A-Za-z0-9]*(-[A-Za-z0-9]+)*-[0-9][A-Za-z0-9.-]*|MIT|ISC|0BSD|Unlicense|CC-PDDC|WTFPL|Zlib)$`)
 
 // license reads an SPDX id, an address, or an object with name and url, as Honua.Server has it.
-func license(v value) License {
-	var l License
+func license(v value) model.License {
+	var l model.License
 	if v.doc != nil && v.kind() == kindObject {
-		l = License{Name: caption(v.get("name")), URL: caption(v.get("url"))}
+		l = model.License{Name: caption(v.get("name")), URL: caption(v.get("url"))}
 	} else {
 		l.Name = caption(v)
 	}
@@ -71,7 +72,7 @@ func license(v value) License {
 		l.URL = "https://spdx.org/licenses/" + l.Name + ".html"
 	default:
 		l.URL = ""
-		v.warn(CodeNoEffect, "is shown without a link; write an SPDX id, such as CC-BY-4.0, or a URL that begins with https://")
+		v.warn(model.CodeNoEffect, "is shown without a link; write an SPDX id, such as CC-BY-4.0, or a URL that begins with https://")
 	}
 	return l
 }

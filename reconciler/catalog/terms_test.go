@@ -4,6 +4,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 func TestTermsAreInherited(t *testing.T) {
@@ -16,21 +18,21 @@ func TestTermsAreInherited(t *testing.T) {
  {"id": "t", "attribution": "County", "license": {"name": "Ours", "url": "javascript:alert(1)"}, "layers": [{"id": "c", REST}]}]}`,
 			"REST", `"datasource": "d", "geometryType": "Point"`))}}
 	}
-	parsed := ParseIn(DialectV4, "production", files(`"CC-BY-4.0"`))
-	if parsed.Model == nil || parsed.Model.About.Title != "Maps" || parsed.Dialect != DialectV4 || parsed.Must || len(parsed.Problems) != 1 {
+	parsed := ParseIn(model.DialectV4, "production", files(`"CC-BY-4.0"`))
+	if parsed.Model == nil || parsed.Model.About.Title != "Maps" || parsed.Dialect != model.DialectV4 || parsed.Must || len(parsed.Problems) != 1 {
 		t.Fatalf("%+v", parsed)
 	}
-	for id, want := range map[string]Terms{
-		"a": {License: License{Name: "CC-BY-4.0", URL: "https://spdx.org/licenses/CC-BY-4.0.html"}, Attribution: "Town"},
-		"b": {License: License{Name: "https://example.org/l", URL: "https://example.org/l"}, Attribution: "Town"},
-		"c": {License: License{Name: "Ours"}, Attribution: "County"},
+	for id, want := range map[string]model.Terms{
+		"a": {License: model.License{Name: "CC-BY-4.0", URL: "https://spdx.org/licenses/CC-BY-4.0.html"}, Attribution: "Town"},
+		"b": {License: model.License{Name: "https://example.org/l", URL: "https://example.org/l"}, Attribution: "Town"},
+		"c": {License: model.License{Name: "Ours"}, Attribution: "County"},
 	} {
 		if layer, _ := parsed.Model.Layer(id); layer.Terms != want {
 			t.Errorf("%s: %+v", id, layer.Terms)
 		}
 	}
 	var changed []string
-	for _, change := range Diff(parsed.Model, ParseIn(DialectV4, "production", files(`"CC0-1.0"`)).Model).Modified {
+	for _, change := range Diff(parsed.Model, ParseIn(model.DialectV4, "production", files(`"CC0-1.0"`)).Model).Modified {
 		if slices.Contains(change.Fields, "license") {
 			changed = append(changed, change.ID)
 		}
@@ -38,7 +40,7 @@ func TestTermsAreInherited(t *testing.T) {
 	if !slices.Equal(changed, []string{"s", "a"}) {
 		t.Errorf("another licence changes %q", changed)
 	}
-	if earlier := ParseIn(DialectV3, "production", files(`"CC0-1.0"`)).Model; earlier.About != (About{}) || earlier.Services[1].Terms != (Terms{}) {
+	if earlier := ParseIn(model.DialectV3, "production", files(`"CC0-1.0"`)).Model; earlier.About != (model.About{}) || earlier.Services[1].Terms != (model.Terms{}) {
 		t.Errorf("a version of an earlier dialect changes its meaning: %+v", earlier)
 	}
 }

@@ -8,7 +8,9 @@ import (
 	"math"
 	"strconv"
 
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/internal/syntax/excerpt"
+	"github.com/honua-io/honua-gitops/internal/syntax/levenshtein"
 )
 
 // value is a node with its path, so that a problem can name the place and the path. With a fifth field, the
@@ -28,7 +30,7 @@ func (v value) kind() kind  { return v.node().kind }
 func (v value) raw() []byte {
 	return v.doc.content[v.node().start:v.node().end]
 }
-func (v value) position() Position { return v.doc.position(v.node().start) }
+func (v value) position() model.Position { return v.doc.position(v.node().start) }
 
 // name returns the property's name as it is written.
 func (v value) name() string { return string(v.doc.text(v.key())) }
@@ -84,7 +86,7 @@ func (v value) fields(known []string) iter.Seq2[string, value] {
 			name, i := v.named(string(written), known)
 			if i >= 0 && v.lenient() {
 				if given&(1<<i) != 0 && name != string(written) {
-					member.failAt(v.doc.nodes[member.key()].start, CodeDuplicateKey, "the property %s is given twice; case does not tell names apart", name)
+					member.failAt(v.doc.nodes[member.key()].start, model.CodeDuplicateKey, "the property %s is given twice; case does not tell names apart", name)
 				}
 				given |= 1 << i
 				if name != string(written) {
@@ -107,7 +109,7 @@ func (v value) expectKind(wanted kind) bool {
 	if v.kind() == wanted {
 		return true
 	}
-	v.fail(CodeWrongType, "must be %s, not %s%s", wanted, v.kind(), v.quoteHint(wanted))
+	v.fail(model.CodeWrongType, "must be %s, not %s%s", wanted, v.kind(), v.quoteHint(wanted))
 	return false
 }
 
@@ -145,7 +147,7 @@ func (v value) integer(least, limit int) (int, bool) {
 		n, err = int(f), nil
 	}
 	if err != nil || n < least || n > limit {
-		v.fail(CodeOutOfRange, "must be an integer from %d to %d, not %s", least, limit, excerpt.Bytes(string(v.raw()), excerpt.MaxQuoted))
+		v.fail(model.CodeOutOfRange, "must be an integer from %d to %d, not %s", least, limit, excerpt.Bytes(string(v.raw()), excerpt.MaxQuoted))
 		return 0, false
 	}
 	return n, true
@@ -158,7 +160,7 @@ func (v value) number() (float64, bool) {
 	}
 	f, err := strconv.ParseFloat(string(v.raw()), 64)
 	if err != nil {
-		v.fail(CodeOutOfRange, "is too large a number: %s", excerpt.Bytes(string(v.raw()), excerpt.MaxQuoted))
+		v.fail(model.CodeOutOfRange, "is too large a number: %s", excerpt.Bytes(string(v.raw()), excerpt.MaxQuoted))
 		return 0, false
 	}
 	return f, true
@@ -210,18 +212,18 @@ func (v value) find(name string) int32 {
 
 // missing reports a problem about a property that the object does not have.
 func (v value) missing(name, message string) {
-	if v.doc.problems.full(Error) {
+	if v.doc.problems.full(model.Error) {
 		return
 	}
-	v.doc.problems.add(Problem{Position: v.position(), Field: join(v.path(), name), Message: message, Code: CodeMissing})
+	v.doc.problems.add(model.Problem{Position: v.position(), Field: join(v.path(), name), Message: message, Code: model.CodeMissing})
 }
 
 // keep stores an unknown property in extra and warns of it.
 func (v value) keep(extra map[string]json.RawMessage, known []string) map[string]json.RawMessage {
-	if !v.refuseIfHiding(known) && !v.doc.problems.full(Warning) {
-		v.doc.problems.add(Problem{
-			Position: v.doc.position(v.doc.nodes[v.key()].start), Field: v.path(), Severity: Warning, Code: CodeUnknownProperty,
-			Message: "unknown property, kept as it is" + Suggest(v.name(), known),
+	if !v.refuseIfHiding(known) && !v.doc.problems.full(model.Warning) {
+		v.doc.problems.add(model.Problem{
+			Position: v.doc.position(v.doc.nodes[v.key()].start), Field: v.path(), Severity: model.Warning, Code: model.CodeUnknownProperty,
+			Message: "unknown property, kept as it is" + levenshtein.Suggest(v.name(), known),
 		})
 	}
 	return v.store(extra)
@@ -251,19 +253,19 @@ func (v value) fail(code, format string, args ...any) {
 }
 
 func (v value) failAt(offset int32, code, format string, args ...any) {
-	if v.doc.problems.full(Error) {
+	if v.doc.problems.full(model.Error) {
 		return
 	}
-	v.doc.problems.add(Problem{Position: v.doc.position(offset), Field: v.path(), Message: fmt.Sprintf(format, args...), Code: code})
+	v.doc.problems.add(model.Problem{Position: v.doc.position(offset), Field: v.path(), Message: fmt.Sprintf(format, args...), Code: code})
 }
 
 // warn reports something that stops nothing.
 func (v value) warn(code, format string, args ...any) {
-	if v.doc.problems.full(Warning) {
+	if v.doc.problems.full(model.Warning) {
 		return
 	}
-	v.doc.problems.add(Problem{
-		Position: v.position(), Field: v.path(), Message: fmt.Sprintf(format, args...), Severity: Warning, Code: code,
+	v.doc.problems.add(model.Problem{
+		Position: v.position(), Field: v.path(), Message: fmt.Sprintf(format, args...), Severity: model.Warning, Code: code,
 	})
 }
 

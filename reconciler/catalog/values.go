@@ -27,7 +27,7 @@ type Value struct {
 
 // Values returns the values of the changes in a plan that Diff made of two models. Changes without a value of their own,
 // such as those of files, are left out.
-func Values(plan Plan, before, after *Model) []Value {
+func Values(plan Plan, before, after *model.Model) []Value {
 	before, after = model.OrEmpty(before), model.OrEmpty(after)
 	was, is := indexModel(before), indexModel(after)
 	var values []Value
@@ -58,14 +58,14 @@ func Values(plan Plan, before, after *Model) []Value {
 
 // modelIndex finds the objects of a model by their folded ids.
 type modelIndex struct {
-	model          *Model
-	services       map[string]*Service
-	layers         map[string]*Layer
-	sources        map[string]*DataSource
+	model          *model.Model
+	services       map[string]*model.Service
+	layers         map[string]*model.Layer
+	sources        map[string]*model.DataSource
 	layersBySource map[string][]string
 }
 
-func indexModel(m *Model) modelIndex {
+func indexModel(m *model.Model) modelIndex {
 	x := modelIndex{
 		model: m, services: byID(m.Services, serviceID), layers: model.LayersByID(m), sources: model.SourcesByID(m),
 		layersBySource: map[string][]string{},
@@ -80,7 +80,7 @@ func indexModel(m *Model) modelIndex {
 }
 
 // properties returns the columns that a layer lists.
-func (x modelIndex) properties(layer string) []Property {
+func (x modelIndex) properties(layer string) []model.Property {
 	if l := x.layers[fold(layer)]; l != nil {
 		return l.Properties
 	}
@@ -156,11 +156,11 @@ func valueText(value any) string {
 }
 
 // changedProperties names the properties of a layer that differ, with their types.
-func changedProperties(before, after []Property) (old, next string) {
-	only := func(list, other []Property) string {
+func changedProperties(before, after []model.Property) (old, next string) {
+	only := func(list, other []model.Property) string {
 		var names []string
 		for _, p := range list {
-			if !slices.ContainsFunc(other, func(q Property) bool { return sameProperty(p, q) }) {
+			if !slices.ContainsFunc(other, func(q model.Property) bool { return sameProperty(p, q) }) {
 				names = append(names, p.Name+" ("+p.Type+")")
 			}
 		}

@@ -3,16 +3,18 @@ package catalog
 import (
 	"fmt"
 	"testing"
+
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 // describedModel has count services, each with one layer and one data source, which all have the same description.
-func describedModel(count int, description string) *Model {
-	m := &Model{}
+func describedModel(count int, description string) *model.Model {
+	m := &model.Model{}
 	for i := range count {
 		service, source := fmt.Sprint("Service", i), fmt.Sprint("Source", i)
-		layer := Layer{ID: fmt.Sprint("Layer", i), Service: service, DataSource: source, Description: description}
-		m.Services = append(m.Services, Service{ID: service, Description: description, Layers: []Layer{layer}})
-		m.DataSources = append(m.DataSources, DataSource{ID: source, Type: TypePostgreSQL, Description: description})
+		layer := model.Layer{ID: fmt.Sprint("Layer", i), Service: service, DataSource: source, Description: description}
+		m.Services = append(m.Services, model.Service{ID: service, Description: description, Layers: []model.Layer{layer}})
+		m.DataSources = append(m.DataSources, model.DataSource{ID: source, Type: model.TypePostgreSQL, Description: description})
 	}
 	return m
 }

@@ -4,16 +4,17 @@ import (
 	"strings"
 
 	"github.com/honua-io/honua-gitops/internal/fileformat"
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 // DataSourceTypes returns the types of data sources that are known.
-func DataSourceTypes() []string { return dataSourceTypesIn(NewestDialect) }
+func DataSourceTypes() []string { return dataSourceTypesIn(model.NewestDialect) }
 
 // dataSourceTypesIn returns the types that take a connection string, and the other file formats that a dialect reads.
-func dataSourceTypesIn(dialect Dialect) []string {
-	types := []string{TypePostgreSQL, TypeGeoPackage, TypeGeoJSON, TypeSQLite}
+func dataSourceTypesIn(dialect model.Dialect) []string {
+	types := []string{model.TypePostgreSQL, model.TypeGeoPackage, model.TypeGeoJSON, model.TypeSQLite}
 	for format := range fileformat.All() {
-		if !format.InDataDirectory && dialect >= Dialect(format.Since) {
+		if !format.InDataDirectory && dialect >= model.Dialect(format.Since) {
 			types = append(types, format.Name)
 		}
 	}
@@ -25,11 +26,11 @@ func dataSourceTypesIn(dialect Dialect) []string {
 func provider(name string) (known string, supported bool) {
 	switch strings.ToLower(name) {
 	case "postgis", "postgres", "npgsql", "pgsql":
-		return TypePostgreSQL, true
+		return model.TypePostgreSQL, true
 	case "spatialite":
-		return TypeSQLite, true
+		return model.TypeSQLite, true
 	case "gpkg":
-		return TypeGeoPackage, true
+		return model.TypeGeoPackage, true
 	case "mysql", "mariadb":
 		return "MySQL", false
 	case "sqlserver", "mssql":

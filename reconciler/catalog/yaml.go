@@ -13,6 +13,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/internal/syntax/excerpt"
 )
 
@@ -276,20 +277,20 @@ func (c *converter) text(n *yaml.Node) error {
 }
 
 // yamlPosition turns an offset in the converted JSON into line and column of the YAML file; columns count bytes there too.
-func (d *document) yamlPosition(offset int32) Position {
+func (d *document) yamlPosition(offset int32) model.Position {
 	i, found := slices.BinarySearchFunc(d.marks, offset, func(m mark, offset int32) int { return int(m.offset - offset) })
 	if !found {
 		i--
 	}
 	if i < 0 {
-		return Position{File: d.file, Line: 1, Column: 1}
+		return model.Position{File: d.file, Line: 1, Column: 1}
 	}
 	return d.inSource(int(d.marks[i].line), int(d.marks[i].column))
 }
 
 // inSource returns a place in the YAML file. column counts characters.
-func (d *document) inSource(line, column int) Position {
-	position := Position{File: d.file, Line: line, Column: column}
+func (d *document) inSource(line, column int) model.Position {
+	position := model.Position{File: d.file, Line: line, Column: column}
 	if line < 1 || line > len(d.lines) {
 		return position
 	}

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 func TestYAMLErrorsNamePastedCharacters(t *testing.T) {
@@ -23,11 +25,11 @@ func TestYAMLErrorsNamePastedCharacters(t *testing.T) {
 // Such a key is valid YAML, and ignoring it would publish a private layer.
 func TestKeyIndentedWithNoBreakSpacesIsRefused(t *testing.T) {
 	files := layerFile(`, "\u00a0\u00a0\u00a0\u00a0access": "private"`)
-	parsed := ParseIn(NewestDialect, "production", files)
+	parsed := ParseIn(model.NewestDialect, "production", files)
 	if parsed.Model != nil || !strings.Contains(fmt.Sprint(parsed.Problems), "no-break space") {
 		t.Errorf("got %v", parsed.Problems)
 	}
-	if ParseIn(DialectV6, "production", files).Model == nil {
+	if ParseIn(model.DialectV6, "production", files).Model == nil {
 		t.Error("a version of dialect 6 is no longer readable")
 	}
 }

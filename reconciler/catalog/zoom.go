@@ -15,7 +15,7 @@ const (
 )
 
 // zoom reads minZoom or maxZoom.
-func (p *parser) zoom(v value, name string, l *Layer) {
+func (p *parser) zoom(v value, name string, l *model.Layer) {
 	v.needDialect(format.DialectZoomRange, name)
 	p.problems.must = true // an earlier dialect would serve every level
 	level, ok := v.integer(0, model.LastZoom)
@@ -28,12 +28,12 @@ func (p *parser) zoom(v value, name string, l *Layer) {
 		l.MaxZoom = &level
 	}
 	if first, last := l.ZoomRange(); first > last {
-		v.fail(CodeOutOfRange, "minZoom %d is greater than maxZoom %d, so the layer would have no tiles", first, last)
+		v.fail(model.CodeOutOfRange, "minZoom %d is greater than maxZoom %d, so the layer would have no tiles", first, last)
 	}
 }
 
 // zoomRange adds the changes of minZoom and maxZoom.
-func (l *fieldList) zoomRange(old, next *Layer) {
+func (l *fieldList) zoomRange(old, next *model.Layer) {
 	add := func(field string, before, after int, narrows bool, side string) {
 		change := fieldChange{field: field, rule: changeZoomWidened, before: strconv.Itoa(before), after: strconv.Itoa(after)}
 		if narrows {

@@ -5,13 +5,14 @@ import (
 	"testing"
 
 	"github.com/honua-io/honua-gitops/internal/format"
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 func TestZoomRangeIsObeyedOrRefused(t *testing.T) {
 	for members, want := range map[string][2]int{
 		"minZoom: 10": {10, 24}, "maxzoom: 0": {0, 0}, "maxZoom: 7, minZoom: 7": {7, 7}, "minZoom: null, maxZoom: 24": {0, 24},
 	} {
-		parsed := stopsWith(NewestDialect, "pg", members)
+		parsed := stopsWith(model.NewestDialect, "pg", members)
 		if len(parsed.Problems) > 0 || parsed.Dialect != format.DialectZoomRange || !parsed.Must {
 			t.Fatalf("%s: %+v", members, parsed)
 		}
@@ -27,7 +28,7 @@ func TestZoomRangeIsObeyedOrRefused(t *testing.T) {
 		"minZoom: -1": "from 0 to 24", "maxZoom: 25": "from 0 to 24", "minZoom: 2.5": "integer", "minZoom: ten": "number",
 		"minZoom: 8, maxZoom: 7": "greater than maxZoom", "maxZoom: 7, minZoom: 8": "greater than maxZoom",
 	} {
-		parsed := stopsWith(NewestDialect, "csv", members)
+		parsed := stopsWith(model.NewestDialect, "csv", members)
 		if parsed.Model != nil || !strings.Contains(parsed.Problems[0].Message, want) {
 			t.Errorf("%s: %v", members, parsed.Problems)
 		}
@@ -35,12 +36,12 @@ func TestZoomRangeIsObeyedOrRefused(t *testing.T) {
 }
 
 func TestNarrowingTheZoomRangeIsMedium(t *testing.T) {
-	before := stopsWith(NewestDialect, "pg", "minZoom: 5, maxZoom: 15").Model
-	for members, want := range map[string]Risk{
-		"minZoom: 6, maxZoom: 15": RiskMedium, "minZoom: 5, maxZoom: 14": RiskMedium, "minZoom: 6": RiskMedium,
-		"minZoom: 5": RiskLow, "maxZoom: 15": RiskLow,
+	before := stopsWith(model.NewestDialect, "pg", "minZoom: 5, maxZoom: 15").Model
+	for members, want := range map[string]model.Risk{
+		"minZoom: 6, maxZoom: 15": model.RiskMedium, "minZoom: 5, maxZoom: 14": model.RiskMedium, "minZoom: 6": model.RiskMedium,
+		"minZoom: 5": model.RiskLow, "maxZoom: 15": model.RiskLow,
 	} {
-		if plan := Diff(before, stopsWith(NewestDialect, "pg", members).Model); plan.Risk != want || len(plan.Modified) != 1 {
+		if plan := Diff(before, stopsWith(model.NewestDialect, "pg", members).Model); plan.Risk != want || len(plan.Modified) != 1 {
 			t.Errorf("%s: want %v, got %+v", members, want, plan)
 		}
 	}

@@ -10,6 +10,7 @@ import (
 	"slices"
 
 	"github.com/honua-io/honua-gitops/fsm/bundle"
+	"github.com/honua-io/honua-gitops/internal/datachange"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
@@ -112,7 +113,7 @@ func shortened(plan catalog.Plan, keep int) catalog.Plan {
 }
 
 // shortenedColumns is for files with thousands of columns.
-func shortenedColumns(c catalog.ColumnChanges, keep int) *catalog.ColumnChanges {
+func shortenedColumns(c datachange.ColumnChanges, keep int) *datachange.ColumnChanges {
 	c.Added, c.Removed = firstOf(c.Added, keep), firstOf(c.Removed, keep)
 	c.Emptied, c.Unpublished = firstOf(c.Emptied, keep), firstOf(c.Unpublished, keep)
 	c.Renamed, c.Retyped = c.Renamed[:min(keep, len(c.Renamed))], c.Retyped[:min(keep, len(c.Retyped))]

@@ -9,11 +9,13 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/honua-io/honua-gitops/internal/datachange"
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
 func planOf(layers int, salt string) catalog.Plan {
-	plan := catalog.Plan{Environment: "production", Risk: catalog.RiskHigh}
+	plan := catalog.Plan{Environment: "production", Risk: model.RiskHigh}
 	for i := range layers {
 		plan.Added = append(plan.Added, catalog.Item{
 			Kind: catalog.KindLayer, ID: fmt.Sprintf("layer-%d-%s", i, strings.Repeat(fmt.Sprint(i*7919%104729), len(salt))), Service: "gis",
@@ -51,7 +53,7 @@ func TestPlanIsCutToFit(t *testing.T) {
 		t.Fatal(err)
 	}
 	last := got.Added[len(got.Added)-1].ID
-	if want := fmt.Sprintf("… and %d more", 60_000-(len(got.Added)-1)); last != want || got.Risk != catalog.RiskHigh {
+	if want := fmt.Sprintf("… and %d more", 60_000-(len(got.Added)-1)); last != want || got.Risk != model.RiskHigh {
 		t.Errorf("the list ends with %q, not %q", last, want)
 	}
 }
@@ -70,8 +72,8 @@ func TestPlansWithManyColumns(t *testing.T) {
 	for i := range 5000 {
 		names = append(names, fmt.Sprintf("%x", sha256.Sum256(fmt.Append(nil, i))))
 	}
-	columns := &catalog.ColumnChanges{Added: names}
-	plan := catalog.Plan{Risk: catalog.RiskHigh, Modified: []catalog.Change{{Item: catalog.Item{Data: &catalog.DataChange{Columns: columns}}}}}
+	columns := &datachange.ColumnChanges{Added: names}
+	plan := catalog.Plan{Risk: model.RiskHigh, Modified: []catalog.Change{{Item: catalog.Item{Data: &datachange.Summary{Columns: columns}}}}}
 	if stored, err := EncodePlan(plan); err != nil || len(stored) > MaxPlan || len(plan.Modified[0].Data.Columns.Added) != len(names) {
 		t.Errorf("%d bytes, %v", len(stored), err)
 	}
@@ -85,7 +87,7 @@ func TestPlansWithManyColumns(t *testing.T) {
 func TestStoredReasonsAreBounded(t *testing.T) {
 	plan := planOf(10_000, "")
 	for _, item := range plan.Added {
-		plan.Reasons = append(plan.Reasons, catalog.Reason{Code: "layer-table", Risk: catalog.RiskHigh, Subject: item.ID, Message: "the table changes"})
+		plan.Reasons = append(plan.Reasons, catalog.Reason{Code: "layer-table", Risk: model.RiskHigh, Subject: item.ID, Message: "the table changes"})
 	}
 	stored, err := EncodePlan(plan)
 	if err != nil {
@@ -99,7 +101,7 @@ func TestStoredReasonsAreBounded(t *testing.T) {
 
 func TestPlanOfAnEarlierReleaseHasReasons(t *testing.T) {
 	got, err := DecodePlan([]byte(`{"risk":"High","riskReasons":["Layer roads: the layer is removed"]}`))
-	want := []catalog.Reason{{Code: "unclassified", Risk: catalog.RiskHigh, Subject: "roads", Message: "the layer is removed"}}
+	want := []catalog.Reason{{Code: "unclassified", Risk: model.RiskHigh, Subject: "roads", Message: "the layer is removed"}}
 	if err != nil || !cmp.Equal(got.Reasons, want) {
 		t.Errorf("%+v, %v", got.Reasons, err)
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/internal/capture"
 	"github.com/honua-io/honua-gitops/internal/changelimit"
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/internal/planning"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/content"
@@ -72,7 +73,7 @@ func readActive(versions *planning.Versions, state *fsm.State, env *fsm.Environm
 		return nil, fmt.Errorf("%w: %w", errActiveUnreadable, err)
 	}
 	b := &baseline{digest: stored.Digest, policy: version.Policy, model: version.Model, warnings: version.Warnings}
-	inDataFolder := func(f catalog.FileDigest) bool { return catalog.InDataFolder(env.Name, f.Path) }
+	inDataFolder := func(f model.FileDigest) bool { return catalog.InDataFolder(env.Name, f.Path) }
 	if len(stored.Data) == 0 && !slices.ContainsFunc(b.model.Files, inDataFolder) {
 		return b, nil
 	}

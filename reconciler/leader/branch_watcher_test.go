@@ -8,6 +8,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/gitsync"
+	"github.com/honua-io/honua-gitops/internal/model"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/policy"
@@ -125,7 +126,7 @@ func TestFirstReasonOfACandidateStays(t *testing.T) {
 		code     string
 		problems int
 	}{{"none", 0}, {"first", 1}, {"second", 1}} {
-		c.fail(failure.code, make([]catalog.Problem, failure.problems))
+		c.fail(failure.code, make([]model.Problem, failure.problems))
 	}
 	if c.ReasonCode != "first" {
 		t.Error(c.ReasonCode)

@@ -6,6 +6,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/fsm/bundle"
+	"github.com/honua-io/honua-gitops/internal/model"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
@@ -83,7 +84,7 @@ func (b *busyDay) read(name string) {
 	}
 	b.in.Candidates[name] = &Candidate{
 		Environment: name, Branch: "main", Commit: b.head, BasedOn: activeDigest(b.store.State().Environment(name)),
-		Digest: bundle.Digest(encoded), Encoded: encoded, plan: catalog.Plan{Risk: catalog.RiskLow},
+		Digest: bundle.Digest(encoded), Encoded: encoded, plan: catalog.Plan{Risk: model.RiskLow},
 	}
 }
 

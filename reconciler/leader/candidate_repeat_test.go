@@ -5,7 +5,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/gitsync"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 func TestI12UnchangedFilesArePlannedOnlyIfTheyNeedARecord(t *testing.T) {
@@ -33,7 +33,7 @@ func TestI12UnchangedFilesArePlannedOnlyIfTheyNeedARecord(t *testing.T) {
 }
 
 func TestCandidateRepeatsOnlyTheSameFilesAndPolicy(t *testing.T) {
-	b := baseline{dialect: catalog.NewestDialect}
+	b := baseline{dialect: model.NewestDialect}
 	earlier := prepare("prod", "main", b, readingOf(emptyCatalog, ""))
 	for _, test := range []struct {
 		catalog, policy string
@@ -50,7 +50,7 @@ func TestCandidateRepeatsOnlyTheSameFilesAndPolicy(t *testing.T) {
 			t.Errorf("%+v: unplanned is %t, with the digest %q", test, c.unplanned, c.Digest)
 		}
 	}
-	if earlier.mayRepeat(&baseline{dialect: catalog.DialectV5}) || earlier.mayRepeat(&baseline{dialect: b.dialect, digests: []string{"old"}}) {
+	if earlier.mayRepeat(&baseline{dialect: model.DialectV5}) || earlier.mayRepeat(&baseline{dialect: b.dialect, digests: []string{"old"}}) {
 		t.Error("a digest is repeated although another dialect may be chosen")
 	}
 }

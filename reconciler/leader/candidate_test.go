@@ -7,6 +7,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/gitsync"
+	"github.com/honua-io/honua-gitops/internal/model"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/content"
@@ -85,13 +86,13 @@ func TestPreparedContentIsWhatWasRead(t *testing.T) {
 // A policy that no longer asks for approval raises the risk of a plan, even if
 // nothing else changes.
 func TestChangeOfPolicyRaisesTheRisk(t *testing.T) {
-	model, _ := catalog.Parse("prod", []catalog.File{{Path: "environments/prod/metadata.json", Content: []byte(emptyCatalog)}})
-	plain := prepare("prod", "main", baseline{digest: "d", model: model}, readingOf(emptyCatalog, ""))
-	changed := prepare("prod", "main", baseline{digest: "d", model: model}, readingOf(emptyCatalog, "environments:\n  prod:\n    requiresApproval: false\n"))
+	m, _ := catalog.Parse("prod", []catalog.File{{Path: "environments/prod/metadata.json", Content: []byte(emptyCatalog)}})
+	plain := prepare("prod", "main", baseline{digest: "d", model: m}, readingOf(emptyCatalog, ""))
+	changed := prepare("prod", "main", baseline{digest: "d", model: m}, readingOf(emptyCatalog, "environments:\n  prod:\n    requiresApproval: false\n"))
 	if len(plain.Problems)+len(changed.Problems) > 0 {
 		t.Fatal(plain.Problems, changed.Problems)
 	}
-	if plain.plan.Risk != catalog.RiskLow || changed.plan.Risk <= plain.plan.Risk {
+	if plain.plan.Risk != model.RiskLow || changed.plan.Risk <= plain.plan.Risk {
 		t.Fatalf("risk without a change %s, with one of the policy %s", plain.plan.Risk, changed.plan.Risk)
 	}
 	if plain.Digest == changed.Digest {
@@ -155,7 +156,7 @@ func TestRemovedDataFileIsInNoContent(t *testing.T) {
 				})
 			}
 			r.Files = append(r.Files, gitsync.File{Path: "environments/prod/datasources.json", Content: []byte(test.sources)})
-			c := prepare("prod", "main", baseline{dialect: catalog.DialectV3, refuses: func(sha256, path string) error {
+			c := prepare("prod", "main", baseline{dialect: model.DialectV3, refuses: func(sha256, path string) error {
 				if path == "environments/prod/data/private.geojson" {
 					return &fsm.Refusal{Class: fsm.ClassInvalid, Reason: "data_removed", Message: path + " was removed"}
 				}
@@ -196,7 +197,7 @@ func TestWhatIsADataFile(t *testing.T) {
 	if len(c.files) != 2 || len(c.data) != 1 || c.data[0].SHA256 != "b" {
 		t.Errorf("%d files, data %+v", len(c.files), c.data)
 	}
-	for dialect, want := range map[catalog.Dialect]bool{catalog.DialectV3: false, catalog.DialectV2: true} {
+	for dialect, want := range map[model.Dialect]bool{model.DialectV3: false, model.DialectV2: true} {
 		if c.lacks(content.Bundle{Files: []catalog.File{{Path: "x"}}}, dialect) != want {
 			t.Errorf("in dialect %d a file is missing: %t", dialect, !want)
 		}

@@ -12,6 +12,7 @@ import (
 	"github.com/honua-io/honua-gitops/internal/checkout"
 	"github.com/honua-io/honua-gitops/internal/fileformat"
 	"github.com/honua-io/honua-gitops/internal/format"
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/content"
 )
@@ -20,9 +21,9 @@ import (
 type commitFiles struct {
 	// files are all except the data files.
 	files []catalog.File
-	data  []catalog.DataFile
+	data  []model.DataFile
 	// unread are files whose names are only suggested.
-	unread []catalog.DataFile
+	unread []model.DataFile
 	// contents has the data files by their hashes, except those that were read onto the disk.
 	contents map[string][]byte
 	// stored returns a data file that this node has, or nil.
@@ -46,13 +47,13 @@ func newCommitFiles(reading *gitsync.Reading, stored func(sha256 string) io.Writ
 	return c
 }
 
-func (f commitFiles) parse(dialect catalog.Dialect, environment string) catalog.Parsed {
+func (f commitFiles) parse(dialect model.Dialect, environment string) catalog.Parsed {
 	return f.cache.ParseShared(dialect, environment, f.files, slices.Concat(f.data, f.unread))
 }
 
 // bundle returns what is stored of the files. If no data source names a data file, the content has every file as it is,
 // and so the digest that earlier releases gave it. Otherwise it has the hashes of the data files that are named.
-func (f commitFiles) bundle(parsed catalog.Parsed, dialect catalog.Dialect, policy []byte) content.Bundle {
+func (f commitFiles) bundle(parsed catalog.Parsed, dialect model.Dialect, policy []byte) content.Bundle {
 	c := content.Bundle{Files: f.files, Policy: policy, Dialect: dialect}
 	switch {
 	case dialect < format.DialectDataFiles:
@@ -73,7 +74,7 @@ func (f commitFiles) bundle(parsed catalog.Parsed, dialect catalog.Dialect, poli
 
 // withSidecars returns the files together with the auxiliary files among them that the dialect does not know. These are
 // fetched as data, but the dialect stores them like any other file, and must keep its digests. read are the model's data files.
-func (f commitFiles) withSidecars(dialect catalog.Dialect, environment string, read []catalog.DataFile) []catalog.File {
+func (f commitFiles) withSidecars(dialect model.Dialect, environment string, read []model.DataFile) []catalog.File {
 	files := slices.Clip(f.files)
 	for _, d := range f.data {
 		sidecar, _ := fileformat.SidecarByPath(d.Path)
@@ -103,12 +104,12 @@ func (f commitFiles) whole(sha256 string) []byte {
 }
 
 // lacks reports whether a bundle without references misses one of its files.
-func (f commitFiles) lacks(c content.Bundle, dialect catalog.Dialect) bool {
+func (f commitFiles) lacks(c content.Bundle, dialect model.Dialect) bool {
 	return dialect < format.DialectDataFiles && slices.ContainsFunc(c.Files, func(file catalog.File) bool { return file.Content == nil })
 }
 
 // within returns the data files that get into the state with a bundle, by themselves or as a part of it.
-func (f commitFiles) within(c content.Bundle, dialect catalog.Dialect) []catalog.DataFile {
+func (f commitFiles) within(c content.Bundle, dialect model.Dialect) []model.DataFile {
 	if dialect < format.DialectDataFiles {
 		return f.data
 	}
@@ -116,7 +117,7 @@ func (f commitFiles) within(c content.Bundle, dialect catalog.Dialect) []catalog
 }
 
 // refuseRemoved adds a problem for each data file that an operator removed.
-func (c *Candidate) refuseRemoved(b baseline, data []catalog.DataFile) {
+func (c *Candidate) refuseRemoved(b baseline, data []model.DataFile) {
 	if b.refuses == nil {
 		return
 	}

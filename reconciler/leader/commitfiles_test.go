@@ -5,6 +5,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/fsm/bundle"
 	"github.com/honua-io/honua-gitops/gitsync"
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/content"
 )
@@ -27,11 +28,11 @@ func TestDigestsSurviveTheFourthFormat(t *testing.T) {
 	for _, c := range []struct {
 		metadata string
 		read     func(string) *gitsync.Reading
-		next     catalog.Dialect
-	}{{named, withData, catalog.DialectV4}, {emptyCatalog, unread, catalog.DialectV1}} {
-		old := prepare("prod", "main", baseline{dialect: catalog.DialectV3}, withData(c.metadata)).Digest
+		next     model.Dialect
+	}{{named, withData, model.DialectV4}, {emptyCatalog, unread, model.DialectV1}} {
+		old := prepare("prod", "main", baseline{dialect: model.DialectV3}, withData(c.metadata)).Digest
 		for _, b := range []baseline{{digest: old}, {digest: "other", inUse: func(digest string) bool { return digest == old }}} {
-			b.dialect, b.unnamed = catalog.DialectV4, unnamed
+			b.dialect, b.unnamed = model.DialectV4, unnamed
 			if got := prepare("prod", "main", b, c.read(c.metadata)); got.Digest != old || len(got.Problems) > 0 {
 				t.Errorf("%s: the digest changes; %v", c.metadata, got.Problems)
 			}
@@ -57,14 +58,14 @@ func TestDigestsSurviveTheFifthFormat(t *testing.T) {
 		})
 		return r
 	}
-	old := prepare("prod", "main", baseline{dialect: catalog.DialectV4}, read(metadata)).Digest
-	for _, dialect := range []catalog.Dialect{catalog.DialectV4, catalog.DialectV5} {
-		var planned catalog.Dialect
+	old := prepare("prod", "main", baseline{dialect: model.DialectV4}, read(metadata)).Digest
+	for _, dialect := range []model.Dialect{model.DialectV4, model.DialectV5} {
+		var planned model.Dialect
 		b := baseline{digest: old, dialect: dialect}
 		if got := prepare("prod", "main", b, read(metadata)); got.Digest != old {
 			t.Errorf("dialect %d: the digest changes; %v", dialect, got.Problems)
 		}
-		b.exposures = func(_, m *catalog.Model) []catalog.Problem {
+		b.exposures = func(_, m *model.Model) []model.Problem {
 			planned = m.DataSources[0].Dialect
 			return nil
 		}
@@ -89,8 +90,8 @@ func TestSidecarKeepsTheDigestOfTheFourthDialect(t *testing.T) {
 		r.Files = append([]gitsync.File{asData("environments/prod/a.csv", "x,y"), sidecar}, r.Files...)
 		return r
 	}
-	old := prepare("prod", "main", baseline{dialect: catalog.DialectV4}, read(false)).Digest
-	for _, dialect := range []catalog.Dialect{catalog.DialectV4, catalog.DialectV5} {
+	old := prepare("prod", "main", baseline{dialect: model.DialectV4}, read(false)).Digest
+	for _, dialect := range []model.Dialect{model.DialectV4, model.DialectV5} {
 		if got := prepare("prod", "main", baseline{digest: old, dialect: dialect}, read(true)); old == "" || got.Digest != old {
 			t.Errorf("dialect %d: the digest changes; %v", dialect, got.Problems)
 		}

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/internal/model"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
@@ -138,20 +139,20 @@ func TestNarrowingNeedsNoApprovalInANewPlan(t *testing.T) {
 }
 
 func TestRiskWithoutNarrowing(t *testing.T) {
-	model := func(layers ...catalog.Layer) *catalog.Model {
+	modelOf := func(layers ...model.Layer) *model.Model {
 		for i := range layers {
 			layers[i].DataSource, layers[i].Table, layers[i].Service = "d", layers[i].ID, "s"
 		}
-		return &catalog.Model{
-			Services: []catalog.Service{{ID: "s", Layers: layers}}, DataSources: []catalog.DataSource{{ID: "d", Type: catalog.TypePostgreSQL}},
+		return &model.Model{
+			Services: []model.Service{{ID: "s", Layers: layers}}, DataSources: []model.DataSource{{ID: "d", Type: model.TypePostgreSQL}},
 		}
 	}
-	before := model(catalog.Layer{ID: "a"}, catalog.Layer{ID: "b", Private: true})
-	for want, after := range map[catalog.Risk]*catalog.Model{
-		catalog.RiskLow:      model(catalog.Layer{ID: "a", Private: true}, catalog.Layer{ID: "b", Private: true}),
-		catalog.RiskCritical: model(catalog.Layer{ID: "a", Private: true}, catalog.Layer{ID: "b"}),
+	before := modelOf(model.Layer{ID: "a"}, model.Layer{ID: "b", Private: true})
+	for want, after := range map[model.Risk]*model.Model{
+		model.RiskLow:      modelOf(model.Layer{ID: "a", Private: true}, model.Layer{ID: "b", Private: true}),
+		model.RiskCritical: modelOf(model.Layer{ID: "a", Private: true}, model.Layer{ID: "b"}),
 	} {
-		if rest := withoutNarrowing(catalog.Diff(before, after), before, after); rest.Risk != want || (len(rest.Risks) == 0) != (want == catalog.RiskLow) {
+		if rest := withoutNarrowing(catalog.Diff(before, after), before, after); rest.Risk != want || (len(rest.Risks) == 0) != (want == model.RiskLow) {
 			t.Errorf("%s: %q, want %s", rest.Risk, rest.Risks, want)
 		}
 	}
@@ -254,15 +255,15 @@ func TestI21TagsOfWaitingDeployments(t *testing.T) {
 
 // I5, I18: only the narrowed layer is exempt, whatever the reasons say, and although its service has the same id.
 func TestNarrowingIsDecidedByKindAndSubject(t *testing.T) {
-	before := &catalog.Model{Services: []catalog.Service{{ID: "wells", Layers: []catalog.Layer{{ID: "wells"}}}}}
-	after := &catalog.Model{Services: []catalog.Service{{ID: "wells"}}}
-	layer := catalog.Reason{Kind: catalog.KindLayer, Subject: "wells", Risk: catalog.RiskHigh, Key: "any wording"}
-	service := catalog.Reason{Kind: catalog.KindService, Subject: "wells", Risk: catalog.RiskMedium, Key: "Layer wells: misleading"}
-	plan := catalog.Plan{Risk: catalog.RiskHigh, Reasons: []catalog.Reason{layer, service}, Risks: []string{service.Key, layer.Key}}
+	before := &model.Model{Services: []model.Service{{ID: "wells", Layers: []model.Layer{{ID: "wells"}}}}}
+	after := &model.Model{Services: []model.Service{{ID: "wells"}}}
+	layer := catalog.Reason{Kind: catalog.KindLayer, Subject: "wells", Risk: model.RiskHigh, Key: "any wording"}
+	service := catalog.Reason{Kind: catalog.KindService, Subject: "wells", Risk: model.RiskMedium, Key: "Layer wells: misleading"}
+	plan := catalog.Plan{Risk: model.RiskHigh, Reasons: []catalog.Reason{layer, service}, Risks: []string{service.Key, layer.Key}}
 
 	rest := withoutNarrowing(plan, before, after)
 
-	if rest.Risk != catalog.RiskMedium || !slices.Equal(rest.Risks, []string{service.Key}) {
+	if rest.Risk != model.RiskMedium || !slices.Equal(rest.Risks, []string{service.Key}) {
 		t.Errorf("got %s with %q, want only the risk of the service", rest.Risk, rest.Risks)
 	}
 }

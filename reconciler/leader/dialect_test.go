@@ -7,6 +7,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/gitsync"
 	"github.com/honua-io/honua-gitops/internal/checkout"
+	"github.com/honua-io/honua-gitops/internal/model"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/content"
@@ -74,7 +75,7 @@ func TestCommitWaitsForTheFormat(t *testing.T) {
 	r.raise()
 	c = find(t, l, r, reading, 1)
 	opened, err := content.Decode(c.Encoded)
-	if c.Code != "" || err != nil || opened.Dialect != catalog.DialectV2 {
+	if c.Code != "" || err != nil || opened.Dialect != model.DialectV2 {
 		t.Fatalf("it still waits: %q %q, %v", c.Code, c.Err, err)
 	}
 }
@@ -117,12 +118,12 @@ func TestActiveContentIsObeyedFromTheNextCommitOn(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	b := baseline{digest: digest, model: catalog.ParseIn(catalog.DialectV1, "prod", files).Model, dialect: catalog.DialectV1}
+	b := baseline{digest: digest, model: catalog.ParseIn(model.DialectV1, "prod", files).Model, dialect: model.DialectV1}
 	c := prepare("prod", "main", b, reading)
 	if c.Code != "" || c.Digest != digest || !c.plan.Empty() || len(c.Warnings) != 1 || !strings.Contains(c.Warnings[0], "fields") {
 		t.Fatalf("code %q, digest %.7s, warnings %q", c.Code, c.Digest, c.Warnings)
 	}
-	b.dialect = catalog.DialectV2
+	b.dialect = model.DialectV2
 	c = prepare("prod", "main", b, reading)
 	if c.Code != "" || c.Digest == digest || len(c.plan.Modified) != 1 {
 		t.Fatalf("code %q, digest %.7s, plan %+v", c.Code, c.Digest, c.plan)
@@ -137,11 +138,11 @@ func TestNewRulesSpareWhatIsActive(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	b := baseline{digest: digest, model: catalog.ParseIn(catalog.DialectV1, "prod", files).Model, dialect: catalog.DialectV2}
+	b := baseline{digest: digest, model: catalog.ParseIn(model.DialectV1, "prod", files).Model, dialect: model.DialectV2}
 	if c := prepare("prod", "main", b, reading); len(c.Problems) > 0 || c.Digest != digest || len(c.Warnings) == 0 {
 		t.Errorf("problems %q, warnings %q", c.Problems, c.Warnings)
 	}
-	b = baseline{dialect: catalog.DialectV2}
+	b = baseline{dialect: model.DialectV2}
 	if c := prepare("prod", "main", b, reading); len(c.Problems) == 0 {
 		t.Error("a new commit is let in")
 	}
@@ -173,7 +174,7 @@ func TestPolicyOfNoEnvironment(t *testing.T) {
 // I5: prod has the same default policy as production, once every node's build knows this rule.
 func TestI5ShortNamesHaveTheDefaultsOfLongOnes(t *testing.T) {
 	reading := readingOf(emptyCatalog, "environments:\n  prod: {minimumApprovers: 2}\n")
-	for dialect, approval := range map[catalog.Dialect]bool{catalog.DialectV1: false, catalog.DialectV2: true} {
+	for dialect, approval := range map[model.Dialect]bool{model.DialectV1: false, model.DialectV2: true} {
 		c := prepare("prod", "main", baseline{dialect: dialect}, reading)
 		if len(c.Problems) > 0 || c.next.GetRequiresApproval() != approval {
 			t.Errorf("dialect %d: approval %t, problems %q", dialect, c.next.GetRequiresApproval(), c.Problems)
@@ -183,11 +184,11 @@ func TestI5ShortNamesHaveTheDefaultsOfLongOnes(t *testing.T) {
 
 func TestWarningsAreBounded(t *testing.T) {
 	var c Candidate
-	c.warn(make([]catalog.Problem, maxWarnings+3))
+	c.warn(make([]model.Problem, maxWarnings+3))
 	if len(c.Warnings) != maxWarnings+1 || !strings.HasPrefix(c.Warnings[maxWarnings], "and 3 more") {
 		t.Errorf("%d warnings, the last: %s", len(c.Warnings), c.Warnings[len(c.Warnings)-1])
 	}
-	c.needs = catalog.DialectV3
+	c.needs = model.DialectV3
 	if c.waits(newRig(t).store.State()) {
 		t.Error("a commit that was read waits for a format")
 	}

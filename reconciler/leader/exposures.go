@@ -2,13 +2,13 @@ package leader
 
 import (
 	"github.com/honua-io/honua-gitops/fsm"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
-// exposures returns the warnings of catalog.Model.Exposures that a change causes, within its environment and against what
+// exposures returns the warnings of model.Model.Exposures that a change causes, within its environment and against what
 // the other environments serve. before may be nil.
-func (w *BranchWatcher) exposures(state *fsm.State, before, after *catalog.Model) []catalog.Problem {
-	var served, following []*catalog.Model
+func (w *BranchWatcher) exposures(state *fsm.State, before, after *model.Model) []model.Problem {
+	var served, following []*model.Model
 	hasPrivate := after.FirstPrivateLayer() != nil
 	for env := range state.Environments() {
 		if env.Name == after.Environment || (!hasPrivate && len(state.Restrictions(env.Name)) == 0) {
@@ -28,11 +28,11 @@ func (w *BranchWatcher) exposures(state *fsm.State, before, after *catalog.Model
 	if len(found) == 0 {
 		return nil
 	}
-	return catalog.NewProblems(found, before.Exposures(served...))
+	return model.NewProblems(found, before.Exposures(served...))
 }
 
 // warnFirst prepends warnings, so that existing ones cannot cause them to be truncated at maxWarnings.
-func (c *Candidate) warnFirst(problems []catalog.Problem) {
+func (c *Candidate) warnFirst(problems []model.Problem) {
 	others := c.warnings
 	c.warnings = nil
 	c.Warnings = nil

@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 func TestPlanWarnsOfDataThatAnotherEnvironmentPublishes(t *testing.T) {
@@ -25,8 +25,8 @@ func TestPlanWarnsOfDataThatAnotherEnvironmentPublishes(t *testing.T) {
 
 func TestExposuresComeBeforeOtherWarnings(t *testing.T) {
 	c := &Candidate{}
-	c.warn(make([]catalog.Problem, 2*maxWarnings))
-	c.warnFirst([]catalog.Problem{{Message: "exposed", Severity: catalog.Warning}})
+	c.warn(make([]model.Problem, 2*maxWarnings))
+	c.warnFirst([]model.Problem{{Message: "exposed", Severity: model.Warning}})
 	if c.Warnings[0] != "exposed" {
 		t.Errorf("the first warning is %q", c.Warnings[0])
 	}

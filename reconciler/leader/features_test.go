@@ -11,6 +11,7 @@ import (
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/fsm/bundle"
 	"github.com/honua-io/honua-gitops/gitsync"
+	"github.com/honua-io/honua-gitops/internal/model"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/content"
@@ -57,20 +58,20 @@ func (r *rig) activate(c *Candidate) {
 // The plan of a commit says how many features change. The policy in force says which loss raises the risk.
 func TestPlanCountsFeatures(t *testing.T) {
 	strict := policyOf(t, func(p *policy.Policy) {
-		p.RemovedFeaturesRisk = policy.RemovedFeatures{Share: 0.1, Risk: catalog.RiskCritical}
+		p.RemovedFeaturesRisk = policy.RemovedFeatures{Share: 0.1, Risk: model.RiskCritical}
 	})
 	for _, test := range []struct {
 		name   string
 		policy *pb.PolicyValue
 		trees  int
-		risk   catalog.Risk
+		risk   model.Risk
 		line   string
 	}{
-		{"a few less", policyOf(t, func(*policy.Policy) {}), 5, catalog.RiskLow, "Layer: trees (features): 5 removed, of 10"},
-		{"most of them gone", policyOf(t, func(*policy.Policy) {}), 4, catalog.RiskHigh,
+		{"a few less", policyOf(t, func(*policy.Policy) {}), 5, model.RiskLow, "Layer: trees (features): 5 removed, of 10"},
+		{"most of them gone", policyOf(t, func(*policy.Policy) {}), 4, model.RiskHigh,
 			"Layer: trees (features): 6 removed, of 10"},
-		{"a strict policy", strict, 8, catalog.RiskCritical, "Layer: trees (features): 2 removed, of 10"},
-		{"more", strict, 12, catalog.RiskLow, "Layer: trees (features): 2 added, of 10"},
+		{"a strict policy", strict, 8, model.RiskCritical, "Layer: trees (features): 2 removed, of 10"},
+		{"more", strict, 12, model.RiskLow, "Layer: trees (features): 2 added, of 10"},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			r := newRig(t, test.policy)
@@ -79,7 +80,7 @@ func TestPlanCountsFeatures(t *testing.T) {
 			}
 			r.apply(&pb.Payload{Command: &pb.Payload_RaiseFormat{RaiseFormat: &pb.RaiseFormat{Format: fsm.ThirdFormat}}})
 			l := NewBranchWatcher(r.store.State().Settings(), "main")
-			l.Compare = func(before, after *catalog.Model, open func(string) io.WriterTo) []catalog.LayerData {
+			l.Compare = func(before, after *model.Model, open func(string) io.WriterTo) []catalog.LayerData {
 				return new(compare.Comparer).Models(t.Context(), before, after, open)
 			}
 			first := find(t, l, r, treesOf("c1", 10), 1)

@@ -5,12 +5,13 @@ import (
 
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/internal/dataset"
+	"github.com/honua-io/honua-gitops/internal/model"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
 func failCheck(data *catalog.LayerData) {
-	data.Problems = []catalog.Problem{{Code: catalog.CodeCheckFailed, Severity: catalog.Error, Message: "cannot be evaluated"}}
+	data.Problems = []model.Problem{{Code: model.CodeCheckFailed, Severity: model.Error, Message: "cannot be evaluated"}}
 }
 
 func TestKilledImportIsNoVerdictOnTheCommit(t *testing.T) {

@@ -12,6 +12,7 @@ import (
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/fsm/bundle"
 	"github.com/honua-io/honua-gitops/gitsync"
+	"github.com/honua-io/honua-gitops/internal/model"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/registry/compare"
@@ -53,7 +54,7 @@ func newPipelineRig(t *testing.T, format uint32, environments ...*pb.Environment
 	}}})
 	r.pipelines = NewPipelines(NewBranchWatcher(r.State().Settings(), "main"), r)
 	r.pipelines.compare, r.pipelines.planned = r.compare, func(context.Context, *Candidate) {}
-	r.pipelines.watcher.Compare = func(_, _ *catalog.Model, _ func(string) io.WriterTo) []catalog.LayerData { return nil }
+	r.pipelines.watcher.Compare = func(_, _ *model.Model, _ func(string) io.WriterTo) []catalog.LayerData { return nil }
 	return r
 }
 
@@ -97,7 +98,7 @@ func (r *pipelineRig) Download(ctx context.Context, request gitsync.Request) (*g
 	return r.read(request), nil
 }
 
-func (r *pipelineRig) compare(ctx context.Context, before, after *catalog.Model, open func(string) io.WriterTo, opening func(string)) []catalog.LayerData {
+func (r *pipelineRig) compare(ctx context.Context, before, after *model.Model, open func(string) io.WriterTo, opening func(string)) []catalog.LayerData {
 	for _, file := range after.DataFiles() {
 		opening(file.SHA256)
 		name := strings.TrimSuffix(file.Path[strings.LastIndex(file.Path, "/")+1:], ".geojson")

@@ -12,6 +12,7 @@ import (
 	"github.com/honua-io/honua-gitops/fsm/bundle"
 	"github.com/honua-io/honua-gitops/gitsync"
 	"github.com/honua-io/honua-gitops/internal/blobstore"
+	"github.com/honua-io/honua-gitops/internal/model"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
@@ -204,7 +205,7 @@ func TestI20ReservationLeavesOutReplicatedActiveFiles(t *testing.T) {
 	r.report("roads", true, "a", "b")
 	r.report("wells", true, "a", "b")
 	r.activate(first)
-	reserves := func(want ...catalog.DataFile) {
+	reserves := func(want ...model.DataFile) {
 		t.Helper()
 		r.carryOut()
 		if got := r.store.State().Reservation("prod"); !got.Granted() || !slices.Equal(got.Files, references(want)) {

@@ -7,6 +7,8 @@ import (
 
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/gitsync"
+	"github.com/honua-io/honua-gitops/internal/datachange"
+	"github.com/honua-io/honua-gitops/internal/model"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/content"
@@ -29,18 +31,18 @@ func newRollbackRig(t *testing.T, policy *pb.PolicyValue) *reviewRig {
 func TestAutomaticRollbackReportsReexposedData(t *testing.T) {
 	for want, test := range map[string]struct {
 		layers []string
-		data   *catalog.DataChange
+		data   *datachange.Summary
 	}{
 		"":                        {layers: []string{"roads", "parks:private"}}, // it stays private
 		"parks (the whole layer)": {layers: []string{"roads"}},
 		"roads (columns), roads (rows)": {
-			[]string{"roads", "parks", "wells"}, &catalog.DataChange{Removed: 1, Columns: &catalog.ColumnChanges{Removed: []string{"owner"}}},
+			[]string{"roads", "parks", "wells"}, &datachange.Summary{Removed: 1, Columns: &datachange.ColumnChanges{Removed: []string{"owner"}}},
 		},
 	} {
 		r := newRollbackRig(t, &pb.PolicyValue{AutoRollback: true})
 		id := r.record("c2", test.layers...)
 		plan, err := content.EncodePlan(catalog.Plan{
-			Risk: catalog.RiskLow, Modified: []catalog.Change{{Item: catalog.Item{Kind: catalog.KindLayer, ID: "roads", Data: test.data}}},
+			Risk: model.RiskLow, Modified: []catalog.Change{{Item: catalog.Item{Kind: catalog.KindLayer, ID: "roads", Data: test.data}}},
 		})
 		if err != nil {
 			t.Fatal(err)

@@ -8,6 +8,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/gitsync"
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
@@ -60,7 +61,7 @@ func (t *tenure) newPoller(ctx context.Context, settings *fsm.Settings, branch s
 	p := &poller{tenure: t, watcher: NewBranchWatcher(settings, branch), stopped: ctx.Done(), kicked: make(chan struct{}, 1), results: make(chan func())}
 	p.watcher.versions = t.Versions
 	p.watcher.withoutAuth = t.WithoutAuth
-	p.watcher.Compare = func(before, after *catalog.Model, open func(sha256 string) io.WriterTo) []catalog.LayerData {
+	p.watcher.Compare = func(before, after *model.Model, open func(sha256 string) io.WriterTo) []catalog.LayerData {
 		return t.compare(ctx, before, after, open, func(string) {})
 	}
 	if t.Data != nil {

@@ -17,6 +17,7 @@ import (
 	"github.com/honua-io/honua-gitops/gitsync"
 	"github.com/honua-io/honua-gitops/internal/checkout"
 	"github.com/honua-io/honua-gitops/internal/dataset"
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/internal/syntax/glob"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/content"
@@ -72,7 +73,7 @@ func pinnedSources() []pinnedSource {
 // I6, I12: a released dialect gives every file format the digests, restrictions and index keys that it had in 0.5.0.
 // Otherwise an upgrade would deploy again, change which layers are private, or import every file again.
 func TestReleasedDialectsKeepDigestsRestrictionsAndIndexKeys(t *testing.T) {
-	for dialect := catalog.Dialect(1); dialect <= catalog.NewestDialect; dialect++ {
+	for dialect := model.Dialect(1); dialect <= model.NewestDialect; dialect++ {
 		var got bytes.Buffer
 		for _, source := range pinnedSources() {
 			fmt.Fprintf(&got, "%s {%s} with %s{%s}\n", source.format, source.keys, source.folder, source.files)
@@ -95,10 +96,10 @@ func TestReleasedDialectsKeepDigestsRestrictionsAndIndexKeys(t *testing.T) {
 }
 
 // read returns a commit with a layer of the source. If the dialect has private layers, it has two of those.
-func (s pinnedSource) read(dialect catalog.Dialect) *gitsync.Reading {
+func (s pinnedSource) read(dialect model.Dialect) *gitsync.Reading {
 	const layer = `"title": "T", "datasource": "d", "table": "Wells", "geometryColumn": "geom", "geometryType": "Point"`
 	layers := `{"id": "all", "srid": 4326, ` + layer + `}`
-	if dialect >= catalog.DialectV4 {
+	if dialect >= model.DialectV4 {
 		layers = `{"id": "all", "access": "private", "srid": 4326, ` + layer + `}, {"id": "extract", "access": "private",
 "srid": 3857, "idColumn": "code", "filter": "depth > 1", "properties": [{"name": "name", "type": "string"}], ` + layer + `}`
 	}
@@ -107,7 +108,7 @@ func (s pinnedSource) read(dialect catalog.Dialect) *gitsync.Reading {
 		Path:    catalog.DataSourcesPath("prod"),
 		Content: fmt.Appendf(nil, `{"datasources": [{"id": "d", "type": %q, %s}]}`, s.format, s.keys),
 	})
-	selected := checkout.Selector{Unnamed: dialect < catalog.DialectV4}.Select("prod", reading.Files)
+	selected := checkout.Selector{Unnamed: dialect < model.DialectV4}.Select("prod", reading.Files)
 	for name := range strings.FieldsSeq(s.files) {
 		file := gitsync.File{Path: s.folder + name, Content: []byte(s.folder + name)}
 		if strings.HasPrefix(name, "empty.") {
@@ -129,7 +130,7 @@ func (s pinnedSource) read(dialect catalog.Dialect) *gitsync.Reading {
 }
 
 // describeVersion writes what a leader stores for a commit, and what a node derives from that.
-func describeVersion(t *testing.T, w io.Writer, dialect catalog.Dialect, reading *gitsync.Reading) {
+func describeVersion(t *testing.T, w io.Writer, dialect model.Dialect, reading *gitsync.Reading) {
 	t.Helper()
 	candidate := prepare("prod", "main", baseline{dialect: dialect}, reading)
 	if candidate.Encoded == nil {

@@ -10,6 +10,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/gitsync"
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/internal/planning"
 	"github.com/honua-io/honua-gitops/internal/platform/clock"
 	"github.com/honua-io/honua-gitops/internal/scheduler"
@@ -162,7 +163,7 @@ func (r *reviewer) read(request gitsync.Request) (reading *gitsync.Reading, err 
 func (t *tenure) review(ctx context.Context, by *reviewer, r Review) func() {
 	watcher := by.template.fork()
 	var failure error
-	watcher.Compare = func(before, after *catalog.Model, open func(sha256 string) io.WriterTo) []catalog.LayerData {
+	watcher.Compare = func(before, after *model.Model, open func(sha256 string) io.WriterTo) []catalog.LayerData {
 		ctx := scheduler.WithRequester(ctx, scheduler.Requester{Environment: r.environment, Priority: scheduler.Plan})
 		layers := t.compare(ctx, before, after, open, func(string) {})
 		failure = importError(layers)

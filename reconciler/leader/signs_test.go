@@ -9,6 +9,7 @@ import (
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/fsm/bundle"
 	"github.com/honua-io/honua-gitops/gitsync"
+	"github.com/honua-io/honua-gitops/internal/model"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/policy"
@@ -27,7 +28,7 @@ func treesWith(sha string, trees int, members string) *gitsync.Reading {
 }
 
 func compareInProcess(t *testing.T) Compare {
-	return func(before, after *catalog.Model, open func(string) io.WriterTo) []catalog.LayerData {
+	return func(before, after *model.Model, open func(string) io.WriterTo) []catalog.LayerData {
 		return new(compare.Comparer).Models(t.Context(), before, after, open)
 	}
 }
@@ -37,13 +38,13 @@ func TestSignsKeepTheFormat(t *testing.T) {
 	for name, test := range map[string]struct {
 		trees     int
 		members   string
-		threshold catalog.Risk
+		threshold model.Risk
 		raises    bool
 	}{
-		"a sign":           {12, "", catalog.RiskHigh, false},
-		"no sign":          {19, "", catalog.RiskHigh, true},
-		"an expected sign": {12, `"expectedChanges": ["count-dropped"],`, catalog.RiskHigh, true},
-		"nobody is asked":  {12, "", catalog.RiskCritical, true},
+		"a sign":           {12, "", model.RiskHigh, false},
+		"no sign":          {19, "", model.RiskHigh, true},
+		"an expected sign": {12, `"expectedChanges": ["count-dropped"],`, model.RiskHigh, true},
+		"nobody is asked":  {12, "", model.RiskCritical, true},
 	} {
 		r := newRig(t, policyOf(t, func(p *policy.Policy) { p.RequiresApproval, p.MinimumRiskLevelForApproval = false, test.threshold }))
 		for _, id := range r.in.Voters {
@@ -70,16 +71,16 @@ func TestSignsKeepTheFormat(t *testing.T) {
 func TestChecksOnTheLeader(t *testing.T) {
 	const checks = `"checks": [{"count": {"min": 3}}],`
 	for name, test := range map[string]struct {
-		dialect      catalog.Dialect
+		dialect      model.Dialect
 		trees        int
 		members      string
 		code, reason string
 	}{
-		"they hold":                 {catalog.DialectV5, 3, checks, "", ""},
-		"they fail":                 {catalog.DialectV5, 2, checks, "", "check_failed"},
-		"the layer is wrong anyway": {catalog.DialectV5, 2, checks + `"idColumn": "none",`, "", "validation_failed"},
-		"checks wait":               {catalog.DialectV4, 3, checks, codeFormat, ""},
-		"expectedChanges does not":  {catalog.DialectV4, 3, `"expectedChanges": ["outliers"],`, "", ""},
+		"they hold":                 {model.DialectV5, 3, checks, "", ""},
+		"they fail":                 {model.DialectV5, 2, checks, "", "check_failed"},
+		"the layer is wrong anyway": {model.DialectV5, 2, checks + `"idColumn": "none",`, "", "validation_failed"},
+		"checks wait":               {model.DialectV4, 3, checks, codeFormat, ""},
+		"expectedChanges does not":  {model.DialectV4, 3, `"expectedChanges": ["outliers"],`, "", ""},
 	} {
 		c := prepare("prod", "main", baseline{dialect: test.dialect, compare: compareInProcess(t)}, treesWith("c1", test.trees, test.members))
 		if c.Code != test.code || c.ReasonCode != test.reason || len(c.Warnings) > 0 {

@@ -11,8 +11,8 @@ import (
 
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/fsm/bundle"
+	"github.com/honua-io/honua-gitops/internal/model"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/test/prototest"
 )
 
@@ -20,7 +20,7 @@ func dataOf(texts ...string) *Candidate {
 	c := &Candidate{contents: map[string][]byte{}}
 	for _, text := range texts {
 		hash := bundle.Digest([]byte(text))
-		c.contents[hash], c.Data = []byte(text), append(c.Data, catalog.DataFile{Path: text + ".geojson", SHA256: hash, Size: int64(len(text))})
+		c.contents[hash], c.Data = []byte(text), append(c.Data, model.DataFile{Path: text + ".geojson", SHA256: hash, Size: int64(len(text))})
 	}
 	return c
 }
@@ -29,7 +29,7 @@ func TestWhichDataAreTooLargeForTheLog(t *testing.T) {
 	r := newDataRig(t, fsm.ThirdFormat)
 	r.store.State().Settings().MaxBundleBytes = 12
 	for want, c := range map[string]*Candidate{"": dataOf("roads", "rivers"), "power lines.geojson": dataOf("power lines"), "lakes.geojson": dataOf("roads", "rivers", "lakes")} {
-		if got := cmp.Or(tooLargeForLog(r.store.State(), c.Data), &catalog.Problem{}); got.File != want {
+		if got := cmp.Or(tooLargeForLog(r.store.State(), c.Data), &model.Problem{}); got.File != want {
 			t.Errorf("got %+v, want %q", got, want)
 		}
 	}
@@ -76,7 +76,7 @@ func TestUploadThroughTheLogContinuesWhereItStopped(t *testing.T) {
 			t.Errorf("%s makes room although there is enough", part.GetPath())
 		}
 	}
-	if !slices.Equal(offsets, []int64{fsm.DataPart, 0, 0}) || slices.ContainsFunc(c.Data, func(d catalog.DataFile) bool { return !isStored(r.store.State(), d) }) {
+	if !slices.Equal(offsets, []int64{fsm.DataPart, 0, 0}) || slices.ContainsFunc(c.Data, func(d model.DataFile) bool { return !isStored(r.store.State(), d) }) {
 		t.Errorf("parts at %v", offsets)
 	}
 

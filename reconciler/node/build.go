@@ -7,9 +7,9 @@ import (
 
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/internal/capture"
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/internal/planning"
 	"github.com/honua-io/honua-gitops/internal/scheduler"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/content"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 )
@@ -32,7 +32,7 @@ func (n *Node) version(environment, digest string) (planning.Version, error) {
 }
 
 // modelFromDisk always reads the stored bundle.
-func (n *Node) modelFromDisk(environment, digest string) (*catalog.Model, content.Bundle, error) {
+func (n *Node) modelFromDisk(environment, digest string) (*model.Model, content.Bundle, error) {
 	opened, err := n.openBundle(digest)
 	if err != nil {
 		return nil, opened, err
@@ -42,7 +42,7 @@ func (n *Node) modelFromDisk(environment, digest string) (*catalog.Model, conten
 }
 
 // parse builds a model that shares no memory with the one that is served.
-func (n *Node) parse(environment string, encoded []byte) (*catalog.Model, error) {
+func (n *Node) parse(environment string, encoded []byte) (*model.Model, error) {
 	opened, err := content.Decode(encoded)
 	if err != nil {
 		return nil, err
@@ -55,10 +55,10 @@ func (n *Node) parse(environment string, encoded []byte) (*catalog.Model, error)
 // The node serves it as before, because a new build must not change what a cluster serves. Only a starting node needs
 // this: later contents were read by the present rules.
 func (n *Node) warnOfUnread(environment, digest string, opened content.Bundle) {
-	if opened.Dialect >= catalog.NewestDialect {
+	if opened.Dialect >= model.NewestDialect {
 		return
 	}
-	today := n.config.Versions.Files().Parse(catalog.NewestDialect, environment, opened.Files, opened.Data)
+	today := n.config.Versions.Files().Parse(model.NewestDialect, environment, opened.Files, opened.Data)
 	warn := func(message, problem string) {
 		n.config.Logger.Warn(message, "environment", environment, "digest", digest, "problem", problem)
 	}
@@ -72,7 +72,7 @@ func (n *Node) warnOfUnread(environment, digest string, opened content.Bundle) {
 
 // model returns the model of a bundle in the state, after it has stored the
 // content on this node's disk.
-func (n *Node) model(state *fsm.State, environment, digest string) (*catalog.Model, error) {
+func (n *Node) model(state *fsm.State, environment, digest string) (*model.Model, error) {
 	if stored := state.Bundle(digest); stored != nil {
 		if err := n.store(digest, stored); err != nil {
 			return nil, err
@@ -105,7 +105,7 @@ func (n *Node) fail(err error) {
 // build makes a catalog without a look at the data sources, because an
 // unreachable source must not keep a node from serving when it starts or
 // catches up.
-func (n *Node) build(ctx context.Context, environment, digest, deployment string, model *catalog.Model, captures capture.Binding) (*registry.Catalog, error) {
+func (n *Node) build(ctx context.Context, environment, digest, deployment string, model *model.Model, captures capture.Binding) (*registry.Catalog, error) {
 	ctx = scheduler.WithRequester(ctx, scheduler.Requester{Environment: environment, Priority: scheduler.Active})
 	built, problems := n.config.Registry.Build(ctx, registry.BuildInput{
 		Environment: environment, Digest: digest, ActivationLabel: deployment,
@@ -118,19 +118,19 @@ func (n *Node) build(ctx context.Context, environment, digest, deployment string
 }
 
 // problemError returns the first problem that is an error.
-func problemError(problems []catalog.Problem) error {
+func problemError(problems []model.Problem) error {
 	for _, p := range problems {
-		if p.Severity == catalog.Error {
+		if p.Severity == model.Error {
 			return p
 		}
 	}
 	return errNoBundle
 }
 
-func problemTexts(problems []catalog.Problem) []string {
+func problemTexts(problems []model.Problem) []string {
 	var texts []string
 	for _, p := range problems {
-		if p.Severity == catalog.Error {
+		if p.Severity == model.Error {
 			texts = append(texts, p.Error())
 		}
 	}

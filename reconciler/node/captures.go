@@ -12,8 +12,8 @@ import (
 
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/internal/capture"
+	"github.com/honua-io/honua-gitops/internal/model"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 )
 
@@ -175,7 +175,7 @@ func (n *Node) lacksCapture(state *fsm.State, env *fsm.Environment) bool {
 }
 
 // addCaptureTimes moves the time of each captured layer to that of its rows, if that is later.
-func addCaptureTimes(times map[string]time.Time, model *catalog.Model, captures capture.Binding) {
+func addCaptureTimes(times map[string]time.Time, model *model.Model, captures capture.Binding) {
 	for _, service := range model.Services {
 		for i := range service.Layers {
 			layer := &service.Layers[i]

@@ -12,20 +12,20 @@ import (
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/internal/blobstore/replicator"
 	"github.com/honua-io/honua-gitops/internal/health"
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/internal/planning"
 	"github.com/honua-io/honua-gitops/internal/platform/durable"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 )
 
 // Registry has the catalogs that this node serves.
 type Registry interface {
-	Build(ctx context.Context, in registry.BuildInput) (*registry.Catalog, []catalog.Problem)
+	Build(ctx context.Context, in registry.BuildInput) (*registry.Catalog, []model.Problem)
 	Swap(environment string, next *registry.Catalog) (previous string)
 	Current(environment string) (current *registry.Catalog, release func(), ok bool)
 	Probe(ctx context.Context, environment string) ([]registry.ProbeResult, bool)
-	Place(source catalog.DataSource) string
+	Place(source model.DataSource) string
 }
 
 // Addresses are where this node is reached, as host:port.

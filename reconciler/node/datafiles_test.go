@@ -15,8 +15,8 @@ import (
 	"github.com/honua-io/honua-gitops/fsm/bundle"
 	"github.com/honua-io/honua-gitops/internal/blobstore/replicator"
 	"github.com/honua-io/honua-gitops/internal/dataset"
+	"github.com/honua-io/honua-gitops/internal/model"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 )
 
@@ -26,10 +26,10 @@ func TestFilesThatLayersRead(t *testing.T) {
 	n := l.open()
 	defer func() { _ = n.Close() }()
 	n.config.LayerDirectory = t.TempDir()
-	model := &catalog.Model{DataSources: []catalog.DataSource{
-		{ID: "file", Type: catalog.TypeGeoJSON, ConnectionString: "a"}, {ID: "database", Type: catalog.TypePostgreSQL, ConnectionString: "b"},
-		{ID: "committed", Type: catalog.TypeGeoJSON, ConnectionString: "c", Data: catalog.DataFile{Path: "data/c"}},
-		{ID: "secret", Type: catalog.TypeGeoJSON, ConnectionString: "${d}"},
+	model := &model.Model{DataSources: []model.DataSource{
+		{ID: "file", Type: model.TypeGeoJSON, ConnectionString: "a"}, {ID: "database", Type: model.TypePostgreSQL, ConnectionString: "b"},
+		{ID: "committed", Type: model.TypeGeoJSON, ConnectionString: "c", Data: model.DataFile{Path: "data/c"}},
+		{ID: "secret", Type: model.TypeGeoJSON, ConnectionString: "${d}"},
 	}}
 	for _, source := range model.DataSources {
 		if err := os.WriteFile(filepath.Join(n.config.LayerDirectory, source.ConnectionString), []byte(source.ID), 0o600); err != nil {
@@ -66,12 +66,12 @@ type indexing struct {
 	errs []error
 }
 
-func (r *indexing) Prepare(context.Context, *catalog.Model, func(_, _ int64)) (err error) {
+func (r *indexing) Prepare(context.Context, *model.Model, func(_, _ int64)) (err error) {
 	err, r.errs = r.errs[0], r.errs[1:]
 	return err
 }
 
-func (*indexing) Prune([]*catalog.Model, func(string) bool) error { return syscall.EIO }
+func (*indexing) Prune([]*model.Model, func(string) bool) error { return syscall.EIO }
 
 func TestWhatAFailedImportMeans(t *testing.T) {
 	l, imports := newDataLab(t), &indexing{}

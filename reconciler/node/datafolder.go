@@ -10,7 +10,7 @@ import (
 	"sync"
 
 	"github.com/honua-io/honua-gitops/internal/dataset/datadir"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 // layerFiles returns the SHA-256 of each file in the data directory that layers of an environment read, by its path. A
@@ -31,10 +31,10 @@ func (n *Node) layerFiles(ctx context.Context, environment string) map[string]st
 	defer func() { _ = root.Close() }() // it was only read
 	hashes := map[string]string{}
 	for _, source := range current.Model().DataSources {
-		if source.Type == catalog.TypePostgreSQL || source.Data.Path != "" || strings.Contains(source.ConnectionString, "${") {
+		if source.Type == model.TypePostgreSQL || source.Data.Path != "" || strings.Contains(source.ConnectionString, "${") {
 			continue
 		}
-		name := catalog.FilePath(source.ConnectionString)
+		name := model.FilePath(source.ConnectionString)
 		if hash := n.hashes.of(ctx, root, name); hash != "" {
 			hashes[name] = hash
 		}

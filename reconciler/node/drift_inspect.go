@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/honua-io/honua-gitops/fsm/bundle"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 )
 
@@ -192,7 +192,7 @@ func (n *Node) catalogDifference(s Serving, want string) string {
 
 // rebuild builds the catalog of an activation again, and serves it. This is no new activation, so the journal has it as
 // Resumed (I2). It does nothing if another activation is served by now, or if the catalog turns out to be right.
-func (n *Node) rebuild(ctx context.Context, s Serving, model *catalog.Model, fingerprint string) (bool, error) {
+func (n *Node) rebuild(ctx context.Context, s Serving, model *model.Model, fingerprint string) (bool, error) {
 	n.activating.Lock()
 	defer n.activating.Unlock()
 	known, ok, _ := n.served(s.Environment)

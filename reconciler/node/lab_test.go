@@ -11,6 +11,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/fsm/bundle"
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/internal/platform/durable"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
@@ -38,7 +39,7 @@ type lab struct {
 	registry *registry.Registry
 	caughtUp atomic.Bool
 	// dialect is that of the next bundles.
-	dialect catalog.Dialect
+	dialect model.Dialect
 	// alter changes the configuration of the node, or is nil.
 	alter func(*Config)
 }
@@ -210,7 +211,7 @@ func (l *lab) tryOpen() (*Node, error) {
 		l.t.Fatal(err)
 	}
 	l.registry, err = registry.New(registry.Config{
-		Drivers:   map[string]registry.Driver{catalog.TypeGeoJSON: files},
+		Drivers:   map[string]registry.Driver{model.TypeGeoJSON: files},
 		LookupEnv: os.LookupEnv, ReadFile: os.ReadFile, Logger: logger,
 	})
 	if err != nil {

@@ -5,8 +5,8 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"github.com/honua-io/honua-gitops/internal/model"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 	"github.com/honua-io/honua-gitops/test/wait"
 )
@@ -19,7 +19,7 @@ type heldRegistry struct {
 	cancelled   atomic.Bool
 }
 
-func (r *heldRegistry) Build(ctx context.Context, in registry.BuildInput) (*registry.Catalog, []catalog.Problem) {
+func (r *heldRegistry) Build(ctx context.Context, in registry.BuildInput) (*registry.Catalog, []model.Problem) {
 	r.builds.Add(1)
 	r.begun <- struct{}{}
 	<-r.goOn

@@ -9,6 +9,7 @@ import (
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/fsm/bundle"
 	"github.com/honua-io/honua-gitops/internal/blobstore/replicator"
+	"github.com/honua-io/honua-gitops/internal/model"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/content"
@@ -18,8 +19,8 @@ import (
 // beginWithFile takes a version to staging whose data file only the node n2 has.
 func (l *lab) beginWithFile(text string) string {
 	l.t.Helper()
-	file := catalog.DataFile{Path: "environments/" + l.focus + "/data/a.geojson", SHA256: bundle.Digest([]byte(text)), Size: int64(len(text))}
-	encoded, digest, err := content.Encode(content.Bundle{Dialect: catalog.DialectV3, Data: []catalog.DataFile{file}, Files: []catalog.File{
+	file := model.DataFile{Path: "environments/" + l.focus + "/data/a.geojson", SHA256: bundle.Digest([]byte(text)), Size: int64(len(text))}
+	encoded, digest, err := content.Encode(content.Bundle{Dialect: model.DialectV3, Data: []model.DataFile{file}, Files: []catalog.File{
 		{Path: catalog.DataSourcesPath(l.focus), Content: []byte(`{"datasources":[{"id":"a","type":"GeoJSON","path":"data/a.geojson"}]}`)},
 		{Path: catalog.MetadataPath(l.focus), Content: []byte(`{"services":[]}`)},
 	}})

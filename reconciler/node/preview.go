@@ -7,7 +7,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/internal/capture"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 )
 
@@ -56,7 +56,7 @@ func (n *Node) Withheld(id, source string) (place string, ok bool, err error) {
 }
 
 // previewed reads the content of a deployment, and separates the data sources that may be opened from the others.
-func (n *Node) previewed(id string) (*fsm.Deployment, *catalog.Model, []registry.Withheld, error) {
+func (n *Node) previewed(id string) (*fsm.Deployment, *model.Model, []registry.Withheld, error) {
 	state := n.config.Store.State()
 	deployment := state.Deployment(id)
 	if deployment == nil {
@@ -69,7 +69,7 @@ func (n *Node) previewed(id string) (*fsm.Deployment, *catalog.Model, []registry
 	if err != nil {
 		return nil, nil, nil, fmt.Errorf("%w: %w", ErrNoPreview, err)
 	}
-	var active *catalog.Model
+	var active *model.Model
 	if current, release, ok := n.config.Registry.Current(deployment.Environment); ok {
 		active = current.Model()
 		defer release()
@@ -101,14 +101,14 @@ func (n *Node) previewCapture(ctx context.Context, state *fsm.State, c *fsm.Capt
 		return nil, fmt.Errorf("%w: capture %s %s", ErrNoPreview, c.ID, mismatch)
 	}
 	// As in a served catalog, the model names the table, so that the exposure of the two can be compared.
-	model := table.Live(c.Environment)
-	model.Settings = catalog.DefaultSettings() // they have the page sizes
+	m := table.Live(c.Environment)
+	m.Settings = model.DefaultSettings() // they have the page sizes
 	bound := table.Model(c.Environment, capture.FileOf(c))
 	if err := n.loadData(ctx, bound, n.data.Fetch, nil); errors.Is(err, errDataMissing) {
 		return nil, fmt.Errorf("%w: %w", ErrNoPreview, err)
 	}
 	built, problems := n.config.Registry.Build(ctx, registry.BuildInput{
-		Environment: c.Environment, Digest: c.SHA256, ActivationLabel: "preview of " + c.ID, Model: model, Bound: bound,
+		Environment: c.Environment, Digest: c.SHA256, ActivationLabel: "preview of " + c.ID, Model: m, Bound: bound,
 	})
 	if built == nil {
 		return nil, fmt.Errorf("%w: %s", ErrNoPreview, problems[0].Message)

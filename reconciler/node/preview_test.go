@@ -11,8 +11,8 @@ import (
 
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/internal/geo"
+	"github.com/honua-io/honua-gitops/internal/model"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 )
 
@@ -40,7 +40,7 @@ func TestSecretsStayUntilASourceIsOpened(t *testing.T) {
 	var mu sync.Mutex
 	var read []string
 	own, err := registry.New(registry.Config{
-		Drivers: map[string]registry.Driver{catalog.TypePostgreSQL: driver}, Logger: slog.New(slog.DiscardHandler),
+		Drivers: map[string]registry.Driver{model.TypePostgreSQL: driver}, Logger: slog.New(slog.DiscardHandler),
 		LookupEnv: func(name string) (string, bool) {
 			mu.Lock()
 			defer mu.Unlock()

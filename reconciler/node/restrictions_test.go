@@ -9,8 +9,8 @@ import (
 	"testing"
 
 	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/internal/model"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
 func newAccessLab(t *testing.T) *lab {
@@ -21,7 +21,7 @@ func newAccessLab(t *testing.T) *lab {
 }
 
 // beginWith takes a version to staging whose layer cities has one more member.
-func (l *lab) beginWith(dialect catalog.Dialect, member string) {
+func (l *lab) beginWith(dialect model.Dialect, member string) {
 	l.t.Helper()
 	l.dialect = dialect
 	l.beginRecorded(l.recordFiles(`{"datasources":[{"id":"files","type":"GeoJSON","connectionString":"points.geojson"}]}`,
@@ -30,13 +30,13 @@ func (l *lab) beginWith(dialect catalog.Dialect, member string) {
 
 func TestStagingRefusesAccessThatWouldNotHold(t *testing.T) {
 	for _, test := range []struct {
-		dialect         catalog.Dialect
+		dialect         model.Dialect
 		auth            bool
 		member, problem string
 	}{
-		{catalog.DialectV4, true, `"access":"private"`, ""}, {catalog.DialectV4, false, `"access":"private"`, "configure Auth"},
-		{catalog.DialectV4, false, `"access":"public"`, ""}, {catalog.DialectV3, true, `"license":"CC0-1.0"`, ""},
-		{catalog.DialectV3, true, `"access":"private"`, "would be ignored"}, {catalog.DialectV1, true, `"filter":"name = 'a'"`, "would be ignored"},
+		{model.DialectV4, true, `"access":"private"`, ""}, {model.DialectV4, false, `"access":"private"`, "configure Auth"},
+		{model.DialectV4, false, `"access":"public"`, ""}, {model.DialectV3, true, `"license":"CC0-1.0"`, ""},
+		{model.DialectV3, true, `"access":"private"`, "would be ignored"}, {model.DialectV1, true, `"filter":"name = 'a'"`, "would be ignored"},
 	} {
 		l := newAccessLab(t)
 		n := l.open()
@@ -70,7 +70,7 @@ func TestLateNodeKeepsRestrictions(t *testing.T) {
 		return known && slices.Contains(entries, "layer cities s")
 	}
 	for i, member := range []string{`"access":"private"`, `"filter":"name = 'a'"`, `"filter":"name = 'b'"`} {
-		l.beginWith(catalog.DialectV4, member)
+		l.beginWith(model.DialectV4, member)
 		l.activate()
 		l.finish()
 		if active := restricted(l.environment().Active.Digest); !restricted(old) || active != (i == 0) {
@@ -93,7 +93,7 @@ func TestDeletedRestrictionsAreNoticed(t *testing.T) {
 	for access, want := range map[string]bool{"public": true, "private": false} {
 		l := newAccessLab(t)
 		n, replicated := l.open(), l.store
-		l.beginWith(catalog.DialectV4, `"access":"`+access+`"`)
+		l.beginWith(model.DialectV4, `"access":"`+access+`"`)
 		l.activate()
 		if err := errors.Join(n.saveRestrictions(), n.Close(), os.RemoveAll(n.restrictionsPath())); err != nil {
 			t.Fatal(err)
@@ -157,7 +157,7 @@ func TestOnlyChangedLayersFailStaging(t *testing.T) {
 			t.Fatal(err)
 		}
 		n := l.open()
-		n.config.IdentifiesReaders, l.dialect = true, catalog.DialectV4
+		n.config.IdentifiesReaders, l.dialect = true, model.DialectV4
 		stop := l.run(n)
 		l.beginRecorded(l.recordFiles(sources, metadata("")))
 		l.activate()

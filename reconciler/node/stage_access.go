@@ -2,12 +2,12 @@ package node
 
 import (
 	"github.com/honua-io/honua-gitops/fsm"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 // checkAccess returns the reason why this node could not keep what a deployment says about access, or nil. A rollback is
 // never refused: it is for emergencies, and publishes nothing that is private.
-func (n *Node) checkAccess(environment string, op *fsm.Operation, model *catalog.Model) error {
+func (n *Node) checkAccess(environment string, op *fsm.Operation, model *model.Model) error {
 	if op.Kind != fsm.Deploy {
 		return nil
 	}

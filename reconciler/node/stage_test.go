@@ -18,20 +18,20 @@ import (
 	"github.com/honua-io/honua-gitops/internal/blobstore"
 	"github.com/honua-io/honua-gitops/internal/blobstore/replicator"
 	"github.com/honua-io/honua-gitops/internal/dataset"
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/internal/platform/durable"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/test/prototest"
 	"github.com/honua-io/honua-gitops/test/wait"
 )
 
 // The reason for a refusal is the first error, whatever warnings come before it.
 func TestReasonsOfRefusals(t *testing.T) {
-	warning, wrong := catalog.Problem{Severity: catalog.Warning, Message: "odd"}, catalog.Problem{Severity: catalog.Error, Message: "wrong"}
-	if err := problemError([]catalog.Problem{warning, wrong}); err == nil || !strings.Contains(err.Error(), "wrong") {
+	warning, wrong := model.Problem{Severity: model.Warning, Message: "odd"}, model.Problem{Severity: model.Error, Message: "wrong"}
+	if err := problemError([]model.Problem{warning, wrong}); err == nil || !strings.Contains(err.Error(), "wrong") {
 		t.Error(err)
 	}
-	if err := problemError([]catalog.Problem{warning}); !errors.Is(err, errNoBundle) {
+	if err := problemError([]model.Problem{warning}); !errors.Is(err, errNoBundle) {
 		t.Error(err)
 	}
 	encoded, _, _ := encodedContent(t, `{"services": [`)
@@ -40,7 +40,7 @@ func TestReasonsOfRefusals(t *testing.T) {
 	}
 	n := newLab(t).open()
 	defer func() { _ = n.Close() }()
-	lost := &catalog.Model{Services: []catalog.Service{{ID: "s", Layers: []catalog.Layer{{ID: "l", DataSource: "gone"}}}}}
+	lost := &model.Model{Services: []model.Service{{ID: "s", Layers: []model.Layer{{ID: "l", DataSource: "gone"}}}}}
 	if built, err := n.build(t.Context(), labEnvironment, "d", "d1", lost, nil); err == nil || built != nil {
 		t.Errorf("a layer without a data source became %+v", built)
 	}

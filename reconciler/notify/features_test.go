@@ -7,6 +7,8 @@ import (
 	"testing"
 
 	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/internal/datachange"
+	"github.com/honua-io/honua-gitops/internal/model"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/content"
@@ -21,9 +23,9 @@ func TestMessagesCountFeatures(t *testing.T) {
 	if got := features(state, &fsm.Event{Kind: fsm.EventApproval, DeploymentID: id}); got != "" {
 		t.Errorf("a plan without data says %q", got)
 	}
-	plan := catalog.Plan{Risk: catalog.RiskLow}
+	plan := catalog.Plan{Risk: model.RiskLow}
 	for i := range maxLayers + 2 {
-		item := catalog.Item{Kind: catalog.KindLayer, ID: fmt.Sprintf("layer%d", i), Data: &catalog.DataChange{Added: i + 1, Compared: true}}
+		item := catalog.Item{Kind: catalog.KindLayer, ID: fmt.Sprintf("layer%d", i), Data: &datachange.Summary{Added: i + 1, Compared: true}}
 		plan.Modified = append(plan.Modified, catalog.Change{Item: item})
 	}
 	encoded, err := content.EncodePlan(plan)
@@ -70,11 +72,11 @@ func TestMessagesSayWhatThePlanSays(t *testing.T) {
 
 // A message gives the real reason for the risk, and says how a filter changes without quoting it.
 func TestMessagesDescribeFiltersWithoutTheirText(t *testing.T) {
-	model := func(layers ...catalog.Layer) *catalog.Model {
-		return &catalog.Model{Services: []catalog.Service{{ID: "s", Layers: layers}}, Settings: catalog.DefaultSettings()}
+	modelOf := func(layers ...model.Layer) *model.Model {
+		return &model.Model{Services: []model.Service{{ID: "s", Layers: layers}}, Settings: model.DefaultSettings()}
 	}
-	before := model(catalog.Layer{ID: "homes", Filter: "name <> 'secret'"}, catalog.Layer{ID: "roads"})
-	after := model(catalog.Layer{ID: "homes"}, catalog.Layer{ID: "roads", Filter: "a = 'secret'"}, catalog.Layer{ID: "wells", Filter: "b = 'secret'"})
+	before := modelOf(model.Layer{ID: "homes", Filter: "name <> 'secret'"}, model.Layer{ID: "roads"})
+	after := modelOf(model.Layer{ID: "homes"}, model.Layer{ID: "roads", Filter: "a = 'secret'"}, model.Layer{ID: "wells", Filter: "b = 'secret'"})
 	encoded, err := content.EncodePlan(catalog.Diff(before, after))
 	if err != nil {
 		t.Fatal(err)

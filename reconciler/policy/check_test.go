@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 // Policies that do not come from a file have the same limits. In each case, only one value is wrong.
@@ -25,7 +25,7 @@ func TestEachLimitOfAPolicy(t *testing.T) {
 		"afterRollback":  {func(p *Policy) { p.AfterRollback = Allow }},
 		"forcePush":      {func(p *Policy) { p.ForcePush = Auto }},
 		"minimumRiskLevelForApproval": {
-			func(p *Policy) { p.MinimumRiskLevelForApproval = catalog.RiskLow - 1 }, func(p *Policy) { p.MinimumRiskLevelForApproval = catalog.RiskCritical + 1 },
+			func(p *Policy) { p.MinimumRiskLevelForApproval = model.RiskLow - 1 }, func(p *Policy) { p.MinimumRiskLevelForApproval = model.RiskCritical + 1 },
 		},
 	} {
 		for i, alter := range tests {

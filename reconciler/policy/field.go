@@ -11,8 +11,9 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/internal/syntax/duration"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/syntax/levenshtein"
 )
 
 // field is a value of a policy file with the way to it.
@@ -46,10 +47,10 @@ func (f field) entries(each func(key *yaml.Node, value field)) {
 	for i := 0; i+1 < len(f.node.Content); i += 2 {
 		key, value := f.node.Content[i], f.node.Content[i+1]
 		switch {
-		case key.Kind != yaml.ScalarNode || key.ShortTag() != "!!str" || !catalog.ValidID(key.Value):
-			f.child("?", key).fail(catalog.CodeInvalid, "the key must be a name of letters, digits, '.', '_' and '-'")
+		case key.Kind != yaml.ScalarNode || key.ShortTag() != "!!str" || !model.ValidID(key.Value):
+			f.child("?", key).fail(model.CodeInvalid, "the key must be a name of letters, digits, '.', '_' and '-'")
 		case seen[key.Value]:
-			f.child(key.Value, key).fail(catalog.CodeDuplicateKey, "the key is given twice")
+			f.child(key.Value, key).fail(model.CodeDuplicateKey, "the key is given twice")
 		default:
 			seen[key.Value] = true
 			each(key, f.child(key.Value, value))
@@ -67,9 +68,9 @@ func (f field) mapping(known map[string]func(field), required ...string) {
 		switch {
 		case !found:
 			names := slices.Sorted(maps.Keys(known))
-			f.child(key.Value, key).fail(catalog.CodeUnknownProperty, "unknown key%s", cmp.Or(instead(camel), catalog.Suggest(key.Value, names)))
+			f.child(key.Value, key).fail(model.CodeUnknownProperty, "unknown key%s", cmp.Or(instead(camel), levenshtein.Suggest(key.Value, names)))
 		case given[camel]:
-			f.child(key.Value, key).fail(catalog.CodeDuplicateKey, "the key is given twice")
+			f.child(key.Value, key).fail(model.CodeDuplicateKey, "the key is given twice")
 		default:
 			read(value)
 		}
@@ -80,7 +81,7 @@ func (f field) mapping(known map[string]func(field), required ...string) {
 	}
 	for _, name := range required {
 		if !given[name] {
-			f.child(name, f.node).fail(catalog.CodeMissing, "is required")
+			f.child(name, f.node).fail(model.CodeMissing, "is required")
 		}
 	}
 }
@@ -136,7 +137,7 @@ func (f field) word(words ...string) (string, bool) {
 			return word, true
 		}
 	}
-	f.fail(catalog.CodeUnknownValue, "must be one of %s%s", strings.Join(words, ", "), catalog.Suggest(text, words))
+	f.fail(model.CodeUnknownValue, "must be one of %s%s", strings.Join(words, ", "), levenshtein.Suggest(text, words))
 	return "", false
 }
 
@@ -148,11 +149,11 @@ func (f field) span(limit time.Duration, limitText string) (time.Duration, bool)
 	}
 	d, err := duration.Parse(text)
 	if err != nil {
-		f.fail(catalog.CodeInvalid, "%v", err)
+		f.fail(model.CodeInvalid, "%v", err)
 		return 0, false
 	}
 	if d < minTimeout || d > limit {
-		f.fail(catalog.CodeOutOfRange, "must be from 1 second to %s", limitText)
+		f.fail(model.CodeOutOfRange, "must be from 1 second to %s", limitText)
 		return 0, false
 	}
 	return d, true
@@ -164,7 +165,7 @@ func (f field) integer(least, limit int) (int, bool) {
 	case f.node.Kind != yaml.ScalarNode || f.node.ShortTag() != "!!int":
 		f.wrongType("an integer")
 	case err != nil || n < least || n > limit:
-		f.fail(catalog.CodeOutOfRange, "must be an integer from %d to %d", least, limit)
+		f.fail(model.CodeOutOfRange, "must be an integer from %d to %d", least, limit)
 	default:
 		return n, true
 	}
@@ -179,7 +180,7 @@ func (f field) share() (float64, bool) {
 	case f.node.Kind != yaml.ScalarNode || (tag != "!!float" && tag != "!!int"):
 		f.wrongType("a number")
 	case err != nil || !(share >= 0 && share <= 1):
-		f.fail(catalog.CodeOutOfRange, "must be a number from 0 to 1")
+		f.fail(model.CodeOutOfRange, "must be a number from 0 to 1")
 	default:
 		return share, true
 	}
@@ -188,8 +189,8 @@ func (f field) share() (float64, bool) {
 
 func (f field) wrongType(wanted string) {
 	if f.node.Kind == yaml.AliasNode {
-		f.fail(catalog.CodeWrongType, "must be %s; aliases are not allowed", wanted)
+		f.fail(model.CodeWrongType, "must be %s; aliases are not allowed", wanted)
 		return
 	}
-	f.fail(catalog.CodeWrongType, "must be %s", wanted)
+	f.fail(model.CodeWrongType, "must be %s", wanted)
 }

@@ -8,6 +8,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/honua-io/honua-gitops/internal/datachange"
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/internal/syntax/duration"
 	"github.com/honua-io/honua-gitops/internal/syntax/tagrange"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
@@ -27,14 +29,14 @@ type Gate struct {
 type RemovedFeatures struct {
 	// Share is the part of a layer's features, from 0 to 1. More than that have to be removed.
 	Share float64
-	Risk  catalog.Risk
+	Risk  model.Risk
 }
 
 // IsDefault reports whether the rule is the one that applies if a policy states none.
 func (r RemovedFeatures) IsDefault() bool { return r == defaultRemovedFeatures() }
 
 // Of returns the least risk of a change that leaves out some of a layer's features, or 0 if there is none.
-func (r RemovedFeatures) Of(removed, before int) catalog.Risk {
+func (r RemovedFeatures) Of(removed, before int) model.Risk {
 	if removed > 0 && float64(removed) > r.Share*float64(before) {
 		return r.Risk
 	}
@@ -43,7 +45,7 @@ func (r RemovedFeatures) Of(removed, before int) catalog.Risk {
 
 // Judge returns the least risk of a change of a layer's data, or 0 if there is none. If nobody knows how many features are
 // removed, it could be all of them.
-func (r RemovedFeatures) Judge(c catalog.DataChange) catalog.Risk {
+func (r RemovedFeatures) Judge(c datachange.Summary) model.Risk {
 	switch {
 	case c.Compared:
 		return r.Of(c.Removed+c.LostGeometry, *c.Before) // on a map, both are gone
@@ -72,7 +74,7 @@ func LossIn(normalised []byte) RemovedFeatures {
 }
 
 func defaultRemovedFeatures() RemovedFeatures {
-	return RemovedFeatures{Share: 0.5, Risk: catalog.RiskHigh}
+	return RemovedFeatures{Share: 0.5, Risk: model.RiskHigh}
 }
 
 func gate(f field) (Gate, bool) {
@@ -98,10 +100,10 @@ func gate(f field) (Gate, bool) {
 // layerIDs reads a list of layers, and returns each once, sorted.
 func layerIDs(f field) (ids []string) {
 	for _, item := range f.list() {
-		if id, ok := item.text(); ok && catalog.ValidID(id) {
+		if id, ok := item.text(); ok && model.ValidID(id) {
 			ids = append(ids, id)
 		} else if ok {
-			item.fail(catalog.CodeInvalid, "must be the id of a layer")
+			item.fail(model.CodeInvalid, "must be the id of a layer")
 		}
 	}
 	slices.Sort(ids)
@@ -110,8 +112,8 @@ func layerIDs(f field) (ids []string) {
 
 func environmentName(f field) (string, bool) {
 	name, ok := f.text()
-	if ok && !catalog.ValidID(name) {
-		f.fail(catalog.CodeInvalid, "must be the name of an environment")
+	if ok && !model.ValidID(name) {
+		f.fail(model.CodeInvalid, "must be the name of an environment")
 		return "", false
 	}
 	return name, ok
@@ -119,7 +121,7 @@ func environmentName(f field) (string, bool) {
 
 func removedFeatures(f field) (RemovedFeatures, bool) {
 	var share *float64
-	var risk *catalog.Risk
+	var risk *model.Risk
 	before := len(f.reader.problems)
 	f.mapping(map[string]func(field){"share": into(&share, field.share), "risk": into(&risk, riskLevel)}, "share", "risk")
 	if len(f.reader.problems) > before || share == nil || risk == nil {
@@ -136,7 +138,7 @@ func (g Gate) check() error {
 }
 
 func (r RemovedFeatures) check() error {
-	if !(r.Share >= 0 && r.Share <= 1) || r.Risk < catalog.RiskLow || r.Risk > catalog.RiskCritical {
+	if !(r.Share >= 0 && r.Share <= 1) || r.Risk < model.RiskLow || r.Risk > model.RiskCritical {
 		return fmt.Errorf("%w: removedFeaturesRisk has a share from 0 to 1 and a risk level", ErrRange)
 	}
 	return nil
@@ -161,8 +163,8 @@ func canonicalRemovedFeatures(r RemovedFeatures) any {
 		return nil
 	}
 	return struct {
-		Share json.Number  `json:"share"`
-		Risk  catalog.Risk `json:"risk"`
+		Share json.Number `json:"share"`
+		Risk  model.Risk  `json:"risk"`
 	}{json.Number(fmt.Sprintf("%g", r.Share)), r.Risk}
 }
 
@@ -218,7 +220,7 @@ func Misfit(environment string, known map[string]Follower) string {
 
 // Misfits returns a problem for an environment whose gate can never open under this document and the rest of the
 // cluster's policies.
-func (d *Document) Misfits(environment string, known map[string]Follower) []catalog.Problem {
+func (d *Document) Misfits(environment string, known map[string]Follower) []model.Problem {
 	if d.For(environment) == nil {
 		return nil
 	}
@@ -236,8 +238,8 @@ func (d *Document) Misfits(environment string, known map[string]Follower) []cata
 	if reason == "" {
 		return nil
 	}
-	return []catalog.Problem{{
-		Position: d.positions[environment], Field: "environments." + environment + ".after", Code: catalog.CodeDangling, Message: reason,
+	return []model.Problem{{
+		Position: d.positions[environment], Field: "environments." + environment + ".after", Code: model.CodeDangling, Message: reason,
 	}}
 }
 
@@ -255,6 +257,6 @@ func (d *Document) Feeds(environment string) (feeds []string) {
 }
 
 // Place returns the place of an environment's entry, with what is to be said about it.
-func (d *Document) Place(environment, what string) catalog.Problem {
-	return catalog.Problem{Position: d.positions[environment], Field: "environments." + environment, Message: what}
+func (d *Document) Place(environment, what string) model.Problem {
+	return model.Problem{Position: d.positions[environment], Field: "environments." + environment, Message: what}
 }

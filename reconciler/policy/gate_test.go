@@ -5,11 +5,12 @@ import (
 	"testing"
 	"time"
 
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/datachange"
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 // read returns the policy of production in a file.
-func readFile(t *testing.T, entry string) (Policy, []catalog.Problem) {
+func readFile(t *testing.T, entry string) (Policy, []model.Problem) {
 	t.Helper()
 	document, problems := Parse(File, []byte("environments:\n  production:\n    "+entry+"\n"))
 	if len(problems) > 0 {
@@ -36,7 +37,7 @@ func TestGateAndRemovedFeatures(t *testing.T) {
 		t.Errorf("read again: %+v, %v", again.After, err)
 	}
 	p, problems = readFile(t, `removedFeaturesRisk: { share: 0, risk: Critical }`)
-	if want := (RemovedFeatures{0, catalog.RiskCritical}); p.RemovedFeaturesRisk != want || len(problems) > 0 {
+	if want := (RemovedFeatures{0, model.RiskCritical}); p.RemovedFeaturesRisk != want || len(problems) > 0 {
 		t.Errorf("%+v, %v", p.RemovedFeaturesRisk, problems)
 	}
 	if canonical, err := p.Normalise(); err != nil || !strings.HasSuffix(string(canonical), `"removedFeaturesRisk":{"share":0,"risk":"Critical"}}`) {
@@ -78,11 +79,11 @@ func TestEarlierKeys(t *testing.T) {
 }
 
 func TestRiskOfRemovedFeatures(t *testing.T) {
-	r := RemovedFeatures{0.5, catalog.RiskHigh}
+	r := RemovedFeatures{0.5, model.RiskHigh}
 	for _, test := range []struct {
 		removed, before int
-		want            catalog.Risk
-	}{{0, 0, 0}, {0, 10, 0}, {5, 10, 0}, {6, 10, catalog.RiskHigh}, {1, 1, catalog.RiskHigh}} {
+		want            model.Risk
+	}{{0, 0, 0}, {0, 10, 0}, {5, 10, 0}, {6, 10, model.RiskHigh}, {1, 1, model.RiskHigh}} {
 		if got := r.Of(test.removed, test.before); got != test.want {
 			t.Errorf("%d of %d: %v", test.removed, test.before, got)
 		}
@@ -91,19 +92,19 @@ func TestRiskOfRemovedFeatures(t *testing.T) {
 
 // A loss that is not known counts as the greatest that is possible.
 func TestRiskOfComparedData(t *testing.T) {
-	half, never := RemovedFeatures{0.5, catalog.RiskHigh}, RemovedFeatures{1, catalog.RiskHigh}
+	half, never := RemovedFeatures{0.5, model.RiskHigh}, RemovedFeatures{1, model.RiskHigh}
 	ten, six, four := 10, 6, 4
 	for _, test := range []struct {
-		change catalog.DataChange
-		want   catalog.Risk
+		change datachange.Summary
+		want   model.Risk
 	}{
-		{catalog.DataChange{Compared: true, Removed: 6, Added: 6, Before: &ten, After: &ten}, catalog.RiskHigh},
-		{catalog.DataChange{Compared: true, Removed: 4, Before: &ten, After: &six}, 0},
-		{catalog.DataChange{Before: &ten, After: &four}, catalog.RiskHigh},
-		{catalog.DataChange{Before: &ten, After: &six}, 0},
-		{catalog.DataChange{Before: &six, After: &ten}, 0},
-		{catalog.DataChange{Before: &ten}, catalog.RiskHigh},
-		{catalog.DataChange{}, catalog.RiskHigh},
+		{datachange.Summary{Compared: true, Removed: 6, Added: 6, Before: &ten, After: &ten}, model.RiskHigh},
+		{datachange.Summary{Compared: true, Removed: 4, Before: &ten, After: &six}, 0},
+		{datachange.Summary{Before: &ten, After: &four}, model.RiskHigh},
+		{datachange.Summary{Before: &ten, After: &six}, 0},
+		{datachange.Summary{Before: &six, After: &ten}, 0},
+		{datachange.Summary{Before: &ten}, model.RiskHigh},
+		{datachange.Summary{}, model.RiskHigh},
 	} {
 		if got := half.Judge(test.change); got != test.want {
 			t.Errorf("%v: %v", test.change, got)

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 // ErrRange is wrapped by the errors of values outside what a policy allows.
@@ -61,7 +61,7 @@ func (p Policy) check() error {
 		return fmt.Errorf("%w: afterRollback must be %s or %s", ErrRange, Approve, Auto)
 	case p.ForcePush != Approve && p.ForcePush != Allow:
 		return fmt.Errorf("%w: forcePush must be %s or %s", ErrRange, Approve, Allow)
-	case p.MinimumRiskLevelForApproval < catalog.RiskLow || p.MinimumRiskLevelForApproval > catalog.RiskCritical:
+	case p.MinimumRiskLevelForApproval < model.RiskLow || p.MinimumRiskLevelForApproval > model.RiskCritical:
 		return fmt.Errorf("%w: minimumRiskLevelForApproval must be a risk level", ErrRange)
 	}
 	return errors.Join(p.After.check(), p.RemovedFeaturesRisk.check())

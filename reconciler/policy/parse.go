@@ -12,7 +12,8 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
+	"github.com/honua-io/honua-gitops/internal/syntax/levenshtein"
 )
 
 // maxFile is the size in bytes beyond which a policy file is refused unread.
@@ -22,23 +23,23 @@ const maxFile = 1 << 20
 type Document struct {
 	Environments map[string]Override
 	// positions has the position of each environment's name.
-	positions map[string]catalog.Position
+	positions map[string]model.Position
 }
 
 // Parse reads a policy file strictly. Unknown and repeated keys, wrong types, values out of range and windows that
 // never open are problems. It returns all of them at once, with file, line, column and field, and no Document if there
 // is one. Keys may be written camelCase or PascalCase. A file without entries, such as one with comments only, counts
 // as no policy, and so does an entry without a value.
-func Parse(file string, content []byte) (*Document, []catalog.Problem) {
+func Parse(file string, content []byte) (*Document, []model.Problem) {
 	r := &reader{file: file}
-	doc := &Document{Environments: map[string]Override{}, positions: map[string]catalog.Position{}}
+	doc := &Document{Environments: map[string]Override{}, positions: map[string]model.Position{}}
 	if root, ok := r.root(content); ok && !root.empty() {
 		root.mapping(map[string]func(field){"environments": func(f field) {
 			if f.empty() {
 				return
 			}
 			f.entries(func(key *yaml.Node, entry field) {
-				doc.positions[key.Value] = catalog.Position{File: file, Line: key.Line, Column: key.Column}
+				doc.positions[key.Value] = model.Position{File: file, Line: key.Line, Column: key.Column}
 				if !entry.empty() {
 					doc.Environments[key.Value] = r.environment(key.Value, entry)
 				}
@@ -53,7 +54,7 @@ func Parse(file string, content []byte) (*Document, []catalog.Problem) {
 
 // ParseEnvironment reads a document that is the entry of one environment, such as the section of a node's settings as
 // JSON. Use the Override only if there are no problems.
-func ParseEnvironment(file, environment string, content []byte) (Override, []catalog.Problem) {
+func ParseEnvironment(file, environment string, content []byte) (Override, []model.Problem) {
 	r := &reader{file: file}
 	root, ok := r.root(content)
 	if !ok {
@@ -64,17 +65,17 @@ func ParseEnvironment(file, environment string, content []byte) (Override, []cat
 
 // Unknown returns a problem for each entry whose environment is not among the known ones, because the entry would have
 // no effect.
-func (d *Document) Unknown(known []string) []catalog.Problem {
+func (d *Document) Unknown(known []string) []model.Problem {
 	if d == nil {
 		return nil
 	}
-	var problems []catalog.Problem
+	var problems []model.Problem
 	for _, name := range slices.Sorted(maps.Keys(d.positions)) {
 		if slices.Contains(known, name) {
 			continue
 		}
-		problems = append(problems, catalog.Problem{
-			Position: d.positions[name], Field: "environments." + name, Code: catalog.CodeDangling,
+		problems = append(problems, model.Problem{
+			Position: d.positions[name], Field: "environments." + name, Code: model.CodeDangling,
 			Message: fmt.Sprintf("there is no environment %q, so this has no effect%s", name, nearest(name, known)),
 		})
 	}
@@ -82,7 +83,7 @@ func (d *Document) Unknown(known []string) []catalog.Problem {
 }
 
 func nearest(name string, known []string) string {
-	if hint := catalog.Suggest(name, known); hint != "" || len(known) == 0 {
+	if hint := levenshtein.Suggest(name, known); hint != "" || len(known) == 0 {
 		return hint
 	}
 	return " (there are " + strings.Join(known[:min(len(known), 10)], ", ") + ")"
@@ -103,13 +104,13 @@ func (d *Document) For(environment string) *Override {
 // reader collects the problems of one file.
 type reader struct {
 	file     string
-	problems []catalog.Problem
+	problems []model.Problem
 }
 
 // root returns the only document of the content.
 func (r *reader) root(content []byte) (field, bool) {
 	if len(content) > maxFile {
-		r.add(1, 1, "", catalog.CodeTooLarge, fmt.Sprintf("the file is larger than %d bytes", maxFile))
+		r.add(1, 1, "", model.CodeTooLarge, fmt.Sprintf("the file is larger than %d bytes", maxFile))
 		return field{}, false
 	}
 	decoder := yaml.NewDecoder(bytes.NewReader(content))
@@ -119,7 +120,7 @@ func (r *reader) root(content []byte) (field, bool) {
 	case errors.Is(err, io.EOF):
 		return field{}, false
 	case err != nil && !utf8.Valid(content):
-		r.add(1, 1, "", catalog.CodeEncoding, "it is not UTF-8 but in another encoding, such as a Windows code page; save it as UTF-8")
+		r.add(1, 1, "", model.CodeEncoding, "it is not UTF-8 but in another encoding, such as a Windows code page; save it as UTF-8")
 		return field{}, false
 	case err != nil:
 		r.syntax(err)
@@ -132,7 +133,7 @@ func (r *reader) root(content []byte) (field, bool) {
 		r.syntax(err)
 		return field{}, false
 	default:
-		r.add(second.Line, second.Column, "", catalog.CodeSyntax, "only one document is allowed")
+		r.add(second.Line, second.Column, "", model.CodeSyntax, "only one document is allowed")
 		return field{}, false
 	}
 	if len(document.Content) == 0 {
@@ -148,11 +149,11 @@ func (r *reader) syntax(err error) {
 	if _, scanErr := fmt.Sscanf(message, "line %d:", &line); scanErr == nil {
 		_, message, _ = strings.Cut(message, ": ")
 	}
-	r.add(line, 1, "", catalog.CodeSyntax, "Invalid YAML in policy file: "+message)
+	r.add(line, 1, "", model.CodeSyntax, "Invalid YAML in policy file: "+message)
 }
 
 func (r *reader) add(line, column int, path, code, message string) {
-	r.problems = append(r.problems, catalog.Problem{
-		Position: catalog.Position{File: r.file, Line: line, Column: column}, Field: path, Message: message, Code: code,
+	r.problems = append(r.problems, model.Problem{
+		Position: model.Position{File: r.file, Line: line, Column: column}, Field: path, Message: message, Code: code,
 	})
 }

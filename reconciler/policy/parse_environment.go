@@ -7,7 +7,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 // environment reads the entry of one environment, and checks the policy that results from it and the defaults.
@@ -26,7 +26,7 @@ func (r *reader) environment(name string, f field) Override {
 	}
 	if len(r.problems) == before {
 		if _, err := o.over(Default(name)); err != nil {
-			f.fail(catalog.CodeInvalid, "%v", err)
+			f.fail(model.CodeInvalid, "%v", err)
 		}
 	}
 	return o
@@ -59,9 +59,9 @@ func approvalTimeout(f field) (time.Duration, bool) { return f.span(maxApprovalT
 
 func stepTimeout(f field) (time.Duration, bool) { return f.span(maxStepTimeout, "24 hours") }
 
-func riskLevel(f field) (catalog.Risk, bool) {
-	word, _ := f.word(catalog.RiskLevels()...)
-	risk, err := catalog.ParseRisk(word) // no level has an empty name
+func riskLevel(f field) (model.Risk, bool) {
+	word, _ := f.word(model.RiskLevels()...)
+	risk, err := model.ParseRisk(word) // no level has an empty name
 	return risk, err == nil
 }
 
@@ -71,7 +71,7 @@ func timeZone(f field) (string, bool) {
 		return "", false
 	}
 	if _, err := loadZone(name); err != nil {
-		f.fail(catalog.CodeInvalid, "%v", err)
+		f.fail(model.CodeInvalid, "%v", err)
 		return "", false
 	}
 	return name, true
@@ -87,13 +87,13 @@ func days(f field) []time.Weekday {
 		}
 		day, found := weekday(text)
 		if !found {
-			element.fail(catalog.CodeUnknownValue, "must be a day, like Monday or Mon")
+			element.fail(model.CodeUnknownValue, "must be a day, like Monday or Mon")
 			continue
 		}
 		list = append(list, day)
 	}
 	if f.node.Kind == yaml.SequenceNode && len(f.node.Content) == 0 {
-		f.fail(catalog.CodeInvalid, "the window never opens without a day; leave the key out for every day")
+		f.fail(model.CodeInvalid, "the window never opens without a day; leave the key out for every day")
 	}
 	return list
 }
@@ -117,7 +117,7 @@ func hours(f field) (Hours, bool) {
 		return Hours{}, false
 	}
 	if *start == *end {
-		f.fail(catalog.CodeInvalid, "the window never opens, because it ends when it begins (all day is 00:00 to 24:00)")
+		f.fail(model.CodeInvalid, "the window never opens, because it ends when it begins (all day is 00:00 to 24:00)")
 		return Hours{}, false
 	}
 	return Hours{Start: *start, End: *end}, true
@@ -136,13 +136,13 @@ func minuteOfDay(f field, limit int) (int, bool) {
 	if text != "24:00" {
 		clock, err := time.Parse("15:04", text)
 		if err != nil {
-			f.fail(catalog.CodeInvalid, `must be a time of the day, like "09:00"`)
+			f.fail(model.CodeInvalid, `must be a time of the day, like "09:00"`)
 			return 0, false
 		}
 		minute = clock.Hour()*60 + clock.Minute()
 	}
 	if minute > limit {
-		f.fail(catalog.CodeOutOfRange, "must be before 24:00")
+		f.fail(model.CodeOutOfRange, "must be before 24:00")
 		return 0, false
 	}
 	return minute, true
@@ -156,7 +156,7 @@ func reason(f field) (string, bool) {
 	}
 	printable := strings.IndexFunc(text, func(r rune) bool { return !unicode.IsPrint(r) }) < 0
 	if strings.TrimSpace(text) == "" || len(text) > 200 || !printable {
-		f.fail(catalog.CodeInvalid, "must say why, in one line of up to 200 bytes")
+		f.fail(model.CodeInvalid, "must say why, in one line of up to 200 bytes")
 		return "", false
 	}
 	return text, true

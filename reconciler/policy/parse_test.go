@@ -11,7 +11,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"github.com/rogpeppe/go-internal/txtar"
 
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 var update = flag.Bool("update", false, "write the golden files anew")
@@ -117,9 +117,9 @@ func TestParseMeaning(t *testing.T) {
 				{date("2026-12-23T23:00:00Z"), date("2026-12-26T23:00:00Z"), "Christmas"},
 			},
 		},
-		AutoRollback: true, AfterRollback: Approve, ForcePush: Approve, MinimumRiskLevelForApproval: catalog.RiskMedium,
+		AutoRollback: true, AfterRollback: Approve, ForcePush: Approve, MinimumRiskLevelForApproval: model.RiskMedium,
 		HealthCheckTimeout: 90 * time.Second, StagingTimeout: 2 * time.Minute,
-		After: Gate{Environment: "staging", HealthyFor: 24 * time.Hour}, RemovedFeaturesRisk: RemovedFeatures{0.25, catalog.RiskCritical},
+		After: Gate{Environment: "staging", HealthyFor: 24 * time.Hour}, RemovedFeaturesRisk: RemovedFeatures{0.25, model.RiskCritical},
 	}
 	got.Window.location = nil
 	if diff := cmp.Diff(want, got, cmp.AllowUnexported(Window{})); diff != "" {

@@ -6,10 +6,10 @@ import (
 	"strings"
 	"time"
 
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/internal/syntax/duration"
 	"github.com/honua-io/honua-gitops/internal/syntax/envname"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
 // File is the path of the policy file in a repository.
@@ -35,7 +35,7 @@ type Policy struct {
 	AfterRollback            string // Approve or Auto: the first new configuration after a rollback
 	ForcePush                string // Approve or Allow: a rewritten branch
 	// MinimumRiskLevelForApproval is the risk from which on a deployment needs approval, whatever RequiresApproval says.
-	MinimumRiskLevelForApproval catalog.Risk
+	MinimumRiskLevelForApproval model.Risk
 	HealthCheckTimeout          time.Duration // how long verification may take; 1 s to 24 hours
 	StagingTimeout              time.Duration // how long staging may take; 1 s to 24 hours
 	After                       Gate          // what another environment has to serve first
@@ -59,14 +59,14 @@ func LongName(environment string) string { return envname.Canonical(environment)
 func Default(environment string) Policy {
 	p := Policy{
 		MinimumApprovers: 1, ApprovalTimeout: 4 * time.Hour, AutoRollback: true,
-		AfterRollback: Approve, ForcePush: Approve, MinimumRiskLevelForApproval: catalog.RiskHigh,
+		AfterRollback: Approve, ForcePush: Approve, MinimumRiskLevelForApproval: model.RiskHigh,
 		HealthCheckTimeout: time.Minute, StagingTimeout: time.Minute, RemovedFeaturesRisk: defaultRemovedFeatures(),
 	}
 	switch environment {
 	case "production":
-		p.RequiresApproval, p.ApprovalTimeout, p.MinimumRiskLevelForApproval = true, 24*time.Hour, catalog.RiskMedium
+		p.RequiresApproval, p.ApprovalTimeout, p.MinimumRiskLevelForApproval = true, 24*time.Hour, model.RiskMedium
 	case "development":
-		p.ApprovalTimeout, p.AutoRollback, p.MinimumRiskLevelForApproval = time.Hour, false, catalog.RiskCritical
+		p.ApprovalTimeout, p.AutoRollback, p.MinimumRiskLevelForApproval = time.Hour, false, model.RiskCritical
 		p.ForcePush, p.AfterRollback = Allow, Auto
 	}
 	return p
@@ -85,7 +85,7 @@ type Override struct {
 	RollbackRequiresApproval    *bool
 	AfterRollback               *string
 	ForcePush                   *string
-	MinimumRiskLevelForApproval *catalog.Risk
+	MinimumRiskLevelForApproval *model.Risk
 	HealthCheckTimeout          *time.Duration
 	StagingTimeout              *time.Duration
 	Blackouts                   []Blackout
@@ -144,7 +144,7 @@ func keys() []key {
 		single("afterRollback", words(Approve, Auto), func(o *Override) **string { return &o.AfterRollback }, func(p *Policy) *string { return &p.AfterRollback }),
 		single("forcePush", words(Approve, Allow), func(o *Override) **string { return &o.ForcePush }, func(p *Policy) *string { return &p.ForcePush }),
 		single("minimumRiskLevelForApproval", riskLevel,
-			func(o *Override) **catalog.Risk { return &o.MinimumRiskLevelForApproval }, func(p *Policy) *catalog.Risk { return &p.MinimumRiskLevelForApproval }),
+			func(o *Override) **model.Risk { return &o.MinimumRiskLevelForApproval }, func(p *Policy) *model.Risk { return &p.MinimumRiskLevelForApproval }),
 		span("healthCheckTimeout", stepTimeout, func(o *Override) **time.Duration { return &o.HealthCheckTimeout }, func(p *Policy) *time.Duration { return &p.HealthCheckTimeout }),
 		span("stagingTimeout", stepTimeout, func(o *Override) **time.Duration { return &o.StagingTimeout }, func(p *Policy) *time.Duration { return &p.StagingTimeout }),
 		{

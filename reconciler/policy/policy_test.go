@@ -6,16 +6,16 @@ import (
 	"testing"
 	"time"
 
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 func TestDefaults(t *testing.T) {
 	minute := time.Minute
 	cases := map[string]Policy{
-		"production":  {true, 1, false, 24 * time.Hour, Window{}, true, false, Approve, Approve, catalog.RiskMedium, minute, minute, Gate{}, RemovedFeatures{0.5, catalog.RiskHigh}},
-		"staging":     {false, 1, false, 4 * time.Hour, Window{}, true, false, Approve, Approve, catalog.RiskHigh, minute, minute, Gate{}, RemovedFeatures{0.5, catalog.RiskHigh}},
-		"development": {false, 1, false, time.Hour, Window{}, false, false, Auto, Allow, catalog.RiskCritical, minute, minute, Gate{}, RemovedFeatures{0.5, catalog.RiskHigh}},
-		"qa-1":        {false, 1, false, 4 * time.Hour, Window{}, true, false, Approve, Approve, catalog.RiskHigh, minute, minute, Gate{}, RemovedFeatures{0.5, catalog.RiskHigh}},
+		"production":  {true, 1, false, 24 * time.Hour, Window{}, true, false, Approve, Approve, model.RiskMedium, minute, minute, Gate{}, RemovedFeatures{0.5, model.RiskHigh}},
+		"staging":     {false, 1, false, 4 * time.Hour, Window{}, true, false, Approve, Approve, model.RiskHigh, minute, minute, Gate{}, RemovedFeatures{0.5, model.RiskHigh}},
+		"development": {false, 1, false, time.Hour, Window{}, false, false, Auto, Allow, model.RiskCritical, minute, minute, Gate{}, RemovedFeatures{0.5, model.RiskHigh}},
+		"qa-1":        {false, 1, false, 4 * time.Hour, Window{}, true, false, Approve, Approve, model.RiskHigh, minute, minute, Gate{}, RemovedFeatures{0.5, model.RiskHigh}},
 	}
 	for environment, want := range cases {
 		got := Default(environment)
@@ -46,7 +46,7 @@ func TestResolvePrecedence(t *testing.T) {
 }
 
 func TestResolveRefuses(t *testing.T) {
-	zero, none, word, risk := 0, time.Duration(0), "never", catalog.Risk(9)
+	zero, none, word, risk := 0, time.Duration(0), "never", model.Risk(9)
 	zone := "Mars/Olympus"
 	cases := map[string]struct {
 		override Override
@@ -149,10 +149,10 @@ func TestEveryDayHasOneSpelling(t *testing.T) {
 }
 
 func TestFromNormalisedRefusesOther(t *testing.T) {
-	if _, err := FromNormalised([]byte(`{"requiresApproval":1}`)); !errors.As(err, &catalog.Problem{}) {
+	if _, err := FromNormalised([]byte(`{"requiresApproval":1}`)); !errors.As(err, &model.Problem{}) {
 		t.Error(err)
 	}
-	if _, err := (Policy{}).Normalise(); !errors.Is(err, catalog.ErrUnknownRisk) {
+	if _, err := (Policy{}).Normalise(); !errors.Is(err, model.ErrUnknownRisk) {
 		t.Error(err)
 	}
 }

@@ -9,7 +9,7 @@ import (
 
 	"pgregory.net/rapid"
 
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/test/seed"
 )
 
@@ -65,7 +65,7 @@ func drawPolicy(t *rapid.T) drawn {
 		rapid.Bool().Draw(t, "approval"), rapid.Bool().Draw(t, "author"), rapid.Bool().Draw(t, "rollback"), rapid.Bool().Draw(t, "gated"))
 	fmt.Fprintf(&text, "minimumApprovers: %d\nafterRollback: %s\nforcePush: %s\nminimumRiskLevelForApproval: %s\n",
 		rapid.IntRange(1, maxApprovers).Draw(t, "approvers"), rapid.SampledFrom([]string{Approve, Auto}).Draw(t, "after"),
-		rapid.SampledFrom([]string{Approve, Allow}).Draw(t, "push"), rapid.SampledFrom(catalog.RiskLevels()).Draw(t, "risk"))
+		rapid.SampledFrom([]string{Approve, Allow}).Draw(t, "push"), rapid.SampledFrom(model.RiskLevels()).Draw(t, "risk"))
 	fmt.Fprintf(&text, "approvalTimeout: %ds\nhealthCheckTimeout: %ds\nstagingTimeout: %ds\n", rapid.IntRange(1, 365*86400).Draw(t, "wait"),
 		rapid.IntRange(1, 86400).Draw(t, "verify"), rapid.IntRange(1, 86400).Draw(t, "stage"))
 	d.yaml = text.String()

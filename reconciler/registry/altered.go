@@ -8,7 +8,7 @@ import (
 	"sync"
 
 	"github.com/honua-io/honua-gitops/internal/geo"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 // Altered remembers the properties whose values features cannot show as they are stored, such as a text that is not in
@@ -22,7 +22,7 @@ type Altered struct {
 type alteration struct{ feature, reason string }
 
 // Note records that a property of a feature is not shown as it is stored, and logs the first such feature of each property.
-func (a *Altered) Note(logger *slog.Logger, layer *catalog.Layer, id, property, reason string) {
+func (a *Altered) Note(logger *slog.Logger, layer *model.Layer, id, property, reason string) {
 	a.mu.Lock()
 	properties := a.byLayer[damagedKey(layer)]
 	_, known := properties[property]
@@ -51,7 +51,7 @@ func (a *Altered) Reset() {
 }
 
 // Findings returns a warning for each property of a layer that is known to have such values.
-func (a *Altered) Findings(layer *catalog.Layer) []geo.Finding {
+func (a *Altered) Findings(layer *model.Layer) []geo.Finding {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	properties := a.byLayer[damagedKey(layer)]

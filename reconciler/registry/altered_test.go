@@ -4,12 +4,12 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 func TestFirstAlteredValueOfEachPropertyIsReported(t *testing.T) {
 	var a Altered
-	roads, rivers := &catalog.Layer{Table: "roads"}, &catalog.Layer{Table: "rivers"}
+	roads, rivers := &model.Layer{Table: "roads"}, &model.Layer{Table: "rivers"}
 	a.Note(discard(), roads, "7", "width", "NaN")
 	a.Note(discard(), roads, "8", "width", "Infinity")
 	a.Note(discard(), roads, "9", "name", "no UTF-8")

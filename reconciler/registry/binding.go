@@ -10,13 +10,13 @@ import (
 	"time"
 
 	"github.com/honua-io/honua-gitops/internal/fileformat"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 // binding is one data source of one catalog. It opens the source at the first request, and while that fails, it
 // tries again at intervals.
 type binding struct {
-	spec     catalog.DataSource
+	spec     model.DataSource
 	driver   Driver
 	registry *Registry
 	index    int // of the source in its model
@@ -43,14 +43,14 @@ type opened struct {
 // binder makes the bindings of a catalog.
 type binder struct {
 	registry *Registry
-	model    *catalog.Model
+	model    *model.Model
 	sources  map[string]int         // positions in the model, by id
 	shared   map[[2]string]*binding // by id of the source and key of the dataset
 	all      []*binding
 	served   *Catalog // may be nil
 }
 
-func newBinder(r *Registry, model *catalog.Model) *binder {
+func newBinder(r *Registry, model *model.Model) *binder {
 	sources := make(map[string]int, len(model.DataSources))
 	for i := range model.DataSources {
 		sources[model.DataSources[i].ID] = i
@@ -59,7 +59,7 @@ func newBinder(r *Registry, model *catalog.Model) *binder {
 }
 
 // bind returns the binding from which a layer reads, or nil if its data source is not defined.
-func (m *binder) bind(layer *catalog.Layer) *binding {
+func (m *binder) bind(layer *model.Layer) *binding {
 	index, defined := m.sources[layer.DataSource]
 	if !defined {
 		return nil
@@ -76,7 +76,7 @@ func (m *binder) bind(layer *catalog.Layer) *binding {
 	b := m.shared[key]
 	if b == nil {
 		b = &binding{spec: *source, driver: driver, registry: m.registry, index: index, dataset: dataset, token: make(chan struct{}, 1)}
-		if source.Type == catalog.TypePostgreSQL {
+		if source.Type == model.TypePostgreSQL {
 			b.probes = newLanes(probesPerLane)
 		}
 		m.shared[key] = b
@@ -135,7 +135,7 @@ func (b *binding) tryOpen(ctx context.Context) (*opened, error) {
 	if err != nil {
 		return nil, fmt.Errorf("data source %q: %w", b.spec.ID, err)
 	}
-	if b.spec.Type != catalog.TypePostgreSQL && b.registry.namesStoredFile(expanded.value) {
+	if b.spec.Type != model.TypePostgreSQL && b.registry.namesStoredFile(expanded.value) {
 		return nil, fmt.Errorf("data source %q: %w: it names a file that came with a commit; use path for those", b.spec.ID, ErrConnectionString)
 	}
 	ctx, cancel := b.openContext(ctx, expanded.value)

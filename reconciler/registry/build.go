@@ -7,7 +7,7 @@ import (
 	"slices"
 
 	"github.com/honua-io/honua-gitops/internal/geo"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 // Checks says how thoroughly a build checks the live sources.
@@ -23,17 +23,17 @@ const (
 // BuildInput is the input of Build.
 type BuildInput struct {
 	Environment     string
-	Digest          string         // of the content
-	ActivationLabel string         // free text for logs, such as the deployment's id
-	Model           *catalog.Model // as catalog.Parse returns it
+	Digest          string       // of the content
+	ActivationLabel string       // free text for logs, such as the deployment's id
+	Model           *model.Model // as catalog.Parse returns it
 	Checks          Checks
 	// OnlyChanged leaves out of the strict checks the layers that the environment serves in the same way already. If they are
 	// broken, the new catalog makes nothing worse (I25).
 	OnlyChanged bool
 	// Active is the model with which OnlyChanged compares, if this registry lags and does not serve it yet.
-	Active *catalog.Model
+	Active *model.Model
 	// Bound is Model with captures in place of its captured tables. It is nil if the layers read what Model says.
-	Bound *catalog.Model
+	Bound *model.Model
 	// Predecessor is a catalog of the same version with other captures, or nil. Nothing is checked then.
 	Predecessor *Catalog
 }
@@ -41,7 +41,7 @@ type BuildInput struct {
 // Build makes a catalog. It returns all problems at once; the catalog is nil if and only if one of them is an Error.
 // The caller holds the catalog, and must pass it to Swap or call Release. The context limits strict checks; a layer
 // that cannot be checked in time is a problem.
-func (r *Registry) Build(ctx context.Context, in BuildInput) (*Catalog, []catalog.Problem) {
+func (r *Registry) Build(ctx context.Context, in BuildInput) (*Catalog, []model.Problem) {
 	c := &Catalog{
 		environment: in.Environment, digest: in.Digest, label: in.ActivationLabel, checks: in.Checks, model: in.Model,
 		bound: cmp.Or(in.Bound, in.Model), drained: make(chan struct{}), retire: r.retire,
@@ -59,7 +59,7 @@ func (r *Registry) Build(ctx context.Context, in BuildInput) (*Catalog, []catalo
 	c.bindings = bindings.all
 	slices.SortStableFunc(c.bindings, func(a, b *binding) int { return a.index - b.index })
 	r.adopt(c)
-	if in.Predecessor != nil && !catalog.HasErrors(problems) {
+	if in.Predecessor != nil && !model.HasErrors(problems) {
 		c.continueFrom(in.Predecessor)
 		return c, problems
 	}
@@ -68,10 +68,10 @@ func (r *Registry) Build(ctx context.Context, in BuildInput) (*Catalog, []catalo
 		unchanged = c.unchangedFrom(current)
 	}
 	c.inheritKeys(current)
-	if in.Checks == Strict && !catalog.HasErrors(problems) {
+	if in.Checks == Strict && !model.HasErrors(problems) {
 		problems = append(problems, r.checkSources(ctx, c, r.layersToCheck(c, in, unchanged))...)
 	}
-	if catalog.HasErrors(problems) {
+	if model.HasErrors(problems) {
 		c.Release()
 		return nil, problems
 	}
@@ -84,8 +84,8 @@ func (r *Registry) Build(ctx context.Context, in BuildInput) (*Catalog, []catalo
 }
 
 // addLayers connects each layer with its source. A validated model causes no problems here.
-func (c *Catalog) addLayers(bindings *binder) []catalog.Problem {
-	var problems []catalog.Problem
+func (c *Catalog) addLayers(bindings *binder) []model.Problem {
+	var problems []model.Problem
 	for s := range c.bound.Services {
 		service := &c.bound.Services[s]
 		for l := range service.Layers {

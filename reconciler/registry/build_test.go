@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"github.com/honua-io/honua-gitops/internal/geo"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 func TestStrictBuildNamesLayerSourceAndPlace(t *testing.T) {
@@ -55,7 +55,7 @@ func TestProblemOfACommittedFileIsAtItsPath(t *testing.T) {
 	driver.down.Store(true)
 	r, _ := newTestRegistry(t, driver, nil)
 	source := fakeSourceOf("cities", "")
-	source.Data = catalog.DataFile{Path: "environments/common/data/cities.geojson", SHA256: strings.Repeat("ab", 32)}
+	source.Data = model.DataFile{Path: "environments/common/data/cities.geojson", SHA256: strings.Repeat("ab", 32)}
 	_, problems := r.Build(t.Context(), BuildInput{Environment: "production", Model: testModel(source), Checks: Strict})
 	if len(problems) != 1 || problems[0].Field != "datasources[0].path" {
 		t.Errorf("problems = %v", problems)
@@ -66,11 +66,11 @@ func TestManyLayersOfOneBrokenSourceMakeOneProblem(t *testing.T) {
 	driver := &fakeDriver{}
 	driver.down.Store(true)
 	r, _ := newTestRegistry(t, driver, nil)
-	model := testModel(fakeSourceOf("cities", "a"))
+	m := testModel(fakeSourceOf("cities", "a"))
 	for range 10 {
-		model.Services[0].Layers = append(model.Services[0].Layers, catalog.Layer{ID: "more", DataSource: "cities"})
+		m.Services[0].Layers = append(m.Services[0].Layers, model.Layer{ID: "more", DataSource: "cities"})
 	}
-	_, problems := r.Build(t.Context(), BuildInput{Environment: "production", Model: model, Checks: Strict})
+	_, problems := r.Build(t.Context(), BuildInput{Environment: "production", Model: m, Checks: Strict})
 	if len(problems) != 1 || !strings.Contains(problems[0].Message, "and 6 more") {
 		t.Errorf("problems = %v", problems)
 	}
@@ -115,12 +115,12 @@ func TestProbe(t *testing.T) {
 
 // An author of a commit must not choose which program gets a password: another type of the same source is another source.
 func TestAnotherTypeIsAnotherSource(t *testing.T) {
-	source := catalog.DataSource{ID: "d", Type: catalog.TypeGeoPackage, ConnectionString: "${SECRET}"}
-	next := &catalog.Model{DataSources: []catalog.DataSource{source}, Services: []catalog.Service{{Layers: []catalog.Layer{{ID: "l", DataSource: "d"}}}}}
-	for _, kind := range []string{catalog.TypeGeoPackage, catalog.TypeGeoJSON} {
+	source := model.DataSource{ID: "d", Type: model.TypeGeoPackage, ConnectionString: "${SECRET}"}
+	next := &model.Model{DataSources: []model.DataSource{source}, Services: []model.Service{{Layers: []model.Layer{{ID: "l", DataSource: "d"}}}}}
+	for _, kind := range []string{model.TypeGeoPackage, model.TypeGeoJSON} {
 		before := source
 		before.Type = kind
-		_, withheld := InUse(next, &catalog.Model{DataSources: []catalog.DataSource{before}}, nil)
+		_, withheld := InUse(next, &model.Model{DataSources: []model.DataSource{before}}, nil)
 		if same := kind == source.Type; (len(withheld) == 0) != same {
 			t.Errorf("a %s that was a %s: %+v", source.Type, kind, withheld)
 		}

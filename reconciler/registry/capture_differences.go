@@ -6,12 +6,12 @@ import (
 
 	"github.com/honua-io/honua-gitops/internal/dataset/reader/capturefile"
 	"github.com/honua-io/honua-gitops/internal/geo/cql"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 // captureSurveyor is a Source that can tell beforehand what a capture changes.
 type captureSurveyor interface {
-	CaptureDifferences(ctx context.Context, layer *catalog.Layer, where *cql.Filter) (capturefile.Differences, error)
+	CaptureDifferences(ctx context.Context, layer *model.Layer, where *cql.Filter) (capturefile.Differences, error)
 }
 
 // CaptureDifferences scans the table for features that a capture would serve differently.

@@ -4,7 +4,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 // Catalog is the services that one content defines. It is immutable, and identified by the digest of the
@@ -14,8 +14,8 @@ type Catalog struct {
 	digest      string
 	label       string
 	checks      Checks
-	model       *catalog.Model
-	bound       *catalog.Model // what the layers read; see BuildInput.Bound
+	model       *model.Model
+	bound       *model.Model // what the layers read; see BuildInput.Bound
 	layers      []*Layer
 	byID        map[string]*Layer
 	bindings    []*binding
@@ -36,7 +36,7 @@ func (c *Catalog) Digest() string { return c.digest }
 func (c *Catalog) ActivationLabel() string { return c.label }
 
 // Model returns the configuration from which the catalog was built. Do not change it.
-func (c *Catalog) Model() *catalog.Model { return c.model }
+func (c *Catalog) Model() *model.Model { return c.model }
 
 // Layers returns the layers in the order of the configuration. Do not change the slice.
 func (c *Catalog) Layers() []*Layer { return c.layers }

@@ -6,7 +6,7 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/test/wait"
 )
 
@@ -135,10 +135,10 @@ func TestConcurrentSwapAndCurrent(t *testing.T) {
 
 func TestUnknownDataSourceOfLayer(t *testing.T) {
 	r, _ := newTestRegistry(t, &fakeDriver{}, nil)
-	model := testModel(fakeSourceOf("cities", "a"))
-	model.DataSources = nil
-	c, problems := r.Build(t.Context(), BuildInput{Environment: "production", Model: model})
-	if c != nil || !catalog.HasErrors(problems) {
+	m := testModel(fakeSourceOf("cities", "a"))
+	m.DataSources = nil
+	c, problems := r.Build(t.Context(), BuildInput{Environment: "production", Model: m})
+	if c != nil || !model.HasErrors(problems) {
 		t.Errorf("Build = %v, %v", c, problems)
 	}
 }

@@ -11,8 +11,8 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/honua-io/honua-gitops/internal/geo"
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/internal/syntax/quantity"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
 // layerCheck is the result of comparing one layer with its source.
@@ -122,8 +122,8 @@ func (l *Layer) probeTimeout() time.Duration {
 
 // checkSources returns the problems of the layers: one for each finding, and one for each source that cannot be
 // read, however many layers use it. A source that no layer uses is not opened.
-func (r *Registry) checkSources(ctx context.Context, c *Catalog, layers []*Layer) []catalog.Problem {
-	var problems []catalog.Problem
+func (r *Registry) checkSources(ctx context.Context, c *Catalog, layers []*Layer) []model.Problem {
+	var problems []model.Problem
 	failed := make(map[*binding][]layerCheck)
 	warned := make(map[[2]string]bool) // by source and message
 	for _, check := range r.checkLayers(ctx, layers, forStaging) {
@@ -142,7 +142,7 @@ func (r *Registry) checkSources(ctx context.Context, c *Catalog, layers []*Layer
 			problems = append(problems, check.layer.problem(finding))
 		}
 	}
-	var unavailable []catalog.Problem
+	var unavailable []model.Problem
 	for _, b := range c.bindings {
 		if checks := failed[b]; len(checks) > 0 {
 			unavailable = append(unavailable, b.problem(checks))
@@ -152,7 +152,7 @@ func (r *Registry) checkSources(ctx context.Context, c *Catalog, layers []*Layer
 }
 
 // problem reports that the source cannot be read, at the place where the source is defined.
-func (b *binding) problem(checks []layerCheck) catalog.Problem {
+func (b *binding) problem(checks []layerCheck) model.Problem {
 	err := checks[0].err
 	code, field := geo.CodeSourceUnavailable, "connectionString"
 	switch {
@@ -169,8 +169,8 @@ func (b *binding) problem(checks []layerCheck) catalog.Problem {
 	case !b.spec.Shared:
 		field = fmt.Sprintf("datasources[%d].%s", b.index, field)
 	}
-	return catalog.Problem{
-		Position: b.spec.Pos, Field: field, Code: code, Severity: catalog.Error,
+	return model.Problem{
+		Position: b.spec.Pos, Field: field, Code: code, Severity: model.Error,
 		Message: fmt.Sprintf("%s (%s)", geo.ForLayer(err.Error(), checks[0].layer.definition.ID), layerNames(checks)),
 	}
 }
@@ -190,6 +190,6 @@ func layerNames(checks []layerCheck) string {
 }
 
 // problem reports a finding at the position of the layer's definition.
-func (l *Layer) problem(f geo.Finding) catalog.Problem {
+func (l *Layer) problem(f geo.Finding) model.Problem {
 	return geo.ProblemAt(f, l.definition, l.index.service, l.index.layer)
 }

@@ -7,8 +7,8 @@ import (
 	"sync"
 
 	"github.com/honua-io/honua-gitops/internal/geo"
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/internal/syntax/quantity"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
 // Limits of the damaged features of a layer that are remembered, listed in a finding, and logged.
@@ -29,12 +29,12 @@ type Damaged struct {
 }
 
 // damagedKey is equal for all layers that show the same features.
-func damagedKey(layer *catalog.Layer) string {
+func damagedKey(layer *model.Layer) string {
 	return layer.Table + "\x00" + layer.GeometryColumn + "\x00" + layer.IDColumn
 }
 
 // Note records a damaged feature, and logs it the first time.
-func (d *Damaged) Note(logger *slog.Logger, layer *catalog.Layer, id, reason string) {
+func (d *Damaged) Note(logger *slog.Logger, layer *model.Layer, id, reason string) {
 	d.mu.Lock()
 	features := d.byLayer[damagedKey(layer)]
 	_, known := features[id]
@@ -74,14 +74,14 @@ func (d *Damaged) Any() bool {
 }
 
 // Repaired forgets a feature whose geometry can be shown again.
-func (d *Damaged) Repaired(layer *catalog.Layer, id string) {
+func (d *Damaged) Repaired(layer *model.Layer, id string) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	delete(d.byLayer[damagedKey(layer)], id)
 }
 
 // Features returns the ids of a layer's damaged features, sorted; at most keptDamaged.
-func (d *Damaged) Features(layer *catalog.Layer) []string {
+func (d *Damaged) Features(layer *model.Layer) []string {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	var ids []string
@@ -100,7 +100,7 @@ func (d *Damaged) Reset() {
 }
 
 // Findings returns a warning that names a layer's damaged features, or nothing if none is known.
-func (d *Damaged) Findings(layer *catalog.Layer) []geo.Finding {
+func (d *Damaged) Findings(layer *model.Layer) []geo.Finding {
 	ids := d.Features(layer)
 	if len(ids) == 0 {
 		return nil

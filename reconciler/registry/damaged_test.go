@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 // Damaged features are counted and named, and each one is logged once, up to a
@@ -15,13 +15,13 @@ func TestDamagedFeatures(t *testing.T) {
 	var log strings.Builder
 	logger := slog.New(slog.NewTextHandler(&log, nil))
 	var d Damaged
-	layer := &catalog.Layer{ID: "towns", Table: "towns"}
+	layer := &model.Layer{ID: "towns", Table: "towns"}
 	if found := d.Findings(layer); found != nil {
 		t.Error(found)
 	}
 	d.Note(logger, layer, "31", "it is nowhere")
 	d.Note(logger, layer, "31", "it is nowhere")
-	found := d.Findings(&catalog.Layer{ID: "towns of another service", Table: "towns"})
+	found := d.Findings(&model.Layer{ID: "towns of another service", Table: "towns"})
 	if len(found) != 1 || !found[0].Warning || !strings.Contains(found[0].Message, "1 feature is served without a geometry") ||
 		!strings.Contains(found[0].Message, "31: it is nowhere") || strings.Count(log.String(), "feature=31") != 1 {
 		t.Errorf("%+v\n%s", found, log.String())

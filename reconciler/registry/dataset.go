@@ -8,14 +8,14 @@ import (
 	"strings"
 
 	"github.com/honua-io/honua-gitops/internal/aspect"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 // Dataset is a data source with files of the repository, as one layer reads it. The layer takes part because it chooses
 // the table, the reference system and the types of columns.
 type Dataset struct {
-	Source *catalog.DataSource
-	Layer  *catalog.Layer
+	Source *model.DataSource
+	Layer  *model.Layer
 	// Predecessor is the dataset from which the layer is served now. Only Prepare sets it, and it may be nil.
 	Predecessor *Dataset
 	// Key is the result of Importer.Identify, or empty if that is not known yet.
@@ -36,7 +36,7 @@ type Importer interface {
 }
 
 // isCommitted reports whether the data of a source are files of the repository.
-func isCommitted(source *catalog.DataSource) bool { return source.Data.SHA256 != "" }
+func isCommitted(source *model.DataSource) bool { return source.Data.SHA256 != "" }
 
 // namesStoredFile reports whether a connection string has the name under which a file of the repository is on disk.
 func (r *Registry) namesStoredFile(connection string) bool {
@@ -45,15 +45,15 @@ func (r *Registry) namesStoredFile(connection string) bool {
 }
 
 // datasets returns the dataset of each layer that reads files of the repository.
-func datasets(model *catalog.Model) []Dataset {
-	sources := make(map[string]*catalog.DataSource, len(model.DataSources))
-	for i := range model.DataSources {
-		if source := &model.DataSources[i]; isCommitted(source) {
+func datasets(m *model.Model) []Dataset {
+	sources := make(map[string]*model.DataSource, len(m.DataSources))
+	for i := range m.DataSources {
+		if source := &m.DataSources[i]; isCommitted(source) {
 			sources[source.ID] = source
 		}
 	}
 	found := make([]Dataset, 0, len(sources))
-	for _, service := range model.Services {
+	for _, service := range m.Services {
 		for i := range service.Layers {
 			if source := sources[service.Layers[i].DataSource]; source != nil {
 				found = append(found, Dataset{Source: source, Layer: &service.Layers[i]})
@@ -75,7 +75,7 @@ func (c *Catalog) appendDatasets(list []Dataset) []Dataset {
 }
 
 // unserved returns the datasets of a model, except for those that its environment serves without a fault.
-func (r *Registry) unserved(model *catalog.Model) []Dataset {
+func (r *Registry) unserved(model *model.Model) []Dataset {
 	current, release, ok := r.Current(model.Environment)
 	if !ok {
 		return datasets(model)
@@ -104,7 +104,7 @@ func (c *Catalog) layerWith(d Dataset) *Layer {
 
 // Prepare builds the missing indexes of a model whose files are on disk, so that neither Build nor a request waits for
 // them. It goes on after a failure, and returns the first one. progress counts bytes, and may be nil.
-func (r *Registry) Prepare(ctx context.Context, model *catalog.Model, progress func(done, total int64)) error {
+func (r *Registry) Prepare(ctx context.Context, model *model.Model, progress func(done, total int64)) error {
 	if r.config.Importer == nil {
 		return nil
 	}
@@ -138,7 +138,7 @@ func (r *Registry) Prepare(ctx context.Context, model *catalog.Model, progress f
 
 // Prune deletes the indexes that neither a catalog nor one of the models needs. An index of a removed file is deleted in
 // any case, and its layers become unavailable. removed may be nil.
-func (r *Registry) Prune(keep []*catalog.Model, removed func(sha256 string) bool) error {
+func (r *Registry) Prune(keep []*model.Model, removed func(sha256 string) bool) error {
 	if r.config.Importer == nil {
 		return nil
 	}

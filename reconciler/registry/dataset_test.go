@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"github.com/honua-io/honua-gitops/internal/geo"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 // failingImporter fails every import, after it has called before.
@@ -68,11 +68,11 @@ func (n *notingImporter) Prune(keep []Dataset, _ func(string) bool) error {
 	return nil
 }
 
-func modelWithFiles(sources ...string) *catalog.Model {
-	m := &catalog.Model{Services: []catalog.Service{{}}}
+func modelWithFiles(sources ...string) *model.Model {
+	m := &model.Model{Services: []model.Service{{}}}
 	for _, id := range sources {
-		m.DataSources = append(m.DataSources, catalog.DataSource{ID: id, Data: catalog.DataFile{SHA256: id}})
-		m.Services[0].Layers = append(m.Services[0].Layers, catalog.Layer{ID: id, DataSource: id})
+		m.DataSources = append(m.DataSources, model.DataSource{ID: id, Data: model.DataFile{SHA256: id}})
+		m.Services[0].Layers = append(m.Services[0].Layers, model.Layer{ID: id, DataSource: id})
 	}
 	return m
 }
@@ -95,7 +95,7 @@ func TestDatasetsOfLiveCatalogsAreKept(t *testing.T) {
 	if _, problems := r.Build(t.Context(), BuildInput{Model: modelWithFiles("served")}); len(problems) > 0 {
 		t.Fatal(problems)
 	}
-	if err := r.Prune([]*catalog.Model{modelWithFiles("retained")}, nil); err != nil || !slices.Equal(importer.kept, []string{"served", "retained"}) {
+	if err := r.Prune([]*model.Model{modelWithFiles("retained")}, nil); err != nil || !slices.Equal(importer.kept, []string{"served", "retained"}) {
 		t.Errorf("%q, %v", importer.kept, err)
 	}
 }

@@ -2,7 +2,7 @@ package registry
 
 import (
 	"github.com/honua-io/honua-gitops/internal/geo"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 // The names in this file moved to internal/geo. Other modules cannot import that package, so they use these.
@@ -133,7 +133,7 @@ func IsInDegrees(srid int) bool {
 // UnlistedInFilter forwards to [geo.UnlistedInFilter].
 //
 // Deprecated: kept for programs written against 0.4.0 or earlier.
-func UnlistedInFilter(layer *catalog.Layer) []string {
+func UnlistedInFilter(layer *model.Layer) []string {
 	return geo.UnlistedInFilter(layer)
 }
 

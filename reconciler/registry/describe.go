@@ -4,14 +4,14 @@ import (
 	"context"
 
 	"github.com/honua-io/honua-gitops/internal/geo"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 // Describer is a Source that knows what a layer's features look like. Every source of this module is one. For other
 // sources the registry knows only the properties that the layer declares.
 type Describer interface {
 	// Describe returns what the features of a layer look like now. The result is shared, so do not change it.
-	Describe(ctx context.Context, layer *catalog.Layer) (*geo.Description, error)
+	Describe(ctx context.Context, layer *model.Layer) (*geo.Description, error)
 }
 
 // Describe returns what the layer's features look like. It fails like Query.

@@ -6,21 +6,21 @@ import (
 	"fmt"
 
 	"github.com/honua-io/honua-gitops/internal/geo"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 // Discoverer is a Source that can write the definition of a layer for one of its tables.
 type Discoverer interface {
 	// Discover completes a layer that names a table. What the layer says already is kept.
-	Discover(ctx context.Context, layer catalog.Layer) (Discovery, error)
+	Discover(ctx context.Context, layer model.Layer) (Discovery, error)
 }
 
 // Discovery is what a source knows about a table.
 type Discovery struct {
 	// Layer has the geometry, the system, and the id column if the table has one.
-	Layer catalog.Layer
+	Layer model.Layer
 	// Columns are all that features can show, whichever the layer lists.
-	Columns []catalog.Property
+	Columns []model.Property
 	// Count is the number of rows, or for a large table the source's estimate.
 	Count     int
 	Estimated bool

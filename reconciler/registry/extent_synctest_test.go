@@ -8,13 +8,13 @@ import (
 	"time"
 
 	"github.com/honua-io/honua-gitops/internal/geo"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 // placedDriver opens sources that know the extents of their layers.
 type placedDriver struct {
 	fakeDriver
-	extent func(ctx context.Context, layer *catalog.Layer) (*geo.BBox, error)
+	extent func(ctx context.Context, layer *model.Layer) (*geo.BBox, error)
 	asked  atomic.Int64
 }
 
@@ -28,7 +28,7 @@ func (d *placedDriver) Open(ctx context.Context, spec Spec) (Source, error) {
 	return &placedSource{source, d}, err
 }
 
-func (s *placedSource) Extent(ctx context.Context, layer *catalog.Layer) (*geo.BBox, error) {
+func (s *placedSource) Extent(ctx context.Context, layer *model.Layer) (*geo.BBox, error) {
 	s.driver.asked.Add(1)
 	return s.driver.extent(ctx, layer)
 }
@@ -44,12 +44,12 @@ func mustClose(t *testing.T, r *Registry) {
 func TestExtentFollowsTheData(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var now atomic.Pointer[geo.BBox]
-		driver := &placedDriver{extent: func(context.Context, *catalog.Layer) (*geo.BBox, error) { return now.Load(), nil }}
+		driver := &placedDriver{extent: func(context.Context, *model.Layer) (*geo.BBox, error) { return now.Load(), nil }}
 		r, _ := newTestRegistry(t, driver, nil)
 		defer mustClose(t, r)
-		model := testModel(fakeSourceOf("a", "one"), fakeSourceOf("written", "two"))
-		model.Services[0].Layers[1].BBox = []float64{1, 2, 3, 4}
-		c := mustBuild(t, r, "1", Structural, model)
+		m := testModel(fakeSourceOf("a", "one"), fakeSourceOf("written", "two"))
+		m.Services[0].Layers[1].BBox = []float64{1, 2, 3, 4}
+		c := mustBuild(t, r, "1", Structural, m)
 		r.Swap("production", c)
 		layer := c.Layers()[0]
 		if version := c.Locate(t.Context(), c.Layers()...); version != 0 || layer.Extent() != nil || driver.asked.Load() != 1 {
@@ -65,7 +65,7 @@ func TestExtentFollowsTheData(t *testing.T) {
 			t.Errorf("version %d, %v", version, layer.Extent())
 		}
 		// If a source does not answer, the last extent stays.
-		driver.extent = func(context.Context, *catalog.Layer) (*geo.BBox, error) { return nil, geo.ErrUnavailable }
+		driver.extent = func(context.Context, *model.Layer) (*geo.BBox, error) { return nil, geo.ErrUnavailable }
 		time.Sleep(extentRest)
 		if version := c.Locate(t.Context(), c.Layers()...); version != 1 || layer.Extent() == nil || driver.asked.Load() != 3 {
 			t.Errorf("version %d, %v, asked %d times", version, layer.Extent(), driver.asked.Load())
@@ -77,7 +77,7 @@ func TestExtentFollowsTheData(t *testing.T) {
 // or the replacement of the catalog.
 func TestExtentsOfASourceThatHangs(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		driver := &placedDriver{extent: func(ctx context.Context, layer *catalog.Layer) (*geo.BBox, error) {
+		driver := &placedDriver{extent: func(ctx context.Context, layer *model.Layer) (*geo.BBox, error) {
 			if layer.DataSource == "hangs" {
 				<-ctx.Done()
 				return nil, ctx.Err()

@@ -12,7 +12,7 @@ import (
 	"testing"
 
 	"github.com/honua-io/honua-gitops/internal/geo"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 // fakeDriver opens sources whose features name their layer, unless it is down.
@@ -53,14 +53,14 @@ type fakeSource struct {
 	shut       atomic.Bool
 }
 
-func (s *fakeSource) Check(_ context.Context, layer *catalog.Layer) ([]geo.Finding, error) {
+func (s *fakeSource) Check(_ context.Context, layer *model.Layer) ([]geo.Finding, error) {
 	if s.driver.down.Load() {
 		return nil, fmt.Errorf("%w: lost %s", geo.ErrUnavailable, s.connection)
 	}
 	return s.driver.findings[layer.ID], nil
 }
 
-func (s *fakeSource) Query(_ context.Context, layer *catalog.Layer, q geo.Query, emit func([]byte) error) (geo.Page, error) {
+func (s *fakeSource) Query(_ context.Context, layer *model.Layer, q geo.Query, emit func([]byte) error) (geo.Page, error) {
 	if s.shut.Load() {
 		return geo.Page{}, errors.New("queried after Close")
 	}
@@ -70,7 +70,7 @@ func (s *fakeSource) Query(_ context.Context, layer *catalog.Layer, q geo.Query,
 	return geo.Page{Matched: 1, Returned: 1}, emit([]byte(`{"id":"` + layer.ID + `"}`))
 }
 
-func (s *fakeSource) Get(context.Context, *catalog.Layer, string, geo.CRS) ([]byte, error) {
+func (s *fakeSource) Get(context.Context, *model.Layer, string, geo.CRS) ([]byte, error) {
 	return nil, geo.ErrFeatureNotFound
 }
 
@@ -101,25 +101,25 @@ func newTestRegistry(t *testing.T, driver Driver, environment map[string]string)
 
 // testModel returns a model of one service that has a layer for each source, with
 // the same id.
-func testModel(sources ...catalog.DataSource) *catalog.Model {
-	model := &catalog.Model{Environment: "production", DataSources: sources, Settings: catalog.DefaultSettings()}
-	service := catalog.Service{ID: "gis-service"}
+func testModel(sources ...model.DataSource) *model.Model {
+	m := &model.Model{Environment: "production", DataSources: sources, Settings: model.DefaultSettings()}
+	service := model.Service{ID: "gis-service"}
 	for i, source := range sources {
-		service.Layers = append(service.Layers, catalog.Layer{
+		service.Layers = append(service.Layers, model.Layer{
 			ID: source.ID, DataSource: source.ID, Service: service.ID,
-			Pos: catalog.Position{File: "environments/production/metadata.json", Line: 10 + i, Column: 5},
+			Pos: model.Position{File: "environments/production/metadata.json", Line: 10 + i, Column: 5},
 		})
 	}
-	model.Services = []catalog.Service{service}
-	return model
+	m.Services = []model.Service{service}
+	return m
 }
 
-func fakeSourceOf(id, connection string) catalog.DataSource {
-	return catalog.DataSource{ID: id, Type: "Fake", ConnectionString: connection,
-		Pos: catalog.Position{File: "environments/production/datasources.json", Line: 3, Column: 7}}
+func fakeSourceOf(id, connection string) model.DataSource {
+	return model.DataSource{ID: id, Type: "Fake", ConnectionString: connection,
+		Pos: model.Position{File: "environments/production/datasources.json", Line: 3, Column: 7}}
 }
 
-func mustBuild(t *testing.T, r *Registry, digest string, checks Checks, model *catalog.Model) *Catalog {
+func mustBuild(t *testing.T, r *Registry, digest string, checks Checks, model *model.Model) *Catalog {
 	t.Helper()
 	c, problems := r.Build(t.Context(), BuildInput{Environment: "production", Digest: digest, Model: model, Checks: checks})
 	if c == nil {

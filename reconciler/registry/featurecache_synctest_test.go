@@ -7,11 +7,11 @@ import (
 	"testing/synctest"
 
 	"github.com/honua-io/honua-gitops/internal/geo"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 // Warm makes the driver one whose sources are prepared.
-func (s *loading) Warm(context.Context, Source, []*catalog.Layer) {}
+func (s *loading) Warm(context.Context, Source, []*model.Layer) {}
 
 // When a catalog is served, the features of its layers are read before anybody asks for a tile, as far as half of the memory
 // goes. Data that can change without notice are not read.

@@ -8,7 +8,7 @@ import (
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/geo/cql"
 	"github.com/honua-io/honua-gitops/internal/geo/projection"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 // fixedFilter returns the filter that the configuration applies to every request to a layer, or nil if there is none.
@@ -39,18 +39,18 @@ func (l *Layer) fixedFilter(ctx context.Context) (*cql.Filter, error) {
 	return filter, nil
 }
 
-func parseFilter(text string, properties []catalog.Property) (*cql.Filter, error) {
+func parseFilter(text string, properties []model.Property) (*cql.Filter, error) {
 	return cql.ParseText(text, cql.Schema{Properties: properties, EPSG: geo.WGS84})
 }
 
 // CheckFilters checks the filters of layers without their data. It reports filters that are not valid CQL. It skips
 // those with a column that the layer does not list, because only the data have its type. It also warns of each CRS that a
 // layer cannot convert to and filter by.
-func CheckFilters(model *catalog.Model) []catalog.Problem {
-	var problems []catalog.Problem
-	for s := range model.Services {
-		for i := range model.Services[s].Layers {
-			definition := &model.Services[s].Layers[i]
+func CheckFilters(m *model.Model) []model.Problem {
+	var problems []model.Problem
+	for s := range m.Services {
+		for i := range m.Services[s].Layers {
+			definition := &m.Services[s].Layers[i]
 			_, refused := projection.AdditionalCRS(definition)
 			for _, finding := range refused {
 				problems = append(problems, geo.ProblemAt(finding, definition, s, i))

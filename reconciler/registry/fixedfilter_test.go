@@ -11,6 +11,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/geo/cql"
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 	"github.com/honua-io/honua-gitops/reconciler/registry/geojson"
@@ -22,7 +23,7 @@ const wells = `{"type":"FeatureCollection","features":[
 {"type":"Feature","id":3,"geometry":{"type":"Point","coordinates":[9,53]},"properties":{"status":"active","depth":3,"since":null}}]}`
 
 // build makes a catalog of one layer, the wells, from a configuration in the form of Honua.Server.
-func build(t *testing.T, filter string) (*registry.Catalog, []catalog.Problem) {
+func build(t *testing.T, filter string) (*registry.Catalog, []model.Problem) {
 	t.Helper()
 	dir := t.TempDir()
 	if err := os.WriteFile(filepath.Join(dir, "wells.geojson"), []byte(wells), 0o600); err != nil {
@@ -33,7 +34,7 @@ func build(t *testing.T, filter string) (*registry.Catalog, []catalog.Problem) {
 		t.Fatal(err)
 	}
 	r, err := registry.New(registry.Config{
-		Drivers: map[string]registry.Driver{catalog.TypeGeoJSON: driver}, LookupEnv: os.LookupEnv, ReadFile: os.ReadFile, Logger: slog.New(slog.DiscardHandler),
+		Drivers: map[string]registry.Driver{model.TypeGeoJSON: driver}, LookupEnv: os.LookupEnv, ReadFile: os.ReadFile, Logger: slog.New(slog.DiscardHandler),
 	})
 	if err != nil {
 		t.Fatal(err)
@@ -72,7 +73,7 @@ func TestFixedFilterHidesFeatures(t *testing.T) {
 			if page := ask(nil); page.Matched != 2 || page.Returned != 2 || strings.Contains(seen.String(), "secret") {
 				t.Errorf("%s: %+v: %s", filter, page, &seen)
 			}
-			everything, err := cql.ParseText("status = 'secret' OR TRUE", cql.Schema{Properties: []catalog.Property{{Name: "status", Type: "string"}}, EPSG: 3857})
+			everything, err := cql.ParseText("status = 'secret' OR TRUE", cql.Schema{Properties: []model.Property{{Name: "status", Type: "string"}}, EPSG: 3857})
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -115,7 +116,7 @@ func TestFixedFilterIsChecked(t *testing.T) {
 			t.Errorf("%s: %v", filter, problems)
 		}
 	}
-	model := &catalog.Model{Services: []catalog.Service{{Layers: []catalog.Layer{{ID: "l", Filter: "a = ", Properties: []catalog.Property{{Name: "a", Type: "string"}}}}}}}
+	model := &model.Model{Services: []model.Service{{Layers: []model.Layer{{ID: "l", Filter: "a = ", Properties: []model.Property{{Name: "a", Type: "string"}}}}}}}
 	if problems := registry.CheckFilters(model); len(problems) != 1 || !strings.Contains(problems[0].Error(), "the filter ends") {
 		t.Errorf("without data: %v", problems)
 	}

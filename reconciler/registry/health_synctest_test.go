@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"github.com/honua-io/honua-gitops/internal/geo"
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/internal/platform/clock"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
 // scriptedServer is a database whose tables answer after a delay, or with an error. The table "*" stands for all.
@@ -39,7 +39,7 @@ func (s *scriptedServer) Open(context.Context, Spec) (Source, error) {
 
 func (s *scriptedServer) Close() error { return nil }
 
-func (s *scriptedServer) Check(ctx context.Context, layer *catalog.Layer) ([]geo.Finding, error) {
+func (s *scriptedServer) Check(ctx context.Context, layer *model.Layer) ([]geo.Finding, error) {
 	s.mu.Lock()
 	s.probes[layer.ID]++
 	r, ok := s.replies[layer.ID]
@@ -62,13 +62,13 @@ func (s *scriptedServer) script(replies map[string]reply) map[string]int {
 	return probes
 }
 
-func tablesModel(count int) *catalog.Model {
-	model := testModel(catalog.DataSource{ID: "db", Type: catalog.TypePostgreSQL, ConnectionString: "${SECRET}"})
-	model.Services[0].Layers = nil
+func tablesModel(count int) *model.Model {
+	m := testModel(model.DataSource{ID: "db", Type: model.TypePostgreSQL, ConnectionString: "${SECRET}"})
+	m.Services[0].Layers = nil
 	for i := range count {
-		model.Services[0].Layers = append(model.Services[0].Layers, catalog.Layer{ID: fmt.Sprint("t", i), DataSource: "db"})
+		m.Services[0].Layers = append(m.Services[0].Layers, model.Layer{ID: fmt.Sprint("t", i), DataSource: "db"})
 	}
-	return model
+	return m
 }
 
 // withTables runs a test against a registry that serves the layers t0, t1, … of one server.
@@ -77,7 +77,7 @@ func withTables(t *testing.T, test func(t *testing.T, r *Registry, server *scrip
 		synctest.Test(t, func(t *testing.T) {
 			server := &scriptedServer{probes: map[string]int{}}
 			r, _ := newTestRegistry(t, server, map[string]string{"SECRET": "s3cr3t"})
-			r.config.Drivers[catalog.TypePostgreSQL] = server
+			r.config.Drivers[model.TypePostgreSQL] = server
 			defer mustClose(t, r)
 			r.Swap("production", mustBuild(t, r, "first", Strict, tablesModel(count)))
 			test(t, r, server, count)

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/honua-io/honua-gitops/internal/geo"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 // inspected is a source that counts how often its data are inspected.
@@ -17,9 +17,9 @@ type inspected struct {
 
 func (s *inspected) Open(context.Context, Spec) (Source, error) { return s, nil }
 
-func (s *inspected) Inspect(context.Context) (func(*catalog.Layer) []geo.Finding, error) {
+func (s *inspected) Inspect(context.Context) (func(*model.Layer) []geo.Finding, error) {
 	s.looks++
-	return func(layer *catalog.Layer) []geo.Finding {
+	return func(layer *model.Layer) []geo.Finding {
 		return []geo.Finding{{Code: geo.CodeFeature, Warning: true, Message: fmt.Sprint("look ", s.looks, " for ", layer.ID)}}
 	}, nil
 }

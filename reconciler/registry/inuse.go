@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 // Withheld is a data source that may not be opened yet, and the layers that read from it.
@@ -26,7 +26,7 @@ type Locator interface {
 }
 
 // Place returns the server that a data source names, or "" if it is not known.
-func (r *Registry) Place(source catalog.DataSource) string {
+func (r *Registry) Place(source model.DataSource) string {
 	if locator, ok := r.config.Drivers[source.Type].(Locator); ok {
 		return locator.Place(source.ConnectionString)
 	}
@@ -37,7 +37,7 @@ func (r *Registry) Place(source catalog.DataSource) string {
 // source decides where its password is sent. So the model keeps only sources that are in use with the same type and
 // connection, files whose connection has no placeholder, and the sources in opened, which somebody who may approve
 // the model chose to open. active is nil if the environment serves nothing.
-func InUse(next, active *catalog.Model, opened []string) (*catalog.Model, []Withheld) {
+func InUse(next, active *model.Model, opened []string) (*model.Model, []Withheld) {
 	allowed := *next
 	allowed.Services = nil
 	withheld := map[string]*Withheld{}
@@ -68,8 +68,8 @@ func InUse(next, active *catalog.Model, opened []string) (*catalog.Model, []With
 	return &allowed, list
 }
 
-func mayOpen(source catalog.DataSource, active *catalog.Model) bool {
-	if source.Type != catalog.TypePostgreSQL && !strings.Contains(source.ConnectionString, "${") {
+func mayOpen(source model.DataSource, active *model.Model) bool {
+	if source.Type != model.TypePostgreSQL && !strings.Contains(source.ConnectionString, "${") {
 		return true
 	}
 	if active == nil {
@@ -79,7 +79,7 @@ func mayOpen(source catalog.DataSource, active *catalog.Model) bool {
 	return now.Type == source.Type && now.ConnectionString == source.ConnectionString
 }
 
-func knows(active *catalog.Model, id string) bool {
+func knows(active *model.Model, id string) bool {
 	if active == nil {
 		return false
 	}

@@ -4,25 +4,25 @@ import (
 	"reflect"
 	"testing"
 
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 // Without this, an unapproved commit could name a server of its author's choice, and the node
 // would send it a password.
 func TestOnlySourcesInUseAreOpened(t *testing.T) {
-	database := catalog.DataSource{ID: "db", Type: catalog.TypePostgreSQL, ConnectionString: "Host=db;Password=${DB_PASSWORD}"}
-	elsewhere := catalog.DataSource{ID: "db", Type: catalog.TypePostgreSQL, ConnectionString: "Host=elsewhere;Password=${DB_PASSWORD}"}
-	file := catalog.DataSource{ID: "files", Type: catalog.TypeGeoJSON, ConnectionString: "cities.geojson"}
-	odd := catalog.DataSource{ID: "odd", Type: catalog.TypeGeoJSON, ConnectionString: "${DB_PASSWORD}.geojson"}
-	of := func(sources ...catalog.DataSource) *catalog.Model {
-		m := &catalog.Model{DataSources: sources}
+	database := model.DataSource{ID: "db", Type: model.TypePostgreSQL, ConnectionString: "Host=db;Password=${DB_PASSWORD}"}
+	elsewhere := model.DataSource{ID: "db", Type: model.TypePostgreSQL, ConnectionString: "Host=elsewhere;Password=${DB_PASSWORD}"}
+	file := model.DataSource{ID: "files", Type: model.TypeGeoJSON, ConnectionString: "cities.geojson"}
+	odd := model.DataSource{ID: "odd", Type: model.TypeGeoJSON, ConnectionString: "${DB_PASSWORD}.geojson"}
+	of := func(sources ...model.DataSource) *model.Model {
+		m := &model.Model{DataSources: sources}
 		for _, source := range sources {
-			m.Services = append(m.Services, catalog.Service{ID: source.ID, Layers: []catalog.Layer{{ID: "layer-" + source.ID, DataSource: source.ID}}})
+			m.Services = append(m.Services, model.Service{ID: source.ID, Layers: []model.Layer{{ID: "layer-" + source.ID, DataSource: source.ID}}})
 		}
 		return m
 	}
 	for name, test := range map[string]struct {
-		next, active *catalog.Model
+		next, active *model.Model
 		opened       []string
 		withheld     int
 		added        bool
@@ -52,11 +52,11 @@ func TestOnlySourcesInUseAreOpened(t *testing.T) {
 }
 
 func TestWithheldSourceNamesItsLayers(t *testing.T) {
-	next := &catalog.Model{
-		DataSources: []catalog.DataSource{{ID: "db", Type: catalog.TypePostgreSQL, ConnectionString: "Host=db"}},
-		Services:    []catalog.Service{{Layers: []catalog.Layer{{ID: "roads", DataSource: "db"}, {ID: "rivers", DataSource: "db"}}}},
+	next := &model.Model{
+		DataSources: []model.DataSource{{ID: "db", Type: model.TypePostgreSQL, ConnectionString: "Host=db"}},
+		Services:    []model.Service{{Layers: []model.Layer{{ID: "roads", DataSource: "db"}, {ID: "rivers", DataSource: "db"}}}},
 	}
-	if _, got := InUse(next, nil, nil); !reflect.DeepEqual(got, []Withheld{{DataSource: "db", Type: catalog.TypePostgreSQL, Layers: []string{"roads", "rivers"}, New: true}}) {
+	if _, got := InUse(next, nil, nil); !reflect.DeepEqual(got, []Withheld{{DataSource: "db", Type: model.TypePostgreSQL, Layers: []string{"roads", "rivers"}, New: true}}) {
 		t.Errorf("%+v", got)
 	}
 }

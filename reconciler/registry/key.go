@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"context"
 
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 // Feature ids are public. If a layer without idColumn followed its table's primary key, a migration could publish any
@@ -25,7 +25,7 @@ func (r *Registry) SetFixedKeys(keys map[string]map[string]FixedKey) { r.keys.St
 func (l *Layer) detectsKey() bool { return l.Remote() && l.definition.IDColumn == "" }
 
 // keyed returns the definition to pass to the source: with the fixed key as its idColumn, once there is one.
-func (l *Layer) keyed() *catalog.Layer {
+func (l *Layer) keyed() *model.Layer {
 	if !l.detectsKey() {
 		return l.definition
 	}
@@ -41,7 +41,7 @@ func (l *Layer) keyed() *catalog.Layer {
 	return cmp.Or(fixed, l.definition)
 }
 
-func (l *Layer) definitionWith(key string) *catalog.Layer {
+func (l *Layer) definitionWith(key string) *model.Layer {
 	definition := *l.definition
 	definition.IDColumn = key
 	return &definition

@@ -12,13 +12,13 @@ import (
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/geo/cql"
 	"github.com/honua-io/honua-gitops/internal/geo/projection"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 // Layer is one layer of a catalog with its data source. It is valid as long as the caller holds the catalog.
 type Layer struct {
 	catalog    *Catalog
-	definition *catalog.Layer
+	definition *model.Layer
 	binding    *binding
 	index      layerIndex
 	extent     extent
@@ -26,7 +26,7 @@ type Layer struct {
 	// filter caches fixedFilter for committed data, whose columns never change.
 	filter atomic.Pointer[cql.Filter]
 	// withKey is the definition with the fixed key as its idColumn; see keyed.
-	withKey atomic.Pointer[catalog.Layer]
+	withKey atomic.Pointer[model.Layer]
 	// revision caches Revision.
 	revision atomic.Pointer[string]
 	// unchecked means that the strict checks left it out.
@@ -39,7 +39,7 @@ type Layer struct {
 type layerIndex struct{ service, layer int }
 
 // Definition returns the layer as the configuration defines it. Do not change it.
-func (l *Layer) Definition() *catalog.Layer { return l.definition }
+func (l *Layer) Definition() *model.Layer { return l.definition }
 
 // Updated returns when the layer's definition, or its files in the repository, last changed in this environment. It is zero
 // if that is not known.
@@ -50,7 +50,7 @@ func (l *Layer) Committed() bool { return isCommitted(&l.binding.spec) }
 
 // InMemory reports whether the node has all features of the layer in an index of its own, so that reading many of them costs little.
 func (l *Layer) InMemory() bool {
-	return l.binding.spec.Type == catalog.TypeGeoJSON || isCommitted(&l.binding.spec)
+	return l.binding.spec.Type == model.TypeGeoJSON || isCommitted(&l.binding.spec)
 }
 
 // Source returns the open source of the layer, which does not apply the layer's own filter. It fails like Query.
@@ -63,7 +63,7 @@ func (l *Layer) Source(ctx context.Context) (Source, error) {
 }
 
 // Remote reports whether a database server answers the queries of the layer, and not this process.
-func (l *Layer) Remote() bool { return l.binding.spec.Type == catalog.TypePostgreSQL }
+func (l *Layer) Remote() bool { return l.binding.spec.Type == model.TypePostgreSQL }
 
 // Origin names the table of the layer and the server or file that has it, as far as the connection string names that without a
 // secret.
@@ -122,7 +122,7 @@ func (l *Layer) Get(ctx context.Context, id string, crs geo.CRS) ([]byte, error)
 
 // selectFeature returns a feature if the filter selects it. The source decides that, as it does for pages. A source that
 // cannot do it for a single feature is asked for its pages.
-func selectFeature(ctx context.Context, source Source, layer *catalog.Layer, id string, where *cql.Filter, crs geo.CRS) ([]byte, error) {
+func selectFeature(ctx context.Context, source Source, layer *model.Layer, id string, where *cql.Filter, crs geo.CRS) ([]byte, error) {
 	if selector, ok := source.(Selector); ok {
 		return selector.Select(ctx, layer, id, where, crs)
 	}

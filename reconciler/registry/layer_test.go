@@ -8,13 +8,13 @@ import (
 
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/geo/cql"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 // Only filters whose columns the layer lists can be checked without the data.
 func TestFiltersThatNeedTheData(t *testing.T) {
-	properties := []catalog.Property{{Name: "a", Type: "string"}}
-	model := &catalog.Model{Services: []catalog.Service{{Layers: []catalog.Layer{
+	properties := []model.Property{{Name: "a", Type: "string"}}
+	model := &model.Model{Services: []model.Service{{Layers: []model.Layer{
 		{ID: "no filter", Properties: properties}, {ID: "no properties", Filter: "a = 'x'"}, {ID: "wrong", Filter: "a = 1", Properties: properties},
 		{ID: "unlisted", Filter: "a = 'x' AND b = 'x'", Properties: properties},
 	}}}}
@@ -32,11 +32,11 @@ type plain struct {
 
 func (s *plain) Open(context.Context, Spec) (Source, error) { return s, nil }
 
-func (s *plain) Get(_ context.Context, _ *catalog.Layer, id string, _ geo.CRS) ([]byte, error) {
+func (s *plain) Get(_ context.Context, _ *model.Layer, id string, _ geo.CRS) ([]byte, error) {
 	return []byte(s.features[id]), nil
 }
 
-func (s *plain) Query(_ context.Context, _ *catalog.Layer, q geo.Query, emit func([]byte) error) (geo.Page, error) {
+func (s *plain) Query(_ context.Context, _ *model.Layer, q geo.Query, emit func([]byte) error) (geo.Page, error) {
 	if q.Where == nil {
 		return geo.Page{}, errors.New("without the filter")
 	}
@@ -47,12 +47,12 @@ func (s *plain) Query(_ context.Context, _ *catalog.Layer, q geo.Query, emit fun
 func TestSourcesThatCannotSelect(t *testing.T) {
 	source := &plain{fakeSource: &fakeSource{driver: &fakeDriver{}}, features: map[string]string{"1": `{"id":1}`, "2": `{"id":2}`}, selected: "1"}
 	r, _ := newTestRegistry(t, source, nil)
-	model := testModel(fakeSourceOf("open", "a"), fakeSourceOf("filtered", "a"))
-	for i := range model.Services[0].Layers {
-		model.Services[0].Layers[i].Properties = []catalog.Property{{Name: "a", Type: "string"}}
+	m := testModel(fakeSourceOf("open", "a"), fakeSourceOf("filtered", "a"))
+	for i := range m.Services[0].Layers {
+		m.Services[0].Layers[i].Properties = []model.Property{{Name: "a", Type: "string"}}
 	}
-	model.Services[0].Layers[1].Filter = "a = 'x'"
-	c := mustBuild(t, r, "d", Strict, model)
+	m.Services[0].Layers[1].Filter = "a = 'x'"
+	c := mustBuild(t, r, "d", Strict, m)
 	defer c.Release()
 	for _, test := range []struct {
 		layer, id string
@@ -74,7 +74,7 @@ type choosy struct{ plain }
 
 func (s *choosy) Open(context.Context, Spec) (Source, error) { return s, nil }
 
-func (s *choosy) Select(_ context.Context, _ *catalog.Layer, id string, _ *cql.Filter, _ geo.CRS) ([]byte, error) {
+func (s *choosy) Select(_ context.Context, _ *model.Layer, id string, _ *cql.Filter, _ geo.CRS) ([]byte, error) {
 	return []byte("selected " + id), nil
 }
 
@@ -101,15 +101,15 @@ func TestFindingsHaveNoSecrets(t *testing.T) {
 
 func TestWhereALayerComesFrom(t *testing.T) {
 	for want, test := range map[string]struct {
-		source   catalog.DataSource
+		source   model.DataSource
 		table    string
 		inMemory bool
 	}{
-		"a (GeoJSON)":             {catalog.DataSource{ID: "a", Type: catalog.TypeGeoJSON}, "", true},
-		"roads in a (PostgreSQL)": {catalog.DataSource{ID: "a", Type: catalog.TypePostgreSQL}, "roads", false},
-		"a (CSV)":                 {catalog.DataSource{ID: "a", Type: "CSV", Data: catalog.DataFile{SHA256: "ab"}}, "", true},
+		"a (GeoJSON)":             {model.DataSource{ID: "a", Type: model.TypeGeoJSON}, "", true},
+		"roads in a (PostgreSQL)": {model.DataSource{ID: "a", Type: model.TypePostgreSQL}, "roads", false},
+		"a (CSV)":                 {model.DataSource{ID: "a", Type: "CSV", Data: model.DataFile{SHA256: "ab"}}, "", true},
 	} {
-		l := &Layer{definition: &catalog.Layer{Table: test.table}, binding: &binding{spec: test.source, registry: &Registry{}}}
+		l := &Layer{definition: &model.Layer{Table: test.table}, binding: &binding{spec: test.source, registry: &Registry{}}}
 		if l.Origin() != want || l.InMemory() != test.inMemory {
 			t.Errorf("%s, in memory: %t", l.Origin(), l.InMemory())
 		}

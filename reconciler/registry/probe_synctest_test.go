@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/honua-io/honua-gitops/internal/geo"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 // hanging opens sources that never answer a check.
@@ -25,7 +25,7 @@ func (h hanging) Open(ctx context.Context, spec Spec) (Source, error) {
 	return hangingSource{source}, nil
 }
 
-func (s hangingSource) Check(ctx context.Context, _ *catalog.Layer) ([]geo.Finding, error) {
+func (s hangingSource) Check(ctx context.Context, _ *model.Layer) ([]geo.Finding, error) {
 	<-ctx.Done()
 	return nil, ctx.Err()
 }
@@ -59,7 +59,7 @@ func TestProbeGivesUpAHangingSource(t *testing.T) {
 func TestProbeThatEndsEarly(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r, _ := newTestRegistry(t, hanging{&fakeDriver{}}, nil)
-		var sources []catalog.DataSource
+		var sources []model.DataSource
 		for i := range 6 {
 			sources = append(sources, fakeSourceOf(fmt.Sprintf("stuck-%d", i), fmt.Sprintf("hang-%d", i)))
 		}

@@ -10,31 +10,32 @@ import (
 	"github.com/honua-io/honua-gitops/internal/dataset/checks"
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/geo/cql"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
+	"github.com/honua-io/honua-gitops/internal/syntax/levenshtein"
 )
 
 // Profiler is a Source that can summarise the rows of its tables. Its methods only read, do not wait for locks, and ignore
 // the layer's own filter.
 type Profiler interface {
 	// Table describes a layer's table without reading its rows.
-	Table(ctx context.Context, layer *catalog.Layer) (Table, error)
+	Table(ctx context.Context, layer *model.Layer) (Table, error)
 	// Profile reads all rows that a filter selects. A nil filter selects every row.
-	Profile(ctx context.Context, layer *catalog.Layer, where *cql.Filter) (Profile, error)
+	Profile(ctx context.Context, layer *model.Layer, where *cql.Filter) (Profile, error)
 	// Estimate returns what the source's statistics say about the whole table, or an error that wraps
 	// errors.ErrUnsupported if there are none.
-	Estimate(ctx context.Context, layer *catalog.Layer) (Profile, error)
+	Estimate(ctx context.Context, layer *model.Layer) (Profile, error)
 	// HasRows reports whether a filter selects any row.
-	HasRows(ctx context.Context, layer *catalog.Layer, where *cql.Filter) (bool, error)
+	HasRows(ctx context.Context, layer *model.Layer, where *cql.Filter) (bool, error)
 	// CountViolations counts all rows, and in the same snapshot those that break a rule.
-	CountViolations(ctx context.Context, layer *catalog.Layer, rule RowRule) (RowCounts, error)
+	CountViolations(ctx context.Context, layer *model.Layer, rule RowRule) (RowCounts, error)
 }
 
 // Table describes the table of a layer.
 type Table struct {
 	// Columns are all that features can show, whichever the layer lists.
-	Columns []catalog.Property
+	Columns []model.Property
 	// Key is the column of the feature ids: the layer's idColumn, or else the primary key.
-	Key catalog.Property
+	Key model.Property
 	// CreateIndex is the statement that creates the missing spatial index. It is empty if the table has one, or cannot.
 	CreateIndex string
 	// Bytes is the size of the rows, or -1 if it is not known.
@@ -70,7 +71,7 @@ type RowCounts struct{ Rows, Violations int }
 const smallTableBytes = 16 << 20
 
 // Published returns the columns that a layer shows of the table.
-func (t Table) Published(layer *catalog.Layer) []catalog.Property {
+func (t Table) Published(layer *model.Layer) []model.Property {
 	if len(layer.Properties) > 0 {
 		return layer.Properties
 	}
@@ -78,7 +79,7 @@ func (t Table) Published(layer *catalog.Layer) []catalog.Property {
 }
 
 // Warnings names a missing spatial index, and a primary key whose values are public although the layer does not list it.
-func (t Table) Warnings(layer *catalog.Layer) []geo.Finding {
+func (t Table) Warnings(layer *model.Layer) []geo.Finding {
 	var warnings []geo.Finding
 	if t.CreateIndex != "" {
 		warnings = append(warnings, geo.Finding{Field: "geometryColumn", Code: geo.CodeGeometry, Warning: true, Message: fmt.Sprintf(
@@ -87,15 +88,15 @@ func (t Table) Warnings(layer *catalog.Layer) []geo.Finding {
 	}
 	opaque := t.Key.Type == "integer" || t.Key.Type == "uuid"
 	if layer.IDColumn == "" && !layer.Private && !opaque && !hasProperty(t.Published(layer), t.Key.Name) {
-		warnings = append(warnings, geo.Finding{Field: "idColumn", Code: catalog.CodePublicID, Warning: true, Message: fmt.Sprintf(
+		warnings = append(warnings, geo.Finding{Field: "idColumn", Code: model.CodePublicID, Warning: true, Message: fmt.Sprintf(
 			"the primary key %s is not in properties, but its values are public as feature ids; list it, or choose another idColumn",
 			t.Key.Name)})
 	}
 	return warnings
 }
 
-func hasProperty(properties []catalog.Property, name string) bool {
-	return slices.ContainsFunc(properties, func(p catalog.Property) bool { return p.Name == name })
+func hasProperty(properties []model.Property, name string) bool {
+	return slices.ContainsFunc(properties, func(p model.Property) bool { return p.Name == name })
 }
 
 // Rows reads totals of a layer's table. It is valid as long as the caller holds the catalog.
@@ -162,7 +163,7 @@ func (r *Rows) HasFeatures(ctx context.Context) (bool, error) {
 
 // Evaluate runs a check over all rows and columns of the table, hidden ones included. A freshness check counts no rows, and
 // has one violation if they are stale.
-func (r *Rows) Evaluate(ctx context.Context, check catalog.Check) (RowCounts, error) {
+func (r *Rows) Evaluate(ctx context.Context, check model.Check) (RowCounts, error) {
 	whole := *r.layer.keyed()
 	whole.Filter = ""
 	whole.Properties = slices.Clone(whole.Properties)
@@ -179,7 +180,7 @@ func (r *Rows) Evaluate(ctx context.Context, check catalog.Check) (RowCounts, er
 	rule := RowRule{Unique: check.Unique}
 	for _, name := range check.Unique {
 		if !hasProperty(whole.Properties, name) {
-			return RowCounts{}, fmt.Errorf("there is no column %q%s", name, catalog.Suggest(name, names))
+			return RowCounts{}, fmt.Errorf("there is no column %q%s", name, levenshtein.Suggest(name, names))
 		}
 	}
 	if check.Every != "" {
@@ -192,7 +193,7 @@ func (r *Rows) Evaluate(ctx context.Context, check catalog.Check) (RowCounts, er
 	return scan(ctx, r, func() (RowCounts, error) { return r.profiler.CountViolations(ctx, &whole, rule) })
 }
 
-func (r *Rows) evaluateFresh(ctx context.Context, whole *catalog.Layer, fresh *catalog.Freshness) (RowCounts, error) {
+func (r *Rows) evaluateFresh(ctx context.Context, whole *model.Layer, fresh *model.Freshness) (RowCounts, error) {
 	condition, err := checks.FreshCondition(fresh, whole.Properties, time.Now())
 	if err != nil {
 		return RowCounts{}, err

@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"github.com/honua-io/honua-gitops/internal/geo/cql"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 // staffTable is a driver and its only source. It has ten rows, of which any filter selects three.
@@ -19,9 +19,9 @@ func (staffTable) Open(ctx context.Context, spec Spec) (Source, error) {
 	return staffTable{Source: source}, err
 }
 
-func (staffTable) Table(context.Context, *catalog.Layer) (Table, error) { return Table{}, nil }
+func (staffTable) Table(context.Context, *model.Layer) (Table, error) { return Table{}, nil }
 
-func (staffTable) Profile(_ context.Context, _ *catalog.Layer, where *cql.Filter) (Profile, error) {
+func (staffTable) Profile(_ context.Context, _ *model.Layer, where *cql.Filter) (Profile, error) {
 	if where != nil {
 		return Profile{Rows: 3}, nil
 	}
@@ -42,11 +42,11 @@ func TestProfileOfTheWholeTableDoesNotRunTheFilter(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			r, _ := newTestRegistry(t, staffTable{}, nil)
-			model := testModel(fakeSourceOf("staff", "db"))
-			definition := &model.Services[0].Layers[0]
+			m := testModel(fakeSourceOf("staff", "db"))
+			definition := &m.Services[0].Layers[0]
 			definition.Filter = test.filter
-			definition.Properties = []catalog.Property{{Name: "salary", Type: "integer"}}
-			c := mustBuild(t, r, "d", Strict, model)
+			definition.Properties = []model.Property{{Name: "salary", Type: "integer"}}
+			c := mustBuild(t, r, "d", Strict, m)
 			defer c.Release()
 
 			layer, _ := c.Layer("staff")

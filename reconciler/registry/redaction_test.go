@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"github.com/honua-io/honua-gitops/internal/geo"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 )
 
@@ -20,7 +20,7 @@ func (s faultySource) Open(context.Context, registry.Spec) (registry.Source, err
 
 func (faultySource) Close() error { return nil }
 
-func (faultySource) Check(_ context.Context, layer *catalog.Layer) ([]geo.Finding, error) {
+func (faultySource) Check(_ context.Context, layer *model.Layer) ([]geo.Finding, error) {
 	var damaged registry.Damaged
 	var altered registry.Altered
 	damaged.Note(slog.New(slog.DiscardHandler), layer, "4711", "no conversion at [4711, 0]")
@@ -31,15 +31,15 @@ func (faultySource) Check(_ context.Context, layer *catalog.Layer) ([]geo.Findin
 func TestOnlyLocalCommandsQuoteFeatures(t *testing.T) {
 	for _, local := range []bool{false, true} {
 		r, err := registry.New(registry.Config{
-			Drivers: map[string]registry.Driver{catalog.TypeSQLite: faultySource{}}, QuoteFeatures: local,
+			Drivers: map[string]registry.Driver{model.TypeSQLite: faultySource{}}, QuoteFeatures: local,
 			LookupEnv: os.LookupEnv, ReadFile: os.ReadFile, Logger: slog.New(slog.DiscardHandler),
 		})
 		if err != nil {
 			t.Fatal(err)
 		}
-		_, problems := r.Build(t.Context(), registry.BuildInput{Environment: "test", Checks: registry.Strict, Model: &catalog.Model{
-			DataSources: []catalog.DataSource{{ID: "a", Type: catalog.TypeSQLite, ConnectionString: "a.db"}},
-			Services:    []catalog.Service{{Layers: []catalog.Layer{{ID: "public", DataSource: "a"}}}},
+		_, problems := r.Build(t.Context(), registry.BuildInput{Environment: "test", Checks: registry.Strict, Model: &model.Model{
+			DataSources: []model.DataSource{{ID: "a", Type: model.TypeSQLite, ConnectionString: "a.db"}},
+			Services:    []model.Service{{Layers: []model.Layer{{ID: "public", DataSource: "a"}}}},
 		}})
 		if len(problems) != 2 || strings.Contains(fmt.Sprint(problems), "4711") != local {
 			t.Errorf("local: %v: %v", local, problems)

@@ -6,7 +6,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/geo/cql"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 // Driver opens the data sources of one type.
@@ -23,7 +23,7 @@ type Spec struct {
 	ConnectionString string // expanded, so it may hold secrets
 	Template         string // the connection string as it is written, with placeholders; errors may show it
 	// Data is the file of the repository that is the source, or zero. There is no connection string then.
-	Data catalog.DataFile
+	Data model.DataFile
 	// Dataset has all files of such a source, and the way to read them. It is set for an Importer.
 	Dataset Dataset
 	// Secrets expands the template again, for a source that connects more than once. It may be nil.
@@ -41,7 +41,7 @@ type Secrets interface {
 // what it derives from them.
 type Source interface {
 	// Check compares a layer's definition with the live source. It returns an error if the source cannot be read.
-	Check(ctx context.Context, layer *catalog.Layer) ([]geo.Finding, error)
+	Check(ctx context.Context, layer *model.Layer) ([]geo.Finding, error)
 
 	// Query calls emit for each feature of the page, as one GeoJSON Feature object with the declared properties. The features
 	// come in the query's order, or else in a stable one. The bytes are valid only during the call. If emit returns an error,
@@ -53,11 +53,11 @@ type Source interface {
 	//
 	// An error that wraps ErrUnavailable can come at any time. ErrCRS, and ErrCursor for a cursor that does not fit, come
 	// before the first feature.
-	Query(ctx context.Context, layer *catalog.Layer, q geo.Query, emit func(feature []byte) error) (geo.Page, error)
+	Query(ctx context.Context, layer *model.Layer, q geo.Query, emit func(feature []byte) error) (geo.Page, error)
 
 	// Get returns one feature by its id, as a GeoJSON Feature object with its geometry in crs, or ErrFeatureNotFound. The
 	// caller owns the bytes.
-	Get(ctx context.Context, layer *catalog.Layer, id string, crs geo.CRS) ([]byte, error)
+	Get(ctx context.Context, layer *model.Layer, id string, crs geo.CRS) ([]byte, error)
 
 	// Version names the present state of the data: as long as it is the same, so are the answers. It is empty if the data can
 	// change without notice; answers then never count as unmodified.
@@ -72,20 +72,20 @@ type Source interface {
 type Selector interface {
 	// Select does the same as Get, but a feature that the filter does not select does not exist. If the filter is nil, it
 	// selects every feature.
-	Select(ctx context.Context, layer *catalog.Layer, id string, where *cql.Filter, crs geo.CRS) ([]byte, error)
+	Select(ctx context.Context, layer *model.Layer, id string, where *cql.Filter, crs geo.CRS) ([]byte, error)
 }
 
 // Inspector is a Source that reads its data once to check many layers.
 type Inspector interface {
 	// Inspect reads the present data and returns a function that compares a layer with them, as Check does. It fails like
 	// Check.
-	Inspect(ctx context.Context) (check func(layer *catalog.Layer) []geo.Finding, err error)
+	Inspect(ctx context.Context) (check func(layer *model.Layer) []geo.Finding, err error)
 }
 
 // Prober is a Source whose Check waits for locked tables.
 type Prober interface {
 	// Probe is like Check, but returns an error that wraps ErrLocked instead of waiting.
-	Probe(ctx context.Context, layer *catalog.Layer) ([]geo.Finding, error)
+	Probe(ctx context.Context, layer *model.Layer) ([]geo.Finding, error)
 }
 
 // FailoverDriver is a Driver whose connection strings can name several hosts.
@@ -96,10 +96,10 @@ type FailoverDriver interface {
 
 // inspection is one round of checks of the layers of one source. It keeps the result of Inspect for all of them.
 type inspection struct {
-	check func(layer *catalog.Layer) []geo.Finding
+	check func(layer *model.Layer) []geo.Finding
 }
 
-func (i *inspection) of(ctx context.Context, source Source, layer *catalog.Layer, mode checkMode) ([]geo.Finding, error) {
+func (i *inspection) of(ctx context.Context, source Source, layer *model.Layer, mode checkMode) ([]geo.Finding, error) {
 	if prober, ok := source.(Prober); ok && mode == forProbe {
 		return prober.Probe(ctx, layer)
 	}

@@ -11,7 +11,7 @@ import (
 type Summary struct {
 	// Count is the number of features, or -1 if the source does not count them.
 	Count int
-	// GeometryType is one of catalog.GeometryTypes, or empty if it is not known.
+	// GeometryType is one of model.GeometryTypes, or empty if it is not known.
 	GeometryType string
 }
 

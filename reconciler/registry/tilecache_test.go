@@ -10,7 +10,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/geo/cql"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/test/wait"
 )
 
@@ -27,11 +27,11 @@ type drawing struct {
 func (d *drawing) Open(context.Context, Spec) (Source, error) { return d, nil }
 func (d *drawing) Close() error                               { return nil }
 
-func (d *drawing) State(context.Context, *catalog.Layer) (string, error) {
+func (d *drawing) State(context.Context, *model.Layer) (string, error) {
 	return d.state.Load().(string), nil
 }
 
-func (d *drawing) Tile(context.Context, *catalog.Layer, geo.Tile) ([]byte, error) {
+func (d *drawing) Tile(context.Context, *model.Layer, geo.Tile) ([]byte, error) {
 	number := d.drawn.Add(1)
 	if d.meanwhile != nil {
 		d.meanwhile()
@@ -190,12 +190,12 @@ func (loadedFrom) Size() int                      { return 1 }
 
 func (r *replicas) Open(context.Context, Spec) (Source, error) { return r, nil }
 
-func (r *replicas) Tile(_ context.Context, _ *catalog.Layer, t geo.Tile) ([]byte, error) {
+func (r *replicas) Tile(_ context.Context, _ *model.Layer, t geo.Tile) ([]byte, error) {
 	t.ReadAt(r.reader)
 	return []byte(r.reader), nil
 }
 
-func (r *replicas) Load(_ context.Context, _ *catalog.Layer, t geo.Tile, _ int) Loaded {
+func (r *replicas) Load(_ context.Context, _ *model.Layer, t geo.Tile, _ int) Loaded {
 	if !r.loads {
 		return nil
 	}

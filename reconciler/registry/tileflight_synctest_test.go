@@ -11,7 +11,7 @@ import (
 	"testing/synctest"
 
 	"github.com/honua-io/honua-gitops/internal/geo"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/test/wait"
 )
 
@@ -21,8 +21,8 @@ func TestSimultaneousRequestsShareAScan(t *testing.T) {
 		states []string
 		scans  int64
 	}{
-		"busy server":   {catalog.TypePostgreSQL, []string{"1", "2", "3"}, 1},
-		"view":          {catalog.TypePostgreSQL, []string{"", "", ""}, 1},
+		"busy server":   {model.TypePostgreSQL, []string{"1", "2", "3"}, 1},
+		"view":          {model.TypePostgreSQL, []string{"", "", ""}, 1},
 		"replaced file": {"Fake", []string{"1", "2", "2"}, 2},
 	} {
 		synctest.Test(t, func(t *testing.T) {
@@ -35,7 +35,7 @@ func TestSimultaneousRequestsShareAScan(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			source := catalog.DataSource{ID: "cities", Type: test.kind, ConnectionString: "Host=db"}
+			source := model.DataSource{ID: "cities", Type: test.kind, ConnectionString: "Host=db"}
 			c := mustBuild(t, r, "1", Structural, testModel(source))
 			defer c.Release()
 			var clients sync.WaitGroup

@@ -4,28 +4,28 @@ import (
 	"testing"
 
 	"github.com/honua-io/honua-gitops/internal/geo"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 // A rollback is not stopped by a broken layer that the environment serves in the same way already.
 func TestOnlyChangedLayersAreChecked(t *testing.T) {
 	for name, test := range map[string]struct {
-		change              func(*catalog.Layer, *catalog.DataSource)
+		change              func(*model.Layer, *model.DataSource)
 		all, first, refused bool
 	}{
 		"the same": {},
-		"what only people read": {change: func(l *catalog.Layer, s *catalog.DataSource) {
+		"what only people read": {change: func(l *model.Layer, s *model.DataSource) {
 			l.Title, l.Description, l.Field, l.Pos.Line = "T", "D", "F", 99
 			s.Description, s.Field, s.Pos.Line, s.Overrides.Line = "D", "F", 99, 99
 		}},
-		"another table":           {change: func(l *catalog.Layer, _ *catalog.DataSource) { l.Table = "other" }, refused: true},
-		"another database":        {change: func(_ *catalog.Layer, s *catalog.DataSource) { s.ConnectionString = "other" }, refused: true},
+		"another table":           {change: func(l *model.Layer, _ *model.DataSource) { l.Table = "other" }, refused: true},
+		"another database":        {change: func(_ *model.Layer, s *model.DataSource) { s.ConnectionString = "other" }, refused: true},
 		"in a deployment":         {all: true, refused: true},
 		"with nothing served yet": {first: true, refused: true},
 	} {
 		driver := &fakeDriver{findings: map[string][]geo.Finding{"roads": {{Message: "the table is gone"}}}}
 		r, _ := newTestRegistry(t, driver, nil)
-		model := func() *catalog.Model { return testModel(fakeSourceOf("wells", "a"), fakeSourceOf("roads", "b")) }
+		model := func() *model.Model { return testModel(fakeSourceOf("wells", "a"), fakeSourceOf("roads", "b")) }
 		if !test.first {
 			r.Swap("production", mustBuild(t, r, "served", Structural, model()))
 		}

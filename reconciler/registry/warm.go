@@ -5,14 +5,14 @@ import (
 	"time"
 
 	"github.com/honua-io/honua-gitops/internal/geo"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 // Warmer is a Driver whose sources need time to get ready for requests.
 type Warmer interface {
 	// Warm prepares a source of this driver, so that it answers the first requests to the layers as fast as later ones.
 	// Errors are ignored here, because requests meet them again.
-	Warm(ctx context.Context, source Source, layers []*catalog.Layer)
+	Warm(ctx context.Context, source Source, layers []*model.Layer)
 }
 
 const (
@@ -55,7 +55,7 @@ func (b *binding) warm(ctx context.Context, layers []*Layer) {
 	if err != nil {
 		return
 	}
-	definitions := make([]*catalog.Layer, len(layers))
+	definitions := make([]*model.Layer, len(layers))
 	for i, l := range layers {
 		definitions[i] = l.keyed()
 	}
@@ -64,7 +64,7 @@ func (b *binding) warm(ctx context.Context, layers []*Layer) {
 }
 
 // ReadOne reads one feature of each layer. That is enough preparation for sources that only open or read files.
-func ReadOne(ctx context.Context, source Source, layers []*catalog.Layer) {
+func ReadOne(ctx context.Context, source Source, layers []*model.Layer) {
 	for _, layer := range layers {
 		if ctx.Err() != nil {
 			return

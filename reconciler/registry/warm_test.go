@@ -5,7 +5,7 @@ import (
 	"errors"
 	"testing"
 
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/test/wait"
 )
 
@@ -16,7 +16,7 @@ type coldDriver struct {
 	ended  chan error
 }
 
-func (d *coldDriver) Warm(ctx context.Context, source Source, layers []*catalog.Layer) {
+func (d *coldDriver) Warm(ctx context.Context, source Source, layers []*model.Layer) {
 	ReadOne(ctx, source, layers)
 	for _, layer := range layers {
 		d.layers <- layer.ID

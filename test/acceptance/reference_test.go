@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/internal/syntax/duration"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/policy"
@@ -43,12 +44,12 @@ func TestReferenceTables(t *testing.T) {
 
 // riskTable has a row for each kind of change, and a column for each risk. What breaks clients is bold.
 func riskTable() string {
-	risks := []catalog.Risk{catalog.RiskLow, catalog.RiskMedium, catalog.RiskHigh, catalog.RiskCritical}
+	risks := []model.Risk{model.RiskLow, model.RiskMedium, model.RiskHigh, model.RiskCritical}
 	var kinds []catalog.Kind
-	changes := map[catalog.Kind]map[catalog.Risk][]string{}
+	changes := map[catalog.Kind]map[model.Risk][]string{}
 	for _, r := range catalog.Rules() {
 		if changes[r.Kind] == nil {
-			kinds, changes[r.Kind] = append(kinds, r.Kind), map[catalog.Risk][]string{}
+			kinds, changes[r.Kind] = append(kinds, r.Kind), map[model.Risk][]string{}
 		}
 		change := r.Change
 		if r.Breaking {

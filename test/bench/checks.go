@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/honua-io/honua-gitops/internal/dataset"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/reconciler/registry/compare"
 )
 
@@ -20,15 +20,15 @@ func layerChecks(ctx context.Context, b *bench) error {
 		return err
 	}
 	defer func() { _ = os.Remove(file.Path) }() // the folder is removed after the run anyway
-	source := catalog.DataSource{ID: "trees", Type: catalog.TypeGeoJSON, Data: file, Dialect: catalog.NewestDialect}
-	layer := catalog.Layer{ID: "trees", DataSource: "trees", GeometryType: "Point", Checks: []catalog.Check{
+	source := model.DataSource{ID: "trees", Type: model.TypeGeoJSON, Data: file, Dialect: model.NewestDialect}
+	layer := model.Layer{ID: "trees", DataSource: "trees", GeometryType: "Point", Checks: []model.Check{
 		{Every: "tag IS NOT NULL AND species LIKE 'Tilia%'"},
 		{Every: "height BETWEEN 0 AND 40"},
 		{Every: "S_INTERSECTS(geometry, BBOX(6, 46, 8, 48))"},
 		{Unique: []string{"tag"}},
-		{Count: &catalog.CountRange{Min: new(comparedTrees)}},
+		{Count: &model.CountRange{Min: new(comparedTrees)}},
 	}}
-	model := &catalog.Model{Services: []catalog.Service{{Layers: []catalog.Layer{layer}}}, DataSources: []catalog.DataSource{source}}
+	model := &model.Model{Services: []model.Service{{Layers: []model.Layer{layer}}}, DataSources: []model.DataSource{source}}
 	var imports, checks, ratios []float64
 	for range b.rounds {
 		imported, checked, err := importAndCheck(ctx, b, model)
@@ -44,20 +44,20 @@ func layerChecks(ctx context.Context, b *bench) error {
 }
 
 // importAndCheck returns the seconds of both steps for the only layer of a model.
-func importAndCheck(ctx context.Context, b *bench, model *catalog.Model) (imported, checked float64, err error) {
+func importAndCheck(ctx context.Context, b *bench, m *model.Model) (imported, checked float64, err error) {
 	folder, err := os.MkdirTemp(b.scratch, "indexes-")
 	if err != nil {
 		return 0, 0, err
 	}
 	defer os.RemoveAll(folder)
-	indexes := dataset.NewCache(dataset.Config{Directory: folder, Executable: b.program, Locate: func(file catalog.DataFile) string { return file.Path }})
+	indexes := dataset.NewCache(dataset.Config{Directory: folder, Executable: b.program, Locate: func(file model.DataFile) string { return file.Path }})
 	defer indexes.Close()
 	begun := time.Now()
-	if err := indexes.Import(ctx, dataset.SpecOf(model.DataSources[0], &model.Services[0].Layers[0]), nil); err != nil {
+	if err := indexes.Import(ctx, dataset.SpecOf(m.DataSources[0], &m.Services[0].Layers[0]), nil); err != nil {
 		return 0, 0, err
 	}
 	imported, begun = time.Since(begun).Seconds(), time.Now()
-	if problems := (&compare.Comparer{Indexes: indexes}).Check(ctx, model, func(string) io.WriterTo { return nil }); len(problems) > 0 {
+	if problems := (&compare.Comparer{Indexes: indexes}).Check(ctx, m, func(string) io.WriterTo { return nil }); len(problems) > 0 {
 		return 0, 0, fmt.Errorf("the checks fail: %v", problems)
 	}
 	return imported, time.Since(begun).Seconds(), nil

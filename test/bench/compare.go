@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"github.com/honua-io/honua-gitops/internal/dataset"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/reconciler/registry/compare"
 )
 
@@ -54,20 +54,20 @@ func compareExports(ctx context.Context, b *bench, e treeExport) error {
 		return err
 	}
 	defer os.RemoveAll(folder)
-	indexes := dataset.NewCache(dataset.Config{Directory: folder, Executable: b.program, Locate: func(file catalog.DataFile) string { return file.Path }})
+	indexes := dataset.NewCache(dataset.Config{Directory: folder, Executable: b.program, Locate: func(file model.DataFile) string { return file.Path }})
 	defer indexes.Close()
-	var models [2]*catalog.Model
+	var models [2]*model.Model
 	for i := range models {
 		e.later = i > 0
 		file, err := e.write(filepath.Join(b.scratch, "trees.geojson"))
 		if err != nil {
 			return err
 		}
-		source, layer := catalog.DataSource{ID: "trees", Type: catalog.TypeGeoJSON, Data: file}, catalog.Layer{ID: "trees", DataSource: "trees", GeometryType: "Point"}
+		source, layer := model.DataSource{ID: "trees", Type: model.TypeGeoJSON, Data: file}, model.Layer{ID: "trees", DataSource: "trees", GeometryType: "Point"}
 		if err := indexes.Import(ctx, dataset.SpecOf(source, &layer), nil); err != nil {
 			return err
 		}
-		models[i] = &catalog.Model{Services: []catalog.Service{{Layers: []catalog.Layer{layer}}}, DataSources: []catalog.DataSource{source}}
+		models[i] = &model.Model{Services: []model.Service{{Layers: []model.Layer{layer}}}, DataSources: []model.DataSource{source}}
 	}
 	var seconds []float64
 	for range b.rounds {
@@ -75,7 +75,7 @@ func compareExports(ctx context.Context, b *bench, e treeExport) error {
 		begun := time.Now()
 		change := c.Models(ctx, models[0], models[1], func(string) io.WriterTo { return nil })[0].Change
 		seconds = append(seconds, time.Since(begun).Seconds())
-		if e.shifted && (len(change.Signs) != 1 || change.Signs[0].Code != catalog.SignMostMoved) {
+		if e.shifted && (len(change.Signs) != 1 || change.Signs[0].Code != model.SignMostMoved) {
 			return fmt.Errorf("all trees are shifted, and the signs are %v: %v", change.Signs, change)
 		}
 		if !e.shifted && (change.Edited != grownTrees || len(change.Signs) > 0) {
@@ -86,10 +86,10 @@ func compareExports(ctx context.Context, b *bench, e treeExport) error {
 	return nil
 }
 
-func (e treeExport) write(path string) (catalog.DataFile, error) {
+func (e treeExport) write(path string) (model.DataFile, error) {
 	file, err := os.Create(path)
 	if err != nil {
-		return catalog.DataFile{}, err
+		return model.DataFile{}, err
 	}
 	sum := sha256.New()
 	out := bufio.NewWriter(io.MultiWriter(file, sum))
@@ -119,5 +119,5 @@ func (e treeExport) write(path string) (catalog.DataFile, error) {
 	fmt.Fprint(out, "]}")
 	flushErr := out.Flush()
 	size, err := file.Seek(0, io.SeekCurrent)
-	return catalog.DataFile{Path: path, SHA256: hex.EncodeToString(sum.Sum(nil)), Size: size}, errors.Join(flushErr, err, file.Close())
+	return model.DataFile{Path: path, SHA256: hex.EncodeToString(sum.Sum(nil)), Size: size}, errors.Join(flushErr, err, file.Close())
 }

@@ -15,7 +15,7 @@ import (
 	"time"
 
 	"github.com/honua-io/honua-gitops/internal/dataset"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 // importFormat is a format with the way in which ogr2ogr writes it.
@@ -28,10 +28,10 @@ type importFormat struct {
 // imports measures each reader in the child process of a node, in turns with ogr2ogr, which makes a GeoPackage of the same file.
 func imports(ctx context.Context, b *bench) (err error) {
 	for _, format := range []importFormat{
-		{catalog.TypeGeoJSON, []string{".geojson"}, nil},
-		{catalog.TypeCSV, []string{".csv"}, []string{"-lco", "GEOMETRY=AS_WKT"}},
-		{catalog.TypeShapefile, []string{".shp", ".dbf", ".prj", ".shx"}, []string{"-lco", "RESIZE=YES"}},
-		{catalog.TypeGeoPackage, []string{".gpkg"}, nil},
+		{model.TypeGeoJSON, []string{".geojson"}, nil},
+		{model.TypeCSV, []string{".csv"}, []string{"-lco", "GEOMETRY=AS_WKT"}},
+		{model.TypeShapefile, []string{".shp", ".dbf", ".prj", ".shx"}, []string{"-lco", "RESIZE=YES"}},
+		{model.TypeGeoPackage, []string{".gpkg"}, nil},
 	} {
 		err = errors.Join(err, format.measure(ctx, b), os.RemoveAll(b.scratch))
 	}
@@ -77,7 +77,7 @@ func (f importFormat) measure(ctx context.Context, b *bench) error {
 func importOnce(ctx context.Context, b *bench, spec dataset.Spec, count int) (took, peak float64, err error) {
 	folder := filepath.Join(b.scratch, "index")
 	defer os.RemoveAll(folder)
-	cache := dataset.NewCache(dataset.Config{Directory: folder, Executable: b.program, Locate: func(f catalog.DataFile) string { return f.Path }})
+	cache := dataset.NewCache(dataset.Config{Directory: folder, Executable: b.program, Locate: func(f model.DataFile) string { return f.Path }})
 	defer cache.Close()
 	begun, looked := time.Now(), time.Time{}
 	err = cache.Import(ctx, spec, func(int64) {
@@ -122,16 +122,16 @@ func areasGeoJSON(count int) []byte {
 func (f importFormat) write(ctx context.Context, folder string, count int) (dataset.Spec, error) {
 	stem := filepath.Join(folder, "areas")
 	err := errors.Join(os.MkdirAll(folder, 0o700), os.WriteFile(stem+".geojson", areasGeoJSON(count), 0o600))
-	if err == nil && f.sourceType != catalog.TypeGeoJSON {
+	if err == nil && f.sourceType != model.TypeGeoJSON {
 		err = convertWithGDAL(ctx, stem+f.endings[0], stem+".geojson", f.options...)
 	}
-	source := catalog.DataSource{Type: f.sourceType, Dialect: catalog.NewestDialect}
+	source := model.DataSource{Type: f.sourceType, Dialect: model.NewestDialect}
 	for _, ending := range f.endings {
 		content, readErr := os.ReadFile(stem + ending)
 		err = cmp.Or(err, readErr)
-		source.Files = append(source.Files, catalog.DataFile{Path: stem + ending, SHA256: fmt.Sprintf("%x", sha256.Sum256(content)), Size: int64(len(content))})
+		source.Files = append(source.Files, model.DataFile{Path: stem + ending, SHA256: fmt.Sprintf("%x", sha256.Sum256(content)), Size: int64(len(content))})
 	}
-	return dataset.SpecOf(source, &catalog.Layer{}), err
+	return dataset.SpecOf(source, &model.Layer{}), err
 }
 
 func convertWithGDAL(ctx context.Context, to, from string, options ...string) error {

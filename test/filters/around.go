@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"github.com/honua-io/honua-gitops/internal/geo"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 	"github.com/honua-io/honua-gitops/test/tiles"
 )
@@ -27,7 +27,7 @@ func Pacific() []Row {
 
 // checkWidths checks that lines and areas across the antimeridian stay in one piece in each system, and that nothing is said about
 // longitudes beyond it.
-func checkWidths(t *testing.T, name string, source registry.Source, layer *catalog.Layer) {
+func checkWidths(t *testing.T, name string, source registry.Source, layer *model.Layer) {
 	t.Helper()
 	findings, err := source.Check(t.Context(), layer)
 	if err != nil || slices.ContainsFunc(findings, func(f geo.Finding) bool { return !f.Warning || strings.Contains(f.Message, "longitude") }) {
@@ -65,7 +65,7 @@ func eastingsOf(coordinates any) []float64 {
 
 // CheckAround checks that a source finds the features of Pacific in boxes, filters and tiles where they are on the earth. The
 // layer has the table places.
-func CheckAround(t *testing.T, name string, source registry.Source, layer *catalog.Layer) {
+func CheckAround(t *testing.T, name string, source registry.Source, layer *model.Layer) {
 	t.Helper()
 	ids := func(q geo.Query) string {
 		var found []string

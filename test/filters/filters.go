@@ -11,7 +11,7 @@ import (
 	"github.com/paulmach/orb/encoding/wkt"
 
 	"github.com/honua-io/honua-gitops/internal/geo/cql"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 // Row is one feature. A nil value means null.
@@ -37,8 +37,8 @@ func Rows() []Row {
 }
 
 // Layer returns a layer with the features. Its table is called places.
-func Layer() *catalog.Layer {
-	return &catalog.Layer{ID: "places", Table: "places", GeometryColumn: "geom", GeometryType: "Geometry", SRID: 4326, Properties: []catalog.Property{
+func Layer() *model.Layer {
+	return &model.Layer{ID: "places", Table: "places", GeometryColumn: "geom", GeometryType: "Geometry", SRID: 4326, Properties: []model.Property{
 		{Name: "name", Type: "string"}, {Name: "the count", Type: "integer"}, {Name: "share", Type: "number"},
 		{Name: "open", Type: "boolean"}, {Name: "date", Type: "date"}, {Name: "seen", Type: "datetime"},
 	}}

@@ -17,7 +17,7 @@ import (
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/geo/cql"
 	"github.com/honua-io/honua-gitops/internal/geo/instant"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 	"github.com/honua-io/honua-gitops/test/tiles"
 )
@@ -47,7 +47,7 @@ func (s shown) id() string {
 }
 
 // page returns the features that a filter selects.
-func page(t *testing.T, source registry.Source, layer *catalog.Layer, where *cql.Filter) (geo.Page, []shown) {
+func page(t *testing.T, source registry.Source, layer *model.Layer, where *cql.Filter) (geo.Page, []shown) {
 	t.Helper()
 	var all []shown
 	got, err := source.Query(t.Context(), layer, geo.Query{Limit: 1000, Where: where}, func(feature []byte) error {
@@ -82,7 +82,7 @@ func literal(propertyType string, value any) string {
 }
 
 // conditions returns filters about a property and one of its values.
-func conditions(p catalog.Property, value any) []string {
+func conditions(p model.Property, value any) []string {
 	name := `"` + p.Name + `"`
 	written, _ := value.(string)
 	_, _, isTime := instant.Parse(written)
@@ -105,7 +105,7 @@ func conditions(p catalog.Property, value any) []string {
 // CheckShown checks that a layer's own filter hides the same features everywhere: on pages, in counts and at their own
 // addresses. What features show decides. The filters compare each property with all of its values. It returns the number
 // of filters.
-func CheckShown(t *testing.T, name string, source registry.Source, layer *catalog.Layer) int {
+func CheckShown(t *testing.T, name string, source registry.Source, layer *model.Layer) int {
 	t.Helper()
 	selector, ok := source.(registry.Selector)
 	describer, describes := source.(registry.Describer)
@@ -145,7 +145,7 @@ func CheckShown(t *testing.T, name string, source registry.Source, layer *catalo
 	return len(tried)
 }
 
-func checkOne(t *testing.T, name string, source registry.Source, selector registry.Selector, layer *catalog.Layer, where *cql.Filter, all []shown) {
+func checkOne(t *testing.T, name string, source registry.Source, selector registry.Selector, layer *model.Layer, where *cql.Filter, all []shown) {
 	t.Helper()
 	counted, listed := page(t, source, layer, where)
 	if counted.Matched != len(listed) {
@@ -167,10 +167,10 @@ func checkOne(t *testing.T, name string, source registry.Source, selector regist
 
 // checkUnlisted checks that a filter hides the same features if the layer does not list its column, and that nothing shows
 // this column then.
-func checkUnlisted(t *testing.T, name string, source registry.Source, whole *catalog.Layer, columns []catalog.Property, hidden catalog.Property, filter string) {
+func checkUnlisted(t *testing.T, name string, source registry.Source, whole *model.Layer, columns []model.Property, hidden model.Property, filter string) {
 	t.Helper()
 	layer := *whole
-	layer.Filter, layer.Properties = filter, slices.DeleteFunc(slices.Clone(columns), func(p catalog.Property) bool { return p.Name == hidden.Name })
+	layer.Filter, layer.Properties = filter, slices.DeleteFunc(slices.Clone(columns), func(p model.Property) bool { return p.Name == hidden.Name })
 	all, ok := source.(interface {
 		registry.Describer
 		registry.Selector
@@ -199,7 +199,7 @@ func checkUnlisted(t *testing.T, name string, source registry.Source, whole *cat
 			t.Errorf("%s: feature %s at its own address: %v", name, one.id(), err)
 		}
 	}
-	draw := func(layer *catalog.Layer) []tiles.Feature {
+	draw := func(layer *model.Layer) []tiles.Feature {
 		tile, err := all.Tile(t.Context(), layer, geo.Tile{Name: "t", Limit: geo.TileFeatures, Query: geo.Query{Where: where}})
 		if err != nil {
 			t.Fatalf("%s: %v", name, err)

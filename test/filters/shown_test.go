@@ -7,7 +7,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 	"github.com/honua-io/honua-gitops/reconciler/registry/geojson"
 	"github.com/honua-io/honua-gitops/reconciler/registry/geopackage"
@@ -66,7 +66,7 @@ func TestFiltersHideTheSameEverywhere(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		layer := &catalog.Layer{ID: "odd", Table: "odd", GeometryColumn: "geom", GeometryType: "Point", SRID: 4326}
+		layer := &model.Layer{ID: "odd", Table: "odd", GeometryColumn: "geom", GeometryType: "Point", SRID: 4326}
 		if count := filters.CheckShown(t, file, source, layer); count < 100 {
 			t.Errorf("%s: only %d filters were tried", file, count)
 		}

@@ -12,7 +12,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/geo/projection"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 	"github.com/honua-io/honua-gitops/test/tiles"
 )
@@ -39,7 +39,7 @@ func Zealand(t *testing.T, srid int) []Row {
 }
 
 // CheckZealand checks where a source shows the features of Zealand.
-func CheckZealand(t *testing.T, name string, source registry.Source, layer *catalog.Layer) {
+func CheckZealand(t *testing.T, name string, source registry.Source, layer *model.Layer) {
 	t.Helper()
 	for id, want := range map[string][2]float64{"1": {174.8, 174.8}, "2": {-176.5, -176.5}, "3": {-177, -176}, "4": {178, 182}} {
 		written, err := source.Get(t.Context(), layer, id, geo.CRS{})

@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/internal/model"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	half "github.com/honua-io/honua-gitops/reconciler/node"
 	real "github.com/honua-io/honua-gitops/reconciler/registry"
 )
@@ -33,7 +33,7 @@ func (n *node) open(then func()) {
 
 func (n *node) halfConfig() half.Config {
 	inner, err := real.New(real.Config{
-		Drivers:   map[string]real.Driver{"none": nil, catalog.TypeGeoJSON: nil},
+		Drivers:   map[string]real.Driver{"none": nil, model.TypeGeoJSON: nil},
 		LookupEnv: func(string) (string, bool) { return "", false },
 		ReadFile:  func(string) ([]byte, error) { return nil, nil },
 		Logger:    silent,
@@ -69,7 +69,7 @@ type server struct {
 
 // Build builds a catalog. A content that this node rejects fails the strict
 // checks.
-func (s *server) Build(ctx context.Context, in real.BuildInput) (*real.Catalog, []catalog.Problem) {
+func (s *server) Build(ctx context.Context, in real.BuildInput) (*real.Catalog, []model.Problem) {
 	n := s.n
 	w := n.w
 	if in.Checks == real.Strict {
@@ -79,7 +79,7 @@ func (s *server) Build(ctx context.Context, in real.BuildInput) (*real.Catalog, 
 		}
 		w.sleep(delay)
 		if w.natures[in.Digest].rejects == n.id {
-			return nil, []catalog.Problem{{Severity: catalog.Error, Message: "this node cannot serve it"}}
+			return nil, []model.Problem{{Severity: model.Error, Message: "this node cannot serve it"}}
 		}
 		n.plantStaged(in.Environment, in.Digest)
 		in.Checks = real.Structural

@@ -23,7 +23,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/internal/dataset"
 	"github.com/honua-io/honua-gitops/internal/geo/projection"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/test/wait"
 )
 
@@ -103,7 +103,7 @@ func checkCRSs(t *testing.T, part, parts int, total *crsTally) {
 			}
 		}
 		total.all.Add(1)
-		if _, err := projection.RulesOf(catalog.NewestDialect).ByCode(sample.Code); err == nil {
+		if _, err := projection.RulesOf(model.NewestDialect).ByCode(sample.Code); err == nil {
 			total.known.Add(1)
 			total.centres.Add(centres)
 			if centres < 2 {
@@ -156,16 +156,16 @@ func isTrueCause(sample crsSample, point samplePoint, refusal string) bool {
 // importPoint returns the position that is served, or else why there is none.
 func importPoint(t *testing.T, dir, sourceType string, point samplePoint) (position [2]float64, refusal string) {
 	t.Helper()
-	source, layer := catalog.DataSource{Type: sourceType, Dialect: catalog.NewestDialect}, &catalog.Layer{GeometryType: "Point"}
-	if sourceType == catalog.TypeGeoPackage {
+	source, layer := model.DataSource{Type: sourceType, Dialect: model.NewestDialect}, &model.Layer{GeometryType: "Point"}
+	if sourceType == model.TypeGeoPackage {
 		layer.Table = point.Table
 	}
 	for _, name := range point.Files[sourceType] {
 		content, err := os.ReadFile(filepath.Join(dir, name))
 		must(t, err)
-		source.Files = append(source.Files, catalog.DataFile{Path: name, SHA256: fmt.Sprintf("%x", sha256.Sum256(content)), Size: int64(len(content))})
+		source.Files = append(source.Files, model.DataFile{Path: name, SHA256: fmt.Sprintf("%x", sha256.Sum256(content)), Size: int64(len(content))})
 	}
-	cache := dataset.NewCache(dataset.Config{Locate: func(f catalog.DataFile) string { return filepath.Join(dir, f.Path) }})
+	cache := dataset.NewCache(dataset.Config{Locate: func(f model.DataFile) string { return filepath.Join(dir, f.Path) }})
 	defer cache.Close()
 	x, err := cache.Open(t.Context(), dataset.SpecOf(source, layer))
 	if err != nil {

@@ -23,7 +23,7 @@ import (
 	"github.com/google/go-cmp/cmp/cmpopts"
 
 	"github.com/honua-io/honua-gitops/internal/dataset"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/test/seed"
 )
 
@@ -44,15 +44,15 @@ func TestFormatsGiveTheSameFeatures(t *testing.T) {
 			srid := []int{4326, 2249, 32619, 3857, 26986}[seed%5] // 2249 is in feet
 			csv := "-lco GEOMETRY=" + map[bool]string{true: "AS_XY", false: "AS_WKT"}[seed%6 == 0] + " -lco SEPARATOR=" + []string{"COMMA", "SEMICOLON", "TAB"}[seed%3]
 			for _, format := range []struct{ kind, files, options string }{
-				{catalog.TypeGeoJSON, "a.geojson", ""},
-				{catalog.TypeCSV, "a.csv", csv},
-				{catalog.TypeShapefile, "a.shp a.dbf a.prj a.shx", "-lco ENCODING=UTF-8"}, // without its .cpg
-				{catalog.TypeShapefile, "a.shp.zip", "-lco ENCODING=CP1250"},
-				{catalog.TypeGeoPackage, "a.gpkg", ""},
+				{model.TypeGeoJSON, "a.geojson", ""},
+				{model.TypeCSV, "a.csv", csv},
+				{model.TypeShapefile, "a.shp a.dbf a.prj a.shx", "-lco ENCODING=UTF-8"}, // without its .cpg
+				{model.TypeShapefile, "a.shp.zip", "-lco ENCODING=CP1250"},
+				{model.TypeGeoPackage, "a.gpkg", ""},
 			} {
 				names := strings.Fields(format.files)
 				ogr2ogr(t, filepath.Join(dir, names[0]), original, strings.Fields(fmt.Sprint(format.options, " -t_srs EPSG:", srid))...)
-				got := importedFeatures(t, dir, format.kind, names, map[string]int{catalog.TypeCSV: srid}[format.kind])
+				got := importedFeatures(t, dir, format.kind, names, map[string]int{model.TypeCSV: srid}[format.kind])
 				if len(got) != len(want) {
 					t.Fatalf("%s has %d of %d features", names[0], len(got), len(want))
 				}
@@ -75,15 +75,15 @@ func ogr2ogr(t *testing.T, to, from string, options ...string) {
 
 func importedFeatures(t *testing.T, dir, kind string, names []string, srid int) (features []jsonObject) {
 	t.Helper()
-	source := catalog.DataSource{Type: kind, Dialect: catalog.NewestDialect}
+	source := model.DataSource{Type: kind, Dialect: model.NewestDialect}
 	for _, name := range names {
 		content, err := os.ReadFile(filepath.Join(dir, name))
 		must(t, err)
-		source.Files = append(source.Files, catalog.DataFile{Path: name, SHA256: fmt.Sprintf("%x", sha256.Sum256(content)), Size: int64(len(content))})
+		source.Files = append(source.Files, model.DataFile{Path: name, SHA256: fmt.Sprintf("%x", sha256.Sum256(content)), Size: int64(len(content))})
 	}
-	cache := dataset.NewCache(dataset.Config{Locate: func(f catalog.DataFile) string { return filepath.Join(dir, f.Path) }})
+	cache := dataset.NewCache(dataset.Config{Locate: func(f model.DataFile) string { return filepath.Join(dir, f.Path) }})
 	defer cache.Close()
-	x, err := cache.Open(t.Context(), dataset.SpecOf(source, &catalog.Layer{SRID: srid}))
+	x, err := cache.Open(t.Context(), dataset.SpecOf(source, &model.Layer{SRID: srid}))
 	must(t, err)
 	defer x.Close()
 	for i := range x.Len() {

@@ -6,6 +6,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"github.com/honua-io/honua-gitops/internal/model"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
@@ -41,7 +42,7 @@ func TestPlanHasReasons(t *testing.T) {
 		"layer-removed": {Risk: high, OmittedReasons: 3, Reasons: []*pb.PlanReason{{Code: "layer-removed", Risk: high, Subject: "roads", Message: "gone"}}},
 		"unclassified":  {Risk: high, RiskReasons: []string{"Layer roads: gone", "and 3 more"}}, // from a node of 0.4.0
 	} {
-		want := []catalog.Reason{{Code: code, Risk: catalog.RiskHigh, Subject: "roads", Message: "gone"}}
+		want := []catalog.Reason{{Code: code, Risk: model.RiskHigh, Subject: "roads", Message: "gone"}}
 		if got := NewPlan(plan); !slices.Equal(got.Reasons, want) || got.OmittedReasons != 3 {
 			t.Errorf("%s: %+v, %d omitted", code, got.Reasons, got.OmittedReasons)
 		}

@@ -11,9 +11,10 @@ import (
 
 	"github.com/honua-io/honua-gitops/internal/dataset/index"
 	"github.com/honua-io/honua-gitops/internal/geo/cql"
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/internal/syntax/excerpt"
+	"github.com/honua-io/honua-gitops/internal/syntax/levenshtein"
 	"github.com/honua-io/honua-gitops/internal/syntax/quantity"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
 // cancelInterval is the number of rows after which a scan looks at its context.
@@ -24,13 +25,13 @@ type Failure struct {
 	// Summary says what fails in how many rows.
 	Summary string
 	// Problem adds the position of the check, and the first failing rows.
-	Problem catalog.Problem
+	Problem model.Problem
 	// Advisory means that the failure raises no risk.
 	Advisory bool
 }
 
 // Run evaluates the checks of a layer. path names the data in messages, unless the index has several files.
-func Run(ctx context.Context, x *index.Index, layer *catalog.Layer, path string) (failures []Failure) {
+func Run(ctx context.Context, x *index.Index, layer *model.Layer, path string) (failures []Failure) {
 	for i, check := range layer.Checks {
 		if check.Fresh != nil {
 			failures = append(failures, freshMistake(x, layer, i)...)
@@ -60,7 +61,7 @@ func Run(ctx context.Context, x *index.Index, layer *catalog.Layer, path string)
 }
 
 // JudgeTable returns the failure of a check that a database has evaluated, or false if the check holds.
-func JudgeTable(layer *catalog.Layer, check, rows, violations int) (Failure, bool) {
+func JudgeTable(layer *model.Layer, check, rows, violations int) (Failure, bool) {
 	if layer.Checks[check].Fresh != nil {
 		return Stale(layer, check), violations > 0
 	}
@@ -70,13 +71,13 @@ func JudgeTable(layer *catalog.Layer, check, rows, violations int) (Failure, boo
 	return rowFailure(layer, check, rows, violations, " of "+layer.Table), violations > 0
 }
 
-func countFailure(layer *catalog.Layer, check, rows int, data string) Failure {
+func countFailure(layer *model.Layer, check, rows int, data string) Failure {
 	c := layer.Checks[check]
 	summary := fmt.Sprintf("the check %s fails with %s", c.Name(), quantity.Count(rows, "row", "rows"))
 	return newFailure(layer, check, summary, fmt.Sprintf(" in %s; expected %s", data, c.Count))
 }
 
-func rowFailure(layer *catalog.Layer, check, rows, failed int, details string) Failure {
+func rowFailure(layer *model.Layer, check, rows, failed int, details string) Failure {
 	summary := fmt.Sprintf("the check %s fails in %s of %s",
 		layer.Checks[check].Name(), quantity.Number(failed), quantity.Count(rows, "row", "rows"))
 	return newFailure(layer, check, summary, details)
@@ -84,23 +85,23 @@ func rowFailure(layer *catalog.Layer, check, rows, failed int, details string) F
 
 // NotEvaluated returns the failure of a check that has a mistake, or whose data cannot be read. It is an error whatever the
 // check's severity.
-func NotEvaluated(layer *catalog.Layer, check int, err error) Failure {
+func NotEvaluated(layer *model.Layer, check int, err error) Failure {
 	f := newFailure(layer, check, fmt.Sprintf("the check %s cannot be evaluated", layer.Checks[check].Name()), ": "+err.Error())
-	f.Problem.Severity = catalog.Error
+	f.Problem.Severity = model.Error
 	return f
 }
 
 // Field returns the field of the problems of a layer's check.
 func Field(check int) string { return fmt.Sprintf("checks[%d]", check) }
 
-func newFailure(layer *catalog.Layer, check int, summary, details string) Failure {
-	return Failure{Summary: summary, Problem: catalog.Problem{
-		Position: layer.Checks[check].Pos, Field: Field(check), Code: catalog.CodeCheckFailed,
+func newFailure(layer *model.Layer, check int, summary, details string) Failure {
+	return Failure{Summary: summary, Problem: model.Problem{
+		Position: layer.Checks[check].Pos, Field: Field(check), Code: model.CodeCheckFailed,
 		Severity: layer.Checks[check].Severity, Message: "layer " + layer.ID + ": " + summary + details,
 	}}
 }
 
-func evaluate(ctx context.Context, x *index.Index, layer *catalog.Layer, check catalog.Check) (failedRows, error) {
+func evaluate(ctx context.Context, x *index.Index, layer *model.Layer, check model.Check) (failedRows, error) {
 	known := columnNames(x, layer)
 	unknown := func(name string) bool { return !slices.Contains(known, name) }
 	// An empty GeoJSON file has no columns, and no row that could fail.
@@ -111,12 +112,12 @@ func evaluate(ctx context.Context, x *index.Index, layer *catalog.Layer, check c
 		return every(ctx, x, layer, check.Every)
 	}
 	if i := slices.IndexFunc(check.Unique, unknown); i >= 0 {
-		return failedRows{}, fmt.Errorf("there is no column %q%s", check.Unique[i], catalog.Suggest(check.Unique[i], known))
+		return failedRows{}, fmt.Errorf("there is no column %q%s", check.Unique[i], levenshtein.Suggest(check.Unique[i], known))
 	}
 	return unique(ctx, x, check.Unique)
 }
 
-func columnNames(x *index.Index, layer *catalog.Layer) (names []string) {
+func columnNames(x *index.Index, layer *model.Layer) (names []string) {
 	for _, column := range slices.Concat(x.Columns(), layer.Properties) {
 		names = append(names, column.Name)
 	}
@@ -124,7 +125,7 @@ func columnNames(x *index.Index, layer *catalog.Layer) (names []string) {
 }
 
 // every finds the rows for which a condition is false or null.
-func every(ctx context.Context, x *index.Index, layer *catalog.Layer, condition string) (failedRows, error) {
+func every(ctx context.Context, x *index.Index, layer *model.Layer, condition string) (failedRows, error) {
 	holds, err := x.Predicate(ctx, layer, condition)
 	if err != nil {
 		return failedRows{}, err
@@ -155,7 +156,7 @@ func scan(ctx context.Context, x *index.Index, fails func(row int) bool) (failed
 }
 
 // describe returns a text such as "lines 12, 17, 40 of data/stops.csv", or for a capture "ids 12, 17 of gis:stops".
-func (f failedRows) describe(ctx context.Context, x *index.Index, layer *catalog.Layer, path string) string {
+func (f failedRows) describe(ctx context.Context, x *index.Index, layer *model.Layer, path string) string {
 	var ids, parts []string
 	var origins []index.Origin
 	for _, row := range f.first {
@@ -183,7 +184,7 @@ func (f failedRows) describe(ctx context.Context, x *index.Index, layer *catalog
 
 // publicID returns the id of a capture's row as JSON, or "". Messages reach notifications and every viewer, so they never have
 // the id of a private or hidden row.
-func publicID(ctx context.Context, x *index.Index, layer *catalog.Layer, row int) string {
+func publicID(ctx context.Context, x *index.Index, layer *model.Layer, row int) string {
 	const maxIDBytes = 64
 	if !x.IsCapture() || layer.Private {
 		return ""

@@ -14,7 +14,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/internal/dataset/index"
 	"github.com/honua-io/honua-gitops/internal/dataset/reader"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/test/seed"
 )
 
@@ -30,8 +30,8 @@ const firstLine = 2
 func indexOf(t *testing.T, rows []row) *index.Index {
 	t.Helper()
 	var file bytes.Buffer
-	w := index.NewWriter(&file, index.Options{Dialect: catalog.NewestDialect})
-	errs := []error{w.Begin(reader.Schema{Columns: []catalog.Property{{Name: "a", Type: "integer"}, {Name: "b", Type: "integer"}}})}
+	w := index.NewWriter(&file, index.Options{Dialect: model.NewestDialect})
+	errs := []error{w.Begin(reader.Schema{Columns: []model.Property{{Name: "a", Type: "integer"}, {Name: "b", Type: "integer"}}})}
 	for i, r := range rows {
 		properties, err := json.Marshal(r)
 		errs = append(errs, err, w.Add(&reader.Feature{Line: firstLine + i, Properties: properties}))
@@ -73,12 +73,12 @@ func TestChecksAgainstModel(t *testing.T) {
 		}
 		x := indexOf(t, rows)
 		for _, test := range []struct {
-			check catalog.Check
+			check model.Check
 			fails func(row int) bool
 		}{
-			{catalog.Check{Unique: []string{"a"}}, repeats(func(x, y row) bool { return equal(x.A, y.A) })},
-			{catalog.Check{Unique: []string{"a", "b"}}, repeats(func(x, y row) bool { return equal(x.A, y.A) && equal(x.B, y.B) })},
-			{catalog.Check{Every: "b < 2"}, func(i int) bool { return rows[i].B == nil || *rows[i].B >= 2 }},
+			{model.Check{Unique: []string{"a"}}, repeats(func(x, y row) bool { return equal(x.A, y.A) })},
+			{model.Check{Unique: []string{"a", "b"}}, repeats(func(x, y row) bool { return equal(x.A, y.A) && equal(x.B, y.B) })},
+			{model.Check{Every: "b < 2"}, func(i int) bool { return rows[i].B == nil || *rows[i].B >= 2 }},
 		} {
 			var lines []string
 			for i := range rows {
@@ -87,7 +87,7 @@ func TestChecksAgainstModel(t *testing.T) {
 				}
 			}
 			// The filter hides all rows, which are checked all the same.
-			failures := Run(t.Context(), x, &catalog.Layer{Filter: "a < 0", Checks: []catalog.Check{test.check}}, "stops.csv")
+			failures := Run(t.Context(), x, &model.Layer{Filter: "a < 0", Checks: []model.Check{test.check}}, "stops.csv")
 			if len(failures) != min(1, len(lines)) || (len(lines) > 0 && !strings.HasSuffix(failures[0].Problem.Message, wantedEnding(lines))) {
 				t.Errorf("%s fails in the lines %v: %+v", test.check, lines, failures)
 			}
@@ -96,7 +96,7 @@ func TestChecksAgainstModel(t *testing.T) {
 }
 
 func TestCountIncludesBothEnds(t *testing.T) {
-	layer := &catalog.Layer{Checks: []catalog.Check{{Count: &catalog.CountRange{Min: new(2), Max: new(3)}}}}
+	layer := &model.Layer{Checks: []model.Check{{Count: &model.CountRange{Min: new(2), Max: new(3)}}}}
 	for rows, want := range []int{1, 1, 0, 0, 1} {
 		if failures := Run(t.Context(), indexOf(t, make([]row, rows)), layer, "stops.csv"); len(failures) != want {
 			t.Errorf("%d rows: %+v", rows, failures)
@@ -105,15 +105,15 @@ func TestCountIncludesBothEnds(t *testing.T) {
 }
 
 func TestEachFailureHasTheSeverityOfItsCheck(t *testing.T) {
-	layer := &catalog.Layer{Checks: []catalog.Check{
-		{Every: "a = 1", Severity: catalog.Error},
-		{Every: "a = 2", Severity: catalog.Warning},
-		{Every: "a = 3", Severity: catalog.Error},
-		{Unique: []string{"c"}, Severity: catalog.Warning}, // it cannot be evaluated
+	layer := &model.Layer{Checks: []model.Check{
+		{Every: "a = 1", Severity: model.Error},
+		{Every: "a = 2", Severity: model.Warning},
+		{Every: "a = 3", Severity: model.Error},
+		{Unique: []string{"c"}, Severity: model.Warning}, // it cannot be evaluated
 	}}
 	var got []string
 	for _, f := range Run(t.Context(), indexOf(t, []row{{A: new(1)}}), layer, "stops.csv") {
-		got = append(got, fmt.Sprint(f.Problem.Field, " is an error: ", f.Problem.Severity == catalog.Error))
+		got = append(got, fmt.Sprint(f.Problem.Field, " is an error: ", f.Problem.Severity == model.Error))
 	}
 	if want := []string{"checks[1] is an error: false", "checks[2] is an error: true", "checks[3] is an error: true"}; !slices.Equal(got, want) {
 		t.Errorf("%q, want %q", got, want)
@@ -123,7 +123,7 @@ func TestEachFailureHasTheSeverityOfItsCheck(t *testing.T) {
 func TestCancelledCheckDoesNotPass(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
-	layer := &catalog.Layer{Checks: []catalog.Check{{Every: "a = 1"}, {Unique: []string{"a"}}}}
+	layer := &model.Layer{Checks: []model.Check{{Every: "a = 1"}, {Unique: []string{"a"}}}}
 	if failures := Run(ctx, indexOf(t, []row{{A: new(1)}}), layer, "stops.csv"); len(failures) != len(layer.Checks) {
 		t.Errorf("%+v", failures)
 	}
@@ -131,9 +131,9 @@ func TestCancelledCheckDoesNotPass(t *testing.T) {
 
 func TestFailedCheckOfACaptureNamesOnlyPublicIDs(t *testing.T) {
 	var file bytes.Buffer
-	w := index.NewWriter(&file, index.Options{Dialect: catalog.NewestDialect})
+	w := index.NewWriter(&file, index.Options{Dialect: model.NewestDialect})
 	w.SetKeyColumn("id")
-	errs := []error{w.Begin(reader.Schema{Columns: []catalog.Property{{Name: "a", Type: "integer"}}})}
+	errs := []error{w.Begin(reader.Schema{Columns: []model.Property{{Name: "a", Type: "integer"}}})}
 	for a, id := range []string{"17", `"x-23"`, "40"} {
 		errs = append(errs, w.Add(&reader.Feature{ID: []byte(id), Properties: fmt.Appendf(nil, `{"a":%d}`, a)}))
 	}
@@ -142,12 +142,12 @@ func TestFailedCheckOfACaptureNamesOnlyPublicIDs(t *testing.T) {
 	if err := errors.Join(append(errs, err)...); err != nil {
 		t.Fatal(err)
 	}
-	for want, layer := range map[string]catalog.Layer{
+	for want, layer := range map[string]model.Layer{
 		`: ids 17, "x-23" of gis:stops`:               {},
 		`: id 17 of gis:stops; record 2 of gis:stops`: {Filter: "a <> 1"},
 		`: records 1, 2 of gis:stops`:                 {Private: true},
 	} {
-		layer.Checks = []catalog.Check{{Every: "a = 2"}}
+		layer.Checks = []model.Check{{Every: "a = 2"}}
 		failures := Run(t.Context(), x, &layer, "gis:stops")
 		if len(failures) != 1 || !strings.HasSuffix(failures[0].Problem.Message, want) {
 			t.Errorf("%+v, want a message that ends with %s", failures, want)

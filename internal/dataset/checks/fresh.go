@@ -8,19 +8,20 @@ import (
 	"time"
 
 	"github.com/honua-io/honua-gitops/internal/dataset/index"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
+	"github.com/honua-io/honua-gitops/internal/syntax/levenshtein"
 )
 
 // FreshCondition returns the condition in CQL2 text that a row is recent enough at a given time. A date stands for its whole
 // day in UTC.
-func FreshCondition(fresh *catalog.Freshness, columns []catalog.Property, now time.Time) (string, error) {
-	at := slices.IndexFunc(columns, func(column catalog.Property) bool { return column.Name == fresh.Column })
+func FreshCondition(fresh *model.Freshness, columns []model.Property, now time.Time) (string, error) {
+	at := slices.IndexFunc(columns, func(column model.Property) bool { return column.Name == fresh.Column })
 	if at < 0 {
 		var names []string
 		for _, column := range columns {
 			names = append(names, column.Name)
 		}
-		return "", fmt.Errorf("there is no column %q%s", fresh.Column, catalog.Suggest(fresh.Column, names))
+		return "", fmt.Errorf("there is no column %q%s", fresh.Column, levenshtein.Suggest(fresh.Column, names))
 	}
 	name := `"` + strings.ReplaceAll(fresh.Column, `"`, `""`) + `"`
 	oldest := now.Add(-fresh.Within).UTC()
@@ -34,7 +35,7 @@ func FreshCondition(fresh *catalog.Freshness, columns []catalog.Property, now ti
 }
 
 // IsFresh reports whether any row of an index, hidden or not, has a recent value in a check's column.
-func IsFresh(ctx context.Context, x *index.Index, layer *catalog.Layer, fresh *catalog.Freshness, now time.Time) (bool, error) {
+func IsFresh(ctx context.Context, x *index.Index, layer *model.Layer, fresh *model.Freshness, now time.Time) (bool, error) {
 	if x.Len() == 0 { // an empty GeoJSON file has no columns
 		return false, nil
 	}
@@ -51,7 +52,7 @@ func IsFresh(ctx context.Context, x *index.Index, layer *catalog.Layer, fresh *c
 }
 
 // Stale returns the failure of a freshness check.
-func Stale(layer *catalog.Layer, check int) Failure {
+func Stale(layer *model.Layer, check int) Failure {
 	c := layer.Checks[check]
 	details := ": the data have not changed for longer than that"
 	if c.Fresh.Column != "" {
@@ -61,16 +62,16 @@ func Stale(layer *catalog.Layer, check int) Failure {
 }
 
 // FreshNotEvaluated is like NotEvaluated for a freshness check, which never fails a deployment.
-func FreshNotEvaluated(layer *catalog.Layer, check int, err error) Failure {
+func FreshNotEvaluated(layer *model.Layer, check int, err error) Failure {
 	f := NotEvaluated(layer, check, err)
-	f.Problem.Severity = catalog.Warning
+	f.Problem.Severity = model.Warning
 	f.Advisory = true
 	return f
 }
 
 // freshMistake reports a column that a freshness check cannot read. Whether the data are stale depends on the time, so only
 // the leader's row watcher decides that.
-func freshMistake(x *index.Index, layer *catalog.Layer, check int) []Failure {
+func freshMistake(x *index.Index, layer *model.Layer, check int) []Failure {
 	fresh := layer.Checks[check].Fresh
 	if fresh.Column == "" || x.Len() == 0 {
 		return nil

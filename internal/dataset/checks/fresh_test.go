@@ -9,7 +9,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/internal/dataset/index"
 	"github.com/honua-io/honua-gitops/internal/dataset/reader"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 func TestOneRecentRowMakesALayerFresh(t *testing.T) {
@@ -25,8 +25,8 @@ func TestOneRecentRowMakesALayerFresh(t *testing.T) {
 		"the day of the limit":     {[]string{`"2026-03-09"`}, true},
 	} {
 		var file bytes.Buffer
-		w := index.NewWriter(&file, index.Options{Dialect: catalog.NewestDialect})
-		err := w.Begin(reader.Schema{Columns: []catalog.Property{{Name: "seen", Type: "date"}}})
+		w := index.NewWriter(&file, index.Options{Dialect: model.NewestDialect})
+		err := w.Begin(reader.Schema{Columns: []model.Property{{Name: "seen", Type: "date"}}})
 		for _, date := range test.dates {
 			err = errors.Join(err, w.Add(&reader.Feature{Properties: fmt.Appendf(nil, `{"seen":%s}`, date)}))
 		}
@@ -37,7 +37,7 @@ func TestOneRecentRowMakesALayerFresh(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		got, err := IsFresh(t.Context(), x, &catalog.Layer{}, &catalog.Freshness{Column: "seen", Within: 24 * time.Hour}, now)
+		got, err := IsFresh(t.Context(), x, &model.Layer{}, &model.Freshness{Column: "seen", Within: 24 * time.Hour}, now)
 		if got != test.want || err != nil {
 			t.Errorf("%s: got %t and %v, want %t", name, got, err, test.want)
 		}

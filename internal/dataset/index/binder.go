@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"github.com/honua-io/honua-gitops/internal/geo/cql"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 // binder turns a filter into conditions.
@@ -17,7 +17,7 @@ type binder struct {
 }
 
 // bind returns the terms of a selection's filter.
-func (x *Index) bind(ctx context.Context, layer *catalog.Layer, selected *selection, columns *columnLease) allOf {
+func (x *Index) bind(ctx context.Context, layer *model.Layer, selected *selection, columns *columnLease) allOf {
 	b := binder{features: selected, columns: columns, typeOf: func(name string) string { return x.typeOf(ctx, layer, name) }}
 	return b.terms(selected.filter.Root)
 }

@@ -8,14 +8,14 @@ import (
 	"strings"
 
 	"github.com/honua-io/honua-gitops/internal/geo/cql"
+	"github.com/honua-io/honua-gitops/internal/model"
 
 	"github.com/honua-io/honua-gitops/internal/format"
 	"github.com/honua-io/honua-gitops/internal/geo"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
 // Check returns what is wrong with a layer of these data.
-func (x *Index) Check(layer *catalog.Layer) []geo.Finding {
+func (x *Index) Check(layer *model.Layer) []geo.Finding {
 	findings := x.check(layer)
 	if ids := x.IDs(layer.IDColumn); x.Len() > 0 && !ids.given && layer.IDColumn == "" {
 		findings = append(findings, geo.Finding{Field: "idColumn", Code: geo.CodeOrder, Warning: true,
@@ -26,7 +26,7 @@ func (x *Index) Check(layer *catalog.Layer) []geo.Finding {
 }
 
 // check compares a layer's definition with the content of the file.
-func (x *Index) check(layer *catalog.Layer) []geo.Finding {
+func (x *Index) check(layer *model.Layer) []geo.Finding {
 	findings := x.checkReferenceSystem(layer.SRID)
 	findings = append(findings, x.checkGeometryType(layer.GeometryType)...)
 	findings = append(findings, x.checkIDs(layer.IDColumn)...)
@@ -127,7 +127,7 @@ func (x *Index) Warnings() []geo.Finding {
 	return findings
 }
 
-func (x *Index) checkProperty(layer *catalog.Layer, index int) []geo.Finding {
+func (x *Index) checkProperty(layer *model.Layer, index int) []geo.Finding {
 	p := layer.Properties[index]
 	finding := func(field, message string) []geo.Finding {
 		if x.meta.Dialect >= format.DialectFileFormats {
@@ -166,7 +166,7 @@ func (x *Index) caseHint(missing string) string {
 }
 
 // dependsOn reports whether the ids, the filter or a check of a layer read a property.
-func dependsOn(layer *catalog.Layer, property string) bool {
+func dependsOn(layer *model.Layer, property string) bool {
 	names := append(cql.PropertyNames(layer.Filter), layer.IDColumn)
 	for _, check := range layer.Checks {
 		names = slices.Concat(names, check.Unique, cql.PropertyNames(check.Every))

@@ -13,7 +13,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/internal/dataset/reader"
 	"github.com/honua-io/honua-gitops/internal/geo"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 func TestColumnIndexOfOtherDataIsRefused(t *testing.T) {
@@ -110,9 +110,9 @@ func TestDamagedColumnIndexRevealsNoHiddenRow(t *testing.T) {
 	s.layer.Filter = "kind = 'closed'" // the first value, whose rank is 0
 	q := geo.Query{Limit: 10, Where: s.parse(t, s.layer.Filter)}
 	tile := geo.Tile{Limit: 100, Query: q}
-	pageWith := func(properties []catalog.Property) func(*Index) error {
+	pageWith := func(properties []model.Property) func(*Index) error {
 		return func(x *Index) error {
-			got, err := ask(t.Context(), x, &catalog.Layer{Filter: s.layer.Filter, Properties: properties}, q)
+			got, err := ask(t.Context(), x, &model.Layer{Filter: s.layer.Filter, Properties: properties}, q)
 			if slices.ContainsFunc(got.ids, func(id int) bool { return s.rows[id].values["kind"] != "closed" }) {
 				t.Errorf("the page has hidden rows: %v", got.ids)
 			}

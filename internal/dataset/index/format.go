@@ -12,7 +12,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/internal/dataset/reader"
 	"github.com/honua-io/honua-gitops/internal/geo"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 // An index is written from front to back, so that it can go through a pipe:
@@ -53,7 +53,7 @@ type span struct{ Offset, Bytes uint64 }
 
 // metadata is all that is known about the features as a whole.
 type metadata struct {
-	Dialect  catalog.Dialect
+	Dialect  model.Dialect
 	Files    []origin // empty if messages need not name the file
 	Count    int
 	Extent   *geo.BBox

@@ -35,13 +35,13 @@ import (
 	"sync/atomic"
 
 	"github.com/honua-io/honua-gitops/internal/dataset/reader"
+	"github.com/honua-io/honua-gitops/internal/model"
 
 	"github.com/paulmach/orb"
 
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/geo/geojson"
 	"github.com/honua-io/honua-gitops/internal/platform/lru"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
 // Index is an open index. Its methods may be called concurrently. Features are counted from 0, in the order of their
@@ -50,7 +50,7 @@ type Index struct {
 	*mapping
 
 	meta            metadata
-	columns         []catalog.Property
+	columns         []model.Property
 	blocks          [][]entry
 	idKeys          []uint64
 	withoutGeometry []uint32 // the features without a geometry
@@ -163,7 +163,7 @@ func (x *Index) Guard(read func() error) (err error) {
 }
 
 // Dialect returns the dialect in which the files were read.
-func (x *Index) Dialect() catalog.Dialect { return x.meta.Dialect }
+func (x *Index) Dialect() model.Dialect { return x.meta.Dialect }
 
 // IsCapture reports whether the features are the rows of a database table.
 func (x *Index) IsCapture() bool { return x.meta.KeyColumn != "" }
@@ -215,7 +215,7 @@ func (x *Index) Shape(feature int) orb.Geometry {
 func isPoint(geometry []byte) bool { return bytes.HasPrefix(geometry, []byte(`{"type":"Point"`)) }
 
 // Columns returns the properties of all features, with their types. Do not change them.
-func (x *Index) Columns() []catalog.Property { return x.columns }
+func (x *Index) Columns() []model.Property { return x.columns }
 
 // Extent returns the box around all features, or nil if none has a position.
 func (x *Index) Extent() *geo.BBox {
@@ -225,7 +225,7 @@ func (x *Index) Extent() *geo.BBox {
 	return new(*x.meta.Extent)
 }
 
-// GeometryType returns the narrowest of catalog.GeometryTypes that all geometries have.
+// GeometryType returns the narrowest of model.GeometryTypes that all geometries have.
 func (x *Index) GeometryType() string {
 	found := slices.SortedFunc(maps.Keys(x.meta.Types), func(a, b string) int { return len(b) - len(a) })
 	if len(found) == 1 || (len(found) == 2 && found[0] == "Multi"+found[1]) {

@@ -14,7 +14,7 @@ import (
 	"github.com/honua-io/honua-gitops/internal/dataset/reader"
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/geo/cql"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/test/seed"
 )
 
@@ -122,12 +122,12 @@ func TestIDsAgainstModel(t *testing.T) {
 			if ids.missing != want.missing || ids.duplicate != want.duplicate || ids.made != want.made || ids.Unique() != (want.made == 0) {
 				t.Fatalf("%q: the first gap is at %d, the first repetition at %d, and %d ids are made; want %+v", given[column], ids.missing, ids.duplicate, ids.made, want)
 			}
-			checkIDsAreServed(t, x, &catalog.Layer{IDColumn: column}, want.served)
+			checkIDsAreServed(t, x, &model.Layer{IDColumn: column}, want.served)
 		}
 	})
 }
 
-func checkIDsAreServed(t *testing.T, x *Index, layer *catalog.Layer, served []string) {
+func checkIDsAreServed(t *testing.T, x *Index, layer *model.Layer, served []string) {
 	t.Helper()
 	for position := range len(served) + 2 {
 		for _, suffix := range []string{"", "-", "--"} {
@@ -174,7 +174,7 @@ func TestQueriesThatOverlap(t *testing.T) {
 	}
 }
 
-func reattach(t *testing.T, x *Index, properties []catalog.Property, paths []string) {
+func reattach(t *testing.T, x *Index, properties []model.Property, paths []string) {
 	t.Helper()
 	for i, p := range properties {
 		if err := x.AttachColumn(Column{Name: p.Name, Type: cql.KeyType(p.Type)}, paths[i]); err != nil {
@@ -185,7 +185,7 @@ func reattach(t *testing.T, x *Index, properties []catalog.Property, paths []str
 
 // The cache of counts is filled beyond its limit, and asked again for entries that it kept and that it evicted.
 func TestCountsStayRightBeyondTheirLimit(t *testing.T) {
-	s := &sample{layer: &catalog.Layer{Properties: []catalog.Property{{Name: "n", Type: "integer"}}}}
+	s := &sample{layer: &model.Layer{Properties: []model.Property{{Name: "n", Type: "integer"}}}}
 	for n := range costlyCount + 1 {
 		s.features = append(s.features, reader.Feature{ID: []byte(strconv.Itoa(n)), Properties: fmt.Appendf(nil, `{"n":%d}`, n)})
 	}
@@ -215,7 +215,7 @@ func TestSchemasAreCachedByFilter(t *testing.T) {
 	for range 2 {
 		for filter, want := range map[string][]string{"": {"hours", "kind", "owner"}, "kind = 'shop'": {"hours", "kind"}, "kind = 'home'": {"kind", "owner"}} {
 			var got []string
-			for _, p := range x.Published(t.Context(), &catalog.Layer{Filter: filter}) {
+			for _, p := range x.Published(t.Context(), &model.Layer{Filter: filter}) {
 				got = append(got, p.Name)
 			}
 			slices.Sort(got)
@@ -232,8 +232,8 @@ func TestCallersShareNoMemoryWithTheIndex(t *testing.T) {
 	if got := x.Extent().MinX; got != 7 {
 		t.Errorf("a caller changed the extent to %v", got)
 	}
-	properties := []catalog.Property{{Name: "a", Type: "integer"}, {Name: "of another layer"}}
-	x.Describe(t.Context(), &catalog.Layer{Properties: properties[:1], Filter: "b = 2"})
+	properties := []model.Property{{Name: "a", Type: "integer"}, {Name: "of another layer"}}
+	x.Describe(t.Context(), &model.Layer{Properties: properties[:1], Filter: "b = 2"})
 	if properties[1].Name != "of another layer" {
 		t.Errorf("the index appended to the properties of a layer: %v", properties)
 	}
@@ -247,12 +247,12 @@ func TestCursorAcrossADeletion(t *testing.T) {
 		features[id].ID = []byte(strconv.Itoa(id))
 	}
 	for limit := 1; limit < count; limit++ {
-		first, err := ask(t.Context(), indexOf(t, reader.Schema{}, features...), &catalog.Layer{}, geo.Query{Limit: limit})
+		first, err := ask(t.Context(), indexOf(t, reader.Schema{}, features...), &model.Layer{}, geo.Query{Limit: limit})
 		if err != nil {
 			t.Fatal(err)
 		}
 		next := indexOf(t, reader.Schema{}, slices.Delete(slices.Clone(features), limit-1, limit)...)
-		rest, err := ask(t.Context(), next, &catalog.Layer{}, geo.Query{Limit: count, From: first.Next})
+		rest, err := ask(t.Context(), next, &model.Layer{}, geo.Query{Limit: count, From: first.Next})
 		if got := slices.Concat(first.ids, rest.ids); err != nil || !slices.Equal(got, []int{0, 1, 2, 3, 4, 5}) {
 			t.Errorf("pages of %d skip or repeat a feature: %v, %v", limit, got, err)
 		}
@@ -277,7 +277,7 @@ func selectiveFilter(r *rand.Rand, depth int) (text string, holds func(values []
 
 func TestNestedConditionsAgainstModel(t *testing.T) {
 	r := rand.New(rand.NewPCG(seed.Get(t), 2))
-	s, rows := &sample{layer: &catalog.Layer{}}, make([][]int, minIndexedFeatures)
+	s, rows := &sample{layer: &model.Layer{}}, make([][]int, minIndexedFeatures)
 	for id := range rows {
 		rows[id] = []int{r.IntN(20), r.IntN(20), r.IntN(20)}
 		properties := fmt.Appendf(nil, `{"c0":%d,"c1":%d,"c2":%d}`, rows[id][0], rows[id][1], rows[id][2])

@@ -10,7 +10,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/geo/cql"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 const (
@@ -45,7 +45,7 @@ type search struct {
 	matches  *featureSet // nil if they were not collected
 }
 
-func (x *Index) newSearch(ctx context.Context, layer *catalog.Layer, q geo.Query, v *view, columns *columnLease) (*search, error) {
+func (x *Index) newSearch(ctx context.Context, layer *model.Layer, q geo.Query, v *view, columns *columnLease) (*search, error) {
 	s := &search{data: x, columns: columns, order: ordering{sorter: sorter{data: x, ended: endedFunc(ctx)}}}
 	if err := s.bindConditions(ctx, layer, q, v.row); err != nil {
 		return nil, err
@@ -74,7 +74,7 @@ func (x *Index) newSearch(ctx context.Context, layer *catalog.Layer, q geo.Query
 }
 
 // bindConditions sets the terms, and chooses the one to start from. The page is read through shown.
-func (s *search) bindConditions(ctx context.Context, layer *catalog.Layer, q geo.Query, shown *row) error {
+func (s *search) bindConditions(ctx context.Context, layer *model.Layer, q geo.Query, shown *row) error {
 	x, filter := s.data, q.Selection()
 	where, err := x.areaOf(q.BBox)
 	if err != nil {

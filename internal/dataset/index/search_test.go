@@ -20,13 +20,13 @@ import (
 	"github.com/honua-io/honua-gitops/internal/dataset/reader"
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/geo/cql"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/test/seed"
 )
 
 // sampleColumn makes the values of a column as JSON, and literals to compare them with.
 type sampleColumn struct {
-	catalog.Property
+	model.Property
 
 	value func(r *rand.Rand, row int) string
 	// misfits are values of other types, which one row in twenty has.
@@ -49,7 +49,7 @@ func sampleColumns() []sampleColumn {
 			"922337203685477580"+digit, "1234567890123456789012"+digit, "1"+strings.Repeat("1234567890", 4)+digit, digit+"e300")
 	}
 	column := func(name, propertyType string, value func(*rand.Rand, int) string, misfits ...string) sampleColumn {
-		return sampleColumn{catalog.Property{Name: name, Type: propertyType}, value, misfits}
+		return sampleColumn{model.Property{Name: name, Type: propertyType}, value, misfits}
 	}
 	return []sampleColumn{
 		column("name", "string", word),
@@ -76,7 +76,7 @@ func sampleColumns() []sampleColumn {
 // sample is a file with awkward values, and the same rows in a form that the index has not touched.
 type sample struct {
 	columns  []sampleColumn
-	layer    *catalog.Layer
+	layer    *model.Layer
 	features []reader.Feature
 	rows     []sampleRow
 }
@@ -92,7 +92,7 @@ type sampleRow struct {
 func (r sampleRow) Value(name string) any { return r.values[name] }
 
 func newSample(r *rand.Rand, count int) *sample {
-	s := &sample{columns: sampleColumns(), layer: &catalog.Layer{}}
+	s := &sample{columns: sampleColumns(), layer: &model.Layer{}}
 	for _, c := range s.columns {
 		s.layer.Properties = append(s.layer.Properties, c.Property)
 	}
@@ -219,7 +219,7 @@ func (s *sample) expected(q geo.Query) []int {
 }
 
 // attach builds the indexes of some columns, and returns their files.
-func attach(t testing.TB, x *Index, properties ...catalog.Property) (paths []string) {
+func attach(t testing.TB, x *Index, properties ...model.Property) (paths []string) {
 	t.Helper()
 	for _, p := range properties {
 		c, path := Column{Name: p.Name, Type: cql.KeyType(p.Type)}, filepath.Join(t.TempDir(), "column")
@@ -242,7 +242,7 @@ type answer struct {
 	ids []int
 }
 
-func ask(ctx context.Context, x *Index, layer *catalog.Layer, q geo.Query) (a answer, err error) {
+func ask(ctx context.Context, x *Index, layer *model.Layer, q geo.Query) (a answer, err error) {
 	a.ids = []int{}
 	a.Page, err = x.Query(ctx, layer, q, func(feature []byte) error {
 		var id int
@@ -336,7 +336,7 @@ func TestColumnOrderOfLargeNumbers(t *testing.T) {
 	slices.SortStableFunc(want, func(a, b int) int { return numbers[a].Cmp(numbers[b]) })
 	x := indexOf(t, reader.Schema{}, features...)
 	attach(t, x, x.Columns()...)
-	got, err := ask(t.Context(), x, &catalog.Layer{}, geo.Query{Limit: math.MaxInt, Sort: []geo.Sort{{Property: "n"}}})
+	got, err := ask(t.Context(), x, &model.Layer{}, geo.Query{Limit: math.MaxInt, Sort: []geo.Sort{{Property: "n"}}})
 	if err != nil || !slices.Equal(got.ids, want) {
 		t.Errorf("%v, %v, want %v", got.ids, err, want)
 	}

@@ -16,7 +16,7 @@ import (
 	"github.com/honua-io/honua-gitops/internal/geo/cql"
 	"github.com/honua-io/honua-gitops/internal/geo/rawjson"
 	"github.com/honua-io/honua-gitops/internal/geo/wkb"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 // unknownSRID has a projection that this build cannot convert to.
@@ -27,7 +27,7 @@ const unknownSRID = 27200
 func gridIndex(t *testing.T, side int) *Index {
 	t.Helper()
 	var file bytes.Buffer
-	w := NewWriter(&file, Options{Dialect: catalog.NewestDialect})
+	w := NewWriter(&file, Options{Dialect: model.NewestDialect})
 	errs := []error{w.Begin(reader.Schema{Traits: &reader.Traits{StorageSRID: unknownSRID}})}
 	for i := range side * side {
 		x, y := float64(i%side), float64(i/side)
@@ -52,7 +52,7 @@ func TestAreasInTheStorageCRSSelectByStorageGeometries(t *testing.T) {
 	geometries := func(q geo.Query) (found []string) {
 		q.Limit = side * side
 		q.CRS = geo.CRS{SRID: unknownSRID}
-		_, err := x.Query(t.Context(), &catalog.Layer{}, q, func(feature []byte) error {
+		_, err := x.Query(t.Context(), &model.Layer{}, q, func(feature []byte) error {
 			found = append(found, string(rawjson.Member(feature, "geometry")))
 			return nil
 		})
@@ -89,7 +89,7 @@ func TestAreasInTheStorageCRSSelectByStorageGeometries(t *testing.T) {
 
 func TestEmptyCaptureAnswersInItsStorageCRS(t *testing.T) {
 	q := geo.Query{Limit: 1, BBox: &geo.BBox{MaxX: 1, MaxY: 1, SRID: unknownSRID}}
-	page, err := gridIndex(t, 0).Query(t.Context(), &catalog.Layer{}, q, func([]byte) error { return nil })
+	page, err := gridIndex(t, 0).Query(t.Context(), &model.Layer{}, q, func([]byte) error { return nil })
 	if err != nil || page.Matched != 0 {
 		t.Errorf("%+v, %v", page, err)
 	}

@@ -9,7 +9,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/internal/geo/instant"
 	"github.com/honua-io/honua-gitops/internal/geo/rawjson"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 // summary is what is known about the properties of some features.
@@ -62,7 +62,7 @@ func (s *summary) ensure(name []byte) *column {
 }
 
 // declare records the columns that a reader names.
-func (s *summary) declare(columns []catalog.Property) {
+func (s *summary) declare(columns []model.Property) {
 	known := len(s.Columns)
 	for _, p := range columns {
 		if c := s.ensure([]byte(p.Name)); c.Declared == "" {
@@ -102,10 +102,10 @@ func (s *summary) hasExactly(names []string) bool {
 }
 
 // all returns the properties with the types that fit.
-func (s *summary) all() []catalog.Property {
-	properties := make([]catalog.Property, len(s.Columns))
+func (s *summary) all() []model.Property {
+	properties := make([]model.Property, len(s.Columns))
 	for i, c := range s.Columns {
-		properties[i] = catalog.Property{Name: c.Name, Type: c.propertyType()}
+		properties[i] = model.Property{Name: c.Name, Type: c.propertyType()}
 	}
 	return properties
 }

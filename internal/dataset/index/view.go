@@ -6,7 +6,7 @@ import (
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/geo/geojson"
 	"github.com/honua-io/honua-gitops/internal/geo/rawjson"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 // view says how a layer shows the features of a file: with which ids and properties, and in which reference system.
@@ -21,7 +21,7 @@ type view struct {
 }
 
 // view returns the view of a layer. A layer that declares no properties shows all of them.
-func (x *Index) view(layer *catalog.Layer, crs geo.CRS) (view, error) {
+func (x *Index) view(layer *model.Layer, crs geo.CRS) (view, error) {
 	names := make([]string, len(layer.Properties))
 	for i, p := range layer.Properties {
 		names[i] = p.Name

@@ -13,13 +13,13 @@ import (
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/geo/geojson"
 	"github.com/honua-io/honua-gitops/internal/geo/rawjson"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 // Options say how features are indexed.
 type Options struct {
 	// Dialect decides what is repaired: before format.DialectFileFormats nothing is, so that versions are served as they were.
-	Dialect catalog.Dialect
+	Dialect model.Dialect
 	// SRID is the system of files that name none; 0 is WGS 84.
 	SRID int
 	// IDColumn is the column whose ids are indexed; empty for the features' own ids.

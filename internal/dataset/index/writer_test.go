@@ -16,13 +16,13 @@ import (
 	"github.com/honua-io/honua-gitops/internal/dataset/reader"
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/geo/projection"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 func indexOf(t *testing.T, schema reader.Schema, features ...reader.Feature) *Index {
 	t.Helper()
 	var file bytes.Buffer
-	w := NewWriter(&file, Options{Dialect: catalog.DialectV4})
+	w := NewWriter(&file, Options{Dialect: model.DialectV4})
 	err := w.Begin(schema)
 	for i := range features {
 		err = errors.Join(err, w.Add(&features[i]))
@@ -41,7 +41,7 @@ func indexOf(t *testing.T, schema reader.Schema, features ...reader.Feature) *In
 func TestFeaturesOfATable(t *testing.T) {
 	definition, _ := projection.Definition(32632)
 	for _, system := range []reader.System{{EPSG: 32632}, {Definition: definition}} {
-		x := indexOf(t, reader.Schema{System: system, Columns: []catalog.Property{{Name: "depth", Type: "number"}}},
+		x := indexOf(t, reader.Schema{System: system, Columns: []model.Property{{Name: "depth", Type: "number"}}},
 			reader.Feature{Line: 2, Properties: []byte(`{"depth":1}`), WKB: orbwkb.MustMarshal(orb.Point{500000, 0})},
 			reader.Feature{Line: 4, WKB: orbwkb.MustMarshal(orb.Polygon{{{500000, 0}, {500100, 0}, {500100, 100}}})},
 			reader.Feature{Line: 5, WKB: []byte{1, 2}})
@@ -70,7 +70,7 @@ func TestIDsWithEqualHashes(t *testing.T) {
 
 // The properties of a feature are copied whole only if they are those that the layer lists.
 func TestListedColumnsOnly(t *testing.T) {
-	layer := &catalog.Layer{Properties: []catalog.Property{{Name: "a"}, {Name: "b"}}}
+	layer := &model.Layer{Properties: []model.Property{{Name: "a"}, {Name: "b"}}}
 	for odd, want := range map[string]string{
 		`{"b":2,"a":1}`: `{"a":1,"b":2}`, `{"a":1,"b":2,"secret":3}`: `{"a":1,"b":2}`, `{"a":1}`: `{"a":1,"b":null}`, ``: `{"a":null,"b":null}`,
 	} {

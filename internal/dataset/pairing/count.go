@@ -6,8 +6,8 @@ import (
 
 	"github.com/paulmach/orb"
 
+	"github.com/honua-io/honua-gitops/internal/datachange"
 	"github.com/honua-io/honua-gitops/internal/geo/rawjson"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
 // columnCount counts the pairs by what happens to their value in one column.
@@ -159,7 +159,7 @@ func (r *Result) countColumns(counts []columnCount) {
 		if count.filled.losesMost(r.kept()) {
 			columns.Emptied = append(columns.Emptied, name)
 		}
-		r.rewritten[column] = catalog.Rewritten(count.changed, r.kept())
+		r.rewritten[column] = datachange.Rewritten(count.changed, r.kept())
 	}
 }
 

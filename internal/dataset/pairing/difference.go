@@ -17,7 +17,7 @@ type Difference struct {
 	Moved, Rounded, Renumbered bool
 	// Columns are those that get another value, by their new names.
 	Columns []string
-	// Edited says that it counts for catalog.DataChange.Edited.
+	// Edited says that it counts for datachange.Summary.Edited.
 	Edited bool
 }
 

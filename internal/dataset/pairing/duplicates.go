@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strconv"
 
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 
 	"github.com/honua-io/honua-gitops/internal/geo/rawjson"
 	"github.com/honua-io/honua-gitops/internal/syntax/quantity"
@@ -48,7 +48,7 @@ func (r *Result) duplicates() Evidence {
 		_, found := slices.BinarySearch(repeated, m.hashFeature(m.next, j, ignored))
 		return found && (i == none || r.difference(i, j).Edited)
 	})
-	return Evidence{Code: catalog.SignDuplicates, Message: text, Rows: rows}
+	return Evidence{Code: model.SignDuplicates, Message: text, Rows: rows}
 }
 
 // copies returns the sorted hashes of the features that equal an earlier one, except in the ignored columns.

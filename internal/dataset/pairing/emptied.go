@@ -3,11 +3,12 @@ package pairing
 import (
 	"slices"
 
+	"github.com/honua-io/honua-gitops/internal/datachange"
 	"github.com/honua-io/honua-gitops/internal/dataset/reader/cell"
 	"github.com/honua-io/honua-gitops/internal/format"
 	"github.com/honua-io/honua-gitops/internal/geo/rawjson"
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/internal/syntax/quantity"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
 const (
@@ -62,11 +63,11 @@ func (r *Result) emptiedColumns(t *tally) Evidence {
 	}
 	rows := m.changedRows(func(_ int32, column int, is []byte) bool { return missing(is) && slices.Contains(columns, column) })
 	if emptied := r.Change.Columns.Emptied; len(emptied) > 0 {
-		sign := catalog.ColumnsEmptied(emptied)
+		sign := datachange.ColumnsEmptied(emptied)
 		return Evidence{Code: sign.Code, Message: sign.Message, Rows: rows}
 	}
 	return Evidence{
-		Code: catalog.SignColumnEmptied, Since: format.DialectDefects, Rows: rows,
+		Code: model.SignColumnEmptied, Since: format.DialectDefects, Rows: rows,
 		Message: "a third or more of the values become empty or a marker such as NA, in " + listColumns(names),
 	}
 }
@@ -92,7 +93,7 @@ func (r *Result) emptiedCells(t *tally) Evidence {
 		return affected[column] && missing(is) && !missing(m.old.values(i).values[column])
 	})
 	return Evidence{
-		Code: catalog.SignCellsEmptied, Since: format.DialectValueSigns, Rows: rows,
+		Code: model.SignCellsEmptied, Since: format.DialectValueSigns, Rows: rows,
 		Message: quantity.Number(total) + " values become empty or a marker such as NA, in " + listColumns(names),
 	}
 }

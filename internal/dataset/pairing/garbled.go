@@ -6,7 +6,7 @@ import (
 	"slices"
 	"unicode/utf8"
 
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 
 	"golang.org/x/text/encoding/charmap"
 
@@ -42,7 +42,7 @@ func (r *Result) garbledText(t *tally) Evidence {
 		return Evidence{}
 	}
 	message := fmt.Sprintf("%s garbled by a wrong encoding, in %s", quantity.Count(total, "value is", "values are"), listColumns(names))
-	return Evidence{Code: catalog.SignGarbledText, Message: message, Rows: m.rowsWhere(m.isGarbled)}
+	return Evidence{Code: model.SignGarbledText, Message: message, Rows: m.rowsWhere(m.isGarbled)}
 }
 
 // isGarbled reports whether a new feature has a newly garbled value. i may be none.

@@ -6,16 +6,16 @@ import (
 	"testing"
 
 	"github.com/honua-io/honua-gitops/internal/format"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 // dialectTable is a table that was read in some dialect.
 type dialectTable struct {
 	Table
-	dialect catalog.Dialect
+	dialect model.Dialect
 }
 
-func (t dialectTable) Dialect() catalog.Dialect { return t.dialect }
+func (t dialectTable) Dialect() model.Dialect { return t.dialect }
 
 func TestNamedFeaturesStayPairedWhenAllMove(t *testing.T) {
 	for _, perCluster := range []int{10, 500} {
@@ -29,7 +29,7 @@ func TestNamedFeaturesStayPairedWhenAllMove(t *testing.T) {
 			}
 			return export{noIDs: true}.side(features)
 		}
-		for dialect, staysPaired := range map[catalog.Dialect]bool{format.DialectKeyedMoves: true, format.DialectKeyedMoves - 1: false} {
+		for dialect, staysPaired := range map[model.Dialect]bool{format.DialectKeyedMoves: true, format.DialectKeyedMoves - 1: false} {
 			after := scatter(2)
 			after.Table = dialectTable{after.Table, dialect}
 			result, err := Compare(t.Context(), scatter(1), after)

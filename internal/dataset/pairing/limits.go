@@ -6,8 +6,8 @@ import (
 	"math"
 
 	"github.com/honua-io/honua-gitops/internal/changelimit"
+	"github.com/honua-io/honua-gitops/internal/datachange"
 	"github.com/honua-io/honua-gitops/internal/geo/rawjson"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
 // maxStrayIDs is how many features may reappear under another id before the ids count as renumbered.
@@ -20,7 +20,7 @@ const maxStrayIDs = 4
 // rows and gains as many with the same values, they look like moves. So features with stable ids are always counted by id.
 func (r *Result) LimitCounts(ctx context.Context, srid int) (changelimit.Counts, error) {
 	counted := r
-	stable := r.matcher.by == catalog.MatchedByID
+	stable := r.matcher.by == datachange.MatchedByID
 	renumbered := r.Change.Renumbered
 	switch {
 	case !r.matcher.hasIDs():
@@ -46,9 +46,9 @@ func (r *Result) LimitCounts(ctx context.Context, srid int) (changelimit.Counts,
 // pairedByID compares the same sides again, by their ids alone.
 func (r *Result) pairedByID(ctx context.Context) *Result {
 	m := newMatcher(r.matcher.old.Side, r.matcher.next.Side, r.Change.Columns.Renamed, r.matcher.seed)
-	m.by = catalog.MatchedByID
+	m.by = datachange.MatchedByID
 	m.pairBy(ctx, rule{key: m.idKey})
-	byID := &Result{matcher: m, Change: catalog.DataChange{Before: r.Change.Before, After: r.Change.After, Columns: &catalog.ColumnChanges{}}}
+	byID := &Result{matcher: m, Change: datachange.Summary{Before: r.Change.Before, After: r.Change.After, Columns: &datachange.ColumnChanges{}}}
 	byID.tally = byID.count()
 	return byID
 }

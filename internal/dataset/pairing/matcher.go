@@ -10,9 +10,10 @@ import (
 
 	"github.com/paulmach/orb"
 
+	"github.com/honua-io/honua-gitops/internal/datachange"
 	"github.com/honua-io/honua-gitops/internal/format"
 	"github.com/honua-io/honua-gitops/internal/geo/rawjson"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 // none stands for no feature.
@@ -93,8 +94,8 @@ func (s *side) located(i int32) bool { return !math.IsNaN(s.centres[i][0]) }
 
 // column is one that both sides have.
 type column struct {
-	catalog.Property // as it will be
-	retyped          bool
+	model.Property // as it will be
+	retyped        bool
 }
 
 // matcher holds the pairs of one comparison. In its methods, i is an old feature and j a new one.
@@ -108,12 +109,12 @@ type matcher struct {
 	tolerantForms bool
 }
 
-func newMatcher(before, after Side, renamed []catalog.RenamedColumn, seed maphash.Seed) *matcher {
+func newMatcher(before, after Side, renamed []datachange.RenamedColumn, seed maphash.Seed) *matcher {
 	types, formerName := typesOf(before.Columns), map[string]string{}
 	for _, r := range renamed {
 		formerName[r.To] = r.From
 	}
-	m := &matcher{seed: seed, by: catalog.MatchedByContent, tolerantForms: after.dialect() >= format.DialectTolerantForms}
+	m := &matcher{seed: seed, by: datachange.MatchedByContent, tolerantForms: after.dialect() >= format.DialectTolerantForms}
 	var oldNames, newNames []string
 	for _, p := range after.Columns {
 		former := cmp.Or(formerName[p.Name], p.Name)
@@ -126,7 +127,7 @@ func newMatcher(before, after Side, renamed []catalog.RenamedColumn, seed maphas
 	return m
 }
 
-func typesOf(columns []catalog.Property) map[string]string {
+func typesOf(columns []model.Property) map[string]string {
 	types := make(map[string]string, len(columns))
 	for _, p := range columns {
 		types[p.Name] = p.Type

@@ -8,8 +8,8 @@ import (
 	"slices"
 
 	"github.com/honua-io/honua-gitops/internal/format"
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/internal/syntax/quantity"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
 const (
@@ -68,7 +68,7 @@ func (r *Result) changedForms(t *tally) Evidence {
 		return Evidence{}
 	}
 	return Evidence{
-		Code: catalog.SignFormChanged, Since: format.DialectValueSigns, Rows: m.rowsAmong(affected),
+		Code: model.SignFormChanged, Since: format.DialectValueSigns, Rows: m.rowsAmong(affected),
 		Message: m.formsMessage(surveys, broken, tooLarge),
 	}
 }

@@ -11,7 +11,8 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"github.com/google/go-cmp/cmp/cmpopts"
 
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/datachange"
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/test/seed"
 )
 
@@ -50,7 +51,7 @@ func amidHiddenRows(r *rand.Rand, s Side) Side {
 // history is two versions of a layer, and the differences that the test has made.
 type history struct {
 	old, next []feature
-	want      catalog.DataChange
+	want      datachange.Summary
 	// had and lost count the values of each column among the features that stay.
 	had, lost map[string]int
 	// moves are in metres.
@@ -64,7 +65,7 @@ func sparseColumns() []string { return []string{"depth", "note", "owner"} }
 // randomHistory fills each column sparsely, and edits, empties and fills some of its values.
 func randomHistory(r *rand.Rand) *history {
 	h := &history{old: wells(2 + r.IntN(18)), had: map[string]int{}, lost: map[string]int{}}
-	h.want.Columns = &catalog.ColumnChanges{Changed: map[string]int{}}
+	h.want.Columns = &datachange.ColumnChanges{Changed: map[string]int{}}
 	for _, column := range sparseColumns() {
 		density := r.Float64()
 		for _, f := range h.old {
@@ -150,11 +151,11 @@ func TestSparseHistoriesAgainstModel(t *testing.T) {
 		before, after := amidHiddenRows(r, export{}.side(h.old)), amidHiddenRows(r, export{}.side(h.next))
 		before.Columns = nil
 		for _, name := range append(sparseColumns(), "ref") {
-			before.Columns = append(before.Columns, catalog.Property{Name: name, Type: "string"})
+			before.Columns = append(before.Columns, model.Property{Name: name, Type: "string"})
 		}
 		after.Columns = before.Columns
 		result := mustCompare(t, before, after)
-		ignored := cmpopts.IgnoreFields(catalog.DataChange{}, "MatchedBy", "Replaced")
+		ignored := cmpopts.IgnoreFields(datachange.Summary{}, "MatchedBy", "Replaced")
 		if diff := cmp.Diff(h.want, result.Change, ignored, cmpopts.EquateEmpty(), cmpopts.EquateApprox(0, 1)); diff != "" {
 			t.Fatalf("the counts differ from the edits (-want +got):\n%s", diff)
 		}
@@ -190,11 +191,11 @@ func TestColumnChangesHaveADirection(t *testing.T) {
 		}
 		sides, names, types := []Side{export{}.side(old), export{}.side(next)}, []string{"zip", "postcode"}, []string{"integer", "string"}
 		for from, to := range []int{1, 0} {
-			want := &catalog.ColumnChanges{Removed: names[from : from+1], Added: names[to : to+1]}
+			want := &datachange.ColumnChanges{Removed: names[from : from+1], Added: names[to : to+1]}
 			if test.renamed {
-				want = &catalog.ColumnChanges{
-					Renamed: []catalog.RenamedColumn{{From: names[from], To: names[to]}},
-					Retyped: []catalog.RetypedColumn{{Name: names[to], From: types[from], To: types[to]}},
+				want = &datachange.ColumnChanges{
+					Renamed: []datachange.RenamedColumn{{From: names[from], To: names[to]}},
+					Retyped: []datachange.RetypedColumn{{Name: names[to], From: types[from], To: types[to]}},
 				}
 			}
 			got := mustCompare(t, sides[from], sides[to]).Change.Columns
@@ -227,27 +228,27 @@ func TestSignsAtTheirThresholds(t *testing.T) {
 		size, below, at int
 		damage          func(next []feature, n int) []feature
 	}{
-		"five copies":           {catalog.SignDuplicates, 20, 4, 5, copies},
-		"a tenth are copies":    {catalog.SignDuplicates, 100, 9, 10, copies},
-		"most of an even count": {catalog.SignMostMoved, 10, 5, 6, moveBy(50)},
-		"most of an odd count":  {catalog.SignMostMoved, 11, 5, 6, moveBy(50)},
-		"more than ten metres": {catalog.SignMostMoved, 10, 99, 101, func(next []feature, decimetres int) []feature {
+		"five copies":           {model.SignDuplicates, 20, 4, 5, copies},
+		"a tenth are copies":    {model.SignDuplicates, 100, 9, 10, copies},
+		"most of an even count": {model.SignMostMoved, 10, 5, 6, moveBy(50)},
+		"most of an odd count":  {model.SignMostMoved, 11, 5, 6, moveBy(50)},
+		"more than ten metres": {model.SignMostMoved, 10, 99, 101, func(next []feature, decimetres int) []feature {
 			return moveBy(float64(decimetres)/10)(next, len(next))
 		}},
-		"ten features move": {catalog.SignMostMoved, 12, 9, 10, func(next []feature, n int) []feature { return moveBy(50)(next, n)[:n] }},
-		"two diagonals away": {catalog.SignOutliers, 20, 150, 154, func(next []feature, km int) []feature {
+		"ten features move": {model.SignMostMoved, 12, 9, 10, func(next []feature, n int) []feature { return moveBy(50)(next, n)[:n] }},
+		"two diagonals away": {model.SignOutliers, 20, 150, 154, func(next []feature, km int) []feature {
 			return moveBy(1000*float64(km))(next, 1)
 		}},
-		"one degree away from a single point": {catalog.SignOutliers, 1, 110, 112, func(next []feature, km int) []feature {
+		"one degree away from a single point": {model.SignOutliers, 1, 110, 112, func(next []feature, km int) []feature {
 			return moveBy(1000*float64(km))(next, 1)
 		}},
-		"a tenth of the distinct values": {catalog.SignColumnUniform, 100, 11, 10, func(next []feature, distinct int) []feature {
+		"a tenth of the distinct values": {model.SignColumnUniform, 100, 11, 10, func(next []feature, distinct int) []feature {
 			for i, f := range next {
 				f.values["ref"] = fmt.Sprint("W", i%distinct)
 			}
 			return next
 		}},
-		"one garbled value": {catalog.SignGarbledText, 20, 0, 1, func(next []feature, n int) []feature {
+		"one garbled value": {model.SignGarbledText, 20, 0, 1, func(next []feature, n int) []feature {
 			for _, f := range next[:n] {
 				f.values["ref"] = "MÃ¼nchen"
 			}

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strconv"
 
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 
 	"github.com/honua-io/honua-gitops/internal/geo/rawjson"
 	"github.com/honua-io/honua-gitops/internal/syntax/quantity"
@@ -34,7 +34,7 @@ func (r *Result) mostMoved(t *tally) Evidence {
 	unmoved := t.located - len(t.moves)
 	if middle := (t.located-1)/2 - unmoved; middle >= 0 && t.moves[middle] > minMedianMove {
 		message := fmt.Sprintf("%s move, by a median of %s", outOf(len(t.moves), t.located), quantity.Distance(float64(t.moves[middle])))
-		return Evidence{Code: catalog.SignMostMoved, Message: message, Rows: r.matcher.rowsAmong(t.moved)}
+		return Evidence{Code: model.SignMostMoved, Message: message, Rows: r.matcher.rowsAmong(t.moved)}
 	}
 	return r.shuffled(t)
 }
@@ -63,7 +63,7 @@ func (r *Result) shuffled(t *tally) Evidence {
 		rows := m.rowsWhere(func(i, j int32) bool {
 			return i != none && !bytes.Equal(m.old.keyText(i, key.column), m.next.keyText(j, key.column))
 		})
-		return Evidence{Code: catalog.SignMostMoved, Message: message, Rows: rows}
+		return Evidence{Code: model.SignMostMoved, Message: message, Rows: rows}
 	}
 	return Evidence{}
 }

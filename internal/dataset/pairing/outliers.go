@@ -5,7 +5,7 @@ import (
 	"math"
 	"slices"
 
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 
 	"github.com/paulmach/orb"
 
@@ -63,7 +63,7 @@ func (r *Result) outliers(t *tally) Evidence {
 	if len(affected) == 0 {
 		return Evidence{}
 	}
-	found := Evidence{Code: catalog.SignOutliers, Rows: m.rowsAmong(affected)}
+	found := Evidence{Code: model.SignOutliers, Rows: m.rowsAmong(affected)}
 	if atOrigin+outside > 0 {
 		found.Message = outliersMessage(atOrigin, outside, *r.Change.After, farthest)
 		return found

@@ -26,7 +26,8 @@ import (
 
 	"github.com/paulmach/orb"
 
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/datachange"
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 // Table gives access to features by their rows. Results are valid, compact JSON; they are empty or null if the feature
@@ -43,7 +44,7 @@ type Table interface {
 type Side struct {
 	Table   Table
 	Rows    []int32
-	Columns []catalog.Property
+	Columns []model.Property
 	// HasIDs is false if the ids are only positions in the file.
 	HasIDs bool
 	// IDColumn is the column from which the layer takes the ids, or "".
@@ -60,11 +61,11 @@ func (s Side) storedBound(row int32) (box orb.Bound, ok bool) {
 }
 
 // dialect returns that in which an index was built. It fixes the rules of the comparison, so that a version keeps its signs.
-func (s Side) dialect() catalog.Dialect {
-	if table, ok := s.Table.(interface{ Dialect() catalog.Dialect }); ok {
+func (s Side) dialect() model.Dialect {
+	if table, ok := s.Table.(interface{ Dialect() model.Dialect }); ok {
 		return table.Dialect()
 	}
-	return catalog.NewestDialect
+	return model.NewestDialect
 }
 
 func encloses(outer, inner orb.Bound) bool {
@@ -73,7 +74,7 @@ func encloses(outer, inner orb.Bound) bool {
 
 // Result is a finished comparison. It reads the tables, and belongs to one goroutine.
 type Result struct {
-	Change catalog.DataChange
+	Change datachange.Summary
 
 	matcher   *matcher
 	rewritten []bool // by column
@@ -82,7 +83,7 @@ type Result struct {
 
 // Compare pairs the features of two sides, and counts their differences. It fails only if the context ends.
 func Compare(ctx context.Context, before, after Side) (*Result, error) {
-	columns := catalog.DiffColumns(before.Columns, after.Columns)
+	columns := datachange.DiffColumns(before.Columns, after.Columns)
 	seed := maphash.MakeSeed() // nobody can prepare two values with one hash
 	renames := renames{before, after, &columns, seed}
 	renames.fromValues()
@@ -93,7 +94,7 @@ func Compare(ctx context.Context, before, after Side) (*Result, error) {
 	if err := ctx.Err(); err != nil {
 		return nil, err
 	}
-	r := &Result{matcher: m, Change: catalog.DataChange{
+	r := &Result{matcher: m, Change: datachange.Summary{
 		Before: new(len(before.Rows)), After: new(len(after.Rows)), Compared: true, Columns: &columns, MatchedBy: m.by,
 	}}
 	r.tally = r.count()

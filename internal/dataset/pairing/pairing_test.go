@@ -13,7 +13,8 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/datachange"
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/test/seed"
 )
 
@@ -96,7 +97,7 @@ func (e export) side(features []feature) Side {
 		t.rows, s.Rows = append(t.rows, [3][]byte{encode(f.id), e.geometry(f), encode(values)}), append(s.Rows, int32(row))
 	}
 	for _, name := range slices.Sorted(maps.Keys(types)) {
-		s.Columns = append(s.Columns, catalog.Property{Name: name, Type: types[name]})
+		s.Columns = append(s.Columns, model.Property{Name: name, Type: types[name]})
 	}
 	return s
 }
@@ -184,7 +185,7 @@ func TestKnownEditsAreCountedExactly(t *testing.T) {
 			t.Errorf("seed %d: %+v, not %+v", seed, got, want)
 		}
 		stable := !renumber && !e.noIDs
-		if (c.MatchedBy == catalog.MatchedByID) != stable || (c.Renumbered == 0) != stable || (len(c.Columns.Renamed) == 1) != rename ||
+		if (c.MatchedBy == datachange.MatchedByID) != stable || (c.Renumbered == 0) != stable || (len(c.Columns.Renamed) == 1) != rename ||
 			(c.Columns.Changed["guid"] == len(old)-want.Removed) != rewrite || (c.Rounded == len(old)-want.Removed-want.Moved) != (e.rounded || e.converted) {
 			t.Errorf("seed %d: by %s: %v", seed, c.MatchedBy, c)
 		}
@@ -328,7 +329,7 @@ func TestWhatIsEqual(t *testing.T) {
 		{value(`9007199254740992`), value(`9007199254740993`), changed},
 	} {
 		side := func(row [3][]byte) Side {
-			return Side{Table: &table{rows: [][3][]byte{row}}, Rows: []int32{0}, Columns: []catalog.Property{{Name: "v", Type: "json"}}, HasIDs: true}
+			return Side{Table: &table{rows: [][3][]byte{row}}, Rows: []int32{0}, Columns: []model.Property{{Name: "v", Type: "json"}}, HasIDs: true}
 		}
 		if c := mustCompare(t, side(test.a), side(test.b)).Change; fmt.Sprint(c.Rounded, c.Moved, c.Changed) != test.want || c.Added > 0 {
 			t.Errorf("%s and %s: %v", test.a, test.b, c)

@@ -6,14 +6,14 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/honua-io/honua-gitops/internal/datachange"
 	"github.com/honua-io/honua-gitops/internal/geo/rawjson"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
 // renames finds the removed columns whose values an added column has.
 type renames struct {
 	before, after Side
-	changes       *catalog.ColumnChanges
+	changes       *datachange.ColumnChanges
 	seed          maphash.Seed
 }
 
@@ -92,9 +92,9 @@ func (r renames) apply(found [][2]int) {
 			continue
 		}
 		taken[from], taken[to] = true, true
-		c.Renamed = append(c.Renamed, catalog.RenamedColumn{From: from, To: to})
+		c.Renamed = append(c.Renamed, datachange.RenamedColumn{From: from, To: to})
 		if oldTypes[from] != newTypes[to] {
-			c.Retyped = append(c.Retyped, catalog.RetypedColumn{Name: to, From: oldTypes[from], To: newTypes[to]})
+			c.Retyped = append(c.Retyped, datachange.RetypedColumn{Name: to, From: oldTypes[from], To: newTypes[to]})
 		}
 	}
 	renamed := func(name string) bool { return taken[name] }

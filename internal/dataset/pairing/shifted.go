@@ -7,8 +7,8 @@ import (
 
 	"github.com/honua-io/honua-gitops/internal/format"
 	"github.com/honua-io/honua-gitops/internal/geo/rawjson"
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/internal/syntax/quantity"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
 const (
@@ -83,7 +83,7 @@ func (r *Result) shiftedColumns(t *tally) Evidence {
 		return was != nil && m.hashUntyped(was) == m.hashUntyped(is)
 	})
 	return Evidence{
-		Code: catalog.SignColumnsShifted, Since: format.DialectDefects, Rows: rows,
+		Code: model.SignColumnsShifted, Since: format.DialectDefects, Rows: rows,
 		Message: "values move between columns: " + quantity.List(shifts, maxNamedColumns),
 	}
 }

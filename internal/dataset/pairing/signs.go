@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/internal/syntax/quantity"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
 // maxNamedColumns limits the columns that the message of a sign names.
@@ -17,7 +17,7 @@ const maxNamedColumns = 3
 type Evidence struct {
 	Code, Message string
 	// Since is the first dialect in which the rule raises the risk, or 0. For files in earlier ones it only warns.
-	Since catalog.Dialect
+	Since model.Dialect
 	// Rows yields the affected rows of the new table in ascending order. It may read both tables.
 	Rows iter.Seq[int]
 }

@@ -8,8 +8,8 @@ import (
 	"math"
 	"strconv"
 
+	"github.com/honua-io/honua-gitops/internal/datachange"
 	"github.com/honua-io/honua-gitops/internal/format"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
 const (
@@ -20,7 +20,7 @@ const (
 )
 
 // match pairs by content, and by id if that gives no more differences. Row numbers never separate an unchanged feature.
-func match(ctx context.Context, before, after Side, renamed []catalog.RenamedColumn, seed maphash.Seed) *matcher {
+func match(ctx context.Context, before, after Side, renamed []datachange.RenamedColumn, seed maphash.Seed) *matcher {
 	fresh := func() *matcher { return newMatcher(before, after, renamed, seed) }
 	m := fresh()
 	inPlace := m.pairByContent(ctx)
@@ -33,7 +33,7 @@ func match(ctx context.Context, before, after Side, renamed []catalog.RenamedCol
 		return m
 	}
 	byID := fresh()
-	byID.by = catalog.MatchedByID
+	byID.by = datachange.MatchedByID
 	byID.pairBy(ctx, rule{key: byID.idKey})
 	if after.dialect() >= format.DialectRowNumberIDs && m.old.idsCountRows() && m.next.idsCountRows() && m.keepsUnchanged(byID) {
 		return m
@@ -84,7 +84,7 @@ func (m *matcher) pairByValues(ctx context.Context) {
 	var rewritten, keys, numbers []int
 	for column, share := range m.distinctShares(m.old) {
 		switch {
-		case catalog.Rewritten(changed[column], pairs):
+		case datachange.Rewritten(changed[column], pairs):
 			rewritten = append(rewritten, column)
 		case share < uniqueShare || !agrees(changed[column]):
 		case m.columns[column].Type == "integer":

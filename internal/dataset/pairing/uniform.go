@@ -6,7 +6,7 @@ import (
 	"math"
 	"slices"
 
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 
 	"github.com/honua-io/honua-gitops/internal/syntax/quantity"
 )
@@ -42,7 +42,7 @@ func (r *Result) uniformColumn(t *tally) Evidence {
 			message := fmt.Sprintf("the column %s goes from %s distinct values to %s",
 				m.columns[v.column].Name, quantity.Number(v.before), quantity.Number(v.after))
 			rows := m.changedRows(func(_ int32, column int, _ []byte) bool { return column == v.column })
-			return Evidence{Code: catalog.SignColumnUniform, Message: message, Rows: rows}
+			return Evidence{Code: model.SignColumnUniform, Message: message, Rows: rows}
 		}
 	}
 	return Evidence{}

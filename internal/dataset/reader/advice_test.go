@@ -7,7 +7,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/internal/dataset/reader"
 	"github.com/honua-io/honua-gitops/internal/dataset/reader/readertest"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 func TestAdvice(t *testing.T) {
@@ -40,7 +40,7 @@ func TestAdvice(t *testing.T) {
 		{"a.gpkg", "SQLite format 3\x00", "type of the data source to GeoPackage"},
 		{"a.geojson", "version https://git-lfs.github.com/spec/v1\n", "git add --renormalize a.geojson"},
 	} {
-		if got := reader.Advice(readertest.File(c[0], c[1]), catalog.TypeGeoJSON); !strings.Contains(got, c[2]) || (got == "") != (c[2] == "") {
+		if got := reader.Advice(readertest.File(c[0], c[1]), model.TypeGeoJSON); !strings.Contains(got, c[2]) || (got == "") != (c[2] == "") {
 			t.Errorf("%s: got %q, want %q", c[0], got, c[2])
 		}
 	}

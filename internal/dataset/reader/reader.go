@@ -11,7 +11,7 @@ import (
 	"io"
 
 	"github.com/honua-io/honua-gitops/internal/format"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 // Func reads one file. It calls Begin once, and then Add for each feature, in the order of the file. It may read the file
@@ -67,7 +67,7 @@ type Input struct {
 // Options are what the configuration says about a file. The reader detects each option that is not set.
 type Options struct {
 	// Dialect fixes the rules of detection, so that every build reads a version in the same way.
-	Dialect catalog.Dialect
+	Dialect model.Dialect
 
 	X, Y, WKT, Delimiter, Encoding string // of the data source
 	Table, GeometryColumn          string // of the layer
@@ -117,9 +117,9 @@ type Warning struct {
 
 // Schema describes the features of a file.
 type Schema struct {
-	// Columns are the properties in their order, with types of catalog.PropertyTypes. The importer finds the type of a
+	// Columns are the properties in their order, with types of model.PropertyTypes. The importer finds the type of a
 	// column that has none, and further columns, from the values.
-	Columns []catalog.Property
+	Columns []model.Property
 	// System is the reference system that the file names. If it is zero, Options.SRID counts, or else WGS 84.
 	System System
 	// Detected has the options that the reader found out, by their names in the configuration, such as "delimiter".

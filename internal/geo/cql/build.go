@@ -10,7 +10,7 @@ import (
 
 	"github.com/paulmach/orb"
 
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 // The limits of a filter. They are much higher than programs need.
@@ -22,7 +22,7 @@ const (
 
 // Schema says which names a filter can use, and how it writes coordinates.
 type Schema struct {
-	Properties []catalog.Property
+	Properties []model.Property
 	Geometry   string // name of the geometry
 	EPSG       int    // code of the system of the filter's areas
 	Degrees    bool   // the system is in degrees, so a box whose first longitude is greater than its second crosses the antimeridian
@@ -81,7 +81,7 @@ func (b *builder) count(at int) error {
 // operand is one side of a comparison: a property, the geometry, or a value.
 type operand struct {
 	at       int
-	property *catalog.Property
+	property *model.Property
 	geometry bool
 	folded   bool // it is in CASEI, so case is ignored
 	value    any  // a string, int64, float64, json.Number, bool, day, instant or area

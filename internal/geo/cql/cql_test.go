@@ -10,11 +10,11 @@ import (
 
 	"github.com/paulmach/orb"
 
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 func schema() Schema {
-	return Schema{Geometry: "geometry", EPSG: 4326, Degrees: true, Properties: []catalog.Property{
+	return Schema{Geometry: "geometry", EPSG: 4326, Degrees: true, Properties: []model.Property{
 		{Name: "name", Type: "string"}, {Name: "größe", Type: "integer"}, {Name: "2020pop", Type: "number"}, {Name: "open", Type: "boolean"},
 		{Name: "date", Type: "date"}, {Name: "like", Type: "string"}, {Name: "uid", Type: "uuid"}, {Name: "extra", Type: "json"}, {Name: "a b", Type: "datetime"},
 	}}

@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 // The columns of elections, fuel prices and statistics have names that look like numbers or keywords.
@@ -12,7 +12,7 @@ func TestNamesThatLookLikeSomethingElse(t *testing.T) {
 	names := []string{"2e_tour", "2e", "e5", "1.halbjahr", "not", "null"}
 	s := Schema{}
 	for _, name := range names {
-		s.Properties = append(s.Properties, catalog.Property{Name: name, Type: "number"})
+		s.Properties = append(s.Properties, model.Property{Name: name, Type: "number"})
 	}
 	for _, name := range names {
 		written := name

@@ -4,12 +4,12 @@ import (
 	"fmt"
 
 	"github.com/honua-io/honua-gitops/internal/geo"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 // AdditionalCRS returns the codes in a layer's list crs that it can offer, and a warning for each other one. The rule is the
 // same for all sources, so that a table keeps its CRSs when it is captured.
-func AdditionalCRS(layer *catalog.Layer) (offered []int, refused []geo.Finding) {
+func AdditionalCRS(layer *model.Layer) (offered []int, refused []geo.Finding) {
 	for _, code := range layer.CRS {
 		if _, err := ByCode(code); err == nil {
 			offered = append(offered, code)

@@ -6,7 +6,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/internal/format"
 	"github.com/honua-io/honua-gitops/internal/geo"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 // Rules select the table of datums and the way in which definitions are read. Nodes of two builds must serve the same
@@ -18,7 +18,7 @@ type Rules struct {
 }
 
 // RulesOf returns the rules for the files of a dialect.
-func RulesOf(dialect catalog.Dialect) Rules {
+func RulesOf(dialect model.Dialect) Rules {
 	return Rules{strict: dialect >= format.DialectStrictImport, spellings: dialect >= format.DialectDatumSpellings}
 }
 

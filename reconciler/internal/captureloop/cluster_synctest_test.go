@@ -25,6 +25,7 @@ import (
 	"github.com/honua-io/honua-gitops/internal/blobstore"
 	"github.com/honua-io/honua-gitops/internal/capture"
 	"github.com/honua-io/honua-gitops/internal/format"
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/internal/planning"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
@@ -123,7 +124,7 @@ func (v version) files(environment string) []catalog.File {
 }
 
 // serialOf returns the serial of a layer's version, which is its title.
-func serialOf(layer *catalog.Layer) int {
+func serialOf(layer *model.Layer) int {
 	serial, _ := strconv.Atoi(layer.Title)
 	return serial
 }
@@ -181,7 +182,7 @@ func inClusterWith(t *testing.T, s setup, test func(*cluster)) {
 		c.blobs, err = blobstore.Open(blobstore.Config{Directory: filepath.Join(t.TempDir(), "data")})
 		c.must(err)
 		sources, err := registry.New(registry.Config{
-			Drivers: map[string]registry.Driver{catalog.TypePostgreSQL: c.db}, LookupEnv: os.LookupEnv, ReadFile: os.ReadFile,
+			Drivers: map[string]registry.Driver{model.TypePostgreSQL: c.db}, LookupEnv: os.LookupEnv, ReadFile: os.ReadFile,
 			Logger: slog.New(slog.DiscardHandler),
 		})
 		c.must(err)

@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"github.com/honua-io/honua-gitops/fsm"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 // I27: a load that recreates a table drops its policies, and the rows that they hid look like any other new rows.
@@ -27,7 +27,7 @@ func TestLostRowSecurityAwaitsApproval(t *testing.T) {
 				return
 			}
 			c.want("a", 100, 101)
-			if signs := c.waiting("a").Comparison.Signs; len(signs) != 1 || !strings.Contains(signs[0], catalog.SignHiddenRowsAppear) {
+			if signs := c.waiting("a").Comparison.Signs; len(signs) != 1 || !strings.Contains(signs[0], model.SignHiddenRowsAppear) {
 				t.Errorf("the capture waits with the signs %q", signs)
 			}
 		})

@@ -14,7 +14,7 @@ import (
 	"github.com/honua-io/honua-gitops/internal/dataset/reader/capturefile"
 	"github.com/honua-io/honua-gitops/internal/format"
 	"github.com/honua-io/honua-gitops/internal/geo"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/reconciler/registry/compare"
 )
 
@@ -84,7 +84,7 @@ func (t *tenure) copyTable(ctx context.Context, on *target, lease *blobstore.Lea
 // without them, every table fits that 0.7.0 could capture.
 func relax(request *capturefile.Request, err error) bool {
 	unconvertible := errors.Is(err, capturefile.ErrUnconvertible)
-	isProjected := func(layer *catalog.Layer) bool { return layer.SRID != geo.WGS84 }
+	isProjected := func(layer *model.Layer) bool { return layer.SRID != geo.WGS84 }
 	canOmit := request.AllowVersion2 && !request.OmitStorageGeometry && slices.ContainsFunc(request.Layers, isProjected)
 	switch {
 	case unconvertible && !request.SkipUnconvertible:

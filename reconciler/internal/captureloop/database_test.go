@@ -15,7 +15,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/internal/dataset/reader/capturefile"
 	"github.com/honua-io/honua-gitops/internal/geo"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 )
 
@@ -50,7 +50,7 @@ func idsOf(rows []row) map[int]bool {
 
 // tableRead is a read for a layer. The reads of each table are numbered from 1.
 type tableRead struct {
-	layer  *catalog.Layer
+	layer  *model.Layer
 	number int
 }
 
@@ -76,7 +76,7 @@ type database struct {
 	// readsByFile has the reads that gave each file. Two tables with the same rows give the same one.
 	readsByFile map[string][]tableRead
 	// onRead is told of each read, and may be nil.
-	onRead func(layer *catalog.Layer)
+	onRead func(layer *model.Layer)
 }
 
 func newDatabase() *database {

@@ -6,7 +6,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/internal/capture"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 func minute(n int) time.Time { return time.UnixMilli(0).Add(time.Duration(n) * time.Minute) }
@@ -22,7 +22,7 @@ type dueCase struct {
 // newDueCase returns a table that is read hourly. Its capture dates from minute 10, and this leader last read it at minute 70.
 func newDueCase() *dueCase {
 	on := &target{Table: &capture.Table{
-		Name: "db:roads", Source: &catalog.DataSource{ConnectionString: "Host=db"}, Settings: catalog.Capture{Every: time.Hour},
+		Name: "db:roads", Source: &model.DataSource{ConnectionString: "Host=db"}, Settings: model.Capture{Every: time.Hour},
 	}}
 	return &dueCase{
 		on: on, table: &tracked{last: on, started: minute(70)},

@@ -7,8 +7,8 @@ import (
 
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/internal/geo"
+	"github.com/honua-io/honua-gitops/internal/model"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
 // person is the row that has to be forgotten.
@@ -128,7 +128,7 @@ func TestReadThatBeganBeforeAnErasureIsDiscarded(t *testing.T) {
 		withPersonOnlyInA(t, func(c *cluster) {
 			c.db.load("a", rows)
 			reads := 0
-			c.db.onRead = func(*catalog.Layer) {
+			c.db.onRead = func(*model.Layer) {
 				reads++
 				if reads == 1 { // the read has its snapshot when the row is deleted and erased
 					c.erase("a")

@@ -11,6 +11,7 @@ import (
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/internal/capture"
 	"github.com/honua-io/honua-gitops/internal/dataset/reader/capturefile"
+	"github.com/honua-io/honua-gitops/internal/model"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
@@ -61,7 +62,7 @@ func (rows rowSet) hasHash(hash string) bool {
 }
 
 // upgrades reports whether the rows are those of a capture in version 1, and show some layers the same features. c may be nil.
-func (rows rowSet) upgrades(c *fsm.Capture, layers ...*catalog.Layer) bool {
+func (rows rowSet) upgrades(c *fsm.Capture, layers ...*model.Layer) bool {
 	return c != nil && c.SHA256 == rows.Version1SHA256 && !slices.ContainsFunc(layers, rows.Header.FiltersByPadded)
 }
 

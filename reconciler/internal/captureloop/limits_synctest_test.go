@@ -8,8 +8,8 @@ import (
 
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/internal/format"
+	"github.com/honua-io/honua-gitops/internal/model"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/content"
 )
 
@@ -259,11 +259,11 @@ func TestCaptureRecordsItsCountsFromTheirFormatOn(t *testing.T) {
 
 // The rows stay the same, and a commit cannot excuse its own capture.
 func TestChangedDefinitionPassesOnlyIfItWasExpectedBefore(t *testing.T) {
-	for expected, want := range map[string]fsm.DeploymentState{catalog.SignDefinitionChanged: fsm.Completed, "": fsm.Pending} {
+	for expected, want := range map[string]fsm.DeploymentState{model.SignDefinitionChanged: fsm.Completed, "": fsm.Pending} {
 		inCluster(t, func(c *cluster) {
 			c.deploy(version{serial: 1, capture: `{}`, filtered: true, expected: expected})
 			c.db.locked(func() { c.db.definition = "another view" })
-			id := c.commit(version{serial: 2, capture: `{}`, expected: catalog.SignDefinitionChanged}, false)
+			id := c.commit(version{serial: 2, capture: `{}`, expected: model.SignDefinitionChanged}, false)
 			c.settle()
 			if got := c.store.State().Deployment(id).State; got != want {
 				t.Errorf("after a version that expects %q, the deployment is %s", expected, got)

@@ -8,8 +8,8 @@ import (
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/internal/capture"
 	"github.com/honua-io/honua-gitops/internal/geo"
+	"github.com/honua-io/honua-gitops/internal/model"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 )
 
@@ -94,7 +94,7 @@ func TestSlowTableHoldsUpOthersOnlyForTheCommandTimeout(t *testing.T) {
 		c.deploy(version{serial: 1, capture: `{}`})
 		slow := make(chan struct{})
 		defer close(slow)
-		c.db.onRead = func(layer *catalog.Layer) {
+		c.db.onRead = func(layer *model.Layer) {
 			if layer.Table == "a" {
 				<-slow
 			}

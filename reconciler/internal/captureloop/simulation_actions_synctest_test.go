@@ -125,7 +125,7 @@ func (s *simulation) performCommit(a action, at layerKey) {
 // load replaces the rows of a table.
 func (s *simulation) load(table string, rows []row) {
 	s.note("    table %s has %d rows", table, len(rows))
-	s.locked(func() { s.model.load(table, rows) })
+	s.locked(func() { s.oracle.load(table, rows) })
 }
 
 func (s *simulation) activeVersion(env string) (v version) {
@@ -135,7 +135,7 @@ func (s *simulation) activeVersion(env string) (v version) {
 
 // newVersion gives a version of an environment its serial.
 func (s *simulation) newVersion(env string, v version) version {
-	s.locked(func() { v = s.model.addVersion(env, v) })
+	s.locked(func() { v = s.oracle.addVersion(env, v) })
 	s.note("    %s gets the version %+v", env, v)
 	return v
 }
@@ -191,7 +191,7 @@ func swapTable(s *simulation, v *version) {
 	}
 	table := v.table("a")
 	s.locked(func() {
-		rows = slices.DeleteFunc(rows, func(r row) bool { return s.model.deleted(rowKey{table, r.id}) })
+		rows = slices.DeleteFunc(rows, func(r row) bool { return s.oracle.deleted(rowKey{table, r.id}) })
 	})
 	s.load(table, rows)
 }
@@ -320,7 +320,7 @@ func eraseRow(s *simulation, at layerKey) {
 		s.load(table, slices.DeleteFunc(s.db.rows(table), func(r row) bool { return r.id == id }))
 	}
 	s.must(s.in(at.env).erase(at.id).Err())
-	s.locked(func() { s.model.noteErasedRow(at, id) })
+	s.locked(func() { s.oracle.noteErasedRow(at, id) })
 }
 
 // eraseLayer erases the captures of a layer, which may be live by now.

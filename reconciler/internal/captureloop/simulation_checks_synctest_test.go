@@ -7,19 +7,19 @@ import (
 	"slices"
 
 	"github.com/honua-io/honua-gitops/fsm"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 // check is a rule of the simulation. It has one of the functions, which returns how the rule is broken, or nil.
 type check struct {
 	rule string
 
-	// atEntry runs after each log entry, before the model follows its changes.
-	atEntry func(m *model, e *entry) error
+	// atEntry runs after each log entry, before the oracle follows its changes.
+	atEntry func(m *oracle, e *entry) error
 	// atRead runs when the database is read for a layer.
-	atRead func(m *model, layer *catalog.Layer) error
+	atRead func(m *oracle, layer *model.Layer) error
 	// atRest runs when the cluster has had minutes without faults and pauses.
-	atRest func(m *model, state *fsm.State) error
+	atRest func(m *oracle, state *fsm.State) error
 	// atEnd runs after the last action, in the order of the list. It may act on the cluster, and the other checks go on.
 	atEnd func(s *simulation) error
 }
@@ -53,8 +53,8 @@ func checks() []check {
 }
 
 // eachChange applies a rule to each layer whose version or capture an entry changes.
-func eachChange(rule func(*model, change) error) func(*model, *entry) error {
-	return func(m *model, e *entry) error {
+func eachChange(rule func(*oracle, change) error) func(*oracle, *entry) error {
+	return func(m *oracle, e *entry) error {
 		for _, c := range e.changes {
 			if err := rule(m, c); err != nil {
 				return fmt.Errorf("after %s, %v serves %v: %w", c.cause, c.layer.layerKey, c.next, err)
@@ -65,8 +65,8 @@ func eachChange(rule func(*model, change) error) func(*model, *entry) error {
 }
 
 // eachNewRow applies a rule to each row that a read or a commit begins to show. Rollbacks and restores may show any.
-func eachNewRow(rule func(*model, change, rowKey) error) func(*model, *entry) error {
-	return eachChange(func(m *model, c change) error {
+func eachNewRow(rule func(*oracle, change, rowKey) error) func(*oracle, *entry) error {
+	return eachChange(func(m *oracle, c change) error {
 		if c.cause != byRead && c.cause != byCommit {
 			return nil
 		}
@@ -81,8 +81,8 @@ func eachNewRow(rule func(*model, change, rowKey) error) func(*model, *entry) er
 
 // eachUnapprovedChange applies a rule to each new capture that replaces another one without approval, and has other rows.
 // Both sides have the earlier filter, because the approval of a commit covers what the commit itself hides or reveals.
-func eachUnapprovedChange(rule func(c change, old, next []row) error) func(*model, *entry) error {
-	return eachChange(func(m *model, c change) error {
+func eachUnapprovedChange(rule func(c change, old, next []row) error) func(*oracle, *entry) error {
+	return eachChange(func(m *oracle, c change) error {
 		history := m.capture(c.next.captureID())
 		replacesWithNew := c.replacesCapture() && c.layer.capture != nil && history.publishedAt == 0
 		if !replacesWithNew || history.isRollback || history.approved() {
@@ -121,14 +121,14 @@ func allCaptures(state *fsm.State) iter.Seq2[*fsm.CapturedTable, *fsm.Capture] {
 	}
 }
 
-func checkReadIsApproved(m *model, layer *catalog.Layer) error {
+func checkReadIsApproved(m *oracle, layer *model.Layer) error {
 	if serial := serialOf(layer); m.versions[serial].approvedAt == 0 {
 		return fmt.Errorf("table %s is read for version %d", layer.Table, serial)
 	}
 	return nil
 }
 
-func checkCaptureStays(_ *model, c change) error {
+func checkCaptureStays(_ *oracle, c change) error {
 	wantsCapture := c.next.version.capture != notCaptured
 	if wantsCapture && c.layer.capture != nil && c.next.capture == nil && c.cause != byRestore {
 		return fmt.Errorf("it has lost capture %s", c.layer.captureID())
@@ -136,7 +136,7 @@ func checkCaptureStays(_ *model, c change) error {
 	return nil
 }
 
-func checkFilter(m *model, c change) error {
+func checkFilter(m *oracle, c change) error {
 	if c.next.capture == nil || c.next.version.filtered {
 		return nil
 	}
@@ -149,14 +149,14 @@ func checkFilter(m *model, c change) error {
 	return nil
 }
 
-func checkPublishedOnce(m *model, c change) error {
+func checkPublishedOnce(m *oracle, c change) error {
 	if c.replacesCapture() && m.capture(c.next.captureID()).publishedAt != 0 && !c.cause.goesBack() {
 		return errors.New("it is published twice")
 	}
 	return nil
 }
 
-func checkApproveAlwaysStays(_ *model, c change) error {
+func checkApproveAlwaysStays(_ *oracle, c change) error {
 	record := c.entry.after.CapturedTable(c.layer.env, c.next.version.tableName(c.layer.id))
 	if c.approveAlways() && (c.next.live || !record.Use.ApproveAlways) {
 		return errors.New("its changes no longer need approval")
@@ -177,7 +177,7 @@ func checkProtection(c change, _, _ []row) error {
 	return nil
 }
 
-func checkRowIsNotRefused(m *model, c change, r rowKey) error {
+func checkRowIsNotRefused(m *oracle, c change, r rowKey) error {
 	approved := c.replacesCapture() && m.capture(c.next.captureID()).approved()
 	if c.layer.refused[r.id] && !approved {
 		return errors.New("it was rejected or rolled back")
@@ -194,28 +194,28 @@ func checkLimits(c change, old, next []row) error {
 
 func (c change) showsMore() bool { return c.layer.version.filtered && !c.next.version.filtered }
 
-func checkWiderCommit(m *model, c change) error {
+func checkWiderCommit(m *oracle, c change) error {
 	if c.cause == byCommit && c.showsMore() && m.capture(c.next.captureID()).publishedAt != 0 {
 		return errors.New("that capture was published before")
 	}
 	return nil
 }
 
-func checkRowOfCommit(m *model, c change, r rowKey) error {
+func checkRowOfCommit(m *oracle, c change, r rowKey) error {
 	if c.cause == byCommit && m.deleted(r) && m.deletedAt[r] < m.versions[c.next.version.serial].approvedAt {
 		return errors.New("its table had lost it by then")
 	}
 	return nil
 }
 
-func checkRowIsNotGone(_ *model, c change, r rowKey) error {
+func checkRowIsNotGone(_ *oracle, c change, r rowKey) error {
 	if c.layer.gone[r] {
 		return errors.New("an earlier read did not find it")
 	}
 	return nil
 }
 
-func checkOwedReads(m *model, state *fsm.State) error {
+func checkOwedReads(m *oracle, state *fsm.State) error {
 	for _, layer := range m.layers {
 		if !layer.owesRead {
 			continue
@@ -229,7 +229,7 @@ func checkOwedReads(m *model, state *fsm.State) error {
 	return nil
 }
 
-func checkErasedCaptures(m *model, e *entry) error {
+func checkErasedCaptures(m *oracle, e *entry) error {
 	for t, c := range allCaptures(e.after) {
 		table := tableOf(c)
 		followsErasure := func(r tableRead) bool { return r.layer.Table == table && r.number > m.erasedReads[table] }
@@ -245,7 +245,7 @@ func checkErasedCaptures(m *model, e *entry) error {
 	return nil
 }
 
-func checkErasedRows(m *model, e *entry) error {
+func checkErasedRows(m *oracle, e *entry) error {
 	if len(m.erasedRows) == 0 {
 		return nil
 	}
@@ -266,7 +266,7 @@ func checkErasedRows(m *model, e *entry) error {
 	return nil
 }
 
-func checkCapturesInUse(_ *model, e *entry) error {
+func checkCapturesInUse(_ *oracle, e *entry) error {
 	for t, c := range allCaptures(e.after) {
 		inUse := c.ID == t.Waiting || c.ID == t.Published()
 		if c.State.Waiting() != (c.ID == t.Waiting) || (inUse && !c.Retained) {
@@ -276,7 +276,7 @@ func checkCapturesInUse(_ *model, e *entry) error {
 	return nil
 }
 
-func checkFileReferences(m *model, e *entry) error {
+func checkFileReferences(m *oracle, e *entry) error {
 	users := map[string]uint32{}
 	for _, c := range allCaptures(e.after) {
 		if c.Retained {

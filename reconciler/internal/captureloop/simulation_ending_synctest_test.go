@@ -84,11 +84,11 @@ func checkCommitReadsNewRows(s *simulation) error {
 
 func checkLayersCatchUp(s *simulation) error {
 	s.grow()
-	for _, layer := range s.model.layers {
+	for _, layer := range s.oracle.layers {
 		s.requestCapture(layer.layerKey)
 	}
 	s.approveAll()
-	for _, layer := range s.model.layers {
+	for _, layer := range s.oracle.layers {
 		if err := s.wantCaughtUp(layer.layerKey); err != nil {
 			return err
 		}

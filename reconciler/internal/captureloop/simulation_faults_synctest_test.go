@@ -22,7 +22,7 @@ func (s *simulation) noteLeakedFiles(backup []byte) {
 	s.locked(func() {
 		for _, c := range allCaptures(s.store.State()) {
 			if moved := saved.Capture(c.ID); c.Retained && moved != nil && moved.Table != c.Table {
-				s.model.leakedFiles[c.SHA256] = true
+				s.oracle.leakedFiles[c.SHA256] = true
 			}
 		}
 	})

@@ -7,13 +7,13 @@ import (
 	"strings"
 
 	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/internal/model"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
-// model follows single rows from the database to the readers, and what people decided about them. Of the state it reads only
+// oracle follows single rows from the database to the readers, and what people decided about them. Of the state it reads only
 // which versions and files are served, and none of the leader's verdicts.
-type model struct {
+type oracle struct {
 	db *database
 	// clock orders deletions, approvals and publications.
 	clock     int
@@ -176,8 +176,8 @@ func (c change) approveAlways() bool {
 	return own || c.layer.approveAlways
 }
 
-func newModel(db *database) *model {
-	m := &model{
+func newOracle(db *database) *oracle {
+	m := &oracle{
 		db: db, deletedAt: map[rowKey]int{}, captures: map[string]*captureHistory{},
 		erasedReads: map[string]int{}, erasedRows: map[rowKey]bool{}, leakedFiles: map[string]bool{},
 	}
@@ -189,18 +189,18 @@ func newModel(db *database) *model {
 	return m
 }
 
-func (m *model) layer(key layerKey) *layerHistory {
+func (m *oracle) layer(key layerKey) *layerHistory {
 	return m.layers[slices.IndexFunc(m.layers, func(l *layerHistory) bool { return l.layerKey == key })]
 }
 
-func (m *model) capture(id string) *captureHistory {
+func (m *oracle) capture(id string) *captureHistory {
 	if m.captures[id] == nil {
 		m.captures[id] = &captureHistory{approvers: map[string]bool{}}
 	}
 	return m.captures[id]
 }
 
-func (m *model) deleted(r rowKey) bool { return m.deletedAt[r] != 0 }
+func (m *oracle) deleted(r rowKey) bool { return m.deletedAt[r] != 0 }
 
 func tableOf(c *fsm.Capture) string {
 	_, table, _ := strings.Cut(c.Table, ":")
@@ -210,14 +210,14 @@ func tableOf(c *fsm.Capture) string {
 // layerOf returns the layer for which a capture was read. The name of a table begins with the id of its layer.
 func layerOf(c *fsm.Capture) layerKey { return layerKey{c.Environment, tableOf(c)[:1]} }
 
-func (m *model) addVersion(env string, v version) version {
+func (m *oracle) addVersion(env string, v version) version {
 	v.serial = len(m.versions)
 	m.versions = append(m.versions, committedVersion{version: v, env: env})
 	return v
 }
 
 // load replaces the rows of a table in the database.
-func (m *model) load(table string, rows []row) {
+func (m *oracle) load(table string, rows []row) {
 	m.clock++
 	for _, r := range m.db.rows(table) {
 		m.deletedAt[rowKey{table, r.id}] = m.clock
@@ -238,7 +238,7 @@ func (m *model) load(table string, rows []row) {
 }
 
 // forgetCorrectedRows ends the refusal of the rows that a layer's table does not have.
-func (m *model) forgetCorrectedRows(layer *layerHistory) {
+func (m *oracle) forgetCorrectedRows(layer *layerHistory) {
 	if len(layer.refused) > 0 {
 		present := idsOf(m.db.rows(layer.table))
 		maps.DeleteFunc(layer.refused, func(id int, _ bool) bool { return !present[id] })
@@ -246,7 +246,7 @@ func (m *model) forgetCorrectedRows(layer *layerHistory) {
 }
 
 // refuse notes the rows that a layer does not show. A filter may hide the secret ones, so that nobody decides about them.
-func (m *model) refuse(layer *layerHistory, rows []row) {
+func (m *oracle) refuse(layer *layerHistory, rows []row) {
 	shown := idsOf(layer.shown())
 	for _, r := range visible(rows, true) {
 		if !shown[r.id] {
@@ -256,19 +256,19 @@ func (m *model) refuse(layer *layerHistory, rows []row) {
 	m.forgetCorrectedRows(layer)
 }
 
-func (m *model) noteRead(layer *catalog.Layer) {
+func (m *oracle) noteRead(layer *model.Layer) {
 	m.layer(layerKey{m.versions[serialOf(layer)].env, layer.ID}).owesRead = false
 }
 
 // noteErasedRow notes that a layer was erased to forget a row.
-func (m *model) noteErasedRow(at layerKey, id int) {
+func (m *oracle) noteErasedRow(at layerKey, id int) {
 	for table := range m.layer(at).tables {
 		m.erasedRows[rowKey{table, id}] = false
 	}
 }
 
 // noteDecision notes what people decide with an entry, and the read that settles a rejection.
-func (m *model) noteDecision(e *entry) {
+func (m *oracle) noteDecision(e *entry) {
 	m.clock++
 	id := e.result.Message
 	switch {
@@ -289,7 +289,7 @@ func (m *model) noteDecision(e *entry) {
 	}
 }
 
-func (m *model) noteRejection(c *fsm.Capture) {
+func (m *oracle) noteRejection(c *fsm.Capture) {
 	layer := m.layer(layerOf(c))
 	layer.rejected = c
 	if !layer.live { // readers of a live layer have the rows already
@@ -298,7 +298,7 @@ func (m *model) noteRejection(c *fsm.Capture) {
 }
 
 // noteErasure notes the tables that an erasure names, and those that it has to cover.
-func (m *model) noteErasure(command *pb.EraseCapturesCommand) {
+func (m *oracle) noteErasure(command *pb.EraseCapturesCommand) {
 	tables := maps.Clone(m.layer(layerKey{command.GetEnvironment(), command.GetLayer()}).tables)
 	for _, origin := range command.GetOrigins() {
 		table, _, _ := strings.Cut(origin, "@")
@@ -310,7 +310,7 @@ func (m *model) noteErasure(command *pb.EraseCapturesCommand) {
 }
 
 // changesBy returns the layers whose version or capture an entry changes.
-func (m *model) changesBy(e *entry, byDigest map[string]version) (changes []change) {
+func (m *oracle) changesBy(e *entry, byDigest map[string]version) (changes []change) {
 	for _, layer := range m.layers {
 		env := e.after.Environment(layer.env)
 		if env == nil || env.Active == nil {
@@ -332,7 +332,7 @@ func (m *model) changesBy(e *entry, byDigest map[string]version) (changes []chan
 	return changes
 }
 
-func (m *model) causeOf(e *entry, env string, next view) cause {
+func (m *oracle) causeOf(e *entry, env string, next view) cause {
 	before := e.before.Environment(env)
 	activated := before.LastActivation != e.after.Environment(env).LastActivation
 	switch {
@@ -350,8 +350,8 @@ func (m *model) causeOf(e *entry, env string, next view) cause {
 	return byRollback
 }
 
-// follow updates the model after the checks of an entry.
-func (m *model) follow(e *entry, byDigest map[string]version) {
+// follow updates the oracle after the checks of an entry.
+func (m *oracle) follow(e *entry, byDigest map[string]version) {
 	for env := range e.after.Environments() {
 		for _, id := range env.Waiting {
 			was := e.before.Deployment(id)
@@ -376,7 +376,7 @@ func erasuresFinished(state *fsm.State) bool {
 	return !slices.ContainsFunc(slices.Collect(state.CapturesInUse()), state.Erased)
 }
 
-func (m *model) followChange(c change) {
+func (m *oracle) followChange(c change) {
 	layer := c.layer
 	layer.approveAlways = c.approveAlways()
 	layer.limits.follow(c)
@@ -397,7 +397,7 @@ func (m *model) followChange(c change) {
 }
 
 // displacedBy returns the view that a change replaces by an older capture of the same table, or nil.
-func (m *model) displacedBy(c change) *view {
+func (m *oracle) displacedBy(c change) *view {
 	if !c.replacesCapture() || c.layer.capture == nil || c.layer.table != c.next.table {
 		return nil
 	}
@@ -411,7 +411,7 @@ func (m *model) displacedBy(c change) *view {
 }
 
 // followDecisions notes the rejections and rollbacks that the publication of a capture begins or ends.
-func (m *model) followDecisions(c change) {
+func (m *oracle) followDecisions(c change) {
 	layer := c.layer
 	history := m.capture(c.next.captureID())
 	if layer.live && layer.rejected != nil && layer.rejected.Table != c.next.capture.Table {
@@ -434,7 +434,7 @@ func (m *model) followDecisions(c change) {
 	}
 }
 
-func (m *model) followNewRows(c change) {
+func (m *oracle) followNewRows(c change) {
 	returns := false
 	for _, r := range c.newRows() {
 		returns = returns || c.layer.gone[r]
@@ -447,7 +447,7 @@ func (m *model) followNewRows(c change) {
 }
 
 // followLostRows notes why the rows of an earlier view are missing from the layer's capture.
-func (m *model) followLostRows(layer *layerHistory, earlier view, why cause) {
+func (m *oracle) followLostRows(layer *layerHistory, earlier view, why cause) {
 	captured := idsOf(layer.rows)
 	lost := slices.DeleteFunc(earlier.shown(), func(r row) bool { return captured[r.id] })
 	switch {

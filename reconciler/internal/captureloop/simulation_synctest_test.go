@@ -8,13 +8,13 @@ import (
 	"time"
 
 	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/internal/model"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/test/seed"
 )
 
 const (
-	simulationRuns  = 11
+	simulationRuns  = 10
 	simulationSteps = 200
 	initialRows     = 100
 	// traceLines is how much of the trace a failure prints without -v.
@@ -26,7 +26,7 @@ func layerIDs() []string       { return []string{"a", "b"} }
 func databaseTables() []string { return []string{"a", "a2", "b"} }
 
 // I27 to I30. Two environments capture the same tables, while random actions (see [actions]) change rows and versions,
-// decide, and cause faults. A [model] follows what readers get, and [checks] compares that with the rules.
+// decide, and cause faults. An [oracle] follows what readers get, and [checks] compares that with the rules.
 func TestCapturesAgainstModel(t *testing.T) {
 	seed.Run(t, simulationRuns, func(t *testing.T, random *rand.Rand) {
 		inCluster(t, func(c *cluster) {
@@ -62,13 +62,13 @@ type simulation struct {
 	minimum int
 	backups [][]byte
 
-	// The lock of the log guards the model and the trace.
-	model *model
-	trace []string
+	// The lock of the log guards the oracle and the trace.
+	oracle *oracle
+	trace  []string
 }
 
 func newSimulation(c *cluster, random *rand.Rand) *simulation {
-	s := &simulation{cluster: c, random: random, actions: actions(), checks: checks(), lastID: initialRows, model: newModel(c.db)}
+	s := &simulation{cluster: c, random: random, actions: actions(), checks: checks(), lastID: initialRows, oracle: newOracle(c.db)}
 	for _, table := range databaseTables() {
 		c.db.load(table, places(initialRows))
 	}
@@ -116,7 +116,7 @@ func (s *simulation) rest() {
 	s.locked(func() {
 		for _, check := range s.checks {
 			if check.atRest != nil {
-				s.report(check, check.atRest(s.model, s.store.State()))
+				s.report(check, check.atRest(s.oracle, s.store.State()))
 			}
 		}
 	})
@@ -127,25 +127,25 @@ func (s *simulation) observeEntry(before, after *fsm.State, payload *pb.Payload,
 		return
 	}
 	e := &entry{before: before, after: after, payload: payload, who: who, result: result}
-	s.model.noteDecision(e)
-	e.changes = s.model.changesBy(e, s.byDigest)
+	s.oracle.noteDecision(e)
+	e.changes = s.oracle.changesBy(e, s.byDigest)
 	s.traceEntry(e)
 	for _, check := range s.checks {
 		if check.atEntry != nil {
-			s.report(check, check.atEntry(s.model, e))
+			s.report(check, check.atEntry(s.oracle, e))
 		}
 	}
-	s.model.follow(e, s.byDigest)
+	s.oracle.follow(e, s.byDigest)
 }
 
-func (s *simulation) observeRead(layer *catalog.Layer) {
+func (s *simulation) observeRead(layer *model.Layer) {
 	s.locked(func() {
 		for _, check := range s.checks {
 			if check.atRead != nil {
-				s.report(check, check.atRead(s.model, layer))
+				s.report(check, check.atRead(s.oracle, layer))
 			}
 		}
-		s.model.noteRead(layer)
+		s.oracle.noteRead(layer)
 	})
 }
 

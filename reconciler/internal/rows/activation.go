@@ -9,7 +9,9 @@ import (
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/internal/aspect"
 	"github.com/honua-io/honua-gitops/internal/capture"
+	"github.com/honua-io/honua-gitops/internal/datachange"
 	"github.com/honua-io/honua-gitops/internal/dataset/checks"
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 	"github.com/honua-io/honua-gitops/reconciler/registry/compare"
@@ -34,7 +36,7 @@ func (w *Watcher) BeforeActivation(ctx context.Context, state *fsm.State, env *f
 	return w.checkChanges(ctx, active.Model, choice.Binding().Apply(next.Model), state.Restrictions(env.Name), cmp.Or(timeout, time.Minute))
 }
 
-func (w *Watcher) checkChanges(ctx context.Context, active, next *catalog.Model, restrictions []string, timeout time.Duration) []string {
+func (w *Watcher) checkChanges(ctx context.Context, active, next *model.Model, restrictions []string, timeout time.Duration) []string {
 	layers := databaseLayers(next)
 	if len(layers) == 0 {
 		return nil
@@ -53,7 +55,7 @@ func (w *Watcher) checkChanges(ctx context.Context, active, next *catalog.Model,
 			continue
 		}
 		problems := compare.CheckTable(ctx, bound[p.After.ID])
-		problems = slices.DeleteFunc(problems, func(problem catalog.Problem) bool { return problem.Severity != catalog.Error })
+		problems = slices.DeleteFunc(problems, func(problem model.Problem) bool { return problem.Severity != model.Error })
 		if len(problems) > 0 && onlyReconnects(p) {
 			problems = w.withoutOldFailures(ctx, next.Environment, p.After, problems)
 		}
@@ -75,12 +77,12 @@ func onlyReconnects(p catalog.DataPair) bool {
 
 // withoutOldFailures removes the problems of checks that fail for the active version too: by the record, which is all
 // that is left after a server has moved, or now.
-func (w *Watcher) withoutOldFailures(ctx context.Context, environment string, layer *catalog.Layer, problems []catalog.Problem) []catalog.Problem {
+func (w *Watcher) withoutOldFailures(ctx context.Context, environment string, layer *model.Layer, problems []model.Problem) []model.Problem {
 	remove := func(findings []fsm.RowFinding) {
 		for i, check := range layer.Checks {
 			failed := fsm.RowFinding{Code: fsm.FindingCheckFailed, Subject: subjectOf(check)}
 			if slices.ContainsFunc(findings, failed.Same) {
-				problems = slices.DeleteFunc(problems, func(problem catalog.Problem) bool { return problem.Field == checks.Field(i) })
+				problems = slices.DeleteFunc(problems, func(problem model.Problem) bool { return problem.Field == checks.Field(i) })
 			}
 		}
 	}
@@ -100,32 +102,32 @@ func (w *Watcher) withoutOldFailures(ctx context.Context, environment string, la
 
 // onlyWithdraws reports whether a layer shows less than before, and its checks would say what they said before. Such a
 // change is not checked, because it can be as urgent as a rollback. The other layers of the commit do not matter.
-func onlyWithdraws(p catalog.DataPair, active, next *catalog.Model) bool {
+func onlyWithdraws(p catalog.DataPair, active, next *model.Model) bool {
 	changed := aspect.Changed(p.Before, p.After) | aspect.Changed(p.OldSource, p.NewSource)
 	if changed.Any(aspect.Origin | aspect.Geometry) {
 		return false
 	}
-	isNew := func(check catalog.Check) bool { return !p.Before.HasCheck(check) }
-	retyped := catalog.DiffColumns(p.Before.Properties, p.After.Properties).Retyped
+	isNew := func(check model.Check) bool { return !p.Before.HasCheck(check) }
+	retyped := datachange.DiffColumns(p.Before.Properties, p.After.Properties).Retyped
 	if slices.ContainsFunc(p.After.Checks, isNew) || len(retyped) > 0 {
 		return false
 	}
 	return catalog.OnlyNarrows(withOneLayer(active, p.Before, p.OldSource), withOneLayer(next, p.After, p.NewSource))
 }
 
-func withOneLayer(model *catalog.Model, layer *catalog.Layer, source *catalog.DataSource) *catalog.Model {
-	reduced := *model
-	reduced.Services = []catalog.Service{{ID: layer.Service, Layers: []catalog.Layer{*layer}}}
-	reduced.DataSources = []catalog.DataSource{*source}
+func withOneLayer(m *model.Model, layer *model.Layer, source *model.DataSource) *model.Model {
+	reduced := *m
+	reduced.Services = []model.Service{{ID: layer.Service, Layers: []model.Layer{*layer}}}
+	reduced.DataSources = []model.DataSource{*source}
 	return &reduced
 }
 
 // takeEarlyBaselines reads the layers whose definition changes, so that a table which breaks right after the activation
 // does not pass for normal.
-func (w *Watcher) takeEarlyBaselines(ctx context.Context, active, next *catalog.Model, bound map[string]*registry.Layer) {
+func (w *Watcher) takeEarlyBaselines(ctx context.Context, active, next *model.Model, bound map[string]*registry.Layer) {
 	ctx, cancel := context.WithTimeout(ctx, baselineTimeout)
 	defer cancel()
-	before := definitionsOf(cmp.Or(active, &catalog.Model{}))
+	before := definitionsOf(cmp.Or(active, &model.Model{}))
 	baselines := map[string]*observation{}
 	for id, definition := range definitionsOf(next) {
 		if before[id].digest != definition.digest && ctx.Err() == nil {

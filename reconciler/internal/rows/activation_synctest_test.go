@@ -6,25 +6,25 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 )
 
 func TestOnlyChangedLayersAreCheckedBeforeActivation(t *testing.T) {
-	active := catalog.Layer{ID: "wells", Table: "wells", Checks: []catalog.Check{{Count: &catalog.CountRange{Min: new(5)}}}}
-	swap := func(l *catalog.Layer) { l.Table = "wells_new" }
+	active := model.Layer{ID: "wells", Table: "wells", Checks: []model.Check{{Count: &model.CountRange{Min: new(5)}}}}
+	swap := func(l *model.Layer) { l.Table = "wells_new" }
 	for name, test := range map[string]struct {
-		change   func(*catalog.Layer)
+		change   func(*model.Layer)
 		database database
 		want     string
 	}{
-		"a title":        {change: func(l *catalog.Layer) { l.Title = "Wells" }},
-		"only narrowing": {change: func(l *catalog.Layer) { l.Filter = "depth > 3" }},
+		"a title":        {change: func(l *model.Layer) { l.Title = "Wells" }},
+		"only narrowing": {change: func(l *model.Layer) { l.Filter = "depth > 3" }},
 		"a good table":   {change: swap, database: database{rows: 5}},
 		"a short table":  {change: swap, database: database{rows: 4}, want: "fails with 4 rows"},
 		"a lasting lock": {change: swap, database: database{rows: 5, err: registry.ErrLocked}, want: "cannot be evaluated"},
-		"only a warning": {change: func(l *catalog.Layer) {
-			l.Checks = []catalog.Check{{Count: l.Checks[0].Count, Severity: catalog.Warning}}
+		"only a warning": {change: func(l *model.Layer) {
+			l.Checks = []model.Check{{Count: l.Checks[0].Count, Severity: model.Warning}}
 		}},
 	} {
 		synctest.Test(t, func(t *testing.T) {
@@ -41,52 +41,52 @@ func TestOnlyChangedLayersAreCheckedBeforeActivation(t *testing.T) {
 
 // Every table has 4 rows, so a check of wells fails whenever it runs. The layer preview publishes wells_new already.
 func TestWithdrawalIsExemptFromChecksLayerByLayer(t *testing.T) {
-	atLeast := func(rows int) catalog.Check { return catalog.Check{Count: &catalog.CountRange{Min: &rows}} }
-	name := catalog.Property{Name: "name", Type: "string"}
-	code := catalog.Property{Name: "code", Type: "string"}
-	before := func() *catalog.Model {
+	atLeast := func(rows int) model.Check { return model.Check{Count: &model.CountRange{Min: &rows}} }
+	name := model.Property{Name: "name", Type: "string"}
+	code := model.Property{Name: "code", Type: "string"}
+	before := func() *model.Model {
 		return modelOf(
-			catalog.Layer{
+			model.Layer{
 				ID: "wells", Service: "data", Table: "wells", GeometryColumn: "geom", Filter: "code <> 'x'",
-				Properties: []catalog.Property{name, code}, Checks: []catalog.Check{atLeast(5), atLeast(6)},
+				Properties: []model.Property{name, code}, Checks: []model.Check{atLeast(5), atLeast(6)},
 			},
-			catalog.Layer{ID: "preview", Service: "data", Table: "wells_new", GeometryColumn: "geom"},
-			catalog.Layer{ID: "other", Service: "data", Table: "other", GeometryColumn: "geom", Filter: "name = 'a'"},
+			model.Layer{ID: "preview", Service: "data", Table: "wells_new", GeometryColumn: "geom"},
+			model.Layer{ID: "other", Service: "data", Table: "other", GeometryColumn: "geom", Filter: "name = 'a'"},
 		)
 	}
-	hide := func(l *catalog.Layer) { l.Filter += " AND name <> 'x'" }
-	others := map[string]func(*catalog.Service){
-		"alone":              func(*catalog.Service) {},
-		"beside a removal":   func(s *catalog.Service) { s.Layers = s.Layers[:2] },
-		"beside a widening":  func(s *catalog.Service) { s.Layers[2].Filter = "" },
-		"beside a narrowing": func(s *catalog.Service) { hide(&s.Layers[2]) },
+	hide := func(l *model.Layer) { l.Filter += " AND name <> 'x'" }
+	others := map[string]func(*model.Service){
+		"alone":              func(*model.Service) {},
+		"beside a removal":   func(s *model.Service) { s.Layers = s.Layers[:2] },
+		"beside a widening":  func(s *model.Service) { s.Layers[2].Filter = "" },
+		"beside a narrowing": func(s *model.Service) { hide(&s.Layers[2]) },
 	}
 	for description, test := range map[string]struct {
-		change  func(*catalog.Layer, *catalog.DataSource)
+		change  func(*model.Layer, *model.DataSource)
 		checked bool
 	}{
-		"fewer rows":    {change: func(l *catalog.Layer, _ *catalog.DataSource) { hide(l) }},
-		"fewer columns": {change: func(l *catalog.Layer, _ *catalog.DataSource) { l.Properties = l.Properties[:1] }},
-		"fewer rows and fewer checks": {change: func(l *catalog.Layer, _ *catalog.DataSource) {
+		"fewer rows":    {change: func(l *model.Layer, _ *model.DataSource) { hide(l) }},
+		"fewer columns": {change: func(l *model.Layer, _ *model.DataSource) { l.Properties = l.Properties[:1] }},
+		"fewer rows and fewer checks": {change: func(l *model.Layer, _ *model.DataSource) {
 			hide(l)
 			l.Checks = l.Checks[:1]
 		}},
-		"more rows":      {checked: true, change: func(l *catalog.Layer, _ *catalog.DataSource) { l.Filter = "" }},
-		"a public table": {checked: true, change: func(l *catalog.Layer, _ *catalog.DataSource) { l.Table = "wells_new" }},
-		"a new check":    {checked: true, change: func(l *catalog.Layer, _ *catalog.DataSource) { l.Checks[1] = atLeast(7) }},
-		"fewer rows and a new check": {checked: true, change: func(l *catalog.Layer, _ *catalog.DataSource) {
+		"more rows":      {checked: true, change: func(l *model.Layer, _ *model.DataSource) { l.Filter = "" }},
+		"a public table": {checked: true, change: func(l *model.Layer, _ *model.DataSource) { l.Table = "wells_new" }},
+		"a new check":    {checked: true, change: func(l *model.Layer, _ *model.DataSource) { l.Checks[1] = atLeast(7) }},
+		"fewer rows and a new check": {checked: true, change: func(l *model.Layer, _ *model.DataSource) {
 			hide(l)
 			l.Checks[1] = atLeast(7)
 		}},
-		"fewer rows in another CRS": {checked: true, change: func(l *catalog.Layer, _ *catalog.DataSource) {
+		"fewer rows in another CRS": {checked: true, change: func(l *model.Layer, _ *model.DataSource) {
 			hide(l)
 			l.SRID = 3857
 		}},
-		"fewer rows and another type": {checked: true, change: func(l *catalog.Layer, _ *catalog.DataSource) {
+		"fewer rows and another type": {checked: true, change: func(l *model.Layer, _ *model.DataSource) {
 			hide(l)
 			l.Properties[0].Type = "integer"
 		}},
-		"fewer rows of another database": {checked: true, change: func(l *catalog.Layer, s *catalog.DataSource) {
+		"fewer rows of another database": {checked: true, change: func(l *model.Layer, s *model.DataSource) {
 			hide(l)
 			s.ConnectionString = "other"
 		}},
@@ -107,7 +107,7 @@ func TestWithdrawalIsExemptFromChecksLayerByLayer(t *testing.T) {
 }
 
 func TestOldFailureHoldsNoChangeOfTheConnection(t *testing.T) {
-	layer := catalog.Layer{ID: "wells", Table: "wells", Checks: []catalog.Check{{Count: &catalog.CountRange{Min: new(5)}}}}
+	layer := model.Layer{ID: "wells", Table: "wells", Checks: []model.Check{{Count: &model.CountRange{Min: new(5)}}}}
 	for name, test := range map[string]struct {
 		connection string
 		rowsBefore int

@@ -6,7 +6,7 @@ import (
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/internal/capture"
 	"github.com/honua-io/honua-gitops/internal/dataset/checks"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 	"github.com/honua-io/honua-gitops/reconciler/registry/compare"
 	"github.com/honua-io/honua-gitops/reconciler/registry/geojson"
@@ -14,7 +14,7 @@ import (
 
 // checkCaptures runs the new checks of captured layers on the published captures that a deployment keeps. The database is
 // not asked. A capture that was taken for the deployment has passed its checks already.
-func (w *Watcher) checkCaptures(ctx context.Context, active *catalog.Model, choice capture.Choice, environment string) (failures []string) {
+func (w *Watcher) checkCaptures(ctx context.Context, active *model.Model, choice capture.Choice, environment string) (failures []string) {
 	for _, table := range choice.Tables {
 		chosen := choice.Captures[table.Name]
 		if chosen == nil || chosen.State != fsm.CapturePublished {
@@ -32,8 +32,8 @@ func (w *Watcher) checkCaptures(ctx context.Context, active *catalog.Model, choi
 	return failures
 }
 
-func hasNewCheck(active *catalog.Model, layer *catalog.Layer) bool {
-	var before catalog.Layer
+func hasNewCheck(active *model.Model, layer *model.Layer) bool {
+	var before model.Layer
 	if active != nil {
 		before, _ = active.Layer(layer.ID)
 	}
@@ -53,7 +53,7 @@ func checkCapture(ctx context.Context, layer *registry.Layer, table string) (fai
 	}
 	defer x.Close()
 	for _, failure := range checks.Run(ctx, x, layer.Definition(), table) {
-		if failure.Problem.Severity == catalog.Error {
+		if failure.Problem.Severity == model.Error {
 			failures = append(failures, failure.Problem.Error())
 		}
 	}

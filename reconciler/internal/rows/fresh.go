@@ -7,13 +7,13 @@ import (
 
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/internal/dataset/checks"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 	"github.com/honua-io/honua-gitops/reconciler/registry/geojson"
 )
 
-func hasFreshCheck(layer *catalog.Layer) bool {
-	return slices.ContainsFunc(layer.Checks, func(check catalog.Check) bool { return check.Fresh != nil })
+func hasFreshCheck(layer *model.Layer) bool {
+	return slices.ContainsFunc(layer.Checks, func(check model.Check) bool { return check.Fresh != nil })
 }
 
 // withDataTime returns a record with the time at which a layer's files last changed. The layer's own time is not enough,

@@ -6,7 +6,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/internal/capture"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 )
 
@@ -42,7 +42,7 @@ func withKey(ctx context.Context, state *fsm.State, environment string, layer *r
 
 // capturedKey returns the key of a captured layer without idColumn, which it keeps if it becomes live, and otherwise "". The
 // data source of such a layer has the name of its captured table.
-func capturedKey(state *fsm.State, environment string, layer *catalog.Layer) string {
+func capturedKey(state *fsm.State, environment string, layer *model.Layer) string {
 	table := state.CapturedTable(environment, layer.DataSource)
 	if table == nil || layer.IDColumn != "" {
 		return ""

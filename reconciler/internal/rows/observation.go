@@ -10,7 +10,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/internal/dataset/checks"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 )
 
@@ -71,12 +71,12 @@ func read(parent context.Context, layer *registry.Layer, digest string, why purp
 	return seen, nil
 }
 
-func (o *observation) addFailure(code string, check catalog.Check, failure checks.Failure) {
+func (o *observation) addFailure(code string, check model.Check, failure checks.Failure) {
 	o.failedChecks = append(o.failedChecks, fsm.RowFinding{Code: code, Subject: subjectOf(check), Message: failure.Problem.Message})
 }
 
 // subjectOf identifies a check in its finding.
-func subjectOf(check catalog.Check) string {
+func subjectOf(check model.Check) string {
 	return fmt.Sprintf("%.8x", sha256.Sum256([]byte(check.String())))
 }
 

@@ -13,7 +13,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/internal/geo/cql"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 )
 
@@ -40,16 +40,16 @@ func (d *database) Open(_ context.Context, spec registry.Spec) (registry.Source,
 
 func (d *database) Close() error { return nil }
 
-func (d *database) Table(context.Context, *catalog.Layer) (table registry.Table, _ error) {
+func (d *database) Table(context.Context, *model.Layer) (table registry.Table, _ error) {
 	table.Key.Name = d.key
 	table.RowSecurity = d.rowSecurity
 	for name := range strings.FieldsSeq(d.columns) {
-		table.Columns = append(table.Columns, catalog.Property{Name: name, Type: "string"})
+		table.Columns = append(table.Columns, model.Property{Name: name, Type: "string"})
 	}
 	return table, nil
 }
 
-func (d *database) HasRows(_ context.Context, layer *catalog.Layer, _ *cql.Filter) (bool, error) {
+func (d *database) HasRows(_ context.Context, layer *model.Layer, _ *cql.Filter) (bool, error) {
 	if d.cost != nil {
 		d.queries[layer.ID]++
 		d.busy += d.cost(layer.ID)
@@ -58,25 +58,25 @@ func (d *database) HasRows(_ context.Context, layer *catalog.Layer, _ *cql.Filte
 	return d.rows > 0, nil
 }
 
-func (d *database) CountViolations(context.Context, *catalog.Layer, registry.RowRule) (registry.RowCounts, error) {
+func (d *database) CountViolations(context.Context, *model.Layer, registry.RowRule) (registry.RowCounts, error) {
 	return registry.RowCounts{Rows: d.rows}, d.err
 }
 
-func modelOf(layers ...catalog.Layer) *catalog.Model {
+func modelOf(layers ...model.Layer) *model.Model {
 	for i := range layers {
 		layers[i].DataSource = "db"
 	}
-	return &catalog.Model{
-		Environment: "production", Services: []catalog.Service{{ID: "data", Layers: layers}},
-		DataSources: []catalog.DataSource{{ID: "db", Type: catalog.TypePostgreSQL, ConnectionString: "db"}},
+	return &model.Model{
+		Environment: "production", Services: []model.Service{{ID: "data", Layers: layers}},
+		DataSources: []model.DataSource{{ID: "db", Type: model.TypePostgreSQL, ConnectionString: "db"}},
 	}
 }
 
 // newLeader returns the watcher of a new leader, and the catalog that it serves.
-func newLeader(t *testing.T, d *database, layers ...catalog.Layer) (*Watcher, *registry.Catalog) {
+func newLeader(t *testing.T, d *database, layers ...model.Layer) (*Watcher, *registry.Catalog) {
 	quiet := slog.New(slog.DiscardHandler)
 	r, err := registry.New(registry.Config{
-		Drivers: map[string]registry.Driver{catalog.TypePostgreSQL: d}, LookupEnv: os.LookupEnv, ReadFile: os.ReadFile, Logger: quiet,
+		Drivers: map[string]registry.Driver{model.TypePostgreSQL: d}, LookupEnv: os.LookupEnv, ReadFile: os.ReadFile, Logger: quiet,
 	})
 	if err != nil {
 		t.Fatal(err)
@@ -91,7 +91,7 @@ func newLeader(t *testing.T, d *database, layers ...catalog.Layer) (*Watcher, *r
 func TestFindingsNeedTwoScheduledRunsInARow(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		d := &database{columns: "name"}
-		definition := catalog.Layer{ID: "wells", Checks: []catalog.Check{{Unique: []string{"name"}}}}
+		definition := model.Layer{ID: "wells", Checks: []model.Check{{Unique: []string{"name"}}}}
 		w, c := newLeader(t, d, definition)
 		record := fsm.LayerRows{Layer: "wells"}
 		baseline := func() { record = w.takeBaseline(t.Context(), c.Layers()[0], w.follow(c)["wells"], record) }
@@ -134,7 +134,7 @@ func TestFindingsNeedTwoScheduledRunsInARow(t *testing.T) {
 func TestConfirmationOverdrawsTheBudgetOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		d := &database{queries: map[string]int{}, cost: func(string) time.Duration { return time.Minute }}
-		w, c := newLeader(t, d, catalog.Layer{ID: "wells"})
+		w, c := newLeader(t, d, model.Layer{ID: "wells"})
 		wells := w.follow(c)["wells"]
 		record := fsm.LayerRows{Layer: "wells", Definition: wells.definition, HadFeatures: true}
 		for range 5 {
@@ -156,9 +156,9 @@ func TestExpensiveLayerAndRequestsStayWithinTheBudget(t *testing.T) {
 				}
 				return 2 * time.Millisecond
 			}}
-			var layers []catalog.Layer
+			var layers []model.Layer
 			for i := range count {
-				layers = append(layers, catalog.Layer{ID: fmt.Sprint("t", i)})
+				layers = append(layers, model.Layer{ID: fmt.Sprint("t", i)})
 			}
 			w, c := newLeader(t, d, layers...)
 			for range runs {

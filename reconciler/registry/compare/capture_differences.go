@@ -5,22 +5,24 @@ import (
 	"errors"
 	"slices"
 
+	"github.com/honua-io/honua-gitops/internal/datachange"
 	"github.com/honua-io/honua-gitops/internal/dataset/reader/capturefile"
 	"github.com/honua-io/honua-gitops/internal/geo"
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 )
 
 // addCaptureDifferences warns of what readers will get differently from the live layers that become captured. It reads each
 // layer as it is served now, so a commit cannot use it to learn about other rows or columns.
-func (c *Comparer) addCaptureDifferences(ctx context.Context, before, after *catalog.Model, found []catalog.LayerData) []catalog.LayerData {
+func (c *Comparer) addCaptureDifferences(ctx context.Context, before, after *model.Model, found []catalog.LayerData) []catalog.LayerData {
 	pairs := newlyCaptured(before, after)
 	if c.Registry == nil || len(pairs) == 0 {
 		return found
 	}
 	inUse, releaseCurrent := c.connectionsInUse(after.Environment)
 	defer releaseCurrent()
-	var live []catalog.Layer
+	var live []model.Layer
 	for _, p := range pairs {
 		if inUse[connectionOf(p.OldSource)] {
 			live = append(live, *p.Before)
@@ -34,7 +36,7 @@ func (c *Comparer) addCaptureDifferences(ctx context.Context, before, after *cat
 			at := slices.IndexFunc(found, func(d catalog.LayerData) bool { return d.Layer == p.After })
 			if at < 0 { // an entry that adds no line and no risk to the plan
 				at = len(found)
-				found = append(found, catalog.LayerData{Layer: p.After, SameData: true, Change: catalog.DataChange{Compared: true}})
+				found = append(found, catalog.LayerData{Layer: p.After, SameData: true, Change: datachange.Summary{Compared: true}})
 			}
 			finding := geo.Finding{Field: "table", Code: geo.CodeData, Warning: true, Message: message}
 			found[at].Problems = append(found[at].Problems, finding.Problem(after, p.After))
@@ -44,8 +46,8 @@ func (c *Comparer) addCaptureDifferences(ctx context.Context, before, after *cat
 }
 
 // newlyCaptured returns the layers that read a table live before, and a capture of it after. Either model may be nil.
-func newlyCaptured(before, after *catalog.Model) (pairs []catalog.DataPair) {
-	captures := func(source catalog.DataSource) bool { return source.Capture != nil }
+func newlyCaptured(before, after *model.Model) (pairs []catalog.DataPair) {
+	captures := func(source model.DataSource) bool { return source.Capture != nil }
 	if after == nil || !slices.ContainsFunc(after.DataSources, captures) {
 		return nil
 	}

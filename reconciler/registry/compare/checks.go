@@ -5,12 +5,14 @@ import (
 	"io"
 	"slices"
 
+	"github.com/honua-io/honua-gitops/internal/datachange"
 	"github.com/honua-io/honua-gitops/internal/dataset/checks"
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
 // Check runs the checks of all layers of a model, and returns their failures. open is as for Models.
-func (c *Comparer) Check(ctx context.Context, model *catalog.Model, open func(sha256 string) io.WriterTo) (problems []catalog.Problem) {
+func (c *Comparer) Check(ctx context.Context, model *model.Model, open func(sha256 string) io.WriterTo) (problems []model.Problem) {
 	from := c.files(open)
 	defer from.close()
 	for _, data := range checkLayers(ctx, from, model, catalog.DataPairs(nil, model)) {
@@ -20,21 +22,21 @@ func (c *Comparer) Check(ctx context.Context, model *catalog.Model, open func(sh
 }
 
 // checkUnchanged runs the checks of the layers that are not among the changed ones.
-func checkUnchanged(ctx context.Context, from *files, model *catalog.Model, changed []catalog.DataPair) []catalog.LayerData {
-	done := map[*catalog.Layer]bool{}
+func checkUnchanged(ctx context.Context, from *files, m *model.Model, changed []catalog.DataPair) []catalog.LayerData {
+	done := map[*model.Layer]bool{}
 	for _, p := range changed {
 		done[p.After] = true
 	}
-	return checkLayers(ctx, from, model, slices.DeleteFunc(catalog.DataPairs(nil, model), func(p catalog.DataPair) bool { return done[p.After] }))
+	return checkLayers(ctx, from, m, slices.DeleteFunc(catalog.DataPairs(nil, m), func(p catalog.DataPair) bool { return done[p.After] }))
 }
 
 // checkLayers returns the problems of checks and change limits, in entries that add no line and no risk to a plan.
-func checkLayers(ctx context.Context, from *files, model *catalog.Model, pairs []catalog.DataPair) (found []catalog.LayerData) {
+func checkLayers(ctx context.Context, from *files, model *model.Model, pairs []catalog.DataPair) (found []catalog.LayerData) {
 	for _, p := range pairs {
 		if len(p.After.Checks) == 0 && p.After.ChangeLimits == nil {
 			continue
 		}
-		data := catalog.LayerData{Layer: p.After, SameData: true, Change: catalog.DataChange{Compared: true}}
+		data := catalog.LayerData{Layer: p.After, SameData: true, Change: datachange.Summary{Compared: true}}
 		v, err := from.view(ctx, p.NewSource, p.After)
 		for _, failure := range runChecks(ctx, p, v, err) {
 			data.Problems = append(data.Problems, failure.Problem)
@@ -62,7 +64,7 @@ func runChecks(ctx context.Context, p catalog.DataPair, v *view, err error) []ch
 func addFailures(data *catalog.LayerData, failures []checks.Failure) {
 	for _, failure := range failures {
 		data.Problems = append(data.Problems, failure.Problem)
-		if failure.Problem.Severity == catalog.Warning && !failure.Advisory {
+		if failure.Problem.Severity == model.Warning && !failure.Advisory {
 			data.FailedChecks = append(data.FailedChecks, failure.Summary)
 		}
 	}

@@ -17,8 +17,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/honua-io/honua-gitops/internal/datachange"
 	"github.com/honua-io/honua-gitops/internal/dataset"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 // TestMain makes this program its own worker.
@@ -40,16 +41,16 @@ func (s store) open(hash string) io.WriterTo {
 }
 
 // model returns a model with one layer that reads a file. An empty content is no file of the repository.
-func (s store) model(layer catalog.Layer, content string) *catalog.Model {
-	source := catalog.DataSource{ID: "files", Type: catalog.TypeGeoJSON, ConnectionString: "trees.geojson"}
+func (s store) model(layer model.Layer, content string) *model.Model {
+	source := model.DataSource{ID: "files", Type: model.TypeGeoJSON, ConnectionString: "trees.geojson"}
 	if content != "" {
 		sum := sha256.Sum256([]byte(content))
-		source.ConnectionString, source.Data = "", catalog.DataFile{Path: "data/trees.geojson", SHA256: hex.EncodeToString(sum[:]), Size: int64(len(content))}
-		source.Dialect = catalog.NewestDialect
+		source.ConnectionString, source.Data = "", model.DataFile{Path: "data/trees.geojson", SHA256: hex.EncodeToString(sum[:]), Size: int64(len(content))}
+		source.Dialect = model.NewestDialect
 		s[source.Data.SHA256] = []byte(content)
 	}
 	layer.ID, layer.DataSource, layer.GeometryType = "trees", source.ID, cmp.Or(layer.GeometryType, "Geometry")
-	return &catalog.Model{Services: []catalog.Service{{ID: "gis", Layers: []catalog.Layer{layer}}}, DataSources: []catalog.DataSource{source}}
+	return &model.Model{Services: []model.Service{{ID: "gis", Layers: []model.Layer{layer}}}, DataSources: []model.DataSource{source}}
 }
 
 func collection(features ...string) string {
@@ -75,22 +76,22 @@ func TestModels(t *testing.T) {
 	limes, oaks := `"kind":"lime","ref":`, `"kind":"oak","ref":`
 	before := collection(tree(1, 7, limes+`"a"`), tree(2, 8, limes+`"b",`+ballast()), tree(3, 9, limes+`"c"`), tree(4, 10, limes+`"d"`))
 	after := collection(tree(5, 6, limes+`"e"`), tree(4, 11, oaks+`"d"`), tree(3, 9, oaks+`"c"`), tree(2, 8, limes+`"b",`+ballast()))
-	var all catalog.Layer
-	onlyLimes := catalog.Layer{Filter: "kind = 'lime'"}
+	var all model.Layer
+	onlyLimes := model.Layer{Filter: "kind = 'lime'"}
 	indexes := onDisk(t)
 	comparers := []*Comparer{{}, {Executable: os.Args[0], Indexes: indexes}}
 	for _, test := range []struct {
 		name                string
-		old, next           catalog.Layer
+		old, next           model.Layer
 		before, after, want string
 	}{
 		{"features in another order", all, all, before, after, "1 added, 1 removed, 1 moved (76 km), 1 changed, of 4; changes in kind"},
 		{"hidden rows do not count", onlyLimes, onlyLimes, before, after, "1 added, 3 removed, of 4"},
-		{"rows that were hidden", catalog.Layer{Filter: "ref <> 'a'"}, all, before, after, "1 added, 1 moved (76 km), 1 changed, of 3; 1 hidden row becomes visible; changes in kind"},
+		{"rows that were hidden", model.Layer{Filter: "ref <> 'a'"}, all, before, after, "1 added, 1 moved (76 km), 1 changed, of 3; 1 hidden row becomes visible; changes in kind"},
 		{"hidden columns do not change", listing("ref"), listing("ref"), before, after, "1 added, 1 removed, 1 moved (76 km), of 4"},
 		{"only columns that are public on both sides count", listing("ref"), listing("ref", "kind"), before, after,
 			"1 added, 1 removed, 1 moved (76 km), of 4; publishes the column kind"},
-		{"another id", all, catalog.Layer{IDColumn: "ref"}, before, after,
+		{"another id", all, model.Layer{IDColumn: "ref"}, before, after,
 			"1 added, 1 removed, 1 moved (76 km), 1 changed, of 4; changes in kind; 3 feature ids change, so links to these features break"},
 		{"the same file", all, all, before, before, ""},
 		{"the same features, written anew", all, all, before, "\ufeff" + strings.ReplaceAll(before, ",", ",\r\n"), "no feature changes"},
@@ -105,7 +106,7 @@ func TestModels(t *testing.T) {
 			files, got := store{}, ""
 			for _, found := range c.Models(t.Context(), files.model(test.old, test.before), files.model(test.next, test.after), files.open) {
 				got, _, _ = strings.Cut(found.Change.String(), ": data/trees.geojson")
-				if catalog.HasErrors(found.Problems) != (test.after == "{") {
+				if model.HasErrors(found.Problems) != (test.after == "{") {
 					t.Errorf("%s: the problems are %v", test.name, found.Problems)
 				}
 			}
@@ -133,7 +134,7 @@ func TestChildAppliesTheThresholdOfCaptures(t *testing.T) {
 // A layer that appears or goes away is counted, whatever ids its features have.
 func TestNewAndRemovedLayers(t *testing.T) {
 	files := store{}
-	model := files.model(catalog.Layer{}, collection(`{"type":"Feature"}`, `{"type":"Feature"}`))
+	model := files.model(model.Layer{}, collection(`{"type":"Feature"}`, `{"type":"Feature"}`))
 	var c Comparer
 	added, removed := c.Models(t.Context(), nil, model, files.open), c.Models(t.Context(), model, nil, files.open)
 	if len(added) != 1 || added[0].Change.String() != "2 added" || len(removed) != 1 || removed[0].Change.String() != "2 removed, of 2" {
@@ -154,9 +155,9 @@ func smallWorker(t *testing.T) string {
 // Past a limit, the answer has what is known, and the reason. Each case has only one limit in its way.
 func TestLimits(t *testing.T) {
 	files, indexes := store{}, onDisk(t)
-	before := files.model(catalog.Layer{}, collection(tree(1, 7, ballast()), tree(2, 7, "")))
+	before := files.model(model.Layer{}, collection(tree(1, 7, ballast()), tree(2, 7, "")))
 	three := collection(tree(1, 7, ballast()), tree(2, 7, ""), tree(3, 7, `"new":1`))
-	after := files.model(catalog.Layer{}, three)
+	after := files.model(model.Layer{}, three)
 	const known = "2 features before, 3 after; "
 	for want, c := range map[string]*Comparer{
 		"1 added, of 2":                               {MaxFeatures: 3},
@@ -173,7 +174,7 @@ func TestLimits(t *testing.T) {
 	if runtime.GOOS != "linux" {
 		return // only Linux enforces a child's memory limit
 	}
-	large := files.model(catalog.Layer{}, strings.Replace(three, `"Point","coordinates":[7,47]`, `"MultiPoint","coordinates":[`+strings.Repeat("[7,47],", 1<<20)+"[7,47]]", 1))
+	large := files.model(model.Layer{}, strings.Replace(three, `"Point","coordinates":[7,47]`, `"MultiPoint","coordinates":[`+strings.Repeat("[7,47],", 1<<20)+"[7,47]]", 1))
 	c := Comparer{Executable: smallWorker(t), Indexes: indexes, MaxMemory: 32 << 20}
 	if found := c.Models(t.Context(), before, large, files.open); found[0].Change.Reason != errMemory.Error() {
 		t.Errorf("too much memory: %v", found)
@@ -184,19 +185,19 @@ func TestLimits(t *testing.T) {
 func TestOnlyNewDataBeyondTheSizeLimitsAreNotCompared(t *testing.T) {
 	files := store{}
 	three := stops(3, 3, `"zone":#`)
-	before := files.model(catalog.Layer{}, three)
-	newData := files.model(catalog.Layer{}, stops(4, 4, `"zone":#`))
+	before := files.model(model.Layer{}, three)
+	newData := files.model(model.Layer{}, stops(4, 4, `"zone":#`))
 	for name, test := range map[string]struct {
 		comparer *Comparer
-		after    *catalog.Model
+		after    *model.Model
 		want     bool
 	}{
 		"new data":      {&Comparer{MaxFeatures: 2}, newData, true},
-		"the same file": {&Comparer{MaxFeatures: 2}, files.model(catalog.Layer{IDColumn: "zone"}, three), false},
+		"the same file": {&Comparer{MaxFeatures: 2}, files.model(model.Layer{IDColumn: "zone"}, three), false},
 		"a timeout":     {&Comparer{MaxTime: time.Nanosecond}, newData, false},
 	} {
 		change := test.comparer.Models(t.Context(), before, test.after, files.open)[0].Change
-		got := slices.ContainsFunc(change.Signs, func(s catalog.Sign) bool { return s.Code == catalog.SignNotCompared })
+		got := slices.ContainsFunc(change.Signs, func(s datachange.Sign) bool { return s.Code == model.SignNotCompared })
 		if change.Compared || got != test.want {
 			t.Errorf("%s: compared is %t, and the signs are %v", name, change.Compared, change.Signs)
 		}
@@ -206,10 +207,10 @@ func TestOnlyNewDataBeyondTheSizeLimitsAreNotCompared(t *testing.T) {
 // A file that is gone keeps only its own layer from being compared.
 func TestOneLayerThatFails(t *testing.T) {
 	files := store{}
-	one := files.model(catalog.Layer{}, collection(tree(1, 7, "")))
-	two := files.model(catalog.Layer{}, collection(tree(1, 7, ""), tree(2, 7, "")))
+	one := files.model(model.Layer{}, collection(tree(1, 7, "")))
+	two := files.model(model.Layer{}, collection(tree(1, 7, ""), tree(2, 7, "")))
 	two.Services[0].Layers[0].ID, two.Services[0].Layers[0].DataSource, two.DataSources[0].ID = "shrubs", "shrubs", "shrubs"
-	both := &catalog.Model{Services: []catalog.Service{one.Services[0], two.Services[0]}, DataSources: append(one.DataSources, two.DataSources...)}
+	both := &model.Model{Services: []model.Service{one.Services[0], two.Services[0]}, DataSources: append(one.DataSources, two.DataSources...)}
 	delete(files, one.DataSources[0].Data.SHA256)
 	found := new(Comparer).Models(t.Context(), nil, both, files.open)
 	if len(found) != 2 || !strings.HasSuffix(found[0].Change.Reason, "data/trees.geojson is not kept any more") || found[1].Change.String() != "2 added" {

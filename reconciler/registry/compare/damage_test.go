@@ -13,6 +13,7 @@ import (
 	"golang.org/x/text/encoding/charmap"
 
 	"github.com/honua-io/honua-gitops/internal/dataset"
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/internal/planning"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
@@ -116,14 +117,14 @@ func exportChanges() map[string]change {
 	}
 }
 
-func planOf(t *testing.T, c *Comparer, files store, r planning.Request) (catalog.Plan, []catalog.Problem) {
-	r.Compare = func(before, after *catalog.Model) []catalog.LayerData {
+func planOf(t *testing.T, c *Comparer, files store, r planning.Request) (catalog.Plan, []model.Problem) {
+	r.Compare = func(before, after *model.Model) []catalog.LayerData {
 		return c.Models(t.Context(), before, after, files.open)
 	}
 	return planning.Make(r)
 }
 
-func between(before, after *catalog.Model) planning.Request {
+func between(before, after *model.Model) planning.Request {
 	return planning.Request{Environment: "production", Before: planning.Version{Model: before}, After: planning.Version{Model: after}}
 }
 
@@ -136,7 +137,7 @@ func codesOf(plan catalog.Plan) (codes []string) {
 
 // Every kind of damage is High for the right reason, and honest edits stay Low, whatever the format and the geometries.
 func TestDamagedExports(t *testing.T) {
-	for _, sourceType := range []string{catalog.TypeGeoJSON, catalog.TypeCSV, catalog.TypeShapefile, catalog.TypeGeoPackage} {
+	for _, sourceType := range []string{model.TypeGeoJSON, model.TypeCSV, model.TypeShapefile, model.TypeGeoPackage} {
 		for n, geometryType := range []string{"Point", "LineString", "Polygon"} {
 			for _, withIDs := range []bool{false, true} {
 				t.Run(fmt.Sprint(sourceType, "/", geometryType, "/", withIDs), func(t *testing.T) {
@@ -167,7 +168,7 @@ func checkDamage(t *testing.T, e exporter, r *rand.Rand) {
 		if want == "outliers" { // features that move so far may move in their majority too
 			codes = slices.DeleteFunc(codes, func(code string) bool { return code == "most-moved" })
 		}
-		if len(problems) > 0 || strings.Join(codes, " ") != want || (plan.Risk == catalog.RiskHigh) != (want != "") {
+		if len(problems) > 0 || strings.Join(codes, " ") != want || (plan.Risk == model.RiskHigh) != (want != "") {
 			t.Errorf("%s: the risk is %v because of %v, want %q; %v; %s", name, plan.Risk, plan.Reasons, want, problems, plan.Modified[0].Summary())
 		}
 	}

@@ -6,8 +6,8 @@ import (
 
 	"github.com/honua-io/honua-gitops/internal/dataset/pairing"
 	"github.com/honua-io/honua-gitops/internal/dataset/reader"
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/internal/syntax/quantity"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
 // defects are the occurrences of one kind of damage in one version of a layer.
@@ -82,7 +82,7 @@ func newDefects(old, next *view, pairs *pairing.Result) []pairing.Evidence {
 	if len(messages) == 0 {
 		return nil
 	}
-	return []pairing.Evidence{{Code: catalog.SignNewDefects, Message: strings.Join(messages, "; "), Rows: ascending(rows)}}
+	return []pairing.Evidence{{Code: model.SignNewDefects, Message: strings.Join(messages, "; "), Rows: ascending(rows)}}
 }
 
 // includesPartner reports whether a new row is known to have had the defect before.

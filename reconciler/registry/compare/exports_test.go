@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/internal/planning"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
@@ -35,16 +36,16 @@ func areas(geometries ...string) string {
 	return collection(geometries...)
 }
 
-func listing(names ...string) (layer catalog.Layer) {
+func listing(names ...string) (layer model.Layer) {
 	for _, name := range names {
-		layer.Properties = append(layer.Properties, catalog.Property{Name: name, Type: "string"})
+		layer.Properties = append(layer.Properties, model.Property{Name: name, Type: "string"})
 	}
 	return layer
 }
 
 // I19: the plan says what an export does for readers, has the risk of that, and never has a value of a feature.
 func TestPlansOfExports(t *testing.T) {
-	const low, medium, high = catalog.RiskLow, catalog.RiskMedium, catalog.RiskHigh
+	const low, medium, high = model.RiskLow, model.RiskMedium, model.RiskHigh
 	const position, polygon = `\[([\d.]+),([\d.]+)\]`, `"Polygon","coordinates":`
 	const newIDs = " feature ids change, so links to these features break"
 	six, many := wells(1, 6, 1), wells(1, 20, 1)
@@ -55,8 +56,8 @@ func TestPlansOfExports(t *testing.T) {
 	squares := areas(polygon+`[[[10,48],[11,48],[11,49],[10,49],[10,48]]]`, polygon+`[[[12,48],[13,48],[13,49],[12,49],[12,48]]]`, polygon+`[[[14,48],[15,48],[15,49],[14,49],[14,48]]]`)
 	for name, test := range map[string]struct {
 		before, after    string
-		old, next        catalog.Layer
-		risk             catalog.Risk
+		old, next        model.Layer
+		risk             model.Risk
 		want, reason     string
 		breaking         bool
 		warning, problem string
@@ -105,14 +106,14 @@ func TestPlansOfExports(t *testing.T) {
 		"metres":  {before: six, after: edit(six, `11\.`, "1281281."), problem: "expected longitude and latitude"},
 		"a listed column is gone": {before: phones, after: six, old: listing("owner_phone"), next: listing("owner_phone"),
 			risk: high, want: "6 changed, of 6; changes in owner_phone", reason: "values are lost", warning: "honua layer add --update"},
-		"another geometry type": {before: six, after: six, next: catalog.Layer{GeometryType: "Polygon"}, problem: "expected Polygon"},
-		"a wrong filter":        {before: six, after: six, next: catalog.Layer{Filter: "height > 3"}, problem: "the filter cannot be read"},
+		"another geometry type": {before: six, after: six, next: model.Layer{GeometryType: "Polygon"}, problem: "expected Polygon"},
+		"a wrong filter":        {before: six, after: six, next: model.Layer{Filter: "height > 3"}, problem: "the filter cannot be read"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			files := store{}
 			plan, problems := planning.Make(planning.Request{
 				Before: planning.Version{Model: files.model(test.old, test.before)}, After: planning.Version{Model: files.model(test.next, test.after)},
-				Compare: func(before, after *catalog.Model) []catalog.LayerData {
+				Compare: func(before, after *model.Model) []catalog.LayerData {
 					return new(Comparer).Models(t.Context(), before, after, files.open)
 				},
 			})
@@ -144,13 +145,13 @@ func TestPlansOfExports(t *testing.T) {
 
 func TestBrokenExportThatIsTooLargeToCompare(t *testing.T) {
 	six := wells(1, 6, 1)
-	for after, want := range map[string]catalog.Risk{
-		wells(2, 7, 1): catalog.RiskLow,
-		edit(six, `\{"type":"Point[^}]*\}`, "null"):   catalog.RiskHigh,
-		edit(six, `\[([\d.]+),([\d.]+)\]`, "[$2,$1]"): catalog.RiskHigh,
+	for after, want := range map[string]model.Risk{
+		wells(2, 7, 1): model.RiskLow,
+		edit(six, `\{"type":"Point[^}]*\}`, "null"):   model.RiskHigh,
+		edit(six, `\[([\d.]+),([\d.]+)\]`, "[$2,$1]"): model.RiskHigh,
 	} {
-		files, plan := store{}, catalog.Plan{Risk: catalog.RiskLow}
-		layer := expecting(catalog.Layer{}, "not-compared")
+		files, plan := store{}, catalog.Plan{Risk: model.RiskLow}
+		layer := expecting(model.Layer{}, "not-compared")
 		plan.AddData((&Comparer{MaxFeatures: 5}).Models(t.Context(), files.model(layer, six), files.model(layer, after), files.open))
 		if line := plan.Modified[0]; plan.Risk != want || line.Data.Compared {
 			t.Errorf("%v, not %v: %s", plan.Risk, want, line.Summary())

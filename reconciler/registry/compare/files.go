@@ -10,7 +10,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/internal/dataset"
 	"github.com/honua-io/honua-gitops/internal/fileformat"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 // File is the content of a data file on disk, by its path. A Comparer reads it in place, and so any other content that has a
@@ -48,7 +48,7 @@ func (c *Comparer) files(open func(sha256 string) io.WriterTo) *files {
 }
 
 // view returns what a layer shows, or nil if it does not exist or reads no file of the repository. The caller closes it.
-func (f *files) view(ctx context.Context, source *catalog.DataSource, layer *catalog.Layer) (*view, error) {
+func (f *files) view(ctx context.Context, source *model.DataSource, layer *model.Layer) (*view, error) {
 	if source == nil || source.Data.SHA256 == "" {
 		return nil, nil
 	}
@@ -70,7 +70,7 @@ func (f *files) view(ctx context.Context, source *catalog.DataSource, layer *cat
 }
 
 // locate returns the path of a file. Content that is not on disk is written to a temporary file.
-func (f *files) locate(file catalog.DataFile) (string, error) {
+func (f *files) locate(file model.DataFile) (string, error) {
 	switch content := f.open(file.SHA256).(type) {
 	case nil:
 		return "", fmt.Errorf("%s is not kept any more", file.Path)

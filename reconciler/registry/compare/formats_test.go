@@ -7,12 +7,12 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
-func (s store) csvModel(content string) *catalog.Model {
-	m := s.model(catalog.Layer{}, content)
-	m.DataSources[0].Type, m.DataSources[0].Data.Path = catalog.TypeCSV, "data/trees.csv"
+func (s store) csvModel(content string) *model.Model {
+	m := s.model(model.Layer{}, content)
+	m.DataSources[0].Type, m.DataSources[0].Data.Path = model.TypeCSV, "data/trees.csv"
 	return m
 }
 
@@ -48,7 +48,7 @@ func TestKnownEditsSurviveAnotherFormat(t *testing.T) {
 		}
 		r.Shuffle(len(rows), func(i, j int) { rows[i], rows[j] = rows[j], rows[i] })
 		s := store{}
-		before, after := s.model(catalog.Layer{}, collection(features...)), s.csvModel("lat,lon,depth,ref,zip\r\n"+strings.Join(rows, "\r\n"))
+		before, after := s.model(model.Layer{}, collection(features...)), s.csvModel("lat,lon,depth,ref,zip\r\n"+strings.Join(rows, "\r\n"))
 		c := new(Comparer).Models(t.Context(), before, after, s.open)[0].Change
 		if got := (counts{c.Added, c.Removed, c.Moved, c.LostGeometry, c.Changed}); got != want || c.Columns.Changed["depth"] != want.Changed ||
 			len(c.Columns.Removed)+len(c.Columns.Retyped) > 0 {
@@ -58,7 +58,7 @@ func TestKnownEditsSurviveAnotherFormat(t *testing.T) {
 }
 
 // shown returns what the only layer of a model shows.
-func (s store) shown(t *testing.T, m *catalog.Model) *view {
+func (s store) shown(t *testing.T, m *model.Model) *view {
 	t.Helper()
 	from := &files{indexes: onDisk(t), open: s.open}
 	defer from.close()
@@ -72,8 +72,8 @@ func (s store) shown(t *testing.T, m *catalog.Model) *view {
 
 func TestIslandThatIsWrittenAsAHole(t *testing.T) {
 	s := store{}
-	m := s.model(catalog.Layer{}, areas(`"Polygon","coordinates":[[[10,48],[11,48],[11,49],[10,49],[10,48]],[[14,48],[15,48],[15,49],[14,49],[14,48]]]`))
-	if problems := new(Comparer).Models(t.Context(), nil, m, s.open)[0].Problems; catalog.HasErrors(problems) || !strings.Contains(fmt.Sprint(problems), "a hole outside") {
+	m := s.model(model.Layer{}, areas(`"Polygon","coordinates":[[[10,48],[11,48],[11,49],[10,49],[10,48]],[[14,48],[15,48],[15,49],[14,49],[14,48]]]`))
+	if problems := new(Comparer).Models(t.Context(), nil, m, s.open)[0].Problems; model.HasErrors(problems) || !strings.Contains(fmt.Sprint(problems), "a hole outside") {
 		t.Errorf("the problems are %v", problems)
 	}
 	if b := s.shown(t, m).index.Bound(0); !slices.Equal([]float64{b.Min[0], b.Min[1], b.Max[0], b.Max[1]}, []float64{10, 48, 15, 49}) {

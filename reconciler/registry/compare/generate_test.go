@@ -13,7 +13,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/reconciler/registry/export"
 )
 
@@ -60,8 +60,8 @@ type exporter struct {
 	withIDs bool
 }
 
-func assetColumns() []catalog.Property {
-	return []catalog.Property{{Name: "code", Type: "string"}, {Name: "name", Type: "string"}, {Name: "height", Type: "integer"}}
+func assetColumns() []model.Property {
+	return []model.Property{{Name: "code", Type: "string"}, {Name: "name", Type: "string"}, {Name: "height", Type: "integer"}}
 }
 
 func (e exporter) feature(t *testing.T, a asset, row int) []byte {
@@ -70,7 +70,7 @@ func (e exporter) feature(t *testing.T, a asset, row int) []byte {
 		"type": "Feature", "geometry": map[string]any{"type": e.geometryType, "coordinates": coordinates},
 		"properties": map[string]any{"code": a.code, "name": a.name, "height": a.height},
 	}
-	if e.sourceType == catalog.TypeGeoPackage {
+	if e.sourceType == model.TypeGeoPackage {
 		feature["id"] = row + 1
 	}
 	text, err := json.Marshal(feature)
@@ -81,24 +81,24 @@ func (e exporter) feature(t *testing.T, a asset, row int) []byte {
 }
 
 // model returns a model with one layer that reads an inventory.
-func (e exporter) model(t *testing.T, s store, v inventory) *catalog.Model {
+func (e exporter) model(t *testing.T, s store, v inventory) *model.Model {
 	t.Helper()
 	write := map[string]func(*testing.T, inventory) [][2]string{
-		catalog.TypeGeoJSON: e.geoJSON, catalog.TypeCSV: e.csv, catalog.TypeShapefile: e.shapefile, catalog.TypeGeoPackage: e.geoPackage,
+		model.TypeGeoJSON: e.geoJSON, model.TypeCSV: e.csv, model.TypeShapefile: e.shapefile, model.TypeGeoPackage: e.geoPackage,
 	}[e.sourceType]
-	source, all := catalog.DataSource{ID: "files", Type: e.sourceType, Dialect: catalog.NewestDialect}, sha256.New()
+	source, all := model.DataSource{ID: "files", Type: e.sourceType, Dialect: model.NewestDialect}, sha256.New()
 	for _, file := range write(t, v) {
 		sum := sha256.Sum256([]byte(file[1]))
 		all.Write(sum[:])
 		s[hex.EncodeToString(sum[:])] = []byte(file[1])
-		source.Files = append(source.Files, catalog.DataFile{Path: "data/assets" + file[0], SHA256: hex.EncodeToString(sum[:]), Size: int64(len(file[1]))})
+		source.Files = append(source.Files, model.DataFile{Path: "data/assets" + file[0], SHA256: hex.EncodeToString(sum[:]), Size: int64(len(file[1]))})
 	}
-	source.Data = catalog.DataFile{Path: source.Files[0].Path, SHA256: hex.EncodeToString(all.Sum(nil))}
-	layer := catalog.Layer{ID: "assets", DataSource: source.ID, GeometryType: "Geometry"}
+	source.Data = model.DataFile{Path: source.Files[0].Path, SHA256: hex.EncodeToString(all.Sum(nil))}
+	layer := model.Layer{ID: "assets", DataSource: source.ID, GeometryType: "Geometry"}
 	if e.withIDs {
 		layer.IDColumn = "code"
 	}
-	return &catalog.Model{Services: []catalog.Service{{ID: "gis", Layers: []catalog.Layer{layer}}}, DataSources: []catalog.DataSource{source}}
+	return &model.Model{Services: []model.Service{{ID: "gis", Layers: []model.Layer{layer}}}, DataSources: []model.DataSource{source}}
 }
 
 // The writers return the ending and the content of each file.

@@ -12,8 +12,8 @@ import (
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/geo/cql"
 	"github.com/honua-io/honua-gitops/internal/geo/rawjson"
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/internal/syntax/quantity"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
 // minHiddenRows is the least number of hidden rows whose appearing, all at once, is a sign.
@@ -78,7 +78,7 @@ func hiddenRowsSign(ctx context.Context, old, next *view, r revelation) []pairin
 			break
 		}
 	}
-	sign := pairing.Evidence{Code: catalog.SignHiddenRowsAppear, Rows: ascending(r.rows)}
+	sign := pairing.Evidence{Code: model.SignHiddenRowsAppear, Rows: ascending(r.rows)}
 	switch {
 	case len(found) > 0:
 		sign.Message = strings.Join(found, "; ")

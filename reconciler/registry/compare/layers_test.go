@@ -14,13 +14,13 @@ import (
 
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/geo/rawjson"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 	"github.com/honua-io/honua-gitops/reconciler/registry/geojson"
 )
 
 // served returns a layer that reads a file.
-func served(t *testing.T, layer catalog.Layer, content string) *registry.Layer {
+func served(t *testing.T, layer model.Layer, content string) *registry.Layer {
 	t.Helper()
 	folder, quiet := t.TempDir(), slog.New(slog.DiscardHandler)
 	if err := os.WriteFile(filepath.Join(folder, "trees.geojson"), []byte(content), 0o600); err != nil {
@@ -31,7 +31,7 @@ func served(t *testing.T, layer catalog.Layer, content string) *registry.Layer {
 		t.Fatal(err)
 	}
 	r, err := registry.New(registry.Config{
-		Drivers: map[string]registry.Driver{catalog.TypeGeoJSON: files}, Logger: quiet,
+		Drivers: map[string]registry.Driver{model.TypeGeoJSON: files}, Logger: quiet,
 		LookupEnv: os.LookupEnv, ReadFile: os.ReadFile,
 	})
 	if err != nil {
@@ -51,26 +51,26 @@ func TestLayers(t *testing.T) {
 	lime := `"kind":"lime"`
 	before := collection(tree(1, 7, lime), tree(2, 8, lime), tree(3, 9, lime+`,"secret":"old"`), tree(4, 10, lime), tree(5, 50, lime), tree(6, 11, lime))
 	after := collection(tree(7, 6, `"kind":"elm"`), tree(2, 8, lime), tree(3, 9, `"kind":"oak","secret":"new"`), tree(4, 12, lime), tree(5, 8.5, lime), tree(6, 60, lime))
-	kind := []catalog.Property{{Name: "kind", Type: "string"}}
+	kind := []model.Property{{Name: "kind", Type: "string"}}
 	here := &geo.BBox{MinX: 0, MinY: 40, MaxX: 20, MaxY: 50}
 	for _, test := range []struct {
 		name      string
-		old, next catalog.Layer
+		old, next model.Layer
 		box       *geo.BBox
 		want      []string // what changes, with the id
 		secret    bool     // the new values of the column secret are public
 	}{
-		{"everywhere", catalog.Layer{}, catalog.Layer{}, nil, []string{"added 7", "changed 3", "moved 4", "moved 5", "moved 6", "removed 1"}, true},
-		{"a box, into which and out of which features move", catalog.Layer{}, catalog.Layer{}, here,
+		{"everywhere", model.Layer{}, model.Layer{}, nil, []string{"added 7", "changed 3", "moved 4", "moved 5", "moved 6", "removed 1"}, true},
+		{"a box, into which and out of which features move", model.Layer{}, model.Layer{}, here,
 			[]string{"added 7", "changed 3", "moved 4", "moved 5", "moved 6", "removed 1"}, true},
-		{"a small box", catalog.Layer{}, catalog.Layer{}, &geo.BBox{MinX: 7.5, MinY: 40, MaxX: 9.5, MaxY: 50}, []string{"changed 3", "moved 5"}, true},
-		{"a column that is hidden from now on", catalog.Layer{}, catalog.Layer{Properties: kind}, here,
+		{"a small box", model.Layer{}, model.Layer{}, &geo.BBox{MinX: 7.5, MinY: 40, MaxX: 9.5, MaxY: 50}, []string{"changed 3", "moved 5"}, true},
+		{"a column that is hidden from now on", model.Layer{}, model.Layer{Properties: kind}, here,
 			[]string{"added 7", "changed 3", "moved 4", "moved 5", "moved 6", "removed 1"}, false},
-		{"a column that was hidden", catalog.Layer{Properties: kind}, catalog.Layer{}, here,
+		{"a column that was hidden", model.Layer{Properties: kind}, model.Layer{}, here,
 			[]string{"added 7", "changed 3", "moved 4", "moved 5", "moved 6", "removed 1"}, true},
-		{"rows that are hidden from now on", catalog.Layer{}, catalog.Layer{Filter: "kind = 'oak'"}, here,
+		{"rows that are hidden from now on", model.Layer{}, model.Layer{Filter: "kind = 'oak'"}, here,
 			[]string{"changed 3", "removed 1", "removed 2", "removed 4", "removed 6"}, true},
-		{"rows that were hidden", catalog.Layer{Filter: "kind = 'oak'"}, catalog.Layer{}, here,
+		{"rows that were hidden", model.Layer{Filter: "kind = 'oak'"}, model.Layer{}, here,
 			[]string{"added 2", "added 3", "added 4", "added 5", "added 7"}, true},
 	} {
 		t.Run(test.name, func(t *testing.T) {
@@ -103,7 +103,7 @@ func TestLayers(t *testing.T) {
 }
 
 func TestLayersOnOneSide(t *testing.T) {
-	layer := served(t, catalog.Layer{}, collection(tree(1, 7, ""), tree(2, 8, "")))
+	layer := served(t, model.Layer{}, collection(tree(1, 7, ""), tree(2, 8, "")))
 	for change, sides := range map[string][2]*registry.Layer{Added: {nil, layer}, Removed: {layer, nil}} {
 		found, err := Layers(t.Context(), sides[0], sides[1], nil, InFile)
 		if err != nil || len(found.Features) != 2 || found.Features[0].Change != change || found.Numbers[change] != 2 {
@@ -116,7 +116,7 @@ func TestLayersOnOneSide(t *testing.T) {
 func TestFindSelectsDifferences(t *testing.T) {
 	before := edit(wells(1, 20, 1), `"id":\d+,`, "")
 	after := edit(before, `"zip":"0`, `"zip":"x`, `"depth":13`, `"depth":99`, `11\.55`, "11.551", `"ref"`, `"REF"`)
-	old, next := served(t, catalog.Layer{}, before), served(t, catalog.Layer{}, after)
+	old, next := served(t, model.Layer{}, before), served(t, model.Layer{}, after)
 	for options, want := range map[Options]int{{}: 20, {Edited: true}: 2, {Edited: true, Column: "zip"}: 20, {Column: "depth"}: 1} {
 		options.Limit = InFile
 		found, err := Find(t.Context(), old, next, options)
@@ -131,7 +131,7 @@ func TestFindSelectsDifferences(t *testing.T) {
 
 // Each side has its own limit, and a smaller box helps.
 func TestLayersWithTooManyFeatures(t *testing.T) {
-	few, many := served(t, catalog.Layer{}, collection(tree(1, 7, ""))), served(t, catalog.Layer{}, collection(tree(1, 7, ""), tree(2, 8, "")))
+	few, many := served(t, model.Layer{}, collection(tree(1, 7, ""))), served(t, model.Layer{}, collection(tree(1, 7, ""), tree(2, 8, "")))
 	for _, sides := range [][2]*registry.Layer{{few, many}, {many, few}} {
 		if _, err := Layers(t.Context(), sides[0], sides[1], nil, 1); !errors.Is(err, ErrMany) {
 			t.Error(err)
@@ -154,7 +154,7 @@ func TestLayersWithManyDifferences(t *testing.T) {
 			after = append(after, tree(id, place, `"age":2`))
 		}
 	}
-	one, next := served(t, catalog.Layer{}, collection(before...)), served(t, catalog.Layer{}, collection(after...))
+	one, next := served(t, model.Layer{}, collection(before...)), served(t, model.Layer{}, collection(after...))
 	found, err := Layers(t.Context(), one, next, nil, InFile)
 	if err != nil {
 		t.Fatal(err)
@@ -185,15 +185,15 @@ func TestManyDifferencesWithoutPlaces(t *testing.T) {
 	for id := range MaxDifferences + 1 {
 		rows = append(rows, fmt.Sprintf(`{"type":"Feature","id":%d,"geometry":null,"properties":{}}`, id))
 	}
-	found, err := Layers(t.Context(), nil, served(t, catalog.Layer{}, collection(rows...)), nil, InFile)
+	found, err := Layers(t.Context(), nil, served(t, model.Layer{}, collection(rows...)), nil, InFile)
 	if err != nil || found.Numbers[Added] != MaxDifferences+1 || len(found.Features) < MaxDifferences/2 {
 		t.Errorf("%d of %v, %v", len(found.Features), found.Numbers, err)
 	}
 }
 
 func TestFindSelectsTheRowsOfASign(t *testing.T) {
-	old := served(t, catalog.Layer{}, homes(20, nil))
-	next := served(t, catalog.Layer{}, edit(homes(21, first(1, toOrigin)), `home 5"`, `CafÃ©"`))
+	old := served(t, model.Layer{}, homes(20, nil))
+	next := served(t, model.Layer{}, edit(homes(21, first(1, toOrigin)), `home 5"`, `CafÃ©"`))
 	for code, want := range map[string]string{"outliers": "moved record 1", "garbled-text": "changed record 6", "duplicates": ""} {
 		found, err := Find(t.Context(), old, next, Options{Limit: InFile, Sign: code})
 		var got []string
@@ -208,8 +208,8 @@ func TestFindSelectsTheRowsOfASign(t *testing.T) {
 
 func TestFindPutsFlaggedFeaturesBeforeTheLargestChanges(t *testing.T) {
 	moves := map[int]float64{2: 0.0002, 3: 0.0004}
-	old := served(t, catalog.Layer{}, homes(20, nil))
-	next := served(t, catalog.Layer{}, edit(homes(20, func(n int, r *row) { r.y += moves[n] }), `home 5"`, `CafÃ©"`))
+	old := served(t, model.Layer{}, homes(20, nil))
+	next := served(t, model.Layer{}, edit(homes(20, func(n int, r *row) { r.y += moves[n] }), `home 5"`, `CafÃ©"`))
 	found, err := Find(t.Context(), old, next, Options{Limit: InFile})
 	var got []string
 	for _, d := range found.Features {

@@ -5,6 +5,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/internal/changelimit"
 	"github.com/honua-io/honua-gitops/internal/geo"
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
@@ -20,7 +21,7 @@ func (c *Comparer) countsWithOneFilter(ctx context.Context, from *files, p catal
 }
 
 func (c *Comparer) countsWithFilter(ctx context.Context, from *files, p catalog.DataPair, filter string) *changelimit.Counts {
-	open := func(source *catalog.DataSource, layer catalog.Layer) *view {
+	open := func(source *model.DataSource, layer model.Layer) *view {
 		layer.Filter = filter
 		v, _ := from.view(ctx, source, &layer) // nil if the file lacks a column of the filter
 		return v
@@ -39,7 +40,7 @@ func (c *Comparer) countsWithFilter(ctx context.Context, from *files, p catalog.
 
 // unknownLimitColumns returns an error for each limit on a column that a file lacks. v may be nil. Captures have their own
 // test, because only their header names the key of the table.
-func unknownLimitColumns(model *catalog.Model, v *view) (problems []catalog.Problem) {
+func unknownLimitColumns(model *model.Model, v *view) (problems []model.Problem) {
 	if v == nil || v.kind == captureView {
 		return nil
 	}

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/honua-io/honua-gitops/internal/format"
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/internal/planning"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/policy"
@@ -46,7 +47,7 @@ func (s store) wellVersion(t *testing.T, rows []well, lines ...string) planning.
 		fmt.Fprintf(&text, "%d,%d,%d,%s,%s,%s\n", r.id, r.east, 5_300_000+r.id%9*70, r.kind, r.status, r.checked)
 	}
 	sum := sha256.Sum256([]byte(text.String()))
-	data := catalog.DataFile{Path: "data/wells.csv", SHA256: hex.EncodeToString(sum[:]), Size: int64(text.Len())}
+	data := model.DataFile{Path: "data/wells.csv", SHA256: hex.EncodeToString(sum[:]), Size: int64(text.Len())}
 	s[data.SHA256] = []byte(text.String())
 	metadata := `
 datasources: [{ id: file, type: CSV, path: /data/wells.csv, x: east, y: north }]
@@ -61,18 +62,18 @@ services:
         idColumn: id
         ` + strings.Join(lines, "\n        ")
 	files := []catalog.File{{Path: "environments/production/metadata.yaml", Content: []byte(metadata)}}
-	parsed := catalog.ParseWith(format.DialectNewest, "production", files, []catalog.DataFile{data})
+	parsed := catalog.ParseWith(format.DialectNewest, "production", files, []model.DataFile{data})
 	if parsed.Model == nil {
 		t.Fatal(parsed.Problems)
 	}
 	return planning.Version{Model: parsed.Model}
 }
 
-func (s store) plan(t *testing.T, before, after planning.Version) (catalog.Plan, []catalog.Problem) {
+func (s store) plan(t *testing.T, before, after planning.Version) (catalog.Plan, []model.Problem) {
 	t.Helper()
 	return planning.Make(planning.Request{
 		Environment: "production", Before: before, After: after,
-		Compare: func(old, next *catalog.Model) []catalog.LayerData {
+		Compare: func(old, next *model.Model) []catalog.LayerData {
 			return new(Comparer).Models(t.Context(), old, next, s.open)
 		},
 	})
@@ -132,7 +133,7 @@ func TestSuggestedConfigurationLetsTheChangePass(t *testing.T) {
 	s := store{}
 	spoilt := edited(60, func(w *well) { w.status = "" })[:70]
 	plan, _ := s.plan(t, s.wellVersion(t, wellRows(100), "changeLimits: {moved: 0}"), s.wellVersion(t, spoilt, "changeLimits: {moved: 0}"))
-	if len(plan.Suggestions) != 1 || plan.Risk != catalog.RiskHigh || len(reasonsWith(plan, catalog.SignCountDropped)) != 1 {
+	if len(plan.Suggestions) != 1 || plan.Risk != model.RiskHigh || len(reasonsWith(plan, model.SignCountDropped)) != 1 {
 		t.Fatalf("the plan is %+v", plan)
 	}
 	lines := plan.Suggestions[0].Lines
@@ -140,7 +141,7 @@ func TestSuggestedConfigurationLetsTheChangePass(t *testing.T) {
 	if !slices.Equal(lines, want) {
 		t.Errorf("the suggestion is %q", lines)
 	}
-	if plan, _ := s.plan(t, s.wellVersion(t, wellRows(100), lines...), s.wellVersion(t, spoilt, lines...)); plan.Risk != catalog.RiskLow {
+	if plan, _ := s.plan(t, s.wellVersion(t, wellRows(100), lines...), s.wellVersion(t, spoilt, lines...)); plan.Risk != model.RiskLow {
 		t.Errorf("with the suggestion, the reasons are %+v", plan.Reasons)
 	}
 }
@@ -148,7 +149,7 @@ func TestSuggestedConfigurationLetsTheChangePass(t *testing.T) {
 // A rule of the policy replaces the sign count-dropped, and used to leave nothing in its place.
 func TestPolicysRuleForRemovedFeaturesLiftsNoLimit(t *testing.T) {
 	rules := policy.Default("production")
-	rules.RemovedFeaturesRisk = policy.RemovedFeatures{Share: 0.2, Risk: catalog.RiskCritical}
+	rules.RemovedFeaturesRisk = policy.RemovedFeatures{Share: 0.2, Risk: model.RiskCritical}
 	normalised, err := rules.Normalise()
 	if err != nil {
 		t.Fatal(err)
@@ -158,7 +159,7 @@ func TestPolicysRuleForRemovedFeaturesLiftsNoLimit(t *testing.T) {
 	after := s.wellVersion(t, wellRows(82), "changeLimits: {}")
 	before.Policy = normalised
 	after.Policy = normalised
-	if plan, _ := s.plan(t, before, after); plan.Risk != catalog.RiskHigh || len(reasonsWith(plan, "change-limit")) != 1 {
+	if plan, _ := s.plan(t, before, after); plan.Risk != model.RiskHigh || len(reasonsWith(plan, "change-limit")) != 1 {
 		t.Errorf("the reasons are %+v", plan.Reasons)
 	}
 }
@@ -167,8 +168,8 @@ func TestLimitOnAColumnThatTheFileLacksIsAnError(t *testing.T) {
 	s := store{}
 	misspelt := s.wellVersion(t, wellRows(10), "changeLimits: {columns: {staus: any}}")
 	_, planned := s.plan(t, s.wellVersion(t, wellRows(10)), misspelt)
-	for _, problems := range [][]catalog.Problem{planned, new(Comparer).Check(t.Context(), misspelt.Model, s.open)} {
-		if len(problems) != 1 || problems[0].Severity != catalog.Error || !strings.Contains(problems[0].Message, `"status"`) {
+	for _, problems := range [][]model.Problem{planned, new(Comparer).Check(t.Context(), misspelt.Model, s.open)} {
+		if len(problems) != 1 || problems[0].Severity != model.Error || !strings.Contains(problems[0].Message, `"status"`) {
 			t.Errorf("the problems are %+v", problems)
 		}
 	}

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
@@ -21,19 +22,19 @@ func sites(count int, extra ...string) string {
 }
 
 // sitesModel publishes the names and notes of sites.
-func (s store) sitesModel(dialect catalog.Dialect, content string) *catalog.Model {
+func (s store) sitesModel(dialect model.Dialect, content string) *model.Model {
 	layer := listing("name", "note")
 	layer.IDColumn = "id"
 	layer.Filter = "id LIKE 's%'"
-	model := s.model(layer, content)
-	source := &model.DataSources[0]
-	source.Type = catalog.TypeCSV
+	m := s.model(layer, content)
+	source := &m.DataSources[0]
+	source.Type = model.TypeCSV
 	source.Data.Path = "data/sites.csv"
 	source.Dialect = dialect
-	return model
+	return m
 }
 
-func planSites(t *testing.T, c *Comparer, from, to catalog.Dialect, before, after string) catalog.Plan {
+func planSites(t *testing.T, c *Comparer, from, to model.Dialect, before, after string) catalog.Plan {
 	t.Helper()
 	files := store{}
 	plan, problems := planOf(t, c, files, between(files.sitesModel(from, before), files.sitesModel(to, after)))
@@ -102,18 +103,18 @@ func TestMistakesInFewRows(t *testing.T) {
 		"one value many times":  {before: edit(clean, `555-0.`, "x"), after: edit(clean, `Site 0.`, "x")},
 	} {
 		t.Run(name, func(t *testing.T) {
-			plan := planSites(t, new(Comparer), catalog.DialectV6, catalog.DialectV6, test.before, test.after)
+			plan := planSites(t, new(Comparer), model.DialectV6, model.DialectV6, test.before, test.after)
 			if got := describeReasons(plan); got != test.reason {
 				t.Fatalf("got %q, want %q", got, test.reason)
 			}
 			if test.reason == "" {
 				return
 			}
-			if plan.Risk != catalog.RiskHigh || plan.Reasons[0].Rows != test.rows || strings.Contains(plan.Risks[0], "sites.csv") {
+			if plan.Risk != model.RiskHigh || plan.Reasons[0].Rows != test.rows || strings.Contains(plan.Risks[0], "sites.csv") {
 				t.Errorf("got %+v, want the rows %q outside its key", plan.Reasons, test.rows)
 			}
-			plan = planSites(t, new(Comparer), catalog.DialectV5, catalog.DialectV5, test.before, test.after)
-			if plan.Risk != catalog.RiskLow || (len(plan.Warnings) == 0 && name != "a long row") {
+			plan = planSites(t, new(Comparer), model.DialectV5, model.DialectV5, test.before, test.after)
+			if plan.Risk != model.RiskLow || (len(plan.Warnings) == 0 && name != "a long row") {
 				t.Errorf("in dialect 5: %v, with the warnings %q", plan.Reasons, plan.Warnings)
 			}
 		})
@@ -121,8 +122,8 @@ func TestMistakesInFewRows(t *testing.T) {
 }
 
 func TestDefectsOnlyWarnAgainstBaselineWithoutCounts(t *testing.T) {
-	plan := planSites(t, new(Comparer), catalog.DialectV5, catalog.DialectV6, sites(20), sites(20, shortSite))
-	if plan.Risk != catalog.RiskLow || len(plan.NewWarnings()) != 1 {
+	plan := planSites(t, new(Comparer), model.DialectV5, model.DialectV6, sites(20), sites(20, shortSite))
+	if plan.Risk != model.RiskLow || len(plan.NewWarnings()) != 1 {
 		t.Errorf("%v, with the warnings %q", plan.Reasons, plan.Warnings)
 	}
 }
@@ -130,8 +131,8 @@ func TestDefectsOnlyWarnAgainstBaselineWithoutCounts(t *testing.T) {
 func TestDefectsCountInChildAndWithoutPairs(t *testing.T) {
 	large := goodSite + strings.Repeat("x", inlineBytes)
 	for _, c := range []*Comparer{{Executable: os.Args[0], Indexes: onDisk(t)}, {MaxFeatures: 5}} {
-		plan := planSites(t, c, catalog.DialectV6, catalog.DialectV6, sites(20, large), sites(20, large, shortSite))
-		if len(plan.Reasons) == 0 || plan.Reasons[0].Code != catalog.SignNewDefects || plan.Reasons[0].Rows != "line 3 of sites.csv" {
+		plan := planSites(t, c, model.DialectV6, model.DialectV6, sites(20, large), sites(20, large, shortSite))
+		if len(plan.Reasons) == 0 || plan.Reasons[0].Code != model.SignNewDefects || plan.Reasons[0].Rows != "line 3 of sites.csv" {
 			t.Errorf("%#v", plan.Reasons)
 		}
 	}
@@ -150,7 +151,7 @@ func TestPlanSeparatesNewWarnings(t *testing.T) {
 		"more ids":        {[]string{repeated}, []string{repeated, repeated}, 1, 0},
 		"one is repaired": {[]string{shortSite, otherShort}, []string{shortSite}, 0, 1},
 	} {
-		plan := planSites(t, new(Comparer), catalog.DialectV6, catalog.DialectV6, sites(20, test.before...), sites(20, test.after...))
+		plan := planSites(t, new(Comparer), model.DialectV6, model.DialectV6, sites(20, test.before...), sites(20, test.after...))
 		if len(plan.Warnings) != test.added+test.existing || !slices.Equal(plan.Warnings[test.added:], plan.ExistingWarnings) {
 			t.Errorf("%s: new %q, existing %q", name, plan.NewWarnings(), plan.ExistingWarnings)
 		}
@@ -166,40 +167,40 @@ func TestPlanSeparatesNewWarnings(t *testing.T) {
 
 func TestAbsentPropertyIsRefusedOnlyIfNeeded(t *testing.T) {
 	for name, test := range map[string]struct {
-		layer   catalog.Layer
-		dialect catalog.Dialect
+		layer   model.Layer
+		dialect model.Dialect
 		refused bool
 	}{
 		"only listed":       {},
-		"in dialect 5":      {dialect: catalog.DialectV5, refused: true},
-		"the id":            {layer: catalog.Layer{IDColumn: "rare"}, refused: true},
-		"in the filter":     {layer: catalog.Layer{Filter: "rare IS NULL"}, refused: true},
-		"in a condition":    {layer: catalog.Layer{Checks: []catalog.Check{{Every: "rare IS NULL"}}}, refused: true},
-		"in a unique check": {layer: catalog.Layer{Checks: []catalog.Check{{Unique: []string{"rare"}}}}, refused: true},
+		"in dialect 5":      {dialect: model.DialectV5, refused: true},
+		"the id":            {layer: model.Layer{IDColumn: "rare"}, refused: true},
+		"in the filter":     {layer: model.Layer{Filter: "rare IS NULL"}, refused: true},
+		"in a condition":    {layer: model.Layer{Checks: []model.Check{{Every: "rare IS NULL"}}}, refused: true},
+		"in a unique check": {layer: model.Layer{Checks: []model.Check{{Unique: []string{"rare"}}}}, refused: true},
 	} {
 		files := store{}
 		test.layer.Properties = listing("name", "rare").Properties
 		before := files.model(test.layer, homes(20, first(1, func(r *row) { r.properties += `,"rare":"x"` })))
 		after := files.model(test.layer, homes(20, nil))
-		after.DataSources[0].Dialect = cmp.Or(test.dialect, catalog.DialectV6)
+		after.DataSources[0].Dialect = cmp.Or(test.dialect, model.DialectV6)
 		plan, problems := planOf(t, new(Comparer), files, between(before, after))
-		if (len(problems) > 0) != test.refused || (!test.refused && (plan.Risk != catalog.RiskLow || len(plan.Warnings) != 1)) {
+		if (len(problems) > 0) != test.refused || (!test.refused && (plan.Risk != model.RiskLow || len(plan.Warnings) != 1)) {
 			t.Errorf("%s: %v; %v; %q", name, problems, plan.Reasons, plan.Warnings)
 		}
 	}
 }
 
 func TestIntegerAcceptsOnlyExactIntegers(t *testing.T) {
-	layer := catalog.Layer{Properties: []catalog.Property{{Name: "n", Type: "integer"}}}
+	layer := model.Layer{Properties: []model.Property{{Name: "n", Type: "integer"}}}
 	for number, fits := range map[string]bool{
 		"10.0": true, "-0.00": true, "1.5E+3": true, "9007199254740993.0": true,
 		"10.5": false, "10.00000000000000000001": false, "1e-1": false, "1e19": false, "1e99999999999999999999": false,
 	} {
-		for _, dialect := range []catalog.Dialect{catalog.DialectV5, catalog.DialectV6} {
+		for _, dialect := range []model.Dialect{model.DialectV5, model.DialectV6} {
 			files := store{}
-			model := files.model(layer, collection(tree(1, 7, `"n":1.0`), tree(2, 7, `"n":`+number)))
-			model.DataSources[0].Dialect = dialect
-			if _, problems := planOf(t, new(Comparer), files, between(nil, model)); (len(problems) == 0) != (fits && dialect == catalog.DialectV6) {
+			m := files.model(layer, collection(tree(1, 7, `"n":1.0`), tree(2, 7, `"n":`+number)))
+			m.DataSources[0].Dialect = dialect
+			if _, problems := planOf(t, new(Comparer), files, between(nil, m)); (len(problems) == 0) != (fits && dialect == model.DialectV6) {
 				t.Errorf("%s in dialect %d: %v", number, dialect, problems)
 			}
 		}

@@ -9,6 +9,8 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/honua-io/honua-gitops/internal/datachange"
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
@@ -51,12 +53,12 @@ services:
 
 // configurationPlans returns the plans for edits of pinnedMetadata, and for their reverts.
 func configurationPlans(t *testing.T) (plans []catalog.Plan) {
-	parse := func(metadata, settings string) *catalog.Model {
+	parse := func(metadata, settings string) *model.Model {
 		metadata = strings.ReplaceAll(metadata, "GEOMETRY", "geometryColumn: geom, geometryType: Point, srid: 4326")
-		parsed := catalog.ParseWith(catalog.NewestDialect, "production", []catalog.File{
+		parsed := catalog.ParseWith(model.NewestDialect, "production", []catalog.File{
 			{Path: "environments/production/metadata.yaml", Content: []byte(metadata)},
 			{Path: "environments/production/appsettings.json", Content: []byte(settings)},
-		}, []catalog.DataFile{{Path: "a.csv", SHA256: "1", Size: 1}})
+		}, []model.DataFile{{Path: "a.csv", SHA256: "1", Size: 1}})
 		if parsed.Model == nil {
 			t.Fatal(parsed.Problems)
 		}
@@ -65,7 +67,7 @@ func configurationPlans(t *testing.T) (plans []catalog.Plan) {
 	const copied = "- {id: copy, title: T, datasource: db, GEOMETRY, "
 	const listed = "properties: [{name: name, type: string}]"
 	base := parse(pinnedMetadata, `{"Ogc": {"MaxLimit": 500}}`)
-	versions := []*catalog.Model{
+	versions := []*model.Model{
 		parse("services: []", "{}"),
 		parse(pinnedMetadata, `{"Ogc": {"MaxLimit": 600}}`),
 	}
@@ -95,10 +97,10 @@ func configurationPlans(t *testing.T) (plans []catalog.Plan) {
 	} {
 		versions = append(versions, parse(edit(pinnedMetadata, replacements...), `{"Ogc": {"MaxLimit": 500}}`))
 	}
-	var removed *catalog.Model // only its restrictions remain
+	var removed *model.Model // only its restrictions remain
 	for _, version := range versions {
 		plans = append(plans, catalog.Diff(base, version), catalog.Diff(version, base))
-		for _, dialect := range []catalog.Dialect{catalog.DialectV4, catalog.DialectV5} {
+		for _, dialect := range []model.Dialect{model.DialectV4, model.DialectV5} {
 			plans = append(plans, catalog.Diff(removed.Restricted(base.RestrictionsIn(dialect)), version))
 		}
 	}
@@ -107,7 +109,7 @@ func configurationPlans(t *testing.T) (plans []catalog.Plan) {
 
 // exportPlans returns the plans for broken exports.
 func exportPlans(t *testing.T) (plans []catalog.Plan) {
-	add := func(c *Comparer, layer catalog.Layer, before, after string) {
+	add := func(c *Comparer, layer model.Layer, before, after string) {
 		files := store{}
 		plan, _ := planOf(t, c, files, between(files.model(layer, before), files.model(layer, after)))
 		plans = append(plans, plan)
@@ -127,13 +129,13 @@ func exportPlans(t *testing.T) (plans []catalog.Plan) {
 		edit(twenty, `"name"`, `"label"`),
 		edit(twenty, `"name"`, `"owner":1,"name"`),
 	} {
-		add(&Comparer{}, catalog.Layer{}, twenty, after)
+		add(&Comparer{}, model.Layer{}, twenty, after)
 	}
-	add(&Comparer{}, catalog.Layer{}, homes(21, repeating(20, name)), homes(40, repeating(20, name)))
-	add(&Comparer{MaxFeatures: 5}, catalog.Layer{}, twenty, homes(21, nil))
-	add(&Comparer{}, catalog.Layer{Filter: "name NOT LIKE 'home 1%'"}, twenty, edit(twenty, "home 1", "Home 1"))
-	for _, check := range []catalog.Check{atLeast(21), {Unique: []string{"name"}}, {Every: "name <> 'home 1'"}} {
-		check.Severity = catalog.Warning
+	add(&Comparer{}, model.Layer{}, homes(21, repeating(20, name)), homes(40, repeating(20, name)))
+	add(&Comparer{MaxFeatures: 5}, model.Layer{}, twenty, homes(21, nil))
+	add(&Comparer{}, model.Layer{Filter: "name NOT LIKE 'home 1%'"}, twenty, edit(twenty, "home 1", "Home 1"))
+	for _, check := range []model.Check{atLeast(21), {Unique: []string{"name"}}, {Every: "name <> 'home 1'"}} {
+		check.Severity = model.Warning
 		add(&Comparer{}, checking(check), twenty, homes(20, named("home 1")))
 	}
 	return plans
@@ -144,15 +146,15 @@ func summaryPlans() (plans []catalog.Plan) {
 	before := 2000
 	after := 500
 	for _, data := range []catalog.LayerData{
-		{Failure: "out of memory", Replaced: true, Change: catalog.DataChange{Risk: catalog.RiskHigh}},
-		{Change: catalog.DataChange{Before: &before, Compared: true, LostGeometry: 1500, Risk: catalog.RiskHigh}},
-		{Change: catalog.DataChange{Before: &before, Displaced: 1500, Distance: 900, Replaced: 1500, Incomplete: true}},
-		{Change: catalog.DataChange{
-			Before: &before, After: &after, Risk: catalog.RiskHigh,
-			Columns: &catalog.ColumnChanges{}, ExtentBefore: []float64{1, 2, 3, 4},
+		{Failure: "out of memory", Replaced: true, Change: datachange.Summary{Risk: model.RiskHigh}},
+		{Change: datachange.Summary{Before: &before, Compared: true, LostGeometry: 1500, Risk: model.RiskHigh}},
+		{Change: datachange.Summary{Before: &before, Displaced: 1500, Distance: 900, Replaced: 1500, Incomplete: true}},
+		{Change: datachange.Summary{
+			Before: &before, After: &after, Risk: model.RiskHigh,
+			Columns: &datachange.ColumnChanges{}, ExtentBefore: []float64{1, 2, 3, 4},
 		}},
 	} {
-		data.Layer = &catalog.Layer{ID: "wells"}
+		data.Layer = &model.Layer{ID: "wells"}
 		var plan catalog.Plan
 		plan.AddData([]catalog.LayerData{data})
 		plans = append(plans, plan)

@@ -5,16 +5,18 @@ import (
 	"iter"
 	"slices"
 
+	"github.com/honua-io/honua-gitops/internal/datachange"
 	"github.com/honua-io/honua-gitops/internal/dataset"
 	"github.com/honua-io/honua-gitops/internal/dataset/index"
 	"github.com/honua-io/honua-gitops/internal/dataset/pairing"
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
 // ReviewSide is one version of a layer. The zero value is a layer that does not exist.
 type ReviewSide struct {
 	Index *index.Index
-	Layer *catalog.Layer
+	Layer *model.Layer
 	// FileName names the file in the rows of signs.
 	FileName string
 	// X, Y and WKT are the options that name the geometry of a CSV file. They are empty if the importer detected it.
@@ -25,7 +27,7 @@ type ReviewSide struct {
 // only the rows and columns that neither side hides.
 type Review struct {
 	// Change has the counts and signs of those rows and columns, as a plan would.
-	Change catalog.DataChange
+	Change datachange.Summary
 	// Withheld means that it lacks rows or columns which one of the sides shows.
 	Withheld bool
 
@@ -71,7 +73,7 @@ func (s ReviewSide) view(ctx context.Context, ignored []string) (*view, error) {
 	if err != nil {
 		return nil, err
 	}
-	v.side.Columns = slices.DeleteFunc(slices.Clone(v.side.Columns), func(p catalog.Property) bool { return slices.Contains(ignored, p.Name) })
+	v.side.Columns = slices.DeleteFunc(slices.Clone(v.side.Columns), func(p model.Property) bool { return slices.Contains(ignored, p.Name) })
 	v.fileName = s.FileName
 	v.kind = reviewView
 	detected := s.Index.Detected()
@@ -100,7 +102,7 @@ func (r *Review) compare(ctx context.Context) (err error) {
 		change = r.result.Change
 		change.Signs = signsOf(r.signs, r.old, r.next)
 	} else {
-		change.Columns = &catalog.ColumnChanges{}
+		change.Columns = &datachange.ColumnChanges{}
 	}
 	change.Incomplete = r.next != nil && r.next.index.Incomplete()
 	r.Change = withCountSigns(change)
@@ -108,7 +110,7 @@ func (r *Review) compare(ctx context.Context) (err error) {
 }
 
 // withCountSigns adds the signs that follow from the counts of a change.
-func withCountSigns(change catalog.DataChange) catalog.DataChange {
+func withCountSigns(change datachange.Summary) datachange.Summary {
 	// The extent of a few features is so small that every correction would be a long way for it.
 	const fewFeatures, correctionMetres = 5, 1000
 	judged := change
@@ -116,7 +118,7 @@ func withCountSigns(change catalog.DataChange) catalog.DataChange {
 		judged.Displaced = 0
 	}
 	var plan catalog.Plan
-	plan.AddData([]catalog.LayerData{{Layer: &catalog.Layer{}, Change: judged}})
+	plan.AddData([]catalog.LayerData{{Layer: &model.Layer{}, Change: judged}})
 	change.Signs = plan.Modified[0].Data.Signs
 	return change
 }

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/honua-io/honua-gitops/internal/dataset/pairing"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 // narrowToShared removes from two views what either of them hides, and reports whether there was any. What a change
@@ -47,9 +47,9 @@ func (v *view) narrow(ctx context.Context, other *view, rows []int) {
 		_, listed := slices.BinarySearch(rows, int(row))
 		return listed || err != nil || !passes(int(row)) // a filter that does not fit this file may mean any row
 	})
-	hidden := func(column catalog.Property) bool {
+	hidden := func(column model.Property) bool {
 		listed := other.layer.Properties
-		return len(listed) > 0 && !slices.ContainsFunc(listed, func(p catalog.Property) bool { return p.Name == column.Name })
+		return len(listed) > 0 && !slices.ContainsFunc(listed, func(p model.Property) bool { return p.Name == column.Name })
 	}
 	v.side.Columns = slices.DeleteFunc(slices.Clone(v.side.Columns), hidden)
 	if v.layer.IDColumn != other.layer.IDColumn {

@@ -6,8 +6,10 @@ import (
 	"iter"
 	"slices"
 
+	"github.com/honua-io/honua-gitops/internal/datachange"
 	"github.com/honua-io/honua-gitops/internal/dataset/index"
 	"github.com/honua-io/honua-gitops/internal/dataset/pairing"
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/internal/syntax/quantity"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
@@ -40,9 +42,9 @@ func findSigns(ctx context.Context, old, next *view, result *pairing.Result) ([]
 
 // countDropped returns the sign count-dropped, or nothing.
 func countDropped(old, next *view) (found []pairing.Evidence) {
-	signs := catalog.CountDropped(old.count(), next.count())
+	signs := datachange.CountDropped(old.count(), next.count())
 	if next.kind == captureView && !next.limited {
-		signs = catalog.CountDroppedBy(captureDropPercent, old.count(), next.count())
+		signs = datachange.CountDroppedBy(captureDropPercent, old.count(), next.count())
 	}
 	for _, sign := range signs {
 		found = append(found, pairing.Evidence{Code: sign.Code, Message: sign.Message, Rows: ascending(nil)})
@@ -51,11 +53,11 @@ func countDropped(old, next *view) (found []pairing.Evidence) {
 }
 
 // signsOf returns the signs as a plan stores them.
-func signsOf(found []pairing.Evidence, old, next *view) (signs []catalog.Sign) {
+func signsOf(found []pairing.Evidence, old, next *view) (signs []datachange.Sign) {
 	for _, e := range found {
-		sign := catalog.Sign{Code: e.Code, Message: e.Message, Rows: firstRows(e, old, next)}
+		sign := datachange.Sign{Code: e.Code, Message: e.Message, Rows: firstRows(e, old, next)}
 		if next.index.Dialect() < e.Since {
-			sign.Status = catalog.SignWarning
+			sign.Status = datachange.SignWarning
 		}
 		signs = append(signs, sign)
 	}
@@ -72,7 +74,7 @@ func firstRows(e pairing.Evidence, old, next *view) string {
 		}
 	}
 	skippedBefore, _ := old.index.Skipped()
-	if skipped, lines := next.index.Skipped(); e.Code == catalog.SignNewDefects && skipped > skippedBefore {
+	if skipped, lines := next.index.Skipped(); e.Code == model.SignNewDefects && skipped > skippedBefore {
 		origins = append(origins, lines...)
 	}
 	if len(origins) > index.MaxNamedRows {
@@ -112,8 +114,8 @@ func completeSigns(ctx context.Context, data *catalog.LayerData, p catalog.DataP
 		data.Failure = readErr.Error()
 	}
 	if tooLarge && !sameFile {
-		change.Signs = append(change.Signs, catalog.Sign{
-			Code:    catalog.SignNotCompared,
+		change.Signs = append(change.Signs, datachange.Sign{
+			Code:    model.SignNotCompared,
 			Message: fmt.Sprintf("the %s features exceed the size limits of the comparison, so damage may go unnoticed", quantity.Number(max(old.count(), next.count()))),
 		})
 	}

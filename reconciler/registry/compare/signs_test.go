@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/internal/planning"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/policy"
@@ -116,7 +117,7 @@ func TestThresholdsOfSigns(t *testing.T) {
 		"categories merge":      {homes(20, column(`,"v":%d`, func(n int) int { return n % 10 })), homes(20, column(`,"v":%d`, func(int) int { return 1 })), ""},
 	} {
 		files := store{}
-		plan, problems := planOf(t, new(Comparer), files, between(files.model(catalog.Layer{}, test.before), files.model(catalog.Layer{}, test.after)))
+		plan, problems := planOf(t, new(Comparer), files, between(files.model(model.Layer{}, test.before), files.model(model.Layer{}, test.after)))
 		if got := describeReasons(plan); got != test.want || len(problems) > 0 {
 			t.Errorf("%s: got %q, want %q; %v", title, got, test.want, problems)
 		}
@@ -145,7 +146,7 @@ func TestSignsIgnoreWhatIsHidden(t *testing.T) {
 	}
 	files := store{}
 	plan, _ := planOf(t, new(Comparer), files, between(files.model(layer, write("é", north(0))), files.model(layer, write("Ã©", toOrigin))))
-	if plan.Risk != catalog.RiskLow {
+	if plan.Risk != model.RiskLow {
 		t.Error(plan.Reasons)
 	}
 }
@@ -200,7 +201,7 @@ func TestHiddenRowsAppear(t *testing.T) {
 	}
 }
 
-func expecting(layer catalog.Layer, codes string) catalog.Layer {
+func expecting(layer model.Layer, codes string) model.Layer {
 	if codes != "" {
 		layer.Extra = map[string]json.RawMessage{"expectedChanges": json.RawMessage(`["` + codes + `"]`)}
 	}
@@ -255,12 +256,12 @@ func TestWhichSignsCount(t *testing.T) {
 		},
 	} {
 		files := store{}
-		request := between(files.model(expecting(catalog.Layer{}, test.old), before), files.model(expecting(catalog.Layer{}, test.next), test.after))
+		request := between(files.model(expecting(model.Layer{}, test.old), before), files.model(expecting(model.Layer{}, test.next), test.after))
 		request.Signs = test.rules
 		request.Before.PolicyFile, request.Before.Policy = policyFile(t, test.policy)
 		request.After.PolicyFile, request.After.Policy = request.Before.PolicyFile, request.Before.Policy
 		plan, _ := planOf(t, new(Comparer), files, request)
-		if got := strings.Join(codesOf(plan), " "); got != test.reasons || (plan.Risk == catalog.RiskLow) != (got == "") {
+		if got := strings.Join(codesOf(plan), " "); got != test.reasons || (plan.Risk == model.RiskLow) != (got == "") {
 			t.Errorf("%s: the risk is %v because of %q, want %q", name, plan.Risk, got, test.reasons)
 		}
 		if (len(plan.Warnings) > 0) != (test.warning != "") || !strings.Contains(fmt.Sprint(plan.Warnings), test.warning) {
@@ -288,7 +289,7 @@ func dyingWorker(t *testing.T, deaths int) (program, log string) {
 // A comparison that dies or times out is retried, and then High, whatever the layer and the policy say.
 func TestUnfinishedComparison(t *testing.T) {
 	files, indexes := store{}, onDisk(t)
-	layer := expecting(catalog.Layer{}, strings.Join(catalog.SignCodes(), `","`))
+	layer := expecting(model.Layer{}, strings.Join(model.SignCodes(), `","`))
 	request := between(files.model(layer, collection(tree(1, 7, ballast()))), files.model(layer, collection(tree(1, 7, ballast()), tree(2, 7, ""))))
 	request.Signs.WarnOnly = true
 	_, request.Fallback = policyFile(t, "production: {removedFeaturesRisk: {share: 1, risk: Low}}")
@@ -302,7 +303,7 @@ func TestUnfinishedComparison(t *testing.T) {
 	}
 	var logged strings.Builder
 	plan, _ := planOf(t, &Comparer{Indexes: indexes, MaxTime: time.Nanosecond, Logger: slog.New(slog.NewTextHandler(&logged, nil))}, files, request)
-	if plan.Risk != catalog.RiskHigh || strings.Count(logged.String(), "took longer") != 2 {
+	if plan.Risk != model.RiskHigh || strings.Count(logged.String(), "took longer") != 2 {
 		t.Errorf("a timeout: %v, and the log has\n%s", plan.Reasons, &logged)
 	}
 	delete(files, request.Before.Model.DataSources[0].Data.SHA256)
@@ -312,14 +313,14 @@ func TestUnfinishedComparison(t *testing.T) {
 }
 
 func TestLayerThatIsTooLargeToCompare(t *testing.T) {
-	filtered := catalog.Layer{Filter: "name <> 'home 0'"}
+	filtered := model.Layer{Filter: "name <> 'home 0'"}
 	for name, test := range map[string]struct {
-		layer       catalog.Layer
+		layer       model.Layer
 		after, want string
 	}{
-		"an edit":        {catalog.Layer{}, homes(21, nil), "not-compared"},
-		"expected":       {expecting(catalog.Layer{}, "not-compared"), homes(21, nil), ""},
-		"cut off":        {expecting(catalog.Layer{}, "not-compared"), homes(12, nil), "count-dropped"},
+		"an edit":        {model.Layer{}, homes(21, nil), "not-compared"},
+		"expected":       {expecting(model.Layer{}, "not-compared"), homes(21, nil), ""},
+		"cut off":        {expecting(model.Layer{}, "not-compared"), homes(12, nil), "count-dropped"},
 		"its filter too": {expecting(filtered, "not-compared"), homes(20, named("Home 0")), "hidden-rows-appear"},
 	} {
 		files := store{}
@@ -333,8 +334,8 @@ func TestLayerThatIsTooLargeToCompare(t *testing.T) {
 // A new filter on the same file is no broken export, and the plan still counts what it reveals.
 func TestChangedFilterRaisesNoSign(t *testing.T) {
 	files, all := store{}, homes(40, nil)
-	narrow, wide := files.model(catalog.Layer{Filter: "name LIKE 'home 1%'"}, all), files.model(catalog.Layer{Filter: "name <> 'x'"}, all)
-	for revealed, models := range map[int][2]*catalog.Model{29: {narrow, wide}, 0: {wide, narrow}} {
+	narrow, wide := files.model(model.Layer{Filter: "name LIKE 'home 1%'"}, all), files.model(model.Layer{Filter: "name <> 'x'"}, all)
+	for revealed, models := range map[int][2]*model.Model{29: {narrow, wide}, 0: {wide, narrow}} {
 		if change := new(Comparer).Models(t.Context(), models[0], models[1], files.open)[0].Change; len(change.Signs) > 0 || change.Revealed != revealed {
 			t.Errorf("%d revealed, want %d; %v", change.Revealed, revealed, change.Signs)
 		}

@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"github.com/honua-io/honua-gitops/internal/dataset/checks"
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/internal/platform/clock"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 )
 
@@ -17,7 +17,7 @@ const lockRetry = 500 * time.Millisecond
 // CheckTable runs the checks of a database layer over all rows and columns, and returns their failures. Only an approved
 // layer, or one on the user's own connection, may be checked. It waits for a locked table until the context is done.
 // It skips freshness checks, which hold no deployment.
-func CheckTable(ctx context.Context, layer *registry.Layer) (problems []catalog.Problem) {
+func CheckTable(ctx context.Context, layer *registry.Layer) (problems []model.Problem) {
 	definition := layer.Definition()
 	for i, check := range definition.Checks {
 		if check.Fresh != nil {
@@ -37,7 +37,7 @@ func CheckTable(ctx context.Context, layer *registry.Layer) (problems []catalog.
 }
 
 // checkFreshness runs the freshness checks of a database layer, whose failures are warnings.
-func checkFreshness(ctx context.Context, layer *registry.Layer) (problems []catalog.Problem) {
+func checkFreshness(ctx context.Context, layer *registry.Layer) (problems []model.Problem) {
 	definition := layer.Definition()
 	for i, check := range definition.Checks {
 		if check.Fresh == nil {
@@ -53,7 +53,7 @@ func checkFreshness(ctx context.Context, layer *registry.Layer) (problems []cata
 	return problems
 }
 
-func evaluate(ctx context.Context, layer *registry.Layer, check catalog.Check) (registry.RowCounts, error) {
+func evaluate(ctx context.Context, layer *registry.Layer, check model.Check) (registry.RowCounts, error) {
 	rows, err := layer.Rows(ctx)
 	if err != nil {
 		return registry.RowCounts{}, err
@@ -63,7 +63,7 @@ func evaluate(ctx context.Context, layer *registry.Layer, check catalog.Check) (
 
 // ValidateTables returns what a plan would warn of in the database layers of a catalog, and the failures of their checks.
 // It runs every filter and check, so the catalog must use the caller's own connections.
-func ValidateTables(ctx context.Context, c *registry.Catalog) (problems []catalog.Problem) {
+func ValidateTables(ctx context.Context, c *registry.Catalog) (problems []model.Problem) {
 	for _, layer := range c.Layers() {
 		if layer.InDatabase() {
 			problems = append(problems, validateTable(ctx, c.Model(), layer)...)
@@ -73,7 +73,7 @@ func ValidateTables(ctx context.Context, c *registry.Catalog) (problems []catalo
 	return problems
 }
 
-func validateTable(ctx context.Context, model *catalog.Model, layer *registry.Layer) []catalog.Problem {
+func validateTable(ctx context.Context, model *model.Model, layer *registry.Layer) []model.Problem {
 	ctx, cancel := context.WithTimeout(ctx, defaultTime)
 	defer cancel()
 	problems := CheckTable(ctx, layer)

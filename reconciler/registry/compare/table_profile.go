@@ -5,7 +5,9 @@ import (
 	"errors"
 	"time"
 
+	"github.com/honua-io/honua-gitops/internal/datachange"
 	"github.com/honua-io/honua-gitops/internal/geo"
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 )
@@ -19,7 +21,7 @@ const (
 
 // profile adds the totals of both sides, and the signs that follow from them. The new filter runs only if all that it
 // can reveal is public already.
-func (t *tableChange) profile(ctx context.Context, budget *scanBudget, public catalog.PublicTables, model *catalog.Model) {
+func (t *tableChange) profile(ctx context.Context, budget *scanBudget, public catalog.PublicTables, model *model.Model) {
 	change := &t.data.Change
 	filtered := t.After.Filter != "" || (t.old != nil && t.Before.Filter != "")
 	change.WholeTable = filtered && !public.CoversLayer(t.NewSource, t.After)
@@ -32,7 +34,7 @@ func (t *tableChange) profile(ctx context.Context, budget *scanBudget, public ca
 		cancel()
 	}
 	if oldRows != nil && len(t.Before.Properties) == 0 && len(t.After.Properties) == 0 {
-		change.Columns = new(catalog.DiffColumns(oldRows.Columns, t.rows.Columns))
+		change.Columns = new(datachange.DiffColumns(oldRows.Columns, t.rows.Columns))
 	}
 	next, err := readProfile(ctx, budget, t.rows, change.WholeTable)
 	if err != nil {
@@ -67,7 +69,7 @@ func (t *tableChange) profile(ctx context.Context, budget *scanBudget, public ca
 	case t.data.Table.Replaced && oldRows != nil:
 		change.Signs = tableSigns(old, next)
 	case t.data.Table.Replaced: // the layer read a file before
-		change.Signs = catalog.CountDropped(*change.Before, next.Rows)
+		change.Signs = datachange.CountDropped(*change.Before, next.Rows)
 	case next.Rows == 0:
 		t.warn(model, emptyLayer())
 	}
@@ -102,7 +104,7 @@ func readProfile(ctx context.Context, budget *scanBudget, rows *registry.Rows, w
 }
 
 // describeProfile says how and when the totals were taken.
-func describeProfile(change *catalog.DataChange) string {
+func describeProfile(change *datachange.Summary) string {
 	text := "counted"
 	if change.Estimated {
 		text = "estimated"

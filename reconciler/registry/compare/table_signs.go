@@ -7,9 +7,10 @@ import (
 
 	"github.com/paulmach/orb"
 
+	"github.com/honua-io/honua-gitops/internal/datachange"
 	"github.com/honua-io/honua-gitops/internal/geo"
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/internal/syntax/quantity"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 )
 
@@ -23,18 +24,18 @@ const (
 )
 
 // tableSigns returns the signs of a broken load. They have counts, distances and column names, and no positions.
-func tableSigns(old, next registry.Profile) []catalog.Sign {
-	signs := catalog.CountDropped(old.Rows, next.Rows)
+func tableSigns(old, next registry.Profile) []datachange.Sign {
+	signs := datachange.CountDropped(old.Rows, next.Rows)
 	if next.Rows == 0 && old.Rows > 0 && len(signs) == 0 {
-		signs = append(signs, catalog.Sign{Code: catalog.SignCountDropped, Message: "the layer becomes empty"})
+		signs = append(signs, datachange.Sign{Code: model.SignCountDropped, Message: "the layer becomes empty"})
 	}
 	if emptied := emptiedColumns(old, next); len(emptied) > 0 {
-		signs = append(signs, catalog.Sign{
-			Code: catalog.SignColumnEmptied, Message: "more than half of the values are lost in " + quantity.List(emptied, namedColumns),
+		signs = append(signs, datachange.Sign{
+			Code: model.SignColumnEmptied, Message: "more than half of the values are lost in " + quantity.List(emptied, namedColumns),
 		})
 	}
 	if message := displacement(old, next); message != "" {
-		signs = append(signs, catalog.Sign{Code: catalog.SignOutliers, Message: message})
+		signs = append(signs, datachange.Sign{Code: model.SignOutliers, Message: message})
 	}
 	return signs
 }

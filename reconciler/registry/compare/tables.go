@@ -12,6 +12,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/internal/dataset/checks"
 	"github.com/honua-io/honua-gitops/internal/geo"
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 )
@@ -41,7 +42,7 @@ type tableChange struct {
 // addTables looks at the new and changed layers whose data are outside the repository, and adds them to the results for
 // files. It opens only connections that are in use, because the author of the commit chose where a password would go.
 // What is missing is only a warning, because somebody may create it before the deployment begins.
-func (c *Comparer) addTables(ctx context.Context, before, after *catalog.Model, found []catalog.LayerData) []catalog.LayerData {
+func (c *Comparer) addTables(ctx context.Context, before, after *model.Model, found []catalog.LayerData) []catalog.LayerData {
 	if c.Registry == nil || after == nil {
 		return found
 	}
@@ -91,7 +92,7 @@ func newTableChange(p catalog.DataPair) *tableChange {
 
 type connection struct{ sourceType, text string }
 
-func connectionOf(source *catalog.DataSource) connection {
+func connectionOf(source *model.DataSource) connection {
 	return connection{source.Type, source.ConnectionString}
 }
 
@@ -111,9 +112,9 @@ func (c *Comparer) connectionsInUse(environment string) (inUse map[connection]bo
 }
 
 // openInUse binds the sides of the changes whose connections this node serves already. The caller must call release.
-func (c *Comparer) openInUse(ctx context.Context, before, after *catalog.Model, changes []*tableChange) (release func()) {
+func (c *Comparer) openInUse(ctx context.Context, before, after *model.Model, changes []*tableChange) (release func()) {
 	inUse, releaseCurrent := c.connectionsInUse(after.Environment)
-	var old, next []catalog.Layer
+	var old, next []model.Layer
 	for _, t := range changes {
 		if !inUse[connectionOf(t.NewSource)] {
 			continue
@@ -140,12 +141,12 @@ func (c *Comparer) openInUse(ctx context.Context, before, after *catalog.Model, 
 
 // Bind connects some layers of a model with their sources, which open on first use. It returns them by id, and they are
 // valid until the caller calls release.
-func Bind(ctx context.Context, r *registry.Registry, model *catalog.Model, layers []catalog.Layer) (bound map[string]*registry.Layer, release func()) {
+func Bind(ctx context.Context, r *registry.Registry, m *model.Model, layers []model.Layer) (bound map[string]*registry.Layer, release func()) {
 	if len(layers) == 0 {
 		return nil, func() {}
 	}
-	reduced := *model
-	reduced.Services = []catalog.Service{{Layers: layers}}
+	reduced := *m
+	reduced.Services = []model.Service{{Layers: layers}}
 	built, _ := r.Build(ctx, registry.BuildInput{Model: &reduced})
 	if built == nil { // a parsed model defines all its sources
 		return nil, func() {}
@@ -157,7 +158,7 @@ func Bind(ctx context.Context, r *registry.Registry, model *catalog.Model, layer
 	return bound, built.Release
 }
 
-func lookUpAll(ctx context.Context, changes []*tableChange, model *catalog.Model) {
+func lookUpAll(ctx context.Context, changes []*tableChange, model *model.Model) {
 	ctx, cancel := context.WithTimeout(ctx, lookupTime)
 	defer cancel()
 	var group errgroup.Group
@@ -172,7 +173,7 @@ func lookUpAll(ctx context.Context, changes []*tableChange, model *catalog.Model
 }
 
 // lookUp compares the new layer with its source, as staging will.
-func (t *tableChange) lookUp(ctx context.Context, model *catalog.Model) {
+func (t *tableChange) lookUp(ctx context.Context, model *model.Model) {
 	if t.next == nil {
 		t.notCompared("its connection is not in use yet")
 		return
@@ -207,15 +208,15 @@ func (t *tableChange) lookUp(ctx context.Context, model *catalog.Model) {
 	}
 }
 
-func (t *tableChange) warn(model *catalog.Model, findings ...geo.Finding) {
+func (t *tableChange) warn(model *model.Model, findings ...geo.Finding) {
 	for _, finding := range findings {
 		t.addWarning(finding.Problem(model, t.After))
 	}
 }
 
-func (t *tableChange) addWarning(problem catalog.Problem) {
-	if problem.Severity == catalog.Error {
-		problem.Severity = catalog.Warning
+func (t *tableChange) addWarning(problem model.Problem) {
+	if problem.Severity == model.Error {
+		problem.Severity = model.Warning
 		problem.Message += failsIfUnchanged
 	}
 	t.data.Problems = append(t.data.Problems, problem)
@@ -258,7 +259,7 @@ func (t *tableChange) runChecks(ctx context.Context, budget *scanBudget, public 
 		case err != nil:
 			t.data.Table.Incomplete = true
 			t.addWarning(checks.NotEvaluated(t.After, i, err).Problem)
-		case failed && check.Severity == catalog.Warning:
+		case failed && check.Severity == model.Warning:
 			addFailures(&t.data, []checks.Failure{failure})
 		case failed:
 			t.addWarning(failure.Problem)

@@ -5,19 +5,20 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/honua-io/honua-gitops/internal/datachange"
 	"github.com/honua-io/honua-gitops/internal/dataset/pairing"
 	"github.com/honua-io/honua-gitops/internal/geo/rawjson"
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/internal/syntax/quantity"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
 // withTotalLoss adds the sign column-emptied if a file loses most of its geometries or most of its columns, and
 // count-dropped if it loses all features, however few they were.
-func withTotalLoss(found []pairing.Evidence, old, next *view, change catalog.DataChange) []pairing.Evidence {
-	dropped := slices.ContainsFunc(found, func(e pairing.Evidence) bool { return e.Code == catalog.SignCountDropped })
+func withTotalLoss(found []pairing.Evidence, old, next *view, change datachange.Summary) []pairing.Evidence {
+	dropped := slices.ContainsFunc(found, func(e pairing.Evidence) bool { return e.Code == model.SignCountDropped })
 	if old.count() > 0 && next.count() == 0 && !dropped {
 		message := "no feature is left of " + quantity.Number(old.count())
-		found = append(found, pairing.Evidence{Code: catalog.SignCountDropped, Message: message, Rows: ascending(nil)})
+		found = append(found, pairing.Evidence{Code: model.SignCountDropped, Message: message, Rows: ascending(nil)})
 	}
 	messages := slices.Concat(lostGeometries(old, next, change), lostColumns(old, next, change))
 	if len(messages) == 0 {
@@ -25,16 +26,16 @@ func withTotalLoss(found []pairing.Evidence, old, next *view, change catalog.Dat
 	}
 	message := strings.Join(messages, "; ")
 	for i := range found {
-		if found[i].Code == catalog.SignColumnEmptied { // a comparison has one sign for each code
+		if found[i].Code == model.SignColumnEmptied { // a comparison has one sign for each code
 			found[i].Message = message + "; " + found[i].Message
 			return found
 		}
 	}
-	return append(found, pairing.Evidence{Code: catalog.SignColumnEmptied, Message: message, Rows: ascending(nil)})
+	return append(found, pairing.Evidence{Code: model.SignColumnEmptied, Message: message, Rows: ascending(nil)})
 }
 
 // lostGeometries returns a message if most features that had a geometry lose it, or nothing.
-func lostGeometries(old, next *view, change catalog.DataChange) []string {
+func lostGeometries(old, next *view, change datachange.Summary) []string {
 	had := old.geometryCount()
 	has := next.geometryCount()
 	// Features that lose their values too cannot be paired. Then the totals tell.
@@ -57,7 +58,7 @@ func (v *view) geometryCount() (count int) {
 }
 
 // lostColumns returns a message if most columns are removed, or nothing. A renamed column is not removed.
-func lostColumns(old, next *view, change catalog.DataChange) []string {
+func lostColumns(old, next *view, change datachange.Summary) []string {
 	if next.count() == 0 { // an empty GeoJSON file has no columns
 		return nil
 	}

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 // stops returns features of which only the first located ones have a geometry. # in the properties stands for the number.
@@ -25,7 +25,7 @@ func stops(count, located int, properties string) string {
 func viewOfText(t *testing.T, c *Comparer, content string) *view {
 	t.Helper()
 	contents := store{}
-	model := contents.model(catalog.Layer{}, content)
+	model := contents.model(model.Layer{}, content)
 	from := c.files(contents.open)
 	t.Cleanup(from.close)
 	v, err := from.view(t.Context(), &model.DataSources[0], &model.Services[0].Layers[0])
@@ -66,7 +66,7 @@ func TestReviewRaisesASignForTheLossOfMostGeometriesOrColumns(t *testing.T) {
 		got := ""
 		err := WithReview(t.Context(), side(test.old), side(test.next), func(review *Review) error {
 			for _, sign := range review.Change.Signs {
-				if sign.Code == catalog.SignColumnEmptied {
+				if sign.Code == model.SignColumnEmptied {
 					got += sign.Message
 				}
 			}

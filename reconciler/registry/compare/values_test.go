@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/honua-io/honua-gitops/internal/format"
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
@@ -20,7 +21,7 @@ func withValues(count int, usual string, leading ...string) string {
 	})
 }
 
-func planIn(t *testing.T, dialect catalog.Dialect, layer catalog.Layer, before, after string) catalog.Plan {
+func planIn(t *testing.T, dialect model.Dialect, layer model.Layer, before, after string) catalog.Plan {
 	t.Helper()
 	files := store{}
 	old, next := files.model(layer, before), files.model(layer, after)
@@ -31,7 +32,7 @@ func planIn(t *testing.T, dialect catalog.Dialect, layer catalog.Layer, before, 
 }
 
 func TestFormChangedToleratesVariantsFromItsDialectOn(t *testing.T) {
-	layer := catalog.Layer{Properties: []catalog.Property{{Name: "name", Type: "string"}, {Name: "v", Type: "json"}}}
+	layer := model.Layer{Properties: []model.Property{{Name: "name", Type: "string"}, {Name: "v", Type: "json"}}}
 	for _, test := range []struct {
 		usual, added string
 		tolerated    bool
@@ -45,7 +46,7 @@ func TestFormChangedToleratesVariantsFromItsDialectOn(t *testing.T) {
 		{`"2030-12-31"`, `"31/12/2030"`, false},
 	} {
 		before, after := withValues(20, test.usual), withValues(20, test.usual, test.added)
-		for dialect, raises := range map[catalog.Dialect]bool{format.DialectValueSigns: true, format.DialectTolerantForms: !test.tolerated} {
+		for dialect, raises := range map[model.Dialect]bool{format.DialectValueSigns: true, format.DialectTolerantForms: !test.tolerated} {
 			if got := describeReasons(planIn(t, dialect, layer, before, after)); (got != "") != raises {
 				t.Errorf("%s among %s in dialect %d: got %q", test.added, test.usual, dialect, got)
 			}
@@ -59,7 +60,7 @@ func TestValueSignsBeginAtTheirThresholds(t *testing.T) {
 	const emptied = "cells-emptied: 20 values become empty or a marker such as NA, in v"
 	const list, date, text = `["a"]`, `"31/12/2030"`, `"x"`
 	nulls := slices.Repeat([]string{"null"}, 20)
-	layer := catalog.Layer{Properties: []catalog.Property{{Name: "name", Type: "string"}, {Name: "v", Type: "json"}}}
+	layer := model.Layer{Properties: []model.Property{{Name: "name", Type: "string"}, {Name: "v", Type: "json"}}}
 	for name, test := range map[string]struct{ before, after, want string }{
 		"a list becomes text":   {withValues(20, list), withValues(20, list, `"[object Object]"`), unlike + "lists in v"},
 		"nineteen lists":        {withValues(19, list), withValues(19, list, text), ""},
@@ -89,11 +90,11 @@ func TestValueSignsBeginAtTheirThresholds(t *testing.T) {
 			if test.want == "" {
 				return
 			}
-			if plan.Risk != catalog.RiskHigh || plan.Reasons[0].Rows == "" {
+			if plan.Risk != model.RiskHigh || plan.Reasons[0].Rows == "" {
 				t.Errorf("got %+v, want High with rows", plan.Reasons)
 			}
-			plan = planIn(t, catalog.DialectV6, layer, test.before, test.after)
-			if plan.Risk != catalog.RiskLow || len(plan.Warnings) != 1 {
+			plan = planIn(t, model.DialectV6, layer, test.before, test.after)
+			if plan.Risk != model.RiskLow || len(plan.Warnings) != 1 {
 				t.Errorf("in dialect 6: %v, with the warnings %q", plan.Reasons, plan.Warnings)
 			}
 		})
@@ -106,7 +107,7 @@ func TestColumnEmptiedIncludesCellsEmptied(t *testing.T) {
 		lost, reasons int
 	}{{"", 40, 1}, {"column-emptied", 20, 0}, {"cells-emptied", 20, 0}, {"cells-emptied", 40, 1}} {
 		after := withValues(100, "1", slices.Repeat([]string{"null"}, test.lost)...)
-		plan := planIn(t, catalog.NewestDialect, expecting(catalog.Layer{}, test.expected), withValues(100, "1"), after)
+		plan := planIn(t, model.NewestDialect, expecting(model.Layer{}, test.expected), withValues(100, "1"), after)
 		if len(plan.Reasons) != test.reasons {
 			t.Errorf("%+v: %v", test, plan.Reasons)
 		}
@@ -119,7 +120,7 @@ func TestMirrorTestConsidersEveryVertex(t *testing.T) {
 	}
 	old := line("[10,20],[11,21]") + "," + line("[60,60],[61,61]")
 	for positions, reasons := range map[string]int{"[10,-20],[11,-21]": 1, "[10,-20],[11,21]": 0} {
-		plan := planIn(t, catalog.NewestDialect, catalog.Layer{}, collection(old), collection(old, line(positions)))
+		plan := planIn(t, model.NewestDialect, model.Layer{}, collection(old), collection(old, line(positions)))
 		if len(plan.Reasons) != reasons {
 			t.Errorf("%s: %v", positions, plan.Reasons)
 		}
@@ -133,8 +134,8 @@ func TestQuotedCoordinatesAreReadFromDialect7(t *testing.T) {
 	for position, readable := range map[string]bool{
 		`"4.3","51.2"`: true, `4.3,51.2,"NaN"`: true, `" 4.3",51.2,""`: true, `"4,3","51,2"`: false, `4.3,"NaN"`: false,
 	} {
-		for dialect, want := range map[catalog.Dialect]bool{catalog.DialectV6: false, format.DialectQuotedCoordinates: readable} {
-			change := planIn(t, dialect, catalog.Layer{}, point("4.3,51.2"), point(position)).Modified[0].Data
+		for dialect, want := range map[model.Dialect]bool{model.DialectV6: false, format.DialectQuotedCoordinates: readable} {
+			change := planIn(t, dialect, model.Layer{}, point("4.3,51.2"), point(position)).Modified[0].Data
 			if change.Invisible() != want || strings.Contains(change.Reason, "a string, not a number") == want {
 				t.Errorf("[%s] in dialect %d: %v", position, dialect, change)
 			}
@@ -144,11 +145,11 @@ func TestQuotedCoordinatesAreReadFromDialect7(t *testing.T) {
 
 func TestRewordedCheckIsLow(t *testing.T) {
 	files := store{}
-	checked := func(message string) *catalog.Model {
-		return files.model(catalog.Layer{Checks: []catalog.Check{{Every: "name IS NOT NULL", Message: message}}}, homes(3, nil))
+	checked := func(message string) *model.Model {
+		return files.model(model.Layer{Checks: []model.Check{{Every: "name IS NOT NULL", Message: message}}}, homes(3, nil))
 	}
 	plan, _ := planOf(t, new(Comparer), files, between(checked("Has a name"), checked("Homes have names")))
-	if plan.Risk != catalog.RiskLow || len(plan.Modified) != 1 || !slices.Equal(plan.Modified[0].Fields, []string{"checks"}) {
+	if plan.Risk != model.RiskLow || len(plan.Modified) != 1 || !slices.Equal(plan.Modified[0].Fields, []string{"checks"}) {
 		t.Errorf("%+v", plan)
 	}
 }

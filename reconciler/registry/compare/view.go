@@ -7,10 +7,11 @@ import (
 	"slices"
 
 	"github.com/honua-io/honua-gitops/internal/changelimit"
+	"github.com/honua-io/honua-gitops/internal/datachange"
 	"github.com/honua-io/honua-gitops/internal/dataset/index"
 	"github.com/honua-io/honua-gitops/internal/dataset/pairing"
 	"github.com/honua-io/honua-gitops/internal/geo"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 // view is what a layer shows of an index. A nil view shows nothing.
@@ -19,7 +20,7 @@ type view struct {
 	indexKey string
 	// fileName has no folder, because copies of a file share their comparison.
 	fileName string
-	layer    *catalog.Layer
+	layer    *model.Layer
 	side     pairing.Side
 	kind     viewKind
 	// limited means that change limits apply to the change that leads to this view.
@@ -46,7 +47,7 @@ type indexTable struct {
 func (t indexTable) ID(row int, scratch []byte) []byte { return t.ids.At(row, scratch) }
 
 // newView takes over an index, and closes it if it fails.
-func newView(ctx context.Context, x *index.Index, layer *catalog.Layer) (*view, error) {
+func newView(ctx context.Context, x *index.Index, layer *model.Layer) (*view, error) {
 	v := &view{index: x, layer: layer}
 	err := x.Guard(func() error {
 		visible, err := x.Visible(ctx, layer)
@@ -133,7 +134,7 @@ func guardBoth(old, next *view, read func() error) error {
 
 // outcome is the result of comparing two views.
 type outcome struct {
-	Change catalog.DataChange
+	Change datachange.Summary
 	// Counts is nil unless the new view is limited, or a capture.
 	Counts *changelimit.Counts
 }
@@ -141,7 +142,7 @@ type outcome struct {
 // unchanged is the outcome for a layer that shows the same features as before.
 func unchanged(features int) outcome {
 	return outcome{
-		Change: catalog.DataChange{Before: new(features), After: new(features), Compared: true, Columns: &catalog.ColumnChanges{}},
+		Change: datachange.Summary{Before: new(features), After: new(features), Compared: true, Columns: &datachange.ColumnChanges{}},
 		Counts: &changelimit.Counts{Before: features, After: features, Compared: true},
 	}
 }

@@ -10,8 +10,8 @@ import (
 	"runtime/debug"
 
 	"github.com/honua-io/honua-gitops/internal/dataset/index"
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/internal/platform/confined"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
 // WorkerCommand is the argument with which a Comparer starts its Executable; the program must then call WorkerMain.
@@ -27,7 +27,7 @@ type job struct {
 // jobSide is the path of an index, and what a layer shows of it.
 type jobSide struct {
 	Index, FileName, IDColumn, Filter string
-	Properties                        []catalog.Property
+	Properties                        []model.Property
 	Kind                              viewKind
 	SRID                              int
 	Limited                           bool
@@ -45,7 +45,7 @@ func (s jobSide) open(ctx context.Context) (*view, error) {
 	if err != nil {
 		return nil, err
 	}
-	v, err := newView(ctx, x, &catalog.Layer{IDColumn: s.IDColumn, Filter: s.Filter, Properties: s.Properties, SRID: s.SRID})
+	v, err := newView(ctx, x, &model.Layer{IDColumn: s.IDColumn, Filter: s.Filter, Properties: s.Properties, SRID: s.SRID})
 	if err != nil {
 		return nil, err
 	}

@@ -11,7 +11,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 func TestWKT(t *testing.T) {
@@ -33,7 +33,7 @@ func TestWKT(t *testing.T) {
 }
 
 func layer() Layer {
-	return Layer{Name: "town halls", GeometryType: "Point", Properties: []catalog.Property{
+	return Layer{Name: "town halls", GeometryType: "Point", Properties: []model.Property{
 		{Name: "name", Type: "string"}, {Name: "Name", Type: "integer"}, {Name: "share", Type: "number"}, {Name: "open", Type: "boolean"},
 		{Name: "at", Type: "datetime"}, {Name: "extra", Type: "json"}, {Name: "geom", Type: "date"},
 	}}
@@ -212,7 +212,7 @@ func TestGeoPackageKeepsLongNumbers(t *testing.T) {
 		{"number", "1e999999999", "TEXT", "1e999999999"},
 		{"string", "1.50", "TEXT", "1.50"},
 	} {
-		l := Layer{Name: "t", Properties: []catalog.Property{{Name: "v", Type: test.declared}}}
+		l := Layer{Name: "t", Properties: []model.Property{{Name: "v", Type: test.declared}}}
 		ask := made(t, l, row(1, "7"), row(2, test.value))
 		if got := ask("SELECT type FROM pragma_table_info('t') WHERE name = 'v'"); got != test.column {
 			t.Errorf("%s %s has a column %s", test.declared, test.value, got)
@@ -232,7 +232,7 @@ func TestGeoPackageInventsNoIDs(t *testing.T) {
 		return fmt.Sprintf(`{"type":"Feature","id":%s,"geometry":null,"properties":{"id":%s}}`, id, value)
 	}
 	for name, values := range map[string][2]string{"missing": {"1", "null"}, "equal": {"1", "1"}, "too long": {"1", "12345678901234567891"}} {
-		l := Layer{Name: "t", Key: "id", Properties: []catalog.Property{{Name: "id", Type: "integer"}}}
+		l := Layer{Name: "t", Key: "id", Properties: []model.Property{{Name: "id", Type: "integer"}}}
 		ask := made(t, l, row("17", values[0]), row("18", values[1]))
 		if got := ask("SELECT group_concat(fid || ':' || coalesce(id, 'null'), ' ') FROM t"); got != "17:"+values[0]+" 18:"+values[1] {
 			t.Errorf("%s: %s", name, got)
@@ -242,7 +242,7 @@ func TestGeoPackageInventsNoIDs(t *testing.T) {
 
 // A layer without a key has no property as its key, not even one whose name is empty.
 func TestGeoPackageWithAnEmptyName(t *testing.T) {
-	l := Layer{Name: "t", Properties: []catalog.Property{{Type: "integer"}}}
+	l := Layer{Name: "t", Properties: []model.Property{{Type: "integer"}}}
 	ask := made(t, l, `{"type":"Feature","id":1,"geometry":null,"properties":{"":7}}`)
 	if got := ask(`SELECT fid || ' ' || "" FROM t`); got != "1 7" {
 		t.Error(got)
@@ -263,12 +263,12 @@ func TestGeoPackageSaysWhichGeometriesItHas(t *testing.T) {
 }
 
 func TestGeoPackageNames(t *testing.T) {
-	l := Layer{Name: "gpkg_contents", Properties: []catalog.Property{{Name: "geom", Type: "string"}, {Name: "Geom", Type: "string"}, {Name: "FID", Type: "string"}, {Name: "id", Type: "string"}}}
+	l := Layer{Name: "gpkg_contents", Properties: []model.Property{{Name: "geom", Type: "string"}, {Name: "Geom", Type: "string"}, {Name: "FID", Type: "string"}, {Name: "id", Type: "string"}}}
 	ask := made(t, l, `{"type":"Feature","id":"a","geometry":null,"properties":{"geom":"1","Geom":"2","FID":"3","id":"4"}}`)
 	if got := ask("SELECT group_concat(name, ' ') FROM pragma_table_info('layer_gpkg_contents')"); got != "fid_2 geom_3 geom Geom_2 FID id id_2" {
 		t.Errorf("the columns are %s", got)
 	}
-	l.Properties = make([]catalog.Property, 1998)
+	l.Properties = make([]model.Property, 1998)
 	if _, err := NewGeoPackage(t.Context(), filepath.Join(t.TempDir(), "f"), l, 1<<30); !errors.Is(err, ErrColumns) {
 		t.Errorf("too many columns: %v", err)
 	}

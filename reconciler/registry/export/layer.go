@@ -10,14 +10,14 @@ import (
 	"strings"
 
 	"github.com/honua-io/honua-gitops/internal/geo"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 // Layer describes the features of a file.
 type Layer struct {
 	Name, Title, Description string
 	// Properties are the columns, in their order.
-	Properties []catalog.Property
+	Properties []model.Property
 	// Key is the property that holds the ids of the features, if each has its own. It is empty if there is none.
 	Key string
 	// IDs is the property that holds the ids of the features, also if several features can have the same. It is empty if the
@@ -74,7 +74,7 @@ func textOf(value json.RawMessage) string {
 // free returns a name that no property has. It ignores case, as databases do.
 func (l Layer) free(wanted string) string {
 	name := wanted
-	for n := 2; slices.ContainsFunc(l.Properties, func(p catalog.Property) bool { return strings.EqualFold(p.Name, name) }); n++ {
+	for n := 2; slices.ContainsFunc(l.Properties, func(p model.Property) bool { return strings.EqualFold(p.Name, name) }); n++ {
 		name = wanted + "_" + strconv.Itoa(n)
 	}
 	return name

@@ -8,7 +8,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/geo/cql"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 	"github.com/honua-io/honua-gitops/test/tiles"
 )
@@ -33,7 +33,7 @@ func TestCrowdedTiles(t *testing.T) {
 				if kind != "" {
 					tile.Query.Where = &cql.Filter{Root: &cql.Comparison{Property: "kind", Type: "string", Operator: cql.Equal, Value: kind}, EPSG: geo.WGS84}
 				}
-				drawn, err := source.(registry.Tiler).Tile(t.Context(), &catalog.Layer{ID: "crowd"}, tile)
+				drawn, err := source.(registry.Tiler).Tile(t.Context(), &model.Layer{ID: "crowd"}, tile)
 				if err != nil {
 					t.Fatal(err)
 				}
@@ -48,11 +48,11 @@ func TestPropertiesInTiles(t *testing.T) {
 	d, _ := testDriver(t, map[string]string{"staff.geojson": `{"type":"FeatureCollection","features":[{"type":"Feature","id":1,
 		"properties":{"salary":77001,"name":"x","tags":["a"],"none":null},"geometry":{"type":"Point","coordinates":[1,1]}}]}`})
 	source := open(t, d, "staff.geojson")
-	for want, properties := range map[string][]catalog.Property{
+	for want, properties := range map[string][]model.Property{
 		"map[name:x]":                         {{Name: "name", Type: "string"}, {Name: "none", Type: "string"}},
 		`map[name:x salary:77001 tags:["a"]]`: nil,
 	} {
-		drawn, err := source.(registry.Tiler).Tile(t.Context(), &catalog.Layer{ID: "staff", Properties: properties}, geo.Tile{Name: "staff", Limit: 10})
+		drawn, err := source.(registry.Tiler).Tile(t.Context(), &model.Layer{ID: "staff", Properties: properties}, geo.Tile{Name: "staff", Limit: 10})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -69,7 +69,7 @@ func TestFilterInAnUnknownSystem(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	_, err = open(t, d, "f.geojson").Query(t.Context(), &catalog.Layer{}, geo.Query{Limit: 1, Where: where}, func([]byte) error { return nil })
+	_, err = open(t, d, "f.geojson").Query(t.Context(), &model.Layer{}, geo.Query{Limit: 1, Where: where}, func([]byte) error { return nil })
 	if !errors.Is(err, geo.ErrCRS) {
 		t.Error(err)
 	}

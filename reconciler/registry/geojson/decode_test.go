@@ -14,7 +14,7 @@ import (
 	"github.com/honua-io/honua-gitops/internal/dataset"
 	"github.com/honua-io/honua-gitops/internal/dataset/index"
 	"github.com/honua-io/honua-gitops/internal/geo"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 // decode imports a file as one of the data directory.
@@ -24,9 +24,9 @@ func decode(t testing.TB, content []byte) (*index.Index, error) {
 	if err := os.WriteFile(path, content, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	file := catalog.DataFile{Path: "file", SHA256: fmt.Sprintf("%x", sha256.Sum256(content)), Size: int64(len(content))}
-	cache := dataset.NewCache(dataset.Config{Locate: func(catalog.DataFile) string { return path }})
-	x, err := cache.Open(t.Context(), dataset.Spec{Type: catalog.TypeGeoJSON, Files: []catalog.DataFile{file}})
+	file := model.DataFile{Path: "file", SHA256: fmt.Sprintf("%x", sha256.Sum256(content)), Size: int64(len(content))}
+	cache := dataset.NewCache(dataset.Config{Locate: func(model.DataFile) string { return path }})
+	x, err := cache.Open(t.Context(), dataset.Spec{Type: model.TypeGeoJSON, Files: []model.DataFile{file}})
 	if err != nil && strings.Contains(err.Error(), "its reader failed") {
 		t.Fatal(err)
 	}
@@ -91,28 +91,28 @@ func TestCheck(t *testing.T) {
 	 {"type":"Feature","geometry":{"type":"Polygon","coordinates":[[[0,0],[1,0],[1,1],[0,0]]]},"properties":{"n":1,"d":"2026-01-01","t":"2026-01-01T00:00:00Z","u":"x","k":"a"}},
 	 {"type":"Feature","geometry":{"type":"MultiPolygon","coordinates":[]},"properties":{"n":1.5,"d":null,"t":"2026-01-01","u":{"deep":[]},"k":"a"}}]}`
 	const metres = `{"type":"FeatureCollection","features":[{"type":"Feature","geometry":{"type":"Point","coordinates":[261000,6250000]}}]}`
-	property := func(name, kind string) catalog.Layer {
-		return catalog.Layer{Properties: []catalog.Property{{Name: name, Type: kind}}}
+	property := func(name, kind string) model.Layer {
+		return model.Layer{Properties: []model.Property{{Name: name, Type: kind}}}
 	}
 	for _, test := range []struct {
 		content string
-		layer   catalog.Layer
+		layer   model.Layer
 		field   string // empty if nothing is wrong
 		want    string
 	}{
 		{cities, *cityLayer(), "", ""},
-		{cities, catalog.Layer{GeometryType: "LineString"}, "geometryType", "found Point in features[0]; expected LineString"},
-		{cities, catalog.Layer{GeometryType: "multipoint"}, "", ""},
-		{cities, catalog.Layer{GeometryType: "Geometry"}, "", ""},
-		{cities, catalog.Layer{SRID: 3857}, "srid", "found 4326"},
-		{metres, catalog.Layer{SRID: 4326}, "srid", "features[0]"},
-		{cities, catalog.Layer{IDColumn: "name"}, "", ""},
-		{cities, catalog.Layer{IDColumn: "population"}, "idColumn", "features[2]"},
-		{cities, catalog.Layer{IDColumn: "gone"}, "idColumn", "features[0]"},
-		{mixed, catalog.Layer{IDColumn: "k"}, "idColumn", "features[1] has the same"},
-		{mixed, catalog.Layer{GeometryType: "MultiPolygon"}, "", ""},
-		{mixed, catalog.Layer{GeometryType: "Polygon"}, "", ""},
-		{mixed, catalog.Layer{GeometryType: "MultiLineString"}, "geometryType", "found MultiPolygon in features[1]"},
+		{cities, model.Layer{GeometryType: "LineString"}, "geometryType", "found Point in features[0]; expected LineString"},
+		{cities, model.Layer{GeometryType: "multipoint"}, "", ""},
+		{cities, model.Layer{GeometryType: "Geometry"}, "", ""},
+		{cities, model.Layer{SRID: 3857}, "srid", "found 4326"},
+		{metres, model.Layer{SRID: 4326}, "srid", "features[0]"},
+		{cities, model.Layer{IDColumn: "name"}, "", ""},
+		{cities, model.Layer{IDColumn: "population"}, "idColumn", "features[2]"},
+		{cities, model.Layer{IDColumn: "gone"}, "idColumn", "features[0]"},
+		{mixed, model.Layer{IDColumn: "k"}, "idColumn", "features[1] has the same"},
+		{mixed, model.Layer{GeometryType: "MultiPolygon"}, "", ""},
+		{mixed, model.Layer{GeometryType: "Polygon"}, "", ""},
+		{mixed, model.Layer{GeometryType: "MultiLineString"}, "geometryType", "found MultiPolygon in features[1]"},
 		{cities, property("mayor", "string"), "properties[0].name", `no feature has a property "mayor"`},
 		{cities, property("population", "string"), "properties[0].type", "found integer in features[0]; expected string"},
 		{cities, property("area", "integer"), "properties[0].type", "found number"},
@@ -123,7 +123,7 @@ func TestCheck(t *testing.T) {
 		{mixed, property("t", "date"), "properties[0].type", "found datetime in features[0]"},
 		{mixed, property("u", "json"), "", ""},
 		{mixed, property("u", "string"), "properties[0].type", "object or array in features[1]"},
-		{`{"type":"FeatureCollection","features":[]}`, catalog.Layer{IDColumn: "x", Properties: []catalog.Property{{Name: "x"}}}, "", ""},
+		{`{"type":"FeatureCollection","features":[]}`, model.Layer{IDColumn: "x", Properties: []model.Property{{Name: "x"}}}, "", ""},
 	} {
 		d, err := decode(t, []byte(test.content))
 		if err != nil {
@@ -159,7 +159,7 @@ func FuzzDecode(f *testing.F) {
 			}
 			return
 		}
-		for _, layer := range []*catalog.Layer{{}, {IDColumn: "name", Properties: []catalog.Property{{Name: "name"}}}} {
+		for _, layer := range []*model.Layer{{}, {IDColumn: "name", Properties: []model.Property{{Name: "name"}}}} {
 			d.Check(layer)
 			for _, q := range []geo.Query{{Limit: 100}, {Limit: 100, BBox: area}} {
 				_, err := d.Query(t.Context(), layer, q, func(feature []byte) error {

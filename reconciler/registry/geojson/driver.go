@@ -8,10 +8,10 @@ import (
 	"time"
 
 	"github.com/honua-io/honua-gitops/internal/dataset/index"
+	"github.com/honua-io/honua-gitops/internal/model"
 
 	"github.com/honua-io/honua-gitops/internal/dataset"
 	"github.com/honua-io/honua-gitops/internal/dataset/datadir"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 )
 
@@ -72,7 +72,7 @@ func New(config Config) (*Driver, error) {
 	return &Driver{config: config, outlines: index.NewOutlineCache()}, nil
 }
 
-// Open opens files of the repository, or the file that the connection string names; see catalog.FilePath.
+// Open opens files of the repository, or the file that the connection string names; see model.FilePath.
 func (d *Driver) Open(ctx context.Context, spec registry.Spec) (registry.Source, error) {
 	s := &source{config: d.config, outlines: d.outlines}
 	s.config.Indexes = d.indexes()
@@ -80,7 +80,7 @@ func (d *Driver) Open(ctx context.Context, spec registry.Spec) (registry.Source,
 	case spec.Dataset.Source != nil:
 		s.spec = specOf(spec.Dataset)
 	case spec.Data.SHA256 != "":
-		s.spec = dataset.SpecOf(catalog.DataSource{Type: catalog.TypeGeoJSON, Data: spec.Data}, &catalog.Layer{})
+		s.spec = dataset.SpecOf(model.DataSource{Type: model.TypeGeoJSON, Data: spec.Data}, &model.Layer{})
 	default:
 		s.path = filePath(d.config.DataDirectory, spec.ConnectionString)
 		if err := datadir.CheckPath(s.path); err != nil {

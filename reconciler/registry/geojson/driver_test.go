@@ -15,7 +15,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/geo/cql"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 )
 
@@ -147,7 +147,7 @@ func TestRefresh(t *testing.T) {
 	d, directory := testDriver(t, map[string]string{"cities.geojson": cities})
 	s := open(t, d, "cities.geojson")
 	path := filepath.Join(directory, "cities.geojson")
-	layer := &catalog.Layer{ID: "cities"}
+	layer := &model.Layer{ID: "cities"}
 	before, _ := s.Version(t.Context())
 
 	write := func(content string) {
@@ -205,7 +205,7 @@ func TestConfigValidate(t *testing.T) {
 func TestExtentAndWidths(t *testing.T) {
 	d, directory := testDriver(t, map[string]string{"cities.geojson": cities})
 	s := open(t, d, "cities.geojson")
-	layer := &catalog.Layer{ID: "cities"}
+	layer := &model.Layer{ID: "cities"}
 	look := func() (geo.BBox, *geo.Description) {
 		t.Helper()
 		box, err := s.(registry.Bounded).Extent(t.Context(), layer)
@@ -239,7 +239,7 @@ const twoTowns = `{"type":"FeatureCollection","features":[
 func TestCommittedFilesAreWhatWasCommitted(t *testing.T) {
 	dir := t.TempDir()
 	sum := sha256.Sum256([]byte(twoTowns))
-	file := catalog.DataFile{Path: "data/towns.geojson", SHA256: hex.EncodeToString(sum[:]), Size: int64(len(twoTowns))}
+	file := model.DataFile{Path: "data/towns.geojson", SHA256: hex.EncodeToString(sum[:]), Size: int64(len(twoTowns))}
 	open := func(repository string) (registry.Source, error) {
 		t.Helper()
 		driver, err := New(Config{DataDirectory: t.TempDir(), RepositoryDirectory: repository, Logger: slog.New(slog.DiscardHandler)})
@@ -262,8 +262,8 @@ func TestCommittedFilesAreWhatWasCommitted(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	layer := &catalog.Layer{ID: "towns"}
-	where, err := cql.ParseText("name <> 'secret'", cql.Schema{Properties: []catalog.Property{{Name: "name", Type: "string"}}, EPSG: geo.WGS84})
+	layer := &model.Layer{ID: "towns"}
+	where, err := cql.ParseText("name <> 'secret'", cql.Schema{Properties: []model.Property{{Name: "name", Type: "string"}}, EPSG: geo.WGS84})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -281,7 +281,7 @@ func TestCommittedFilesAreWhatWasCommitted(t *testing.T) {
 // Half a file from a commit is named by its path there, not by its name on the node's disk.
 func TestCommittedFileThatIsNoGeoJSON(t *testing.T) {
 	dir, half := t.TempDir(), twoTowns[:40]
-	file := catalog.DataFile{Path: "data/towns.geojson", SHA256: fmt.Sprintf("%x", sha256.Sum256([]byte(half))), Size: int64(len(half))}
+	file := model.DataFile{Path: "data/towns.geojson", SHA256: fmt.Sprintf("%x", sha256.Sum256([]byte(half))), Size: int64(len(half))}
 	if err := os.WriteFile(filepath.Join(dir, file.SHA256), []byte(half), 0o600); err != nil {
 		t.Fatal(err)
 	}

@@ -12,7 +12,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/internal/dataset"
 	"github.com/honua-io/honua-gitops/internal/dataset/datadir"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 // maxFileBytes is the largest value of Config.MaxFileBytes.
@@ -25,28 +25,28 @@ func filePath(directory, connection string) string {
 	if _, err := datadir.Stat(directory, literal); err == nil {
 		return literal
 	}
-	return catalog.FilePath(connection)
+	return model.FilePath(connection)
 }
 
 // hashFile reads a file to find its hash. Call datadir.Stat first, because opening a FIFO would block.
-func hashFile(directory, path string, limit int64) (catalog.DataFile, error) {
+func hashFile(directory, path string, limit int64) (model.DataFile, error) {
 	file, err := os.OpenInRoot(directory, path)
 	if err != nil {
-		return catalog.DataFile{}, datadir.FileError(path, err)
+		return model.DataFile{}, datadir.FileError(path, err)
 	}
 	defer func() { _ = file.Close() }() // only read from
 	info, err := file.Stat()
 	if err != nil {
-		return catalog.DataFile{}, datadir.FileError(path, err)
+		return model.DataFile{}, datadir.FileError(path, err)
 	}
 	if info.Size() > limit {
-		return catalog.DataFile{}, datadir.FileError(path, fmt.Errorf("the file is too large: %d bytes, at most %d are read", info.Size(), limit))
+		return model.DataFile{}, datadir.FileError(path, fmt.Errorf("the file is too large: %d bytes, at most %d are read", info.Size(), limit))
 	}
 	sum := sha256.New()
 	if _, err := io.CopyN(sum, file, info.Size()); err != nil {
-		return catalog.DataFile{}, datadir.FileError(path, err)
+		return model.DataFile{}, datadir.FileError(path, err)
 	}
-	return catalog.DataFile{Path: path, SHA256: hex.EncodeToString(sum.Sum(nil)), Size: info.Size()}, nil
+	return model.DataFile{Path: path, SHA256: hex.EncodeToString(sum.Sum(nil)), Size: info.Size()}, nil
 }
 
 // withoutPath removes the file's path from the error of an import, for a message that names the file itself.

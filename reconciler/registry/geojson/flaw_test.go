@@ -9,7 +9,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/geo/cql"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/test/condition"
 )
 
@@ -31,11 +31,11 @@ func TestOneBadFeature(t *testing.T) {
 	} {
 		d, _ := testDriver(t, map[string]string{"f.geojson": collection(goodFeature, bad, strings.Replace(goodFeature, "good", "last", 1))})
 		s := open(t, d, "f.geojson")
-		got := collect(t, s, &catalog.Layer{}, geo.Query{Limit: 9})
+		got := collect(t, s, &model.Layer{}, geo.Query{Limit: 9})
 		if len(got) != 3 || !strings.Contains(got[1], `"geometry":null`) || !strings.Contains(got[2], `"coordinates":[1,2]`) {
 			t.Errorf("%s: %v", name, got)
 		}
-		findings, err := s.Check(t.Context(), &catalog.Layer{})
+		findings, err := s.Check(t.Context(), &model.Layer{})
 		named := false
 		for _, f := range findings {
 			named = named || (f.Code == geo.CodeFeature && f.Warning && strings.Contains(f.Message, "features[1]"))
@@ -54,24 +54,24 @@ func TestGivenIDsStay(t *testing.T) {
 	s := open(t, d, "f.geojson")
 	// The second feature cannot get the id 2, because another one has it.
 	want := []string{`"id":1,`, `"id":"2-",`, `"id":"x",`, `"id":4,`, `"id":2,`, `"id":100,`}
-	got := collect(t, s, &catalog.Layer{}, geo.Query{Limit: 9})
+	got := collect(t, s, &model.Layer{}, geo.Query{Limit: 9})
 	for i, id := range want {
 		if !strings.Contains(got[i], id) {
 			t.Errorf("%d: %s, want %s", i, got[i], id)
 		}
 		text := strings.Trim(strings.TrimPrefix(id, `"id":`), `",`)
-		if found, err := s.Get(t.Context(), &catalog.Layer{}, text, geo.CRS{}); err != nil || string(found) != got[i] {
+		if found, err := s.Get(t.Context(), &model.Layer{}, text, geo.CRS{}); err != nil || string(found) != got[i] {
 			t.Errorf("%s: %s, %v", text, found, err)
 		}
 	}
-	if found, err := s.Get(t.Context(), &catalog.Layer{}, "1.0", geo.CRS{}); err != nil || string(found) != got[0] {
+	if found, err := s.Get(t.Context(), &model.Layer{}, "1.0", geo.CRS{}); err != nil || string(found) != got[0] {
 		t.Errorf("the file's own spelling: %s, %v", found, err)
 	}
-	findings, err := s.Check(t.Context(), &catalog.Layer{})
+	findings, err := s.Check(t.Context(), &model.Layer{})
 	if err != nil || len(findings) != 1 || !findings[0].Warning || !strings.Contains(findings[0].Message, "features[1]") {
 		t.Errorf("%v, %v", findings, err)
 	}
-	if one := collect(t, s, &catalog.Layer{IDColumn: "key"}, geo.Query{Limit: 1}); !strings.Contains(one[0], `"id":5,`) {
+	if one := collect(t, s, &model.Layer{IDColumn: "key"}, geo.Query{Limit: 1}); !strings.Contains(one[0], `"id":5,`) {
 		t.Error(one)
 	}
 }
@@ -80,7 +80,7 @@ func TestGivenIDsStay(t *testing.T) {
 func TestTimesWithoutZone(t *testing.T) {
 	d, _ := testDriver(t, map[string]string{"f.geojson": collection(`{"type":"Feature","properties":{"t":"2020-01-02T12:00:00"}}`)})
 	s := open(t, d, "f.geojson")
-	layer := &catalog.Layer{Properties: []catalog.Property{{Name: "t", Type: "datetime"}}}
+	layer := &model.Layer{Properties: []model.Property{{Name: "t", Type: "datetime"}}}
 	if findings, err := s.Check(t.Context(), layer); err != nil || len(findings) != 1 || findings[0].Code != geo.CodeOrder || !findings[0].Warning {
 		t.Errorf("%v, %v", findings, err)
 	}
@@ -98,11 +98,11 @@ func TestUnknownSystem(t *testing.T) {
 	foreign := strings.Replace(collection(goodFeature), `"features"`, `"crs":{"type":"name","properties":{"name":"urn:ogc:def:crs:EPSG::2"}},"features"`, 1)
 	d, _ := testDriver(t, map[string]string{"f.geojson": foreign})
 	s := open(t, d, "f.geojson")
-	findings, err := s.Check(t.Context(), &catalog.Layer{})
+	findings, err := s.Check(t.Context(), &model.Layer{})
 	if err != nil || len(findings) != 1 || findings[0].Warning || !strings.Contains(findings[0].Message, "EPSG::2") || !strings.Contains(findings[0].Message, "ogr2ogr -t_srs") {
 		t.Errorf("%v, %v", findings, err)
 	}
-	if got := collect(t, s, &catalog.Layer{}, geo.Query{Limit: 9}); len(got) != 1 {
+	if got := collect(t, s, &model.Layer{}, geo.Query{Limit: 9}); len(got) != 1 {
 		t.Error(got)
 	}
 	for _, name := range []string{"urn:ogc:def:crs:OGC:1.3:CRS84", "EPSG:4326", "urn:ogc:def:crs:EPSG::4326", "urn:ogc:def:crs:EPSG::4979", "http://www.opengis.net/def/crs/OGC/1.3/CRS84"} {
@@ -133,7 +133,7 @@ func TestUnitsOfOtherSystems(t *testing.T) {
 			features = append(features, `{"type":"Feature","id":`+strconv.Itoa(len(features)+1)+`,"geometry":{"type":"Point","coordinates":`+point+`},"properties":{}}`)
 		}
 		d, _ := testDriver(t, map[string]string{"f.geojson": strings.Replace(collection(features...), `"features"`, fmt.Sprintf(`"crs":{"type":"name","properties":{"name":"EPSG:%d"}},"features"`, test.code), 1)})
-		found, err := open(t, d, "f.geojson").Check(t.Context(), &catalog.Layer{SRID: test.code})
+		found, err := open(t, d, "f.geojson").Check(t.Context(), &model.Layer{SRID: test.code})
 		if err != nil || (len(found) > 0) != (test.message != "") || (len(found) > 0 && (!strings.Contains(found[0].Message, test.message) || found[0].Warning != test.warning || found[0].Code != geo.CodeSRID)) {
 			t.Errorf("%d, %s: %+v, %v", test.code, test.points, found, err)
 		}
@@ -150,11 +150,11 @@ func TestPagesContinueFromAFeature(t *testing.T) {
 	d, _ := testDriver(t, map[string]string{"f.geojson": collection(features...), "g.geojson": collection(`{"type":"Feature"}`, `{"type":"Feature"}`)})
 	s := open(t, d, "f.geojson")
 	for _, where := range []*cql.Filter{nil, condition.Where(condition.Equal("odd", true))} {
-		all := collect(t, s, &catalog.Layer{}, geo.Query{Limit: 99, Where: where})
+		all := collect(t, s, &model.Layer{}, geo.Query{Limit: 99, Where: where})
 		var forwards, backwards []string
 		var last geo.Page
 		ask := func(from *geo.Cursor) (part []string) {
-			page, err := s.Query(t.Context(), &catalog.Layer{}, geo.Query{Limit: 4, From: from, Where: where}, func(f []byte) error {
+			page, err := s.Query(t.Context(), &model.Layer{}, geo.Query{Limit: 4, From: from, Where: where}, func(f []byte) error {
 				part = append(part, string(f))
 				return nil
 			})
@@ -176,12 +176,12 @@ func TestPagesContinueFromAFeature(t *testing.T) {
 		}
 	}
 	for name, from := range map[string]geo.Cursor{"another key": {Key: "name", Value: "1:x"}, "no place": {Key: "id", Value: "x"}} {
-		if _, err := s.Query(t.Context(), &catalog.Layer{}, geo.Query{Limit: 4, From: &from}, nil); !errors.Is(err, geo.ErrCursor) {
+		if _, err := s.Query(t.Context(), &model.Layer{}, geo.Query{Limit: 4, From: &from}, nil); !errors.Is(err, geo.ErrCursor) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
 	// Ids that are positions in the file do not identify features, so pages continue from offsets.
-	page, err := open(t, d, "g.geojson").Query(t.Context(), &catalog.Layer{}, geo.Query{Limit: 1}, func([]byte) error { return nil })
+	page, err := open(t, d, "g.geojson").Query(t.Context(), &model.Layer{}, geo.Query{Limit: 1}, func([]byte) error { return nil })
 	if err != nil || page.Keyed {
 		t.Errorf("%+v, %v", page, err)
 	}

@@ -7,7 +7,7 @@ import (
 	"unicode/utf16"
 
 	"github.com/honua-io/honua-gitops/internal/geo"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 // The same features are read from every form in which programs write them.
@@ -68,7 +68,7 @@ func query(t *testing.T, content string) (features []string) {
 		t.Errorf("%.40q: %v", content, err)
 		return nil
 	}
-	_, err = d.Query(t.Context(), &catalog.Layer{}, geo.Query{Limit: 10}, func(feature []byte) error {
+	_, err = d.Query(t.Context(), &model.Layer{}, geo.Query{Limit: 10}, func(feature []byte) error {
 		features = append(features, string(feature))
 		return nil
 	})

@@ -10,7 +10,7 @@ import (
 	"github.com/honua-io/honua-gitops/internal/dataset"
 	"github.com/honua-io/honua-gitops/internal/dataset/index"
 	"github.com/honua-io/honua-gitops/internal/geo"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 )
 
@@ -60,7 +60,7 @@ func (d *Driver) indexes() *dataset.Cache {
 	}
 	config := dataset.Config{Logger: d.config.Logger}
 	if d.config.RepositoryDirectory != "" {
-		config.Locate = func(file catalog.DataFile) string { return filepath.Join(d.config.RepositoryDirectory, file.SHA256) }
+		config.Locate = func(file model.DataFile) string { return filepath.Join(d.config.RepositoryDirectory, file.SHA256) }
 	}
 	return dataset.NewCache(config)
 }

@@ -13,7 +13,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/internal/dataset"
 	"github.com/honua-io/honua-gitops/internal/geo"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 )
 
@@ -23,7 +23,7 @@ type site struct {
 
 	t                *testing.T
 	data, indexes    string
-	committed, local catalog.DataSource
+	committed, local model.DataSource
 }
 
 func newSite(t *testing.T, content string) *site {
@@ -31,14 +31,14 @@ func newSite(t *testing.T, content string) *site {
 	hash := fmt.Sprintf("%x", sha256.Sum256([]byte(content)))
 	driver, data := testDriver(t, map[string]string{hash: content, "local.geojson": content})
 	s := &site{
-		t: t, data: data, indexes: t.TempDir(), local: catalog.DataSource{Type: catalog.TypeGeoJSON, ConnectionString: "local.geojson"},
-		committed: catalog.DataSource{Type: catalog.TypeGeoJSON, Dialect: catalog.DialectV4, Data: catalog.DataFile{Path: "f.geojson", SHA256: hash, Size: int64(len(content))}},
+		t: t, data: data, indexes: t.TempDir(), local: model.DataSource{Type: model.TypeGeoJSON, ConnectionString: "local.geojson"},
+		committed: model.DataSource{Type: model.TypeGeoJSON, Dialect: model.DialectV4, Data: model.DataFile{Path: "f.geojson", SHA256: hash, Size: int64(len(content))}},
 	}
-	driver.config.Indexes = dataset.NewCache(dataset.Config{Directory: s.indexes, Locate: func(f catalog.DataFile) string { return filepath.Join(data, f.SHA256) }})
+	driver.config.Indexes = dataset.NewCache(dataset.Config{Directory: s.indexes, Locate: func(f model.DataFile) string { return filepath.Join(data, f.SHA256) }})
 	t.Cleanup(driver.config.Indexes.Close)
 	var err error
 	s.Registry, err = registry.New(registry.Config{
-		Drivers: map[string]registry.Driver{catalog.TypeGeoJSON: driver}, Importer: driver, Stored: func(name string) bool { return name == hash },
+		Drivers: map[string]registry.Driver{model.TypeGeoJSON: driver}, Importer: driver, Stored: func(name string) bool { return name == hash },
 		LookupEnv: os.LookupEnv, ReadFile: os.ReadFile, Logger: driver.config.Logger,
 	})
 	s.must(err)
@@ -54,13 +54,13 @@ func (s *site) must(err error) {
 }
 
 // build returns a catalog with a layer for each srid.
-func (s *site) build(source catalog.DataSource, srids ...int) *registry.Catalog {
-	model := &catalog.Model{DataSources: []catalog.DataSource{source}, Services: []catalog.Service{{}}}
+func (s *site) build(source model.DataSource, srids ...int) *registry.Catalog {
+	m := &model.Model{DataSources: []model.DataSource{source}, Services: []model.Service{{}}}
 	for _, srid := range srids {
-		model.Services[0].Layers = append(model.Services[0].Layers, catalog.Layer{ID: strconv.Itoa(srid), SRID: srid})
+		m.Services[0].Layers = append(m.Services[0].Layers, model.Layer{ID: strconv.Itoa(srid), SRID: srid})
 	}
-	s.must(s.Prepare(s.t.Context(), model, nil))
-	built, _ := s.Build(s.t.Context(), registry.BuildInput{Model: model})
+	s.must(s.Prepare(s.t.Context(), m, nil))
+	built, _ := s.Build(s.t.Context(), registry.BuildInput{Model: m})
 	s.t.Cleanup(built.Release)
 	return built
 }
@@ -94,15 +94,15 @@ func TestConnectionStringsDoNotReachCommittedFiles(t *testing.T) {
 	s.expect(s.build(s.committed, 0).Layers()[0], "Paris")
 	for connection, want := range map[string]string{
 		"local.geojson": "Paris", s.committed.Data.SHA256: "came with a commit", "File=./" + s.committed.Data.SHA256: "came with a commit",
-		dataset.SpecOf(s.committed, &catalog.Layer{}).Key(): "does not exist",
+		dataset.SpecOf(s.committed, &model.Layer{}).Key(): "does not exist",
 	} {
-		s.expect(s.build(catalog.DataSource{Type: catalog.TypeGeoJSON, ConnectionString: connection}, 0).Layers()[0], want)
+		s.expect(s.build(model.DataSource{Type: model.TypeGeoJSON, ConnectionString: connection}, 0).Layers()[0], want)
 	}
 }
 
 func TestFlawsOfCommittedFilesAreNoDrift(t *testing.T) {
 	s := newSite(t, collection(goodFeature, `{"type":"Feature","properties":{"n":1,"n":1}}`))
-	for name, source := range map[string]catalog.DataSource{"committed": s.committed, "local": s.local} {
+	for name, source := range map[string]model.DataSource{"committed": s.committed, "local": s.local} {
 		built := s.build(source, 0)
 		built.Acquire()
 		s.Swap(name, built)
@@ -116,7 +116,7 @@ func TestFlawsOfCommittedFilesAreNoDrift(t *testing.T) {
 func TestIndexIsCutWhileItIsServed(t *testing.T) {
 	for _, committed := range []bool{true, false} {
 		s := newSite(t, cities)
-		layer := s.build(map[bool]catalog.DataSource{true: s.committed, false: s.local}[committed], 0).Layers()[0]
+		layer := s.build(map[bool]model.DataSource{true: s.committed, false: s.local}[committed], 0).Layers()[0]
 		s.expect(layer, "Paris")
 		_, err := layer.Query(t.Context(), geo.Query{Limit: 2}, func([]byte) error { return os.Truncate(s.onDisk()[0], 0) })
 		if !errors.Is(err, geo.ErrUnavailable) {

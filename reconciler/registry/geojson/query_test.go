@@ -17,12 +17,12 @@ import (
 	"github.com/honua-io/honua-gitops/internal/geo/cql"
 	"github.com/honua-io/honua-gitops/internal/geo/geojson"
 	"github.com/honua-io/honua-gitops/internal/geo/planar"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 	"github.com/honua-io/honua-gitops/test/condition"
 )
 
-func collect(t testing.TB, s registry.Source, layer *catalog.Layer, q geo.Query) []string {
+func collect(t testing.TB, s registry.Source, layer *model.Layer, q geo.Query) []string {
 	t.Helper()
 	var got []string
 	page, err := s.Query(t.Context(), layer, q, func(feature []byte) error {
@@ -41,8 +41,8 @@ func collect(t testing.TB, s registry.Source, layer *catalog.Layer, q geo.Query)
 	return got
 }
 
-func cityLayer() *catalog.Layer {
-	return &catalog.Layer{ID: "cities", GeometryType: "Point", SRID: 4326, Properties: []catalog.Property{
+func cityLayer() *model.Layer {
+	return &model.Layer{ID: "cities", GeometryType: "Point", SRID: 4326, Properties: []model.Property{
 		{Name: "name", Type: "string"}, {Name: "population", Type: "integer"}, {Name: "capital", Type: "boolean"},
 		{Name: "founded", Type: "date"}, {Name: "area", Type: "number"},
 	}}
@@ -110,15 +110,15 @@ func TestFeatureShape(t *testing.T) {
 	d, _ := testDriver(t, map[string]string{"cities.geojson": cities})
 	s := open(t, d, "cities.geojson")
 	for name, test := range map[string]struct {
-		layer catalog.Layer
+		layer model.Layer
 		want  string
 	}{
 		"declared properties only, in their order, null where missing": {
-			catalog.Layer{Properties: []catalog.Property{{Name: "population"}, {Name: `odd "name"`}, {Name: "name"}}},
+			model.Layer{Properties: []model.Property{{Name: "population"}, {Name: `odd "name"`}, {Name: "name"}}},
 			`{"type":"Feature","id":1,"geometry":{"type":"Point","coordinates":[2.35,48.86]},"properties":{"population":2100000,"odd \"name\"":null,"name":"Paris"}}`,
 		},
 		"all properties where none is declared": {
-			catalog.Layer{},
+			model.Layer{},
 			`{"type":"Feature","id":1,"geometry":{"type":"Point","coordinates":[2.35,48.86]},"properties":{"name":"Paris","population":2100000,"capital":true,"founded":"0250-01-01","area":105.4}}`,
 		},
 		"as the file has them": {
@@ -126,7 +126,7 @@ func TestFeatureShape(t *testing.T) {
 			`{"type":"Feature","id":1,"geometry":{"type":"Point","coordinates":[2.35,48.86]},"properties":{"name":"Paris","population":2100000,"capital":true,"founded":"0250-01-01","area":105.4}}`,
 		},
 		"id column": {
-			catalog.Layer{IDColumn: "name", Properties: []catalog.Property{{Name: "capital"}}},
+			model.Layer{IDColumn: "name", Properties: []model.Property{{Name: "capital"}}},
 			`{"type":"Feature","id":"Paris","geometry":{"type":"Point","coordinates":[2.35,48.86]},"properties":{"capital":true}}`,
 		},
 	} {
@@ -155,7 +155,7 @@ func TestGet(t *testing.T) {
 		{"plain.geojson", "", "99999999999999999999", ""},
 		{"cities.geojson", "nothing", "1", ""},
 	} {
-		got, err := open(t, d, test.file).Get(t.Context(), &catalog.Layer{IDColumn: test.column}, test.id, geo.CRS{})
+		got, err := open(t, d, test.file).Get(t.Context(), &model.Layer{IDColumn: test.column}, test.id, geo.CRS{})
 		if test.want == "" {
 			if !errors.Is(err, geo.ErrFeatureNotFound) {
 				t.Errorf("%+v: %s, %v", test, got, err)
@@ -172,14 +172,14 @@ func TestQueryStops(t *testing.T) {
 	d, _ := testDriver(t, map[string]string{"points.geojson": points(5000)})
 	s := open(t, d, "points.geojson")
 	stop := errors.New("client gone")
-	if _, err := s.Query(t.Context(), &catalog.Layer{}, geo.Query{Limit: 9}, func([]byte) error { return stop }); !errors.Is(err, stop) {
+	if _, err := s.Query(t.Context(), &model.Layer{}, geo.Query{Limit: 9}, func([]byte) error { return stop }); !errors.Is(err, stop) {
 		t.Errorf("err = %v", err)
 	}
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
 	emit := func([]byte) error { return nil }
 	for _, q := range []geo.Query{{Limit: 5000}, {Limit: 1, Where: condition.Where(condition.Equal("n", int64(-1)))}} {
-		if _, err := s.Query(ctx, &catalog.Layer{}, q, emit); !errors.Is(err, context.Canceled) {
+		if _, err := s.Query(ctx, &model.Layer{}, q, emit); !errors.Is(err, context.Canceled) {
 			t.Errorf("err = %v", err)
 		}
 	}
@@ -236,7 +236,7 @@ func TestBeyondASystem(t *testing.T) {
 	d, _ := testDriver(t, map[string]string{"f.geojson": collection(
 		`{"type":"Feature","id":1,"geometry":{"type":"Point","coordinates":[9,0]},"properties":{}}`,
 		`{"type":"Feature","id":2,"geometry":{"type":"GeometryCollection","geometries":[{"type":"Point","coordinates":[99,0]}]},"properties":{}}`)})
-	got := collect(t, open(t, d, "f.geojson"), &catalog.Layer{}, geo.Query{Limit: 9, CRS: geo.CRS{SRID: 25832}})
+	got := collect(t, open(t, d, "f.geojson"), &model.Layer{}, geo.Query{Limit: 9, CRS: geo.CRS{SRID: 25832}})
 	if len(got) != 2 || !strings.Contains(got[0], `"type":"Point"`) || !strings.Contains(got[1], `"geometry":null`) {
 		t.Error(got)
 	}
@@ -246,7 +246,7 @@ func TestBeyondASystem(t *testing.T) {
 func TestQueryMemoryDoesNotGrowWithLimit(t *testing.T) {
 	d, _ := testDriver(t, map[string]string{"points.geojson": points(8_000)})
 	s := open(t, d, "points.geojson")
-	layer := &catalog.Layer{Properties: []catalog.Property{{Name: "name", Type: "string"}}}
+	layer := &model.Layer{Properties: []model.Property{{Name: "name", Type: "string"}}}
 	d.config.RefreshInterval = time.Hour
 	allocations := func(q geo.Query) float64 {
 		return testing.AllocsPerRun(5, func() {
@@ -271,7 +271,7 @@ func BenchmarkQuery(b *testing.B) {
 	if err != nil {
 		b.Fatal(err)
 	}
-	layer := &catalog.Layer{Properties: []catalog.Property{{Name: "name", Type: "string"}}}
+	layer := &model.Layer{Properties: []model.Property{{Name: "name", Type: "string"}}}
 	area := &geo.BBox{MinX: 10, MinY: 10, MaxX: 30, MaxY: 30}
 	for name, q := range map[string]geo.Query{
 		"10": {Limit: 10}, "1000": {Limit: 1000}, "bbox": {Limit: 1000, BBox: area},
@@ -308,7 +308,7 @@ func TestListsOfTexts(t *testing.T) {
 		t.Fatal(err)
 	}
 	for name, want := range map[string]bool{"tags": true, "either": false, "numbers": false, "nothing": false, "object": false, "text": false, "null": false, "missing": false} {
-		if got := slices.Contains(d.Describe(t.Context(), &catalog.Layer{}).TextLists, name); got != want {
+		if got := slices.Contains(d.Describe(t.Context(), &model.Layer{}).TextLists, name); got != want {
 			t.Errorf("%s is a list of texts: %t", name, got)
 		}
 	}
@@ -334,7 +334,7 @@ const parcels = `{"type":"FeatureCollection","features":[
 // idsOf returns the ids of a page.
 func idsOf(t *testing.T, s registry.Source, q geo.Query) (ids string, page geo.Page) {
 	t.Helper()
-	page, err := s.Query(t.Context(), &catalog.Layer{}, q, func(feature []byte) error {
+	page, err := s.Query(t.Context(), &model.Layer{}, q, func(feature []byte) error {
 		var f struct{ ID string }
 		defer func() { ids += f.ID }()
 		return json.Unmarshal(feature, &f)
@@ -397,7 +397,7 @@ func TestCursorsOfSomethingElse(t *testing.T) {
 		"for an order without ids":      {"gone", byUse, geo.Cursor{Key: noKey, Value: sorted.Next.Value}},
 		"with a value that is no value": {"", byUse, geo.Cursor{Key: sorted.Next.Key, Value: `["farm","1:a"]`}},
 	} {
-		_, err := s.Query(t.Context(), &catalog.Layer{IDColumn: test.column}, geo.Query{Limit: 1, Sort: test.sort, From: &test.from}, func([]byte) error { return nil })
+		_, err := s.Query(t.Context(), &model.Layer{IDColumn: test.column}, geo.Query{Limit: 1, Sort: test.sort, From: &test.from}, func([]byte) error { return nil })
 		if !errors.Is(err, geo.ErrCursor) {
 			t.Errorf("%s: %v", name, err)
 		}

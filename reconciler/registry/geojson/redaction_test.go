@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"github.com/honua-io/honua-gitops/internal/geo"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 	"github.com/honua-io/honua-gitops/reconciler/registry/geojson"
 )
@@ -24,15 +24,15 @@ func TestProblemsQuoteNoPosition(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	r, err := registry.New(registry.Config{Drivers: map[string]registry.Driver{catalog.TypeGeoJSON: driver}, LookupEnv: os.LookupEnv, ReadFile: os.ReadFile, Logger: logger})
+	r, err := registry.New(registry.Config{Drivers: map[string]registry.Driver{model.TypeGeoJSON: driver}, LookupEnv: os.LookupEnv, ReadFile: os.ReadFile, Logger: logger})
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, layer := range []catalog.Layer{{ID: "public"}, {ID: "private", Private: true}, {ID: "filtered", Filter: "n = 2"}} {
+	for _, layer := range []model.Layer{{ID: "public"}, {ID: "private", Private: true}, {ID: "filtered", Filter: "n = 2"}} {
 		layer.DataSource, layer.GeometryType, layer.SRID = "nests", "Point", geo.WGS84
-		_, problems := r.Build(t.Context(), registry.BuildInput{Environment: "test", Checks: registry.Strict, Model: &catalog.Model{
-			DataSources: []catalog.DataSource{{ID: "nests", Type: catalog.TypeGeoJSON, ConnectionString: "nests.geojson"}},
-			Services:    []catalog.Service{{Layers: []catalog.Layer{layer}}},
+		_, problems := r.Build(t.Context(), registry.BuildInput{Environment: "test", Checks: registry.Strict, Model: &model.Model{
+			DataSources: []model.DataSource{{ID: "nests", Type: model.TypeGeoJSON, ConnectionString: "nests.geojson"}},
+			Services:    []model.Service{{Layers: []model.Layer{layer}}},
 		}})
 		if said := fmt.Sprint(problems); !strings.Contains(said, "position") || strings.Contains(said, "691607") {
 			t.Errorf("%s: %s", layer.ID, said)

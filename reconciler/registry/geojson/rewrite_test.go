@@ -6,13 +6,13 @@ import (
 	"testing"
 
 	"github.com/honua-io/honua-gitops/internal/geo"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 func TestReferenceSystems(t *testing.T) {
 	d, _ := testDriver(t, map[string]string{"cities.geojson": cities})
 	s := open(t, d, "cities.geojson")
-	layer := &catalog.Layer{Properties: []catalog.Property{{Name: "name"}}}
+	layer := &model.Layer{Properties: []model.Property{{Name: "name"}}}
 	paris := &geo.BBox{MinX: 261_000, MinY: 6_251_000, MaxX: 262_000, MaxY: 6_252_000, SRID: 3857}
 	got := collect(t, s, layer, geo.Query{Limit: 9, BBox: paris, CRS: geo.CRS{SRID: 4326, NorthFirst: true}})
 	// The second feature has no geometry.

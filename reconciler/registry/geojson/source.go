@@ -13,7 +13,7 @@ import (
 	"github.com/honua-io/honua-gitops/internal/dataset/index"
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/geo/cql"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 // source serves one index, which is replaced if it is damaged, or if its file in the data directory changes.
@@ -111,9 +111,9 @@ func (s *source) refreshFile(ctx context.Context, usable bool) error {
 	if err != nil {
 		return err
 	}
-	spec := dataset.Spec{Type: catalog.TypeGeoJSON, Files: []catalog.DataFile{file}}
+	spec := dataset.Spec{Type: model.TypeGeoJSON, Files: []model.DataFile{file}}
 	// The import verifies the hash, so a link that is changed now cannot make it read a file outside the directory.
-	next, err := s.config.Indexes.OpenFrom(ctx, spec, func(catalog.DataFile) (string, error) { return filepath.Join(s.config.DataDirectory, s.path), nil })
+	next, err := s.config.Indexes.OpenFrom(ctx, spec, func(model.DataFile) (string, error) { return filepath.Join(s.config.DataDirectory, s.path), nil })
 	after, _ := datadir.Stat(s.config.DataDirectory, s.path)
 	if !after.Matches(found) && (err != nil || after.SameFile(found)) {
 		if err == nil {
@@ -156,12 +156,12 @@ func (s *source) replace(next *index.Index) {
 }
 
 // Describe returns what a layer's features look like.
-func (s *source) Describe(ctx context.Context, layer *catalog.Layer) (*geo.Description, error) {
+func (s *source) Describe(ctx context.Context, layer *model.Layer) (*geo.Description, error) {
 	return read(ctx, s, func(now *snapshot) (*geo.Description, error) { return now.Describe(ctx, layer), nil })
 }
 
 // Extent returns the box around all features of the file.
-func (s *source) Extent(ctx context.Context, _ *catalog.Layer) (*geo.BBox, error) {
+func (s *source) Extent(ctx context.Context, _ *model.Layer) (*geo.BBox, error) {
 	return read(ctx, s, func(now *snapshot) (*geo.BBox, error) { return now.Extent(), nil })
 }
 
@@ -176,7 +176,7 @@ func (s *source) SupportsCRS(ctx context.Context, epsg int) (bool, error) {
 }
 
 // Check compares a layer with the file that is on disk now.
-func (s *source) Check(ctx context.Context, layer *catalog.Layer) ([]geo.Finding, error) {
+func (s *source) Check(ctx context.Context, layer *model.Layer) ([]geo.Finding, error) {
 	check, err := s.Inspect(ctx)
 	if err != nil {
 		return nil, err
@@ -185,11 +185,11 @@ func (s *source) Check(ctx context.Context, layer *catalog.Layer) ([]geo.Finding
 }
 
 // Inspect looks at the file once for all layers that use it.
-func (s *source) Inspect(ctx context.Context) (func(*catalog.Layer) []geo.Finding, error) {
+func (s *source) Inspect(ctx context.Context) (func(*model.Layer) []geo.Finding, error) {
 	if err := s.refresh(ctx); err != nil {
 		return nil, err
 	}
-	return func(layer *catalog.Layer) []geo.Finding {
+	return func(layer *model.Layer) []geo.Finding {
 		findings, err := read(ctx, s, func(now *snapshot) ([]geo.Finding, error) { return now.Check(layer), nil })
 		if err != nil {
 			return []geo.Finding{{Code: geo.CodeSourceUnavailable, Message: err.Error()}}
@@ -199,22 +199,22 @@ func (s *source) Inspect(ctx context.Context) (func(*catalog.Layer) []geo.Findin
 }
 
 // Query passes a page of features to emit, in the order of the file.
-func (s *source) Query(ctx context.Context, layer *catalog.Layer, q geo.Query, emit func([]byte) error) (geo.Page, error) {
+func (s *source) Query(ctx context.Context, layer *model.Layer, q geo.Query, emit func([]byte) error) (geo.Page, error) {
 	return read(ctx, s, func(now *snapshot) (geo.Page, error) { return now.Query(ctx, layer, q, emit) })
 }
 
 // Get returns one feature by its id.
-func (s *source) Get(ctx context.Context, layer *catalog.Layer, id string, crs geo.CRS) ([]byte, error) {
+func (s *source) Get(ctx context.Context, layer *model.Layer, id string, crs geo.CRS) ([]byte, error) {
 	return s.Select(ctx, layer, id, nil, crs)
 }
 
 // Select returns one feature by its id, if the filter selects it.
-func (s *source) Select(ctx context.Context, layer *catalog.Layer, id string, where *cql.Filter, crs geo.CRS) ([]byte, error) {
+func (s *source) Select(ctx context.Context, layer *model.Layer, id string, where *cql.Filter, crs geo.CRS) ([]byte, error) {
 	return read(ctx, s, func(now *snapshot) ([]byte, error) { return now.Get(ctx, layer, id, where, crs) })
 }
 
 // Tile makes a vector tile from the features in its area.
-func (s *source) Tile(ctx context.Context, layer *catalog.Layer, t geo.Tile) ([]byte, error) {
+func (s *source) Tile(ctx context.Context, layer *model.Layer, t geo.Tile) ([]byte, error) {
 	return read(ctx, s, func(now *snapshot) ([]byte, error) { return now.Tile(ctx, layer, t, s.outlines) })
 }
 

@@ -14,7 +14,7 @@ import (
 	"github.com/honua-io/honua-gitops/internal/dataset"
 	"github.com/honua-io/honua-gitops/internal/dataset/index"
 	"github.com/honua-io/honua-gitops/internal/geo"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 // ErrFilter says that the own filter of a layer cannot be read, so that nobody knows which features it shows.
@@ -42,7 +42,7 @@ type Feature struct {
 }
 
 // Each calls visit for each feature of the file as a layer shows it. If the file cannot be read, the error says why.
-func (s *Stream) Each(ctx context.Context, layer *catalog.Layer, visit func(Feature) error) error {
+func (s *Stream) Each(ctx context.Context, layer *model.Layer, visit func(Feature) error) error {
 	x, err := s.index(ctx)
 	if err != nil {
 		return err
@@ -88,9 +88,9 @@ func (s *Stream) index(ctx context.Context) (*index.Index, error) {
 	if err := cmp.Or(err, file.Close()); err != nil {
 		return nil, err
 	}
-	cache := dataset.NewCache(dataset.Config{Directory: folder, Locate: func(catalog.DataFile) string { return file.Name() }})
+	cache := dataset.NewCache(dataset.Config{Directory: folder, Locate: func(model.DataFile) string { return file.Name() }})
 	defer cache.Close()
-	x, err := cache.Open(ctx, dataset.Spec{Type: catalog.TypeGeoJSON, Files: []catalog.DataFile{{SHA256: hex.EncodeToString(sum.Sum(nil)), Size: size}}})
+	x, err := cache.Open(ctx, dataset.Spec{Type: model.TypeGeoJSON, Files: []model.DataFile{{SHA256: hex.EncodeToString(sum.Sum(nil)), Size: size}}})
 	if errors.Is(err, dataset.ErrInvalid) {
 		return nil, withoutPath(err)
 	}

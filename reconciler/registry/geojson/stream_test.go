@@ -13,7 +13,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/geo/cql"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 func streamOf(content string, columns ...string) *Stream {
@@ -62,11 +62,11 @@ func TestStreamShowsWhatIsServed(t *testing.T) {
 		"a faulty feature":          collection("", "", several[0], `{"type":"Feature","id":9,"properties":{"name":"c"},"geometry":{"type":"Circle"}}`),
 		"escapes":                   collection(`"\u0066oo":{"features":[1]},`, "", point(`"\u0061"`, `{"\u006eame":"\u00e9"}`)),
 	} {
-		for _, layer := range []catalog.Layer{
+		for _, layer := range []model.Layer{
 			{},
-			{Properties: []catalog.Property{{Name: "name", Type: "string"}}},
+			{Properties: []model.Property{{Name: "name", Type: "string"}}},
 			{Filter: "name <> 'a'"},
-			{Filter: "name <> 'a'", Properties: []catalog.Property{{Name: "name", Type: "string"}}},
+			{Filter: "name <> 'a'", Properties: []model.Property{{Name: "name", Type: "string"}}},
 			{IDColumn: "name"},
 		} {
 			t.Run(fmt.Sprint(name, layer.Filter, len(layer.Properties), layer.IDColumn), func(t *testing.T) {
@@ -127,7 +127,7 @@ func TestStreamRefusesWhatIsNotServed(t *testing.T) {
 	} {
 		_, want := decode(t, []byte(content))
 		reason, _, _ := strings.Cut(withoutPath(want).Error(), "`") // a command names the file
-		if got := streamOf(content).Each(t.Context(), &catalog.Layer{}, func(Feature) error { return nil }); got == nil || !strings.HasPrefix(got.Error(), reason) {
+		if got := streamOf(content).Each(t.Context(), &model.Layer{}, func(Feature) error { return nil }); got == nil || !strings.HasPrefix(got.Error(), reason) {
 			t.Errorf("%.60s: %v, not %v", content, got, want)
 		}
 	}
@@ -186,7 +186,7 @@ func FuzzStream(f *testing.F) {
 	f.Fuzz(func(t *testing.T, content string) {
 		whole, want := decode(t, []byte(content))
 		features := 0
-		got := streamOf(content).Each(t.Context(), &catalog.Layer{}, func(Feature) error { features++; return nil })
+		got := streamOf(content).Each(t.Context(), &model.Layer{}, func(Feature) error { features++; return nil })
 		if (got == nil) != (want == nil) || (want == nil && features != whole.Len()) {
 			t.Errorf("%d features, %v, but the file is served: %v", features, got, want)
 		}
@@ -199,7 +199,7 @@ func TestStreamsOfDamagedFiles(t *testing.T) {
 	for i := range content {
 		damaged := content[:i] + ";" + content[i+1:]
 		_, want := decode(t, []byte(damaged))
-		got := streamOf(damaged).Each(t.Context(), &catalog.Layer{}, func(Feature) error { return nil })
+		got := streamOf(damaged).Each(t.Context(), &model.Layer{}, func(Feature) error { return nil })
 		if (got == nil) != (want == nil) || (got != nil && got.Error() != withoutPath(want).Error()) {
 			t.Errorf("%s: %v, not %v", damaged, got, want)
 		}

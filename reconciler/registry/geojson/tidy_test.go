@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"github.com/honua-io/honua-gitops/internal/geo"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 // Every program reads the same from a feature: a property stands there once, and a geometry has only its own members.
@@ -19,10 +19,10 @@ func TestFeaturesHaveOneMeaning(t *testing.T) {
 		`{"type":"Feature","id":2,"geometry":{"type":"Point","coordinates":[1,1]},"properties":{"n":3,"m":2}}`,
 		`{"type":"Feature","id":3,"geometry":{"type":"GeometryCollection","geometries":[{"type":"Point","coordinates":[1,1]}]},"properties":null}`,
 	}
-	if got := collect(t, s, &catalog.Layer{}, geo.Query{Limit: 9}); strings.Join(got, "\n") != strings.Join(want, "\n") {
+	if got := collect(t, s, &model.Layer{}, geo.Query{Limit: 9}); strings.Join(got, "\n") != strings.Join(want, "\n") {
 		t.Errorf("%s", strings.Join(got, "\n"))
 	}
-	findings, err := s.Check(t.Context(), &catalog.Layer{})
+	findings, err := s.Check(t.Context(), &model.Layer{})
 	if err != nil || len(findings) != 1 || !findings[0].Warning || !strings.Contains(findings[0].Message, `features[1]: property "n" stands there twice; its last value counts`) {
 		t.Errorf("%+v, %v", findings, err)
 	}

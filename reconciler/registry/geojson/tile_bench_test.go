@@ -7,9 +7,9 @@ import (
 	"testing"
 
 	"github.com/honua-io/honua-gitops/internal/dataset/index"
+	"github.com/honua-io/honua-gitops/internal/model"
 
 	"github.com/honua-io/honua-gitops/internal/geo"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
 // BenchmarkTile draws the tiles that a web map of the whole world asks for first.
@@ -29,7 +29,7 @@ func BenchmarkTile(b *testing.B) {
 	if err != nil {
 		b.Fatal(err)
 	}
-	layer := &catalog.Layer{ID: "cities"}
+	layer := &model.Layer{ID: "cities"}
 	outlines := index.NewOutlineCache()
 	b.ReportAllocs()
 	for i := 0; b.Loop(); i++ {

@@ -9,7 +9,7 @@ import (
 	"github.com/honua-io/honua-gitops/internal/dataset/index"
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/geo/cql"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/test/tiles"
 )
 
@@ -22,7 +22,7 @@ func tilerOf(t testing.TB, file string, q geo.Query) func(zoom, row, column int)
 	}
 	return func(zoom, row, column int) []byte {
 		tile := geo.Tile{Matrix: zoom, Row: row, Column: column, Name: "town", Limit: geo.TileFeatures, Query: q}
-		encoded, err := data.Tile(t.Context(), &catalog.Layer{ID: "town"}, tile, index.NewOutlineCache())
+		encoded, err := data.Tile(t.Context(), &model.Layer{ID: "town"}, tile, index.NewOutlineCache())
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -13,7 +13,7 @@ import (
 	"github.com/paulmach/orb"
 
 	"github.com/honua-io/honua-gitops/internal/geo"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 )
 
@@ -28,24 +28,24 @@ func TestCheck(t *testing.T) {
 	g.run("CREATE TABLE attributes (fid INTEGER PRIMARY KEY); INSERT INTO gpkg_contents VALUES ('attributes', 'attributes', 0)")
 	for name, test := range map[string]struct {
 		file   string
-		change func(*catalog.Layer)
+		change func(*model.Layer)
 		want   string // field: part of the message
 	}{
-		"all is well":       {"towns.gpkg", func(l *catalog.Layer) { l.Properties = l.Properties[:1] }, ""},
-		"text for a number": {"towns.gpkg", func(*catalog.Layer) {}, `properties: property "population" has values that are not shown as they are stored, first in feature 3`},
-		"other case":        {"towns.gpkg", func(l *catalog.Layer) { l.Table, l.GeometryColumn, l.Properties = "Towns", "GEOM", l.Properties[:1] }, ""},
-		"with heights":      {"odd.gpkg", func(l *catalog.Layer) { l.Table, l.Properties = "heights", nil }, ""},
-		"missing table":     {"towns.gpkg", func(l *catalog.Layer) { l.Table = "town" }, `table: did you mean "towns"`},
-		"table of no shape": {"odd.gpkg", func(l *catalog.Layer) { l.Table = "attributes" }, "table: found no table"},
-		"geometry column":   {"towns.gpkg", func(l *catalog.Layer) { l.GeometryColumn = "shape" }, `geometryColumn: expected "shape"`},
-		"geometry type":     {"towns.gpkg", func(l *catalog.Layer) { l.GeometryType = "Polygon" }, "geometryType: found POINT; expected Polygon"},
-		"SRID":              {"towns.gpkg", func(l *catalog.Layer) { l.SRID = 3857 }, "srid: found 4326; expected 3857"},
-		"unknown system":    {"odd.gpkg", func(l *catalog.Layer) { l.Table, l.SRID, l.Properties = "mars", 49900, nil }, "srid: cannot be converted"},
-		"id column":         {"towns.gpkg", func(l *catalog.Layer) { l.IDColumn = "gid" }, `idColumn: found no column "gid"`},
-		"no key":            {"odd.gpkg", func(l *catalog.Layer) { l.Table, l.Properties = "keyless", nil }, "idColumn: primary key"},
-		"useless id":        {"towns.gpkg", func(l *catalog.Layer) { l.IDColumn = "picture" }, "idColumn: type BLOB"},
-		"missing property":  {"towns.gpkg", func(l *catalog.Layer) { l.Properties[0].Name = "nam" }, `properties[0].name: did you mean "name"`},
-		"type of property":  {"towns.gpkg", func(l *catalog.Layer) { l.Properties[1].Type = "date" }, "properties[1].type: found MEDIUMINT; expected date"},
+		"all is well":       {"towns.gpkg", func(l *model.Layer) { l.Properties = l.Properties[:1] }, ""},
+		"text for a number": {"towns.gpkg", func(*model.Layer) {}, `properties: property "population" has values that are not shown as they are stored, first in feature 3`},
+		"other case":        {"towns.gpkg", func(l *model.Layer) { l.Table, l.GeometryColumn, l.Properties = "Towns", "GEOM", l.Properties[:1] }, ""},
+		"with heights":      {"odd.gpkg", func(l *model.Layer) { l.Table, l.Properties = "heights", nil }, ""},
+		"missing table":     {"towns.gpkg", func(l *model.Layer) { l.Table = "town" }, `table: did you mean "towns"`},
+		"table of no shape": {"odd.gpkg", func(l *model.Layer) { l.Table = "attributes" }, "table: found no table"},
+		"geometry column":   {"towns.gpkg", func(l *model.Layer) { l.GeometryColumn = "shape" }, `geometryColumn: expected "shape"`},
+		"geometry type":     {"towns.gpkg", func(l *model.Layer) { l.GeometryType = "Polygon" }, "geometryType: found POINT; expected Polygon"},
+		"SRID":              {"towns.gpkg", func(l *model.Layer) { l.SRID = 3857 }, "srid: found 4326; expected 3857"},
+		"unknown system":    {"odd.gpkg", func(l *model.Layer) { l.Table, l.SRID, l.Properties = "mars", 49900, nil }, "srid: cannot be converted"},
+		"id column":         {"towns.gpkg", func(l *model.Layer) { l.IDColumn = "gid" }, `idColumn: found no column "gid"`},
+		"no key":            {"odd.gpkg", func(l *model.Layer) { l.Table, l.Properties = "keyless", nil }, "idColumn: primary key"},
+		"useless id":        {"towns.gpkg", func(l *model.Layer) { l.IDColumn = "picture" }, "idColumn: type BLOB"},
+		"missing property":  {"towns.gpkg", func(l *model.Layer) { l.Properties[0].Name = "nam" }, `properties[0].name: did you mean "name"`},
+		"type of property":  {"towns.gpkg", func(l *model.Layer) { l.Properties[1].Type = "date" }, "properties[1].type: found MEDIUMINT; expected date"},
 	} {
 		layer := townLayer()
 		test.change(layer)
@@ -198,15 +198,15 @@ func TestIDsThatAreNotUnique(t *testing.T) {
 // A table that changed after a deployment was checked is not read with what is left of it.
 func TestTablesThatNoLongerFit(t *testing.T) {
 	good := table{name: "parcels", geometry: "geom", key: "fid", columns: []column{{name: "fid", shows: "integer"}, {name: "geom"}, {name: "use", shows: "string"}}}
-	for name, spoil := range map[string]func(*table, *catalog.Layer){
-		"":                               func(*table, *catalog.Layer) {},
-		"it is gone":                     func(t *table, _ *catalog.Layer) { t.name = "" },
-		"its geometries are gone":        func(t *table, _ *catalog.Layer) { t.geometry = "" },
-		"its key is gone":                func(t *table, _ *catalog.Layer) { t.key = "" },
-		"a column is gone":               func(_ *table, l *catalog.Layer) { l.Properties = []catalog.Property{{Name: "owner", Type: "string"}} },
-		"a column became something else": func(_ *table, l *catalog.Layer) { l.Properties = []catalog.Property{{Name: "use", Type: "number"}} },
+	for name, spoil := range map[string]func(*table, *model.Layer){
+		"":                               func(*table, *model.Layer) {},
+		"it is gone":                     func(t *table, _ *model.Layer) { t.name = "" },
+		"its geometries are gone":        func(t *table, _ *model.Layer) { t.geometry = "" },
+		"its key is gone":                func(t *table, _ *model.Layer) { t.key = "" },
+		"a column is gone":               func(_ *table, l *model.Layer) { l.Properties = []model.Property{{Name: "owner", Type: "string"}} },
+		"a column became something else": func(_ *table, l *model.Layer) { l.Properties = []model.Property{{Name: "use", Type: "number"}} },
 	} {
-		changed, layer := good, catalog.Layer{Table: "parcels", Properties: []catalog.Property{{Name: "use", Type: "string"}}}
+		changed, layer := good, model.Layer{Table: "parcels", Properties: []model.Property{{Name: "use", Type: "string"}}}
 		spoil(&changed, &layer)
 		if _, err := changed.planFor(&layer); errors.Is(err, geo.ErrUnavailable) != (name != "") {
 			t.Errorf("%q: %v", name, err)
@@ -227,7 +227,7 @@ func TestSuggestsATable(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer func() { _ = source.Close() }()
-	findings, err := source.Check(t.Context(), &catalog.Layer{Table: "town", GeometryColumn: "geom"})
+	findings, err := source.Check(t.Context(), &model.Layer{Table: "town", GeometryColumn: "geom"})
 	if err != nil || len(findings) != 1 || !strings.Contains(findings[0].Message, `did you mean "towns"?`) {
 		t.Errorf("%+v, %v", findings, err)
 	}

@@ -8,7 +8,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/geo/cql"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 	"github.com/honua-io/honua-gitops/test/tiles"
 )
@@ -32,7 +32,7 @@ func TestCrowdedTiles(t *testing.T) {
 	source := mustOpen(t, dir, "crowd.gpkg")
 	for table, kind := range map[string]string{"places": "Point", "roads": "LineString"} {
 		t.Run(table, func(t *testing.T) {
-			layer := &catalog.Layer{ID: table, Table: table, GeometryColumn: "geom", GeometryType: kind, SRID: 4326}
+			layer := &model.Layer{ID: table, Table: table, GeometryColumn: "geom", GeometryType: kind, SRID: 4326}
 			tiles.CheckCrowd(t, kind, func(matrix, row, column int, kind string) []byte {
 				tile := geo.Tile{Matrix: matrix, Row: row, Column: column, Name: "crowd", Limit: tiles.CrowdLimit}
 				if kind != "" {

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/honua-io/honua-gitops/internal/dataset/datadir"
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 )
@@ -76,7 +77,7 @@ func NewSQLite(config Config) (*Driver, error) {
 // Open opens the file that the connection string names: a path relative to the data directory, alone or as `File=path` or
 // `Data Source=path`. For other SQLite databases the path may be absolute; see inDirectory.
 func (d *Driver) Open(ctx context.Context, spec registry.Spec) (registry.Source, error) {
-	path := catalog.FilePath(spec.ConnectionString)
+	path := model.FilePath(spec.ConnectionString)
 	absolute := d.config.plain && catalog.IsAbsolute(path)
 	if absolute {
 		path = inDirectory(d.config.DataDirectory, path)

@@ -12,7 +12,7 @@ import (
 	"github.com/honua-io/honua-gitops/internal/geo/projection"
 	"github.com/honua-io/honua-gitops/internal/geo/stored"
 	"github.com/honua-io/honua-gitops/internal/geo/wkb"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 // bounded is the extent of a table in one state of the file.
@@ -26,7 +26,7 @@ const passLimit = 5 * time.Second
 
 // Extent reads the box of the R-tree's root. If a table has no R-tree, it reads all geometries, once for each state of
 // the file.
-func (s *source) Extent(ctx context.Context, layer *catalog.Layer) (*geo.BBox, error) {
+func (s *source) Extent(ctx context.Context, layer *model.Layer) (*geo.BBox, error) {
 	var extent *geo.BBox
 	err := s.withPlan(ctx, layer, func(f *file, p *plan) error {
 		state := f.state()

@@ -7,7 +7,7 @@ import (
 	"github.com/paulmach/orb"
 
 	"github.com/honua-io/honua-gitops/internal/geo"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 )
 
@@ -37,7 +37,7 @@ func TestExtent(t *testing.T) {
 	s := mustOpen(t, directory, "places.gpkg")
 	extent := func(table string) *geo.BBox {
 		t.Helper()
-		box, err := s.(registry.Bounded).Extent(t.Context(), &catalog.Layer{ID: table, Table: table})
+		box, err := s.(registry.Bounded).Extent(t.Context(), &model.Layer{ID: table, Table: table})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -59,7 +59,7 @@ func TestExtent(t *testing.T) {
 	if got := extent("bare"); got.MaxX != 170 {
 		t.Errorf("after a change: %v", got)
 	}
-	description, err := s.(registry.Describer).Describe(t.Context(), &catalog.Layer{ID: "bare", Table: "bare"})
+	description, err := s.(registry.Describer).Describe(t.Context(), &model.Layer{ID: "bare", Table: "bare"})
 	if err != nil || description.Bits["small"] != 32 || description.Bits["wide"] != 0 || description.Bits["huge"] != 64 {
 		t.Errorf("%v bits, %v", description, err)
 	}
@@ -67,7 +67,7 @@ func TestExtent(t *testing.T) {
 
 func TestTablesWithoutPlacesHaveNoExtent(t *testing.T) {
 	s := parcels(t).(registry.Bounded)
-	if extent, err := s.Extent(t.Context(), &catalog.Layer{ID: "nowhere", Table: "nowhere"}); extent != nil || err != nil {
+	if extent, err := s.Extent(t.Context(), &model.Layer{ID: "nowhere", Table: "nowhere"}); extent != nil || err != nil {
 		t.Errorf("%+v, %v", extent, err)
 	}
 	if extent, err := s.Extent(t.Context(), parcelLayer()); err != nil || *extent != (geo.BBox{MaxX: 10, MaxY: 10, SRID: geo.WGS84}) {

@@ -14,7 +14,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/geo/stored"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 )
 
@@ -126,7 +126,7 @@ func mustOpen(t *testing.T, dir, connection string) registry.Source {
 	return source
 }
 
-func collect(t *testing.T, s registry.Source, layer *catalog.Layer, q geo.Query) ([]string, geo.Page) {
+func collect(t *testing.T, s registry.Source, layer *model.Layer, q geo.Query) ([]string, geo.Page) {
 	t.Helper()
 	if q.Limit == 0 {
 		q.Limit = 1000
@@ -161,11 +161,11 @@ func towns(t *testing.T, dir string) {
 	}
 }
 
-func townLayer() *catalog.Layer {
-	layer := &catalog.Layer{Table: "towns", GeometryColumn: "geom", GeometryType: "Point", SRID: 4326}
+func townLayer() *model.Layer {
+	layer := &model.Layer{Table: "towns", GeometryColumn: "geom", GeometryType: "Point", SRID: 4326}
 	for pair := range strings.FieldsSeq("name:string population:integer area:number capital:boolean founded:date seen:datetime extra:json") {
 		name, kind, _ := strings.Cut(pair, ":")
-		layer.Properties = append(layer.Properties, catalog.Property{Name: name, Type: kind})
+		layer.Properties = append(layer.Properties, model.Property{Name: name, Type: kind})
 	}
 	return layer
 }

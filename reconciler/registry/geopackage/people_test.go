@@ -12,7 +12,7 @@ import (
 	"github.com/paulmach/orb"
 
 	"github.com/honua-io/honua-gitops/internal/geo"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 	"github.com/honua-io/honua-gitops/test/condition"
 )
@@ -53,7 +53,7 @@ INSERT INTO mostly VALUES (1,'POINT(1 1)'),(2,'POINT(2 2)'),(3,'POINT(1113195 64
 		{"depots", "geom", "found position [1.113194e+06, 6.446275e+06] in feature 1; expected longitude and latitude", false},
 		{"mostly", "geom", "in feature 3; expected longitude and latitude (1 of 3 features", true},
 	} {
-		layer := &catalog.Layer{ID: test.table, Table: test.table, GeometryColumn: test.column, GeometryType: "Point", SRID: 4326}
+		layer := &model.Layer{ID: test.table, Table: test.table, GeometryColumn: test.column, GeometryType: "Point", SRID: 4326}
 		all, err := source.Check(t.Context(), layer)
 		var found []geo.Finding
 		for _, f := range all {
@@ -65,7 +65,7 @@ INSERT INTO mostly VALUES (1,'POINT(1 1)'),(2,'POINT(2 2)'),(3,'POINT(1113195 64
 			t.Errorf("%s, %s: %+v, %v", test.table, test.column, found, err)
 		}
 	}
-	layer := &catalog.Layer{ID: "readings", Table: "readings", GeometryColumn: "geom", GeometryType: "Point", SRID: 4326}
+	layer := &model.Layer{ID: "readings", Table: "readings", GeometryColumn: "geom", GeometryType: "Point", SRID: 4326}
 	features, _ := collect(t, source, layer, geo.Query{Limit: 10, Sort: []geo.Sort{{Property: "taken"}}})
 	want := []string{
 		`{"type":"Feature","id":1,"geometry":{"type":"Point","coordinates":[1,1]},"properties":{"id":1,"level":4,"taken":"2020-01-02T12:00:00Z"}}`,
@@ -110,7 +110,7 @@ func TestUnitsOfPositions(t *testing.T) {
 	finish(t, g)
 	source := mustOpen(t, dir, "depots.gpkg")
 	for _, test := range tests {
-		found, err := source.Check(t.Context(), &catalog.Layer{Table: test.table, GeometryColumn: "geom", GeometryType: "Point", SRID: test.srid})
+		found, err := source.Check(t.Context(), &model.Layer{Table: test.table, GeometryColumn: "geom", GeometryType: "Point", SRID: test.srid})
 		found = slices.DeleteFunc(found, func(f geo.Finding) bool { return strings.Contains(f.Message, "names no CRS") })
 		if err != nil || (len(found) > 0) != (test.message != "") || (len(found) > 0 && (len(found) > 1 || !strings.Contains(found[0].Message, test.message) || found[0].Warning != test.warning || found[0].Code != geo.CodeSRID)) {
 			t.Errorf("%s: %+v, %v", test.table, found, err)
@@ -141,7 +141,7 @@ INSERT INTO visits VALUES (1, '20200102', 'SRID=4326;POINT(10 50)'), (2, 1577923
 		t.Fatal(err)
 	}
 	defer func() { _ = source.Close() }()
-	layer := &catalog.Layer{ID: "visits", Table: "visits", GeometryColumn: "geom", GeometryType: "Point", SRID: 4326}
+	layer := &model.Layer{ID: "visits", Table: "visits", GeometryColumn: "geom", GeometryType: "Point", SRID: 4326}
 	for _, q := range []geo.Query{{Limit: 9}, {Limit: 9, BBox: &geo.BBox{MinX: 9, MinY: 49, MaxX: 11, MaxY: 51}}} {
 		features, _ := collect(t, source, layer, q)
 		var got []string
@@ -153,7 +153,7 @@ INSERT INTO visits VALUES (1, '20200102', 'SRID=4326;POINT(10 50)'), (2, 1577923
 			t.Errorf("%+v: %s", q, got)
 		}
 	}
-	lists := &catalog.Layer{ID: "lists", Table: "lists", GeometryColumn: "geom", GeometryType: "Point", SRID: 4326}
+	lists := &model.Layer{ID: "lists", Table: "lists", GeometryColumn: "geom", GeometryType: "Point", SRID: 4326}
 	if features, _ := collect(t, source, lists, geo.Query{Limit: 1}); len(features) != 1 || !strings.Contains(features[0], `"numbers":[ 1, 2 ],"names":["a"]`) {
 		t.Errorf("%s", features)
 	}
@@ -185,7 +185,7 @@ INSERT INTO sheet VALUES (1, '', ' ', '', '', '', '', '', ''), (2, 5, 0.5, 't', 
 		t.Fatal(err)
 	}
 	defer func() { _ = source.Close() }()
-	layer := &catalog.Layer{ID: "sheet", Table: "sheet", GeometryColumn: "geom", GeometryType: "Geometry", SRID: 4326}
+	layer := &model.Layer{ID: "sheet", Table: "sheet", GeometryColumn: "geom", GeometryType: "Geometry", SRID: 4326}
 	findings, err := source.Check(t.Context(), layer)
 	if err != nil || len(findings) != 1 || !strings.Contains(findings[0].Message, "names no CRS") {
 		t.Errorf("%v, %v", findings, err)

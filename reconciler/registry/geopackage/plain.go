@@ -5,7 +5,7 @@ import (
 	"database/sql"
 	"errors"
 
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 // Statements for databases that are not GeoPackages. SpatiaLite and GDAL store the reference systems of geometry
@@ -18,7 +18,7 @@ const (
 )
 
 // describePlain describes a table, and takes from the layer what the database does not say.
-func describePlain(ctx context.Context, db *sql.DB, layer *catalog.Layer) (*table, error) {
+func describePlain(ctx context.Context, db *sql.DB, layer *model.Layer) (*table, error) {
 	t := &table{}
 	err := db.QueryRowContext(ctx, selectPlain, layer.Table).Scan(&t.name)
 	if errors.Is(err, sql.ErrNoRows) {

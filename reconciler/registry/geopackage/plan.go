@@ -9,7 +9,7 @@ import (
 	"github.com/honua-io/honua-gitops/internal/geo/projection"
 	"github.com/honua-io/honua-gitops/internal/geo/stored"
 	"github.com/honua-io/honua-gitops/internal/geo/wkb"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 // plan says how a layer reads its table.
@@ -32,7 +32,7 @@ type property struct {
 
 // planFor returns the plan with which a layer reads the table. If the table no longer fits the layer, the error wraps
 // ErrUnavailable.
-func (t *table) planFor(layer *catalog.Layer) (*plan, error) {
+func (t *table) planFor(layer *model.Layer) (*plan, error) {
 	p := &plan{table: t, id: t.column(t.idColumn(layer))}
 	if t.name == "" || t.geometry == "" || p.id == nil {
 		return nil, fmt.Errorf("%w: table %q: the table, its geometry or its id column is gone", geo.ErrUnavailable, layer.Table)

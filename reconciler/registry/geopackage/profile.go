@@ -12,21 +12,21 @@ import (
 	"github.com/honua-io/honua-gitops/internal/geo/projection"
 	"github.com/honua-io/honua-gitops/internal/geo/stored"
 	"github.com/honua-io/honua-gitops/internal/geo/wkb"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 )
 
 var _ registry.Profiler = (*source)(nil)
 
 // Table implements registry.Profiler.
-func (s *source) Table(ctx context.Context, layer *catalog.Layer) (registry.Table, error) {
+func (s *source) Table(ctx context.Context, layer *model.Layer) (registry.Table, error) {
 	described := registry.Table{Bytes: -1}
 	err := s.withPlan(ctx, layer, func(f *file, p *plan) error {
 		t := p.table
-		described.Key = catalog.Property{Name: p.id.name, Type: p.id.shows}
+		described.Key = model.Property{Name: p.id.name, Type: p.id.shows}
 		for _, c := range t.columns {
 			if c.shows != "" && c.name != t.geometry {
-				described.Columns = append(described.Columns, catalog.Property{Name: c.name, Type: c.shows})
+				described.Columns = append(described.Columns, model.Property{Name: c.name, Type: c.shows})
 			}
 		}
 		if !f.plain && t.key != "" && t.tree.name == "" {
@@ -40,7 +40,7 @@ func (s *source) Table(ctx context.Context, layer *catalog.Layer) (registry.Tabl
 func literal(text string) string { return "'" + strings.ReplaceAll(text, "'", "''") + "'" }
 
 // Profile implements registry.Profiler.
-func (s *source) Profile(ctx context.Context, layer *catalog.Layer, where *cql.Filter) (registry.Profile, error) {
+func (s *source) Profile(ctx context.Context, layer *model.Layer, where *cql.Filter) (registry.Profile, error) {
 	profile := registry.Profile{NonNull: map[string]int{}}
 	err := s.withPlan(ctx, layer, func(f *file, p *plan) error {
 		nonNull := make([]int, len(p.shown))
@@ -96,7 +96,7 @@ func (t *table) inDegrees(box geo.BBox) *geo.BBox {
 }
 
 // Estimate implements registry.Profiler. SQLite has no statistics, but counts rows without decoding them.
-func (s *source) Estimate(ctx context.Context, layer *catalog.Layer) (registry.Profile, error) {
+func (s *source) Estimate(ctx context.Context, layer *model.Layer) (registry.Profile, error) {
 	profile := registry.Profile{Estimated: true}
 	err := s.withPlan(ctx, layer, func(f *file, p *plan) (err error) {
 		profile.Rows, err = f.count(ctx, p.table, &conditions{})
@@ -109,7 +109,7 @@ func (s *source) Estimate(ctx context.Context, layer *catalog.Layer) (registry.P
 }
 
 // HasRows implements registry.Profiler.
-func (s *source) HasRows(ctx context.Context, layer *catalog.Layer, where *cql.Filter) (bool, error) {
+func (s *source) HasRows(ctx context.Context, layer *model.Layer, where *cql.Filter) (bool, error) {
 	found := false
 	err := s.withPlan(ctx, layer, func(f *file, p *plan) error {
 		return s.eachSelected(ctx, f.db, p, where, func([]any) bool {
@@ -121,7 +121,7 @@ func (s *source) HasRows(ctx context.Context, layer *catalog.Layer, where *cql.F
 }
 
 // CountViolations implements registry.Profiler.
-func (s *source) CountViolations(ctx context.Context, layer *catalog.Layer, rule registry.RowRule) (registry.RowCounts, error) {
+func (s *source) CountViolations(ctx context.Context, layer *model.Layer, rule registry.RowRule) (registry.RowCounts, error) {
 	var counts registry.RowCounts
 	err := s.withPlan(ctx, layer, func(f *file, p *plan) error {
 		snapshot, err := f.db.BeginTx(ctx, nil)

@@ -9,19 +9,19 @@ import (
 
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/geo/cql"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 )
 
 // waysSource has 30 rows on a line from 0,50 to 29,50. Each way is in three rows, and every fifth row has no name.
-func waysSource(t *testing.T) (registry.Source, *catalog.Layer) {
+func waysSource(t *testing.T) (registry.Source, *model.Layer) {
 	dir := t.TempDir()
 	g := newGPKG(t, filepath.Join(dir, "ways.gpkg"))
 	g.table("ways", "fid INTEGER PRIMARY KEY, geom POINT, way INTEGER, name TEXT", "POINT", 4326)
 	for i := range 30 {
 		g.run("INSERT INTO ways VALUES (?1, ?2, ?1 % 10, iif(?1 % 5 = 0, NULL, 'n' || ?1))", i, pointBlob(orb.Point{float64(i), 50}))
 	}
-	return mustOpen(t, dir, "ways.gpkg"), &catalog.Layer{ID: "ways", Table: "ways", GeometryColumn: "geom", GeometryType: "Point", SRID: 4326}
+	return mustOpen(t, dir, "ways.gpkg"), &model.Layer{ID: "ways", Table: "ways", GeometryColumn: "geom", GeometryType: "Point", SRID: 4326}
 }
 
 func TestProfileAndChecksCountRows(t *testing.T) {

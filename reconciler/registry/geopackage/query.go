@@ -9,7 +9,7 @@ import (
 	"github.com/honua-io/honua-gitops/internal/geo/cql"
 	"github.com/honua-io/honua-gitops/internal/geo/stored"
 	"github.com/honua-io/honua-gitops/internal/geo/wkb"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 // countAhead is the number of rows after a page that are read at most to find out how many match in all.
@@ -29,7 +29,7 @@ func (p *plan) selectRows(terms ...term) string {
 }
 
 // Query passes a page of features to emit, in the order of their ids or of the properties that the query names.
-func (s *source) Query(ctx context.Context, layer *catalog.Layer, q geo.Query, emit func([]byte) error) (geo.Page, error) {
+func (s *source) Query(ctx context.Context, layer *model.Layer, q geo.Query, emit func([]byte) error) (geo.Page, error) {
 	var page geo.Page
 	err := s.withPlan(ctx, layer, func(f *file, p *plan) (err error) {
 		c, err := p.conditions(ctx, q)
@@ -57,7 +57,7 @@ func (s *source) Query(ctx context.Context, layer *catalog.Layer, q geo.Query, e
 // reader answers one query.
 type reader struct {
 	source     *source
-	layer      *catalog.Layer
+	layer      *model.Layer
 	plan       *plan
 	query      geo.Query
 	terms      []term // by which the query sorts
@@ -200,13 +200,13 @@ func (r *reader) each(ctx context.Context, db querier, statement string, args []
 }
 
 // Get returns one feature by its id.
-func (s *source) Get(ctx context.Context, layer *catalog.Layer, id string, crs geo.CRS) ([]byte, error) {
+func (s *source) Get(ctx context.Context, layer *model.Layer, id string, crs geo.CRS) ([]byte, error) {
 	return s.Select(ctx, layer, id, nil, crs)
 }
 
 // Select returns one feature by its id, if the filter selects it. SQLite finds candidates, and the id that a feature shows
 // decides.
-func (s *source) Select(ctx context.Context, layer *catalog.Layer, id string, where *cql.Filter, crs geo.CRS) ([]byte, error) {
+func (s *source) Select(ctx context.Context, layer *model.Layer, id string, where *cql.Filter, crs geo.CRS) ([]byte, error) {
 	var found []byte
 	err := s.withPlan(ctx, layer, func(f *file, p *plan) error {
 		c, err := p.conditions(ctx, geo.Query{Where: where})

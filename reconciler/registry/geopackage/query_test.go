@@ -20,7 +20,7 @@ import (
 	"github.com/honua-io/honua-gitops/internal/geo/cql"
 	"github.com/honua-io/honua-gitops/internal/geo/planar"
 	"github.com/honua-io/honua-gitops/internal/geo/stored"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 	"github.com/honua-io/honua-gitops/test/condition"
 	"github.com/honua-io/honua-gitops/test/seed"
@@ -165,7 +165,7 @@ func TestBoxesFindWhatGeometriesSay(t *testing.T) {
 				want = append(want, fmt.Sprintf(`"id":%d,`, i+1))
 			}
 		}
-		got, page := collect(t, source, &catalog.Layer{Table: "x", GeometryColumn: "geom"}, geo.Query{BBox: &b})
+		got, page := collect(t, source, &model.Layer{Table: "x", GeometryColumn: "geom"}, geo.Query{BBox: &b})
 		same := slices.EqualFunc(got, want, strings.Contains)
 		if !same || page.Matched != len(want) {
 			r.Fatalf("%+v: %v; want %v", b, got, want)
@@ -182,7 +182,7 @@ func TestBoxNextToNothing(t *testing.T) {
 	g.run("INSERT INTO x VALUES (?, ?)", 1, pointBlob(tiny))
 	g.rtree("x", map[int]orb.Bound{1: tiny.Bound()})
 	b := geo.BBox{MinX: 6.249364203645695e-79, MinY: -1, MaxX: 60, MaxY: 4}
-	_, page := collect(t, mustOpen(t, dir, "x.gpkg"), &catalog.Layer{Table: "x", GeometryColumn: "geom"}, geo.Query{BBox: &b})
+	_, page := collect(t, mustOpen(t, dir, "x.gpkg"), &model.Layer{Table: "x", GeometryColumn: "geom"}, geo.Query{BBox: &b})
 	if page.Matched != 1 {
 		t.Errorf("%d features, not 1", page.Matched)
 	}
@@ -223,8 +223,8 @@ func parcels(t *testing.T) registry.Source {
 	return mustOpen(t, dir, "parcels.gpkg")
 }
 
-func parcelLayer() *catalog.Layer {
-	return &catalog.Layer{ID: "parcels", Table: "parcels", GeometryColumn: "geom", SRID: 4326, Properties: []catalog.Property{
+func parcelLayer() *model.Layer {
+	return &model.Layer{ID: "parcels", Table: "parcels", GeometryColumn: "geom", SRID: 4326, Properties: []model.Property{
 		{Name: "use", Type: "string"}, {Name: "area", Type: "number"}, {Name: "public", Type: "boolean"}, {Name: "key", Type: "uuid"}, {Name: "sheet", Type: "string"},
 	}}
 }
@@ -277,10 +277,10 @@ func TestWhatFiltersSelect(t *testing.T) {
 // A filter on a column that is gone selects nothing, and never by another column.
 func TestFiltersOnColumnsThatAreGone(t *testing.T) {
 	s, layer := parcels(t), parcelLayer()
-	gone := catalog.Property{Name: "owner", Type: "string"}
+	gone := model.Property{Name: "owner", Type: "string"}
 	for i, text := range []string{"owner LIKE 'f%'", "owner = 2", "owner = TRUE"} {
 		gone.Type = []string{"string", "number", "boolean"}[i]
-		where, err := cql.ParseText(text, cql.Schema{Properties: []catalog.Property{gone}})
+		where, err := cql.ParseText(text, cql.Schema{Properties: []model.Property{gone}})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -16,7 +16,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/geo/wkb"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 	"github.com/honua-io/honua-gitops/test/condition"
 )
@@ -36,7 +36,7 @@ func TestNamesAsTheyAre(t *testing.T) {
 	g.run(`INSERT INTO "Orte 2020 (Süd)" VALUES (1, ?, 'x', 5, 1.5)`, pointBlob(orb.Point{1, 2}))
 	finish(t, g)
 	source := mustOpen(t, dir, "x.gpkg")
-	layer := &catalog.Layer{Table: "Orte 2020 (Süd)", GeometryColumn: "geom", GeometryType: "Point", SRID: 4326, Properties: []catalog.Property{
+	layer := &model.Layer{Table: "Orte 2020 (Süd)", GeometryColumn: "geom", GeometryType: "Point", SRID: 4326, Properties: []model.Property{
 		{Name: "addr:street", Type: "string"}, {Name: "2. Größe", Type: "integer"}, {Name: `a"b`, Type: "number"}}}
 	findings, err := source.Check(t.Context(), layer)
 	got, _ := collect(t, source, layer, geo.Query{Where: condition.Where(condition.Equal("2. Größe", int64(5)))})
@@ -59,7 +59,7 @@ func TestComputedColumns(t *testing.T) {
 	g.run(`INSERT INTO gpkg_geometry_columns VALUES ('v', 'geom', 'POINT', 4326, 0, 0)`)
 	finish(t, g)
 	source := mustOpen(t, dir, "towns.gpkg")
-	layer := &catalog.Layer{ID: "v", Table: "v", GeometryColumn: "geom", GeometryType: "Point", SRID: 4326, IDColumn: "fid"}
+	layer := &model.Layer{ID: "v", Table: "v", GeometryColumn: "geom", GeometryType: "Point", SRID: 4326, IDColumn: "fid"}
 	got, _ := collect(t, source, layer, geo.Query{})
 	if !strings.HasSuffix(got[0], `"properties":{"fid":1,"big":"PARIS","twice":4200000,"half":52.7}}`) {
 		t.Error(got[0])
@@ -154,7 +154,7 @@ func TestNationalSystem(t *testing.T) {
 	finish(t, g)
 	source := mustOpen(t, dir, "x.gpkg")
 	for _, name := range []string{"plain", "indexed"} {
-		layer := &catalog.Layer{ID: name, Table: name, GeometryColumn: "geom", GeometryType: "Point", SRID: 100001}
+		layer := &model.Layer{ID: name, Table: name, GeometryColumn: "geom", GeometryType: "Point", SRID: 100001}
 		features, _ := collect(t, source, layer, geo.Query{})
 		var f struct {
 			Geometry struct{ Coordinates []float64 }
@@ -213,7 +213,7 @@ func TestSQLiteTables(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	layer := &catalog.Layer{ID: "roads", Table: "roads_primary", GeometryColumn: "geom", GeometryType: "LineString", SRID: 4326, IDColumn: "road_id", Properties: []catalog.Property{
+	layer := &model.Layer{ID: "roads", Table: "roads_primary", GeometryColumn: "geom", GeometryType: "LineString", SRID: 4326, IDColumn: "road_id", Properties: []model.Property{
 		{Name: "name", Type: "string"}, {Name: "open", Type: "boolean"}, {Name: "observed_at", Type: "datetime"}}}
 	for _, connection := range []string{"Data Source=roads.db", "Data Source=" + filepath.Join(dir, "roads.db") + ";Mode=ReadOnly", "roads.db",
 		"Data Source=/data/roads.db", `Data Source=C:\data\roads.db`} {

@@ -15,7 +15,7 @@ import (
 	"github.com/honua-io/honua-gitops/internal/geo/projection"
 	"github.com/honua-io/honua-gitops/internal/geo/stored"
 	"github.com/honua-io/honua-gitops/internal/geo/wkb"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 )
 
@@ -89,7 +89,7 @@ func (s *source) use(ctx context.Context, do func(*file) error) error {
 }
 
 // withPlan calls do with the file and the layer's plan.
-func (s *source) withPlan(ctx context.Context, layer *catalog.Layer, do func(*file, *plan) error) error {
+func (s *source) withPlan(ctx context.Context, layer *model.Layer, do func(*file, *plan) error) error {
 	return s.use(ctx, func(f *file) error {
 		t, err := f.table(ctx, layer)
 		if err != nil {
@@ -129,7 +129,7 @@ func isLocked(err error) bool {
 }
 
 // Check compares a layer with the file that is on disk now.
-func (s *source) Check(ctx context.Context, layer *catalog.Layer) ([]geo.Finding, error) {
+func (s *source) Check(ctx context.Context, layer *model.Layer) ([]geo.Finding, error) {
 	if err := s.refresh(ctx); err != nil {
 		return nil, err
 	}
@@ -153,7 +153,7 @@ func (s *source) Check(ctx context.Context, layer *catalog.Layer) ([]geo.Finding
 // sampleRows is the number of features that a check reads, to find what cannot be shown before a client requests it.
 const sampleRows = 1000
 
-func (s *source) readSome(ctx context.Context, f *file, t *table, layer *catalog.Layer) ([]geo.Finding, error) {
+func (s *source) readSome(ctx context.Context, f *file, t *table, layer *model.Layer) ([]geo.Finding, error) {
 	p, err := t.planFor(layer)
 	if err != nil {
 		return nil, err
@@ -184,15 +184,15 @@ func (s *source) readSome(ctx context.Context, f *file, t *table, layer *catalog
 }
 
 // Describe returns what a layer's features look like.
-func (s *source) Describe(ctx context.Context, layer *catalog.Layer) (*geo.Description, error) {
+func (s *source) Describe(ctx context.Context, layer *model.Layer) (*geo.Description, error) {
 	var description *geo.Description
 	err := s.withPlan(ctx, layer, func(_ *file, p *plan) error {
 		description = &geo.Description{Key: p.key(), TextIDs: p.id.shows != "integer"}
 		for _, read := range p.properties {
-			description.Filterable = append(description.Filterable, catalog.Property{Name: read.name, Type: read.declared})
+			description.Filterable = append(description.Filterable, model.Property{Name: read.name, Type: read.declared})
 		}
 		for _, shown := range p.shown {
-			description.Properties = append(description.Properties, catalog.Property{Name: shown.name, Type: shown.declared})
+			description.Properties = append(description.Properties, model.Property{Name: shown.name, Type: shown.declared})
 			if shown.declared == "integer" && shown.column.narrow() {
 				description.NeedBits(shown.name, 32)
 			}

@@ -10,7 +10,7 @@ import (
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/geo/projection"
 	"github.com/honua-io/honua-gitops/internal/geo/stored"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 // table describes one table of a file. It is immutable.
@@ -60,7 +60,7 @@ type tableKey struct {
 }
 
 // table returns the description of a layer's table. It reads the file only the first time.
-func (f *file) table(ctx context.Context, layer *catalog.Layer) (*table, error) {
+func (f *file) table(ctx context.Context, layer *model.Layer) (*table, error) {
 	key := tableKey{layer.Table, layer.GeometryColumn, layer.SRID}
 	f.mu.Lock()
 	known := f.tables[key]
@@ -100,7 +100,7 @@ WHERE l."unique" = 1 AND l.partial = 0 GROUP BY l.name HAVING count(*) = 1 AND m
 )
 
 // describeFeatures describes a table with features of a GeoPackage.
-func describeFeatures(ctx context.Context, db *sql.DB, layer *catalog.Layer) (*table, error) {
+func describeFeatures(ctx context.Context, db *sql.DB, layer *model.Layer) (*table, error) {
 	t := &table{}
 	var srid int
 	var definition string
@@ -126,7 +126,7 @@ func describeFeatures(ctx context.Context, db *sql.DB, layer *catalog.Layer) (*t
 func undefined(srid int) bool { return srid <= 0 || srid == 99999 }
 
 // setSystem sets the reference system of a table's geometries. If the file does not say it, the layer's is used.
-func (t *table) setSystem(srid int, definition string, layer *catalog.Layer) {
+func (t *table) setSystem(srid int, definition string, layer *model.Layer) {
 	t.srid = srid
 	if srid == geo.WGS84Heights {
 		t.srid = geo.WGS84

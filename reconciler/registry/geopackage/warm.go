@@ -3,12 +3,12 @@ package geopackage
 import (
 	"context"
 
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 )
 
 // Warm reads the files, so that the first requests do not have to wait for
 // that.
-func (d *Driver) Warm(ctx context.Context, source registry.Source, layers []*catalog.Layer) {
+func (d *Driver) Warm(ctx context.Context, source registry.Source, layers []*model.Layer) {
 	registry.ReadOne(ctx, source, layers)
 }

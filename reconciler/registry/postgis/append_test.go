@@ -8,7 +8,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/geo/wkb"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 // cityPlan returns the plan for a table with the common column types, and cityRow one of its rows in binary format.
@@ -25,10 +25,10 @@ func cityPlan(t testing.TB) *plan {
 		}
 		table.columns = append(table.columns, c)
 	}
-	layer := &catalog.Layer{ID: "cities", Table: "public.cities", GeometryColumn: "geom", SRID: geo.WGS84}
+	layer := &model.Layer{ID: "cities", Table: "public.cities", GeometryColumn: "geom", SRID: geo.WGS84}
 	for name, kind := range map[string]string{"name": "string", "population": "integer", "area": "number", "capital": "boolean",
 		"founded": "date", "seen": "datetime"} {
-		layer.Properties = append(layer.Properties, catalog.Property{Name: name, Type: kind})
+		layer.Properties = append(layer.Properties, model.Property{Name: name, Type: kind})
 	}
 	p, err := table.planFor(layer)
 	if err != nil {

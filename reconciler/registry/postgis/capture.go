@@ -15,7 +15,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/internal/dataset/reader/capturefile"
 	"github.com/honua-io/honua-gitops/internal/geo"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 )
 
@@ -69,7 +69,7 @@ func (s *source) capture(ctx context.Context, conn *pgxpool.Conn, request captur
 }
 
 // findUnconvertible returns the rows of each layer that a live table would serve without a geometry.
-func (s *source) findUnconvertible(ctx context.Context, conn *pgxpool.Conn, t *table, layers []*catalog.Layer) ([]*unconvertible, error) {
+func (s *source) findUnconvertible(ctx context.Context, conn *pgxpool.Conn, t *table, layers []*model.Layer) ([]*unconvertible, error) {
 	var found []*unconvertible
 	for _, layer := range layers {
 		x, err := s.newExclusion(ctx, conn, layer, t, geo.WGS84)
@@ -89,8 +89,8 @@ func (s *source) findUnconvertible(ctx context.Context, conn *pgxpool.Conn, t *t
 }
 
 // withKey returns the layers with an id column in place of the primary key, so that a new key cannot change the ids.
-func withKey(layers []*catalog.Layer, key string) []*catalog.Layer {
-	keyed := make([]*catalog.Layer, len(layers))
+func withKey(layers []*model.Layer, key string) []*model.Layer {
+	keyed := make([]*model.Layer, len(layers))
 	for i, layer := range layers {
 		keyed[i] = new(*layer)
 		if layer.IDColumn == "" {
@@ -101,7 +101,7 @@ func withKey(layers []*catalog.Layer, key string) []*catalog.Layer {
 }
 
 // misfits returns why the table does not fit some of the layers, by their ids.
-func (t *table) misfits(layers []*catalog.Layer) map[string][]geo.Finding {
+func (t *table) misfits(layers []*model.Layer) map[string][]geo.Finding {
 	misfits := map[string][]geo.Finding{}
 	for _, layer := range layers {
 		findings := slices.DeleteFunc(t.check(layer), func(f geo.Finding) bool { return f.Warning })
@@ -201,12 +201,12 @@ type captureRead struct {
 }
 
 // chooseColumns adds the columns for layers that fit the table. They are in the table's order, whatever that of the layers.
-func (r *captureRead) chooseColumns(ctx context.Context, q rowQuerier, layers []*catalog.Layer) error {
+func (r *captureRead) chooseColumns(ctx context.Context, q rowQuerier, layers []*model.Layer) error {
 	t := r.table
 	request := r.request
 	types := map[string][]string{} // the property types of each column
 	natural := slices.Clone(request.Optional)
-	r.header.All = slices.ContainsFunc(layers, func(layer *catalog.Layer) bool { return len(layer.Properties) == 0 })
+	r.header.All = slices.ContainsFunc(layers, func(layer *model.Layer) bool { return len(layer.Properties) == 0 })
 	for i, layer := range layers {
 		p, err := t.newPlan(layer)
 		if err != nil {

@@ -9,11 +9,11 @@ import (
 	"github.com/honua-io/honua-gitops/internal/dataset/reader/capturefile"
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/geo/cql"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 // CaptureDifferences looks for rows that a capture would serve differently, among those that a filter selects.
-func (s *source) CaptureDifferences(ctx context.Context, layer *catalog.Layer, where *cql.Filter) (capturefile.Differences, error) {
+func (s *source) CaptureDifferences(ctx context.Context, layer *model.Layer, where *cql.Filter) (capturefile.Differences, error) {
 	var found capturefile.Differences
 	p, err := s.backgroundPlan(ctx, layer)
 	if err != nil {

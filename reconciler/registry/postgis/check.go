@@ -16,8 +16,9 @@ import (
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/geo/projection"
 	"github.com/honua-io/honua-gitops/internal/geo/wkb"
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/internal/platform/clock"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/syntax/levenshtein"
 )
 
 // lockRetry is the pause before a locked table is checked again.
@@ -25,7 +26,7 @@ const lockRetry = 200 * time.Millisecond
 
 // Check is like Probe, but reads a larger sample. It waits for a locked table, because a nightly load must not fail a
 // deployment: until the context's deadline, or else for as long as a statement may take.
-func (s *source) Check(ctx context.Context, layer *catalog.Layer) ([]geo.Finding, error) {
+func (s *source) Check(ctx context.Context, layer *model.Layer) ([]geo.Finding, error) {
 	deadline, ok := ctx.Deadline()
 	if !ok {
 		deadline = time.Now().Add(defaultStatementTimeout)
@@ -40,12 +41,12 @@ func (s *source) Check(ctx context.Context, layer *catalog.Layer) ([]geo.Finding
 
 // Probe compares a layer with the live table, and returns all differences at once. Only if there is no error, it also
 // tries to read features.
-func (s *source) Probe(ctx context.Context, layer *catalog.Layer) ([]geo.Finding, error) {
+func (s *source) Probe(ctx context.Context, layer *model.Layer) ([]geo.Finding, error) {
 	return s.examine(ctx, layer, probeBytes)
 }
 
 // examine does the work of Check and Probe. Each of its statements unpacks rows of at most budget bytes.
-func (s *source) examine(ctx context.Context, layer *catalog.Layer, budget int) ([]geo.Finding, error) {
+func (s *source) examine(ctx context.Context, layer *model.Layer, budget int) ([]geo.Finding, error) {
 	var findings []geo.Finding
 	err := s.inBackground(ctx, func(conn *pgxpool.Conn) error {
 		return s.readOnly(ctx, conn, func() (err error) {
@@ -65,7 +66,7 @@ func (s *source) examine(ctx context.Context, layer *catalog.Layer, budget int) 
 }
 
 // checkTable compares the layer with the database's catalog.
-func (s *source) checkTable(ctx context.Context, conn *pgxpool.Conn, layer *catalog.Layer, budget int) ([]geo.Finding, error) {
+func (s *source) checkTable(ctx context.Context, conn *pgxpool.Conn, layer *model.Layer, budget int) ([]geo.Finding, error) {
 	t, err := s.tables.load(ctx, conn, layer.Table)
 	if err != nil {
 		return nil, err
@@ -82,7 +83,7 @@ func (s *source) checkTable(ctx context.Context, conn *pgxpool.Conn, layer *cata
 }
 
 // unreadable returns the finding for a statement that the database refused, unless the cause is likely to pass.
-func unreadable(layer *catalog.Layer, err error) (geo.Finding, bool) {
+func unreadable(layer *model.Layer, err error) (geo.Finding, bool) {
 	answer, ok := errors.AsType[*pgconn.PgError](err)
 	if !ok || isAboutSession(answer) || isRecoveryConflict(err) || hasCode(err, codeQueryCanceled, codeLocked) {
 		return geo.Finding{}, false
@@ -101,7 +102,7 @@ func unreadable(layer *catalog.Layer, err error) (geo.Finding, bool) {
 func isError(f geo.Finding) bool { return !f.Warning }
 
 // missingTable reports that the table does not exist, and suggests a similar name.
-func (s *source) missingTable(ctx context.Context, conn *pgxpool.Conn, layer *catalog.Layer) ([]geo.Finding, error) {
+func (s *source) missingTable(ctx context.Context, conn *pgxpool.Conn, layer *model.Layer) ([]geo.Finding, error) {
 	const selectNames = `SELECT n.nspname || '.' || c.relname FROM pg_catalog.pg_class c
 JOIN pg_catalog.pg_namespace n ON n.oid = c.relnamespace
 WHERE c.relkind IN ('r', 'p', 'v', 'm', 'f') AND n.nspname !~ '^pg_' AND n.nspname <> 'information_schema'
@@ -128,7 +129,7 @@ ORDER BY 1 LIMIT 200`
 
 // suggestTable suggests a table of the same name in another schema, or else one with a similar name.
 func suggestTable(wanted string, names []string) string {
-	plain := catalog.TableNames(wanted)[0].Table
+	plain := model.TableNames(wanted)[0].Table
 	for _, name := range names {
 		if _, table, _ := strings.Cut(name, "."); strings.EqualFold(table, plain) {
 			return fmt.Sprintf("; did you mean %q?", name)
@@ -137,11 +138,11 @@ func suggestTable(wanted string, names []string) string {
 	if !strings.Contains(wanted, ".") {
 		wanted = "public." + wanted
 	}
-	return catalog.Suggest(wanted, names)
+	return levenshtein.Suggest(wanted, names)
 }
 
 // check compares the layer with the table's columns, as the database's catalog describes them.
-func (t *table) check(layer *catalog.Layer) []geo.Finding {
+func (t *table) check(layer *model.Layer) []geo.Finding {
 	var findings []geo.Finding
 	if !t.readable {
 		return []geo.Finding{{Field: "table", Code: geo.CodeTable, Message: fmt.Sprintf(
@@ -171,7 +172,7 @@ func (t *table) check(layer *catalog.Layer) []geo.Finding {
 }
 
 // checkHidden lists the columns that a layer without declared properties cannot show.
-func (t *table) checkHidden(layer *catalog.Layer) []geo.Finding {
+func (t *table) checkHidden(layer *model.Layer) []geo.Finding {
 	var hidden []string
 	for _, c := range t.columns {
 		if c.natural() == "" && c.name != layer.GeometryColumn {
@@ -190,10 +191,10 @@ func (t *table) missing(name, table string) string {
 	if slices.Contains(t.denied, name) {
 		return fmt.Sprintf("the user may not read column %q; expected GRANT SELECT (%s) ON %s", name, quote(name), t.quoted)
 	}
-	return fmt.Sprintf("found no column %q in %q%s", name, table, catalog.Suggest(name, t.columnNames()))
+	return fmt.Sprintf("found no column %q in %q%s", name, table, levenshtein.Suggest(name, t.columnNames()))
 }
 
-func (t *table) checkGeometry(layer *catalog.Layer) []geo.Finding {
+func (t *table) checkGeometry(layer *model.Layer) []geo.Finding {
 	c := t.column(layer.GeometryColumn)
 	if c == nil {
 		return []geo.Finding{{Field: "geometryColumn", Code: geo.CodeGeometry, Message: t.missing(layer.GeometryColumn, layer.Table)}}
@@ -212,17 +213,17 @@ func (t *table) checkGeometry(layer *catalog.Layer) []geo.Finding {
 	return findings
 }
 
-func wrongType(found string, layer *catalog.Layer) geo.Finding {
+func wrongType(found string, layer *model.Layer) geo.Finding {
 	return geo.Finding{Field: "geometryType", Code: geo.CodeGeometry, Message: fmt.Sprintf(
 		"column %q: found %s; expected %s", layer.GeometryColumn, found, layer.GeometryType)}
 }
 
-func wrongSRID(found int, layer *catalog.Layer) geo.Finding {
+func wrongSRID(found int, layer *model.Layer) geo.Finding {
 	return geo.Finding{Field: "srid", Code: geo.CodeSRID, Message: fmt.Sprintf(
 		"column %q: found %d; expected %d", layer.GeometryColumn, found, layer.SRID)}
 }
 
-func (t *table) checkID(layer *catalog.Layer) []geo.Finding {
+func (t *table) checkID(layer *model.Layer) []geo.Finding {
 	name := t.idColumn(layer)
 	if name == "" {
 		return []geo.Finding{{Field: "idColumn", Code: geo.CodeID, Message: fmt.Sprintf(
@@ -254,7 +255,7 @@ func (t *table) checkID(layer *catalog.Layer) []geo.Finding {
 	return nil
 }
 
-func (t *table) checkProperty(index int, p catalog.Property) []geo.Finding {
+func (t *table) checkProperty(index int, p model.Property) []geo.Finding {
 	c := t.column(p.Name)
 	if c == nil {
 		return []geo.Finding{{Field: fmt.Sprintf("properties[%d].name", index), Code: geo.CodeProperty,
@@ -286,7 +287,7 @@ const (
 
 // checkSample reads some rows to learn what the column's type does not say: their types of geometries and reference systems,
 // and whether metres are declared as degrees.
-func (s *source) checkSample(ctx context.Context, conn *pgxpool.Conn, t *table, layer *catalog.Layer, budget int) ([]geo.Finding, error) {
+func (s *source) checkSample(ctx context.Context, conn *pgxpool.Conn, t *table, layer *model.Layer, budget int) ([]geo.Finding, error) {
 	c, id := t.column(layer.GeometryColumn), t.column(t.idColumn(layer))
 	if c == nil || id == nil || !c.hasType("geometry", "geography") || t.postgis == "" || !t.usable || !t.readable {
 		return nil, nil
@@ -329,7 +330,7 @@ type sample struct {
 	X, Y    float64 // of that row
 }
 
-func (t *table) checkGroups(c *column, layer *catalog.Layer, groups []sample) []geo.Finding {
+func (t *table) checkGroups(c *column, layer *model.Layer, groups []sample) []geo.Finding {
 	var findings []geo.Finding
 	seen, right, placed, degrees, example := 0, 0, 0, 0, ""
 	unset := !slices.ContainsFunc(groups, func(g sample) bool { return g.SRID != 0 }) // see systems
@@ -382,7 +383,7 @@ func (t *table) checkGroups(c *column, layer *catalog.Layer, groups []sample) []
 // tryQuery reads features. This finds problems that the database's catalog does not show, such as a view that fails, a
 // reference system that the database does not know, or geometries that cannot be converted. It reads many features only
 // if mayRead allows it.
-func (s *source) tryQuery(ctx context.Context, layer *catalog.Layer, budget int) error {
+func (s *source) tryQuery(ctx context.Context, layer *model.Layer, budget int) error {
 	if err := s.recheck(ctx, layer); err != nil {
 		return err
 	}
@@ -404,7 +405,7 @@ func (s *source) tryQuery(ctx context.Context, layer *catalog.Layer, budget int)
 }
 
 // rowsWithin returns how many of a layer's first rows may be read, up to one more than sampleRows.
-func (s *source) rowsWithin(ctx context.Context, layer *catalog.Layer, budget int) (rows int, err error) {
+func (s *source) rowsWithin(ctx context.Context, layer *model.Layer, budget int) (rows int, err error) {
 	err = s.withConnection(ctx, layer, func(conn *pgxpool.Conn, t *table) error {
 		p, err := t.planFor(layer)
 		if err != nil {

@@ -8,21 +8,21 @@ import (
 	"testing"
 
 	"github.com/honua-io/honua-gitops/internal/geo"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 // A table that changed after a deployment was checked is not read with what is left of it.
 func TestTablesThatNoLongerFit(t *testing.T) {
 	p := cityPlan(t)
-	good := catalog.Layer{Table: "public.cities", GeometryColumn: "geom", SRID: geo.WGS84, Properties: []catalog.Property{{Name: "name", Type: "string"}, {Name: "area", Type: "number"}}}
-	for name, spoil := range map[string]func(*table, *catalog.Layer){
-		"":                               func(*table, *catalog.Layer) {},
-		"its id column is gone":          func(_ *table, l *catalog.Layer) { l.IDColumn = "gone" },
-		"its geometry column is gone":    func(_ *table, l *catalog.Layer) { l.GeometryColumn = "gone" },
-		"its geometry became a text":     func(_ *table, l *catalog.Layer) { l.GeometryColumn = "name" },
-		"PostGIS is gone":                func(t *table, _ *catalog.Layer) { t.postgis = "" },
-		"a column is gone":               func(_ *table, l *catalog.Layer) { l.Properties[1].Name = "gone" },
-		"a column became something else": func(_ *table, l *catalog.Layer) { l.Properties[1].Type = "date" },
+	good := model.Layer{Table: "public.cities", GeometryColumn: "geom", SRID: geo.WGS84, Properties: []model.Property{{Name: "name", Type: "string"}, {Name: "area", Type: "number"}}}
+	for name, spoil := range map[string]func(*table, *model.Layer){
+		"":                               func(*table, *model.Layer) {},
+		"its id column is gone":          func(_ *table, l *model.Layer) { l.IDColumn = "gone" },
+		"its geometry column is gone":    func(_ *table, l *model.Layer) { l.GeometryColumn = "gone" },
+		"its geometry became a text":     func(_ *table, l *model.Layer) { l.GeometryColumn = "name" },
+		"PostGIS is gone":                func(t *table, _ *model.Layer) { t.postgis = "" },
+		"a column is gone":               func(_ *table, l *model.Layer) { l.Properties[1].Name = "gone" },
+		"a column became something else": func(_ *table, l *model.Layer) { l.Properties[1].Type = "date" },
 	} {
 		layer := good
 		layer.Properties = slices.Clone(good.Properties)
@@ -53,11 +53,11 @@ func TestWhatATableNameCanMean(t *testing.T) {
 	for _, test := range []struct {
 		name    string
 		schemas []string
-		first   catalog.TableName
+		first   model.TableName
 	}{
-		{"public.cities", []string{"gis"}, catalog.TableName{Schema: "public", Table: "cities"}},
-		{"cities", []string{"gis", "public"}, catalog.TableName{Schema: "gis", Table: "cities"}},
-		{"cities", nil, catalog.TableName{Table: "cities"}},
+		{"public.cities", []string{"gis"}, model.TableName{Schema: "public", Table: "cities"}},
+		{"cities", []string{"gis", "public"}, model.TableName{Schema: "gis", Table: "cities"}},
+		{"cities", nil, model.TableName{Table: "cities"}},
 	} {
 		if all := candidates(test.name, test.schemas); len(all) == 0 || all[0] != test.first {
 			t.Errorf("%+v: %+v", test, all)
@@ -69,7 +69,7 @@ func TestWhatATableNameCanMean(t *testing.T) {
 // table has metres instead of degrees.
 func TestRowsThatShowNoUnits(t *testing.T) {
 	p := cityPlan(t)
-	layer := &catalog.Layer{Table: "public.cities", GeometryColumn: "geom", GeometryType: "Point", SRID: geo.WGS84}
+	layer := &model.Layer{Table: "public.cities", GeometryColumn: "geom", GeometryType: "Point", SRID: geo.WGS84}
 	good := sample{Kind: "ST_Point", SRID: geo.WGS84, Degrees: true, Finite: true, Count: 10, ID: "1", X: 7, Y: 51}
 	metres := sample{Kind: "ST_Point", SRID: geo.WGS84, Finite: true, Count: 10, ID: "2", X: 400_000, Y: 5_700_000}
 	foreign, endless := metres, metres

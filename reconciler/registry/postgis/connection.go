@@ -16,7 +16,7 @@ import (
 	"github.com/jackc/pgx/v5/pgxpool"
 
 	"github.com/honua-io/honua-gitops/internal/syntax/connstring"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/syntax/levenshtein"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 )
 
@@ -78,7 +78,7 @@ func parseConnection(text string) (connectionConfig, error) {
 
 // suggestKey suggests a keyword if one is very similar. Other text is not shown, because it may be half a password.
 func suggestKey(key string) string {
-	return catalog.Suggest(key, []string{
+	return levenshtein.Suggest(key, []string{
 		"Host", "Port", "Database", "Username", "Password", "SSL Mode", "Root Certificate", "Maximum Pool Size",
 		"Minimum Pool Size", "Timeout", "Command Timeout", "Application Name", "Search Path", "Target Session Attributes",
 	})

@@ -12,7 +12,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/geo/wkb"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 )
 
@@ -20,7 +20,7 @@ import (
 const maxCounted = 1_000_000
 
 // Discover implements registry.Discoverer.
-func (s *source) Discover(ctx context.Context, layer catalog.Layer) (registry.Discovery, error) {
+func (s *source) Discover(ctx context.Context, layer model.Layer) (registry.Discovery, error) {
 	d := registry.Discovery{Layer: layer}
 	err := s.borrow(ctx, layer.Table, func(conn *pgxpool.Conn) error {
 		t, err := s.tables.load(ctx, conn, layer.Table)
@@ -53,7 +53,7 @@ func (t *table) discover(ctx context.Context, conn *pgxpool.Conn, d *registry.Di
 		case c.hasType("geometry", "geography"):
 			geometries = append(geometries, c.name)
 		case kind != "":
-			d.Columns = append(d.Columns, catalog.Property{Name: c.name, Type: kind})
+			d.Columns = append(d.Columns, model.Property{Name: c.name, Type: kind})
 		}
 	}
 	if layer.GeometryColumn == "" && len(geometries) == 1 {
@@ -64,7 +64,7 @@ func (t *table) discover(ctx context.Context, conn *pgxpool.Conn, d *registry.Di
 			"found %d columns with geometries in %q: %q; expected one, or the name of one", len(geometries), layer.Table, geometries)}}
 		return nil
 	}
-	if catalog.ValidColumn(t.key) {
+	if model.ValidColumn(t.key) {
 		layer.IDColumn = t.idColumn(layer) // so that a new primary key does not become public
 	}
 	for _, p := range d.Columns {

@@ -13,7 +13,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/geo/projection"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 // notConvertible is the reason that is shown for a geometry that the database cannot convert.
@@ -46,19 +46,19 @@ type unconvertibleKey struct {
 	srid                int
 }
 
-func unconvertibleKeyOf(layer *catalog.Layer) unconvertibleKey {
+func unconvertibleKeyOf(layer *model.Layer) unconvertibleKey {
 	return unconvertibleKey{layer.Table, layer.GeometryColumn, layer.IDColumn, layer.SRID}
 }
 
 // unconvertibleOf returns nil as long as no statement of the layer has failed.
-func (s *source) unconvertibleOf(layer *catalog.Layer) *unconvertible {
+func (s *source) unconvertibleOf(layer *model.Layer) *unconvertible {
 	stored, _ := s.unconvertible.Load(unconvertibleKeyOf(layer))
 	known, _ := stored.(*unconvertible)
 	return known
 }
 
 // updateUnconvertible stores a domain, and lets change edit a copy of the hashes.
-func (s *source) updateUnconvertible(layer *catalog.Layer, domain geo.BBox, change func(hashes map[string]string)) {
+func (s *source) updateUnconvertible(layer *model.Layer, domain geo.BBox, change func(hashes map[string]string)) {
 	s.updating.Lock()
 	defer s.updating.Unlock()
 	next := &unconvertible{domain: domain, hashes: map[string]string{}}
@@ -71,7 +71,7 @@ func (s *source) updateUnconvertible(layer *catalog.Layer, domain geo.BBox, chan
 }
 
 // excluded returns the condition that a row's geometry is known not to be convertible, or nil if no such row is known.
-func (s *source) excluded(layer *catalog.Layer, p *plan) func(*statement) {
+func (s *source) excluded(layer *model.Layer, p *plan) func(*statement) {
 	known := s.unconvertibleOf(layer)
 	if known == nil {
 		return nil
@@ -99,7 +99,7 @@ func arrayOf(texts []string) string {
 // exclude finds the rows whose geometry cannot be converted. It normally searches the rows of the page. It searches the
 // whole table if geometries are converted to compare them with an area, and if the page is sorted, because its rows can
 // be anywhere in the table.
-func (s *source) exclude(ctx context.Context, layer *catalog.Layer, q geo.Query, emitted int) error {
+func (s *source) exclude(ctx context.Context, layer *model.Layer, q geo.Query, emitted int) error {
 	return s.withConnection(ctx, layer, func(conn *pgxpool.Conn, t *table) error {
 		x, err := s.newExclusion(ctx, conn, layer, t, q.CRS.EPSG())
 		if err != nil {
@@ -133,14 +133,14 @@ func (s *source) exclude(ctx context.Context, layer *catalog.Layer, q geo.Query,
 type exclusion struct {
 	source  *source
 	conn    *pgxpool.Conn
-	layer   *catalog.Layer
+	layer   *model.Layer
 	plan    *plan
 	systems []int // reference systems into which geometries are converted
 	domain  geo.BBox
 	found   map[string]string // as unconvertible.hashes
 }
 
-func (s *source) newExclusion(ctx context.Context, conn *pgxpool.Conn, layer *catalog.Layer, t *table, srid int) (*exclusion, error) {
+func (s *source) newExclusion(ctx context.Context, conn *pgxpool.Conn, layer *model.Layer, t *table, srid int) (*exclusion, error) {
 	p, err := t.planFor(layer)
 	if err != nil {
 		return nil, err

@@ -14,7 +14,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/geo/projection"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 // passLimit is how long reading all geometries of a table for its extent may take.
@@ -37,7 +37,7 @@ WHERE c.oid = $1::text::pg_catalog.regclass AND c.relkind IN ('r', 'm') AND NOT 
 
 // Extent reads the box of the spatial index's root. If a table or view has no such index, it reads all geometries, as
 // long as that takes only a few seconds.
-func (s *source) Extent(ctx context.Context, layer *catalog.Layer) (*geo.BBox, error) {
+func (s *source) Extent(ctx context.Context, layer *model.Layer) (*geo.BBox, error) {
 	var extent *geo.BBox
 	err := s.withConnection(ctx, layer, func(conn *pgxpool.Conn, t *table) error {
 		p, err := t.planFor(layer)

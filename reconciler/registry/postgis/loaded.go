@@ -12,7 +12,7 @@ import (
 	"github.com/honua-io/honua-gitops/internal/geo/mvt"
 	"github.com/honua-io/honua-gitops/internal/geo/projection"
 	"github.com/honua-io/honua-gitops/internal/geo/wkb"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 )
 
@@ -29,7 +29,7 @@ var errHeavy = errors.New("the layer has too many points")
 
 // Load reads all points of a layer for a tile that has too many of them. For sixteen such tiles, that takes the database a
 // quarter of the time of reading each alone, and one connection.
-func (s *source) Load(ctx context.Context, layer *catalog.Layer, t geo.Tile, limit int) registry.Loaded {
+func (s *source) Load(ctx context.Context, layer *model.Layer, t geo.Tile, limit int) registry.Loaded {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), loadTime)
 	defer cancel()
 	var all *points

@@ -7,7 +7,7 @@ import (
 	"github.com/jackc/pgx/v5/pgxpool"
 
 	"github.com/honua-io/honua-gitops/internal/geo"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 // key returns the name of the column from whose values pages continue: the id column if it has a unique index and no
@@ -69,7 +69,7 @@ func (s *source) seek(ctx context.Context, conn *pgxpool.Conn, p *plan, q geo.Qu
 }
 
 // refusesCursor reports whether the values of a query's cursor do not fit their columns, whose types may have changed.
-func (s *source) refusesCursor(ctx context.Context, layer *catalog.Layer, q geo.Query) bool {
+func (s *source) refusesCursor(ctx context.Context, layer *model.Layer, q geo.Query) bool {
 	err := s.withConnection(ctx, layer, func(conn *pgxpool.Conn, t *table) error {
 		p, err := t.planFor(layer)
 		if err != nil {

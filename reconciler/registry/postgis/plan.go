@@ -8,7 +8,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/geo/wkb"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 // plan says how a layer reads its table: which columns, and in which form.
@@ -37,7 +37,7 @@ type property struct {
 
 // planFor returns the plan with which a layer reads the table. If the table no longer fits the layer, the error wraps
 // ErrUnavailable.
-func (t *table) planFor(layer *catalog.Layer) (*plan, error) {
+func (t *table) planFor(layer *model.Layer) (*plan, error) {
 	if kept, ok := t.plans.Load(layer); ok {
 		if p, ok := kept.(*plan); ok {
 			return p, nil
@@ -55,7 +55,7 @@ func (t *table) planFor(layer *catalog.Layer) (*plan, error) {
 // width returns the number of columns that a feature needs.
 func (p *plan) width() int { return len(p.properties) + 2 }
 
-func (t *table) newPlan(layer *catalog.Layer) (*plan, error) {
+func (t *table) newPlan(layer *model.Layer) (*plan, error) {
 	p := &plan{table: t, id: t.column(t.idColumn(layer)), geometry: t.column(layer.GeometryColumn), srid: layer.SRID}
 	if p.id == nil || p.geometry == nil || !p.geometry.hasType("geometry", "geography") || t.postgis == "" {
 		return nil, changed(layer, "its id or geometry column is gone")
@@ -84,7 +84,7 @@ func (t *table) newPlan(layer *catalog.Layer) (*plan, error) {
 	return p, nil
 }
 
-func changed(layer *catalog.Layer, what string) error {
+func changed(layer *model.Layer, what string) error {
 	return fmt.Errorf("%w: table %s: %s", geo.ErrUnavailable, layer.Table, what)
 }
 
@@ -115,7 +115,7 @@ func (p *plan) filtered(name string) *column {
 }
 
 // idColumn returns the column of feature ids: the one that the layer names, or else the primary key.
-func (t *table) idColumn(layer *catalog.Layer) string {
+func (t *table) idColumn(layer *model.Layer) string {
 	if layer.IDColumn != "" {
 		return layer.IDColumn
 	}

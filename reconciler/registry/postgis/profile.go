@@ -15,7 +15,7 @@ import (
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/geo/cql"
 	"github.com/honua-io/honua-gitops/internal/geo/projection"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 )
 
@@ -25,7 +25,7 @@ var _ registry.Profiler = (*source)(nil)
 func (t *table) isStored() bool { return t.kind != "v" && t.kind != "f" }
 
 // backgroundPlan returns the plan of a layer. It needs no connection if the table was looked up recently.
-func (s *source) backgroundPlan(ctx context.Context, layer *catalog.Layer) (*plan, error) {
+func (s *source) backgroundPlan(ctx context.Context, layer *model.Layer) (*plan, error) {
 	if t := s.tables.known(layer.Table); t != nil {
 		return t.planFor(layer)
 	}
@@ -33,7 +33,7 @@ func (s *source) backgroundPlan(ctx context.Context, layer *catalog.Layer) (*pla
 }
 
 // currentPlan returns the plan of a layer for the table as it is now.
-func (s *source) currentPlan(ctx context.Context, layer *catalog.Layer) (*plan, error) {
+func (s *source) currentPlan(ctx context.Context, layer *model.Layer) (*plan, error) {
 	var t *table
 	err := s.inBackground(ctx, func(conn *pgxpool.Conn) error {
 		return s.readOnly(ctx, conn, func() (err error) {
@@ -52,15 +52,15 @@ func (s *source) currentPlan(ctx context.Context, layer *catalog.Layer) (*plan, 
 
 // Table implements registry.Profiler. It does not use the cache, because plans and findings decide by its result which
 // columns are public.
-func (s *source) Table(ctx context.Context, layer *catalog.Layer) (registry.Table, error) {
+func (s *source) Table(ctx context.Context, layer *model.Layer) (registry.Table, error) {
 	p, err := s.currentPlan(ctx, layer)
 	if err != nil {
 		return registry.Table{}, err
 	}
-	described := registry.Table{Key: catalog.Property{Name: p.id.name, Type: p.id.natural()}, Bytes: p.table.bytes, RowSecurity: p.table.rowSecurity}
+	described := registry.Table{Key: model.Property{Name: p.id.name, Type: p.id.natural()}, Bytes: p.table.bytes, RowSecurity: p.table.rowSecurity}
 	for _, c := range p.table.columns {
 		if c.natural() != "" && c.name != p.geometry.name {
-			described.Columns = append(described.Columns, catalog.Property{Name: c.name, Type: c.natural()})
+			described.Columns = append(described.Columns, model.Property{Name: c.name, Type: c.natural()})
 		}
 	}
 	if p.table.isStored() && !p.table.inherited && !p.geometry.spatialIndex {
@@ -79,7 +79,7 @@ func (p *plan) indexKey() string {
 }
 
 // Profile implements registry.Profiler, with one pass over the table.
-func (s *source) Profile(ctx context.Context, layer *catalog.Layer, where *cql.Filter) (registry.Profile, error) {
+func (s *source) Profile(ctx context.Context, layer *model.Layer, where *cql.Filter) (registry.Profile, error) {
 	p, err := s.backgroundPlan(ctx, layer)
 	if err != nil {
 		return registry.Profile{}, err
@@ -127,7 +127,7 @@ func (p *plan) boxInDegrees(ctx context.Context, conn *pgxpool.Conn, box geo.BBo
 }
 
 // Estimate implements registry.Profiler. A view has no statistics, and the planner only guesses its size.
-func (s *source) Estimate(ctx context.Context, layer *catalog.Layer) (registry.Profile, error) {
+func (s *source) Estimate(ctx context.Context, layer *model.Layer) (registry.Profile, error) {
 	p, err := s.backgroundPlan(ctx, layer)
 	if err != nil {
 		return registry.Profile{}, err
@@ -162,7 +162,7 @@ func (s *source) Estimate(ctx context.Context, layer *catalog.Layer) (registry.P
 }
 
 // HasRows implements registry.Profiler.
-func (s *source) HasRows(ctx context.Context, layer *catalog.Layer, where *cql.Filter) (bool, error) {
+func (s *source) HasRows(ctx context.Context, layer *model.Layer, where *cql.Filter) (bool, error) {
 	p, err := s.backgroundPlan(ctx, layer)
 	if err != nil {
 		return false, err
@@ -181,7 +181,7 @@ func (s *source) HasRows(ctx context.Context, layer *catalog.Layer, where *cql.F
 }
 
 // CountViolations implements registry.Profiler.
-func (s *source) CountViolations(ctx context.Context, layer *catalog.Layer, rule registry.RowRule) (registry.RowCounts, error) {
+func (s *source) CountViolations(ctx context.Context, layer *model.Layer, rule registry.RowRule) (registry.RowCounts, error) {
 	p, err := s.backgroundPlan(ctx, layer)
 	if err != nil {
 		return registry.RowCounts{}, err

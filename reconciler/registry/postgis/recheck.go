@@ -8,11 +8,11 @@ import (
 	"github.com/jackc/pgx/v5/pgxpool"
 
 	"github.com/honua-io/honua-gitops/internal/geo"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 // recheck reads all damaged rows of a layer again, and forgets those that were repaired, emptied or deleted.
-func (s *source) recheck(ctx context.Context, layer *catalog.Layer) error {
+func (s *source) recheck(ctx context.Context, layer *model.Layer) error {
 	if s.unconvertibleOf(layer) == nil && len(s.damaged.Features(layer)) == 0 {
 		return nil
 	}

@@ -8,7 +8,7 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 
 	"github.com/honua-io/honua-gitops/internal/geo"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 func TestRedactedFindingsQuoteNoRow(t *testing.T) {
@@ -16,7 +16,7 @@ func TestRedactedFindingsQuoteNoRow(t *testing.T) {
 		{Kind: "ST_Point", SRID: 4326, Finite: true, Count: 2, ID: "4711", X: 4711, Y: 4711},
 		{Kind: "ST_Point", SRID: 25832, Finite: true, Count: 1, ID: "4711"},
 	}
-	findings := new(table).checkGroups(&column{name: "geom"}, &catalog.Layer{SRID: 4326, GeometryType: "Point"}, groups)
+	findings := new(table).checkGroups(&column{name: "geom"}, &model.Layer{SRID: 4326, GeometryType: "Point"}, groups)
 	if len(findings) != 2 {
 		t.Fatal(findings)
 	}

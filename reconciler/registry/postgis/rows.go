@@ -9,7 +9,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/geo/wkb"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 // featureBytes is the initial size of a feature's buffer. Buffers of up to keptBytes are used again.
@@ -28,7 +28,7 @@ type reading struct {
 
 // rows runs a statement and passes each row to take as a feature, until take returns false. The bytes are valid
 // only during the call. If GeoJSON cannot show a geometry, the feature has none, and it is recorded as damaged.
-func (s *source) rows(ctx context.Context, conn *pgxpool.Conn, layer *catalog.Layer, p *plan, st *statement, crs geo.CRS,
+func (s *source) rows(ctx context.Context, conn *pgxpool.Conn, layer *model.Layer, p *plan, st *statement, crs geo.CRS,
 	take func(feature []byte) (bool, error),
 ) (reading, error) {
 	read := reading{counted: -1}
@@ -87,7 +87,7 @@ func (s *source) rows(ctx context.Context, conn *pgxpool.Conn, layer *catalog.La
 }
 
 // noteEncoding remembers properties of a row that are not in UTF-8. Features show them with replaced characters.
-func (s *source) noteEncoding(layer *catalog.Layer, p *plan, row [][]byte) {
+func (s *source) noteEncoding(layer *model.Layer, p *plan, row [][]byte) {
 	for i, shown := range p.properties {
 		if raw := row[i+2]; shown.column.isText() && !utf8.Valid(raw) {
 			s.altered.Note(s.config.Logger, layer, p.idText(row[0]), shown.column.name, "it is not in UTF-8 but in another encoding, such as a Windows code page")

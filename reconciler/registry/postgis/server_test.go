@@ -16,7 +16,7 @@ import (
 	"github.com/jackc/pgx/v5/pgproto3"
 
 	"github.com/honua-io/honua-gitops/internal/geo"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 	"github.com/honua-io/honua-gitops/test/wait"
 )
@@ -229,9 +229,9 @@ func (s *server) reply(sql, values string) reply {
 	return s.answer(sql, values)
 }
 
-func cityLayer() *catalog.Layer {
-	return &catalog.Layer{ID: "cities", Table: "public.cities", GeometryColumn: "geom", GeometryType: "Point", SRID: geo.WGS84,
-		Properties: []catalog.Property{{Name: "name", Type: "string"}}}
+func cityLayer() *model.Layer {
+	return &model.Layer{ID: "cities", Table: "public.cities", GeometryColumn: "geom", GeometryType: "Point", SRID: geo.WGS84,
+		Properties: []model.Property{{Name: "name", Type: "string"}}}
 }
 
 // city returns a row in binary format.

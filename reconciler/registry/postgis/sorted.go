@@ -7,7 +7,7 @@ import (
 	"github.com/jackc/pgx/v5/pgxpool"
 
 	"github.com/honua-io/honua-gitops/internal/geo"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 // term is a property that rows are sorted by.
@@ -213,7 +213,7 @@ func between(parts []part, after, before geo.SortKey) []part {
 }
 
 // sortedPage does the same as page for a query that sorts. The result has the sort keys of the first and the last feature.
-func (s *source) sortedPage(ctx context.Context, conn *pgxpool.Conn, layer *catalog.Layer, p *plan, q geo.Query, c *conditions,
+func (s *source) sortedPage(ctx context.Context, conn *pgxpool.Conn, layer *model.Layer, p *plan, q geo.Query, c *conditions,
 	page *geo.Page, emit func([]byte) error,
 ) (read reading, more bool, err error) {
 	order := &sorting{p, p.terms(q.Sort)}

@@ -8,7 +8,7 @@ import (
 	"github.com/jackc/pgx/v5/pgxpool"
 
 	"github.com/honua-io/honua-gitops/internal/geo"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 // selectState names the state of all data of the server. A snapshot lists the transactions whose changes can be seen. It
@@ -23,7 +23,7 @@ const codeNotSupported = "0A000"
 
 // State names the state of a table whose rows change only with transactions of its own server. It is empty if the server
 // refuses the question, as the readers of Amazon Aurora do.
-func (s *source) State(ctx context.Context, layer *catalog.Layer) (state string, err error) {
+func (s *source) State(ctx context.Context, layer *model.Layer) (state string, err error) {
 	if until := s.stateRefusedUntil.Load(); until != nil && time.Now().Before(*until) {
 		return "", nil
 	}

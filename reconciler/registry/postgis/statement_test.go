@@ -10,7 +10,7 @@ import (
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/geo/cql"
 	"github.com/honua-io/honua-gitops/internal/geo/mvt"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 // The systems of these tests: degrees of another datum, metres in Germany, and one that only the database knows.
@@ -34,7 +34,7 @@ func mapPlan(t *testing.T, kind string, srid int) *plan {
 			c.geometry, c.srid = kind, srid
 		}
 	}
-	p, err := changed.planFor(&catalog.Layer{ID: "cities", Table: "public.cities", GeometryColumn: "geom", SRID: srid, Properties: []catalog.Property{
+	p, err := changed.planFor(&model.Layer{ID: "cities", Table: "public.cities", GeometryColumn: "geom", SRID: srid, Properties: []model.Property{
 		{Name: "name", Type: "string"}, {Name: "population", Type: "integer"}, {Name: "capital", Type: "boolean"}}})
 	if err != nil {
 		t.Fatal(err)
@@ -141,7 +141,7 @@ func TestRowsOfSeveralSystems(t *testing.T) {
 // Texts are compared by code point, keys without capitals, and patterns in CASEI as regular expressions.
 func TestHowTextsAreCompared(t *testing.T) {
 	p := mapPlan(t, "Point", geo.WGS84)
-	folded, err := cql.ParseText("CASEI(name) LIKE 'a%'", cql.Schema{Properties: []catalog.Property{{Name: "name", Type: "string"}}})
+	folded, err := cql.ParseText("CASEI(name) LIKE 'a%'", cql.Schema{Properties: []model.Property{{Name: "name", Type: "string"}}})
 	if err != nil {
 		t.Fatal(err)
 	}

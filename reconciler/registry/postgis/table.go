@@ -8,7 +8,7 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 // table is a table or view as the database's own catalog describes it. It is immutable, except the cache of plans.
@@ -36,7 +36,7 @@ type table struct {
 	functions    string   // prefix of the names of PostGIS's functions
 	operators    string   // prefix of PostGIS's operators, which a closing parenthesis must follow
 	geometryCast string   // the cast to PostGIS's type of geometries
-	plans        sync.Map // of *plan, by *catalog.Layer
+	plans        sync.Map // of *plan, by *model.Layer
 }
 
 // column is a column of the live table.
@@ -196,15 +196,15 @@ func (t *table) findNulls(ctx context.Context, q rowQuerier) error {
 }
 
 // candidates returns the tables that a name can mean, the most likely one first.
-func candidates(name string, schemas []string) []catalog.TableName {
-	var all []catalog.TableName
-	for _, one := range catalog.TableNames(name) {
+func candidates(name string, schemas []string) []model.TableName {
+	var all []model.TableName
+	for _, one := range model.TableNames(name) {
 		if one.Schema != "" || len(schemas) == 0 {
 			all = append(all, one)
 			continue
 		}
 		for _, schema := range schemas {
-			all = append(all, catalog.TableName{Schema: schema, Table: one.Table})
+			all = append(all, model.TableName{Schema: schema, Table: one.Table})
 		}
 	}
 	return all

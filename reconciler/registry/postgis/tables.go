@@ -5,7 +5,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 // tables remembers the properties of tables, so that not every request has to read them.
@@ -54,14 +54,14 @@ type rest struct {
 
 // mayRead reports whether a check may read many features of a layer again, and otherwise how many rows. hasRead records
 // that one did.
-func (ts *tables) mayRead(layer *catalog.Layer, now time.Time) (rows int, many bool) {
+func (ts *tables) mayRead(layer *model.Layer, now time.Time) (rows int, many bool) {
 	ts.mu.Lock()
 	defer ts.mu.Unlock()
 	r := ts.rested[layer.Table+"."+layer.GeometryColumn]
 	return r.rows, now.After(r.until)
 }
 
-func (ts *tables) hasRead(layer *catalog.Layer, begun time.Time, rows int) {
+func (ts *tables) hasRead(layer *model.Layer, begun time.Time, rows int) {
 	ts.mu.Lock()
 	defer ts.mu.Unlock()
 	ts.rested[layer.Table+"."+layer.GeometryColumn] = rest{time.Now().Add(max(ts.refresh, factShare*time.Since(begun))), rows}

@@ -10,11 +10,11 @@ import (
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/geo/mvt"
 	"github.com/honua-io/honua-gitops/internal/geo/projection"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 // Tile encodes a vector tile from the rows in its area.
-func (s *source) Tile(ctx context.Context, layer *catalog.Layer, t geo.Tile) ([]byte, error) {
+func (s *source) Tile(ctx context.Context, layer *model.Layer, t geo.Tile) ([]byte, error) {
 	var tile []byte
 	for attempt := 0; ; attempt++ {
 		err := s.withConnection(ctx, layer, func(conn *pgxpool.Conn, table *table) error {

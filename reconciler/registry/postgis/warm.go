@@ -8,7 +8,7 @@ import (
 	"github.com/jackc/pgx/v5/pgxpool"
 
 	"github.com/honua-io/honua-gitops/internal/geo"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 )
 
@@ -27,7 +27,7 @@ const (
 
 // Warm opens connections, and each of them reads features of the layers. Without this, the first request on a connection
 // can take half a second on a busy machine: the server starts a process, loads PostGIS and plans the statements.
-func (d *Driver) Warm(ctx context.Context, opened registry.Source, layers []*catalog.Layer) {
+func (d *Driver) Warm(ctx context.Context, opened registry.Source, layers []*model.Layer) {
 	s, ok := opened.(*source)
 	if !ok {
 		return
@@ -73,7 +73,7 @@ func await(others *sync.WaitGroup, atMost time.Duration) {
 	}
 }
 
-func (s *source) warmAll(ctx context.Context, conn *pgxpool.Conn, layers []*catalog.Layer) {
+func (s *source) warmAll(ctx context.Context, conn *pgxpool.Conn, layers []*model.Layer) {
 	ctx, cancel := context.WithTimeout(ctx, warmTime)
 	defer cancel()
 	for _, layer := range layers[:min(warmLayers, len(layers))] {
@@ -84,7 +84,7 @@ func (s *source) warmAll(ctx context.Context, conn *pgxpool.Conn, layers []*cata
 }
 
 // warm reads the first feature of a layer, and prepares the statement for features in a box.
-func (s *source) warm(ctx context.Context, conn *pgxpool.Conn, layer *catalog.Layer) error {
+func (s *source) warm(ctx context.Context, conn *pgxpool.Conn, layer *model.Layer) error {
 	t, err := s.tables.get(ctx, conn, layer.Table)
 	if err != nil || t == nil {
 		return err

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/honua-io/honua-gitops/internal/geo"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 // wide lists the columns of a table that have numbers beyond 2^53, which most programs would round. It is valid until the
@@ -100,7 +100,7 @@ func (p *plan) describe(large []string) *geo.Description {
 	description := &geo.Description{Key: p.key(), TextIDs: !p.id.hasType("int2", "int4", "int8")}
 	for _, shown := range p.properties {
 		name := shown.column.name
-		description.Properties = append(description.Properties, catalog.Property{Name: name, Type: shown.declared})
+		description.Properties = append(description.Properties, model.Property{Name: name, Type: shown.declared})
 		switch {
 		case shown.declared == "integer" && shown.column.hasType("int2", "int4"):
 			description.NeedBits(name, 32)
@@ -112,7 +112,7 @@ func (p *plan) describe(large []string) *geo.Description {
 	}
 	description.Filterable = slices.Clip(description.Properties)
 	for _, c := range p.unlisted {
-		description.Filterable = append(description.Filterable, catalog.Property{Name: c.name, Type: c.natural()})
+		description.Filterable = append(description.Filterable, model.Property{Name: c.name, Type: c.natural()})
 	}
 	return description
 }

@@ -12,7 +12,7 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"github.com/honua-io/honua-gitops/internal/geo"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 	"github.com/honua-io/honua-gitops/test/postgres"
 	"github.com/honua-io/honua-gitops/test/wait"
@@ -63,8 +63,8 @@ CREATE VIEW slow AS SELECT id, slow(geom) AS geom FROM quiet`)
 }
 
 // pointsOf is a layer of a table with points.
-func pointsOf(table string) *catalog.Layer {
-	return &catalog.Layer{ID: table, Table: table, IDColumn: "id", GeometryColumn: "geom", GeometryType: "Point", SRID: 4326}
+func pointsOf(table string) *model.Layer {
+	return &model.Layer{ID: table, Table: table, IDColumn: "id", GeometryColumn: "geom", GeometryType: "Point", SRID: 4326}
 }
 
 // lock locks a table for everybody else, as an import does, until the transaction of the returned connection or the test ends.

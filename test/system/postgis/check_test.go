@@ -13,8 +13,8 @@ import (
 	"time"
 
 	"github.com/honua-io/honua-gitops/internal/geo"
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/internal/testports"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 	"github.com/honua-io/honua-gitops/test/postgres"
 )
@@ -38,40 +38,40 @@ func TestStagingChecks(t *testing.T) {
 	d := newDatabase(t, postgres.ForTest(t), "checks", checkSchema)
 	d.run("CREATE TABLE public.secret (id integer PRIMARY KEY, geom geometry(Point, 4326))") // after the grant, so that the reader may not read it
 	source := d.open()
-	property := func(name, kind string) catalog.Property { return catalog.Property{Name: name, Type: kind} }
+	property := func(name, kind string) model.Property { return model.Property{Name: name, Type: kind} }
 	for name, test := range map[string]struct {
-		layer catalog.Layer
+		layer model.Layer
 		want  []string // field, then what the message holds
 	}{
 		"all is well":        {*citiesLayer(allProperties()...), nil},
-		"an empty table":     {catalog.Layer{Table: "public.empty", GeometryColumn: "geom", GeometryType: "Point", SRID: 4326}, nil},
-		"mixed geometries":   {catalog.Layer{Table: "loose", GeometryColumn: "geom", GeometryType: "Geometry", SRID: 3857, IDColumn: "code"}, nil},
-		"missing table":      {*with(func(l *catalog.Layer) { l.Table = "public.citys" }), []string{"table", `"public.citys"`, `did you mean "public.cities"`}},
-		"table of no schema": {*with(func(l *catalog.Layer) { l.Table = "nowhere.cities" }), []string{"table", `"nowhere.cities"`}},
-		"not readable":       {*with(func(l *catalog.Layer) { l.Table = "public.secret" }), []string{"table", "SELECT"}},
-		"schema not usable":  {*with(func(l *catalog.Layer) { l.Table = "other.cities" }), []string{"table", "SELECT"}},
-		"missing geometry":   {*with(func(l *catalog.Layer) { l.GeometryColumn = "geometry" }), []string{"geometryColumn", `"geometry"`}},
-		"no geometry":        {*with(func(l *catalog.Layer) { l.Table = "public.plain" }), []string{"geometryColumn", "found", "text", "expected geometry"}},
-		"geography":          {*with(func(l *catalog.Layer) { l.Table, l.Properties = "public.round", nil }), nil},
-		"in another schema":  {*with(func(l *catalog.Layer) { l.Table = "elsewhere" }), []string{"table", `did you mean "other.elsewhere"`}},
-		"geometry type":      {*with(func(l *catalog.Layer) { l.GeometryType = "MultiPolygon" }), []string{"geometryType", "geometry(Point,4326)", "expected MultiPolygon"}},
-		"several parts":      {catalog.Layer{Table: "parts", GeometryColumn: "geom", GeometryType: "LineString", SRID: 4326}, nil},
-		"SRID":               {*with(func(l *catalog.Layer) { l.SRID = 3857 }), []string{"srid", "found 4326", "expected 3857"}},
-		"unknown system":     {*with(func(l *catalog.Layer) { l.Table, l.SRID = "public.strange", 990001 }), []string{"", "990001"}},
-		"types of the rows": {catalog.Layer{Table: "loose", GeometryColumn: "geom", GeometryType: "Point", SRID: 3857, IDColumn: "code"},
+		"an empty table":     {model.Layer{Table: "public.empty", GeometryColumn: "geom", GeometryType: "Point", SRID: 4326}, nil},
+		"mixed geometries":   {model.Layer{Table: "loose", GeometryColumn: "geom", GeometryType: "Geometry", SRID: 3857, IDColumn: "code"}, nil},
+		"missing table":      {*with(func(l *model.Layer) { l.Table = "public.citys" }), []string{"table", `"public.citys"`, `did you mean "public.cities"`}},
+		"table of no schema": {*with(func(l *model.Layer) { l.Table = "nowhere.cities" }), []string{"table", `"nowhere.cities"`}},
+		"not readable":       {*with(func(l *model.Layer) { l.Table = "public.secret" }), []string{"table", "SELECT"}},
+		"schema not usable":  {*with(func(l *model.Layer) { l.Table = "other.cities" }), []string{"table", "SELECT"}},
+		"missing geometry":   {*with(func(l *model.Layer) { l.GeometryColumn = "geometry" }), []string{"geometryColumn", `"geometry"`}},
+		"no geometry":        {*with(func(l *model.Layer) { l.Table = "public.plain" }), []string{"geometryColumn", "found", "text", "expected geometry"}},
+		"geography":          {*with(func(l *model.Layer) { l.Table, l.Properties = "public.round", nil }), nil},
+		"in another schema":  {*with(func(l *model.Layer) { l.Table = "elsewhere" }), []string{"table", `did you mean "other.elsewhere"`}},
+		"geometry type":      {*with(func(l *model.Layer) { l.GeometryType = "MultiPolygon" }), []string{"geometryType", "geometry(Point,4326)", "expected MultiPolygon"}},
+		"several parts":      {model.Layer{Table: "parts", GeometryColumn: "geom", GeometryType: "LineString", SRID: 4326}, nil},
+		"SRID":               {*with(func(l *model.Layer) { l.SRID = 3857 }), []string{"srid", "found 4326", "expected 3857"}},
+		"unknown system":     {*with(func(l *model.Layer) { l.Table, l.SRID = "public.strange", 990001 }), []string{"", "990001"}},
+		"types of the rows": {model.Layer{Table: "loose", GeometryColumn: "geom", GeometryType: "Point", SRID: 3857, IDColumn: "code"},
 			[]string{"geometryType", "found LineString", "expected Point"}},
-		"SRID of the rows": {catalog.Layer{Table: "loose", GeometryColumn: "geom", GeometryType: "Geometry", SRID: 4326, IDColumn: "code"},
+		"SRID of the rows": {model.Layer{Table: "loose", GeometryColumn: "geom", GeometryType: "Geometry", SRID: 4326, IDColumn: "code"},
 			[]string{"srid", "found 3857", "expected 4326"}},
-		"no primary key":  {catalog.Layer{Table: "loose", GeometryColumn: "geom", GeometryType: "Geometry", SRID: 3857}, []string{"idColumn", "primary key"}},
-		"key of two":      {catalog.Layer{Table: "pair", GeometryColumn: "geom", GeometryType: "Point", SRID: 4326}, []string{"idColumn", "primary key"}},
-		"missing id":      {*with(func(l *catalog.Layer) { l.IDColumn = "gid" }), []string{"idColumn", `"gid"`}},
-		"useless id":      {*with(func(l *catalog.Layer) { l.IDColumn = "geom" }), []string{"idColumn", "geometry"}},
+		"no primary key":  {model.Layer{Table: "loose", GeometryColumn: "geom", GeometryType: "Geometry", SRID: 3857}, []string{"idColumn", "primary key"}},
+		"key of two":      {model.Layer{Table: "pair", GeometryColumn: "geom", GeometryType: "Point", SRID: 4326}, []string{"idColumn", "primary key"}},
+		"missing id":      {*with(func(l *model.Layer) { l.IDColumn = "gid" }), []string{"idColumn", `"gid"`}},
+		"useless id":      {*with(func(l *model.Layer) { l.IDColumn = "geom" }), []string{"idColumn", "geometry"}},
 		"missing column":  {*citiesLayer(property("nam", "string")), []string{"properties[0].name", `"nam"`, `did you mean "name"`}},
 		"type of column":  {*citiesLayer(property("name", "integer")), []string{"properties[0].type", "found text", "expected integer"}},
 		"type of numbers": {*citiesLayer(property("area", "integer")), []string{"properties[0].type", "found double precision", "expected integer"}},
 		"type of times":   {*citiesLayer(property("name", "string"), property("seen", "date")), []string{"properties[1].type", "found timestamp with time zone", "expected date"}},
-		"failing view": {catalog.Layer{Table: "broken", GeometryColumn: "geom", GeometryType: "Point", SRID: 4326, IDColumn: "id",
-			Properties: []catalog.Property{property("n", "integer")}}, []string{"", "division by zero"}},
+		"failing view": {model.Layer{Table: "broken", GeometryColumn: "geom", GeometryType: "Point", SRID: 4326, IDColumn: "id",
+			Properties: []model.Property{property("n", "integer")}}, []string{"", "division by zero"}},
 	} {
 		t.Run(name, func(t *testing.T) { checkFinding(t, source, &test.layer, test.want) })
 	}
@@ -87,13 +87,13 @@ func TestStagingChecks(t *testing.T) {
 	t.Run("PostGIS in a schema of its own", func(t *testing.T) { checkOtherSchema(t, d) })
 }
 
-func with(change func(*catalog.Layer)) *catalog.Layer {
+func with(change func(*model.Layer)) *model.Layer {
 	layer := citiesLayer()
 	change(layer)
 	return layer
 }
 
-func checkFinding(t *testing.T, source registry.Source, layer *catalog.Layer, want []string) {
+func checkFinding(t *testing.T, source registry.Source, layer *model.Layer, want []string) {
 	findings, err := source.Check(t.Context(), layer)
 	if err != nil {
 		t.Fatal(err)
@@ -128,7 +128,7 @@ func checkWithoutPostGIS(t *testing.T, d *database) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	findings, err := source.Check(t.Context(), with(func(l *catalog.Layer) { l.Table = "cities" }))
+	findings, err := source.Check(t.Context(), with(func(l *model.Layer) { l.Table = "cities" }))
 	if err != nil || len(findings) != 2 || !strings.Contains(findings[0].Message, "CREATE EXTENSION postgis") {
 		t.Errorf("%v, %v", findings, err)
 	}
@@ -149,7 +149,7 @@ func checkOtherSchema(t *testing.T, d *database) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	layer := with(func(l *catalog.Layer) { l.Table, l.GeometryType = "cities", "Polygon" })
+	layer := with(func(l *model.Layer) { l.Table, l.GeometryType = "cities", "Polygon" })
 	checkFinding(t, source, layer, nil)
 	for box, want := range map[geo.BBox]int{{MinX: 3, MinY: 0, MaxX: 4, MaxY: 1}: 1, {MinX: 0, MinY: 3, MaxX: 1, MaxY: 4}: 0} {
 		if got, _ := ask(t, source, layer, geo.Query{BBox: &box, CRS: geo.CRS{SRID: 3857}}); len(got) != want {
@@ -240,7 +240,7 @@ func TestOutage(t *testing.T) {
 }
 
 func checkChanges(t *testing.T, d *database, source registry.Source) {
-	layer := citiesLayer(catalog.Property{Name: "population", Type: "integer"})
+	layer := citiesLayer(model.Property{Name: "population", Type: "integer"})
 	for _, step := range []struct {
 		sql  string
 		find string // a part of the check's finding; empty if there is none

@@ -9,7 +9,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/geo/cql"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 	"github.com/honua-io/honua-gitops/test/filters"
 	"github.com/honua-io/honua-gitops/test/postgres"
@@ -40,12 +40,12 @@ CREATE TABLE late (id int PRIMARY KEY, geom geometry); INSERT INTO late SELECT i
 CREATE TABLE nameless (id int PRIMARY KEY, geom geometry(Point,4326), name text);
 CREATE TABLE staff (id int PRIMARY KEY, geom geometry(Point,4326), name text, salary int); INSERT INTO staff VALUES (1,'SRID=4326;POINT(1 1)','x',77001);`
 
-func pointLayer(table string, properties ...catalog.Property) *catalog.Layer {
-	return &catalog.Layer{ID: table, Table: table, IDColumn: "id", GeometryColumn: "geom", GeometryType: "Point", SRID: 4326, Properties: properties}
+func pointLayer(table string, properties ...model.Property) *model.Layer {
+	return &model.Layer{ID: table, Table: table, IDColumn: "id", GeometryColumn: "geom", GeometryType: "Point", SRID: 4326, Properties: properties}
 }
 
 // keyed is a layer whose ids are those of the primary key.
-func keyed(table string) *catalog.Layer {
+func keyed(table string) *model.Layer {
 	layer := pointLayer(table)
 	layer.IDColumn = ""
 	return layer
@@ -56,7 +56,7 @@ func TestTablesAsPeopleMakeThem(t *testing.T) {
 	d.run("REVOKE SELECT ON staff FROM " + reader + "; GRANT SELECT (id, geom, name) ON staff TO " + reader +
 		"; REVOKE SELECT ON nameless FROM " + reader + "; GRANT SELECT (geom, name) ON nameless TO " + reader)
 	source := d.open()
-	findings := func(layer *catalog.Layer) (errors, warnings string) {
+	findings := func(layer *model.Layer) (errors, warnings string) {
 		t.Helper()
 		all, err := source.Check(t.Context(), layer)
 		if err != nil {
@@ -71,13 +71,13 @@ func TestTablesAsPeopleMakeThem(t *testing.T) {
 		}
 		return errors, warnings
 	}
-	other := func(table string, srid int) *catalog.Layer {
+	other := func(table string, srid int) *model.Layer {
 		layer := pointLayer(table)
 		layer.SRID = srid
 		return layer
 	}
 	for _, test := range []struct {
-		layer            *catalog.Layer
+		layer            *model.Layer
 		mistake, warning string // empty: none
 	}{
 		{pointLayer("parcels"), "", ""},
@@ -94,8 +94,8 @@ func TestTablesAsPeopleMakeThem(t *testing.T) {
 		{pointLayer("metres"), "expected longitude and latitude (20 of 20 features", `names no CRS`},
 		{keyed("nameless"), `the user may not read column "id"; expected GRANT SELECT ("id")`, ""},
 		{pointLayer("staff"), "", ""},
-		{pointLayer("staff", catalog.Property{Name: "name", Type: "string"}), "", ""},
-		{pointLayer("staff", catalog.Property{Name: "salary", Type: "integer"}), `the user may not read column "salary"; expected GRANT SELECT`, ""},
+		{pointLayer("staff", model.Property{Name: "name", Type: "string"}), "", ""},
+		{pointLayer("staff", model.Property{Name: "salary", Type: "integer"}), `the user may not read column "salary"; expected GRANT SELECT`, ""},
 	} {
 		mistake, warning := findings(test.layer)
 		if !strings.Contains(mistake, test.mistake) || (mistake != "") != (test.mistake != "") || !strings.Contains(warning, test.warning) || (warning != "") != (test.warning != "") {
@@ -105,7 +105,7 @@ func TestTablesAsPeopleMakeThem(t *testing.T) {
 
 	// Numbers with 20 digits are not rounded.
 	for text, want := range map[string]string{"nr=12345678901234567891": "[2]", "nr>12345678901234567890": "[2]", "area=1234567890123456.78": "[1]", "nr=12345678901234567892": "[]"} {
-		where, err := cql.ParseText(text, cql.Schema{Properties: []catalog.Property{{Name: "nr", Type: "integer"}, {Name: "area", Type: "number"}}})
+		where, err := cql.ParseText(text, cql.Schema{Properties: []model.Property{{Name: "nr", Type: "integer"}, {Name: "area", Type: "number"}}})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -157,7 +157,7 @@ func checkRowsWithoutSystem(t *testing.T, d *database, source registry.Source) {
 	inMetres := pointLayer("metres")
 	inMetres.SRID = 25832
 	for _, test := range []struct {
-		layer *catalog.Layer
+		layer *model.Layer
 		want  string
 	}{{pointLayer("plain"), "[4 5 6]"}, {pointLayer("computed"), "[4 5 6]"}, {inMetres, "[4 5 6]"}, {pointLayer("late"), "[]"}} {
 		for _, q := range []geo.Query{

@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"github.com/honua-io/honua-gitops/internal/geo"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 	"github.com/honua-io/honua-gitops/reconciler/registry/postgis"
 	"github.com/honua-io/honua-gitops/test/postgres"
@@ -87,7 +87,7 @@ func (d *database) open() registry.Source {
 }
 
 // ask returns the features of a page.
-func ask(t *testing.T, s registry.Source, layer *catalog.Layer, q geo.Query) ([]string, geo.Page) {
+func ask(t *testing.T, s registry.Source, layer *model.Layer, q geo.Query) ([]string, geo.Page) {
 	t.Helper()
 	features, page, err := tryAsk(t.Context(), s, layer, q)
 	if err != nil {
@@ -96,7 +96,7 @@ func ask(t *testing.T, s registry.Source, layer *catalog.Layer, q geo.Query) ([]
 	return features, page
 }
 
-func tryAsk(ctx context.Context, s registry.Source, layer *catalog.Layer, q geo.Query) ([]string, geo.Page, error) {
+func tryAsk(ctx context.Context, s registry.Source, layer *model.Layer, q geo.Query) ([]string, geo.Page, error) {
 	var features []string
 	if q.Limit == 0 {
 		q.Limit = 100
@@ -122,8 +122,8 @@ INSERT INTO public.cities VALUES
  (4, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL);
 ANALYZE public.cities;`
 
-func citiesLayer(properties ...catalog.Property) *catalog.Layer {
-	return &catalog.Layer{
+func citiesLayer(properties ...model.Property) *model.Layer {
+	return &model.Layer{
 		ID: "cities", DataSource: "db", Table: "public.cities", GeometryColumn: "geom", GeometryType: "Point", SRID: 4326,
 		Properties: properties,
 	}
@@ -131,12 +131,12 @@ func citiesLayer(properties ...catalog.Property) *catalog.Layer {
 
 // allProperties returns every column of the cities, with a type as which it can
 // be declared.
-func allProperties() []catalog.Property {
-	var properties []catalog.Property
+func allProperties() []model.Property {
+	var properties []model.Property
 	for _, pair := range strings.Fields(`name:string population:integer area:number capital:boolean founded:date
 		seen:datetime noted:datetime opens:time code:uuid extra:json tags:json price:number letter:string kind:string`) {
 		name, kind, _ := strings.Cut(pair, ":")
-		properties = append(properties, catalog.Property{Name: name, Type: kind})
+		properties = append(properties, model.Property{Name: name, Type: kind})
 	}
 	return properties
 }

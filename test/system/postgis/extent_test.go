@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"github.com/honua-io/honua-gitops/internal/geo"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 	"github.com/honua-io/honua-gitops/test/postgres"
 )
@@ -35,7 +35,7 @@ func TestExtents(t *testing.T) {
 	s := d.open()
 	extent := func(table string, srid int) *geo.BBox {
 		t.Helper()
-		box, err := s.(registry.Bounded).Extent(t.Context(), &catalog.Layer{ID: table, Table: table, GeometryColumn: "geom", IDColumn: "id", SRID: srid})
+		box, err := s.(registry.Bounded).Extent(t.Context(), &model.Layer{ID: table, Table: table, GeometryColumn: "geom", IDColumn: "id", SRID: srid})
 		if err != nil {
 			t.Fatalf("%s: %v", table, err)
 		}
@@ -68,7 +68,7 @@ func TestExtents(t *testing.T) {
 	if got := extent("whole", 4326); got == nil || got.MaxX < 40 {
 		t.Errorf("the index was not used: %v", got)
 	}
-	description, err := s.(registry.Describer).Describe(t.Context(), &catalog.Layer{ID: "whole", Table: "whole", GeometryColumn: "geom", SRID: 4326})
+	description, err := s.(registry.Describer).Describe(t.Context(), &model.Layer{ID: "whole", Table: "whole", GeometryColumn: "geom", SRID: 4326})
 	if err != nil || description.Bits["small"] != 32 || description.Bits["id"] != 32 || description.Bits["wide"] != 0 || description.Bits["huge"] != 64 ||
 		!slices.Equal(description.TextLists, []string{"tags"}) {
 		t.Errorf("%+v, %v", description, err)

@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"github.com/honua-io/honua-gitops/internal/geo"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/test/harness"
 	"github.com/honua-io/honua-gitops/test/postgres"
 	"github.com/honua-io/honua-gitops/test/wait"
@@ -51,7 +51,7 @@ func TestReloadedTableFailsNoRequest(t *testing.T) {
 	t.Parallel()
 	d := newDatabase(t, postgres.ForTest(t), "reload", homesSchema)
 	source := d.open()
-	layer := &catalog.Layer{ID: "homes", Table: "homes", GeometryColumn: "geom", GeometryType: "Point", SRID: 25832}
+	layer := &model.Layer{ID: "homes", Table: "homes", GeometryColumn: "geom", GeometryType: "Point", SRID: 25832}
 	var query func(connections int) error
 	query = func(connections int) error {
 		if connections == 0 {

@@ -17,7 +17,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/geo/cql"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 	"github.com/honua-io/honua-gitops/test/filters"
 	"github.com/honua-io/honua-gitops/test/postgres"
@@ -124,8 +124,8 @@ INSERT INTO rows SELECT i, 'n', ST_SetSRID(ST_Point(i, 0), 4326) FROM generate_s
 CREATE FUNCTION late(text) RETURNS text LANGUAGE sql VOLATILE AS 'SELECT $1 FROM (SELECT pg_catalog.pg_sleep(60)) s';
 CREATE VIEW slow AS SELECT id, late(name) AS name, geom FROM rows`)
 	source := d.open()
-	layer := &catalog.Layer{ID: "slow", Table: "slow", GeometryColumn: "geom", GeometryType: "Point", SRID: 4326, IDColumn: "id",
-		Properties: []catalog.Property{{Name: "name", Type: "string"}}}
+	layer := &model.Layer{ID: "slow", Table: "slow", GeometryColumn: "geom", GeometryType: "Point", SRID: 4326, IDColumn: "id",
+		Properties: []model.Property{{Name: "name", Type: "string"}}}
 	conn, err := pgx.Connect(t.Context(), d.server.URL(postgres.Admin, postgres.AdminPassword, d.name))
 	if err != nil {
 		t.Fatal(err)
@@ -208,7 +208,7 @@ func TestPostGISFiltersUseIndexes(t *testing.T) {
 			FROM generate_series(1, 100000) i; CREATE INDEX ON %[1]s %[2]s; ANALYZE %[1]s`, table, test.index))
 		before := d.reads(table, func(reads) bool { return true })
 		source := d.open()
-		layer := &catalog.Layer{ID: table, Table: table, GeometryColumn: "geom", GeometryType: "Point", SRID: 4326, IDColumn: "id"}
+		layer := &model.Layer{ID: table, Table: table, GeometryColumn: "geom", GeometryType: "Point", SRID: 4326, IDColumn: "id"}
 		if features, _ := ask(t, source, layer, geo.Query{Where: parsed(t, test.filter)}); len(features) == 0 {
 			t.Errorf("%s: nothing found", test.filter)
 		}
@@ -232,7 +232,7 @@ func TestPostGISSortsByIndexes(t *testing.T) {
 			FROM generate_series(1, 100000) i; ALTER TABLE %[1]s ADD PRIMARY KEY (id); CREATE INDEX ON %[1]s %[2]s; ANALYZE %[1]s`, table, test.index))
 		before := d.reads(table, func(reads) bool { return true })
 		source := d.open()
-		layer := &catalog.Layer{ID: table, Table: table, GeometryColumn: "geom", GeometryType: "Point", SRID: 4326, IDColumn: "id"}
+		layer := &model.Layer{ID: table, Table: table, GeometryColumn: "geom", GeometryType: "Point", SRID: 4326, IDColumn: "id"}
 		for _, descending := range []bool{false, true} {
 			q := geo.Query{Limit: 100, Sort: []geo.Sort{{Property: test.column, Descending: descending}}}
 			for range 20 {
@@ -262,7 +262,7 @@ func TestPostGISFiltersPassOverBadRows(t *testing.T) {
 	d := newDatabase(t, postgres.ForTest(t), "bad", `CREATE TABLE zone (id int PRIMARY KEY, name text, geom geometry(Point, 25832));
 INSERT INTO zone SELECT i, 'n', ST_SetSRID(ST_MakePoint(500000 + i, 5500000), 25832) FROM generate_series(1, 60) i WHERE i <> 31;
 INSERT INTO zone VALUES (31, 'n', 'SRID=25832;POINT(32500000 5500000)')`)
-	layer := &catalog.Layer{ID: "zone", Table: "zone", GeometryColumn: "geom", GeometryType: "Point", SRID: 25832}
+	layer := &model.Layer{ID: "zone", Table: "zone", GeometryColumn: "geom", GeometryType: "Point", SRID: 25832}
 	for filter, want := range map[string]int{
 		"S_INTERSECTS(geom,BBOX(5,47,16,55))": 59, "S_INTERSECTS(geom,BBOX(-180,-90,180,90))": 59, "NOT S_INTERSECTS(geom,BBOX(-9,47,-8,55))": 59,
 	} {
@@ -277,7 +277,7 @@ INSERT INTO zone VALUES (31, 'n', 'SRID=25832;POINT(32500000 5500000)')`)
 
 func parsed(t *testing.T, text string) *cql.Filter {
 	t.Helper()
-	where, err := cql.ParseText(text, cql.Schema{Geometry: "geom", EPSG: 4326, Degrees: true, Properties: []catalog.Property{{Name: "name", Type: "string"}}})
+	where, err := cql.ParseText(text, cql.Schema{Geometry: "geom", EPSG: 4326, Degrees: true, Properties: []model.Property{{Name: "name", Type: "string"}}})
 	if err != nil {
 		t.Fatalf("%s: %v", text, err)
 	}

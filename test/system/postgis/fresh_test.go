@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/reconciler/registry/compare"
 	"github.com/honua-io/honua-gitops/test/postgres"
 )
@@ -29,7 +29,7 @@ func TestFreshnessOfATableOnlyWarns(t *testing.T) {
 	} {
 		served := newPlanner(t, d.connection(), homesLayer("homes", "homes", listsName, `"filter": "status = 'open'"`, `"checks": [{"fresh": {`+rule+`}}]`)).served
 		problems := compare.ValidateTables(t.Context(), served)
-		if catalog.HasErrors(problems) || (len(problems) == 0) != (want == "") || !strings.Contains(fmt.Sprint(problems), want) {
+		if model.HasErrors(problems) || (len(problems) == 0) != (want == "") || !strings.Contains(fmt.Sprint(problems), want) {
 			t.Errorf("%s: %v, want %q", rule, problems, want)
 		}
 		if problems := compare.CheckTable(t.Context(), served.Layers()[0]); len(problems) > 0 {

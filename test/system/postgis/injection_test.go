@@ -10,7 +10,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/geo/cql"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 	"github.com/honua-io/honua-gitops/test/condition"
 )
@@ -49,52 +49,52 @@ func attacks() map[string]string {
 // configuration, without its own checks, and names and values of requests. Nothing outside of the layer may be read,
 // and the table must be unchanged afterwards.
 func checkInjection(t *testing.T, d *database, source registry.Source) {
-	places := map[string]func(attack string) (*catalog.Layer, geo.Query){
-		"table": func(a string) (*catalog.Layer, geo.Query) {
+	places := map[string]func(attack string) (*model.Layer, geo.Query){
+		"table": func(a string) (*model.Layer, geo.Query) {
 			l := citiesLayer()
 			l.Table = a
 			return l, geo.Query{}
 		},
-		"schema": func(a string) (*catalog.Layer, geo.Query) {
+		"schema": func(a string) (*model.Layer, geo.Query) {
 			l := citiesLayer()
 			l.Table = a + ".cities"
 			return l, geo.Query{}
 		},
-		"table in schema": func(a string) (*catalog.Layer, geo.Query) {
+		"table in schema": func(a string) (*model.Layer, geo.Query) {
 			l := citiesLayer()
 			l.Table = "public." + a
 			return l, geo.Query{}
 		},
-		"geometryColumn": func(a string) (*catalog.Layer, geo.Query) {
+		"geometryColumn": func(a string) (*model.Layer, geo.Query) {
 			l := citiesLayer()
 			l.GeometryColumn = a
 			return l, geo.Query{}
 		},
-		"idColumn": func(a string) (*catalog.Layer, geo.Query) {
+		"idColumn": func(a string) (*model.Layer, geo.Query) {
 			l := citiesLayer()
 			l.IDColumn = a
 			return l, geo.Query{}
 		},
-		"geometryType": func(a string) (*catalog.Layer, geo.Query) {
+		"geometryType": func(a string) (*model.Layer, geo.Query) {
 			l := citiesLayer()
 			l.GeometryType = a
 			return l, geo.Query{}
 		},
-		"property": func(a string) (*catalog.Layer, geo.Query) {
-			return citiesLayer(catalog.Property{Name: a, Type: "string"}), geo.Query{}
+		"property": func(a string) (*model.Layer, geo.Query) {
+			return citiesLayer(model.Property{Name: a, Type: "string"}), geo.Query{}
 		},
-		"property type": func(a string) (*catalog.Layer, geo.Query) {
-			return citiesLayer(catalog.Property{Name: "name", Type: a}), geo.Query{}
+		"property type": func(a string) (*model.Layer, geo.Query) {
+			return citiesLayer(model.Property{Name: "name", Type: a}), geo.Query{}
 		},
-		"filter name": func(a string) (*catalog.Layer, geo.Query) {
+		"filter name": func(a string) (*model.Layer, geo.Query) {
 			return citiesLayer(allProperties()...), geo.Query{Where: condition.Where(condition.Equal(a, "x"))}
 		},
-		"datetime property": func(a string) (*catalog.Layer, geo.Query) {
+		"datetime property": func(a string) (*model.Layer, geo.Query) {
 			return citiesLayer(allProperties()...), geo.Query{Where: condition.Where(&cql.During{Property: a, From: at("2000-01-01T00:00:00Z")})}
 		},
 	}
 	for _, p := range allProperties() {
-		places["filter value of "+p.Name] = func(a string) (*catalog.Layer, geo.Query) {
+		places["filter value of "+p.Name] = func(a string) (*model.Layer, geo.Query) {
 			return citiesLayer(allProperties()...), geo.Query{Where: condition.Where(condition.Equal(p.Name, a))}
 		}
 	}
@@ -133,7 +133,7 @@ func checkInjection(t *testing.T, d *database, source registry.Source) {
 	}
 }
 
-func refuseLayer(t *testing.T, source registry.Source, layer *catalog.Layer) {
+func refuseLayer(t *testing.T, source registry.Source, layer *model.Layer) {
 	t.Helper()
 	findings, err := source.Check(t.Context(), layer)
 	if len(findings) == 0 && err == nil {

@@ -14,7 +14,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 	"github.com/honua-io/honua-gitops/test/postgres"
 	"github.com/honua-io/honua-gitops/test/tiles"
@@ -168,13 +168,13 @@ func (d *database) psql(sql string) string {
 }
 
 // build stages layers of the source db.
-func (s *serving) build(layers ...string) (*registry.Catalog, []catalog.Problem) {
+func (s *serving) build(layers ...string) (*registry.Catalog, []model.Problem) {
 	model := parseLayers(s.t, s.template, layers...)
 	return s.registry.Build(s.t.Context(), registry.BuildInput{Environment: "production", Digest: "d", Model: model, Checks: registry.Strict})
 }
 
 // publish stages layers and serves them. It returns the warnings.
-func (s *serving) publish(layers ...string) []catalog.Problem {
+func (s *serving) publish(layers ...string) []model.Problem {
 	s.t.Helper()
 	built, problems := s.build(layers...)
 	if built == nil {

@@ -14,6 +14,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/internal/planning"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
@@ -39,9 +40,9 @@ func homesLayer(id, table string, keys ...string) string {
 	return strings.Join(append([]string{fmt.Sprintf(format, id, table)}, keys...), ", ") + "}"
 }
 
-func parseLayers(t testing.TB, connection string, layers ...string) *catalog.Model {
+func parseLayers(t testing.TB, connection string, layers ...string) *model.Model {
 	t.Helper()
-	parsed := catalog.ParseIn(catalog.NewestDialect, "production", []catalog.File{
+	parsed := catalog.ParseIn(model.NewestDialect, "production", []catalog.File{
 		{Path: catalog.MetadataPath("production"), Content: []byte(`{"services": [{"id": "s", "title": "S", "layers": [` + strings.Join(layers, ",") + `]}]}`)},
 		{Path: catalog.DataSourcesPath("production"), Content: []byte(`{"datasources": [{"id": "db", "type": "PostgreSQL", "connectionString": "` + connection + `"}]}`)},
 	})
@@ -70,7 +71,7 @@ func newPlanner(t *testing.T, connection string, layers ...string) *planner {
 	}
 	p := &planner{t: t}
 	p.Registry, err = registry.New(registry.Config{
-		Drivers: map[string]registry.Driver{catalog.TypePostgreSQL: driver}, ReadFile: os.ReadFile, Logger: quiet,
+		Drivers: map[string]registry.Driver{model.TypePostgreSQL: driver}, ReadFile: os.ReadFile, Logger: quiet,
 		LookupEnv: func(name string) (string, bool) {
 			if name != "DB" {
 				t.Errorf("the connection %s is opened, although it is not in use", name)
@@ -82,7 +83,7 @@ func newPlanner(t *testing.T, connection string, layers ...string) *planner {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = p.Registry.Close(context.WithoutCancel(t.Context())) })
-	var problems []catalog.Problem
+	var problems []model.Problem
 	p.served, problems = p.Registry.Build(t.Context(), registry.BuildInput{
 		Environment: "production", Model: parseLayers(t, "${DB}", layers...), Checks: registry.Strict,
 	})
@@ -97,11 +98,11 @@ func (p *planner) plan(layers ...string) catalog.Plan {
 	return p.planFor(parseLayers(p.t, "${DB}", layers...))
 }
 
-func (p *planner) planFor(next *catalog.Model) catalog.Plan {
+func (p *planner) planFor(next *model.Model) catalog.Plan {
 	plan, problems := planning.Make(planning.Request{
 		Environment: "production", Signs: p.signs,
 		Before: planning.Version{Model: p.served.Model()}, After: planning.Version{Model: next},
-		Compare: func(before, after *catalog.Model) []catalog.LayerData {
+		Compare: func(before, after *model.Model) []catalog.LayerData {
 			data := p.Models(p.t.Context(), before, after, nil)
 			p.earlier.KeepTableSigns(data)
 			return data
@@ -139,7 +140,7 @@ func expectInPlan(t *testing.T, plan catalog.Plan, parts ...string) {
 func raisedSigns(plan catalog.Plan) string {
 	var codes []string
 	for _, reason := range plan.Reasons {
-		if slices.Contains(catalog.SignCodes(), reason.Code) {
+		if slices.Contains(model.SignCodes(), reason.Code) {
 			codes = append(codes, reason.Code)
 		}
 	}
@@ -308,7 +309,7 @@ func TestCheckOnGeometryOrPrimaryKeyRunsInThePlan(t *testing.T) {
 	for _, condition := range []string{"geometry IS NOT NULL AND name <> ''", "geom IS NOT NULL", "id > 3"} {
 		plan := planWith(condition)
 		expectInPlan(t, plan, "fails in 3 of 1,000 rows")
-		if plan.Risk != catalog.RiskLow {
+		if plan.Risk != model.RiskLow {
 			t.Errorf("%s: the risk is %v, for %q", condition, plan.Risk, plan.Risks)
 		}
 	}

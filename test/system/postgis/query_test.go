@@ -13,7 +13,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/geo/cql"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 	"github.com/honua-io/honua-gitops/test/condition"
 	"github.com/honua-io/honua-gitops/test/postgres"
@@ -150,7 +150,7 @@ func checkFilters(t *testing.T, source registry.Source) {
 }
 
 func checkIDs(t *testing.T, d *database, source registry.Source) {
-	layer := citiesLayer(catalog.Property{Name: "name", Type: "string"})
+	layer := citiesLayer(model.Property{Name: "name", Type: "string"})
 	for _, test := range []struct{ column, id, want string }{
 		{"", "1", `"id":1,`}, {"id", "2", `"id":2,`}, {"name", "Paris", `"id":"Paris"`}, {"code", "11111111-2222-3333-4444-555555555555", `"id":"11111111-`},
 		{"price", "10.50", `"id":"10.50"`},
@@ -165,7 +165,7 @@ func checkIDs(t *testing.T, d *database, source registry.Source) {
 		}
 	}
 	d.run(`CREATE VIEW public.big AS SELECT id, geom, name FROM public.cities; GRANT SELECT ON public.big TO ` + reader)
-	layer = &catalog.Layer{Table: "big", GeometryColumn: "geom", GeometryType: "Point", SRID: 4326, IDColumn: "id"}
+	layer = &model.Layer{Table: "big", GeometryColumn: "geom", GeometryType: "Point", SRID: 4326, IDColumn: "id"}
 	if features, _ := ask(t, source, layer, geo.Query{Limit: 3}); len(features) != 3 {
 		t.Errorf("a view shows %v", features)
 	}
@@ -176,7 +176,7 @@ func checkReferenceSystems(t *testing.T, d *database, source registry.Source) {
 		INSERT INTO public.utm (geom) SELECT ST_Transform(ST_SetSRID(ST_Point(x, y), 4326), 25832)
 		FROM generate_series(6, 12) x, generate_series(46, 52) y;
 		CREATE INDEX ON public.utm USING gist (geom); GRANT SELECT ON public.utm TO ` + reader)
-	utm := &catalog.Layer{Table: "public.utm", GeometryColumn: "geom", GeometryType: "Point", SRID: 25832}
+	utm := &model.Layer{Table: "public.utm", GeometryColumn: "geom", GeometryType: "Point", SRID: 25832}
 	degrees, _ := ask(t, source, utm, geo.Query{Limit: 1})
 	if !strings.Contains(degrees[0], `"coordinates":[6,46]`) && !strings.Contains(degrees[0], `"coordinates":[6,45.999999999]`) {
 		t.Errorf("CRS84: %s", degrees[0])
@@ -224,8 +224,8 @@ func checkShapes(t *testing.T, d *database, source registry.Source) {
 		sql += fmt.Sprintf("INSERT INTO public.shapes (geom, want) SELECT g, ST_AsGeoJSON(CASE WHEN ST_Dimension(g) = 2 THEN ST_ForcePolygonCCW(g) ELSE g END) FROM (SELECT ST_GeomFromText('%s', 4326)) s(g);", wkt)
 	}
 	d.run(sql + "GRANT SELECT ON public.shapes TO " + reader)
-	layer := &catalog.Layer{Table: "public.shapes", GeometryColumn: "geom", GeometryType: "Geometry", SRID: 4326,
-		Properties: []catalog.Property{{Name: "want", Type: "string"}}}
+	layer := &model.Layer{Table: "public.shapes", GeometryColumn: "geom", GeometryType: "Geometry", SRID: 4326,
+		Properties: []model.Property{{Name: "want", Type: "string"}}}
 	features, _ := ask(t, source, layer, geo.Query{})
 	if len(features) != len(wkts) {
 		t.Fatalf("%d of %d features", len(features), len(wkts))

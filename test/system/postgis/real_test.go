@@ -14,7 +14,7 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"github.com/honua-io/honua-gitops/internal/geo"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 	"github.com/honua-io/honua-gitops/test/condition"
 	"github.com/honua-io/honua-gitops/test/postgres"
@@ -66,7 +66,7 @@ func checkKeys(t *testing.T, d *database) {
 		}, kind), "_")
 		d.make(fmt.Sprintf(`CREATE TABLE public.%s (code %s PRIMARY KEY, geom geometry(Point, 4326), odd boolean);
 INSERT INTO public.%s SELECT %s, ST_SetSRID(ST_Point(i, i), 4326), i %% 2 = 1 FROM generate_series(1, 23) i`, table, kind, table, value))
-		layer := &catalog.Layer{ID: table, Table: table, GeometryColumn: "geom", GeometryType: "Point", SRID: 4326}
+		layer := &model.Layer{ID: table, Table: table, GeometryColumn: "geom", GeometryType: "Point", SRID: 4326}
 		if findings, err := source.Check(t.Context(), layer); err != nil || len(findings) != 0 {
 			t.Errorf("%s: %v, %v", kind, findings, err)
 		}
@@ -102,7 +102,7 @@ INSERT INTO public.%s SELECT %s, ST_SetSRID(ST_Point(i, i), 4326), i %% 2 = 1 FR
 	}
 	checkIndexIsUsed(t, d)
 	// A value of another type is refused, too.
-	layer := &catalog.Layer{Table: "key_uuid", GeometryColumn: "geom", GeometryType: "Point", SRID: 4326}
+	layer := &model.Layer{Table: "key_uuid", GeometryColumn: "geom", GeometryType: "Point", SRID: 4326}
 	if _, _, err := tryAsk(t.Context(), source, layer, geo.Query{From: &geo.Cursor{Key: "code", Value: "K1"}}); err != geo.ErrCursor {
 		t.Errorf("a cursor of another type: %v", err)
 	}
@@ -117,7 +117,7 @@ func checkIndexIsUsed(t *testing.T, d *database) {
 		d.make(fmt.Sprintf(`CREATE TABLE public.deep_%[1]s (code %[1]s PRIMARY KEY, geom geometry(Point, 4326), name text);
 INSERT INTO public.deep_%[1]s SELECT %[2]s, ST_SetSRID(ST_Point(1, 2), 4326), repeat('x', 300) FROM generate_series(1, 20000) i`, kind, value))
 		d.run("VACUUM ANALYZE public.deep_" + kind)
-		layer := &catalog.Layer{Table: "deep_" + kind, GeometryColumn: "geom", GeometryType: "Point", SRID: 4326}
+		layer := &model.Layer{Table: "deep_" + kind, GeometryColumn: "geom", GeometryType: "Point", SRID: 4326}
 		source := d.open()
 		_, page := ask(t, source, layer, geo.Query{Limit: 10, Offset: 15_000})
 		if err := source.Close(); err != nil { // a session reports its statistics when it ends
@@ -180,7 +180,7 @@ CREATE TABLE public.endless (id int PRIMARY KEY, geom geometry(Point, 4326));
 INSERT INTO public.endless VALUES (1, 'SRID=4326;POINT(1 2)'), (2, ST_SetSRID(ST_MakePoint('infinity', 2), 4326)), (3, 'SRID=4326;POINT(3 4)')`)
 	for _, q := range []geo.Query{{}, {Limit: 40}, {BBox: &geo.BBox{MinX: 5, MinY: 47, MaxX: 16, MaxY: 55}}, {BBox: &geo.BBox{MinX: -180, MinY: -90, MaxX: 180, MaxY: 90}}} {
 		source := d.open()
-		layer := &catalog.Layer{ID: "zone", Table: "zone", GeometryColumn: "geom", GeometryType: "Point", SRID: 25832}
+		layer := &model.Layer{ID: "zone", Table: "zone", GeometryColumn: "geom", GeometryType: "Point", SRID: 25832}
 		for range 2 { // the second time the bad row is already known
 			features, page := ask(t, source, layer, q)
 			if want := min(60, max(q.Limit, 40)); page.Returned < want || len(features) != page.Returned || !strings.Contains(features[30], `"id":31,"geometry":null`) ||
@@ -195,7 +195,7 @@ INSERT INTO public.endless VALUES (1, 'SRID=4326;POINT(1 2)'), (2, ST_SetSRID(ST
 	}
 	source := d.open()
 	for table, bad := range map[string]string{"zone": "31", "endless": "2"} {
-		layer := &catalog.Layer{ID: table, Table: table, GeometryColumn: "geom", GeometryType: "Point", SRID: map[string]int{"zone": 25832, "endless": 4326}[table]}
+		layer := &model.Layer{ID: table, Table: table, GeometryColumn: "geom", GeometryType: "Point", SRID: map[string]int{"zone": 25832, "endless": 4326}[table]}
 		findings, err := source.Check(t.Context(), layer)
 		if err != nil || len(findings) != 1 || findings[0].Code != geo.CodeFeature || !strings.Contains(findings[0].Message, bad+" (") {
 			t.Errorf("%s: %v, %v", table, findings, err)
@@ -203,7 +203,7 @@ INSERT INTO public.endless VALUES (1, 'SRID=4326;POINT(1 2)'), (2, ST_SetSRID(ST
 	}
 	// After its repair the row is shown with its geometry again.
 	d.run("UPDATE public.zone SET geom = 'SRID=25832;POINT(500031 5500000)' WHERE id = 31")
-	layer := &catalog.Layer{ID: "zone", Table: "zone", GeometryColumn: "geom", GeometryType: "Point", SRID: 25832}
+	layer := &model.Layer{ID: "zone", Table: "zone", GeometryColumn: "geom", GeometryType: "Point", SRID: 25832}
 	if one, err := source.Get(t.Context(), layer, "31", geo.CRS{}); err != nil || strings.Contains(string(one), "null") {
 		t.Errorf("%s, %v", one, err)
 	}
@@ -218,7 +218,7 @@ INSERT INTO public.curves VALUES (1, 'SRID=25832;CURVEPOLYGON(CIRCULARSTRING(500
 CREATE TABLE public.late (id int PRIMARY KEY, geom geometry(Geometry, 4326));
 INSERT INTO public.late VALUES (1, 'SRID=4326;POINT(1 1)'), (2, 'SRID=4326;CIRCULARSTRING(0 0,1 1,2 0)')`)
 	source := d.open()
-	for table, layer := range map[string]*catalog.Layer{"curves": {GeometryType: "Polygon", SRID: 25832}, "late": {GeometryType: "Geometry", SRID: 4326}} {
+	for table, layer := range map[string]*model.Layer{"curves": {GeometryType: "Polygon", SRID: 25832}, "late": {GeometryType: "Geometry", SRID: 4326}} {
 		layer.ID, layer.Table, layer.GeometryColumn = table, table, "geom"
 		findings, err := source.Check(t.Context(), layer)
 		if err != nil || len(findings) != 0 {
@@ -238,8 +238,8 @@ INSERT INTO public."Orte 2020 (Süd)" VALUES ('a"b', 'SRID=4326;POINT(1 2)', 'x'
 CREATE TABLE public."a.b" (id int PRIMARY KEY, geom geometry(Point, 4326)); INSERT INTO public."a.b" VALUES (7, 'SRID=4326;POINT(1 2)')`)
 	source := d.open()
 	for _, table := range []string{"Orte 2020 (Süd)", "public.Orte 2020 (Süd)", `public."Orte 2020 (Süd)"`} {
-		layer := &catalog.Layer{ID: "orte", Table: table, GeometryColumn: "2geom", GeometryType: "Point", SRID: 4326, IDColumn: "Objekt-ID",
-			Properties: []catalog.Property{{Name: "addr:street", Type: "string"}, {Name: `Straße "B"`, Type: "integer"}, {Name: "select", Type: "integer"}}}
+		layer := &model.Layer{ID: "orte", Table: table, GeometryColumn: "2geom", GeometryType: "Point", SRID: 4326, IDColumn: "Objekt-ID",
+			Properties: []model.Property{{Name: "addr:street", Type: "string"}, {Name: `Straße "B"`, Type: "integer"}, {Name: "select", Type: "integer"}}}
 		findings, err := source.Check(t.Context(), layer)
 		features, _ := ask(t, source, layer, geo.Query{BBox: &geo.BBox{MaxX: 5, MaxY: 5}, Where: condition.Where(condition.Equal(`Straße "B"`, int64(1)))})
 		if err != nil || len(findings) != 0 || len(features) != 1 || !strings.Contains(features[0], `"id":"a\"b"`) || !strings.Contains(features[0], `"addr:street":"x"`) {
@@ -247,7 +247,7 @@ CREATE TABLE public."a.b" (id int PRIMARY KEY, geom geometry(Point, 4326)); INSE
 		}
 	}
 	for _, table := range []string{"a.b", `"a.b"`, `public."a.b"`, "public.a.b"} {
-		if features, _ := ask(t, source, &catalog.Layer{Table: table, GeometryColumn: "geom", SRID: 4326}, geo.Query{}); len(features) != 1 {
+		if features, _ := ask(t, source, &model.Layer{Table: table, GeometryColumn: "geom", SRID: 4326}, geo.Query{}); len(features) != 1 {
 			t.Errorf("%s: %v", table, features)
 		}
 	}
@@ -258,7 +258,7 @@ func checkColumns(t *testing.T, d *database) {
 CREATE TABLE public.wide (id int PRIMARY KEY, geom geometry(Point, 4326), v public.small, c public.addr, h hstore, m money, r int4range, b bytea, d interval);
 INSERT INTO public.wide VALUES (1, 'SRID=4326;POINT(1 2)', 5, '(x,5)', '"a"=>"1"', 12.5, '[1,2]', 'x', '90 minutes')`)
 	source := d.open()
-	layer := &catalog.Layer{ID: "wide", Table: "wide", GeometryColumn: "geom", GeometryType: "Point", SRID: 4326}
+	layer := &model.Layer{ID: "wide", Table: "wide", GeometryColumn: "geom", GeometryType: "Point", SRID: 4326}
 	features, _ := ask(t, source, layer, geo.Query{})
 	const want = `"properties":{"id":1,"v":5,"c":{"street":"x","no":5},"h":{"a": "1"},"m":"$12.50","r":"[1,3)","d":"PT1H30M"}}`
 	if !strings.HasSuffix(features[0], want) {
@@ -277,7 +277,7 @@ INSERT INTO public.wide VALUES (1, 'SRID=4326;POINT(1 2)', 5, '(x,5)', '"a"=>"1"
 func checkGeography(t *testing.T, d *database) {
 	d.make(`CREATE TABLE public.globe (id int PRIMARY KEY, geog geography(Point, 4326)); INSERT INTO public.globe VALUES (1, 'POINT(1 2)'), (2, 'POINT(50 2)')`)
 	source := d.open()
-	layer := &catalog.Layer{ID: "globe", Table: "globe", GeometryColumn: "geog", GeometryType: "Point", SRID: 4326}
+	layer := &model.Layer{ID: "globe", Table: "globe", GeometryColumn: "geog", GeometryType: "Point", SRID: 4326}
 	findings, err := source.Check(t.Context(), layer)
 	features, _ := ask(t, source, layer, geo.Query{BBox: &geo.BBox{MaxX: 5, MaxY: 5}})
 	if err != nil || len(findings) != 0 || len(features) != 1 || !strings.Contains(features[0], `"coordinates":[1,2]`) {
@@ -292,7 +292,7 @@ GRANT USAGE ON SCHEMA "Maps" TO ` + reader + `; GRANT SELECT ON "Maps".parks TO 
 	if err != nil {
 		t.Fatal(err)
 	}
-	if features, _ := ask(t, source, &catalog.Layer{Table: "parks", GeometryColumn: "geom", SRID: 4326}, geo.Query{}); len(features) != 1 {
+	if features, _ := ask(t, source, &model.Layer{Table: "parks", GeometryColumn: "geom", SRID: 4326}, geo.Query{}); len(features) != 1 {
 		t.Error(features)
 	}
 	// Connection strings of .NET may name a port for each server, and may ask for a server that can write, although

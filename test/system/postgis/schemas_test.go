@@ -10,15 +10,15 @@ import (
 	"testing"
 
 	"github.com/honua-io/honua-gitops/internal/geo"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 	"github.com/honua-io/honua-gitops/test/harness"
 	"github.com/honua-io/honua-gitops/test/postgres"
 	"github.com/honua-io/honua-gitops/test/tiles"
 )
 
-func layerOfPoints(table string, srid int) *catalog.Layer {
-	return &catalog.Layer{ID: table, Table: table, IDColumn: "id", GeometryColumn: "geom", GeometryType: "Point", SRID: srid}
+func layerOfPoints(table string, srid int) *model.Layer {
+	return &model.Layer{ID: table, Table: table, IDColumn: "id", GeometryColumn: "geom", GeometryType: "Point", SRID: srid}
 }
 
 func TestCurvesAndSolidsAreDrawnAndSearched(t *testing.T) {

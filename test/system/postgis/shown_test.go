@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/honua-io/honua-gitops/internal/geo"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/test/filters"
 	"github.com/honua-io/honua-gitops/test/postgres"
 )
@@ -39,7 +39,7 @@ INSERT INTO blind VALUES ('a', 'SRID=4326;POINT(1 1)', 'secret'), ('A', NULL, 'a
 func TestFiltersHideTheSameEverywhere(t *testing.T) {
 	source := newDatabase(t, postgres.ForTest(t), "odd", odd).open()
 	for table, least := range map[string]int{"odd": 500, "named": 20, "blind": 20} {
-		layer := &catalog.Layer{ID: table, Table: table, GeometryColumn: "geom", GeometryType: "Point", SRID: 4326}
+		layer := &model.Layer{ID: table, Table: table, GeometryColumn: "geom", GeometryType: "Point", SRID: 4326}
 		if table != "odd" {
 			layer.IDColumn = "name"
 		}
@@ -48,7 +48,7 @@ func TestFiltersHideTheSameEverywhere(t *testing.T) {
 		}
 	}
 	// Values without padding, as they are compared.
-	layer := &catalog.Layer{ID: "odd", Table: "odd", GeometryColumn: "geom", GeometryType: "Point", SRID: 4326, Properties: []catalog.Property{{Name: "status", Type: "string"}}}
+	layer := &model.Layer{ID: "odd", Table: "odd", GeometryColumn: "geom", GeometryType: "Point", SRID: 4326, Properties: []model.Property{{Name: "status", Type: "string"}}}
 	want := `{"type":"Feature","id":2,"geometry":{"type":"Point","coordinates":[2,1]},"properties":{"status":"secret"}}`
 	if feature, err := source.Get(t.Context(), layer, "2", geo.CRS{}); err != nil || string(feature) != want {
 		t.Errorf("%s, %v", feature, err)

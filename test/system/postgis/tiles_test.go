@@ -13,7 +13,7 @@ import (
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/geo/cql"
 	"github.com/honua-io/honua-gitops/internal/geo/mvt"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 	"github.com/honua-io/honua-gitops/test/postgres"
 	"github.com/honua-io/honua-gitops/test/tiles"
@@ -47,7 +47,7 @@ func TestCrowdedTiles(t *testing.T) {
 					test.name, test.shape, test.kind, test.srid))
 			}
 			source := d.open()
-			layer := &catalog.Layer{ID: test.name, Table: test.name, IDColumn: "id", GeometryColumn: "geom", GeometryType: test.kind, SRID: test.srid}
+			layer := &model.Layer{ID: test.name, Table: test.name, IDColumn: "id", GeometryColumn: "geom", GeometryType: test.kind, SRID: test.srid}
 			loaded := source.(registry.Loader).Load(t.Context(), layer, geo.Tile{Limit: tiles.CrowdLimit}, 1<<20)
 			if (loaded != nil) != test.loads {
 				t.Fatalf("all features were read at once: %v", loaded != nil)
@@ -137,8 +137,8 @@ func TestTilesOfPointsInMemory(t *testing.T) {
 		INSERT INTO towns VALUES ('none', 'rare', 77001, NULL, NULL), ('empty', 'rare', 77001, NULL, 'SRID=4326;POINT EMPTY');
 		CREATE INDEX ON towns USING gist (geom); ANALYZE towns`)
 	source := d.open()
-	layer := &catalog.Layer{ID: "towns", Table: "towns", GeometryColumn: "geom", GeometryType: "Point", SRID: 4326,
-		Properties: []catalog.Property{{Name: "id", Type: "string"}, {Name: "kind", Type: "string"}, {Name: "noted", Type: "datetime"}}}
+	layer := &model.Layer{ID: "towns", Table: "towns", GeometryColumn: "geom", GeometryType: "Point", SRID: 4326,
+		Properties: []model.Property{{Name: "id", Type: "string"}, {Name: "kind", Type: "string"}, {Name: "noted", Type: "datetime"}}}
 	rare := geo.Query{Where: &cql.Filter{Root: &cql.Comparison{Property: "kind", Type: "string", Operator: cql.Equal, Value: "rare"}, EPSG: geo.WGS84}}
 	for _, q := range []geo.Query{{}, rare} {
 		tile := geo.Tile{Name: "towns", Limit: 50, Query: q}
@@ -177,10 +177,10 @@ func TestPointsThatAreNotReadAtOnce(t *testing.T) {
 		ANALYZE towns`)
 	source := d.open().(registry.Loader)
 	const limit = 1 << 20
-	small := []catalog.Property{{Name: "id", Type: "integer"}}
+	small := []model.Property{{Name: "id", Type: "integer"}}
 	for _, test := range []struct {
 		name, table string
-		properties  []catalog.Property
+		properties  []model.Property
 		tile        geo.Tile
 		limit       int
 		loads       bool
@@ -193,7 +193,7 @@ func TestPointsThatAreNotReadAtOnce(t *testing.T) {
 		{"long texts", "towns", nil, geo.Tile{Limit: 100}, limit, false},
 		{"after long texts", "towns", small, geo.Tile{Limit: 100}, limit, false},
 	} {
-		layer := &catalog.Layer{ID: "towns", Table: test.table, IDColumn: "id", GeometryColumn: "geom", GeometryType: "Point", SRID: 4326, Properties: test.properties}
+		layer := &model.Layer{ID: "towns", Table: test.table, IDColumn: "id", GeometryColumn: "geom", GeometryType: "Point", SRID: 4326, Properties: test.properties}
 		if loaded := source.Load(t.Context(), layer, test.tile, test.limit); (loaded != nil) != test.loads {
 			t.Errorf("%s: all points were read: %v", test.name, loaded != nil)
 		}
@@ -207,7 +207,7 @@ func TestVeryCrowdedTile(t *testing.T) {
 		INSERT INTO towns SELECT i, ST_Point(10 + i % 7, 50 + i % 5, 4326) FROM generate_series(1, 70000) i;
 		INSERT INTO towns VALUES (0, ST_Point(-41.3, 30.4, 4326));
 		CREATE INDEX ON towns USING gist (geom); ANALYZE towns; GRANT SELECT ON towns TO `+reader)
-	layer := &catalog.Layer{ID: "towns", Table: "towns", GeometryColumn: "geom", GeometryType: "Point", SRID: 4326}
+	layer := &model.Layer{ID: "towns", Table: "towns", GeometryColumn: "geom", GeometryType: "Point", SRID: 4326}
 	drawn, err := d.open().(registry.Tiler).Tile(t.Context(), layer, geo.Tile{Name: "towns", Limit: 300})
 	if err != nil {
 		t.Fatal(err)
@@ -229,7 +229,7 @@ func TestDenseTilesShowTheWholeTown(t *testing.T) {
 		for _, statement := range town.SQL() {
 			d.run(statement)
 		}
-		layer := &catalog.Layer{ID: town.Name, Table: town.Name, GeometryColumn: "geom", GeometryType: town.GeometryType, SRID: 4326}
+		layer := &model.Layer{ID: town.Name, Table: town.Name, GeometryColumn: "geom", GeometryType: town.GeometryType, SRID: 4326}
 		if town.Name == "buildings" {
 			d.run("ALTER TABLE buildings ALTER geom TYPE geometry(MultiPolygon, 25832) USING ST_Multi(ST_Transform(geom, 25832)); ANALYZE buildings")
 			layer.GeometryType = "MultiPolygon"

@@ -13,7 +13,7 @@ import (
 	"github.com/paulmach/orb/encoding/wkb"
 
 	"github.com/honua-io/honua-gitops/internal/geo"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 	"github.com/honua-io/honua-gitops/test/postgres"
 	"github.com/honua-io/honua-gitops/test/tiles"
@@ -25,7 +25,7 @@ func tileAt(at orb.Point, zoom int) geo.Tile {
 	return geo.Tile{Matrix: zoom, Row: int(row), Column: int(column), Name: "map", Limit: geo.TileFeatures}
 }
 
-func featuresIn(t *testing.T, source registry.Source, layer *catalog.Layer, tile geo.Tile) []tiles.Feature {
+func featuresIn(t *testing.T, source registry.Source, layer *model.Layer, tile geo.Tile) []tiles.Feature {
 	t.Helper()
 	drawn, err := source.(registry.Tiler).Tile(t.Context(), layer, tile)
 	if err != nil {
@@ -34,8 +34,8 @@ func featuresIn(t *testing.T, source registry.Source, layer *catalog.Layer, tile
 	return tiles.Decode(t, drawn).Features
 }
 
-func shapesOf(table string, srid int) *catalog.Layer {
-	return &catalog.Layer{ID: table, Table: table, IDColumn: "id", GeometryColumn: "geom", GeometryType: "Geometry", SRID: srid}
+func shapesOf(table string, srid int) *model.Layer {
+	return &model.Layer{ID: table, Table: table, IDColumn: "id", GeometryColumn: "geom", GeometryType: "Geometry", SRID: srid}
 }
 
 func (d *database) admin() string {

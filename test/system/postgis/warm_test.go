@@ -9,7 +9,7 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/reconciler/registry/postgis"
 	"github.com/honua-io/honua-gitops/test/postgres"
 )
@@ -22,9 +22,9 @@ func TestConnectionsAreReadied(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	layer := &catalog.Layer{ID: "warm", Table: "warm", GeometryColumn: "geom", GeometryType: "Point", SRID: 4326}
-	missing := &catalog.Layer{ID: "missing", Table: "missing", GeometryColumn: "geom", SRID: 4326}
-	driver.Warm(t.Context(), source, []*catalog.Layer{missing, layer})
+	layer := &model.Layer{ID: "warm", Table: "warm", GeometryColumn: "geom", GeometryType: "Point", SRID: 4326}
+	missing := &model.Layer{ID: "missing", Table: "missing", GeometryColumn: "geom", SRID: 4326}
+	driver.Warm(t.Context(), source, []*model.Layer{missing, layer})
 	conn, err := pgx.Connect(t.Context(), d.server.URL(postgres.Admin, postgres.AdminPassword, d.name))
 	if err != nil {
 		t.Fatal(err)

@@ -5,6 +5,7 @@ import (
 	"io"
 
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/reviewpage"
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/registry/compare"
 )
@@ -32,7 +33,7 @@ func (s *Selection) WriteHTML(ctx context.Context, w io.Writer, options Options)
 
 // asPlan returns the report in the form that the console displays. The signs are its reasons.
 func (r *Report) asPlan() catalog.Plan {
-	plan := catalog.Plan{Risk: catalog.RiskLow}
+	plan := catalog.Plan{Risk: model.RiskLow}
 	if r.Warning != "" {
 		plan.Warnings = append(plan.Warnings, r.Warning)
 	}
@@ -49,7 +50,7 @@ func (r *Report) asPlan() catalog.Plan {
 			plan.Modified = append(plan.Modified, catalog.Change{Item: item})
 		}
 		for _, sign := range f.signs() {
-			plan.Risk = catalog.RiskHigh
+			plan.Risk = model.RiskHigh
 			reason := catalog.Reason{Code: sign.Code, Risk: plan.Risk, Subject: f.label(), Message: sign.Message + " (" + sign.Code + ")"}
 			if !f.grouped { // the map has the rows of this file only
 				reason.Rows = oneLine(sign.Rows)

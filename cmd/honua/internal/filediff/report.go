@@ -4,8 +4,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/honua-io/honua-gitops/internal/datachange"
 	"github.com/honua-io/honua-gitops/internal/syntax/quantity"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
 // Report is the result of a comparison. Each changed file is among its Files, Skipped or OtherFiles. Its JSON is stable.
@@ -67,7 +67,7 @@ type File struct {
 	Differs bool   `json:"differs"`
 	Summary string `json:"summary,omitempty"`
 	// Data is as in a plan.
-	Data *catalog.DataChange `json:"data,omitempty"`
+	Data *datachange.Summary `json:"data,omitempty"`
 	// Geometries counts the changed geometries by the keys of geometryKinds.
 	Geometries map[string]int `json:"geometries,omitempty"`
 	// RowNumbers counts the features that get another row number, in a column such as fid or as their id.
@@ -118,7 +118,7 @@ func (f *File) title() string {
 	return f.label()
 }
 
-func (f *File) signs() []catalog.Sign {
+func (f *File) signs() []datachange.Sign {
 	if f.Data == nil {
 		return nil
 	}

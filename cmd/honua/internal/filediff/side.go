@@ -13,7 +13,7 @@ import (
 	"github.com/honua-io/honua-gitops/internal/dataset/reader"
 	"github.com/honua-io/honua-gitops/internal/fileformat"
 	"github.com/honua-io/honua-gitops/internal/geo"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/reconciler/registry/compare"
 )
 
@@ -23,8 +23,8 @@ type side struct {
 	indexes *dataset.Cache
 	table   string
 
-	source catalog.DataSource
-	layer  catalog.Layer
+	source model.DataSource
+	layer  model.Layer
 	// index is nil if the table does not exist, or if err says why it cannot be read.
 	index *index.Index
 	err   error
@@ -50,7 +50,7 @@ func (s *side) read(ctx context.Context, o layeredit.Options) {
 		return
 	}
 	s.source.Files = s.files
-	s.layer = catalog.Layer{SRID: o.SRID, IDColumn: o.IDColumn}
+	s.layer = model.Layer{SRID: o.SRID, IDColumn: o.IDColumn}
 	if kind, _ := fileformat.ByName(s.source.Type); kind.HasTables {
 		s.layer.Table = s.table
 		s.layer.GeometryColumn = o.GeometryColumn
@@ -108,7 +108,7 @@ func (s *side) readStringsLike(ctx context.Context, other *side) {
 	}
 }
 
-func (s *side) column(name string) (catalog.Property, bool) {
+func (s *side) column(name string) (model.Property, bool) {
 	if s.index != nil {
 		for _, column := range s.index.Columns() {
 			if column.Name == name {
@@ -116,7 +116,7 @@ func (s *side) column(name string) (catalog.Property, bool) {
 			}
 		}
 	}
-	return catalog.Property{}, false
+	return model.Property{}, false
 }
 
 // warnings returns what was wrong in the file, although it could be read.

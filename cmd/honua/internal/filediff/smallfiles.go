@@ -10,13 +10,14 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/honua-io/honua-gitops/internal/datachange"
 	"github.com/honua-io/honua-gitops/internal/dataset/index"
 	"github.com/honua-io/honua-gitops/internal/dataset/reader"
 	"github.com/honua-io/honua-gitops/internal/fileformat"
 	"github.com/honua-io/honua-gitops/internal/format"
 	"github.com/honua-io/honua-gitops/internal/geo/rawjson"
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/internal/syntax/quantity"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/registry/compare"
 )
 
@@ -198,8 +199,8 @@ func judgeGroup(ctx context.Context, pattern string, group []smallFile) error {
 }
 
 // needsGroup reports whether a sign says little about one small file. Damage to the file itself stays a sign.
-func needsGroup(sign catalog.Sign) bool {
-	return !slices.Contains([]string{catalog.SignNewDefects, catalog.SignIncomplete, catalog.SignCountDropped}, sign.Code)
+func needsGroup(sign datachange.Sign) bool {
+	return !slices.Contains([]string{model.SignNewDefects, model.SignIncomplete, model.SignCountDropped}, sign.Code)
 }
 
 // joinFiles indexes one version of the files. The caller closes the index.
@@ -221,5 +222,5 @@ func joinFiles(group []smallFile, version func(smallFile) []reader.Feature) (com
 		return compare.ReviewSide{}, err
 	}
 	x, err := index.Load(content.Bytes())
-	return compare.ReviewSide{Index: x, Layer: &catalog.Layer{}}, err
+	return compare.ReviewSide{Index: x, Layer: &model.Layer{}}, err
 }

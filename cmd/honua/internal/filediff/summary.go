@@ -8,9 +8,10 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/honua-io/honua-gitops/internal/datachange"
 	"github.com/honua-io/honua-gitops/internal/dataset/pairing"
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/internal/syntax/quantity"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/registry/compare"
 )
 
@@ -59,7 +60,7 @@ func (c *comparison) describe(review *compare.Review, counters []string) {
 	}
 	// Git shows that a file is removed, but not that an export has left out a table. With a new table, it may be a rename.
 	if f.tableOnly && f.Status == statusRemoved && !c.addsTables {
-		f.Data.Signs = append(f.Data.Signs, catalog.Sign{Code: catalog.SignCountDropped, Message: "the file loses this table", Status: catalog.SignRaised})
+		f.Data.Signs = append(f.Data.Signs, datachange.Sign{Code: model.SignCountDropped, Message: "the file loses this table", Status: datachange.SignRaised})
 	}
 	change := review.Change
 	change.Renumbered, f.RowNumbers = c.countRenumbered(review, counters)
@@ -83,7 +84,7 @@ func (c *comparison) describe(review *compare.Review, counters []string) {
 func (c *comparison) describeAlone() {
 	f := c.file
 	f.Differs = true
-	f.Data = &catalog.DataChange{After: f.Data.After, Signs: f.Data.Signs, Reason: "the old version cannot be read"}
+	f.Data = &datachange.Summary{After: f.Data.After, Signs: f.Data.Signs, Reason: "the old version cannot be read"}
 	f.Summary = "not compared, because the old version cannot be read"
 	if c.after.index != nil {
 		f.Summary += "; the new one has " + quantity.Count(*f.Data.After, "feature", "features")
@@ -105,7 +106,7 @@ func (f *File) listFeatures(review *compare.Review) {
 	}
 	nameColumn := review.NameColumn()
 	isNoise := func(column string) bool {
-		return change.Edited > 0 && catalog.Rewritten(change.Columns.Changed[column], *change.Before-change.Removed)
+		return change.Edited > 0 && datachange.Rewritten(change.Columns.Changed[column], *change.Before-change.Removed)
 	}
 	for _, d := range review.Largest(compare.Options{Edited: change.Edited > 0}, maxFeatures) {
 		d.Columns = slices.DeleteFunc(d.Columns, isNoise)
@@ -115,7 +116,7 @@ func (f *File) listFeatures(review *compare.Review) {
 }
 
 // summarize is the summary of a plan, with more kinds of changed geometries, and in words that assume no server.
-func (f *File) summarize(change catalog.DataChange, sizes geometrySizes, counters []string) string {
+func (f *File) summarize(change datachange.Summary, sizes geometrySizes, counters []string) string {
 	const maxNames = 10
 	clauses := []string{countsClause(change, sizes), columnClauses(change)}
 	if change.Renumbered > 0 {
@@ -141,7 +142,7 @@ func (f *File) summarize(change catalog.DataChange, sizes geometrySizes, counter
 const noFeatureChanges = "no feature changes"
 
 // countsClause returns a text such as "2 added, 1 moved (110 m), of 40", or "".
-func countsClause(change catalog.DataChange, sizes geometrySizes) string {
+func countsClause(change datachange.Summary, sizes geometrySizes) string {
 	var parts []string
 	add := func(count int, singular, plural, detail string) {
 		if count > 0 {
@@ -186,11 +187,11 @@ func formatHeight(height float64) string {
 }
 
 // columnClauses returns what a plan says about changed, removed, renamed and retyped columns, or "".
-func columnClauses(change catalog.DataChange) string {
+func columnClauses(change datachange.Summary) string {
 	columns := *change.Columns
 	columns.Added = nil
 	columns.Emptied = nil // it is a sign
-	rest := catalog.DataChange{Compared: true, Before: new(*change.Before - change.Removed), Columns: &columns}
+	rest := datachange.Summary{Compared: true, Before: new(*change.Before - change.Removed), Columns: &columns}
 	if rest.Invisible() {
 		return ""
 	}

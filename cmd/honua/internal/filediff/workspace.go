@@ -15,7 +15,7 @@ import (
 	"github.com/honua-io/honua-gitops/internal/dataset/reader"
 	"github.com/honua-io/honua-gitops/internal/dataset/reader/gpkg"
 	"github.com/honua-io/honua-gitops/internal/fileformat"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/reconciler/registry/compare"
 )
 
@@ -46,7 +46,7 @@ func (w *workspace) close() {
 // newCache returns a cache for the indexes of one table, from files of a total size. The caller closes it.
 func (w *workspace) newCache(size int64) *dataset.Cache {
 	config := dataset.Config{
-		Locate:   func(file catalog.DataFile) string { return w.paths[file.SHA256] },
+		Locate:   func(file model.DataFile) string { return w.paths[file.SHA256] },
 		Verified: true,
 		Readers:  map[string]reader.Func{fileformat.GeoPackage: w.packages.Read},
 	}
@@ -76,7 +76,7 @@ func (w *workspace) stage(ctx context.Context, v version) (*staged, error) {
 }
 
 // add hashes a file, and copies it unless it is on disk.
-func (w *workspace) add(ctx context.Context, p part) (file catalog.DataFile, err error) {
+func (w *workspace) add(ctx context.Context, p part) (file model.DataFile, err error) {
 	if p.diskPath == "" {
 		p.diskPath, err = w.copy(func(to io.Writer) error { return p.copyTo(ctx, to) })
 		if err != nil {
@@ -97,7 +97,7 @@ func (w *workspace) add(ctx context.Context, p part) (file catalog.DataFile, err
 	}
 	digest := sha256.New()
 	size, err := compare.File(p.diskPath).WriteTo(digest)
-	file = catalog.DataFile{Path: p.name, SHA256: hex.EncodeToString(digest.Sum(nil)), Size: size}
+	file = model.DataFile{Path: p.name, SHA256: hex.EncodeToString(digest.Sum(nil)), Size: size}
 	w.paths[file.SHA256] = p.diskPath
 	return file, err
 }
@@ -128,7 +128,7 @@ func lfsPointer(path string) []byte {
 type staged struct {
 	workspace *workspace
 	// files is empty if the version does not exist.
-	files []catalog.DataFile
+	files []model.DataFile
 	// sourceType is the detected format. If it is empty, advice may say what the file is.
 	sourceType, advice string
 }

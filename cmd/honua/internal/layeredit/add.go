@@ -12,6 +12,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/internal/dataset"
 	"github.com/honua-io/honua-gitops/internal/fileformat"
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
@@ -23,7 +24,7 @@ const defaultService = "data"
 
 // Options are what people say about new layers. What is zero is detected.
 type Options struct {
-	catalog.FileOptions
+	model.FileOptions
 
 	// Type is that of the data source for files. DataSource is the id of a database, for a table.
 	Type, DataSource                string
@@ -123,8 +124,8 @@ func about(name string, err error) error {
 }
 
 // prepareFile names the layer and its data source.
-func (e *Editor) prepareFile(ctx context.Context, d *draft, argument string) (source catalog.DataSource, err error) {
-	var files []catalog.DataFile
+func (e *Editor) prepareFile(ctx context.Context, d *draft, argument string) (source model.DataSource, err error) {
+	var files []model.DataFile
 	d.path, files, err = e.match(ctx, argument)
 	if err != nil {
 		return source, err
@@ -149,8 +150,8 @@ func (e *Editor) prepareFile(ctx context.Context, d *draft, argument string) (so
 }
 
 // parseSource returns the data source of a draft. The parser checks the options, and spells them as the nodes will.
-func parseSource(environment string, d *draft, files []catalog.DataFile) (source catalog.DataSource, err error) {
-	parsed := catalog.ParseWith(catalog.NewestDialect, environment, []catalog.File{
+func parseSource(environment string, d *draft, files []model.DataFile) (source model.DataSource, err error) {
+	parsed := catalog.ParseWith(model.NewestDialect, environment, []catalog.File{
 		{Path: catalog.MetadataPath(environment), Content: []byte(`{"include": ["new.yaml"], "services": []}`)},
 		{Path: "environments/common/new.yaml", Content: d.yaml()},
 	}, files)
@@ -178,7 +179,7 @@ func (e *Editor) environmentsWith(source string) []string {
 // name sets the id and title of the layer, and its service.
 func (e *Editor) name(d *draft, name string) error {
 	d.Title, d.ID = cmp.Or(d.Title, titleOf(cmp.Or(d.ID, name))), cmp.Or(d.ID, idOf(name))
-	if !catalog.ValidID(d.ID) {
+	if !model.ValidID(d.ID) {
 		return errors.New("name the layer with --id: letters and digits of ASCII, '.', '_' and '-', beginning with a letter or a digit")
 	}
 	d.Service = cmp.Or(d.Service, defaultService)
@@ -186,8 +187,8 @@ func (e *Editor) name(d *draft, name string) error {
 }
 
 // complete reads the data, and writes what they say into the draft.
-func (e *Editor) complete(ctx context.Context, d *draft, source catalog.DataSource) (inspection, error) {
-	found, err := e.inspect(ctx, source, catalog.Layer{ID: d.ID, DataSource: source.ID, Table: d.Table, GeometryColumn: d.GeometryColumn, IDColumn: d.IDColumn, SRID: d.SRID})
+func (e *Editor) complete(ctx context.Context, d *draft, source model.DataSource) (inspection, error) {
+	found, err := e.inspect(ctx, source, model.Layer{ID: d.ID, DataSource: source.ID, Table: d.Table, GeometryColumn: d.GeometryColumn, IDColumn: d.IDColumn, SRID: d.SRID})
 	if err := cmp.Or(err, found.refusal()); err != nil {
 		return found, err
 	}
@@ -208,7 +209,7 @@ func (e *Editor) complete(ctx context.Context, d *draft, source catalog.DataSour
 	}
 	tableKey := layer.IDColumn
 	found.chooseID()
-	if source.Type == catalog.TypePostgreSQL && layer.IDColumn != tableKey {
+	if source.Type == model.TypePostgreSQL && layer.IDColumn != tableKey {
 		if err := e.checkTableID(ctx, source, &found); err != nil {
 			return found, err
 		}

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 )
@@ -25,7 +26,7 @@ func IsTablePattern(table string) bool { return strings.Contains(table, "*") }
 type tableBatch struct {
 	editor  *Editor
 	options Options
-	source  catalog.DataSource
+	source  model.DataSource
 	listed  []registry.ListedTable
 	// layers has the id of a layer for each table that has one.
 	layers map[registry.ListedTable]string
@@ -110,7 +111,7 @@ func (e *Editor) tryLayers(ctx context.Context, layers map[string][]byte) error 
 func (e *Editor) IsLive(dataSource string) bool {
 	for _, environment := range e.environments {
 		source, _ := e.models[environment].DataSource(dataSource)
-		if source.Type == catalog.TypePostgreSQL && source.Capture == nil {
+		if source.Type == model.TypePostgreSQL && source.Capture == nil {
 			return true
 		}
 	}
@@ -134,10 +135,10 @@ func (e *Editor) newTableBatch(ctx context.Context, o Options) (*tableBatch, err
 		layers: map[registry.ListedTable]string{}, seen: map[registry.ListedTable]bool{}, files: map[string][]byte{},
 		matched: map[string]registry.ListedTable{},
 	}
-	if source.Type != catalog.TypePostgreSQL {
+	if source.Type != model.TypePostgreSQL {
 		return b, nil
 	}
-	bound, err := e.bind(ctx, source, catalog.Layer{DataSource: source.ID})
+	bound, err := e.bind(ctx, source, model.Layer{DataSource: source.ID})
 	if err != nil {
 		return nil, err
 	}
@@ -165,7 +166,7 @@ func (b *tableBatch) findLayers() {
 
 // resolve finds the table that a layer would read under a name.
 func (b *tableBatch) resolve(name string) (registry.ListedTable, bool) {
-	for _, candidate := range catalog.TableNames(name) {
+	for _, candidate := range model.TableNames(name) {
 		for _, t := range b.listed {
 			inSchema := t.Schema == candidate.Schema || (candidate.Schema == "" && t.OnSearchPath)
 			if inSchema && t.Name == candidate.Table {
@@ -185,7 +186,7 @@ func (b *tableBatch) addNamed(ctx context.Context, name string) error {
 }
 
 func (b *tableBatch) addMatches(ctx context.Context, pattern string) error {
-	if b.source.Type != catalog.TypePostgreSQL {
+	if b.source.Type != model.TypePostgreSQL {
 		return errors.New("patterns match only tables of PostgreSQL")
 	}
 	matches := matchTables(b.listed, pattern)
@@ -220,7 +221,7 @@ func matchTables(tables []registry.ListedTable, pattern string) []registry.Liste
 		quoted := regexp.QuoteMeta(strings.ToValidUTF8(text, "?"))
 		return regexp.MustCompile("(?s)^" + strings.ReplaceAll(quoted, `\*`, ".*") + "$")
 	}
-	wanted := catalog.TableNames(pattern)[0]
+	wanted := model.TableNames(pattern)[0]
 	schema, name := compile(wanted.Schema), compile(wanted.Table)
 	return slices.DeleteFunc(slices.Clone(tables), func(t registry.ListedTable) bool {
 		inSchema := schema.MatchString(t.Schema) || (wanted.Schema == "" && t.OnSearchPath)
@@ -260,7 +261,7 @@ func (b *tableBatch) add(ctx context.Context, table string) error {
 	e := b.editor
 	d := &draft{Options: b.options}
 	d.Table = table
-	if err := e.name(d, catalog.TableNames(table)[0].Table); err != nil {
+	if err := e.name(d, model.TableNames(table)[0].Table); err != nil {
 		return err
 	}
 	file, err := e.newLayerFile(d.ID)

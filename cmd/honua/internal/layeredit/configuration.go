@@ -7,20 +7,20 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 // configuration is the parsed working tree, by environment.
 type configuration struct {
-	models map[string]*catalog.Model
+	models map[string]*model.Model
 	// defined has the layers of each model, and the disabled ones.
-	defined map[string][]catalog.Layer
+	defined map[string][]model.Layer
 	// failures has the first error of each environment that has no model.
 	failures map[string]error
 }
 
 func (e *Editor) read(ctx context.Context, environments []string) configuration {
-	c := configuration{models: map[string]*catalog.Model{}, defined: map[string][]catalog.Layer{}, failures: map[string]error{}}
+	c := configuration{models: map[string]*model.Model{}, defined: map[string][]model.Layer{}, failures: map[string]error{}}
 	for _, environment := range environments {
 		version, err := e.tree.Read(ctx, "", environment)
 		if err != nil {
@@ -55,13 +55,13 @@ func (c configuration) firstFailure(environments []string) error {
 }
 
 // definition returns a layer of an environment, which may be disabled.
-func (c configuration) definition(environment, id string) (catalog.Layer, bool) {
+func (c configuration) definition(environment, id string) (model.Layer, bool) {
 	for _, layer := range c.defined[environment] {
 		if strings.EqualFold(layer.ID, id) {
 			return layer, true
 		}
 	}
-	return catalog.Layer{}, false
+	return model.Layer{}, false
 }
 
 // isCommon reports whether several environments can read a file.

@@ -8,18 +8,18 @@ import (
 	"github.com/honua-io/honua-gitops/internal/dataset"
 	"github.com/honua-io/honua-gitops/internal/dataset/profile"
 	"github.com/honua-io/honua-gitops/internal/geo/rawjson"
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/internal/syntax/quantity"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
 // contactWarnings names the published columns that contain email addresses or phone numbers.
-func (e *Editor) contactWarnings(ctx context.Context, source catalog.DataSource, found *inspection) ([]string, error) {
+func (e *Editor) contactWarnings(ctx context.Context, source model.DataSource, found *inspection) ([]string, error) {
 	columns := found.publishedTextColumns()
 	if len(columns) == 0 {
 		return nil, nil
 	}
 	read := e.profileFile
-	if source.Type == catalog.TypePostgreSQL {
+	if source.Type == model.TypePostgreSQL {
 		read = e.profileTable
 	}
 	profiles := make([]profile.Column, len(columns))
@@ -68,7 +68,7 @@ func (i *inspection) publishedTextColumns() (columns []string) {
 }
 
 func (e *Editor) profileFile(
-	ctx context.Context, source catalog.DataSource, layer catalog.Layer, columns []string, profiles []profile.Column,
+	ctx context.Context, source model.DataSource, layer model.Layer, columns []string, profiles []profile.Column,
 ) error {
 	x, err := e.indexes.Open(ctx, dataset.SpecOf(source, &layer))
 	if err != nil {
@@ -87,7 +87,7 @@ func (e *Editor) profileFile(
 }
 
 func (e *Editor) profileTable(
-	ctx context.Context, source catalog.DataSource, layer catalog.Layer, columns []string, profiles []profile.Column,
+	ctx context.Context, source model.DataSource, layer model.Layer, columns []string, profiles []profile.Column,
 ) error {
 	table, err := e.bind(ctx, source, layer)
 	if err != nil {

@@ -6,7 +6,7 @@ import (
 	"log/slog"
 	"os"
 
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 	"github.com/honua-io/honua-gitops/reconciler/registry/postgis"
 )
@@ -25,7 +25,7 @@ func (d *databases) close() {
 }
 
 // bind connects a layer with its database. The result is valid until the editor is closed.
-func (e *Editor) bind(ctx context.Context, source catalog.DataSource, layer catalog.Layer) (*registry.Layer, error) {
+func (e *Editor) bind(ctx context.Context, source model.DataSource, layer model.Layer) (*registry.Layer, error) {
 	d := &e.databases
 	if d.registry == nil {
 		quiet := slog.New(slog.DiscardHandler)
@@ -34,14 +34,14 @@ func (e *Editor) bind(ctx context.Context, source catalog.DataSource, layer cata
 			return nil, err
 		}
 		d.registry, err = registry.New(registry.Config{
-			Drivers:   map[string]registry.Driver{catalog.TypePostgreSQL: driver},
+			Drivers:   map[string]registry.Driver{model.TypePostgreSQL: driver},
 			LookupEnv: os.LookupEnv, ReadFile: os.ReadFile, Logger: quiet, QuoteFeatures: true,
 		})
 		if err != nil {
 			return nil, err
 		}
 	}
-	model := &catalog.Model{DataSources: []catalog.DataSource{source}, Services: []catalog.Service{{Layers: []catalog.Layer{layer}}}}
+	model := &model.Model{DataSources: []model.DataSource{source}, Services: []model.Service{{Layers: []model.Layer{layer}}}}
 	built, problems := d.registry.Build(ctx, registry.BuildInput{Model: model})
 	if built == nil {
 		return nil, errors.New(firstError(problems).Message)

@@ -6,16 +6,16 @@ import (
 	"github.com/honua-io/honua-gitops/internal/dataset/index"
 	"github.com/honua-io/honua-gitops/internal/fileformat"
 	"github.com/honua-io/honua-gitops/internal/geo/rawjson"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 // minDates is how many values prove that a column has dates, if most features have no value in it.
 const minDates = 50
 
 // guessesTypes reports whether the types of a source are inferred from its values.
-func guessesTypes(source catalog.DataSource) bool {
-	declared := slices.ContainsFunc(source.Files, func(f catalog.DataFile) bool { return fileformat.Extension(f.Path) == ".csvt" })
-	return source.Type == catalog.TypeGeoJSON || source.Type == fileformat.JSON || (source.Type == catalog.TypeCSV && !declared)
+func guessesTypes(source model.DataSource) bool {
+	declared := slices.ContainsFunc(source.Files, func(f model.DataFile) bool { return fileformat.Extension(f.Path) == ".csvt" })
+	return source.Type == model.TypeGeoJSON || source.Type == fileformat.JSON || (source.Type == model.TypeCSV && !declared)
 }
 
 // doubtfulDates returns the sparse columns whose few values are all dates. The next one may be "1998" or "spring".
@@ -39,7 +39,7 @@ func doubtfulDates(x *index.Index) (names []string) {
 }
 
 // forListing returns a column with the type to list, which every later export has to fit.
-func (i *inspection) forListing(column catalog.Property) catalog.Property {
+func (i *inspection) forListing(column model.Property) model.Property {
 	if slices.Contains(i.doubtfulDates, column.Name) {
 		column.Type = "string"
 	}

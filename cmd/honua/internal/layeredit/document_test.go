@@ -8,14 +8,14 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 func TestEditsKeepWhatPeopleWrote(t *testing.T) {
 	include := func(d document) ([]byte, error) { return d.include(includePattern) }
 	columns := func(d document) ([]byte, error) {
 		return d.editColumns("b", columnEdit{
-			removed: map[string]bool{"gone": true}, retyped: map[string]string{"int": "number"}, added: []catalog.Property{{Name: "no", Type: "date"}},
+			removed: map[string]bool{"gone": true}, retyped: map[string]string{"int": "number"}, added: []model.Property{{Name: "no", Type: "date"}},
 		})
 	}
 	set := func(list, key, value string) func(document) ([]byte, error) {
@@ -82,7 +82,7 @@ func FuzzNamesStayText(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, name string) {
 		var got map[string]any
-		if err := yaml.Unmarshal([]byte(yamlProperty(catalog.Property{Name: name, Type: "string"})), &got); utf8.ValidString(name) && (err != nil || got["name"] != name) {
+		if err := yaml.Unmarshal([]byte(yamlProperty(model.Property{Name: name, Type: "string"})), &got); utf8.ValidString(name) && (err != nil || got["name"] != name) {
 			t.Errorf("%q is read as %v, %v", name, got, err)
 		}
 	})

@@ -6,8 +6,8 @@ import (
 	"fmt"
 	"strconv"
 
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/internal/syntax/lazyregexp"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
 // draft is the file of a new layer.
@@ -18,7 +18,7 @@ type draft struct {
 	detected     map[string]string
 	description  string
 	geometryType string
-	properties   []catalog.Property
+	properties   []model.Property
 }
 
 // yaml returns the file as a person would write it.
@@ -75,7 +75,7 @@ func (d *draft) yaml() []byte {
 	return out.Bytes()
 }
 
-func yamlProperty(p catalog.Property) string {
+func yamlProperty(p model.Property) string {
 	members := "name: " + scalar(p.Name) + ", type: " + p.Type
 	if p.Description != "" {
 		members += ", description: " + scalar(p.Description)

@@ -14,6 +14,7 @@ import (
 	"github.com/honua-io/honua-gitops/gitsync"
 	"github.com/honua-io/honua-gitops/internal/checkout"
 	"github.com/honua-io/honua-gitops/internal/dataset"
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
@@ -134,8 +135,8 @@ func (e *Editor) exists(name string) bool {
 	return err == nil
 }
 
-func firstError(problems []catalog.Problem) catalog.Problem {
-	return problems[slices.IndexFunc(problems, func(p catalog.Problem) bool { return p.Severity == catalog.Error })]
+func firstError(problems []model.Problem) model.Problem {
+	return problems[slices.IndexFunc(problems, func(p model.Problem) bool { return p.Severity == model.Error })]
 }
 
 // apply writes files, and completes the results from the new configuration. verify may refuse that, and may be nil.

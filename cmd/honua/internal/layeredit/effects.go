@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 // SideEffect is a change of a layer, or in an environment, that the command did not name.
@@ -23,30 +23,30 @@ func (s SideEffect) String() string {
 
 // servedLayer is all that decides what a layer serves, without the positions at which it is written.
 type servedLayer struct {
-	layer  catalog.Layer
-	source catalog.DataSource
+	layer  model.Layer
+	source model.DataSource
 	// inherited are the terms of its service.
-	inherited catalog.Terms
+	inherited model.Terms
 }
 
 // servedLayers returns the layers of a model by their lower-case ids.
-func servedLayers(model *catalog.Model) map[string]*servedLayer {
-	sources := map[string]catalog.DataSource{}
-	for _, source := range model.DataSources {
-		source.Pos = catalog.Position{}
-		source.Overrides = catalog.Position{}
+func servedLayers(m *model.Model) map[string]*servedLayer {
+	sources := map[string]model.DataSource{}
+	for _, source := range m.DataSources {
+		source.Pos = model.Position{}
+		source.Overrides = model.Position{}
 		source.Field = ""
 		sources[source.ID] = source
 	}
 	layers := map[string]*servedLayer{}
-	for _, service := range model.Services {
+	for _, service := range m.Services {
 		for _, layer := range service.Layers {
-			layer.Pos = catalog.Position{}
+			layer.Pos = model.Position{}
 			layer.Field = ""
 			layer.AccessFile = ""
 			layer.Checks = slices.Clone(layer.Checks)
 			for i := range layer.Checks {
-				layer.Checks[i].Pos = catalog.Position{}
+				layer.Checks[i].Pos = model.Position{}
 			}
 			layers[strings.ToLower(layer.ID)] = &servedLayer{layer, sources[layer.DataSource], service.Terms}
 		}

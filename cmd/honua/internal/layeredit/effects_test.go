@@ -10,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/test/seed"
 )
@@ -70,16 +71,16 @@ func observe(t *testing.T, tree map[string]string) map[layerKey]string {
 	served := map[layerKey]string{}
 	for _, environment := range []string{"production", "staging"} {
 		var files []catalog.File
-		var data []catalog.DataFile
+		var data []model.DataFile
 		for name, content := range tree {
 			switch {
 			case strings.HasSuffix(name, ".csv"):
-				data = append(data, catalog.DataFile{Path: name, SHA256: name, Size: 1})
+				data = append(data, model.DataFile{Path: name, SHA256: name, Size: 1})
 			case strings.Contains(name, environment), strings.Contains(name, "common"):
 				files = append(files, catalog.File{Path: name, Content: []byte(content)})
 			}
 		}
-		parsed := catalog.ParseWith(catalog.NewestDialect, environment, files, data)
+		parsed := catalog.ParseWith(model.NewestDialect, environment, files, data)
 		if parsed.Model == nil {
 			t.Fatal(parsed.Problems)
 		}

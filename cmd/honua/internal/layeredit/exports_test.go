@@ -16,7 +16,7 @@ import (
 	"golang.org/x/text/encoding/simplifiedchinese"
 	"golang.org/x/text/encoding/unicode"
 
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/test/seed"
 )
 
@@ -172,7 +172,7 @@ func TestUpdateFollowsAFileToUTF8(t *testing.T) {
 	legacy, err := simplifiedchinese.GBK.NewEncoder().String(text)
 	r := newRepository(t)
 	r.must(err)
-	r.add("towns.csv", legacy, Options{FileOptions: catalog.FileOptions{Encoding: "gbk"}})
+	r.add("towns.csv", legacy, Options{FileOptions: model.FileOptions{Encoding: "gbk"}})
 	r.write("towns.csv", text)
 	if served, err := r.served("towns"); err != nil || served[0]["name"] != "北京" {
 		t.Errorf("%v, %v", served, err)

@@ -10,7 +10,8 @@ import (
 	"github.com/honua-io/honua-gitops/internal/dataset"
 	"github.com/honua-io/honua-gitops/internal/fileformat"
 	"github.com/honua-io/honua-gitops/internal/geo"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
+	"github.com/honua-io/honua-gitops/internal/syntax/levenshtein"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 )
 
@@ -28,9 +29,9 @@ type inspection struct {
 }
 
 // inspect reads the data of a layer, and completes its definition.
-func (e *Editor) inspect(ctx context.Context, source catalog.DataSource, layer catalog.Layer) (inspection, error) {
+func (e *Editor) inspect(ctx context.Context, source model.DataSource, layer model.Layer) (inspection, error) {
 	switch {
-	case source.Type == catalog.TypePostgreSQL:
+	case source.Type == model.TypePostgreSQL:
 		bound, err := e.bind(ctx, source, layer)
 		if err != nil {
 			return inspection{}, err
@@ -105,7 +106,7 @@ func (i *inspection) chooseID() {
 }
 
 // checkTableID adds what the database says about the id column that has replaced a table's key, such as a missing index.
-func (e *Editor) checkTableID(ctx context.Context, source catalog.DataSource, found *inspection) error {
+func (e *Editor) checkTableID(ctx context.Context, source model.DataSource, found *inspection) error {
 	again, err := e.inspect(ctx, source, found.Layer)
 	found.Table = again.Table
 	if source.Capture == nil { // a captured table needs no index
@@ -115,21 +116,21 @@ func (e *Editor) checkTableID(ctx context.Context, source catalog.DataSource, fo
 }
 
 // column returns the column that a flag names.
-func (i *inspection) column(name string) (catalog.Property, error) {
+func (i *inspection) column(name string) (model.Property, error) {
 	all := names(i.Columns)
 	if at := slices.Index(all, name); at >= 0 {
 		return i.Columns[at], nil
 	}
-	return catalog.Property{}, fmt.Errorf("--column: there is no column %q%s", name, catalog.Suggest(name, all))
+	return model.Property{}, fmt.Errorf("--column: there is no column %q%s", name, levenshtein.Suggest(name, all))
 }
 
 // listable returns the columns that one list can have: JSON also allows empty names, and names that differ only in case.
-func (i *inspection) listable() []catalog.Property {
+func (i *inspection) listable() []model.Property {
 	seen := map[string]bool{}
-	return slices.DeleteFunc(slices.Clone(i.Columns), func(p catalog.Property) bool {
+	return slices.DeleteFunc(slices.Clone(i.Columns), func(p model.Property) bool {
 		repeated := seen[strings.ToLower(p.Name)]
 		seen[strings.ToLower(p.Name)] = true
-		return repeated || !catalog.ValidColumn(p.Name)
+		return repeated || !model.ValidColumn(p.Name)
 	})
 }
 
@@ -139,13 +140,13 @@ func whyUnlistable(name string, listed []string) string {
 	switch {
 	case twin >= 0:
 		return fmt.Sprintf("%q cannot be published beside %q, because listed names are case-insensitive; rename one of them in the file", name, listed[twin])
-	case !catalog.ValidColumn(name):
+	case !model.ValidColumn(name):
 		return fmt.Sprintf("%.100q cannot be published, because that is no valid name of a column; rename it in the file", name)
 	}
 	return ""
 }
 
-func names(columns []catalog.Property) []string {
+func names(columns []model.Property) []string {
 	list := make([]string, len(columns))
 	for i, column := range columns {
 		list[i] = column.Name

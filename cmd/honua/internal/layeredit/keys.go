@@ -10,8 +10,8 @@ import (
 
 	"github.com/honua-io/honua-gitops/internal/dataset/index"
 	"github.com/honua-io/honua-gitops/internal/geo/rawjson"
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/internal/syntax/lazyregexp"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
 // maxIDBytes keeps descriptions out of the URLs of features.
@@ -89,7 +89,7 @@ func findKeys(x *index.Index, subjects ...string) []key {
 
 // keyCandidates returns the columns that are worth a survey. Each survey reads the features again, which would take quadratic
 // time for thousands of columns.
-func keyCandidates(x *index.Index, subjects []string) (candidates []catalog.Property) {
+func keyCandidates(x *index.Index, subjects []string) (candidates []model.Property) {
 	const maxSurveys = 100
 	isUUID := map[string]bool{}
 	if x.Len() > 0 {
@@ -107,12 +107,12 @@ func keyCandidates(x *index.Index, subjects []string) (candidates []catalog.Prop
 }
 
 // mayBeKey reports whether the name and the type of a column suit ids.
-func mayBeKey(column catalog.Property) bool {
+func mayBeKey(column model.Property) bool {
 	return slices.Contains([]string{"string", "integer", "uuid"}, column.Type) && !unfitName().MatchString(wordsOf(column.Name))
 }
 
 // rankKeys returns the columns that would be better ids than own, the best first.
-func rankKeys(columns []catalog.Property, own valueSurvey, survey func(column string) valueSurvey, subjects []string) (keys []key) {
+func rankKeys(columns []model.Property, own valueSurvey, survey func(column string) valueSurvey, subjects []string) (keys []key) {
 	for _, column := range columns {
 		if !mayBeKey(column) {
 			continue

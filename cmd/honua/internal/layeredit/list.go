@@ -5,7 +5,7 @@ import (
 	"reflect"
 	"slices"
 
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 // Listed describes a layer of the configuration.
@@ -55,7 +55,7 @@ func (e *Editor) List() []Listed {
 	return list
 }
 
-func describe(model *catalog.Model, layer catalog.Layer) Listed {
+func describe(model *model.Model, layer model.Layer) Listed {
 	source, _ := model.DataSource(layer.DataSource)
 	return Listed{
 		ID: layer.ID, Title: layer.Title, Service: layer.Service, Access: Access(layer.Private), DataSource: source.ID, Type: source.Type, Path: source.Path,

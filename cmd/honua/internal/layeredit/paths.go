@@ -17,12 +17,12 @@ import (
 
 	"github.com/honua-io/honua-gitops/internal/dataset"
 	"github.com/honua-io/honua-gitops/internal/dataset/reader"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 // match returns the path of an argument from the root of the configuration, and its files. The argument begins at the current
 // folder, as the shell completes it, or else at that root.
-func (e *Editor) match(ctx context.Context, argument string) (string, []catalog.DataFile, error) {
+func (e *Editor) match(ctx context.Context, argument string) (string, []model.DataFile, error) {
 	var candidates []string
 	folder, rest := filepath.Split(argument)
 	if star := strings.IndexByte(folder, '*'); star >= 0 {
@@ -62,7 +62,7 @@ func (e *Editor) match(ctx context.Context, argument string) (string, []catalog.
 }
 
 // firstIgnored returns the first of the files that `git add` would leave out, or "". Many repositories ignore *.zip or data/.
-func (e *Editor) firstIgnored(ctx context.Context, files []catalog.DataFile) string {
+func (e *Editor) firstIgnored(ctx context.Context, files []model.DataFile) string {
 	var paths bytes.Buffer
 	for _, file := range files {
 		paths.WriteString("./" + file.Path + "\x00")
@@ -75,7 +75,7 @@ func (e *Editor) firstIgnored(ctx context.Context, files []catalog.DataFile) str
 }
 
 // identify returns the type of data source for a file.
-func (e *Editor) identify(named catalog.DataFile) (string, error) {
+func (e *Editor) identify(named model.DataFile) (string, error) {
 	file, err := os.Open(e.tree.Locate(named))
 	if err != nil {
 		return "", err

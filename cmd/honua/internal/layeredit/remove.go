@@ -10,7 +10,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 // Removal describes a layer that was removed.
@@ -112,7 +112,7 @@ func (e *Editor) unusedSources(c configuration, candidates map[string]bool) (unu
 				continue
 			}
 			reads := func(environment string) bool {
-				return slices.ContainsFunc(c.defined[environment], func(l catalog.Layer) bool { return strings.EqualFold(l.DataSource, source.ID) })
+				return slices.ContainsFunc(c.defined[environment], func(l model.Layer) bool { return strings.EqualFold(l.DataSource, source.ID) })
 			}
 			neededElsewhere := isCommon(source.Pos.File) && (len(e.failures) > 0 || slices.ContainsFunc(c.valid(), reads))
 			if !reads(environment) && !neededElsewhere {

@@ -12,6 +12,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/internal/dataset"
 	"github.com/honua-io/honua-gitops/internal/geo"
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
@@ -28,7 +29,7 @@ func layerKeys() []string {
 	return []string{"title", "access", "license", "attribution", "datasource", "table", "geometryColumn", "geometryType", "srid", "idColumn", "service", "id"}
 }
 
-func settingsOf(layer catalog.Layer, source catalog.DataSource) Settings {
+func settingsOf(layer model.Layer, source model.DataSource) Settings {
 	o := source.Options
 	return Settings{
 		"type": source.Type, "path": source.Path, "records": o.Records,
@@ -64,14 +65,14 @@ func (s Settings) has(key string) bool {
 // subject is a layer that is being updated, in one environment.
 type subject struct {
 	environment string
-	layer       catalog.Layer
-	source      catalog.DataSource
+	layer       model.Layer
+	source      model.DataSource
 	given       Settings // by flags
 	before      Settings
 }
 
 // subjectOf returns a layer with the data source that it will have, and the settings that the flags ask for.
-func (e *Editor) subjectOf(ctx context.Context, environment string, layer catalog.Layer, given Settings) (*subject, Settings, error) {
+func (e *Editor) subjectOf(ctx context.Context, environment string, layer model.Layer, given Settings) (*subject, Settings, error) {
 	source, found := e.models[environment].DataSource(cmp.Or(given["datasource"], layer.DataSource))
 	if !found {
 		return nil, nil, fmt.Errorf("there is no data source %q; add it to %s first", given["datasource"], catalog.DataSourcesPath(environment))
@@ -108,7 +109,7 @@ func (e *Editor) replaceData(ctx context.Context, s *subject) (err error) {
 }
 
 // inspectWith reads the data with some settings, and without the listed columns.
-func (e *Editor) inspectWith(ctx context.Context, s *subject, settings Settings) (catalog.DataSource, inspection, error) {
+func (e *Editor) inspectWith(ctx context.Context, s *subject, settings Settings) (model.DataSource, inspection, error) {
 	layer, source := s.layer, s.source
 	layer.Properties, layer.DataSource = nil, source.ID
 	layer.Table, layer.GeometryColumn, layer.GeometryType, layer.IDColumn = settings["table"], settings["geometryColumn"], settings["geometryType"], settings["idColumn"]
@@ -116,7 +117,7 @@ func (e *Editor) inspectWith(ctx context.Context, s *subject, settings Settings)
 	if source.Path != "" {
 		d := &draft{path: settings["path"], Options: Options{
 			ID: layer.ID, Title: layer.ID, Service: defaultService, DataSource: source.ID, Type: settings["type"], Table: s.given["table"],
-			FileOptions: catalog.FileOptions{
+			FileOptions: model.FileOptions{
 				X: settings["x"], Y: settings["y"], WKT: settings["wkt"], Delimiter: settings["delimiter"], Encoding: settings["encoding"], FileColumn: settings["fileColumn"],
 				Records: settings["records"],
 			},
@@ -133,7 +134,7 @@ func (e *Editor) inspectWith(ctx context.Context, s *subject, settings Settings)
 
 // redetect returns settings with which the data can be read. If the wanted ones fail, it leaves out as few as possible of
 // those that `layer add` detects, because they describe an earlier export. It never changes what a flag says.
-func (e *Editor) redetect(ctx context.Context, s *subject, wanted Settings) (catalog.DataSource, inspection, error) {
+func (e *Editor) redetect(ctx context.Context, s *subject, wanted Settings) (model.DataSource, inspection, error) {
 	source, found, err := e.inspectWith(ctx, s, wanted)
 	if err != nil && !errors.Is(err, dataset.ErrInvalid) {
 		return source, found, err
@@ -171,7 +172,7 @@ func subsets(n int) (masks []uint) {
 }
 
 // settle returns the layer and the data source as they have to be, and their settings.
-func (e *Editor) settle(ctx context.Context, s *subject, wanted Settings) (catalog.DataSource, inspection, Settings, error) {
+func (e *Editor) settle(ctx context.Context, s *subject, wanted Settings) (model.DataSource, inspection, Settings, error) {
 	source, found, err := e.redetect(ctx, s, wanted)
 	if err != nil {
 		return source, found, nil, err

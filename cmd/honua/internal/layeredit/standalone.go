@@ -8,14 +8,14 @@ import (
 	"github.com/honua-io/honua-gitops/internal/dataset/index"
 	"github.com/honua-io/honua-gitops/internal/fileformat"
 	"github.com/honua-io/honua-gitops/internal/geo"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 // This file shares the detection of `layer add` with commands that read files outside any configuration.
 
 // SourceOf returns a data source without files, whose type and options are checked and spelled as the parser does it.
 // Options that the type lacks are left out.
-func SourceOf(sourceType string, options catalog.FileOptions) (catalog.DataSource, error) {
+func SourceOf(sourceType string, options model.FileOptions) (model.DataSource, error) {
 	d := &draft{Options: Options{ID: "file", Title: "File", Service: defaultService, DataSource: "file"}}
 	var known []string
 	for f := range fileformat.All() {
@@ -28,14 +28,14 @@ func SourceOf(sourceType string, options catalog.FileOptions) (catalog.DataSourc
 		d.FileOptions = optionsOf(f, options)
 	}
 	if d.Type == "" {
-		return catalog.DataSource{}, fmt.Errorf("type: %q is not one of %s", sourceType, strings.Join(known, ", "))
+		return model.DataSource{}, fmt.Errorf("type: %q is not one of %s", sourceType, strings.Join(known, ", "))
 	}
-	source, err := parseSource("local", d, []catalog.DataFile{{Path: d.path[1:], SHA256: strings.Repeat("0", 64), Size: 1}})
-	return catalog.DataSource{Type: source.Type, Options: source.Options, Dialect: catalog.NewestDialect}, err
+	source, err := parseSource("local", d, []model.DataFile{{Path: d.path[1:], SHA256: strings.Repeat("0", 64), Size: 1}})
+	return model.DataSource{Type: source.Type, Options: source.Options, Dialect: model.NewestDialect}, err
 }
 
 // optionsOf returns those of the options that a format has.
-func optionsOf(f fileformat.Format, o catalog.FileOptions) catalog.FileOptions {
+func optionsOf(f fileformat.Format, o model.FileOptions) model.FileOptions {
 	for name, value := range map[string]*string{
 		"records": &o.Records, "x": &o.X, "y": &o.Y, "wkt": &o.WKT, "delimiter": &o.Delimiter, "encoding": &o.Encoding,
 	} {

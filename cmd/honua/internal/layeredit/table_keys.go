@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/honua-io/honua-gitops/internal/geo"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 )
 
@@ -18,7 +18,7 @@ func findTableKeys(ctx context.Context, table *registry.Layer, found *registry.D
 	if err != nil || !isRowNumber {
 		return nil, err
 	}
-	candidates := slices.DeleteFunc(slices.Clone(found.Columns), func(c catalog.Property) bool { return c.Name == own.name || !mayBeKey(c) })
+	candidates := slices.DeleteFunc(slices.Clone(found.Columns), func(c model.Property) bool { return c.Name == own.name || !mayBeKey(c) })
 	surveys, err = table.SurveyColumns(ctx, names(candidates))
 	if err != nil {
 		return nil, err

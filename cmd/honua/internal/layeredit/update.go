@@ -10,14 +10,14 @@ import (
 
 	"github.com/honua-io/honua-gitops/internal/dataset"
 	"github.com/honua-io/honua-gitops/internal/geo"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 // columnEdit is a change of a layer's list of columns.
 type columnEdit struct {
 	removed   map[string]bool
 	retyped   map[string]string
-	added     []catalog.Property
+	added     []model.Property
 	sentences []string
 }
 
@@ -80,11 +80,11 @@ type update struct {
 	columns columnEdit
 	result  Result
 	// newSource and found describe the data after the update.
-	newSource catalog.DataSource
+	newSource model.DataSource
 	found     inspection
 }
 
-func (e *Editor) planUpdate(ctx context.Context, environment string, layer catalog.Layer, given Settings, columns []string) (*update, error) {
+func (e *Editor) planUpdate(ctx context.Context, environment string, layer model.Layer, given Settings, columns []string) (*update, error) {
 	s, wanted, err := e.subjectOf(ctx, environment, layer, given)
 	if err != nil {
 		return nil, err
@@ -155,7 +155,7 @@ func (e *Editor) writeLayer(files map[string][]byte, u *update) error {
 }
 
 // compare returns the edit that a list of columns needs, and the layer after it. found is the layer without the list.
-func (e *Editor) compare(ctx context.Context, source catalog.DataSource, found inspection, listed []catalog.Property, wanted []string) (inspection, columnEdit, error) {
+func (e *Editor) compare(ctx context.Context, source model.DataSource, found inspection, listed []model.Property, wanted []string) (inspection, columnEdit, error) {
 	edit := columnEdit{removed: map[string]bool{}, retyped: map[string]string{}}
 	layer := found.Layer
 	layer.Properties = nil
@@ -200,13 +200,13 @@ func (e *Editor) compare(ctx context.Context, source catalog.DataSource, found i
 }
 
 // typeNow returns the listed type of a column while its values fit it, otherwise the detected one, or "" if the column is gone.
-func (e *Editor) typeNow(ctx context.Context, source catalog.DataSource, layer catalog.Layer, found *inspection, listed catalog.Property) (string, error) {
+func (e *Editor) typeNow(ctx context.Context, source model.DataSource, layer model.Layer, found *inspection, listed model.Property) (string, error) {
 	detected, _ := found.column(listed.Name)
-	goneFromFile := detected.Type == "" && source.Type != catalog.TypePostgreSQL && found.Count > 0
+	goneFromFile := detected.Type == "" && source.Type != model.TypePostgreSQL && found.Count > 0
 	if detected.Type == listed.Type || goneFromFile {
 		return detected.Type, nil
 	}
-	layer.Properties = []catalog.Property{listed}
+	layer.Properties = []model.Property{listed}
 	tried, err := e.inspect(ctx, source, layer)
 	if errors.Is(err, dataset.ErrInvalid) || slices.ContainsFunc(tried.Findings, func(f geo.Finding) bool { return !f.Warning }) {
 		return found.forListing(detected).Type, nil

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 // verifyUpdates refuses the updates of one layer if they do not take effect, or if any environment gains a layer, loses
@@ -38,11 +38,11 @@ func (e *Editor) verifyUpdates(after configuration, updates []*update) error {
 }
 
 // isRenamed reports whether one id takes the place of another.
-func isRenamed(before, after *catalog.Model, from, to string) bool {
+func isRenamed(before, after *model.Model, from, to string) bool {
 	return serves(before, from) && !serves(before, to) && serves(after, to) && !serves(after, from)
 }
 
-func serves(model *catalog.Model, id string) bool {
+func serves(model *model.Model, id string) bool {
 	_, found := model.Layer(id)
 	return found
 }
@@ -65,7 +65,7 @@ func (e *Editor) verifyChange(c layerChange, publishes bool) error {
 }
 
 // verify checks that nothing overrules the written keys, such as a private service or a synonym.
-func (u *update) verify(after *catalog.Model) error {
+func (u *update) verify(after *model.Model) error {
 	layer, _ := after.Layer(u.result.ID)
 	if layer.Private && u.given["access"] == Access(false) {
 		return fmt.Errorf("the service or the environment keeps %s private in %s", layer.ID, u.environment)

@@ -7,6 +7,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/internal/dataset"
 	"github.com/honua-io/honua-gitops/internal/exposure"
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/registry/compare"
 )
@@ -14,7 +15,7 @@ import (
 // Plan is the plan of one environment, with the models that it compares. Either may be nil.
 type Plan struct {
 	catalog.Plan
-	Before, After *catalog.Model
+	Before, After *model.Model
 }
 
 // AddPlans adds a section for each plan, with maps of the files that are public both before and after.
@@ -54,7 +55,7 @@ func (p *Page) addWithoutMap(id, reason string) {
 
 // restrictedLayers returns the lower-case ids of the layers that begin or cease to show what another layer withholds, as
 // when a private layer is renamed and made public.
-func restrictedLayers(before, after *catalog.Model) map[string]bool {
+func restrictedLayers(before, after *model.Model) map[string]bool {
 	old, next := before.Grants(), after.Grants()
 	restricted := map[string]bool{}
 	for _, gain := range slices.Concat(exposure.NewChange(old, next, nil).Gains(), exposure.NewChange(next, old, nil).Gains()) {

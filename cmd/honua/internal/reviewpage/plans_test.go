@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/honua-io/honua-gitops/internal/fileformat"
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
@@ -29,9 +30,9 @@ func TestPageMapsOnlyLayersThatArePublicBeforeAndAfter(t *testing.T) {
 		"another coordinate": {func(p *catalog.DataPair) { p.NewSource.Options.X = "home_lon" }, "other columns"},
 	} {
 		pair := catalog.DataPair{
-			Before: &catalog.Layer{ID: "wells"}, After: &catalog.Layer{ID: "wells"},
-			Old: catalog.DataFile{SHA256: "old"}, New: catalog.DataFile{SHA256: "new"},
-			OldSource: &catalog.DataSource{Type: fileformat.CSV}, NewSource: &catalog.DataSource{Type: fileformat.CSV},
+			Before: &model.Layer{ID: "wells"}, After: &model.Layer{ID: "wells"},
+			Old: model.DataFile{SHA256: "old"}, New: model.DataFile{SHA256: "new"},
+			OldSource: &model.DataSource{Type: fileformat.CSV}, NewSource: &model.DataSource{Type: fileformat.CSV},
 		}
 		test.edit(&pair)
 		got := whyUnmapped(pair, map[string]bool{"secret": true})

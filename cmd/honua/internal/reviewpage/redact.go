@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/honua-io/honua-gitops/internal/datachange"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
@@ -45,7 +46,7 @@ func redact(item *catalog.Item, private map[string]bool) {
 	}
 	data := *item.Data
 	if isPrivate {
-		data.Columns = &catalog.ColumnChanges{}
+		data.Columns = &datachange.ColumnChanges{}
 		data.Edited = data.Added + data.Removed + data.Moved + data.Changed // no clause accounts for rewritten columns any more
 		data.StableIDColumn = ""
 		data.ExtentBefore = nil

@@ -7,6 +7,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/internal/dataset"
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/node"
 )
@@ -23,7 +24,7 @@ func (srv *Server) newIndexes() *dataset.Cache {
 	root := srv.config.Cluster.DataDirectory
 	return dataset.NewCache(dataset.Config{
 		Directory: filepath.Join(root, indexFolder), Executable: srv.process.Executable, Logger: srv.component("registry"),
-		Locate: func(file catalog.DataFile) string { return filepath.Join(root, node.DataFolder, file.SHA256) },
+		Locate: func(file model.DataFile) string { return filepath.Join(root, node.DataFolder, file.SHA256) },
 		// The child counts for the node's cgroup, and has to end before the kernel ends them both.
 		MaxMemory: importMemory(cgroupMemory(os.DirFS("/"))), ReserveBytes: indexReserve,
 		Wanted:          func(spec dataset.Spec) bool { return srv.needsIndex(srv.cluster.Store().State(), spec) },

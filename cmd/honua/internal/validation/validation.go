@@ -5,7 +5,7 @@ import (
 	"github.com/honua-io/honua-gitops/gitsync"
 	"github.com/honua-io/honua-gitops/internal/checkout"
 	"github.com/honua-io/honua-gitops/internal/config"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/reconciler/policy"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 )
@@ -36,7 +36,7 @@ type Problem struct {
 // Check checks an environment's files, and the policy file of the repository.
 func Check(version *checkout.Version) Result {
 	reading, parsed := version.Reading, version.Parse()
-	model, problems := parsed.Model, parsed.Problems
+	m, problems := parsed.Model, parsed.Problems
 	if reading.Policy != nil {
 		rules, more := policy.Parse(policy.File, reading.Policy)
 		problems = append(problems, more...)
@@ -44,19 +44,19 @@ func Check(version *checkout.Version) Result {
 			problems = append(problems, rules.Unknown(reading.Environments)...)
 		}
 	}
-	if model != nil {
-		problems = append(problems, registry.CheckFilters(model)...)
+	if m != nil {
+		problems = append(problems, registry.CheckFilters(m)...)
 	}
-	v := Result{Environment: version.Environment, Valid: !catalog.HasErrors(problems)}
-	if model != nil {
-		v.Services, v.Layers = len(model.Services), model.LayerCount()
+	v := Result{Environment: version.Environment, Valid: !model.HasErrors(problems)}
+	if m != nil {
+		v.Services, v.Layers = len(m.Services), m.LayerCount()
 	}
 	v.Problems = Problems(problems)
 	return v
 }
 
 // Problems converts problems for output. The result is never nil.
-func Problems(problems []catalog.Problem) []Problem {
+func Problems(problems []model.Problem) []Problem {
 	views := []Problem{}
 	for _, p := range problems {
 		views = append(views, Problem{

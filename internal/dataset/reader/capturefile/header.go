@@ -15,7 +15,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/geo/cql"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 // The versions of the layout.
@@ -48,7 +48,7 @@ type Header struct {
 // Column is a column of the table in one representation. A column that layers read as several types occurs several times.
 type Column struct {
 	Name string `json:"name"`
-	// Type is TypeID, TypeGeometry, TypeStorageGeometry or one of catalog.PropertyTypes.
+	// Type is TypeID, TypeGeometry, TypeStorageGeometry or one of model.PropertyTypes.
 	Type string `json:"type"`
 	// Natural means that Type is the one that the column has if no layer declares another.
 	Natural bool `json:"natural,omitempty"`
@@ -73,7 +73,7 @@ type View struct {
 }
 
 // ViewOf returns what a layer needs of its table.
-func ViewOf(layer *catalog.Layer) *View {
+func ViewOf(layer *model.Layer) *View {
 	v := &View{IDColumn: layer.IDColumn, GeometryColumn: layer.GeometryColumn, SRID: layer.SRID}
 	if len(layer.Properties) == 0 {
 		return v
@@ -88,7 +88,7 @@ func ViewOf(layer *catalog.Layer) *View {
 }
 
 // testedColumns returns the columns of a layer's checks together with some of its filter, sorted.
-func testedColumns(layer *catalog.Layer, read []string) []string {
+func testedColumns(layer *model.Layer, read []string) []string {
 	for _, check := range layer.Checks {
 		read = slices.Concat(read, check.Unique, cql.PropertyNames(check.Every))
 		if check.Fresh != nil && check.Fresh.Column != "" {
@@ -102,7 +102,7 @@ func testedColumns(layer *catalog.Layer, read []string) []string {
 }
 
 // Has reports whether a capture has all columns that a layer needs.
-func (h *Header) Has(layer *catalog.Layer) bool {
+func (h *Header) Has(layer *model.Layer) bool {
 	v := ViewOf(layer)
 	if len(layer.Properties) == 0 { // the capture has all columns that the table had, but a filter or a check may need a newer one
 		v.Unlisted = testedColumns(layer, cql.PropertyNames(layer.Filter))
@@ -112,25 +112,25 @@ func (h *Header) Has(layer *catalog.Layer) bool {
 }
 
 // Published returns the columns of a capture that a layer shows.
-func (h *Header) Published(layer *catalog.Layer) (properties []catalog.Property) {
+func (h *Header) Published(layer *model.Layer) (properties []model.Property) {
 	for _, p := range layer.Properties {
-		properties = append(properties, catalog.Property{Name: p.Name, Type: p.Type})
+		properties = append(properties, model.Property{Name: p.Name, Type: p.Type})
 	}
 	for _, c := range h.Columns {
 		if c.Natural && len(layer.Properties) == 0 {
-			properties = append(properties, catalog.Property{Name: c.Name, Type: c.Type})
+			properties = append(properties, model.Property{Name: c.Name, Type: c.Type})
 		}
 	}
 	return properties
 }
 
 // HasStorageGeometry reports whether a capture has the coordinates that the table stores for a layer.
-func (h *Header) HasStorageGeometry(layer *catalog.Layer) bool {
+func (h *Header) HasStorageGeometry(layer *model.Layer) bool {
 	return layer.SRID == geo.WGS84 || h.geometry(TypeStorageGeometry, layer.GeometryColumn, layer.SRID) >= 0
 }
 
 // FiltersByPadded reports whether a layer's filter reads a padded column, and so may select other rows than in Version1.
-func (h *Header) FiltersByPadded(layer *catalog.Layer) bool {
+func (h *Header) FiltersByPadded(layer *model.Layer) bool {
 	names := cql.PropertyNames(layer.Filter)
 	return slices.ContainsFunc(h.Columns, func(c Column) bool { return c.Padded && slices.Contains(names, c.Name) })
 }

@@ -14,7 +14,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/internal/dataset/reader"
 	"github.com/honua-io/honua-gitops/internal/geo/rawjson"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 // ErrFormat means that a file is no capture that this build can read.
@@ -44,7 +44,7 @@ func Read(from io.Reader, v *View, out reader.Sink, idColumn func(string)) error
 	var keys [][]byte
 	for _, at := range p.properties {
 		c := h.Columns[at]
-		schema.Columns = append(schema.Columns, catalog.Property{Name: c.Name, Type: c.Type})
+		schema.Columns = append(schema.Columns, model.Property{Name: c.Name, Type: c.Type})
 		keys = append(keys, append(rawjson.Quote(c.Name), ':'))
 	}
 	if err := out.Begin(schema); err != nil {

@@ -10,13 +10,13 @@ import (
 	"github.com/klauspost/compress/zstd"
 
 	"github.com/honua-io/honua-gitops/internal/geo"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 // Request says what a driver captures.
 type Request struct {
 	// Layers read one table.
-	Layers []*catalog.Layer
+	Layers []*model.Layer
 	// Key is the id column for layers that name none. If it is empty, that is the table's primary key.
 	Key string
 	// Optional are further columns, which are left out if the table lacks them.

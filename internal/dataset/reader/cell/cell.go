@@ -12,7 +12,7 @@ import (
 	"github.com/honua-io/honua-gitops/internal/geo/instant"
 )
 
-// Append adds a text in UTF-8 as a JSON value of one of catalog.PropertyTypes. mark is the decimal mark of numbers. If the
+// Append adds a text in UTF-8 as a JSON value of one of model.PropertyTypes. mark is the decimal mark of numbers. If the
 // text has no such value, Append adds null and returns false.
 func Append(out []byte, kind string, text []byte, mark byte) ([]byte, bool) {
 	trimmed := bytes.TrimSpace(text)

@@ -8,8 +8,8 @@ import (
 	"unicode"
 
 	"github.com/honua-io/honua-gitops/internal/dataset/reader"
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/internal/syntax/quantity"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
 // MaxColumns is the number of columns that a table may have. SQLite, and so a download as GeoPackage, has the same limit.
@@ -49,7 +49,7 @@ func Names(written []string, warn func(reader.Warning)) ([]string, error) {
 				Message: fmt.Sprintf("two columns are called %.64q; the later one is read as %.70q", name, names[i]),
 			})
 		}
-		if !catalog.ValidColumn(names[i]) {
+		if !model.ValidColumn(names[i]) {
 			return nil, fmt.Errorf("the name of column %d is longer than 256 bytes", i+1)
 		}
 	}

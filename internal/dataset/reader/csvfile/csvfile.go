@@ -14,8 +14,8 @@ import (
 	"github.com/honua-io/honua-gitops/internal/dataset/reader/locate"
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/geo/stored"
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/internal/syntax/charset"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
 // table is a file, and what is known about it so far.
@@ -129,7 +129,7 @@ func (t *table) begin(ctx context.Context) ([]*column, error) {
 		}
 	}
 	for _, c := range properties {
-		schema.Columns = append(schema.Columns, catalog.Property{Name: c.name, Type: c.kind})
+		schema.Columns = append(schema.Columns, model.Property{Name: c.name, Type: c.kind})
 	}
 	return properties, t.out.Begin(schema)
 }

@@ -19,8 +19,8 @@ import (
 	"github.com/honua-io/honua-gitops/internal/dataset/reader"
 	"github.com/honua-io/honua-gitops/internal/dataset/reader/cell"
 	"github.com/honua-io/honua-gitops/internal/geo/stored"
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/internal/syntax/fileuri"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
 // Read is the reader.Func for GeoPackages. The primary key is the id of each feature, and a property too, as it is for a
@@ -84,7 +84,7 @@ func (f *Files) Read(ctx context.Context, in reader.Input, out reader.Sink) erro
 		schema.Detected = map[string]string{"table": t.name}
 	}
 	for _, c := range t.columns {
-		schema.Columns = append(schema.Columns, catalog.Property{Name: c.name, Type: c.kind})
+		schema.Columns = append(schema.Columns, model.Property{Name: c.name, Type: c.kind})
 	}
 	if err := out.Begin(schema); err != nil {
 		return err

@@ -7,7 +7,7 @@ import (
 	"github.com/honua-io/honua-gitops/internal/format"
 	"github.com/honua-io/honua-gitops/internal/geo/geojson"
 	"github.com/honua-io/honua-gitops/internal/geo/rawjson"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 // Split returns the parts of a GeoJSON Feature, which is valid JSON without spaces. If only its type is wrong, it
@@ -58,7 +58,7 @@ func kindOf(value []byte) string {
 
 // featureOf returns an element of a file without its faulty parts. Every element becomes a feature, so that positions are
 // the same as in the file.
-func featureOf(element []byte, dialect catalog.Dialect) reader.Feature {
+func featureOf(element []byte, dialect model.Dialect) reader.Feature {
 	f, err := Split(element)
 	if err != nil {
 		// People who edit by hand forget the type. What has a geometry is a feature all the same.

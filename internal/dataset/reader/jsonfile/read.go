@@ -19,7 +19,7 @@ import (
 	"github.com/honua-io/honua-gitops/internal/format"
 	"github.com/honua-io/honua-gitops/internal/geo/geojson"
 	"github.com/honua-io/honua-gitops/internal/geo/rawjson"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 // ErrFormat says that a file is not GeoJSON.
@@ -76,7 +76,7 @@ type document struct {
 	scanner
 
 	file    reader.File
-	dialect catalog.Dialect
+	dialect model.Dialect
 	sink    reader.Sink
 	buffer  []byte
 	marks   int // how often the file has crsMark

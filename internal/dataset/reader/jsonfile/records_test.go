@@ -8,11 +8,11 @@ import (
 
 	"github.com/honua-io/honua-gitops/internal/dataset/reader"
 	"github.com/honua-io/honua-gitops/internal/dataset/reader/readertest"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 func readText(t testing.TB, text string, options reader.Options) *readertest.Result {
-	options.Dialect = catalog.NewestDialect
+	options.Dialect = model.NewestDialect
 	return readertest.Read(t, ReadRecords, reader.Input{File: readertest.File("a.json", text), Options: options})
 }
 

@@ -9,12 +9,12 @@ import (
 	"github.com/honua-io/honua-gitops/internal/format"
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/geo/rawjson"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 // readSystem reads a member crs, which GeoJSON 2008 describes. RFC 7946 has removed it, but GDAL and QGIS still write
 // it for data that are not in WGS 84.
-func readSystem(value []byte, dialect catalog.Dialect) reader.System {
+func readSystem(value []byte, dialect model.Dialect) reader.System {
 	if rawjson.IsNull(value) {
 		return reader.System{}
 	}

@@ -11,7 +11,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/internal/dataset/reader"
 	"github.com/honua-io/honua-gitops/internal/geo/wkb"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 // Result is what a reader handed over.
@@ -68,7 +68,7 @@ func (r *Result) Says(text string) {
 func (r *Result) Begin(schema reader.Schema) error {
 	seen := map[string]bool{}
 	for _, column := range schema.Columns {
-		if seen[strings.ToLower(column.Name)] || !catalog.ValidColumn(column.Name) {
+		if seen[strings.ToLower(column.Name)] || !model.ValidColumn(column.Name) {
 			r.t.Errorf("no layer can list the column %q", column.Name)
 		}
 		seen[strings.ToLower(column.Name)] = true

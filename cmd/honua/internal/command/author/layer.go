@@ -13,7 +13,7 @@ import (
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/cli"
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/layeredit"
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/terminal"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 // layersView is the answer of `layer add`.
@@ -121,7 +121,7 @@ func (o layerAddFlags) check(args []string) error {
 	case o.update != "" && len(args) > 1:
 		return errors.New("--update takes one file or pattern; put a pattern into quotes")
 	case o.update != "":
-	case o.DataSource != "" && (o.Table == "" || o.Type != "" || o.FileOptions != catalog.FileOptions{}):
+	case o.DataSource != "" && (o.Table == "" || o.Type != "" || o.FileOptions != model.FileOptions{}):
 		return errors.New("--datasource needs --table, and takes no options of files")
 	case o.DataSource == "" && len(args) == 0:
 		return errors.New("name a file, a table with --datasource and --table, or a layer with --update")

@@ -18,6 +18,7 @@ import (
 	"github.com/honua-io/honua-gitops/gitsync"
 	"github.com/honua-io/honua-gitops/internal/checkout"
 	"github.com/honua-io/honua-gitops/internal/dataset"
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/internal/planning"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/policy"
@@ -235,19 +236,19 @@ func indexesOf(local *checkout.Checkout) *dataset.Cache {
 }
 
 // features returns a function that checks and compares the data files that were read.
-func features(ctx context.Context, local *checkout.Checkout) func(before, after *catalog.Model) []catalog.LayerData {
-	return func(before, after *catalog.Model) []catalog.LayerData {
+func features(ctx context.Context, local *checkout.Checkout) func(before, after *model.Model) []catalog.LayerData {
+	return func(before, after *model.Model) []catalog.LayerData {
 		indexes := indexesOf(local)
 		defer indexes.Close()
 		return (&compare.Comparer{Indexes: indexes, CheckAll: true}).Models(ctx, before, after, func(sha256 string) io.WriterTo {
-			return compare.File(local.Locate(catalog.DataFile{SHA256: sha256}))
+			return compare.File(local.Locate(model.DataFile{SHA256: sha256}))
 		})
 	}
 }
 
 // refuseRevision prints the errors among some problems, and returns cli.ErrReported if there are any.
-func refuseRevision(s *cli.Session, environment, name string, problems []catalog.Problem) error {
-	if !catalog.HasErrors(problems) {
+func refuseRevision(s *cli.Session, environment, name string, problems []model.Problem) error {
+	if !model.HasErrors(problems) {
 		return nil
 	}
 	where := "at " + name
@@ -256,7 +257,7 @@ func refuseRevision(s *cli.Session, environment, name string, problems []catalog
 	}
 	fmt.Fprintf(s.Err, "Error: %s is not valid %s:\n", environment, where)
 	for _, problem := range problems {
-		if problem.Severity == catalog.Error {
+		if problem.Severity == model.Error {
 			fmt.Fprintf(s.Err, "  %s\n", terminal.Sanitize(problem.Error()))
 		}
 	}
@@ -290,7 +291,7 @@ func readRevision(ctx context.Context, s *cli.Session, local *checkout.Checkout,
 }
 
 // normalisedPolicy returns the entry of a policy file for an environment, or nil if there is none.
-func normalisedPolicy(environment string, file []byte) ([]byte, []catalog.Problem) {
+func normalisedPolicy(environment string, file []byte) ([]byte, []model.Problem) {
 	if file == nil {
 		return nil, nil
 	}
@@ -298,14 +299,14 @@ func normalisedPolicy(environment string, file []byte) ([]byte, []catalog.Proble
 	if document == nil || document.For(environment) == nil {
 		return nil, problems
 	}
-	at := catalog.Position{File: policy.File, Line: 1, Column: 1}
+	at := model.Position{File: policy.File, Line: 1, Column: 1}
 	resolved, err := policy.Resolve(policy.LongName(environment), document.For(environment), nil)
 	if err != nil {
-		return nil, append(problems, catalog.Problem{Position: at, Message: err.Error(), Severity: catalog.Error})
+		return nil, append(problems, model.Problem{Position: at, Message: err.Error(), Severity: model.Error})
 	}
 	normalised, err := resolved.Normalise()
 	if err != nil {
-		return nil, append(problems, catalog.Problem{Position: at, Message: err.Error(), Severity: catalog.Error})
+		return nil, append(problems, model.Problem{Position: at, Message: err.Error(), Severity: model.Error})
 	}
 	return normalised, problems
 }

@@ -15,7 +15,7 @@ import (
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/validation"
 	"github.com/honua-io/honua-gitops/gitsync"
 	"github.com/honua-io/honua-gitops/internal/checkout"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 // allValidations is the output of `validate` without -e.
@@ -109,7 +109,7 @@ func rejection(environment string, err error) (v validation.Result, ok bool) {
 	if !ok {
 		return validation.Result{}, false
 	}
-	problem := validation.Problem{File: rejected.Path, Message: rejected.Reason, Severity: catalog.Error.String(), Code: gitsync.Code(err)}
+	problem := validation.Problem{File: rejected.Path, Message: rejected.Reason, Severity: model.Error.String(), Code: gitsync.Code(err)}
 	return validation.Result{Environment: environment, Problems: []validation.Problem{problem}}, true
 }
 
@@ -127,7 +127,7 @@ func (job validator) run(ctx context.Context, environment string) (validation.Re
 	if err != nil {
 		return validation.Result{}, err
 	}
-	v.Valid, v.Unchecked = !catalog.HasErrors(found), unchecked
+	v.Valid, v.Unchecked = !model.HasErrors(found), unchecked
 	found = append(found, job.local.Exposures(ctx, job.revision, version, version.Parse().Model)...)
 	v.Problems = append(v.Problems, validation.Problems(found)...)
 	return v, nil
@@ -161,12 +161,12 @@ func printValidations(s *cli.Session, value any, job validator, results ...valid
 // describe formats a problem so that editors understand it. Paths are relative to the working directory, except for
 // files in a revision.
 func (job validator) describe(p validation.Problem) string {
-	position := catalog.Position{File: p.File, Line: p.Line, Column: p.Column}
+	position := model.Position{File: p.File, Line: p.Line, Column: p.Column}
 	if job.revision == workingTree && p.File != "" {
 		position.File = filepath.Join(job.dir, filepath.FromSlash(p.File))
 	}
-	text := catalog.Problem{Position: position, Field: p.Field, Message: p.Message}.Error()
-	if p.Severity != catalog.Error.String() {
+	text := model.Problem{Position: position, Field: p.Field, Message: p.Message}.Error()
+	if p.Severity != model.Error.String() {
 		text += " (" + p.Severity + ")"
 	}
 	return text

@@ -8,7 +8,7 @@ import (
 	"os"
 
 	"github.com/honua-io/honua-gitops/internal/dataset"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 	"github.com/honua-io/honua-gitops/reconciler/registry/compare"
 	"github.com/honua-io/honua-gitops/reconciler/registry/geojson"
@@ -19,9 +19,9 @@ import (
 // compareWithData checks every layer against its data, as a node does at staging, and runs its checks. It reads files in a folder, and
 // databases that this machine can reach. Without a folder, it only checks the layers whose data are in the repository, and
 // returns how many others there are. locate finds the data files of the repository.
-func compareWithData(ctx context.Context, model *catalog.Model, folder string, locate func(catalog.DataFile) string) (problems []catalog.Problem, others int, err error) {
+func compareWithData(ctx context.Context, m *model.Model, folder string, locate func(model.DataFile) string) (problems []model.Problem, others int, err error) {
 	if folder == "" {
-		others = keepCommitted(model)
+		others = keepCommitted(m)
 	}
 	quiet := slog.New(slog.DiscardHandler) // the problems contain everything that would be logged
 	scratch, err := os.MkdirTemp("", "honua-index-")
@@ -46,30 +46,30 @@ func compareWithData(ctx context.Context, model *catalog.Model, folder string, l
 	}
 	sources, err := registry.New(registry.Config{
 		Drivers: map[string]registry.Driver{
-			catalog.TypeGeoJSON: texts, catalog.TypeGeoPackage: packages, catalog.TypeSQLite: tables, catalog.TypePostgreSQL: databases,
+			model.TypeGeoJSON: texts, model.TypeGeoPackage: packages, model.TypeSQLite: tables, model.TypePostgreSQL: databases,
 		},
 		Importer: texts, LookupEnv: os.LookupEnv, ReadFile: os.ReadFile, Logger: quiet, QuoteFeatures: true,
 	})
 	if err != nil {
 		return nil, 0, err
 	}
-	built, found := sources.Build(ctx, registry.BuildInput{Environment: model.Environment, Model: model, Checks: registry.Strict})
+	built, found := sources.Build(ctx, registry.BuildInput{Environment: m.Environment, Model: m, Checks: registry.Strict})
 	if built != nil {
 		found = append(found, compare.ValidateTables(ctx, built)...)
 		built.Release()
 	}
-	failed := (&compare.Comparer{Indexes: indexes}).Check(ctx, model, func(sha256 string) io.WriterTo {
-		return compare.File(locate(catalog.DataFile{SHA256: sha256}))
+	failed := (&compare.Comparer{Indexes: indexes}).Check(ctx, m, func(sha256 string) io.WriterTo {
+		return compare.File(locate(model.DataFile{SHA256: sha256}))
 	})
 	return append(found, failed...), others, nil
 }
 
 // keepCommitted removes the layers whose data are not in the repository, and returns how many they were.
-func keepCommitted(model *catalog.Model) (removed int) {
-	for s := range model.Services {
-		var kept []catalog.Layer
-		for l, layer := range model.Services[s].Layers {
-			if source, ok := model.DataSource(layer.DataSource); !ok || source.Data.SHA256 == "" {
+func keepCommitted(m *model.Model) (removed int) {
+	for s := range m.Services {
+		var kept []model.Layer
+		for l, layer := range m.Services[s].Layers {
+			if source, ok := m.DataSource(layer.DataSource); !ok || source.Data.SHA256 == "" {
 				removed++
 				continue
 			}
@@ -78,7 +78,7 @@ func keepCommitted(model *catalog.Model) (removed int) {
 			}
 			kept = append(kept, layer)
 		}
-		model.Services[s].Layers = kept
+		m.Services[s].Layers = kept
 	}
 	return removed
 }

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
@@ -23,9 +24,9 @@ func TestValidateWithData(t *testing.T) {
 "geometryType":"Point","srid":4326,"properties":[{"name":"` + property + `","type":"string"}]}]}]}`)},
 			{Path: catalog.DataSourcesPath("production"), Content: []byte(`{"datasources":[{"id":"d","type":"GeoJSON","connectionString":"points.geojson"}]}`)},
 		}
-		model, _ := catalog.Parse("production", files)
-		found, _, err := compareWithData(t.Context(), model, dir, nil)
-		if err != nil || len(found) == 0 || catalog.HasErrors(found) != (property == "nam") {
+		m, _ := catalog.Parse("production", files)
+		found, _, err := compareWithData(t.Context(), m, dir, nil)
+		if err != nil || len(found) == 0 || model.HasErrors(found) != (property == "nam") {
 			t.Fatalf("%s: %v, %v", property, found, err)
 		}
 		said := ""
@@ -50,15 +51,15 @@ func TestValidateWithCommittedData(t *testing.T) {
 {"id":"committed","type":"GeoJSON","path":"data/points.geojson"}]}`)},
 		{Path: "environments/production/data/points.geojson", Content: []byte(`{"type":"FeatureCollection","features":[{"type":"Feature","id":1,"properties":{"name":"a"},"geometry":{"type":"Point","coordinates":[1,2]}}]}`)},
 	}
-	model, problems := catalog.Parse("production", files)
+	m, problems := catalog.Parse("production", files)
 	if len(problems) > 0 {
 		t.Fatal(problems)
 	}
 	committed := t.TempDir()
-	if err := os.WriteFile(filepath.Join(committed, model.DataFiles()[0].SHA256), files[2].Content, 0o600); err != nil {
+	if err := os.WriteFile(filepath.Join(committed, m.DataFiles()[0].SHA256), files[2].Content, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	found, others, err := compareWithData(t.Context(), model, "", func(f catalog.DataFile) string { return filepath.Join(committed, f.SHA256) })
+	found, others, err := compareWithData(t.Context(), m, "", func(f model.DataFile) string { return filepath.Join(committed, f.SHA256) })
 	if err != nil || others != 1 || len(found) != 1 {
 		t.Fatalf("%v, %d layers were not compared, %v", found, others, err)
 	}

@@ -19,6 +19,7 @@ import (
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/terminal"
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/validation"
 	"github.com/honua-io/honua-gitops/cmd/honua/view"
+	"github.com/honua-io/honua-gitops/internal/model"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
@@ -70,7 +71,7 @@ func importFile(ctx context.Context, s *cli.Session, path string, write cli.Writ
 		return fmt.Errorf("the state file cannot be read: %w", err)
 	}
 	file, problems := catalog.ParseStateFile(catalog.File{Path: path, Content: content})
-	if catalog.HasErrors(problems) {
+	if model.HasErrors(problems) {
 		return refuseFile(s, problems)
 	}
 	sum := sha256.Sum256(content)
@@ -96,10 +97,10 @@ func importFile(ctx context.Context, s *cli.Session, path string, write cli.Writ
 
 // refuseFile prints the problems of a state file, and returns an error that
 // says that nothing was imported.
-func refuseFile(s *cli.Session, problems []catalog.Problem) error {
+func refuseFile(s *cli.Session, problems []model.Problem) error {
 	for _, p := range problems {
 		text := p.Error()
-		if p.Severity != catalog.Error {
+		if p.Severity != model.Error {
 			text += " (" + p.Severity.String() + ")"
 		}
 		fmt.Fprintln(s.Err, terminal.Sanitize(text))
@@ -156,7 +157,7 @@ func afterImport(commit string, e *pb.Environment) string {
 
 func printImported(w io.Writer, v importedView) error {
 	for _, p := range v.Warnings {
-		fmt.Fprintln(w, terminal.Sanitize(catalog.Problem{Position: catalog.Position{File: p.File, Line: p.Line, Column: p.Column}, Field: p.Field, Message: p.Message}.Error())+" (warning)")
+		fmt.Fprintln(w, terminal.Sanitize(model.Problem{Position: model.Position{File: p.File, Line: p.Line, Column: p.Column}, Field: p.Field, Message: p.Message}.Error())+" (warning)")
 	}
 	fmt.Fprintf(w, "%s: %d of %s imported", v.Environment, v.Imported, cli.Count(v.Records, "record"))
 	if left := v.Records - int(v.Imported); left > 0 {

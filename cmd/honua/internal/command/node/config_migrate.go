@@ -17,6 +17,7 @@ import (
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/validation"
 	"github.com/honua-io/honua-gitops/internal/checkout"
 	"github.com/honua-io/honua-gitops/internal/config"
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/policy"
 )
@@ -179,7 +180,7 @@ func (m *migration) history(dir string, c *config.Config) {
 			continue
 		}
 		found, problems := catalog.ParseStateFile(catalog.File{Path: file, Content: content})
-		if catalog.HasErrors(problems) {
+		if model.HasErrors(problems) {
 			for _, p := range problems {
 				m.add(p.Severity.String(), file, "correct a copy of it, then: honua environment import COPY", "cannot be imported: %v", p)
 			}
@@ -221,8 +222,8 @@ func (m *migration) repository(ctx context.Context, dir string, c *config.Config
 		}
 		found := validation.Check(version)
 		for _, p := range found.Problems {
-			position := catalog.Position{File: filepath.Join(clone, filepath.FromSlash(p.File)), Line: p.Line, Column: p.Column}
-			m.add(p.Severity, position.File, "", "%v", catalog.Problem{Position: position, Field: p.Field, Message: p.Message})
+			position := model.Position{File: filepath.Join(clone, filepath.FromSlash(p.File)), Line: p.Line, Column: p.Column}
+			m.add(p.Severity, position.File, "", "%v", model.Problem{Position: position, Field: p.Field, Message: p.Message})
 		}
 		if found.Valid {
 			m.access(c, e.Name, version.Parse().Model)
@@ -234,7 +235,7 @@ func (m *migration) repository(ctx context.Context, dir string, c *config.Config
 
 // access refuses a move that would drop the authentication of the Honua.Server without a decision. model is nil if the files
 // of the environment are not at hand.
-func (m *migration) access(c *config.Config, environment string, model *catalog.Model) {
+func (m *migration) access(c *config.Config, environment string, model *model.Model) {
 	switch {
 	case c.EnforcedAt != "" && (model == nil || !model.Settings.HasAccess()):
 		m.add(isError, c.EnforcedAt, `set Ogc.Access to "private" or "public" in `+catalog.AppSettingsPath(environment)+" of the clone",
