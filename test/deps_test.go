@@ -55,8 +55,10 @@ func folderRules() []folderRule {
 		{"internal/nodecondition", []string{"fsm"}, "the leader, the APIs and the CLI all consult it"},
 		{"internal/config", []string{"fsm"}, "a settings file can choose exactly the events that the state machine knows"},
 		{"internal/fileformat", nil, "the parser and the readers both consult it"},
-		{"internal/geo", []string{"reconciler/catalog"}, "geometries, CRSs, filters and tiles are values, whichever source they come from"},
-		{"internal/dataset", []string{"reconciler/catalog"}, "data files are read and indexed without a cluster, and without the registry that serves them"},
+		{"internal/model", nil, "the parser, the readers and the server all use it"},
+		{"internal/datachange", nil, "comparisons produce it and plans judge it, so it knows neither"},
+		{"internal/geo", nil, "geometries, CRSs, filters and tiles are values, whichever source they come from"},
+		{"internal/dataset", nil, "data files are read and indexed without a cluster, and without the registry that serves them"},
 		{"internal/blobstore/replicator", []string{"fsm", "proto"}, "it compares a disk with the state, and knows nothing of what the files mean"},
 		{"cmd/honua/internal/replica", []string{"fsm", "proto"}, "it compares the statuses of nodes, and does not know how layers are served"},
 		{"internal/checkout", []string{"gitsync", "reconciler/catalog"}, "which files belong to a version can be asked offline, without a cluster"},
@@ -74,6 +76,27 @@ func folderRules() []folderRule {
 		{"cmd", []string{anything}, "commands drive all of it"},
 		{"deploy", []string{anything}, "checks of what is deployed look at all of it"},
 		{"test", []string{anything}, "tests drive all of it"},
+	}
+}
+
+// dependencyRule says what the packages in a folder and their tests must not depend on, also through other packages.
+type dependencyRule struct {
+	folder    string
+	forbidden []string // folders
+	why       string
+}
+
+func dependencyRules() []dependencyRule {
+	const rebuildWhy = "a change of the parser, of plans, of the state machine or of Git must not rebuild it"
+	const textWhy = "rewording the summary of a data change must not rebuild it"
+	server := []string{"reconciler", "fsm", "gitsync"}
+	return []dependencyRule{
+		{"internal/model", server, rebuildWhy},
+		{"internal/datachange", server, rebuildWhy},
+		{"internal/geo", server, rebuildWhy},
+		{"internal/dataset", server, rebuildWhy},
+		{"internal/model", []string{"internal/datachange"}, textWhy},
+		{"internal/geo", []string{"internal/datachange"}, textWhy},
 	}
 }
 
@@ -154,6 +177,20 @@ func TestInternalDoesNotDependOnAPIOrCluster(t *testing.T) {
 	}
 }
 
+func TestModelAndGeodataDoNotDependOnTheServer(t *testing.T) {
+	packages := listPackages(t)
+	deps := map[string][]string{}
+	for _, p := range packages {
+		deps[p.ImportPath] = p.Deps
+	}
+	for _, p := range packages {
+		name := strings.TrimPrefix(p.ImportPath, module)
+		for _, problem := range checkDependencies(name, slices.Concat(p.Imports, p.TestImports, p.XTestImports), deps) {
+			t.Error(problem)
+		}
+	}
+}
+
 func TestOnlyMainImportsCommands(t *testing.T) {
 	for _, p := range listPackages(t) {
 		for _, path := range p.Imports {
@@ -162,6 +199,25 @@ func TestOnlyMainImportsCommands(t *testing.T) {
 			}
 		}
 	}
+}
+
+// checkDependencies applies dependencyRules to a package's imports. deps has all that each import depends on in turn.
+func checkDependencies(name string, imports []string, deps map[string][]string) (problems []string) {
+	for _, rule := range dependencyRules() {
+		if !inFolder(name, rule.folder) {
+			continue
+		}
+		isForbidden := func(path string) bool {
+			return slices.ContainsFunc(rule.forbidden, func(folder string) bool { return inFolder(path, module+folder) })
+		}
+		for _, path := range imports {
+			reached := append([]string{path}, deps[path]...)
+			if i := slices.IndexFunc(reached, isForbidden); i >= 0 {
+				problems = append(problems, name+" must not depend on "+reached[i]+" by importing "+path+": "+rule.why)
+			}
+		}
+	}
+	return problems
 }
 
 func checkGeodataFlow(name string, imports []string) (problems []string) {
@@ -298,7 +354,18 @@ func TestImportRulesBite(t *testing.T) {
 		{"api/admin", module + "cmd/honua/internal/server", true},
 		{"internal/geo/mvt", module + "reconciler/registry", true},
 		{"internal/geo/mvt", module + "internal/dataset/index", true},
-		{"internal/geo/cql", module + "reconciler/catalog", false},
+		{"internal/geo/cql", module + "reconciler/catalog", true},
+		{"internal/geo/cql", module + "internal/model", false},
+		{"internal/geo/cql", module + "internal/datachange", true},
+		{"internal/geo/cql", module + "internal/nodecondition", true},
+		{"internal/dataset/index", module + "internal/planning", true},
+		{"internal/dataset/index", module + "internal/scaffold", true},
+		{"internal/dataset/pairing", module + "internal/datachange", false},
+		{"internal/model", module + "internal/datachange", true},
+		{"internal/model", module + "internal/planning", true},
+		{"internal/datachange", module + "internal/model", false},
+		{"internal/datachange", module + "internal/planning", true},
+		{"internal/capture", module + "internal/planning", false},
 		{"internal/dataset/index", module + "reconciler/registry/cql", true},
 		{"internal/dataset/index", module + "internal/geo/cql", false},
 		{"cmd/honua/internal/server", module + "cmd/honua/internal/server/listen", false},
@@ -306,9 +373,17 @@ func TestImportRulesBite(t *testing.T) {
 		{"internal/planning", module + "cluster", true},
 		{"newfolder", "fmt", true},
 	}
+	deps := map[string][]string{
+		module + "internal/nodecondition": {module + "fsm"},
+		module + "internal/planning":      {module + "reconciler/catalog"},
+		module + "internal/scaffold":      {module + "gitsync"},
+	}
 	for _, test := range tests {
 		imports := []string{test.imports}
-		problems := slices.Concat(checkFolder(test.name, imports), checkOwners(test.name, imports), checkPure(test.name, imports), checkGeodataFlow(test.name, imports))
+		problems := slices.Concat(
+			checkFolder(test.name, imports), checkOwners(test.name, imports), checkPure(test.name, imports),
+			checkGeodataFlow(test.name, imports), checkDependencies(test.name, imports, deps),
+		)
 		if (len(problems) > 0) != test.refused {
 			t.Errorf("%s importing %s: refused %v, want %v (%q)", test.name, test.imports, !test.refused, test.refused, problems)
 		}
