@@ -27,7 +27,7 @@ type Composition struct {
 	DataSources []ComposedDataSource // of the environment, then shared ones not overridden
 }
 
-// ComposedSetting is one setting in force.
+// ComposedSetting is one effective setting.
 type ComposedSetting struct {
 	Name   string // like Ogc.MaxLimit
 	Value  any    // as it would be written in JSON; durations are seconds

@@ -194,3 +194,49 @@ func TestLimitsCountFeaturesByStableIDs(t *testing.T) {
 		}
 	}
 }
+
+// I29: the limit on ids counts a feature only if nothing but its id has changed. In each case, feature 50 is one of them.
+func TestOnlyUnchangedFeaturesCountAsStrayIDs(t *testing.T) {
+	setAll := func(features []feature, column string, value func(feature) any) {
+		for _, f := range features {
+			f.values[column] = value(f)
+		}
+	}
+	for name, test := range map[string]struct {
+		edit func(before, after []feature)
+		want int
+	}{
+		"a new id": {func(_, after []feature) { after[0].id = 1000 }, 2},
+		"a new id and value": {func(_, after []feature) {
+			after[0].id = 1000
+			after[0].values["ref"] = "X"
+		}, 1},
+		"a new id and position": {func(_, after []feature) {
+			after[0].id = 1000
+			after[0].positions = [][2]float64{{9, 49}}
+		}, 1},
+		"a column changes everywhere": {func(before, after []feature) {
+			setAll(before, "load", func(feature) any { return "first" })
+			setAll(after, "load", func(feature) any { return "second" })
+		}, 1},
+		"a column repeats the id": {func(before, after []feature) {
+			setAll(before, "fid", func(f feature) any { return f.id })
+			setAll(after, "fid", func(f feature) any { return f.id })
+		}, 1},
+		"different features swap ids": {func(_, after []feature) { after[0].id, after[1].id = after[1].id, after[0].id }, 3},
+		"equal features swap ids": {func(before, after []feature) {
+			before[1] = before[0].clone()
+			before[1].id = 1
+			after[0] = before[1].clone()
+			after[1] = before[0].clone()
+		}, 1},
+	} {
+		before := wells(100)
+		after := wells(100)
+		after[50].id = 5000
+		test.edit(before, after)
+		if got := limitCounts(t, export{}.side(before), export{}.side(after), geo.WGS84); got.IDs != test.want {
+			t.Errorf("%s: got %d stray ids, want %d: %+v", name, got.IDs, test.want, got)
+		}
+	}
+}

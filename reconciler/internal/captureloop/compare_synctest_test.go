@@ -59,3 +59,18 @@ func TestCommitPublishesNoUnlistedColumnWithoutApproval(t *testing.T) {
 		})
 	}
 }
+
+// I30: a filter on the id can withdraw a feature without a new read only if the capture has the id as a property. Versions
+// of 0.7.0 do without it, because other columns would change the hashes by which their rejections are known.
+func TestOnlyVersionsWithLimitsCaptureIDsAsProperties(t *testing.T) {
+	for _, legacy := range []bool{false, true} {
+		inCluster(t, func(c *cluster) {
+			c.deploy(version{serial: 1, capture: `{}`, legacy: legacy})
+			c.db.locked(func() {
+				if got := c.db.lastRequest.IDProperties; got == legacy {
+					t.Errorf("with legacy = %t, IDProperties is %t", legacy, got)
+				}
+			})
+		})
+	}
+}

@@ -75,6 +75,8 @@ type database struct {
 	files map[string][]row
 	// readsByFile has the reads that gave each file. Two tables with the same rows give the same one.
 	readsByFile map[string][]tableRead
+	// lastRequest is that of the latest read.
+	lastRequest capturefile.Request
 	// onRead is told of each read, and may be nil.
 	onRead func(layer *model.Layer)
 }
@@ -127,6 +129,7 @@ func (d *database) Capture(_ context.Context, request capturefile.Request, to io
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.reads[layer.Table]++
+	d.lastRequest = request
 	rows, exists := d.tables[layer.Table]
 	switch {
 	case d.err != nil:

@@ -237,7 +237,8 @@ func (m *oracle) load(table string, rows []row) {
 	}
 }
 
-// forgetCorrectedRows ends the refusal of the rows that a layer's table does not have.
+// forgetCorrectedRows forgets the rejected rows that a load has since deleted. If they return, that is a new change, which
+// the layer's limits judge.
 func (m *oracle) forgetCorrectedRows(layer *layerHistory) {
 	if len(layer.refused) > 0 {
 		present := idsOf(m.db.rows(layer.table))
@@ -245,7 +246,8 @@ func (m *oracle) forgetCorrectedRows(layer *layerHistory) {
 	}
 }
 
-// refuse notes the rows that a layer does not show. A filter may hide the secret ones, so that nobody decides about them.
+// refuse records the rows that a rejected or rolled-back capture would have added. It leaves out secret rows: a filter
+// may hide them, and then the decision was not about them.
 func (m *oracle) refuse(layer *layerHistory, rows []row) {
 	shown := idsOf(layer.shown())
 	for _, r := range visible(rows, true) {
