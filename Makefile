@@ -111,7 +111,7 @@ help: ## list the targets
 ##@ Further checks
 
 .PHONY: test-race
-test-race: ## what test leaves out: the race detector, 2,000 simulated clusters and all other seeds; needs a C compiler
+test-race: ## what test leaves out: the race detector, and without it 2,000 simulated clusters and all other seeds; needs a C compiler
 	@bash $(TOOLS)/test.sh race
 
 .PHONY: test-long
@@ -123,7 +123,8 @@ test-system-short: $(TEST_BIN) ## the tests that need root and Debian packages, 
 	@bash $(TOOLS)/test.sh system
 
 .PHONY: test-system
-test-system: test-system-short ## the same, and then in bulk (LEADERS=…, PARTITIONS=…)
+test-system: test-system-short ## the same, then those that take minutes, and the runs in bulk (LEADERS=…, PARTITIONS=…)
+	@bash $(TOOLS)/test.sh slow
 	go test -count=1 -vet=off -tags system -run '^TestChaos(Leaders|Partitions|Power|Killed)' ./test/system -timeout 30m -leader-kills $(LEADERS) -partitions $(PARTITIONS)
 	go test -count=1 -vet=off -tags system -run '^TestRandomFilters$$' ./test/system/postgis -filters 10000
 	go test -count=1 -vet=off -tags system -run '^TestEveryProjectedCRS$$' ./test/system -timeout 30m -crs-step 1
@@ -233,7 +234,7 @@ bench-compare: ## compare dist/bench/results.txt with an earlier one (BASE=…)
 
 ##@ Releases
 
-RELEASE_STAGES := test test-race test-race-rest test-long test-compat test-bulk sim losses stories test-system test-packages
+RELEASE_STAGES := test test-race test-race-rest test-long test-compat test-bulk sim losses stories test-system test-kubernetes test-packages
 STAGES         ?= $(RELEASE_STAGES)
 UNKNOWN_STAGES  = $(filter-out $(RELEASE_STAGES),$(STAGES))
 
@@ -243,7 +244,7 @@ test-release: ## before a release: every stage with a random seed, and a list of
 	@MAKE='$(MAKE)' bash $(TOOLS)/stages.sh 'make test-release STAGES=' $(STAGES)
 
 .PHONY: test-race-rest
-test-race-rest: ## the race detector for the packages and the slow tests that test-race leaves out; needs a C compiler
+test-race-rest: ## the race detector for every package, with all seeds; needs a C compiler
 	@bash $(TOOLS)/test.sh race-rest
 
 .PHONY: test-compat
@@ -251,7 +252,7 @@ test-compat: $(TEST_BIN) ## build the releases before the latest, and run them b
 	@bash $(TOOLS)/test.sh compat
 
 .PHONY: test-bulk
-test-bulk: ## real clusters with data and commits in bulk, and further builds of the program
+test-bulk: ## real clusters with data and commits in bulk, further builds of the program, and the slow tests of test tools
 	@bash $(TOOLS)/test.sh bulk
 
 .PHONY: test-docker

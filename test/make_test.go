@@ -17,7 +17,7 @@ import (
 const standInGo = `#!/bin/sh
 case "$1 $2" in
   "test "*) echo "$@" >>"$CALLS"; exit 1 ;;
-  "list -test") exit 0 ;;
+  "list -test" | "list -deps") exit 0 ;;
 esac
 exec "$GO" "$@"
 `
@@ -59,6 +59,10 @@ func TestTaggedTestsAreRun(t *testing.T) {
 	_, bulk, _ := strings.Cut(source(t, "../Makefile"), "\ntest-system:")
 	bulk, _, _ = strings.Cut(bulk, "\n\n")
 	for line := range strings.Lines(strings.NewReplacer("'", "", "$$", "$").Replace(bulk)) {
+		if _, run, found := strings.Cut(line, "/test.sh "); found {
+			calls["system"] = append(calls["system"], goTestCalls(t, strings.TrimSpace(run))...)
+			continue
+		}
 		calls["system"] = append(calls["system"], strings.Fields(line))
 	}
 
@@ -89,8 +93,10 @@ func TestTaggedTestsAreRun(t *testing.T) {
 // runsTest reports whether the arguments of a go test select a test that has a build tag.
 func runsTest(call []string, tag, folder, name string) bool {
 	value := func(flag, fallback string) string {
-		if i := slices.Index(call, flag); i >= 0 {
-			return call[i+1]
+		for i, word := range slices.Backward(call) { // the last one counts
+			if word == flag {
+				return call[i+1]
+			}
 		}
 		return fallback
 	}

@@ -19,7 +19,7 @@ jobs:
       matrix:
         include: # together, all stages of .ci/run
           - { name: lint, stages: tidy-check proto-check lint lint-js lint-python lint-workflows lint-cross }
-          - { name: test, stages: build test test-kubernetes }
+          - { name: test, stages: build test }
           - { name: race, stages: test-race }
           - { name: clusters, stages: test-long }
           - { name: system, stages: test-system-short }

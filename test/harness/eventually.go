@@ -9,8 +9,12 @@ import (
 	"github.com/honua-io/honua-gitops/internal/platform/clock"
 )
 
-// pollEvery is the pause between two checks of a condition.
-const pollEvery = 25 * time.Millisecond
+// The pause between two checks of a condition is four times as long as the last check, within these bounds. A check that
+// runs the CLI would otherwise take the CPU time from the nodes for which it waits.
+const (
+	shortestPause = 25 * time.Millisecond
+	longestPause  = 250 * time.Millisecond
+)
 
 // Eventually waits until check returns nil, and fails the test with its last error if that takes longer than within.
 func Eventually(t testing.TB, within time.Duration, check func() error) {
@@ -25,6 +29,7 @@ func Eventually(t testing.TB, within time.Duration, check func() error) {
 func Await(ctx context.Context, within time.Duration, check func() error) error {
 	began := time.Now()
 	for {
+		checkBegan := time.Now()
 		err := check()
 		if err == nil {
 			return nil
@@ -32,7 +37,8 @@ func Await(ctx context.Context, within time.Duration, check func() error) error 
 		if time.Since(began) > within {
 			return fmt.Errorf("after %s: %w", time.Since(began).Round(time.Millisecond), err)
 		}
-		if !Pause(ctx, pollEvery) {
+		pause := min(max(4*time.Since(checkBegan), shortestPause), longestPause)
+		if !Pause(ctx, pause) {
 			return fmt.Errorf("%w: %w", ctx.Err(), err)
 		}
 	}

@@ -18,7 +18,7 @@ import (
 
 func TestAwaitReturnsTheLastError(t *testing.T) {
 	calls := 0
-	err := Await(t.Context(), 3*pollEvery, func() error {
+	err := Await(t.Context(), 3*shortestPause, func() error {
 		calls++
 		return errors.New("not yet")
 	})
