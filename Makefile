@@ -10,9 +10,9 @@ TOOLS   := internal/tools
 # Made by test/compat/record.
 RELEASED_API := test/compat/surface/released.binpb
 
-# Without inlining, a tool compiles in half the time. The standard library keeps the flags that it has in other builds,
+# Without inlining and optimization, a tool compiles in less than half the time. The standard library keeps the flags that it has in other builds,
 # so that it is compiled once, and so do the libraries in which the linter spends its time. go tool would ignore all these flags.
-RUN_TOOL := go run -gcflags='all=-l -dwarf=false' $(patsubst %,-gcflags=%=-dwarf=false,std golang.org/x/... honnef.co/...)
+RUN_TOOL := go run -gcflags='all=-N -l -dwarf=false' $(patsubst %,-gcflags=%=-dwarf=false,std golang.org/x/... honnef.co/...)
 BUF        := $(RUN_TOOL) -modfile=$(TOOLS)/buf/go.mod github.com/bufbuild/buf/cmd/buf
 LINTER     := $(RUN_TOOL) -modfile=$(TOOLS)/lint/go.mod github.com/golangci/golangci-lint/v2/cmd/golangci-lint
 ACTIONLINT := $(RUN_TOOL) -modfile=$(TOOLS)/actionlint/go.mod github.com/rhysd/actionlint/cmd/actionlint
@@ -55,7 +55,7 @@ DATE    := $(shell git log -1 --format=%cI 2>/dev/null || echo unknown)
 LDFLAGS := -s -w -X $(INFO).version=$(VERSION) -X $(INFO).commit=$(COMMIT) -X $(INFO).date=$(DATE)
 
 # Without this, each package that starts the program links its own.
-test test-long test-system test-system-short test-compat: export HONUA_TEST_BINARY = $(CURDIR)/$(TEST_BIN)
+test test-long test-slow test-system test-system-short test-compat: export HONUA_TEST_BINARY = $(CURDIR)/$(TEST_BIN)
 
 .PHONY: $(TEST_BIN)
 $(TEST_BIN):
@@ -111,7 +111,7 @@ help: ## list the targets
 ##@ Further checks
 
 .PHONY: test-race
-test-race: ## what test leaves out: the race detector, and without it 2,000 simulated clusters and all other seeds; needs a C compiler
+test-race: ## the race detector for the packages whose goroutines share memory; needs a C compiler
 	@bash $(TOOLS)/test.sh race
 
 .PHONY: test-long
@@ -119,12 +119,11 @@ test-long: $(TEST_BIN) ## the other real clusters, and the latest release beside
 	@bash $(TOOLS)/test.sh long
 
 .PHONY: test-system-short
-test-system-short: $(TEST_BIN) ## the tests that need root and Debian packages, with one round of chaos; a missing capability fails them
+test-system-short: $(TEST_BIN) ## the tests that need root and Debian packages; a missing capability fails them
 	@bash $(TOOLS)/test.sh system
 
 .PHONY: test-system
-test-system: test-system-short ## the same, then those that take minutes, and the runs in bulk (LEADERS=…, PARTITIONS=…)
-	@bash $(TOOLS)/test.sh slow
+test-system: test-system-short ## the same, and then in bulk (LEADERS=…, PARTITIONS=…)
 	go test -count=1 -vet=off -tags system -run '^TestChaos(Leaders|Partitions|Power|Killed)' ./test/system -timeout 30m -leader-kills $(LEADERS) -partitions $(PARTITIONS)
 	go test -count=1 -vet=off -tags system -run '^TestRandomFilters$$' ./test/system/postgis -filters 10000
 	go test -count=1 -vet=off -tags system -run '^TestEveryProjectedCRS$$' ./test/system -timeout 30m -crs-step 1
@@ -234,7 +233,7 @@ bench-compare: ## compare dist/bench/results.txt with an earlier one (BASE=…)
 
 ##@ Releases
 
-RELEASE_STAGES := test test-race test-race-rest test-long test-compat test-bulk sim losses stories test-system test-kubernetes test-packages
+RELEASE_STAGES := test test-race test-race-rest test-long test-slow test-compat test-bulk sim losses stories test-system test-kubernetes test-packages
 STAGES         ?= $(RELEASE_STAGES)
 UNKNOWN_STAGES  = $(filter-out $(RELEASE_STAGES),$(STAGES))
 
@@ -246,6 +245,10 @@ test-release: ## before a release: every stage with a random seed, and a list of
 .PHONY: test-race-rest
 test-race-rest: ## the race detector for every package, with all seeds; needs a C compiler
 	@bash $(TOOLS)/test.sh race-rest
+
+.PHONY: test-slow
+test-slow: $(TEST_BIN) ## the long scenarios with real clusters, and one round of chaos; needs root and Debian packages
+	@bash $(TOOLS)/test.sh slow
 
 .PHONY: test-compat
 test-compat: $(TEST_BIN) ## build the releases before the latest, and run them beside this build; needs root and Debian packages

@@ -46,7 +46,7 @@ func goTestCalls(t *testing.T, run string) (calls [][]string) {
 }
 
 func TestRunsContinueAfterAFailure(t *testing.T) {
-	for run, want := range map[string]int{"short": 2, "race": 3, "long": 2} {
+	for run, want := range map[string]int{"short": 2, "race": 2, "long": 2} {
 		if calls := goTestCalls(t, run); len(calls) != want {
 			t.Errorf("test.sh %s called go test %d times, want %d: %q", run, len(calls), want, calls)
 		}
@@ -55,14 +55,13 @@ func TestRunsContinueAfterAFailure(t *testing.T) {
 
 // Nothing else runs the tests behind these build tags.
 func TestTaggedTestsAreRun(t *testing.T) {
-	calls := map[string][][]string{"system": goTestCalls(t, "system"), "oldreleases": goTestCalls(t, "compat")}
+	calls := map[string][][]string{
+		"system":      slices.Concat(goTestCalls(t, "system"), goTestCalls(t, "slow")),
+		"oldreleases": goTestCalls(t, "compat"),
+	}
 	_, bulk, _ := strings.Cut(source(t, "../Makefile"), "\ntest-system:")
 	bulk, _, _ = strings.Cut(bulk, "\n\n")
 	for line := range strings.Lines(strings.NewReplacer("'", "", "$$", "$").Replace(bulk)) {
-		if _, run, found := strings.Cut(line, "/test.sh "); found {
-			calls["system"] = append(calls["system"], goTestCalls(t, strings.TrimSpace(run))...)
-			continue
-		}
 		calls["system"] = append(calls["system"], strings.Fields(line))
 	}
 
@@ -90,13 +89,28 @@ func TestTaggedTestsAreRun(t *testing.T) {
 	}
 }
 
+// A renamed test would otherwise return to .ci/run unnoticed.
+func TestSlowRunHasEveryTestThatItNames(t *testing.T) {
+	call := goTestCalls(t, "slow")[0]
+	pattern := call[slices.Index(call, "-run")+1]
+	files := testFiles(t)
+	for name := range strings.SplitSeq(strings.TrimSuffix(strings.TrimPrefix(pattern, "^Test("), ")$"), "|") {
+		found := false
+		for path, content := range files {
+			declares := strings.Contains(content, "\nfunc Test"+name+"(")
+			found = found || (declares && slices.Contains(call, "./"+filepath.Dir(path)))
+		}
+		if !found {
+			t.Errorf("test.sh slow does not run Test%s", name)
+		}
+	}
+}
+
 // runsTest reports whether the arguments of a go test select a test that has a build tag.
 func runsTest(call []string, tag, folder, name string) bool {
 	value := func(flag, fallback string) string {
-		for i, word := range slices.Backward(call) { // the last one counts
-			if word == flag {
-				return call[i+1]
-			}
+		if i := slices.Index(call, flag); i >= 0 {
+			return call[i+1]
 		}
 		return fallback
 	}
