@@ -10,9 +10,9 @@ TOOLS   := internal/tools
 # Made by test/compat/record.
 RELEASED_API := test/compat/surface/released.binpb
 
-# Without inlining and optimization, a tool compiles in less than half the time. The standard library keeps the flags that it has in other builds,
+# Without inlining, a tool compiles in half the time. The standard library keeps the flags that it has in other builds,
 # so that it is compiled once, and so do the libraries in which the linter spends its time. go tool would ignore all these flags.
-RUN_TOOL := go run -gcflags='all=-N -l -dwarf=false' $(patsubst %,-gcflags=%=-dwarf=false,std golang.org/x/... honnef.co/...)
+RUN_TOOL := go run -gcflags='all=-l -dwarf=false' $(patsubst %,-gcflags=%=-dwarf=false,std golang.org/x/... honnef.co/...)
 BUF        := $(RUN_TOOL) -modfile=$(TOOLS)/buf/go.mod github.com/bufbuild/buf/cmd/buf
 LINTER     := $(RUN_TOOL) -modfile=$(TOOLS)/lint/go.mod github.com/golangci/golangci-lint/v2/cmd/golangci-lint
 ACTIONLINT := $(RUN_TOOL) -modfile=$(TOOLS)/actionlint/go.mod github.com/rhysd/actionlint/cmd/actionlint
@@ -247,7 +247,7 @@ test-race-rest: ## the race detector for every package, with all seeds; needs a 
 	@bash $(TOOLS)/test.sh race-rest
 
 .PHONY: test-slow
-test-slow: $(TEST_BIN) ## the long scenarios with real clusters, and one round of chaos; needs root and Debian packages
+test-slow: $(TEST_BIN) ## the long scenarios with real clusters, most tests in Chromium, and one round of chaos; needs root and Debian packages
 	@bash $(TOOLS)/test.sh slow
 
 .PHONY: test-compat

@@ -94,14 +94,14 @@ func TestSlowRunHasEveryTestThatItNames(t *testing.T) {
 	call := goTestCalls(t, "slow")[0]
 	pattern := call[slices.Index(call, "-run")+1]
 	files := testFiles(t)
-	for name := range strings.SplitSeq(strings.TrimSuffix(strings.TrimPrefix(pattern, "^Test("), ")$"), "|") {
+	for name := range strings.SplitSeq(strings.Trim(pattern, "^()$"), "|") {
 		found := false
 		for path, content := range files {
-			declares := strings.Contains(content, "\nfunc Test"+name+"(")
+			declares := strings.Contains(content, "\nfunc "+name+"(")
 			found = found || (declares && slices.Contains(call, "./"+filepath.Dir(path)))
 		}
 		if !found {
-			t.Errorf("test.sh slow does not run Test%s", name)
+			t.Errorf("test.sh slow does not run %s", name)
 		}
 	}
 }

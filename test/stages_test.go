@@ -147,10 +147,10 @@ func TestWorkflowRunsEachStageOfCIOnce(t *testing.T) {
 	for _, job := range jobs.FindAllStringSubmatch(source(t, "../.github/workflows/ci.yml"), -1) {
 		inWorkflow = append(inWorkflow, runStages(t, ".ci/run "+job[1]).stages...)
 	}
-	want := runStages(t, ".ci/run").stages
+	want := append(runStages(t, ".ci/run").stages, "test-slow", "test-kubernetes")
 	slices.Sort(inWorkflow)
 	slices.Sort(want)
-	if len(want) == 0 || !slices.Equal(inWorkflow, want) {
+	if !slices.Equal(inWorkflow, want) {
 		t.Errorf("the workflow runs %v, and .ci/run %v", inWorkflow, want)
 	}
 }

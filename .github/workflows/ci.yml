@@ -17,12 +17,13 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        include: # together, all stages of .ci/run
+        include: # together, all stages of .ci/run, including the optional ones
           - { name: lint, stages: tidy-check proto-check lint lint-js lint-python lint-workflows lint-cross }
           - { name: test, stages: build test }
           - { name: race, stages: test-race }
           - { name: clusters, stages: test-long }
           - { name: system, stages: test-system-short }
+          - { name: slow, stages: test-slow test-kubernetes }
     # The system tests install packages of Debian 12, and create network namespaces and loop devices.
     container:
       image: golang:1.26-bookworm
