@@ -24,7 +24,9 @@ func gridCellOf(p orb.Point) gridCell {
 // footprint approximates where a layer has features, by the box around their vertices in each grid cell. Unlike an extent,
 // it stays tight if a few features are far from the others.
 type footprint struct {
-	boxes []orb.Bound
+	// features counts those that have a position.
+	features int
+	boxes    []orb.Bound
 	// occupied has the index of each cell's box. nearest caches that of the box which is closest to a cell.
 	occupied, nearest map[gridCell]int
 }
@@ -35,12 +37,14 @@ func footprintOf(s *side) *footprint {
 	last := none
 	for i := range int32(len(s.Rows)) {
 		if box, stored := s.storedBound(s.Rows[i]); stored && f.covers(box) {
+			f.features++
 			continue
 		}
 		g := s.geometry(i)
 		if g.empty() || g.atOrigin() {
 			continue
 		}
+		f.features++
 		for _, p := range g.positions {
 			if last == none || !f.boxes[last].Contains(p.point()) {
 				last = f.add(p.point())

@@ -107,6 +107,8 @@ type matcher struct {
 	differing []int
 	// tolerantForms means that format.DialectTolerantForms applies.
 	tolerantForms bool
+	// quietSigns means that format.DialectQuietSigns applies.
+	quietSigns bool
 }
 
 func newMatcher(before, after Side, renamed []datachange.RenamedColumn, seed maphash.Seed) *matcher {
@@ -115,6 +117,7 @@ func newMatcher(before, after Side, renamed []datachange.RenamedColumn, seed map
 		formerName[r.To] = r.From
 	}
 	m := &matcher{seed: seed, by: datachange.MatchedByContent, tolerantForms: after.dialect() >= format.DialectTolerantForms}
+	m.quietSigns = after.dialect() >= format.DialectQuietSigns
 	var oldNames, newNames []string
 	for _, p := range after.Columns {
 		former := cmp.Or(formerName[p.Name], p.Name)

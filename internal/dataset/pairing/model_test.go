@@ -239,9 +239,6 @@ func TestSignsAtTheirThresholds(t *testing.T) {
 		"two diagonals away": {model.SignOutliers, 20, 150, 154, func(next []feature, km int) []feature {
 			return moveBy(1000*float64(km))(next, 1)
 		}},
-		"one degree away from a single point": {model.SignOutliers, 1, 110, 112, func(next []feature, km int) []feature {
-			return moveBy(1000*float64(km))(next, 1)
-		}},
 		"a tenth of the distinct values": {model.SignColumnUniform, 100, 11, 10, func(next []feature, distinct int) []feature {
 			for i, f := range next {
 				f.values["ref"] = fmt.Sprint("W", i%distinct)

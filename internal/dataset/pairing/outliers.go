@@ -19,6 +19,9 @@ const (
 	oneDegree        = math.Pi / 180 * orb.EarthRadius
 )
 
+// minExtentFeatures is the number of features from which their extent says where the next ones are to be expected.
+const minExtentFeatures = 10
+
 // outliers finds the added and moved features that newly lie at 0,0, far outside the old extent, or at a mirror image
 // of the layer.
 func (r *Result) outliers(t *tally) Evidence {
@@ -30,6 +33,9 @@ func (r *Result) outliers(t *tally) Evidence {
 	extent, known := old.extent()
 	mirrors := mirrorsOf(extent)
 	limit := max(outlierDiagonals*diagonal(extent), oneDegree)
+	if m.quietSigns && old.features < minExtentFeatures {
+		limit = math.Inf(1)
+	}
 	atOrigin, outside, farthest := 0, 0, 0.0
 	features := slices.Concat(t.moved, m.next.unpaired)
 	slices.Sort(features) // they are read much faster in file order

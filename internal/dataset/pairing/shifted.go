@@ -16,6 +16,9 @@ const (
 	minShiftedValues = 5
 	// maxHolders limits the columns of a feature that have one value. Beyond it, the value identifies none of them.
 	maxHolders = 16
+	// Copies of values that stay in their own column are a sign from minCopies changes on, if they concern a tenth of
+	// the features. Fewer are corrections, such as a city that gets the spelling of its province.
+	minCopies = 20
 )
 
 // evenSample keeps at most sampleSize of any number of features, evenly spaced.
@@ -41,12 +44,16 @@ func (s *evenSample) add(i int32) {
 
 // inflow counts the values that one column takes from another.
 type inflow struct {
-	count    int
-	distinct []uint64 // up to minShiftedValues hashes
+	// count is the number of values, and moved that of those which the other column no longer has.
+	count, moved int
+	distinct     []uint64 // up to minShiftedValues hashes
 }
 
-func (f inflow) with(value uint64) inflow {
+func (f inflow) with(value uint64, moved bool) inflow {
 	f.count++
+	if moved {
+		f.moved++
+	}
 	if len(f.distinct) < minShiftedValues && !slices.Contains(f.distinct, value) {
 		f.distinct = append(f.distinct, value)
 	}
@@ -62,7 +69,8 @@ func (r *Result) shiftedColumns(t *tally) Evidence {
 	for column, inflows := range m.inflows(t) {
 		best := len(t.columns[column].sample.features) / 2
 		for _, name := range slices.Sorted(maps.Keys(inflows)) {
-			if f := inflows[name]; f.count > best && len(f.distinct) == minShiftedValues {
+			f := inflows[name]
+			if f.count > best && len(f.distinct) == minShiftedValues && r.isShift(f, t.columns[column]) {
 				donors[column] = name
 				best = f.count
 			}
@@ -88,6 +96,15 @@ func (r *Result) shiftedColumns(t *tally) Evidence {
 	}
 }
 
+// isShift tells values that end up in the wrong column from a few that somebody has copied on purpose.
+func (r *Result) isShift(f inflow, target columnCount) bool {
+	if !r.matcher.quietSigns || 2*f.moved > f.count {
+		return true
+	}
+	changes := target.sample.seen
+	return 2*changes > r.kept() || (changes >= minCopies && 10*changes >= r.kept())
+}
+
 // inflows returns for each column where the new values of its sample were before, by the names of the old file's columns.
 func (m *matcher) inflows(t *tally) []map[string]inflow {
 	inflows := make([]map[string]inflow, len(m.columns))
@@ -101,12 +118,25 @@ func (m *matcher) inflows(t *tally) []map[string]inflow {
 			sampled[i] = append(sampled[i], column)
 		}
 	}
+	published := map[string]int{}
+	for column, name := range m.old.record.names {
+		published[name] = column
+	}
 	holders := map[uint64][]string{}
 	for i, columns := range sampled {
 		clear(holders)
 		for name, value := range rawjson.Members(m.old.properties(i)) {
 			hash := m.hashUntyped(value)
 			holders[hash] = append(holders[hash], string(name))
+		}
+		// A value of a hidden column never counts as staying, because even a few of them are a disclosure.
+		stays := func(name string, hash uint64) bool {
+			column, isPublished := published[name]
+			if !isPublished {
+				return false
+			}
+			value := m.next.values(m.old.partner[i]).values[column]
+			return len(value) > 0 && m.hashUntyped(value) == hash
 		}
 		for _, column := range columns {
 			hash := m.hashUntyped(m.next.values(m.old.partner[i]).values[column])
@@ -115,7 +145,7 @@ func (m *matcher) inflows(t *tally) []map[string]inflow {
 			}
 			for _, name := range holders[hash] {
 				if name != m.old.record.names[column] {
-					inflows[column][name] = inflows[column][name].with(hash)
+					inflows[column][name] = inflows[column][name].with(hash, !stays(name, hash))
 				}
 			}
 		}

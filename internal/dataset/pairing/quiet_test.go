@@ -1,0 +1,96 @@
+package pairing
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+
+	"github.com/honua-io/honua-gitops/internal/format"
+	"github.com/honua-io/honua-gitops/internal/model"
+)
+
+// raises reports whether a change has a sign in a dialect.
+func raises(t *testing.T, code string, dialect model.Dialect, before, after Side) bool {
+	t.Helper()
+	after.Table = dialectTable{after.Table, dialect}
+	result, err := Compare(t.Context(), before, after)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return slices.ContainsFunc(result.Assess(), func(e Evidence) bool { return e.Code == code })
+}
+
+func towns(count int) (features []feature) {
+	for i := range count {
+		values := map[string]any{"code": fmt.Sprint("A", i), "city": fmt.Sprint("Town ", i), "province": fmt.Sprint("Province ", i)}
+		features = append(features, feature{positions: [][2]float64{{30 + float64(i%37)/100, 38 + float64(i)/1000}}, values: values})
+	}
+	return features
+}
+
+func TestOutliersNeedsEnoughEarlierFeatures(t *testing.T) {
+	for _, test := range []struct {
+		earlier int
+		added   [2]float64
+		want    bool
+	}{
+		{1, [2]float64{33, 40}, false},
+		{9, [2]float64{33, 40}, false},
+		{10, [2]float64{33, 40}, true},
+		{1, [2]float64{0, 0}, true},
+		{1, [2]float64{-30, 38}, true}, // a lost minus sign needs no extent either
+	} {
+		before := export{noIDs: true}.side(towns(test.earlier))
+		after := export{noIDs: true}.side(append(towns(test.earlier), feature{positions: [][2]float64{test.added}, values: map[string]any{"code": "new"}}))
+		if got := raises(t, model.SignOutliers, format.DialectQuietSigns, before, after); got != test.want {
+			t.Errorf("%v after %d features: got the sign: %t", test.added, test.earlier, got)
+		}
+		if !raises(t, model.SignOutliers, format.DialectQuietSigns-1, before, after) {
+			t.Errorf("%v after %d features: the earlier dialect has lost its sign", test.added, test.earlier)
+		}
+	}
+}
+
+func TestOutlierOfATinyExtentIsOneDegreeAway(t *testing.T) {
+	const northernmost = 38.009
+	for degrees, want := range map[float64]bool{0.99: false, 1.01: true} {
+		added := feature{positions: [][2]float64{{30, northernmost + degrees}}, values: map[string]any{"code": "new"}}
+		before, after := export{noIDs: true}.side(towns(10)), export{noIDs: true}.side(append(towns(10), added))
+		if got := raises(t, model.SignOutliers, model.NewestDialect, before, after); got != want {
+			t.Errorf("%v degrees away: got the sign: %t", degrees, got)
+		}
+	}
+}
+
+func TestColumnsShiftedNeedsAMoveOrManyCopies(t *testing.T) {
+	for name, test := range map[string]struct {
+		total, copied   int
+		moves, isHidden bool
+		want            bool
+	}{
+		"a few corrections":          {total: 300, copied: 6},
+		"corrections in a long list": {total: 3000, copied: 100},
+		"a few moves":                {total: 300, copied: 6, moves: true, want: true},
+		"many copies":                {total: 300, copied: 30, want: true},
+		"most of a short list":       {total: 8, copied: 6, want: true},
+		"a few hidden values":        {total: 300, copied: 6, isHidden: true, want: true},
+	} {
+		changed := towns(test.total)
+		for _, f := range changed[:test.copied] {
+			f.values["city"] = f.values["province"]
+			if test.moves {
+				f.values["province"] = "unknown"
+			}
+		}
+		before, after := export{noIDs: true}.side(towns(test.total)), export{noIDs: true}.side(changed)
+		for _, side := range []*Side{&before, &after} {
+			side.Columns = slices.DeleteFunc(side.Columns, func(p model.Property) bool { return test.isHidden && p.Name == "province" })
+		}
+		if got := raises(t, model.SignColumnsShifted, format.DialectQuietSigns, before, after); got != test.want {
+			t.Errorf("%s: got the sign: %t", name, got)
+		}
+		if !raises(t, model.SignColumnsShifted, format.DialectQuietSigns-1, before, after) {
+			t.Errorf("%s: the earlier dialect has lost its sign", name)
+		}
+	}
+}
