@@ -61,6 +61,7 @@ func (c *Cache) openStored(ctx context.Context, key string, spec Spec) *index.In
 // newJob locates the files of a request.
 func (c *Cache) newJob(r request) (*job, error) {
 	j := &job{Spec: r.spec, Memory: c.config.MaxMemory, inline: fitsInline(r.spec), readers: c.config.Readers, verified: c.config.Verified}
+	j.newRemainder = c.config.NewRemainder
 	if r.spec.Dialect < format.DialectFileFormats { // such files had no limit when they were deployed
 		j.Memory += 8 * r.spec.Size()
 	}

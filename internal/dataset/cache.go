@@ -15,6 +15,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/internal/dataset/index"
 	"github.com/honua-io/honua-gitops/internal/dataset/reader"
+	"github.com/honua-io/honua-gitops/internal/dataset/remainder"
 	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/internal/platform/diskspace"
 	"github.com/honua-io/honua-gitops/internal/scheduler"
@@ -33,7 +34,9 @@ type Config struct {
 	Verified bool
 	// Readers replace those of some types of data source, for imports in this process.
 	Readers map[string]reader.Func
-	Logger  *slog.Logger
+	// NewRemainder returns the set for what an import in this process leaves out. An import that restarts calls it again.
+	NewRemainder func(Spec) *remainder.Set
+	Logger       *slog.Logger
 	// Jobs admits imports. If it is nil, the cache has a scheduler of its own.
 	Jobs *scheduler.Scheduler
 	// Wanted reports whether an import goes on although no caller waits for it. If it is nil, none does.

@@ -19,6 +19,7 @@ import (
 	"github.com/honua-io/honua-gitops/internal/dataset/reader/gpkg"
 	"github.com/honua-io/honua-gitops/internal/dataset/reader/jsonfile"
 	"github.com/honua-io/honua-gitops/internal/dataset/reader/shapefile"
+	"github.com/honua-io/honua-gitops/internal/dataset/remainder"
 	"github.com/honua-io/honua-gitops/internal/fileformat"
 	"github.com/honua-io/honua-gitops/internal/format"
 )
@@ -75,9 +76,10 @@ type job struct {
 	alone bool
 	// inline runs the import in the calling process, bypassing the scheduler.
 	inline bool
-	// readers and verified are as in Config. A child process has neither.
-	readers  map[string]reader.Func
-	verified bool
+	// These are as in Config. A child process has none of them.
+	newRemainder func(Spec) *remainder.Set
+	readers      map[string]reader.Func
+	verified     bool
 }
 
 // invalid returns an error about the files as a whole.
@@ -104,10 +106,15 @@ func (j *job) run(ctx context.Context, to destination) (err error) {
 	if own := j.readers[j.Spec.Type]; own != nil {
 		read = own
 	}
+	var rest *remainder.Set
+	if j.newRemainder != nil {
+		rest = j.newRemainder(j.Spec)
+	}
 	to = &lockedDestination{to: to}
 	w := index.NewWriter(to, index.Options{
 		Dialect: j.Spec.Dialect, SRID: j.Spec.SRID, IDColumn: j.Spec.IDColumn, FileColumn: j.Spec.FileColumn, Several: len(groups) > 1,
 		Schemaless: j.Spec.Type == fileformat.GeoJSON || j.Spec.Type == fileformat.JSON,
+		Remainder:  rest,
 	})
 	if j.Spec.View != nil {
 		read = func(_ context.Context, in reader.Input, out reader.Sink) error {
@@ -117,8 +124,18 @@ func (j *job) run(ctx context.Context, to destination) (err error) {
 	if read == nil {
 		return j.invalid("files of the type %s cannot be in the repository", j.Spec.Type)
 	}
+	if j.Spec.Type == fileformat.JSON && len(groups) > 1 && j.Spec.Dialect >= format.DialectSharedDetection {
+		read, err = j.surveyRecords(groups, to)
+		if err != nil {
+			return err
+		}
+	}
 	for _, group := range groups {
-		if err := j.readGroup(ctx, read, group, w, to); err != nil {
+		err := j.withInput(group, to, func(in reader.Input) error {
+			in.Remainder = rest
+			return j.readInput(ctx, read, in, w)
+		})
+		if err != nil {
 			return err
 		}
 	}
@@ -132,8 +149,23 @@ func (j *job) run(ctx context.Context, to destination) (err error) {
 	return j.invalid("every feature has a fault: %v", err)
 }
 
-// readGroup reads a file with its sidecars.
-func (j *job) readGroup(ctx context.Context, read reader.Func, group []int, w *index.Writer, to destination) error {
+// surveyRecords returns a reader that reads all JSON files of a layer in the same way.
+func (j *job) surveyRecords(groups [][]int, to destination) (reader.Func, error) {
+	var survey jsonfile.Survey
+	for _, group := range groups {
+		err := j.withInput(group, to, func(in reader.Input) error {
+			survey.Add(in)
+			return to.advance(0) // the survey ignores errors, also that the import was cancelled
+		})
+		if err != nil {
+			return nil, err
+		}
+	}
+	return survey.Read, nil
+}
+
+// withInput opens a file with its sidecars. An error of the disk takes precedence over that of use.
+func (j *job) withInput(group []int, to destination, use func(reader.Input) error) error {
 	var opened []*input
 	defer func() {
 		for _, one := range opened {
@@ -162,16 +194,22 @@ func (j *job) readGroup(ctx context.Context, read reader.Func, group []int, w *i
 			in.Sidecars[fileformat.Extension(named.Path)] = f
 		}
 	}
-	w.File(in.Path)
-	sink := &pipeline{sink: w}
-	defer sink.adder.Wait() // also if the reader panics
-	err := read(ctx, in, sink)
-	err = cmp.Or(sink.flush(), err)
+	err := use(in)
 	for _, one := range opened {
 		if one.err != nil {
 			return unreadable(in.Path, one.err)
 		}
 	}
+	return err
+}
+
+// readInput adds the features of a file to an index.
+func (j *job) readInput(ctx context.Context, read reader.Func, in reader.Input, w *index.Writer) error {
+	w.File(in.Path)
+	sink := &pipeline{sink: w}
+	defer sink.adder.Wait() // also if the reader panics
+	err := read(ctx, in, sink)
+	err = cmp.Or(sink.flush(), err)
 	if err != nil {
 		reason := err.Error()
 		if j.Spec.Dialect >= format.DialectFileFormats { // the advice names types that other files cannot have

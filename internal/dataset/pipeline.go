@@ -7,6 +7,7 @@ import (
 	"sync"
 
 	"github.com/honua-io/honua-gitops/internal/dataset/reader"
+	"github.com/honua-io/honua-gitops/internal/dataset/remainder"
 )
 
 // pipeline lets a reader decode one batch of features while another goroutine adds the one before to a sink. Each has about
@@ -34,6 +35,14 @@ func (b *batch) copy(part []byte) []byte {
 	return slices.Clip(b.memory[len(b.memory)-len(part):])
 }
 
+func (b *batch) copyLeftovers(leftovers []remainder.Leftover) []remainder.Leftover {
+	copies := slices.Clone(leftovers)
+	for i := range copies {
+		copies[i].Value = b.copy(copies[i].Value)
+	}
+	return copies
+}
+
 func (p *pipeline) Add(f *reader.Feature) error {
 	if len(f.Properties)+len(f.WKB)+len(f.GeoJSON)+len(f.StorageWKB) > batchBytes { // it should not be in memory once more
 		if p.flush() == nil {
@@ -45,6 +54,7 @@ func (p *pipeline) Add(f *reader.Feature) error {
 	b.features = append(b.features, reader.Feature{
 		ID: b.copy(f.ID), Properties: b.copy(f.Properties), WKB: b.copy(f.WKB), GeoJSON: b.copy(f.GeoJSON),
 		StorageWKB: b.copy(f.StorageWKB), Line: f.Line, Flaws: slices.Clone(f.Flaws), Defects: f.Defects,
+		Leftovers: b.copyLeftovers(f.Leftovers),
 	})
 	if len(b.memory) < batchBytes && len(b.features) < batchFeatures {
 		return nil

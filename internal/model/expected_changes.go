@@ -79,6 +79,12 @@ func SignDialect(code string) Dialect {
 	return 0
 }
 
+// ExpectsSign reports whether a list of expected codes covers a sign. Whoever expects that a column is emptied also
+// expects that some of its cells are.
+func ExpectsSign(expected []string, code string) bool {
+	return slices.Contains(expected, code) || (code == SignCellsEmptied && slices.Contains(expected, SignColumnEmptied))
+}
+
 // ExpectedChangesKey is the property in which a layer lists the signs that it expects.
 const ExpectedChangesKey = "expectedChanges"
 

@@ -1,6 +1,8 @@
 package main
 
 import (
+	"archive/zip"
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -23,7 +25,7 @@ type diffRun struct {
 	args         []string
 }
 
-// diffScaling measures the CPU time of `honua diff` as ratios: of JSON records to GeoJSON, of this build to 0.7.0, and of
+// diffScaling measures the CPU time of `honua diff` as ratios: of JSON records to GeoJSON, of this build to 0.8.0, and of
 // ten times the input to the input.
 func diffScaling(ctx context.Context, b *bench) error {
 	defer os.RemoveAll(b.scratch)
@@ -37,20 +39,24 @@ func diffScaling(ctx context.Context, b *bench) error {
 	}
 	features, featuresErr := prepare("geojson", pointsAsGeoJSON, b.rows/5)
 	records, recordsErr := prepare("records", pointsAsRecords, b.rows/5)
-	release, releaseErr := released.Prepare(released.Seventh)
+	release, releaseErr := released.Prepare(released.Eighth)
 	if err := errors.Join(featuresErr, recordsErr, releaseErr); err != nil {
 		return err
 	}
-	previous := diffRun{filepath.Join(release, "honua"), features.dir, features.args}
+	previous := func(run diffRun) diffRun { return diffRun{filepath.Join(release, "honua"), run.dir, run.args} }
 	err := errors.Join(
 		measureRatio(ctx, b, "records/beside-geojson", 1.5, records, features),
-		measureRatio(ctx, b, "geojson/beside-0.7.0", 1.1, features, previous),
+		measureRatio(ctx, b, "geojson/beside-0.8.0", 1.1, features, previous(features)),
+		measureRatio(ctx, b, "records/beside-0.8.0", 1.1, records, previous(records)),
 	)
 	for _, dimension := range []struct {
 		name  string
 		input diffInput
 		size  int
-	}{{"columns", manyColumns, 2000}, {"vertices", staircase, 20_000}, {"tables", manyTables, 20}, {"files", manyFiles, 50}} {
+	}{
+		{"columns", manyColumns, 2000}, {"vertices", staircase, 20_000}, {"tables", manyTables, 20}, {"files", manyFiles, 50},
+		{"lists", manyLists, 100}, {"shapefiles", manyShapefiles, 100},
+	} {
 		small, smallErr := prepare(dimension.name, dimension.input, dimension.size)
 		large, largeErr := prepare(dimension.name, dimension.input, 10*dimension.size)
 		if err := errors.Join(smallErr, largeErr); err != nil {
@@ -191,6 +197,63 @@ func manyTables(ctx context.Context, dir string, count int) ([]string, error) {
 		names = append(names, source+".gpkg")
 	}
 	return names, nil
+}
+
+// manyLists changes every list of a JSON file.
+func manyLists(_ context.Context, dir string, count int) ([]string, error) {
+	return writePair(dir, ".json", func(isNew bool) string {
+		records := points(`{"name":%q,"seats":%d,"lon":%.6f,"lat":%.6f}`, 50, isNew)
+		var lists []string
+		for i := range count {
+			lists = append(lists, fmt.Sprintf(`"line%d":[%s]`, i, records))
+		}
+		return "{" + strings.Join(lists, ",") + "}"
+	})
+}
+
+// manyShapefiles changes every Shapefile of an archive. They are copies of one that GDAL writes.
+func manyShapefiles(ctx context.Context, dir string, count int) ([]string, error) {
+	sources, err := pointsAsGeoJSON(ctx, dir, 50)
+	if err != nil {
+		return nil, err
+	}
+	var names []string
+	for _, source := range sources {
+		stem := filepath.Join(dir, strings.TrimSuffix(source, ".geojson"))
+		if output, err := exec.CommandContext(ctx, "ogr2ogr", stem+".shp", stem+".geojson").CombinedOutput(); err != nil {
+			return nil, fmt.Errorf("ogr2ogr: %w: %s", err, output)
+		}
+		if err := packCopies(stem, count); err != nil {
+			return nil, err
+		}
+		names = append(names, stem+".zip")
+	}
+	return names, nil
+}
+
+// packCopies writes STEM.zip with copies of the Shapefile STEM.shp.
+func packCopies(stem string, count int) error {
+	var packed bytes.Buffer
+	archive := zip.NewWriter(&packed)
+	for _, extension := range []string{".shp", ".shx", ".dbf", ".prj"} {
+		content, err := os.ReadFile(stem + extension)
+		if err != nil {
+			return err
+		}
+		for i := range count {
+			member, err := archive.Create(fmt.Sprint("line", i, extension))
+			if err != nil {
+				return err
+			}
+			if _, err := member.Write(content); err != nil {
+				return err
+			}
+		}
+	}
+	if err := archive.Close(); err != nil {
+		return err
+	}
+	return os.WriteFile(stem+".zip", packed.Bytes(), 0o600)
 }
 
 // manyFiles changes every file of a repository. They are small, so that they are also judged together.

@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	"github.com/honua-io/honua-gitops/internal/dataset/reader"
+	"github.com/honua-io/honua-gitops/internal/dataset/remainder"
 	"github.com/honua-io/honua-gitops/internal/format"
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/geo/geojson"
@@ -30,6 +31,8 @@ type Options struct {
 	Several bool
 	// Schemaless means that the format declares no columns, so that one disappears with its last value.
 	Schemaless bool
+	// Remainder gets the values of features that the index leaves out. It may be nil.
+	Remainder *remainder.Set
 }
 
 // maxColumns limits what a node has to keep in memory about an index.
@@ -172,7 +175,9 @@ func (w *Writer) Add(f *reader.Feature) error {
 	for _, flaw := range f.Flaws {
 		w.note(&w.meta.Flaws, flaw)
 	}
+	repairs := w.meta.Repairs.Count
 	geometry, bounds, err := w.geometry(f)
+	w.recordLeftovers(f, err != nil || w.meta.Repairs.Count > repairs)
 	if err != nil {
 		w.note(&w.meta.Flaws, "geometry: "+err.Error())
 	}
@@ -215,6 +220,7 @@ func (w *Writer) properties(object []byte) ([]byte, error) {
 	if !w.meta.Summary.add(w.meta.Count, object) {
 		var repeated string
 		w.distinct, repeated = rawjson.AppendDistinct(w.distinct[:0], object)
+		w.leaveOutRepeated(object)
 		object = w.distinct
 		w.meta.Summary.add(w.meta.Count, object)
 		w.note(&w.meta.Flaws, fmt.Sprintf("property %q stands there twice; its last value counts", repeated))

@@ -10,6 +10,7 @@ import (
 	"errors"
 	"io"
 
+	"github.com/honua-io/honua-gitops/internal/dataset/remainder"
 	"github.com/honua-io/honua-gitops/internal/format"
 	"github.com/honua-io/honua-gitops/internal/model"
 )
@@ -62,6 +63,8 @@ type Input struct {
 
 	// Sidecars are the files beside this one that belong to it, by their ending in lower case, such as ".dbf" or ".csvt".
 	Sidecars map[string]File
+	// Remainder gets the parts of the file that belong to no feature. It is nil unless the file is read for a review.
+	Remainder *remainder.Set
 }
 
 // Options are what the configuration says about a file. The reader detects each option that is not set.
@@ -164,6 +167,8 @@ type Feature struct {
 	Flaws []string
 	// Defects are those that the reader found.
 	Defects Defect
+	// Leftovers are the values that the reader left out. They are ignored unless Input.Remainder is set.
+	Leftovers []remainder.Leftover
 }
 
 // Defect is a kind of damage that does not keep a feature from being served, or a set of them. Indexes store the values.

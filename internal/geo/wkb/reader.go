@@ -147,3 +147,10 @@ func SRID(geometry []byte) int {
 	r := reader{rest: geometry}
 	return r.header().srid
 }
+
+// HasMeasures reports whether the positions of a geometry have measures, which GeoJSON cannot represent.
+func HasMeasures(geometry []byte) bool {
+	r := reader{rest: geometry}
+	h := r.header()
+	return h.dimensions == 4 || (h.dimensions == 3 && !h.hasZ)
+}

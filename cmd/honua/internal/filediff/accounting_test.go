@@ -175,7 +175,7 @@ func TestNoChangesIsSaidOnlyIfNothingIsLeftOut(t *testing.T) {
 	r := newRepository(t)
 	r.commit(nil)
 	report := r.change(map[string]string{"README.md": "Stops", "logo.png": "\x89PNG\x00", "empty.json": "[]", "tsconfig.json": "{ // comment\n}"})
-	expect(t, report, noFiles, "4 other changed files", "!Skipped")
+	expect(t, report, noFiles, "Not examined: empty.json, tsconfig.json, README.md, logo.png", "!Skipped")
 	if report.Differs() {
 		t.Error("files without map data differ")
 	}
@@ -251,7 +251,7 @@ func TestArchivesAreComparedByMember(t *testing.T) {
 		return asArchive(t, asShapefile(folder+"/stops", places(5)), asShapefile(folder+"/wells", places(wells)), others)
 	}
 	expect(t, diffTexts(t, "a.zip", archive("2029", 5, "a"), archive("2030", 6, "b"), Options{}),
-		"[2030/wells]: 1 added, of 5", "no feature changes in 2030/stops", "[other.csv]", "!same.csv", "!licence")
+		"[2030/wells]: 1 added, of 5", "[other.csv]", "also changed: licence.pdf", "!same.csv")
 }
 
 func TestJSONRecordsThatVanishAreNoticed(t *testing.T) {
@@ -259,7 +259,7 @@ func TestJSONRecordsThatVanishAreNoticed(t *testing.T) {
 	for next, want := range map[string]string{
 		`{"stops":[]}`:             "(count-dropped)",
 		`{"error":"rate limit"}`:   `there are no records at "stops"`,
-		`{"halts":` + stops + `}`:  "no feature changes",
+		`{"halts":` + stops + `}`:  "also changed: path of the records",
 		`{"stops":[{"name":"A"}]}`: "no columns with coordinates",
 		`{"stops":[],"depots":` + stops + `,"yards":` + stops + `}`: "[stops]: 6 removed",
 		`{"stops":` + stops + `,"depots":` + stops + `}`:            `--records to one of "depots", "stops"`,
@@ -270,7 +270,7 @@ func TestJSONRecordsThatVanishAreNoticed(t *testing.T) {
 	withRoutes := func(lat string) string {
 		return `{"at":` + lat + `,"same":[{"a":1}],"routes":[{"path":[[4.1,` + lat + `]]}],"stops":` + stops + `}`
 	}
-	expect(t, diffTexts(t, "a.json", withRoutes("52"), withRoutes("53"), Options{}), "[routes]: no records with coordinates", "!same", "![at]")
+	expect(t, diffTexts(t, "a.json", withRoutes("52"), withRoutes("53"), Options{}), "[routes]: no records with coordinates", "![same]", "also changed: at\n")
 	if report := diffTexts(t, "a.json", `{"a":`+stops+`,"b":`+stops+`}`, `{"a":`+stops+`,"b":[{"name":"A"}]}`, Options{}); len(report.Errors()) != 1 {
 		t.Errorf("a list loses its coordinates: %s", textOf(t, report))
 	}

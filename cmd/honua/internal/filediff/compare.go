@@ -4,9 +4,11 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"hash/maphash"
 	"slices"
 
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/layeredit"
+	"github.com/honua-io/honua-gitops/internal/dataset/reader"
 	"github.com/honua-io/honua-gitops/internal/fileformat"
 	"github.com/honua-io/honua-gitops/reconciler/registry/compare"
 )
@@ -16,6 +18,8 @@ type Options struct {
 	layeredit.Options
 	// Tables are the only ones to compare in files that have several.
 	Tables []string
+	// Expected are the codes of the signs that are accepted. They are still reported.
+	Expected []string
 }
 
 // Visitor gets the features of each table that differs. remaining counts this table and those that may follow it. Its
@@ -32,9 +36,14 @@ func (s *Selection) Compare(ctx context.Context, options Options, visit Visitor)
 	if options.Type != "" {
 		options.Type = source.Type
 	}
+	options.Expected, err = spellSigns(options.Expected)
+	if err != nil {
+		return nil, err
+	}
 	r := &run{
 		report:  &Report{From: s.From, To: s.To, Warning: s.Warning, Files: []*File{}, Skipped: []Skipped{}},
-		options: options, visit: visit, alone: len(s.pairs) == 1,
+		options: options, visit: visit, alone: len(s.pairs) == 1, selection: s, seed: maphash.MakeSeed(),
+		optionsByPattern: map[string]reader.Options{}, unreadable: map[string][]unreadableFile{},
 	}
 	if r.alone {
 		r.report.onlyFile = s.pairs[0].name()
@@ -47,32 +56,45 @@ func (s *Selection) Compare(ctx context.Context, options Options, visit Visitor)
 			file.Error = err.Error()
 			r.report.Files = append(r.report.Files, file)
 		}
-		if err := cmp.Or(ctx.Err(), r.visitErr); err != nil {
+		if err := cmp.Or(ctx.Err(), r.fatal); err != nil {
 			return nil, err
 		}
 	}
 	if s.unchanged != nil {
-		if err := r.small.judge(ctx, s.unchanged, options); err != nil {
+		r.judgeUnreadable(ctx)
+		if err := r.judgeSmallFiles(ctx); err != nil {
 			return nil, err
 		}
 	}
+	if err := cmp.Or(ctx.Err(), r.fatal); err != nil {
+		return nil, err
+	}
+	r.report.accept(options.Expected)
 	slices.SortStableFunc(r.report.Skipped, func(a, b Skipped) int { return cmp.Compare(a.Path, b.Path) })
 	return r.report, nil
 }
 
 // run is one call of Selection.Compare.
 type run struct {
-	report  *Report
-	options Options
+	selection *Selection
+	report    *Report
+	options   Options
+	// seed is that of all remainders.
+	seed maphash.Seed
 	// alone means that there is only one pair, for which the options are certainly meant.
 	alone bool
 
-	visit    Visitor
-	visitErr error
+	visit Visitor
+	// fatal ends the comparison. It is an error of visit, or of this machine.
+	fatal error
 	// remaining counts the pairs and tables after the current one.
 	remaining int
 
-	small smallFiles
+	// These are by patternOf.
+	small            smallFiles
+	unreadable       map[string][]unreadableFile
+	changedByPattern map[string][]version
+	optionsByPattern map[string]reader.Options
 }
 
 // settleByName reports a pair if that is possible without reading it, and returns true then.
@@ -89,7 +111,7 @@ func (r *run) settleByName(p pair) bool {
 	case p.named, hasReader(p.old), hasReader(p.next):
 		return false
 	case cannotHoldMapData(p.name()):
-		r.report.OtherFiles++
+		r.report.leaveUnexamined(p.name())
 	case advice != "":
 		r.report.skip(p.name(), "", advice)
 	case isFiltered: // Git LFS would download it
@@ -102,7 +124,7 @@ func (r *run) settleByName(p pair) bool {
 
 // comparePair compares all tables of a file. An error is about the whole file.
 func (r *run) comparePair(ctx context.Context, p pair) error {
-	w, err := newWorkspace()
+	w, err := newWorkspace(r.seed)
 	if err != nil {
 		return err
 	}
@@ -119,13 +141,13 @@ func (r *run) comparePair(ctx context.Context, p pair) error {
 		old.files = nil
 	}
 	if !old.exists() && !next.exists() {
-		r.report.OtherFiles++
+		r.report.leaveUnexamined(p.name())
 		return nil
 	}
 	if old.sourceType == "" && old.advice == "" { // such as stops.csv.bak, or a pipe
 		old.sourceType = next.sourceType
 	}
-	base := comparison{run: r, pair: p, options: r.options, isMeant: r.alone || p.named}
+	base := comparison{run: r, pair: p, options: r.options, isMeant: r.alone || p.named, rest: &fileRemainder{}}
 	if _, hasReader := fileformat.ByPath(p.name()); !hasReader && !p.named {
 		base.options.Type = "" // it is not meant for the README
 	}
@@ -135,6 +157,7 @@ func (r *run) comparePair(ctx context.Context, p pair) error {
 	}
 	base.addsTables = slices.ContainsFunc(tables, func(t tablePair) bool { return !t.hasOld })
 	r.remaining += len(tables)
+	first := len(r.report.Files)
 	for _, table := range tables {
 		r.remaining--
 		c := base
@@ -143,10 +166,26 @@ func (r *run) comparePair(ctx context.Context, p pair) error {
 			c.file.Table = ""
 			break
 		}
-		if ctx.Err() != nil || r.visitErr != nil {
+		if ctx.Err() != nil || r.fatal != nil {
 			break
 		}
 		base.notes = nil
 	}
+	base.reportRest(old, next, r.report.Files[first:])
 	return nil
+}
+
+// reportRest adds the changes beside the features to the first table that was compared.
+func (c *comparison) reportRest(old, next *staged, tables []*File) {
+	at := slices.IndexFunc(tables, func(f *File) bool { return f.Error == "" && f.Unreadable == "" })
+	if at < 0 || !old.exists() || !next.exists() || len(c.options.Columns) > 0 {
+		return
+	}
+	c.rest.add(old.rest, next.rest)
+	if changes := c.rest.changes(); len(changes) > 0 {
+		f := tables[at]
+		f.AlsoChanged = append(changes, f.AlsoChanged...)
+		f.Differs = true
+		f.summarize()
+	}
 }

@@ -28,10 +28,14 @@ type comparison struct {
 	newLists bool
 	// notes are warnings about the whole file, which its first table gets.
 	notes []string
+	// rest is shared by all tables of the file.
+	rest *fileRemainder
 
 	before, after *side
 	file          *File
 }
+
+func (c *comparison) warn(message string) { c.file.Warnings = append(c.file.Warnings, message) }
 
 // compareTable adds one table to the report.
 func (c *comparison) compareTable(ctx context.Context, old, next *staged, table tablePair) {
@@ -53,11 +57,14 @@ func (c *comparison) compareTable(ctx context.Context, old, next *staged, table 
 		c.findTable(ctx, c.after, table.old, statusRemoved)
 	}
 	c.read(ctx)
+	c.noteUnreadable()
 	if !c.isMapData() {
 		c.leaveOut()
 		return
 	}
 	c.report.Files = append(c.report.Files, c.file)
+	c.rest.addTable(c.before, c.after)
+	c.file.AlsoChanged = c.renaming(table)
 	if err := c.compare(ctx); err != nil {
 		c.file.Error = err.Error()
 	}
@@ -97,6 +104,7 @@ func (c *comparison) read(ctx context.Context) {
 		c.retry(ctx, before, anyBytes, "the old file is read byte by byte, so its letters look wrong")
 		c.retry(ctx, after, anyBytes, "the new file is read byte by byte, so its letters look wrong")
 	}
+	c.readAlike(ctx)
 	if before.index == nil || after.index == nil {
 		return
 	}
@@ -118,7 +126,7 @@ func (c *comparison) retry(ctx context.Context, s *side, options layeredit.Optio
 	again := *s
 	again.read(ctx, options) // if the options make no difference, the cache returns the same error
 	if again.err == nil {
-		c.file.Warnings = append(c.file.Warnings, fmt.Sprintf("%s: %v", warning, s.err))
+		c.warn(fmt.Sprintf("%s: %v", warning, s.err))
 		*s = again
 	}
 }
@@ -141,10 +149,10 @@ func (c *comparison) mayBeMapData() bool {
 // leaveOut reports a table in which no features were found.
 func (c *comparison) leaveOut() {
 	if !c.named && !c.mayBeMapData() {
-		c.report.OtherFiles++
+		c.report.leaveUnexamined(c.name())
 		return
 	}
-	reason := cmp.Or(c.after.err, c.before.err, errors.New("it has no features"))
+	reason := cmp.Or(c.after.err, c.before.err, errors.New("no features are recognized in it"))
 	c.report.skip(c.name(), c.file.Table, reason.Error())
 }
 
@@ -158,7 +166,7 @@ func (c *comparison) compare(ctx context.Context) error {
 		return fmt.Errorf("the old file cannot be read: %w", c.before.err)
 	case c.before.err != nil: // the change repairs the file, or removes it
 		c.file.Unreadable = "old"
-		c.file.Warnings = append(c.file.Warnings, fmt.Sprintf("the old version cannot be read: %v", c.before.err))
+		c.warn(fmt.Sprintf("the old version cannot be read: %v", c.before.err))
 	}
 	if err := c.limitColumns(); err != nil {
 		return err
@@ -172,7 +180,7 @@ func (c *comparison) compare(ctx context.Context) error {
 			c.small.add(c.file, c.before, c.after)
 		}
 		if c.visit != nil && c.file.Differs {
-			c.visitErr = c.visit(c.file, review, c.remaining+1)
+			c.fatal = c.visit(c.file, review, c.remaining+1)
 		}
 		return nil
 	})
@@ -210,7 +218,7 @@ func (c *comparison) addNewWarnings() {
 			c.report.skip(c.name(), c.file.Table, is.Message)
 		case code == "no_geometries" && c.after.source.Type == fileformat.GeoPackage: // it is a table of attributes
 		case !existed:
-			c.file.Warnings = append(c.file.Warnings, is.Message)
+			c.warn(is.Message)
 		}
 	}
 }

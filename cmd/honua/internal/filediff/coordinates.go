@@ -1,7 +1,6 @@
 package filediff
 
 import (
-	"cmp"
 	"slices"
 	"strings"
 
@@ -17,7 +16,8 @@ func (c *comparison) coordinateMembers() []string {
 		return nil
 	}
 	members := c.before.coordinateMembers()
-	if !slices.Equal(members, c.after.coordinateMembers()) {
+	isReadAlike := c.before.geometrySource() == c.after.geometrySource()
+	if !isReadAlike || !slices.Equal(members, c.after.coordinateMembers()) {
 		return nil
 	}
 	return members
@@ -27,8 +27,8 @@ func (s *side) coordinateMembers() []string {
 	if s.index == nil || s.source.Type != fileformat.JSON || len(s.index.Defective(reader.UnreadablePosition)) > 0 {
 		return nil
 	}
-	detected := s.index.Detected()
-	x, y := cmp.Or(s.source.Options.X, detected["x"]), cmp.Or(s.source.Options.Y, detected["y"])
+	source := s.geometrySource()
+	x, y := source.x, source.y
 	if x == "" {
 		return nil
 	}

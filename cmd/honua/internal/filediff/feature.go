@@ -4,9 +4,6 @@ import (
 	"bytes"
 	"cmp"
 	"encoding/json"
-	"slices"
-	"strconv"
-	"strings"
 
 	"github.com/honua-io/honua-gitops/internal/dataset/pairing"
 	"github.com/honua-io/honua-gitops/internal/geo/rawjson"
@@ -92,64 +89,4 @@ func describeGeometry(change pairing.GeometryChange) string {
 	default:
 		return geometryKinds[change.Kind].singular
 	}
-}
-
-// Unless an output is wide, it shows this many values of a feature, and this many characters of each.
-const (
-	maxValues     = 4
-	maxCharacters = 40
-)
-
-// details returns the move and the values in one line.
-func (f Feature) details(wide bool) string {
-	var clauses []string
-	for _, v := range f.Values {
-		before, after := []rune(readable(v.Before)), []rune(readable(v.After))
-		if !wide {
-			before, after = excerpts(before, after)
-		}
-		switch f.Change {
-		case compare.Added:
-			clauses = append(clauses, v.Column+": "+string(after))
-		case compare.Removed:
-			clauses = append(clauses, v.Column+": "+string(before))
-		default:
-			clauses = append(clauses, v.Column+": "+string(before)+" -> "+string(after))
-		}
-	}
-	if !wide {
-		clauses = quantity.Truncate(clauses, maxValues)
-	}
-	if f.Geometry != "" {
-		clauses = slices.Insert(clauses, 0, f.Geometry)
-	}
-	return strings.Join(clauses, "; ")
-}
-
-// readable returns a JSON value in which only invisible characters are escaped.
-func readable(value []byte) string {
-	if rawjson.IsString(value) {
-		return strconv.Quote(string(rawjson.Text(value)))
-	}
-	return cmp.Or(string(value), "null")
-}
-
-// excerpts shortens two values to the part in which they begin to differ.
-func excerpts(before, after []rune) (_, _ []rune) {
-	common := 0
-	for common < min(len(before), len(after)) && before[common] == after[common] {
-		common++
-	}
-	if skipped := common - maxCharacters/2; skipped > 1 && max(len(before), len(after)) > maxCharacters {
-		before = append([]rune("…"), before[skipped:]...)
-		after = append([]rune("…"), after[skipped:]...)
-	}
-	return clip(before), clip(after)
-}
-
-func clip(text []rune) []rune {
-	if len(text) <= maxCharacters {
-		return text
-	}
-	return append(text[:maxCharacters-1], '…')
 }

@@ -13,7 +13,7 @@ import (
 )
 
 // WriteGeoJSON compares the files, and streams every changed feature into one FeatureCollection. Its foreign
-// members say what was not compared.
+// members say what else changed, and what was not compared.
 func (s *Selection) WriteGeoJSON(ctx context.Context, w io.Writer, options Options) (*Report, error) {
 	out := bufio.NewWriter(w) // Flush returns the first error
 	fmt.Fprint(out, `{"type":"FeatureCollection","features":[`)
@@ -31,11 +31,19 @@ func (s *Selection) WriteGeoJSON(ctx context.Context, w io.Writer, options Optio
 	if err != nil {
 		return nil, err
 	}
+	alsoChanged := map[string][]OtherChange{}
+	for _, f := range report.Files {
+		if len(f.AlsoChanged) > 0 {
+			alsoChanged[f.Path] = append(alsoChanged[f.Path], f.AlsoChanged...)
+		}
+	}
 	members, err := json.Marshal(struct {
-		Errors     []string  `json:"errors,omitempty"`
-		Skipped    []Skipped `json:"skipped"`
-		OtherFiles int       `json:"otherFiles"`
-	}{report.Errors(), report.Skipped, report.OtherFiles})
+		Errors      []string                 `json:"errors,omitempty"`
+		Skipped     []Skipped                `json:"skipped"`
+		OtherFiles  int                      `json:"otherFiles"`
+		NotExamined []string                 `json:"notExamined,omitempty"`
+		AlsoChanged map[string][]OtherChange `json:"alsoChanged,omitempty"`
+	}{report.Errors(), report.Skipped, report.OtherFiles, report.NotExamined, alsoChanged})
 	if err != nil {
 		return nil, err
 	}

@@ -111,7 +111,7 @@ func TestSmallFilesAreJudgedTogether(t *testing.T) {
 		"alone/depot.geojson": file(place{all[0].name, all[0].lon + 0.0003, all[0].lat}),
 	}), "1 moved (2,200 m)", "1 moved (21 m)", "!  ! ")
 	report := r.change(map[string]string{"stops/1.geojson": file(place{"Market", all[1].lon, all[1].lat}), "stops/new.geojson": file(place{name: "New"})})
-	expect(t, report, "(file added): 1 added\n  ! among 31 small files of stops/*.geojson, 1 of 31 features is at 0,0")
+	expect(t, report, "(2 files, 1 new): 1 added, 1 changed; changes in name\n  ! among 31 small files of stops/*.geojson, 1 of 31 features is at 0,0")
 	expect(t, r.change(map[string]string{"alone/depot.geojson": file(place{all[0].name, all[0].lat, all[0].lon})}), "(most-moved)")
 	expect(t, r.change(map[string]string{"stops/2.geojson": collection()}), "no feature is left of 1 (count-dropped)")
 	expect(t, r.change(map[string]string{"alone/few.csv": asCSV(nil)}), "no feature is left of 3 (count-dropped)")

@@ -5,6 +5,7 @@ import (
 	"io"
 
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/reviewpage"
+	"github.com/honua-io/honua-gitops/internal/datachange"
 	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/registry/compare"
@@ -22,8 +23,8 @@ func (s *Selection) WriteHTML(ctx context.Context, w io.Writer, options Options)
 	}
 	page.Errors = report.Errors()
 	page.Notices = report.Notices()
-	if note := report.otherFilesNote(); note != "" {
-		page.Subtitle += ". " + note
+	if report.OtherFiles > 0 {
+		page.Subtitle += oneLine(". Not examined: " + report.unexamined())
 	}
 	if err := page.EndSection("", report.asPlan()); err != nil {
 		return nil, err
@@ -37,7 +38,14 @@ func (r *Report) asPlan() catalog.Plan {
 	if r.Warning != "" {
 		plan.Warnings = append(plan.Warnings, r.Warning)
 	}
-	for _, f := range r.byUrgency() {
+	// Each file of a folder has its own map, so the folder's entry is an addition, and leaves the signs and warnings to them.
+	var entries []*File
+	for _, folder := range r.Folders {
+		entries = append(entries, &File{
+			Path: folder.Path, Status: statusModified, Summary: folder.Summary, Data: &datachange.Summary{Signs: folder.Signs}, folder: folder,
+		})
+	}
+	for _, f := range append(entries, byUrgency(r.changedTables())...) {
 		item := catalog.Item{Kind: catalog.KindFile, ID: f.label(), Detail: f.Summary}
 		switch {
 		case f.Error != "":
@@ -50,8 +58,13 @@ func (r *Report) asPlan() catalog.Plan {
 			plan.Modified = append(plan.Modified, catalog.Change{Item: item})
 		}
 		for _, sign := range f.signs() {
+			message := sign.Message + " (" + signCode(sign) + ")"
+			if sign.Status == datachange.SignExpected {
+				plan.Warnings = append(plan.Warnings, oneLine(f.label()+": "+message))
+				continue
+			}
 			plan.Risk = model.RiskHigh
-			reason := catalog.Reason{Code: sign.Code, Risk: plan.Risk, Subject: f.label(), Message: sign.Message + " (" + sign.Code + ")"}
+			reason := catalog.Reason{Code: sign.Code, Risk: plan.Risk, Subject: f.label(), Message: message}
 			if !f.grouped { // the map has the rows of this file only
 				reason.Rows = oneLine(sign.Rows)
 			}

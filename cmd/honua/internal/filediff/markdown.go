@@ -15,7 +15,7 @@ const maxMarkdownBytes = 55_000
 // WriteMarkdown writes the report as a comment for a pull request.
 func (r *Report) WriteMarkdown(w io.Writer) error {
 	var blocks []string
-	for _, f := range r.byUrgency() {
+	for _, f := range byUrgency(r.forPeople()) {
 		blocks = append(blocks, f.markdown())
 	}
 	for _, notice := range r.Notices() {
@@ -30,11 +30,10 @@ func (r *Report) WriteMarkdown(w io.Writer) error {
 		fmt.Fprintf(&out, "\n**Warning:** %s\n", codeSpan(r.Warning))
 	}
 	if missing := r.notCompared(); len(missing) > 0 { // first, because the end may be cut
-		const maxNames = 50
-		fmt.Fprintf(&out, "\n**Not compared:** %s\n", codeSpan(quantity.List(missing, maxNames)))
+		fmt.Fprintf(&out, "\n**Not compared:** %s\n", codeSpan(quantity.List(missing, maxUncompared)))
 	}
-	if note := r.otherFilesNote(); note != "" {
-		fmt.Fprintf(&out, "\n%s\n", note)
+	if r.OtherFiles > 0 {
+		fmt.Fprintf(&out, "\nNot examined: %s\n", codeSpan(r.unexamined()))
 	}
 	for i, block := range blocks {
 		if out.Len()+len(block) > maxMarkdownBytes {
@@ -57,7 +56,7 @@ func (f *File) markdown() string {
 	}
 	fmt.Fprintf(&out, "%s\n\n", codeSpan(f.Summary))
 	for _, sign := range f.signs() {
-		fmt.Fprintf(&out, "- **Sign of a broken export (%s):** %s\n", sign.Code, codeSpan(sign.Message))
+		fmt.Fprintf(&out, "- **Sign of a broken export (%s):** %s\n", signCode(sign), codeSpan(sign.Message))
 		if sign.Rows != "" {
 			fmt.Fprintf(&out, "  - %s\n", codeSpan(sign.Rows))
 		}
@@ -65,15 +64,18 @@ func (f *File) markdown() string {
 	for _, warning := range f.Warnings {
 		fmt.Fprintf(&out, "- **Warning:** %s\n", codeSpan(warning))
 	}
-	for _, feature := range f.Features {
-		fmt.Fprintf(&out, "- %s %s", feature.label, codeSpan(string(clip([]rune(feature.Name)))))
-		if details := feature.details(false); details != "" {
-			fmt.Fprintf(&out, ": %s", codeSpan(details))
+	for _, d := range f.details(false) {
+		fmt.Fprintf(&out, "- %s %s", d.label, codeSpan(d.name))
+		if d.text != "" {
+			fmt.Fprintf(&out, ": %s", codeSpan(d.text))
 		}
 		out.WriteByte('\n')
 	}
 	if f.unlisted > 0 {
 		fmt.Fprintf(&out, "- … and %s more\n", quantity.Number(f.unlisted))
+	}
+	if f.folder != nil && f.folder.members != nil {
+		fmt.Fprintf(&out, "- Files: %s\n", codeSpan(quantity.List(f.folder.fileNames(), maxFeatures)))
 	}
 	return out.String()
 }

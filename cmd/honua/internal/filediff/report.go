@@ -16,8 +16,11 @@ type Report struct {
 	Warning string    `json:"warning,omitempty"`
 	Files   []*File   `json:"files"`
 	Skipped []Skipped `json:"skipped"`
-	// OtherFiles counts the changed files that cannot hold map data.
-	OtherFiles int `json:"otherFiles"`
+	// OtherFiles counts the changed files in which nothing is recognized, and NotExamined has their paths.
+	OtherFiles  int      `json:"otherFiles"`
+	NotExamined []string `json:"notExamined,omitempty"`
+	// Folders has one result for each group of files that are judged together.
+	Folders []*Folder `json:"folders,omitempty"`
 
 	// onlyFile is the name of the changed file if there is just one.
 	onlyFile string
@@ -32,6 +35,11 @@ type Skipped struct {
 
 func (r *Report) skip(path, table, reason string) {
 	r.Skipped = append(r.Skipped, Skipped{Path: path, Table: table, Reason: reason})
+}
+
+func (r *Report) leaveUnexamined(path string) {
+	r.OtherFiles++
+	r.NotExamined = append(r.NotExamined, strings.ToValidUTF8(path, "\ufffd"))
 }
 
 // label names a table of a file for people.
@@ -63,7 +71,7 @@ type File struct {
 	// Table is set if the file has several tables, or lists of records.
 	Table  string `json:"table,omitempty"`
 	Status string `json:"status"`
-	// Differs is false if only the formatting or the order of the file changes, or if there is an Error.
+	// Differs is false if only the formatting, the order or the time of the export changes, or if there is an Error.
 	Differs bool   `json:"differs"`
 	Summary string `json:"summary,omitempty"`
 	// Data is as in a plan.
@@ -76,12 +84,24 @@ type File struct {
 	CRS *Change `json:"crs,omitempty"`
 	// Features are those that raise a sign, and then the largest changes.
 	Features []Feature `json:"features,omitempty"`
-	Warnings []string  `json:"warnings,omitempty"`
+	// ColumnValues describes the first columns that are added or removed.
+	ColumnValues []ColumnValues `json:"columnValues,omitempty"`
+	// AlsoChanged has the changes outside the geometries and properties. The first table gets those of the whole file.
+	AlsoChanged []OtherChange `json:"alsoChanged,omitempty"`
+	Warnings    []string      `json:"warnings,omitempty"`
 	// Error says why the file was not compared. Unreadable is "old" or "new" if that side is at fault. If
 	// only the old side is, there is no Error, and the new one is checked alone.
 	Error      string `json:"error,omitempty"`
 	Unreadable string `json:"unreadable,omitempty"`
 
+	// The Summary is made of change, sizes, and the columns with row numbers.
+	change   datachange.Summary
+	sizes    geometrySizes
+	counters []string
+	// readingSigns are those of Data.Signs that the features do not show, because the versions were read differently.
+	readingSigns []datachange.Sign
+	// folder is set for an entry that stands for several files.
+	folder *Folder
 	// unlisted counts the changed features that are not among Features.
 	unlisted int
 	// tableOnly means that the Status is that of the table, in a file that stays.
@@ -108,6 +128,8 @@ func (f *File) label() string { return label(f.Path, f.Table) }
 // title names the file, and says if it is new, removed or renamed.
 func (f *File) title() string {
 	switch {
+	case f.folder != nil:
+		return f.folder.title()
 	case f.tableOnly:
 		return f.label() + " (table " + f.Status + ")"
 	case f.OldPath != "":
@@ -125,14 +147,9 @@ func (f *File) signs() []datachange.Sign {
 	return f.Data.Signs
 }
 
-// Differs reports whether any features, ids or columns differ, or may do so in what was skipped.
+// Differs reports whether anything in the files that were read differs, or may do so in what was skipped.
 func (r *Report) Differs() bool {
 	return len(r.Skipped) > 0 || slices.ContainsFunc(r.Files, func(f *File) bool { return f.Differs })
-}
-
-// HasSigns reports whether any file shows a sign of a broken export.
-func (r *Report) HasSigns() bool {
-	return slices.ContainsFunc(r.Files, func(f *File) bool { return len(f.signs()) > 0 })
 }
 
 // Errors returns a printable line for each file that could not be compared.
@@ -145,10 +162,22 @@ func (r *Report) Errors() (lines []string) {
 	return lines
 }
 
-// Notices returns a printable line for everything that was skipped.
+// Notices returns a printable line for everything that was skipped. The files of a folder share a line if they have the
+// same reason.
 func (r *Report) Notices() (lines []string) {
+	const maxNames = 10
+	type cause struct{ pattern, reason string }
+	var causes []cause
+	labels := map[cause][]string{}
 	for _, s := range r.Skipped {
-		lines = append(lines, oneLine("Skipped "+label(s.Path, s.Table)+": "+s.Reason))
+		c := cause{patternOf(s.Path), s.Reason}
+		if labels[c] == nil {
+			causes = append(causes, c)
+		}
+		labels[c] = append(labels[c], label(s.Path, s.Table))
+	}
+	for _, c := range causes {
+		lines = append(lines, oneLine("Skipped "+quantity.List(labels[c], maxNames)+": "+c.reason))
 	}
 	return lines
 }
@@ -166,16 +195,30 @@ func (r *Report) notCompared() (labels []string) {
 	return slices.Compact(labels)
 }
 
-// otherFilesNote returns a sentence about OtherFiles, or "".
-func (r *Report) otherFilesNote() string {
-	if r.OtherFiles == 0 {
-		return ""
-	}
-	return quantity.Count(r.OtherFiles, "other changed file has", "other changed files have") + " no map data."
+// unexamined names a few of the OtherFiles, or returns "". Documents and images come last.
+func (r *Report) unexamined() string {
+	const maxNames = 5
+	documents := slices.DeleteFunc(slices.Clone(r.NotExamined), func(path string) bool { return !cannotHoldMapData(path) })
+	others := slices.DeleteFunc(slices.Clone(r.NotExamined), cannotHoldMapData)
+	return quantity.List(append(others, documents...), maxNames)
 }
 
-// forPeople returns the files with one entry for all unchanged tables of each.
+// forPeople returns the files, with one entry for each of the Folders in place of its files.
 func (r *Report) forPeople() (files []*File) {
+	inFolder := map[*File]bool{}
+	for _, folder := range r.Folders {
+		files = append(files, folder.asFile())
+		for _, member := range folder.members {
+			inFolder[member] = true
+		}
+	}
+	files = append(files, slices.DeleteFunc(r.changedTables(), func(f *File) bool { return inFolder[f] })...)
+	slices.SortStableFunc(files, func(a, b *File) int { return strings.Compare(a.Path, b.Path) })
+	return files
+}
+
+// changedTables returns the files with one entry for all unchanged tables of each.
+func (r *Report) changedTables() (files []*File) {
 	const maxNames = 20
 	unchanged := map[string][]string{}
 	merged := map[string]*File{}
@@ -197,9 +240,9 @@ func (r *Report) forPeople() (files []*File) {
 }
 
 // byUrgency returns the files with errors and signs first, for outputs that may be cut.
-func (r *Report) byUrgency() []*File {
+func byUrgency(files []*File) []*File {
 	var urgent, others []*File
-	for _, f := range r.forPeople() {
+	for _, f := range files {
 		if f.Error != "" || len(f.signs()) > 0 {
 			urgent = append(urgent, f)
 		} else {

@@ -11,6 +11,7 @@ import (
 	"github.com/honua-io/honua-gitops/internal/dataset"
 	"github.com/honua-io/honua-gitops/internal/dataset/index"
 	"github.com/honua-io/honua-gitops/internal/dataset/reader"
+	"github.com/honua-io/honua-gitops/internal/dataset/remainder"
 	"github.com/honua-io/honua-gitops/internal/fileformat"
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/model"
@@ -23,11 +24,15 @@ type side struct {
 	indexes *dataset.Cache
 	table   string
 
-	source model.DataSource
-	layer  model.Layer
+	// options are those of the last call of read.
+	options layeredit.Options
+	source  model.DataSource
+	layer   model.Layer
 	// index is nil if the table does not exist, or if err says why it cannot be read.
 	index *index.Index
 	err   error
+	// remainder is what the index lacks of the table.
+	remainder *remainder.Set
 	// lacksCRS means that err is about coordinates that fit no known CRS.
 	lacksCRS bool
 	// machineFailed means that err is no fault of the file.
@@ -40,9 +45,10 @@ func (s *side) read(ctx context.Context, o layeredit.Options) {
 		return
 	}
 	s.close()
+	s.options = o
 	sourceType := cmp.Or(o.Type, s.sourceType)
 	if sourceType == "" {
-		s.err = errors.New(cmp.Or(s.advice, "its format is not recognized; if it is GeoJSON, JSON or CSV, say so with --type"))
+		s.err = errors.New(cmp.Or(s.advice, s.unknownFormatAdvice()))
 		return
 	}
 	s.source, s.err = layeredit.SourceOf(sourceType, o.FileOptions)
@@ -64,6 +70,7 @@ func (s *side) open(ctx context.Context, spec dataset.Spec) {
 	s.close()
 	spec.ForReview = true
 	s.index, s.err = s.indexes.Open(ctx, spec)
+	s.remainder = s.workspace.remainders[spec.Key()]
 	s.machineFailed = s.err != nil && !errors.Is(s.err, dataset.ErrInvalid)
 	s.lacksCRS = false
 	if failure, ok := errors.AsType[*dataset.FileError](s.err); ok {
@@ -80,6 +87,14 @@ func (s *side) open(ctx context.Context, spec dataset.Spec) {
 		s.lacksCRS = layeredit.Refusal(s.index.Misplaced()) != nil
 		s.close()
 	}
+}
+
+// count returns the number of features, which is 0 for a side that was not read.
+func (s *side) count() int {
+	if s.index == nil {
+		return 0
+	}
+	return s.index.Len()
 }
 
 // hasFeatures reports whether the side was read, and shows that the file is map data. An empty JSON array may be anything.

@@ -5,7 +5,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"path"
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -13,7 +13,6 @@ import (
 	"github.com/honua-io/honua-gitops/internal/datachange"
 	"github.com/honua-io/honua-gitops/internal/dataset/index"
 	"github.com/honua-io/honua-gitops/internal/dataset/reader"
-	"github.com/honua-io/honua-gitops/internal/fileformat"
 	"github.com/honua-io/honua-gitops/internal/format"
 	"github.com/honua-io/honua-gitops/internal/geo/rawjson"
 	"github.com/honua-io/honua-gitops/internal/model"
@@ -31,8 +30,6 @@ const (
 	// fewer, the removed files could be a large share of the sample, but not of the folder.
 	minNeighbours       = 1000
 	neighboursPerChange = 10
-	// maxNeighbourBytes limits the size of those unchanged files together.
-	maxNeighbourBytes = 64 << 20
 )
 
 // smallFile has the features of both versions of a small file.
@@ -59,7 +56,7 @@ func (s *smallFiles) add(file *File, before, after *side) {
 		s.byPattern = map[string][]smallFile{}
 	}
 	one.file = file
-	pattern := path.Join(path.Dir(file.Path), "*"+fileformat.Extension(file.Path))
+	pattern := patternOf(file.Path)
 	s.byPattern[pattern] = append(s.byPattern[pattern], one)
 }
 
@@ -107,57 +104,53 @@ func featuresOf(name string, x *index.Index) (features []reader.Feature) {
 	return features
 }
 
-// judge replaces the signs of the small files by those of their groups. unchanged lists the files beside one.
-func (s *smallFiles) judge(ctx context.Context, unchanged func(name string) []version, o Options) error {
-	for pattern, changed := range s.byPattern {
-		neighbours, err := readNeighbours(ctx, unchanged(changed[0].path), max(minNeighbours, neighboursPerChange*len(changed)), o)
-		if err != nil {
-			return err
-		}
+// judgeSmallFiles replaces the signs of the small files by those of their groups, and gives each group one summary.
+func (r *run) judgeSmallFiles(ctx context.Context) error {
+	for _, pattern := range slices.Sorted(maps.Keys(r.small.byPattern)) {
+		changed := r.small.byPattern[pattern]
 		groups := map[string][]smallFile{}
-		for _, one := range slices.Concat(changed, neighbours) {
+		for _, one := range slices.Concat(changed, r.readNeighbours(ctx, changed)) {
 			groups[one.shape] = append(groups[one.shape], one)
 		}
-		for _, group := range groups {
+		for _, shape := range slices.Sorted(maps.Keys(groups)) {
+			group := groups[shape]
 			if len(group) == 1 || group[0].file == nil {
 				continue
 			}
 			if err := judgeGroup(ctx, pattern, group); err != nil {
 				return err
 			}
+			if files := changedFiles(group); len(files) > 1 {
+				r.report.Folders = append(r.report.Folders, newFolder(pattern, files))
+			}
 		}
 	}
 	return nil
 }
 
-// readNeighbours returns the small ones among up to limit files from all over a list.
-func readNeighbours(ctx context.Context, versions []version, limit int, o Options) (small []smallFile, err error) {
-	w, err := newWorkspace()
-	if err != nil {
-		return nil, err
-	}
-	defer w.close()
-	var size int64
-	count := min(limit, len(versions))
-	for i := 0; i < count && size < maxNeighbourBytes && ctx.Err() == nil; i++ {
-		v := versions[i*len(versions)/count]
-		file, err := w.stage(ctx, v)
-		if err != nil {
-			continue // an unchanged file is not what is reviewed, and fewer neighbours hide no sign of the others
+func changedFiles(group []smallFile) (files []*File) {
+	for _, one := range group {
+		if one.file != nil {
+			files = append(files, one.file)
 		}
-		size += file.size()
+	}
+	return files
+}
+
+// readNeighbours returns a sample of the unchanged small files beside some changed ones.
+func (r *run) readNeighbours(ctx context.Context, changed []smallFile) (small []smallFile) {
+	limit := max(minNeighbours, neighboursPerChange*len(changed))
+	for file := range r.sampleFiles(ctx, r.selection.unchanged(changed[0].path), limit) {
 		if file.size() > smallBytes {
 			continue
 		}
-		s := &side{staged: file, indexes: w.newCache(file.size())}
-		s.read(ctx, o.Options)
-		if one, isSmall := newSmallFile(v.name(), s, s); isSmall {
+		s, release := r.readAlone(ctx, file)
+		if one, isSmall := newSmallFile(file.files[0].Path, s, s); isSmall {
 			small = append(small, one)
 		}
-		s.close()
-		s.indexes.Close()
+		release()
 	}
-	return small, ctx.Err()
+	return small
 }
 
 // judgeGroup compares the files as one layer. The changed ones come first. Each sign goes to the first file that raises it.
@@ -173,11 +166,11 @@ func judgeGroup(ctx context.Context, pattern string, group []smallFile) error {
 	}
 	defer after.Index.Close()
 	changed := map[string]*File{}
-	for _, one := range group {
-		if one.file != nil {
-			changed[one.path] = one.file
-			one.file.Data.Signs = slices.DeleteFunc(one.file.Data.Signs, needsGroup)
-		}
+	for _, file := range changedFiles(group) {
+		changed[file.Path] = file
+		file.Data.Signs = slices.DeleteFunc(file.Data.Signs, func(sign datachange.Sign) bool {
+			return needsGroup(sign) && !slices.Contains(file.readingSigns, sign)
+		})
 	}
 	return compare.WithReview(ctx, before, after, func(review *compare.Review) error {
 		for _, sign := range review.Change.Signs {

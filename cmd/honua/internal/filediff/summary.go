@@ -62,9 +62,14 @@ func (c *comparison) describe(review *compare.Review, counters []string) {
 	if f.tableOnly && f.Status == statusRemoved && !c.addsTables {
 		f.Data.Signs = append(f.Data.Signs, datachange.Sign{Code: model.SignCountDropped, Message: "the file loses this table", Status: datachange.SignRaised})
 	}
+	f.Data.Signs = append(f.Data.Signs, f.readingSigns...)
 	change := review.Change
 	change.Renumbered, f.RowNumbers = c.countRenumbered(review, counters)
 	sizes := sizesOf(review)
+	f.change = change
+	f.sizes = sizes
+	f.counters = counters
+	f.AlsoChanged = append(f.AlsoChanged, c.compareLeftovers(review)...)
 	f.Geometries = map[string]int{}
 	for kind, words := range geometryKinds {
 		if count := len(sizes[kind]); count > 0 {
@@ -74,9 +79,10 @@ func (c *comparison) describe(review *compare.Review, counters []string) {
 	if c.before.index != nil && c.after.index != nil {
 		f.CRS = changeOf(c.before.index.SystemName(), c.after.index.SystemName())
 	}
-	f.Summary = f.summarize(change, sizes, counters)
+	f.summarize()
 	change.Rounded -= len(sizes[pairing.RingsReversed]) // they enclose the same area
-	f.Differs = !change.Invisible() || len(change.Signs) > 0 || f.CRS != nil || f.tableOnly
+	f.Differs = !change.Invisible() || len(f.Data.Signs) > 0 || f.CRS != nil || f.tableOnly || len(f.AlsoChanged) > 0
+	c.describeColumns(review)
 	f.listFeatures(review)
 }
 
@@ -115,10 +121,15 @@ func (f *File) listFeatures(review *compare.Review) {
 	f.unlisted = total - len(f.Features)
 }
 
-// summarize is the summary of a plan, with more kinds of changed geometries, and in words that assume no server.
-func (f *File) summarize(change datachange.Summary, sizes geometrySizes, counters []string) string {
+// summarize sets the Summary. It is that of a plan, with more kinds of changed geometries, and in words that assume no server.
+func (f *File) summarize() {
 	const maxNames = 10
-	clauses := []string{countsClause(change, sizes), columnClauses(change)}
+	change := f.change
+	counts := countsClause(change, f.sizes)
+	if counts != "" && *change.Before > 0 && f.folder == nil { // a folder also has features in unchanged files
+		counts += ", of " + quantity.Number(*change.Before)
+	}
+	clauses := []string{counts, columnClauses(change)}
 	if change.Renumbered > 0 {
 		clauses = append(clauses, quantity.Count(change.Renumbered, "feature id changes", "feature ids change"))
 	}
@@ -126,22 +137,33 @@ func (f *File) summarize(change datachange.Summary, sizes geometrySizes, counter
 		clauses = append(clauses, "adds "+quantity.Count(len(added), "column", "columns")+": "+quantity.List(added, maxNames))
 	}
 	clauses = slices.DeleteFunc(clauses, func(clause string) bool { return clause == "" })
-	if len(clauses) == 0 {
+	switch {
+	case len(clauses) > 0:
+	case len(f.AlsoChanged) > 0:
+		clauses = append(clauses, "same geometries and properties")
+	default:
 		clauses = append(clauses, noFeatureChanges)
 	}
 	if f.RowNumbers > 0 {
-		place := cmp.Or(quantity.List(counters, maxNames), "the ids")
+		place := cmp.Or(quantity.List(f.counters, maxNames), "the ids")
 		clauses = append(clauses, quantity.Count(f.RowNumbers, "row number changes", "row numbers change")+" in "+place)
 	}
 	if f.CRS != nil {
 		clauses = append(clauses, fmt.Sprintf("the CRS changes from %s to %s", f.CRS.Before, f.CRS.After))
 	}
-	return strings.Join(clauses, "; ")
+	if len(f.AlsoChanged) > 0 {
+		var names []string
+		for _, other := range f.AlsoChanged {
+			names = append(names, other.Name)
+		}
+		clauses = append(clauses, "also changed: "+quantity.List(names, maxNames))
+	}
+	f.Summary = strings.Join(clauses, "; ")
 }
 
 const noFeatureChanges = "no feature changes"
 
-// countsClause returns a text such as "2 added, 1 moved (110 m), of 40", or "".
+// countsClause returns a text such as "2 added, 1 moved (110 m)", or "".
 func countsClause(change datachange.Summary, sizes geometrySizes) string {
 	var parts []string
 	add := func(count int, singular, plural, detail string) {
@@ -155,9 +177,6 @@ func countsClause(change datachange.Summary, sizes geometrySizes) string {
 		add(len(sizes[kind]), words.singular, words.plural, describeSizes(pairing.GeometryKind(kind), sizes[kind]))
 	}
 	add(change.Edited-change.Added-change.Removed-change.Moved, "changed", "changed", "")
-	if len(parts) > 0 && *change.Before > 0 {
-		parts = append(parts, "of "+quantity.Number(*change.Before))
-	}
 	return strings.Join(parts, ", ")
 }
 

@@ -10,14 +10,13 @@ import (
 
 	"github.com/honua-io/honua-gitops/internal/dataset/reader"
 	"github.com/honua-io/honua-gitops/internal/dataset/reader/cell"
-	"github.com/honua-io/honua-gitops/internal/dataset/reader/jsonfile"
 	"github.com/honua-io/honua-gitops/internal/dataset/reader/shapefile"
 	"github.com/honua-io/honua-gitops/internal/fileformat"
-	"github.com/honua-io/honua-gitops/internal/format"
+	"github.com/honua-io/honua-gitops/internal/geo/rawjson"
 )
 
-// tables returns the datasets in a file. It returns none if the format has only one, or if the file is damaged: its reader
-// then names the cause.
+// tables returns the datasets in a GeoPackage or an archive. It returns none for other formats, or if the file is damaged:
+// its reader then names the cause.
 func (s *staged) tables(ctx context.Context, o Options) (tables []reader.Table) {
 	if !s.exists() {
 		return nil
@@ -28,9 +27,6 @@ func (s *staged) tables(ctx context.Context, o Options) (tables []reader.Table) 
 			tables, err = s.workspace.packages.Tables(ctx, file)
 		case fileformat.Shapefile:
 			tables, err = shapefile.Tables(file)
-		case fileformat.JSON:
-			options := reader.Options{Dialect: format.DialectNewest, Records: o.Records, X: o.X, Y: o.Y, WKT: o.WKT, SRID: o.SRID}
-			tables, err = jsonfile.Tables(reader.Input{File: file, Options: options})
 		}
 		if err != nil {
 			tables = nil
@@ -144,16 +140,19 @@ func unreadableTables(old, next []reader.Table) (tables []reader.Table) {
 
 // listTables returns the tables to compare, and reports those that cannot be.
 func (c *comparison) listTables(ctx context.Context, old, next *staged) ([]tablePair, error) {
-	oldTables, newTables := old.tables(ctx, c.options), next.tables(ctx, c.options)
+	oldTables, newTables := c.listRecords(ctx, old, next)
+	oldTables = append(oldTables, old.tables(ctx, c.options)...)
+	newTables = append(newTables, next.tables(ctx, c.options)...)
 	oldLists := len(oldTables) > 0
 	c.newLists = len(newTables) > 0
 	count := max(len(readableNames(oldTables)), len(readableNames(newTables)))
 	c.hasSeveral = count > 1
-	if old.format(c.options) == fileformat.JSON || next.format(c.options) == fileformat.JSON {
-		if !c.announceLists(readableNames(slices.Concat(oldTables, newTables)), count, max(old.size(), next.size())) {
-			return nil, nil
+	hasRecords := old.isJSON(c.options) || next.isJSON(c.options)
+	if len(c.options.Tables) == 0 {
+		if err := cmp.Or(old.describe(ctx, c.options, oldTables, newTables), next.describe(ctx, c.options, newTables, oldTables)); err != nil {
+			return nil, err
 		}
-	} else if len(c.options.Tables) > 0 && count > 0 {
+	} else if count > 0 && !hasRecords {
 		var err error
 		oldTables, newTables, err = selectTables(oldTables, newTables, c.options.Tables)
 		if err != nil && c.isMeant {
@@ -164,7 +163,7 @@ func (c *comparison) listTables(ctx context.Context, old, next *staged) ([]table
 		}
 	}
 	for _, t := range unreadableTables(oldTables, newTables) {
-		if !cannotHoldMapData(t.Name) {
+		if hasRecords || !cannotHoldMapData(t.Name) {
 			c.report.skip(c.name(), t.Name, t.Unreadable)
 		}
 	}
@@ -189,18 +188,39 @@ func (c *comparison) listTables(ctx context.Context, old, next *staged) ([]table
 	return matchTables(oldNames, newNames), nil
 }
 
-// announceLists names the lists of a JSON file if it has several. Each costs a pass over the whole file, so it skips a
-// large file with many, and returns false then.
-func (c *comparison) announceLists(names []string, count int, size int64) bool {
-	const maxLists, maxBytes = 20, 256 << 20
-	slices.Sort(names)
-	advice := "set --records to one of " + cell.List(slices.Compact(names))
-	if count > maxLists && int64(count)*size > maxBytes {
-		c.report.skip(c.name(), "", "too many lists could be the records; "+advice)
-		return false
+// describe records what a GeoPackage or an archive has beside its own tables. others are the tables of the other version.
+func (s *staged) describe(ctx context.Context, o Options, own, others []reader.Table) error {
+	if len(own) == 0 || len(others) == 0 {
+		return nil
 	}
-	if count > 1 {
-		c.notes = append(c.notes, "several lists could be the records, so each is compared; to choose, "+advice)
+	switch s.format(o) {
+	case fileformat.Shapefile:
+		for _, t := range own {
+			if t.Unreadable != "" && cannotHoldMapData(t.Name) && !followsFromFeatures(t.Name) {
+				s.rest.AddToFile(path.Base(t.Name), reader.BinaryValue([]byte(t.Checksum)))
+			}
+		}
+	case fileformat.GeoPackage:
+		inBoth := map[string]bool{} // a table that comes or goes is reported as such
+		for _, t := range others {
+			inBoth[t.Name] = true
+		}
+		return s.withMain(func(file reader.File) error { return s.workspace.packages.AddMetadata(ctx, file, inBoth, s.rest) })
 	}
-	return true
+	return nil
+}
+
+// renaming returns the change of the name of a file's only table, or nothing. The Shapefile in an archive is a file, and
+// may be renamed like any other.
+func (c *comparison) renaming(table tablePair) []OtherChange {
+	kind := c.after.source.Type
+	isRenamed := table.hasOld && table.hasNext && table.old != table.next && kind == c.before.source.Type
+	if !isRenamed || kind == fileformat.Shapefile || table.old == "" || table.next == "" {
+		return nil
+	}
+	name := "name of the table"
+	if kind == fileformat.JSON {
+		name = "path of the records"
+	}
+	return []OtherChange{{Name: name, Before: rawjson.Quote(table.old), After: rawjson.Quote(table.next), isKnown: true}}
 }

@@ -5,6 +5,7 @@ import (
 	"io"
 	"strings"
 	"unicode"
+	"unicode/utf8"
 
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/terminal"
 	"github.com/honua-io/honua-gitops/internal/syntax/quantity"
@@ -12,11 +13,14 @@ import (
 
 const noFiles = "No GeoJSON, JSON, CSV, Shapefile or GeoPackage features change."
 
+// maxUncompared limits the names in the list of what was not compared.
+const maxUncompared = 50
+
 // WriteText writes the report for a terminal. It names what was not compared, and leaves the reasons to Errors and Notices.
 // wide shows all values in full.
 func (r *Report) WriteText(w io.Writer, wide bool) error {
-	if r.onlyFile != "" && r.OtherFiles > 0 { // as for most files that git difftool passes
-		_, err := fmt.Fprintln(w, oneLine("Skipped "+r.onlyFile+": it has no features"))
+	if r.onlyFile != "" && r.OtherFiles > 0 && len(r.Folders) == 0 { // as for most files that git difftool passes
+		_, err := fmt.Fprintln(w, oneLine("Skipped "+r.onlyFile+": not examined, because no features are recognized in it"))
 		return err
 	}
 	var blocks []string
@@ -27,12 +31,12 @@ func (r *Report) WriteText(w io.Writer, wide bool) error {
 	}
 	var closing string
 	if missing := r.notCompared(); len(missing) > 0 {
-		closing = oneLine("Not compared: "+strings.Join(missing, ", ")) + "\n"
+		closing = oneLine("Not compared: "+listNames(missing, maxUncompared, wide)) + "\n"
 	} else if len(blocks) == 0 {
 		closing = noFiles + "\n"
 	}
-	if note := r.otherFilesNote(); note != "" {
-		closing += note + "\n"
+	if r.OtherFiles > 0 {
+		closing += oneLine("Not examined: "+r.unexamined()) + "\n"
 	}
 	if closing != "" {
 		blocks = append(blocks, closing)
@@ -44,7 +48,7 @@ func (r *Report) WriteText(w io.Writer, wide bool) error {
 func (f *File) text(wide bool) string {
 	lines := []string{f.title() + ": " + f.Summary}
 	for _, sign := range f.signs() {
-		lines = append(lines, fmt.Sprintf("  ! %s (%s)", sign.Message, sign.Code))
+		lines = append(lines, fmt.Sprintf("  ! %s (%s)", sign.Message, signCode(sign)))
 		if sign.Rows != "" {
 			lines = append(lines, "    "+sign.Rows)
 		}
@@ -52,23 +56,34 @@ func (f *File) text(wide bool) string {
 	for _, warning := range f.Warnings {
 		lines = append(lines, "  Warning: "+warning)
 	}
-	labelWidth, width := len("changed"), 0
-	for _, feature := range f.Features {
-		labelWidth = max(labelWidth, len(feature.label))
-		width = max(width, len(clip([]rune(feature.Name))))
+	details := f.details(wide)
+	labelWidth, nameWidth := len("changed"), 0
+	for _, d := range details {
+		labelWidth = max(labelWidth, len(d.label))
+		nameWidth = max(nameWidth, utf8.RuneCountInString(d.name))
 	}
-	for _, feature := range f.Features {
-		name := string(clip([]rune(feature.Name)))
-		lines = append(lines, fmt.Sprintf("  %-*s  %-*s  %s", labelWidth, feature.label, width, name, feature.details(wide)))
+	for _, d := range details {
+		lines = append(lines, fmt.Sprintf("  %-*s  %-*s  %s", labelWidth, d.label, nameWidth, d.name, d.text))
 	}
 	if f.unlisted > 0 {
 		lines = append(lines, fmt.Sprintf("  … and %s more; --open shows the changes on a map", quantity.Number(f.unlisted)))
+	}
+	if f.folder != nil && f.folder.members != nil {
+		lines = append(lines, "  Files: "+listNames(f.folder.fileNames(), maxFeatures, wide))
 	}
 	var out strings.Builder
 	for _, line := range lines {
 		out.WriteString(strings.TrimRight(oneLine(line), " ") + "\n")
 	}
 	return out.String()
+}
+
+// listNames joins some names, and counts those beyond a limit unless the output is wide.
+func listNames(names []string, limit int, wide bool) string {
+	if wide {
+		limit = len(names)
+	}
+	return quantity.List(names, limit)
 }
 
 // oneLine keeps a text from controlling a terminal, and from passing for further lines of output.

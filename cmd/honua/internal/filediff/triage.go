@@ -14,7 +14,8 @@ import (
 	"github.com/honua-io/honua-gitops/internal/syntax/lazyregexp"
 )
 
-// This file decides about files that are not compared: those that may have map data are named, and the others counted.
+// This file decides about files that are not compared: those that look like map data are skipped with a reason, and the
+// others are named as not examined.
 
 // otherFormat is a kind of map data that has no reader here.
 type otherFormat struct {
@@ -99,6 +100,33 @@ func (s *staged) hint() (found hint) {
 		return weakHint
 	}
 	return found
+}
+
+// unknownFormatAdvice is for a file whose name and first bytes fit no format. It names --type only if that may help.
+func (s *staged) unknownFormatAdvice() string {
+	const maxBytes = 32 << 10
+	var start []byte
+	_ = s.withMain(func(file reader.File) (err error) { // without content, there is no advice
+		start, err = io.ReadAll(io.LimitReader(file.Stream(), maxBytes))
+		return err
+	})
+	lines := strings.SplitN(strings.TrimLeft(string(start), "\ufeff \t\r\n"), "\n", 3)
+	isDelimiter := func(delimiter rune) bool {
+		count := strings.Count(lines[0], string(delimiter))
+		return count > 0 && len(lines) > 1 && strings.Count(lines[1], string(delimiter)) >= count
+	}
+	switch {
+	case strings.HasPrefix(lines[0], "["):
+		return "its format is not recognized; if it is JSON, say so with --type JSON"
+	case strings.ContainsFunc(",;\t|", isDelimiter):
+		return "its format is not recognized; if it is CSV, say so with --type CSV"
+	}
+	return "it is not GeoJSON, JSON, CSV, a Shapefile or a GeoPackage; convert it to one of them"
+}
+
+// followsFromFeatures reports whether a file is a spatial index, or the metadata of a file manager.
+func followsFromFeatures(name string) bool {
+	return slices.Contains([]string{".qix", ".sbn", ".sbx", ".ds_store"}, fileformat.Extension(name))
 }
 
 // isTable reports whether a file is a table by its name. Its coordinates may have any name and notation.

@@ -7,6 +7,7 @@ import (
 	"encoding/hex"
 	"errors"
 	"fmt"
+	"hash/maphash"
 	"io"
 	"os"
 	"path/filepath"
@@ -14,6 +15,9 @@ import (
 	"github.com/honua-io/honua-gitops/internal/dataset"
 	"github.com/honua-io/honua-gitops/internal/dataset/reader"
 	"github.com/honua-io/honua-gitops/internal/dataset/reader/gpkg"
+	"github.com/honua-io/honua-gitops/internal/dataset/reader/jsonfile"
+	"github.com/honua-io/honua-gitops/internal/dataset/reader/shapefile"
+	"github.com/honua-io/honua-gitops/internal/dataset/remainder"
 	"github.com/honua-io/honua-gitops/internal/fileformat"
 	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/reconciler/registry/compare"
@@ -29,17 +33,28 @@ var errPointer = errors.New("its content is in Git LFS, but not here; install Gi
 type workspace struct {
 	dir string
 	// paths has the location of each content, by its hash.
-	paths    map[string]string
+	paths map[string]string
+	// These hold what all tables of a file share. outlines are by location.
 	packages gpkg.Files
+	archives shapefile.Archives
+	outlines map[string]*jsonfile.Outline
+
+	seed maphash.Seed
+	// remainders has what each import has left out, by the key of its index.
+	remainders map[string]*remainder.Set
 }
 
-func newWorkspace() (*workspace, error) {
+func newWorkspace(seed maphash.Seed) (*workspace, error) {
 	dir, err := os.MkdirTemp("", "honua-diff-")
-	return &workspace{dir: dir, paths: map[string]string{}}, err
+	return &workspace{
+		dir: dir, paths: map[string]string{}, outlines: map[string]*jsonfile.Outline{},
+		seed: seed, remainders: map[string]*remainder.Set{},
+	}, err
 }
 
 func (w *workspace) close() {
 	w.packages.Close()
+	w.archives.Close()
 	_ = os.RemoveAll(w.dir) // what is left is the system's to clean
 }
 
@@ -48,7 +63,16 @@ func (w *workspace) newCache(size int64) *dataset.Cache {
 	config := dataset.Config{
 		Locate:   func(file model.DataFile) string { return w.paths[file.SHA256] },
 		Verified: true,
-		Readers:  map[string]reader.Func{fileformat.GeoPackage: w.packages.Read},
+		Readers: map[string]reader.Func{
+			fileformat.GeoPackage: w.packages.Read,
+			fileformat.Shapefile:  w.archives.Read,
+			fileformat.JSON:       w.readRecords,
+		},
+		NewRemainder: func(spec dataset.Spec) *remainder.Set {
+			set := remainder.NewSet(w.seed)
+			w.remainders[spec.Key()] = set
+			return set
+		},
 	}
 	if size > smallBytes {
 		config.Directory = filepath.Join(w.dir, "index")
@@ -56,9 +80,16 @@ func (w *workspace) newCache(size int64) *dataset.Cache {
 	return dataset.NewCache(config)
 }
 
+func (w *workspace) readRecords(ctx context.Context, in reader.Input, out reader.Sink) error {
+	if outline := w.outlines[in.DiskPath]; outline != nil {
+		return outline.Read(ctx, in, out)
+	}
+	return jsonfile.ReadRecords(ctx, in, out)
+}
+
 // stage makes a version ready to be read.
 func (w *workspace) stage(ctx context.Context, v version) (*staged, error) {
-	s := &staged{workspace: w}
+	s := &staged{workspace: w, rest: remainder.NewSet(w.seed)}
 	for _, p := range v {
 		file, err := w.add(ctx, p)
 		if err != nil {
@@ -131,6 +162,8 @@ type staged struct {
 	files []model.DataFile
 	// sourceType is the detected format. If it is empty, advice may say what the file is.
 	sourceType, advice string
+	// rest has the parts of the file that belong to none of its tables.
+	rest *remainder.Set
 }
 
 func (s *staged) exists() bool { return len(s.files) > 0 }

@@ -144,23 +144,28 @@ type row struct {
 	defects reader.Defect
 }
 
-// eachRow calls visit for each row of data, and skip, which may be nil, for each line of one cell that is no comment.
-func (t *table) eachRow(ctx context.Context, skip func(line int), visit func(row) error) (odd oddRows, err error) {
+// eachRow calls visit for each row of data, and skip, which may be nil, for each other row except the header.
+func (t *table) eachRow(ctx context.Context, skip func(row), visit func(row) error) (odd oddRows, err error) {
 	s := t.scanner(t.delimiter)
 	for err == nil && s.scan() {
 		var defects reader.Defect
 		switch {
 		case bytes.HasPrefix(s.cells[0], []byte("<<<<<<< ")):
 			return odd, fmt.Errorf("line %d has a mark of an unfinished merge; finish it, and commit the file again", s.line)
-		case s.line <= t.headerEnd, t.isRepeated(s.cells):
+		case s.line == t.line, t.isRepeated(s.cells):
+			continue
+		case s.line <= t.headerEnd:
+			if skip != nil {
+				skip(row{cells: s.cells, line: s.line})
+			}
 			continue
 		case len(s.cells) > len(t.names) && width(s.cells) > len(t.names):
 			return odd, fmt.Errorf("line %d has %d cells, but line %d names %d columns; name each column, put values with %q into quotes, or set delimiter (--delimiter)",
 				s.line, width(s.cells), t.line, len(t.names), string(t.delimiter))
 		case len(s.cells) == 1 && len(t.names) > 1 && !locate.IsGeometry(s.cells[0]):
 			odd.notes.add(s.line)
-			if skip != nil && !bytes.HasPrefix(s.cells[0], []byte("#")) {
-				skip(s.line)
+			if skip != nil {
+				skip(row{cells: s.cells, line: s.line})
 			}
 			continue
 		case len(s.cells) < len(t.names):
@@ -185,7 +190,7 @@ func (t *table) eachRow(ctx context.Context, skip func(line int), visit func(row
 func (t *table) emit(ctx context.Context, properties []*column) error {
 	var f reader.Feature
 	var x, y locate.Coordinate
-	_, err := t.eachRow(ctx, t.out.Skip, func(r row) error {
+	_, err := t.eachRow(ctx, t.skipRow, func(r row) error {
 		cells := r.cells
 		f = reader.Feature{Line: r.line, Defects: r.defects, WKB: f.WKB[:0], Properties: append(f.Properties[:0], '{')}
 		if t.at.wkt >= 0 && !t.isPair(cells) {
@@ -198,6 +203,9 @@ func (t *table) emit(ctx context.Context, properties []*column) error {
 		if len(f.WKB) == 0 && !t.lacksPosition(cells) {
 			f.Flaws = []string{"its geometry in " + t.at.describe(t.names) + " cannot be read"}
 			f.Defects |= reader.UnreadablePosition
+		}
+		if t.in.Remainder != nil {
+			t.leaveOutPosition(&f, cells)
 		}
 		for _, c := range properties {
 			text, mark := cells[c.index], c.mark

@@ -39,7 +39,11 @@ func (t *table) findLocation(names, declared []string) error {
 		found = t.pairColumns()
 	}
 	if len(found) == 0 || (t.hasValues && !t.locates) {
-		return fmt.Errorf("line %d: %w: %s; %s", t.line, reader.ErrNoGeometry, options, t.describe())
+		advice := t.describe()
+		if t.optionsMayHelp() {
+			advice = options + "; " + advice
+		}
+		return fmt.Errorf("line %d: %w; %s", t.line, reader.ErrNoGeometry, advice)
 	}
 	slices.SortStableFunc(found, func(a, b location) int { return cmp.Compare(t.rank(a), t.rank(b)) })
 	if len(found) > 1 {
@@ -62,6 +66,30 @@ func (t *table) findLocation(names, declared []string) error {
 		t.detected["x"], t.detected["y"] = names[t.at.x], names[t.at.y]
 	}
 	return nil
+}
+
+// optionsMayHelp reports whether x and y, or wkt, could name columns with a geometry. That needs a header, and two columns
+// with numbers or one with pairs.
+func (t *table) optionsMayHelp() bool {
+	if t.hasValues || t.hasCoordinates() {
+		return false
+	}
+	numeric := map[int]bool{}
+	var c locate.Coordinate
+	for s, n := t.scanner(t.delimiter), 0; n <= t.above+sampleRows && s.scan(); n++ { // the survey reports errors
+		for i, text := range s.cells {
+			if _, _, isPair := locate.SplitPair(text); isPair && s.line > t.line {
+				return true
+			}
+			for _, hemispheres := range []string{"EW", "NS"} {
+				c.Read(text, 0, hemispheres)
+				if len(c.JSON) > 0 && s.line > t.line {
+					numeric[i] = true
+				}
+			}
+		}
+	}
+	return len(numeric) >= 2
 }
 
 // updateAdvice is the end of an error about options that a new export may have outdated.

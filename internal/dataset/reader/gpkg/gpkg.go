@@ -142,6 +142,7 @@ func (t *table) fill(f *reader.Feature, row []value, number int64) error {
 		if geometry, err := stored.ParseGeometry(row[0].any); err != nil {
 			f.Flaws = append(f.Flaws, "its geometry is damaged")
 			f.Defects = reader.UnreadablePosition
+			f.LeaveOutGeometry(t.geometry, rawValue(row[0].any))
 		} else if !geometry.Empty {
 			f.WKB = geometry.WKB
 		}
@@ -165,6 +166,9 @@ func (t *table) fill(f *reader.Feature, row []value, number int64) error {
 		out, err = stored.AppendJSON(out, kind, v)
 		if err != nil {
 			f.Flaws = append(f.Flaws, fmt.Sprintf("its value of %q: %v", c.name, err))
+		}
+		if _, isBinary := v.([]byte); err != nil || isBinary || (isText && !utf8.ValidString(text)) {
+			f.LeaveOut(c.name, rawValue(v))
 		}
 		if (c.kind == kind && kind != "json") || v == nil {
 			continue

@@ -11,11 +11,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"hash"
 	"io"
 
 	"golang.org/x/text/encoding/unicode"
 
 	"github.com/honua-io/honua-gitops/internal/dataset/reader"
+	"github.com/honua-io/honua-gitops/internal/dataset/remainder"
 	"github.com/honua-io/honua-gitops/internal/format"
 	"github.com/honua-io/honua-gitops/internal/geo/geojson"
 	"github.com/honua-io/honua-gitops/internal/geo/rawjson"
@@ -34,13 +36,14 @@ const crsMark = `crs"`
 // tells whether a crs can still come.
 func Read(_ context.Context, in reader.Input, out reader.Sink) error {
 	in.Path = cmp.Or(in.Path, "data.geojson") // for the commands in messages
-	d := &document{file: in.File, dialect: in.Dialect, sink: out, buffer: newBuffer(in.File)}
+	d := &document{file: in.File, dialect: in.Dialect, sink: out, buffer: newBuffer(in.File), remainder: in.Remainder}
 	marks, _, err := search(textOf(in.File), crsMark, d.buffer)
 	if err != nil {
 		return err
 	}
 	d.marks = marks
 	if err = d.read(); err == nil && d.skipped {
+		d.skippedFeatures = nil
 		err = d.read()
 	}
 	if syntax := (*syntaxError)(nil); errors.As(err, &syntax) {
@@ -49,6 +52,7 @@ func Read(_ context.Context, in reader.Input, out reader.Sink) error {
 	if err != nil {
 		return err
 	}
+	d.leaveOutSkipped()
 	return d.begin() // if there was no feature
 }
 
@@ -60,15 +64,27 @@ func newBuffer(file reader.File) []byte {
 
 // textOf returns a file in UTF-8, without a byte order mark.
 func textOf(file reader.File) io.Reader {
-	var mark [3]byte
-	_, _ = file.ReadAt(mark[:], 0) // the reader of the text meets the same error
-	switch {
-	case string(mark[:]) == "\ufeff":
-		return io.NewSectionReader(file, 3, file.Size-3)
-	case string(mark[:2]) == "\xff\xfe", string(mark[:2]) == "\xfe\xff":
+	if isUTF16(file) {
 		return unicode.UTF16(unicode.LittleEndian, unicode.UseBOM).NewDecoder().Reader(io.NewSectionReader(file, 0, file.Size&^1))
 	}
-	return file.Stream()
+	start := byteOrderMarkSize(file)
+	return io.NewSectionReader(file, start, file.Size-start)
+}
+
+func isUTF16(file reader.File) bool {
+	var mark [2]byte
+	_, _ = file.ReadAt(mark[:], 0) // the reader of the text meets the same error
+	return string(mark[:]) == "\xff\xfe" || string(mark[:]) == "\xfe\xff"
+}
+
+// byteOrderMarkSize returns the bytes before the text of a file in UTF-8.
+func byteOrderMarkSize(file reader.File) int64 {
+	var mark [3]byte
+	_, _ = file.ReadAt(mark[:], 0) // the reader of the text meets the same error
+	if string(mark[:]) == "\ufeff" {
+		return int64(len(mark))
+	}
+	return 0
 }
 
 // document is the state of reading one file.
@@ -80,12 +96,17 @@ type document struct {
 	sink    reader.Sink
 	buffer  []byte
 	marks   int // how often the file has crsMark
+	// remainder may be nil. skippedFeatures hashes a member features that turns out to belong to no collection.
+	remainder       *remainder.Set
+	skippedFeatures hash.Hash
 
 	root    []byte // the outermost object without its features, once it was read to its end
 	crs     []byte // the member that counts for the features
 	skipped bool   // the features were passed over, because their meaning was not known yet
 	begun   bool
-	feature reader.Feature
+	// isOneFeature means that the outermost object is a Feature.
+	isOneFeature bool
+	feature      reader.Feature
 }
 
 // read goes through the file once.
@@ -161,6 +182,8 @@ func (d *document) features() {
 		d.value(2)
 		if !d.skipped {
 			d.emit(d.out[start:])
+		} else if d.remainder != nil {
+			d.hashSkipped(d.out[start:])
 		}
 	}
 	d.out = append(d.out[:start], "[]"...)
@@ -191,6 +214,7 @@ func (d *document) finish(h header) error {
 	case `"FeatureCollection"`:
 		return d.finishCollection(h)
 	case `"Feature"`:
+		d.isOneFeature = true
 		d.emit(d.root)
 	case `"Point"`, `"LineString"`, `"Polygon"`, `"MultiPoint"`, `"MultiLineString"`, `"MultiPolygon"`, `"GeometryCollection"`:
 		d.emit(fmt.Appendf(nil, `{"type":"Feature","geometry":%s}`, d.root))
@@ -207,6 +231,9 @@ func (d *document) finishCollection(h header) error {
 		return fmt.Errorf("%w: \"features\" twice", ErrFormat)
 	case string(h.features) != "[]":
 		return fmt.Errorf("%w: it has no array \"features\"", ErrFormat)
+	}
+	if !d.skipped { // otherwise the file is read again
+		d.leaveOutCollection()
 	}
 	// ArcGIS says in one of these places that a query had more features than it may return.
 	for _, object := range [][]byte{d.root, rawjson.Member(d.root, "properties")} {
@@ -229,6 +256,9 @@ func (d *document) emit(element []byte) {
 	d.stop(d.begin())
 	if d.err == nil {
 		d.feature = featureOf(element, d.dialect)
+		if d.remainder != nil {
+			leaveOutRest(&d.feature, element, d.isOneFeature)
+		}
 		d.stop(d.sink.Add(&d.feature))
 	}
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/honua-io/honua-gitops/internal/dataset/reader"
 	"github.com/honua-io/honua-gitops/internal/dataset/reader/cell"
 	"github.com/honua-io/honua-gitops/internal/dataset/reader/locate"
+	"github.com/honua-io/honua-gitops/internal/dataset/remainder"
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/geo/rawjson"
 	"github.com/honua-io/honua-gitops/internal/geo/stored"
@@ -24,7 +25,10 @@ var errNotJSON = errors.New("not valid JSON")
 // after the other, or alone in the file. The members of a record are its properties, except for one with its geometry.
 func ReadRecords(_ context.Context, in reader.Input, out reader.Sink) error {
 	buffer := newBuffer(in.File)
-	err := readRecords(in, out, buffer)
+	r, err := openRecords(in, out, buffer, &reading{})
+	if err == nil {
+		err = r.read()
+	}
 	return explainRecords(in.File, err, buffer)
 }
 
@@ -35,37 +39,50 @@ func explainRecords(file reader.File, err error, buffer []byte) error {
 	return err
 }
 
-func readRecords(in reader.Input, out reader.Sink, buffer []byte) error {
-	lists, err := findLists(in, buffer)
-	if err != nil {
-		return err
+// openRecords finds the records and their geometry, as far as nothing was agreed for several files, and hands over the schema.
+func openRecords(in reader.Input, out reader.Sink, buffer []byte, agreed *reading) (*recordReader, error) {
+	search := in
+	search.Records = cmp.Or(in.Records, agreed.path)
+	found, err := findLists(search, buffer)
+	if err == nil && len(found.lists) == 0 && search.Records != in.Records {
+		found, err = findLists(in, buffer) // the error must not blame an option that nobody has set
 	}
-	chosen, err := chooseList(lists, in.Records)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	r := &recordReader{list: chosen, options: in.Options, sink: out, projected: locate.IsProjected(in.Options)}
+	chosen, err := chooseList(found, in.Records)
+	if err != nil {
+		return nil, err
+	}
+	if found.outer != nil {
+		out.Warn(innerListWarning(chosen.path))
+	}
+	r := newRecordReader(in, chosen, out)
 	r.scanner = scanner{in: textOf(in.File), window: buffer[:0]}
-	if err := r.begin(); err != nil {
-		return err
-	}
-	return r.read()
+	return r, r.begin(agreed)
 }
 
-func chooseList(lists []list, wanted string) (list, error) {
-	var paths []string
-	for _, l := range lists {
-		paths = append(paths, l.path)
+// unreadableForms is the advice for a file that no option makes readable.
+const unreadableForms = "a record has to be an object with its coordinates or a geometry, in a list that is not inside another list"
+
+func chooseList(found found, wanted string) (list, error) {
+	paths := pathsOf(found.lists)
+	if found.outer != nil {
+		paths = append(paths, rootPath)
 	}
 	switch {
-	case len(lists) == 1:
-		return lists[0], nil
-	case len(lists) > 1:
+	case len(found.lists) == 1:
+		return found.lists[0], nil
+	case len(found.lists) > 1:
 		return list{}, fmt.Errorf("several lists could be the records; set records (--records) to one of %s", cell.List(paths))
 	case wanted != "":
 		return list{}, fmt.Errorf("there are no records at %q; set records (--records) to the path of a list or an object of objects", wanted)
 	}
-	return list{}, reader.NoGeometryError("no records with coordinates or geometries are recognized; " + locationOptions + ", and records (--records)")
+	advice := unreadableForms
+	if found.optionsMayHelp {
+		advice = locationOptions + ", and records (--records)"
+	}
+	return list{}, reader.NoGeometryError("no records with coordinates or geometries are recognized; " + advice)
 }
 
 // recordReader hands over the records of one list.
@@ -75,6 +92,7 @@ type recordReader struct {
 
 	options   reader.Options
 	sink      reader.Sink
+	remainder *remainder.Set // may be nil
 	projected bool
 	at        location
 
@@ -88,16 +106,26 @@ type recordReader struct {
 	wkb, properties []byte
 }
 
-// begin chooses the location, and hands over the schema.
-func (r *recordReader) begin() (err error) {
-	if !r.empty {
+func newRecordReader(in reader.Input, chosen list, out reader.Sink) *recordReader {
+	return &recordReader{
+		list: chosen, options: in.Options, sink: out, remainder: in.Remainder, projected: locate.IsProjected(in.Options),
+	}
+}
+
+// begin chooses the location, and hands over the schema. agreed may be nil.
+func (r *recordReader) begin(agreed *reading) (err error) {
+	agreed = cmp.Or(agreed, &reading{})
+	switch {
+	case agreed.at != nil:
+		r.at = *agreed.at
+	case !r.empty:
 		r.at, err = r.sample.choose(r.options, r.sink.Warn)
 		if err != nil {
 			return err
 		}
 	}
 	detected := map[string]string{}
-	if r.options.Records == "" && r.path != rootPath {
+	if r.options.Records == "" && (r.path != rootPath || agreed.isOuterRecord) {
 		detected["records"] = r.path
 	}
 	switch {
@@ -125,6 +153,11 @@ func (r *recordReader) read() error {
 	if r.err != nil {
 		return r.err
 	}
+	return r.finish()
+}
+
+// finish reports what is wrong with the records as a whole.
+func (r *recordReader) finish() error {
 	if r.count > 0 && r.withMembers == 0 {
 		return fmt.Errorf("no record has %s; %s; if the file has changed, run %s", r.at, r.sample.describe(), reader.UpdateCommand)
 	}
@@ -168,9 +201,22 @@ func (r *recordReader) keyedRecords(depth int) {
 		if r.token() == '{' {
 			r.record(id, depth)
 		} else {
-			r.leftOut++
-			r.skip(depth)
+			r.leaveOutMember(id, depth)
 		}
+	}
+}
+
+// leaveOutMember passes the next value, which stands among keyed records but is no object.
+func (r *recordReader) leaveOutMember(key []byte, depth int) {
+	r.leftOut++
+	if r.remainder == nil {
+		r.skip(depth)
+		return
+	}
+	r.out = r.out[:0]
+	r.value(depth)
+	if r.err == nil {
+		r.remainder.AddToFile(childPath(r.path, string(rawjson.Text(key))), r.out)
 	}
 }
 
@@ -185,6 +231,8 @@ func (r *recordReader) record(id []byte, depth int) {
 	r.fill(r.out)
 	if r.feature.ID == nil {
 		r.feature.ID = id
+	} else if id != nil {
+		r.feature.LeaveOut("key", id)
 	}
 	r.stop(r.sink.Add(&r.feature))
 }
@@ -193,10 +241,14 @@ func (r *recordReader) fill(record []byte) {
 	switch {
 	case record[0] != '{':
 		r.feature = reader.Feature{Flaws: []string{"it is " + kindOf(record) + ", not an object"}, Defects: reader.UnreadablePosition}
+		r.feature.LeaveOut("record", record)
 		return
 	case r.at.wkt == "geometry" && string(rawjson.Member(record, "type")) == `"Feature"`:
 		r.withMembers++
 		r.feature = featureOf(record, r.options.Dialect)
+		if r.remainder != nil {
+			leaveOutRest(&r.feature, record, false)
+		}
 		return
 	}
 	r.feature = reader.Feature{Properties: record}
@@ -206,6 +258,9 @@ func (r *recordReader) fill(record []byte) {
 		r.readGeometry(first)
 		r.properties = appendWithout(r.properties[:0], record, r.at.wkt)
 		r.feature.Properties = r.properties
+		if r.remainder != nil {
+			r.leaveOutGeometry(record, first)
+		}
 	} else {
 		first = memberAt(record, r.at.x)
 		second = memberAt(record, r.at.y)
@@ -238,6 +293,19 @@ func (r *recordReader) readGeometry(value []byte) {
 		if geometry, err := stored.GeometryIn(cmp.Or(r.options.SRID, geo.WGS84), string(rawjson.Text(value))); err == nil {
 			r.feature.WKB = geometry.WKB
 		}
+	}
+}
+
+// leaveOutGeometry records the value of the member with the geometry, if the feature lacks a part of it.
+func (r *recordReader) leaveOutGeometry(record, value []byte) {
+	isProperty := len(r.properties) == len(record) // a nested member stays
+	switch {
+	case isProperty, isMissing(value):
+	case value[0] == '{': // the importer knows what it leaves out of GeoJSON
+	case rawjson.IsString(value):
+		r.feature.LeaveOutGeometryText(r.at.wkt, rawjson.Text(value))
+	default: // an array may have a height
+		r.feature.LeaveOutGeometry(r.at.wkt, value)
 	}
 }
 

@@ -2,10 +2,12 @@ package jsonfile
 
 import (
 	"errors"
+	"iter"
 	"slices"
 	"strings"
 
 	"github.com/honua-io/honua-gitops/internal/dataset/reader"
+	"github.com/honua-io/honua-gitops/internal/format"
 	"github.com/honua-io/honua-gitops/internal/geo/rawjson"
 )
 
@@ -48,10 +50,28 @@ type listFinder struct {
 
 	options reader.Options
 	found   []list
+	// optionsMayHelp is as in found.
+	optionsMayHelp bool
+}
+
+// found is the result of the search for records.
+type found struct {
+	lists []list
+	// outer is the object around those lists, if it could be a record itself.
+	outer *list
+	// optionsMayHelp means that some objects have values which could be coordinates, whatever their names say.
+	optionsMayHelp bool
+}
+
+func pathsOf(lists []list) (paths []string) {
+	for _, l := range lists {
+		paths = append(paths, l.path)
+	}
+	return paths
 }
 
 // findLists returns the list that the options name, or else all whose records have a geometry.
-func findLists(in reader.Input, buffer []byte) ([]list, error) {
+func findLists(in reader.Input, buffer []byte) (result found, err error) {
 	f := &listFinder{scanner: scanner{in: textOf(in.File), window: buffer[:0]}, options: in.Options}
 	first := f.token()
 	f.visit(rootPath, 0)
@@ -64,13 +84,37 @@ func findLists(in reader.Input, buffer []byte) ([]list, error) {
 		f.unexpected("after top-level value")
 	case first == '{' && len(f.found) == 0:
 		f.sequence() // of one record
+	case first == '{' && in.Records == "" && in.Dialect >= format.DialectSharedDetection:
+		result.outer = f.outerRecord()
 	}
 	if f.err != nil && !errors.Is(f.err, errEnough) {
-		return nil, f.err
+		return found{}, f.err
 	}
 	// An object may repeat a name. The reader then reads both lists.
 	slices.SortStableFunc(f.found, func(a, b list) int { return strings.Compare(a.path, b.path) })
-	return slices.CompactFunc(f.found, func(a, b list) bool { return a.path == b.path }), nil
+	result.lists = slices.CompactFunc(f.found, func(a, b list) bool { return a.path == b.path })
+	result.optionsMayHelp = f.optionsMayHelp
+	return result, nil
+}
+
+// outerRecord judges the object that was just read, and in which lists were found, as one record. It returns nil unless
+// the object has a geometry outside those lists.
+func (f *listFinder) outerRecord() *list {
+	s := newSample(slices.Values([][]byte{f.out}), f.options)
+	s.locations = slices.DeleteFunc(s.locations, func(at location) bool {
+		return slices.ContainsFunc(f.found, func(l list) bool { return leadsTo(l.path, at.wkt+at.x) })
+	})
+	if len(s.locations) == 0 {
+		return nil
+	}
+	return &list{path: rootPath, layout: sequence, sample: s}
+}
+
+// newSample describes the records of a list that is a candidate.
+func (f *listFinder) newSample(records iter.Seq[[]byte]) *sample {
+	s := newSample(records, f.options)
+	f.optionsMayHelp = f.optionsMayHelp || s.mayHavePositions()
+	return s
 }
 
 func (f *listFinder) wants(path string) bool {
@@ -116,7 +160,7 @@ func (f *listFinder) array(path string, depth int) {
 	}
 	f.out = append(f.out[:kept], ']')
 	if f.wants(path) {
-		l := list{path: path, layout: array, empty: count == 0, sample: newSample(rawjson.Elements(f.out[start:]), f.options)}
+		l := list{path: path, layout: array, empty: count == 0, sample: f.newSample(rawjson.Elements(f.out[start:]))}
 		// An empty array is the records only if nothing else can be.
 		if path == f.options.Records || len(l.sample.locations) > 0 || (l.empty && path == rootPath) {
 			f.add(l)
@@ -192,7 +236,7 @@ func (f *listFinder) keyedList(path string, object []byte) *list {
 	if 2*len(records) <= members && !(l.empty && isNamed) {
 		return l
 	}
-	s := newSample(slices.Values(records), f.options)
+	s := f.newSample(slices.Values(records))
 	// One object with coordinates among others is the centre of a map, and one with nested coordinates only wraps the records.
 	// The outermost object is judged even if it is named, because it may be a record itself.
 	switch {
@@ -214,7 +258,7 @@ func (f *listFinder) sequence() {
 			f.value(0)
 		}
 	}
-	if s := newSample(records, f.options); f.wants(rootPath) && len(s.locations) > 0 {
+	if s := f.newSample(records); f.wants(rootPath) && len(s.locations) > 0 {
 		f.add(list{path: rootPath, layout: sequence, sample: s})
 	}
 }

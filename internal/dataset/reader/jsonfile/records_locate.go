@@ -40,6 +40,7 @@ type location struct {
 
 	rank    int
 	records int // of the sample that have the members
+	files   int // of a merged sample that have values in them
 	nested  bool
 }
 
@@ -60,7 +61,11 @@ type member struct {
 	coordinates, fractions, geometries, arrayPairs, textPairs int
 	// beyondPole counts the pairs whose first, and whose second number can be no latitude.
 	beyondPole [2]int
+	// files counts the samples that were merged into this one, and have a position in the member.
+	files int
 }
+
+func (m *member) pairs() int { return m.arrayPairs + m.textPairs }
 
 // sample describes the first records of a list.
 type sample struct {
@@ -96,14 +101,14 @@ func (s *sample) observe(parent string, object []byte, depth int) {
 		if m == nil {
 			continue
 		}
-		m.add(value, s.projected)
+		m.observe(value, s.projected)
 		if value[0] == '{' && depth < maxMemberDepth && len(path) < maxPathBytes && !isGeometry(value) {
 			s.observe(path, value, depth+1)
 		}
 	}
 }
 
-func (m *member) add(value []byte, projected bool) {
+func (m *member) observe(value []byte, projected bool) {
 	m.records++
 	if isMissing(value) {
 		return
@@ -133,6 +138,52 @@ func (m *member) add(value []byte, projected bool) {
 	}
 }
 
+// merge adds the counts of another file's sample.
+func (s *sample) merge(other *sample) {
+	for _, m := range other.members {
+		sum := s.byPath[m.path]
+		if sum == nil && len(s.members) == cell.MaxColumns {
+			continue
+		}
+		if sum == nil {
+			sum = &member{path: m.path, nested: m.nested}
+			s.byPath[m.path] = sum
+			s.members = append(s.members, sum)
+		}
+		sum.add(m)
+	}
+}
+
+func (m *member) add(other *member) {
+	m.records += other.records
+	m.filled += other.filled
+	m.coordinates += other.coordinates
+	m.fractions += other.fractions
+	m.geometries += other.geometries
+	m.arrayPairs += other.arrayPairs
+	m.textPairs += other.textPairs
+	m.beyondPole[0] += other.beyondPole[0]
+	m.beyondPole[1] += other.beyondPole[1]
+	if other.coordinates+other.geometries+other.pairs() > 0 {
+		m.files++
+	}
+}
+
+// mayHavePositions reports whether options could name members with a geometry.
+func (s *sample) mayHavePositions() bool {
+	// An object with many more pairs is a table of them, such as {"a": [4.1, 52.3], "b": …}.
+	const maxPairMembers = 2
+	coordinates, pairs := 0, 0
+	for _, m := range s.members {
+		if m.geometries > 0 {
+			return true
+		}
+		coordinates += min(m.coordinates, 1)
+		pairs += min(m.pairs(), 1)
+	}
+	return coordinates >= 2 || (pairs > 0 && pairs <= maxPairMembers)
+}
+
 // pairName matches the names of members in which two numbers are taken for a position.
 var pairName = lazyregexp.New(`(?i)coord|koord|loc|pos|point|geo|gps|cent(er|re|roid)|lat|lon|lng|east|north`)
 
@@ -142,10 +193,10 @@ func (s *sample) detect() {
 		paths = append(paths, m.path)
 		switch {
 		case m.geometries > 0 && locate.IsGeometryName(m.path):
-			s.locations = append(s.locations, location{wkt: m.path, rank: rankGeometry, records: m.records, nested: m.nested})
+			s.locations = append(s.locations, location{wkt: m.path, rank: rankGeometry, records: m.records, files: m.files, nested: m.nested})
 		case m.geometries > 0:
-			s.locations = append(s.locations, location{wkt: m.path, rank: rankQualified, records: m.records, nested: m.nested})
-		case 2*(m.arrayPairs+m.textPairs) > m.filled && pairName().MatchString(m.path):
+			s.locations = append(s.locations, location{wkt: m.path, rank: rankQualified, records: m.records, files: m.files, nested: m.nested})
+		case 2*m.pairs() > m.filled && pairName().MatchString(m.path):
 			s.locations = append(s.locations, s.pairIn(m))
 		}
 	}
@@ -156,7 +207,7 @@ func (s *sample) detect() {
 		if x.coordinates == 0 || y.coordinates == 0 || !plausible {
 			continue
 		}
-		at := location{x: x.path, y: y.path, rank: rankOtherAxes, records: x.records, nested: x.nested}
+		at := location{x: x.path, y: y.path, rank: rankOtherAxes, records: x.records, files: min(x.files, y.files), nested: x.nested}
 		if axes.Qualified {
 			at.rank = rankQualified
 		} else if axes.Degrees != s.projected {
@@ -178,7 +229,7 @@ func (s *sample) pairOrder(m *member) (eastFirst, named bool) {
 // states their order.
 func (s *sample) pairIn(m *member) location {
 	eastFirst, named := s.pairOrder(m)
-	at := location{wkt: m.path, eastFirst: eastFirst, rank: rankPair, records: m.records, nested: m.nested}
+	at := location{wkt: m.path, eastFirst: eastFirst, rank: rankPair, records: m.records, files: m.files, nested: m.nested}
 	advice := "rename it to lon_lat or lat_lon, in the order of its values"
 	if m.arrayPairs > m.textPairs {
 		advice = "swap x and y (--x, --y)"

@@ -2,62 +2,157 @@ package jsonfile
 
 import (
 	"bytes"
+	"context"
 	"crypto/sha256"
 	"fmt"
+	"io"
 
 	"github.com/honua-io/honua-gitops/internal/dataset/reader"
-	"github.com/honua-io/honua-gitops/internal/dataset/reader/locate"
+	"github.com/honua-io/honua-gitops/internal/dataset/remainder"
+	"github.com/honua-io/honua-gitops/internal/geo/rawjson"
 )
 
-// Tables returns the lists in a file that could be its records, by their paths. If there are any, and the options name
-// none, it adds the other lists and the members with coordinates as unreadable tables.
-func Tables(in reader.Input) (tables []reader.Table, err error) {
+// WholeFile is the path of records that are the whole file.
+const WholeFile = rootPath
+
+// Lists says where a file may have its records.
+type Lists struct {
+	// Paths are those of the lists, in ascending order.
+	Paths []string
+	// MayBeRecord means that the object around the lists has a geometry of its own.
+	MayBeRecord bool
+}
+
+// FindLists returns the list that the options name, or else all that could be the records.
+func FindLists(in reader.Input) (Lists, error) {
 	buffer := newBuffer(in.File)
-	lists, err := findLists(in, buffer)
-	rest := remainder{lists: map[string]bool{}, around: map[string]bool{rootPath: true}}
-	for _, l := range lists {
-		tables = append(tables, reader.Table{Name: l.path})
-		rest.lists[l.path] = true
-		for i, c := range l.path {
+	found, err := findLists(in, buffer)
+	return Lists{Paths: pathsOf(found.lists), MayBeRecord: found.outer != nil}, explainRecords(in.File, err, buffer)
+}
+
+// Outline divides a file into its lists of records and the rest. With it, reading one list takes time in proportion to
+// that list, and not to the file.
+type Outline struct {
+	// Unreadable are the other lists of objects or arrays.
+	Unreadable []reader.Table
+
+	// offsets has the places of each list in the text. An object may repeat a name.
+	offsets map[string][]int64
+	// decoded is the text of a file in UTF-16, in which an offset cannot be found without reading up to it.
+	decoded []byte
+}
+
+// NewOutline finds the lists at some paths, and adds everything else to in.Remainder or to Unreadable. No path may be
+// WholeFile.
+func NewOutline(in reader.Input, paths []string) (*Outline, error) {
+	o := &Outline{offsets: map[string][]int64{}}
+	if isUTF16(in.File) {
+		decoded, err := io.ReadAll(textOf(in.File))
+		if err != nil {
+			return nil, err
+		}
+		o.decoded = decoded
+	}
+	buffer := newBuffer(in.File)
+	w := outlineWalker{outline: o, options: in.Options, remainder: in.Remainder, around: map[string]bool{rootPath: true}}
+	w.scanner = scanner{in: o.textAt(in.File, 0), window: buffer[:0]}
+	for _, path := range paths {
+		o.offsets[path] = nil
+		for i, c := range path {
 			if c == '.' {
-				rest.around[l.path[:i]] = true
+				w.around[path[:i]] = true
 			}
 		}
 	}
-	if len(lists) > 0 && in.Records == "" && !rest.lists[rootPath] {
-		rest.scanner = scanner{in: textOf(in.File), window: buffer[:0]}
-		rest.visit(rootPath, 0)
-		err = rest.err
-	}
-	return append(tables, rest.tables...), explainRecords(in.File, err, buffer)
+	w.visit(rootPath, 0)
+	return o, explainRecords(in.File, w.err, buffer)
 }
 
-// remainder goes through what a file has besides its lists of records.
-type remainder struct {
+func (o *Outline) textAt(file reader.File, offset int64) io.Reader {
+	if o.decoded != nil {
+		return bytes.NewReader(o.decoded[offset:])
+	}
+	start := byteOrderMarkSize(file) + offset
+	return io.NewSectionReader(file, start, file.Size-start)
+}
+
+// Read is ReadRecords for the file of the outline.
+func (o *Outline) Read(ctx context.Context, in reader.Input, out reader.Sink) error {
+	offsets, isOutlined := o.offsets[in.Records]
+	if !isOutlined {
+		return ReadRecords(ctx, in, out)
+	}
+	const windowBytes = 32 << 10 // most lists of a file with many are short
+	window := make([]byte, 0, windowBytes)
+	finder := &listFinder{options: in.Options}
+	for _, offset := range offsets {
+		finder.scanner = scanner{in: o.textAt(in.File, offset), window: window}
+		finder.visit(in.Records, 0) // NewOutline has checked the syntax, and the reader below meets any other error
+	}
+	chosen, err := chooseList(found{lists: finder.found[:min(1, len(finder.found))]}, in.Records)
+	if err != nil {
+		return err
+	}
+	r := newRecordReader(in, chosen, out)
+	if err := r.begin(nil); err != nil {
+		return err
+	}
+	for _, offset := range offsets {
+		r.scanner = scanner{in: o.textAt(in.File, offset), window: window}
+		r.descend(in.Records, 0)
+		if r.err != nil {
+			return r.err
+		}
+	}
+	return r.finish()
+}
+
+// outlineWalker goes through a file once.
+type outlineWalker struct {
 	scanner
 
-	// lists has the paths of those lists, and around those of the objects that contain one.
-	lists, around map[string]bool
-	tables        []reader.Table
+	outline   *Outline
+	options   reader.Options
+	remainder *remainder.Set
+	// around has the paths of the objects that contain a list.
+	around map[string]bool
 }
 
-func (r *remainder) visit(path string, depth int) {
+func (w *outlineWalker) visit(path string, depth int) {
+	first := w.token()
+	_, isList := w.outline.offsets[path]
 	switch {
-	case r.lists[path]:
-		r.skip(depth)
-	case r.around[path] && r.token() == '{':
-		for more := r.open('}'); more; more = r.next('}') {
-			r.visit(childPath(path, r.name()), depth+1)
+	case isList && (first == '[' || first == '{'):
+		w.outline.offsets[path] = append(w.outline.offsets[path], w.offset())
+		w.skip(depth)
+	case w.around[path] && first == '{':
+		for more := w.open('}'); more; more = w.next('}') {
+			w.out = w.out[:0]
+			w.visit(childPath(path, w.name()), depth+1)
 		}
 	default:
-		r.out = r.out[:0]
-		r.value(depth)
-		if bytes.HasPrefix(r.out, []byte("[{")) || bytes.HasPrefix(r.out, []byte("[[")) || locate.HasCoordinatePair(r.out) {
-			r.tables = append(r.tables, reader.Table{
-				Name:       path,
-				Unreadable: "no records with coordinates or geometries are recognized there; set --records, and --x and --y or --wkt",
-				Checksum:   fmt.Sprintf("%x", sha256.Sum256(r.out)),
-			})
+		w.out = w.out[:0]
+		w.value(depth)
+		if w.err == nil {
+			w.leaveOut(path, w.out)
 		}
 	}
+}
+
+// leaveOut records a value beside the lists. Another list is an unreadable table, unless somebody has chosen the records.
+func (w *outlineWalker) leaveOut(path string, value []byte) {
+	isNestedList := bytes.HasPrefix(value, []byte("[{")) || bytes.HasPrefix(value, []byte("[["))
+	if w.options.Records != "" || !isNestedList {
+		w.remainder.AddToFile(path, value)
+		return
+	}
+	advice := unreadableForms
+	if newSample(rawjson.Elements(value), w.options).mayHavePositions() {
+		advice = "set --records, and --x and --y or --wkt"
+	}
+	w.outline.Unreadable = append(w.outline.Unreadable, reader.Table{
+		Name:       path,
+		Unreadable: "no records with coordinates or geometries are recognized there; " + advice,
+		Checksum:   fmt.Sprintf("%x", sha256.Sum256(value)),
+	})
 }

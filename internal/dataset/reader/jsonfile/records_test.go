@@ -34,7 +34,7 @@ func recordCases() map[string]recordCase {
 		"one record":        {stop, o{}, point + stop, axes, ""},
 		"lines":             {stop + "\n" + stop + "\n", o{}, point + stop + "|" + point + stop, axes, ""},
 		"empty":             {"[]", o{}, "", "map[]", ""},
-		"wrapped":           {`{"tags":["a"],"centre":{"lon":1,"lat":2},"n":2,"stops":[` + stop + `]}`, o{}, point + stop, inStops, ""},
+		"wrapped":           {`{"tags":["a"],"centre":{"lon":1,"lat":2},"n":2,"stops":[` + stop + `]}`, o{}, point + stop, inStops, "has coordinates too"},
 		"wrapped twice":     {`{"a.b":{"c":[` + stop + `]}}`, o{}, point + stop, "map[records:a.b.c x:lon y:lat]", ""},
 		"keyed":             {`{"a":` + stop + `,"b":` + stop + `}`, o{}, `"a" ` + point + stop + `|"b" ` + point + stop, axes, ""},
 		"keyed and wrapped": {`{"stops":{"a":` + stop + `}}`, o{}, `"a" ` + point + stop, inStops, ""},

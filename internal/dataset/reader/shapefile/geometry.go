@@ -29,6 +29,7 @@ var errShape = errors.New("its shape is damaged")
 // converter turns shapes into well-known binary. It keeps its memory from one to the next.
 type converter struct {
 	xy, z  []byte // of all positions; z is empty without heights
+	unread []byte // the measures, and heights that are incomplete
 	spans  []span
 	shells []int // positions in spans
 }
@@ -88,6 +89,7 @@ func (c *converter) appendWKB(out, shape []byte) ([]byte, error) {
 // parse finds the positions and parts of a shape, and returns its type without heights and measures.
 func (c *converter) parse(shape []byte) (kind int64, err error) {
 	c.xy, c.z, c.spans = nil, nil, c.spans[:0]
+	c.unread = nil
 	size := int64(len(shape))
 	number := func(at int64) int64 {
 		if at+4 > size {
@@ -141,7 +143,21 @@ func (c *converter) parse(shape []byte) (kind int64, err error) {
 			c.z = nil
 		}
 	}
+	c.unread = shape[end:]
+	if c.z != nil {
+		c.unread = c.unread[heightRange+8*count:]
+	}
 	return kind, nil
+}
+
+// hasValues reports whether some numbers are not all "no data", with which many programs fill the measures.
+func hasValues(numbers []byte) bool {
+	for ; len(numbers) >= 8; numbers = numbers[8:] {
+		if math.Abs(math.Float64frombits(binary.LittleEndian.Uint64(numbers))) < 1e38 {
+			return true
+		}
+	}
+	return false
 }
 
 func appendCount(out []byte, n int) []byte { return binary.LittleEndian.AppendUint32(out, uint32(n)) }

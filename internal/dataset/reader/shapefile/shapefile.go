@@ -13,8 +13,15 @@ import (
 
 // Read is the reader.Func for Shapefiles. It keeps heights, and leaves out measures and deleted rows.
 func Read(ctx context.Context, in reader.Input, out reader.Sink) error {
+	return read(ctx, in, out, openArchive)
+}
+
+// archiveOpener returns the directory of a ZIP archive.
+type archiveOpener func(reader.File) (*archive, error)
+
+func read(ctx context.Context, in reader.Input, out reader.Sink, open archiveOpener) error {
 	schema := reader.Schema{Detected: map[string]string{}}
-	parts, err := findParts(in)
+	parts, err := findParts(in, open)
 	if err != nil {
 		return err
 	}
@@ -43,11 +50,11 @@ func Read(ctx context.Context, in reader.Input, out reader.Sink) error {
 	if err := out.Begin(schema); err != nil {
 		return err
 	}
-	return emit(ctx, shapes, rows, out)
+	return emit(ctx, shapes, rows, out, in.Remainder != nil)
 }
 
 // emit hands over the features. rows is nil if there is no table.
-func emit(ctx context.Context, shapes *shapes, rows *table, out reader.Sink) error {
+func emit(ctx context.Context, shapes *shapes, rows *table, out reader.Sink, withLeftovers bool) error {
 	var f reader.Feature
 	var geometry converter
 	for ctx.Err() == nil {
@@ -77,6 +84,13 @@ func emit(ctx context.Context, shapes *shapes, rows *table, out reader.Sink) err
 		if err != nil {
 			f.Flaws = append(f.Flaws, err.Error())
 			f.Defects = reader.UnreadablePosition
+		}
+		switch {
+		case !withLeftovers:
+		case err != nil:
+			f.LeaveOutGeometry("geometry", reader.BinaryValue(shape))
+		case hasValues(geometry.unread):
+			f.LeaveOutGeometry("measures", reader.BinaryValue(geometry.unread))
 		}
 		if err := out.Add(&f); err != nil {
 			return err

@@ -40,15 +40,16 @@ broken export. Features need no ids, and the options of a file are detected as b
 
 Two arguments without --from are the old and the new file. Otherwise, compare the working tree with HEAD,
 or two revisions; arguments then limit the paths, as in Git. With three dots, as in --from main..., the
-comparison starts at the merge base. A changed file or table that may have map data is compared, or
-named with the reason.
+comparison starts at the merge base. Changes outside the features are named too, and so are the changed
+files and tables that were not compared.
 
 -o also takes markdown, geojson, and html for one page with a map. Every output shows whole files,
 including rows and columns that a layer keeps private. For public data only, use "honua plan -o html".`,
 		Example: `  honua diff old.geojson new.csv
   honua diff --open
   honua diff --from origin/main... -o html --output-file review.html
-  honua diff --from HEAD~1 --fail-on-signs data`,
+  honua diff --from HEAD~1 --fail-on-signs data
+  honua diff --from HEAD~1 --fail-on-signs --expect count-dropped`,
 		Args: cobra.ArbitraryArgs,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if err := checkPlanFlags(cmd); err != nil {
@@ -66,6 +67,7 @@ including rows and columns that a layer keeps private. For public data only, use
 	o.output.register(command)
 	flags.BoolVar(&o.exitCode, "exit-code", false, "exit with 2 if something differs, or was not compared")
 	flags.BoolVar(&o.failOnSigns, "fail-on-signs", false, "exit with 2 if there is a sign of a broken export")
+	flags.StringSliceVar(&o.Expected, "expect", nil, "accept the sign with this code: it is shown, but does not fail the command; can be repeated")
 	flags.StringArrayVar(&o.Columns, "column", nil, "compare only this column; can be repeated")
 	flags.Var((*repeatedString)(&o.Tables), "table", "compare only this table of a GeoPackage, or this Shapefile in an archive; can be repeated")
 	registerFileFlags(flags, &o.Options.Options)

@@ -1,0 +1,130 @@
+package filediff
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/honua-io/honua-gitops/internal/datachange"
+	"github.com/honua-io/honua-gitops/internal/fileformat"
+	"github.com/honua-io/honua-gitops/internal/model"
+)
+
+// This file makes both versions take their geometry from the same members, in the same order. Detecting that for each
+// version would absorb a change, such as swapping every pair of coordinates.
+
+// geometrySource names the columns or members that have the geometry: x and y, or wkt.
+type geometrySource struct{ x, y, wkt string }
+
+func (g geometrySource) String() string {
+	if g.wkt != "" {
+		return fmt.Sprintf("%q", g.wkt)
+	}
+	return fmt.Sprintf("x %q and y %q", g.x, g.y)
+}
+
+func (g geometrySource) swapped() geometrySource { return geometrySource{x: g.y, y: g.x} }
+
+// pairMember returns the name of the array whose elements are x and y, or "".
+func (g geometrySource) pairMember() string {
+	if !strings.HasSuffix(g.x, ".0") && !strings.HasSuffix(g.x, ".1") {
+		return ""
+	}
+	return g.x[:len(g.x)-len(".0")]
+}
+
+// geometrySource returns the zero value for a side that was not read, and for a format that leaves no choice.
+func (s *side) geometrySource() geometrySource {
+	if s.index == nil {
+		return geometrySource{}
+	}
+	stated, detected := s.source.Options, s.index.Detected()
+	return geometrySource{cmp.Or(stated.X, detected["x"]), cmp.Or(stated.Y, detected["y"]), cmp.Or(stated.WKT, detected["wkt"])}
+}
+
+// readAlike reads the sides again if they were read differently, in the first way that fits both.
+func (c *comparison) readAlike(ctx context.Context) {
+	old, next := c.before.geometrySource(), c.after.geometrySource()
+	if inFolder := c.pairOrderInFolder(ctx, cmp.Or(next, old)); inFolder != (geometrySource{}) {
+		if c.readBothFrom(ctx, inFolder) {
+			return
+		}
+		if next == inFolder.swapped() {
+			c.warn(fmt.Sprintf("its geometry is read from %s, but that of the files beside it from %s", next, inFolder))
+		}
+	}
+	isComparable := old != geometrySource{} && next != geometrySource{} && c.before.source.Type == c.after.source.Type
+	if !isComparable || old == next || c.readBothFrom(ctx, old) || c.readBothFrom(ctx, next) {
+		return
+	}
+	c.warn(fmt.Sprintf("the old geometry is read from %s, and the new one from %s, because neither fits both versions", old, next))
+	if next == old.swapped() && next.pairMember() != "" {
+		c.file.readingSigns = append(c.file.readingSigns, datachange.Sign{
+			Code: model.SignOutliers, Status: datachange.SignRaised,
+			Message: fmt.Sprintf("the axes in %s are swapped, which puts the features beyond the poles", next.pairMember()),
+		})
+	}
+}
+
+// pairOrderInFolder returns the order of a pair in the files beside this one, or the zero value. A small file has too few
+// positions to tell it.
+func (c *comparison) pairOrderInFolder(ctx context.Context, own geometrySource) geometrySource {
+	isSmall := max(c.before.count(), c.after.count()) <= maxSmallFeatures
+	if !isSmall || c.hasSeveral || own.pairMember() == "" || c.options.X != "" {
+		return geometrySource{}
+	}
+	options := c.folderOptions(ctx, c.name())
+	inFolder := geometrySource{x: options.X, y: options.Y}
+	if inFolder != own && inFolder != own.swapped() {
+		return geometrySource{}
+	}
+	return inFolder
+}
+
+// readBothFrom reads the sides with one source of their geometry. If that would cost either of them a position, it
+// changes nothing and returns false.
+func (c *comparison) readBothFrom(ctx context.Context, source geometrySource) bool {
+	sides := slices.DeleteFunc([]*side{c.before, c.after}, func(s *side) bool {
+		own := s.geometrySource()
+		return own == geometrySource{} || own == source
+	})
+	var trials []*side
+	fits := true
+	for _, s := range sides {
+		trial := s.rereadFrom(ctx, source)
+		trials = append(trials, trial)
+		fits = fits && trial.index != nil && trial.countLocated() >= s.countLocated()
+	}
+	for i, trial := range trials {
+		if fits {
+			*sides[i], *trial = *trial, *sides[i]
+		}
+		trial.close()
+	}
+	return fits
+}
+
+// rereadFrom returns another side for the same table. The caller closes it.
+func (s *side) rereadFrom(ctx context.Context, source geometrySource) *side {
+	options := s.options
+	options.X = source.x
+	options.Y = source.y
+	options.WKT = source.wkt
+	again := &side{staged: s.staged, indexes: s.indexes, table: s.table}
+	again.read(ctx, options)
+	return again
+}
+
+func (s *side) countLocated() (count int) {
+	for row := range s.index.Len() {
+		if !s.index.Bound(row).IsEmpty() {
+			count++
+		}
+	}
+	return count
+}
+
+// isJSON reports whether a version is read as JSON records.
+func (s *staged) isJSON(o Options) bool { return s.exists() && s.format(o) == fileformat.JSON }

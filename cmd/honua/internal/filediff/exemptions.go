@@ -1,0 +1,75 @@
+package filediff
+
+import (
+	"bytes"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/honua-io/honua-gitops/internal/dataset/remainder"
+	"github.com/honua-io/honua-gitops/internal/geo/rawjson"
+	"github.com/honua-io/honua-gitops/internal/syntax/lazyregexp"
+)
+
+// This file has the changes beside the features that do not count, because every export makes them. In doubt, a change counts.
+
+// isBoundingBox reports whether a difference is that of a bbox, which follows from the features.
+func isBoundingBox(d remainder.Difference) bool {
+	if d.Name != "bbox" && !strings.HasSuffix(d.Name, ".bbox") {
+		return false
+	}
+	return !slices.ContainsFunc(slices.Concat(d.Before, d.After), func(part remainder.Part) bool {
+		numbers := 0
+		for element := range rawjson.Elements(part.Value) {
+			if !rawjson.IsNumber(element) {
+				return true
+			}
+			numbers++
+		}
+		return numbers != 4 && numbers != 6
+	})
+}
+
+// isFeatureCount reports whether a value is the number of features in both versions.
+func (r *fileRemainder) isFeatureCount(d remainder.Difference) bool {
+	if len(d.Before) != 1 || len(d.After) != 1 {
+		return false
+	}
+	before, beforeErr := strconv.Atoi(string(rawjson.Plain(d.Before[0].Value)))
+	after, afterErr := strconv.Atoi(string(rawjson.Plain(d.After[0].Value)))
+	counts := featureCounts{before, after}
+	return beforeErr == nil && afterErr == nil && (r.counts[counts] || counts == r.total)
+}
+
+var (
+	// exportWord matches a name or a sentence that says when a file was written.
+	exportWord = lazyregexp.New(`(?i)generat|export|updat|modif|creat|fetch|retriev|download|scrap|refresh|timestamp`)
+	// writtenTime matches dates with an optional time of day, and times of day alone.
+	writtenTime = lazyregexp.New(`(?i)(\d{4}[-/]\d\d[-/]\d\d|\d\d?[./]\d\d?[./]\d{4}|(\b[a-z]{3}, )?\d\d? ` + monthName + ` \d{4}|` +
+		monthName + ` \d\d?, \d{4})([T ,]+` + timeOfDay + `)?|` + timeOfDay)
+	// unixTime matches the seconds or milliseconds since 1970 of the years 2001 to 2096.
+	unixTime = lazyregexp.New(`^[1-3]\d{9}(\d{3})?(\.\d+)?$`)
+)
+
+const (
+	monthName = `(jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec)[a-z]*`
+	timeOfDay = `\d\d?:\d\d(:\d\d(\.\d+)?)?( ?[ap]m)?(Z|[+-]\d\d:?\d\d)?`
+)
+
+// isExportTime reports whether only a time changes, in values that say when the file was written. An opening date is no
+// such value.
+func isExportTime(d remainder.Difference) bool {
+	return slices.EqualFunc(d.Before, d.After, func(before, after remainder.Part) bool {
+		was, is := rawjson.Plain(before.Value), rawjson.Plain(after.Value)
+		isScalar := rawjson.IsString(before.Value) || rawjson.IsNumber(before.Value)
+		lastName := d.Name[strings.LastIndexByte(d.Name, '.')+1:]
+		if !isScalar || (!exportWord().MatchString(lastName) && !exportWord().Match(was)) {
+			return false
+		}
+		if unixTime().Match(was) && unixTime().Match(is) {
+			return true
+		}
+		withoutTimes := func(text []byte) []byte { return writtenTime().ReplaceAll(text, []byte{0}) }
+		return writtenTime().Match(was) && bytes.Equal(withoutTimes(was), withoutTimes(is))
+	})
+}

@@ -1,0 +1,197 @@
+package filediff
+
+import (
+	"cmp"
+	"maps"
+	"path"
+	"slices"
+
+	"github.com/honua-io/honua-gitops/internal/datachange"
+	"github.com/honua-io/honua-gitops/internal/syntax/quantity"
+)
+
+// Folder is the result for files that are judged together: the small files of one kind, or those that cannot be read.
+type Folder struct {
+	// Path is a pattern such as stops/*.json.
+	Path string `json:"path"`
+	// Files are the paths of the changed ones. Each has its own entry in the Report too.
+	Files   []string `json:"files"`
+	Summary string   `json:"summary"`
+	// Signs are those that no entry of a file has.
+	Signs []datachange.Sign `json:"signs,omitempty"`
+
+	// members are the compared files, and total is their sum.
+	members []*File
+	total   *File
+}
+
+// newFolder adds up the results of some compared files.
+func newFolder(pattern string, members []*File) *Folder {
+	total := &File{Path: pattern, Status: statusModified}
+	sum := datachange.Summary{Compared: true, Before: new(0), After: new(0), Columns: &datachange.ColumnChanges{Changed: map[string]int{}}}
+	folder := &Folder{Path: pattern, members: members, total: total}
+	total.folder = folder
+	var others otherChanges
+	for _, f := range members {
+		folder.Files = append(folder.Files, f.Path)
+		addCounts(&sum, f.change)
+		for kind, sizes := range f.sizes {
+			total.sizes[kind] = append(total.sizes[kind], sizes...)
+		}
+		for _, change := range f.AlsoChanged {
+			others.add(change)
+		}
+		total.Differs = total.Differs || f.Differs
+		total.RowNumbers += f.RowNumbers
+		total.CRS = cmp.Or(total.CRS, f.CRS)
+		total.addColumnValues(f.ColumnValues)
+	}
+	total.change = sum
+	total.AlsoChanged = others.list
+	total.summarize()
+	total.Features, total.unlisted = largestChanges(members)
+	total.Warnings = mergeWarnings(members)
+	folder.Summary = total.Summary
+	return folder
+}
+
+func addCounts(sum *datachange.Summary, change datachange.Summary) {
+	*sum.Before += *change.Before
+	*sum.After += *change.After
+	sum.Added += change.Added
+	sum.Removed += change.Removed
+	sum.Moved += change.Moved
+	sum.Changed += change.Changed
+	sum.Edited += change.Edited
+	sum.Renumbered += change.Renumbered
+	sum.Columns.Added = appendNew(sum.Columns.Added, change.Columns.Added)
+	sum.Columns.Removed = appendNew(sum.Columns.Removed, change.Columns.Removed)
+	sum.Columns.Renamed = appendNew(sum.Columns.Renamed, change.Columns.Renamed)
+	sum.Columns.Retyped = appendNew(sum.Columns.Retyped, change.Columns.Retyped)
+	for column, count := range change.Columns.Changed {
+		sum.Columns.Changed[column] += count
+	}
+}
+
+// appendNew adds the elements that a list lacks.
+func appendNew[T comparable](list, elements []T) []T {
+	if len(elements) == 0 {
+		return list
+	}
+	listed := make(map[T]bool, len(list))
+	for _, element := range list {
+		listed[element] = true
+	}
+	return append(list, slices.DeleteFunc(slices.Clone(elements), func(element T) bool { return listed[element] })...)
+}
+
+// largestChanges returns the features to list for some files, under the names of those files, and how many more change.
+func largestChanges(files []*File) (features []Feature, unlisted int) {
+	files = slices.Clone(files)
+	slices.SortStableFunc(files, func(a, b *File) int {
+		return cmp.Or(cmp.Compare(len(b.signs()), len(a.signs())), cmp.Compare(b.change.LargestMove, a.change.LargestMove))
+	})
+	for _, f := range files {
+		unlisted += f.unlisted
+		for _, feature := range f.Features {
+			if len(features) == maxFeatures {
+				unlisted++
+				continue
+			}
+			name := path.Base(f.Path)
+			if max(*f.change.Before, *f.change.After) > 1 {
+				name += ": " + feature.Name
+			}
+			feature.Name = name
+			features = append(features, feature)
+		}
+	}
+	return features, unlisted
+}
+
+// mergeWarnings returns each warning once, with the files that have it.
+func mergeWarnings(files []*File) (warnings []string) {
+	const maxWarnings, maxNames = 10, 3
+	names := map[string][]string{}
+	for _, f := range files {
+		for _, warning := range f.Warnings {
+			names[warning] = append(names[warning], path.Base(f.Path))
+		}
+	}
+	for _, warning := range slices.Sorted(maps.Keys(names)) {
+		warnings = append(warnings, quantity.List(names[warning], maxNames)+": "+warning)
+	}
+	return quantity.Truncate(warnings, maxWarnings)
+}
+
+// asFile returns the entry that stands for the folder in outputs for people.
+func (f *Folder) asFile() *File {
+	entry := File{Path: f.Path, Status: statusModified, Summary: f.Summary, Differs: true, folder: f}
+	if f.total != nil {
+		entry = *f.total
+	}
+	entry.Data = &datachange.Summary{Signs: slices.Clone(f.Signs)}
+	for _, member := range f.members {
+		for _, sign := range member.signs() {
+			if sign.Rows == "" {
+				sign.Rows = "in " + path.Base(member.Path)
+			}
+			entry.Data.Signs = append(entry.Data.Signs, sign)
+		}
+	}
+	entry.Data.Signs = mergeSigns(entry.Data.Signs)
+	return &entry
+}
+
+// mergeSigns returns one sign for those that differ only in their rows.
+func mergeSigns(signs []datachange.Sign) (merged []datachange.Sign) {
+	const maxRows = 3
+	rows := map[datachange.Sign][]string{}
+	for _, sign := range signs {
+		key := sign
+		key.Rows = ""
+		if rows[key] == nil {
+			merged = append(merged, key)
+		}
+		rows[key] = append(rows[key], sign.Rows)
+	}
+	for i, key := range merged {
+		merged[i].Rows = quantity.List(rows[key], maxRows)
+	}
+	return merged
+}
+
+// title counts the files, as in "stops/*.json (12 files, 2 new)".
+func (f *Folder) title() string {
+	if f.members == nil {
+		return f.Path
+	}
+	var added, removed, renamed int
+	for _, member := range f.members {
+		switch {
+		case member.Status == statusAdded:
+			added++
+		case member.Status == statusRemoved:
+			removed++
+		case member.OldPath != "":
+			renamed++
+		}
+	}
+	title := f.Path + " (" + quantity.Number(len(f.members)) + " files"
+	for _, part := range []struct {
+		count int
+		word  string
+	}{{added, "new"}, {removed, "deleted"}, {renamed, "renamed"}} {
+		if part.count > 0 {
+			title += ", " + quantity.Number(part.count) + " " + part.word
+		}
+	}
+	return title + ")"
+}
+
+func (f *Folder) fileNames() (names []string) {
+	for _, name := range f.Files {
+		names = append(names, path.Base(name))
+	}
+	return names
+}

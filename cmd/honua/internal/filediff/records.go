@@ -1,0 +1,118 @@
+package filediff
+
+import (
+	"context"
+	"slices"
+	"strings"
+
+	"github.com/honua-io/honua-gitops/internal/dataset/reader"
+	"github.com/honua-io/honua-gitops/internal/dataset/reader/cell"
+	"github.com/honua-io/honua-gitops/internal/dataset/reader/jsonfile"
+	"github.com/honua-io/honua-gitops/internal/format"
+)
+
+// This file finds the lists of records in the versions of a JSON file.
+
+// recordOptions returns the options of the reader of JSON records.
+func (o Options) recordOptions() reader.Options {
+	return reader.Options{Dialect: format.DialectNewest, Records: o.Records, X: o.X, Y: o.Y, WKT: o.WKT, SRID: o.SRID}
+}
+
+// lists returns none for another format, and for a damaged file: its reader then names the cause.
+func (s *staged) lists(o Options) (lists jsonfile.Lists) {
+	if !s.isJSON(o) {
+		return lists
+	}
+	_ = s.withMain(func(file reader.File) (err error) {
+		lists, err = jsonfile.FindLists(reader.Input{File: file, Options: o.recordOptions()})
+		return err
+	})
+	return lists
+}
+
+// listRecords returns the tables of the versions that are JSON records.
+func (c *comparison) listRecords(ctx context.Context, old, next *staged) (oldTables, newTables []reader.Table) {
+	oldLists, newLists := old.lists(c.options), next.lists(c.options)
+	if c.isOneRecord(ctx, oldLists, newLists) {
+		for _, lists := range []*jsonfile.Lists{&oldLists, &newLists} {
+			if lists.MayBeRecord {
+				lists.Paths = []string{jsonfile.WholeFile}
+			}
+		}
+	}
+	if max(len(oldLists.Paths), len(newLists.Paths)) > 1 {
+		paths := slices.Compact(slices.Sorted(slices.Values(slices.Concat(oldLists.Paths, newLists.Paths))))
+		c.notes = append(c.notes, "several lists could be the records, so each is compared; to choose, set --records to one of "+cell.List(paths))
+	}
+	return old.outline(c.options, oldLists.Paths, newLists.Paths), next.outline(c.options, newLists.Paths, oldLists.Paths)
+}
+
+// isOneRecord decides about an object that has both a geometry and a list of things with geometries, such as a station
+// with its entrances. It is a record if its other version, or the files beside it, can only be read that way.
+func (c *comparison) isOneRecord(ctx context.Context, versions ...jsonfile.Lists) bool {
+	isWhole := func(l jsonfile.Lists) bool { return slices.Equal(l.Paths, []string{jsonfile.WholeFile}) }
+	isAmbiguous := func(l jsonfile.Lists) bool { return l.MayBeRecord }
+	isContainer := func(l jsonfile.Lists) bool { return len(l.Paths) > 0 && !isWhole(l) && !l.MayBeRecord }
+	if !slices.ContainsFunc(versions, isAmbiguous) || slices.ContainsFunc(versions, isContainer) {
+		return false
+	}
+	return slices.ContainsFunc(versions, isWhole) || c.folderOptions(ctx, c.name()).Records == jsonfile.WholeFile
+}
+
+// outline returns the tables of a version with its own lists, and records what it has beside them. The lists of the other
+// version are left out of that too, because they may only be empty here.
+func (s *staged) outline(o Options, own, others []string) (tables []reader.Table) {
+	for _, path := range own {
+		tables = append(tables, reader.Table{Name: path})
+	}
+	paths := slices.Concat(own, withoutAncestors(others, own))
+	if !s.isJSON(o) || len(paths) == 0 || slices.Contains(own, jsonfile.WholeFile) {
+		return tables
+	}
+	_ = s.withMain(func(file reader.File) error {
+		outline, err := jsonfile.NewOutline(reader.Input{File: file, Options: o.recordOptions(), Remainder: s.rest}, paths)
+		if err != nil {
+			tables = nil // the reader names the cause
+			return err
+		}
+		s.workspace.outlines[file.DiskPath] = outline
+		if len(own) > 0 {
+			tables = append(tables, outline.Unreadable...)
+		}
+		return nil
+	})
+	return tables
+}
+
+// withoutAncestors returns the paths that lead to none of some others.
+func withoutAncestors(paths, others []string) []string {
+	ancestors := map[string]bool{jsonfile.WholeFile: true}
+	for _, path := range others {
+		for dot := strings.LastIndexByte(path, '.'); dot > 0; dot = strings.LastIndexByte(path[:dot], '.') {
+			ancestors[path[:dot]] = true
+		}
+	}
+	return slices.DeleteFunc(slices.Clone(paths), func(path string) bool { return ancestors[path] })
+}
+
+// folderOptions returns the options that fit all small JSON files with the folder and extension of a file, as they would
+// be detected for one layer.
+func (r *run) folderOptions(ctx context.Context, name string) reader.Options {
+	const maxFiles = 200
+	pattern := patternOf(name)
+	if options, found := r.optionsByPattern[pattern]; found {
+		return options
+	}
+	var survey jsonfile.Survey
+	options := r.options.recordOptions()
+	for file := range r.sampleFiles(ctx, r.filesBeside(name), maxFiles) {
+		if file.size() <= smallBytes && file.isJSON(r.options) {
+			_ = file.withMain(func(main reader.File) error { // a file that cannot be opened has no say
+				survey.Add(reader.Input{File: main, Options: options})
+				return nil
+			})
+		}
+	}
+	r.optionsByPattern[pattern] = survey.Options(options)
+	return r.optionsByPattern[pattern]
+}

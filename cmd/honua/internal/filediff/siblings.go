@@ -1,0 +1,86 @@
+package filediff
+
+import (
+	"context"
+	"iter"
+	"path"
+
+	"github.com/honua-io/honua-gitops/internal/fileformat"
+)
+
+// maxSampleBytes limits the total size of the files that are read only because they are beside a changed one.
+const maxSampleBytes = 64 << 20
+
+// patternOf returns a pattern for the files that have the folder and the extension of a file.
+func patternOf(name string) string {
+	return path.Join(path.Dir(name), "*"+fileformat.Extension(name))
+}
+
+// filesBeside returns the files that match patternOf(name), changed or not. Of a changed one it returns the old version,
+// if there is one. Outside a repository it returns none.
+func (r *run) filesBeside(name string) []version {
+	if r.selection.unchanged == nil {
+		return nil
+	}
+	if r.changedByPattern == nil {
+		r.changedByPattern = map[string][]version{}
+		for _, p := range r.selection.pairs {
+			v := p.old
+			if v == nil {
+				v = p.next
+			}
+			if p.skip == "" {
+				r.changedByPattern[patternOf(p.name())] = append(r.changedByPattern[patternOf(p.name())], v)
+			}
+		}
+	}
+	return append(r.selection.unchanged(name), r.changedByPattern[patternOf(name)]...)
+}
+
+// sampleFiles yields up to limit files from all over a list. Each is valid until the iteration ends. It leaves out those
+// that cannot be staged: they are not what is reviewed.
+func (r *run) sampleFiles(ctx context.Context, versions []version, limit int) iter.Seq[*staged] {
+	return func(yield func(*staged) bool) {
+		if len(versions) == 0 {
+			return
+		}
+		w, err := newWorkspace(r.seed)
+		if err != nil {
+			r.fatal = err
+			return
+		}
+		defer w.close()
+		var size int64
+		count := min(limit, len(versions))
+		for i := 0; i < count && size < maxSampleBytes && ctx.Err() == nil; i++ {
+			file, err := w.stage(ctx, versions[i*len(versions)/count])
+			if err != nil {
+				continue
+			}
+			size += file.size()
+			if !yield(file) {
+				return
+			}
+		}
+	}
+}
+
+// readAlone reads a file that is not compared, as the changed files beside it were read. The caller calls release.
+func (r *run) readAlone(ctx context.Context, file *staged) (s *side, release func()) {
+	s = &side{staged: file, indexes: file.workspace.newCache(file.size())}
+	if inFolder, found := r.optionsByPattern[patternOf(file.files[0].Path)]; found && file.isJSON(r.options) {
+		options := r.options.Options
+		options.Records = inFolder.Records
+		options.X = inFolder.X
+		options.Y = inFolder.Y
+		options.WKT = inFolder.WKT
+		s.read(ctx, options)
+	}
+	if s.index == nil {
+		s.read(ctx, r.options.Options)
+	}
+	return s, func() {
+		s.close()
+		s.indexes.Close()
+	}
+}

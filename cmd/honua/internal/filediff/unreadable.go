@@ -1,0 +1,162 @@
+package filediff
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"path"
+	"slices"
+	"strings"
+
+	"github.com/honua-io/honua-gitops/internal/datachange"
+	"github.com/honua-io/honua-gitops/internal/dataset/reader"
+	"github.com/honua-io/honua-gitops/internal/fileformat"
+	"github.com/honua-io/honua-gitops/internal/model"
+	"github.com/honua-io/honua-gitops/internal/syntax/lazyregexp"
+	"github.com/honua-io/honua-gitops/internal/syntax/quantity"
+)
+
+// This file finds the files that cannot be read although the files like them can. Alone, a station without a longitude
+// looks like any other JSON file. In a folder of stations it is a defect.
+
+const (
+	// minReadableFiles is how many files like it show that a file is meant to be map data.
+	minReadableFiles = 2
+	// maxFilesCompared limits the files of a folder that are looked at for that.
+	maxFilesCompared = 200
+)
+
+// unreadableFile is the new version of a file that has no features which can be read.
+type unreadableFile struct {
+	path string
+	form form
+	// isDamaged means that it is no valid file of its format, such as an empty one.
+	isDamaged bool
+}
+
+// form is what files of one kind have in common, as far as it can be seen without reading them.
+type form struct {
+	// opening is the first character of JSON, or 0.
+	opening byte
+	// names are those of the members, or of the columns.
+	names map[string]bool
+}
+
+var memberName = lazyregexp.New(`"([^"\\]{1,64})"\s*:`)
+
+// form works on a damaged file too. It has no names for a binary one.
+func (s *staged) form() (f form) {
+	const maxBytes = 32 << 10
+	var start []byte
+	_ = s.withMain(func(file reader.File) (err error) { // a file that cannot be opened has no names
+		start, err = io.ReadAll(io.LimitReader(file.Stream(), maxBytes))
+		return err
+	})
+	start = bytes.ReplaceAll(start, []byte{0}, nil) // UTF-16 has such bytes
+	start = bytes.TrimLeft(start, "\ufeff\xff\xfe \t\r\n")
+	f.names = map[string]bool{}
+	switch {
+	case bytes.HasPrefix(start, []byte("{")), bytes.HasPrefix(start, []byte("[")):
+		f.opening = start[0]
+		for _, match := range memberName().FindAllSubmatch(start, -1) {
+			f.names[strings.ToLower(string(match[1]))] = true
+		}
+	case s.sourceType == fileformat.CSV:
+		header, _, _ := strings.Cut(strings.ToLower(string(start)), "\n")
+		for name := range strings.FieldsFuncSeq(header, func(r rune) bool { return strings.ContainsRune(",;\t|", r) }) {
+			f.names[strings.Trim(name, "\" \r")] = true
+		}
+	}
+	return f
+}
+
+// resembles reports whether two files share half of all their names. A list of the stations' names is not like a station.
+func (f form) resembles(other form) bool {
+	shared := 0
+	for name := range f.names {
+		if other.names[name] {
+			shared++
+		}
+	}
+	return f.opening == other.opening && shared > 0 && 2*shared >= len(f.names)+len(other.names)-shared
+}
+
+// noteUnreadable remembers the new version of this file if it cannot be read.
+func (c *comparison) noteUnreadable() {
+	s := c.after
+	_, hasReader := fileformat.ByPath(c.name())
+	if s.err == nil || s.machineFailed || c.hasSeveral || !hasReader {
+		return
+	}
+	isOtherArchive := s.sourceType == "" && fileformat.Extension(c.name()) == ".zip"
+	isDamaged := !errors.Is(s.err, reader.ErrNoGeometry) && !isOtherArchive
+	pattern := patternOf(c.name())
+	c.unreadable[pattern] = append(c.unreadable[pattern], unreadableFile{path: c.file.Path, form: s.form(), isDamaged: isDamaged})
+}
+
+// judgeUnreadable raises the sign new-defects for each folder in which such files are like others that can be read.
+func (r *run) judgeUnreadable(ctx context.Context) {
+	for _, pattern := range slices.Sorted(maps.Keys(r.unreadable)) {
+		files := r.unreadable[pattern]
+		readable, total := r.readableForms(ctx, files)
+		var paths, names []string
+		for _, file := range files {
+			if file.isLike(readable, total) {
+				paths = append(paths, file.path)
+				names = append(names, path.Base(file.path))
+			}
+		}
+		if len(paths) == 0 {
+			continue
+		}
+		const maxNames = 3
+		summary := quantity.Count(len(paths), "file cannot be read", "files cannot be read")
+		sign := datachange.Sign{
+			Code: model.SignNewDefects, Status: datachange.SignRaised, Rows: quantity.List(names, maxNames),
+			Message: fmt.Sprintf("%s, although similar files in this folder can", summary),
+		}
+		r.report.Folders = append(r.report.Folders, &Folder{Path: pattern, Files: paths, Summary: summary, Signs: []datachange.Sign{sign}})
+	}
+}
+
+// readableForms returns the forms of the readable files beside some unreadable ones, and how many it has looked at.
+func (r *run) readableForms(ctx context.Context, unreadable []unreadableFile) (forms []form, total int) {
+	isUnreadable := map[string]bool{}
+	for _, file := range unreadable {
+		isUnreadable[file.path] = true
+	}
+	others := slices.DeleteFunc(r.filesBeside(unreadable[0].path), func(v version) bool { return isUnreadable[v.name()] })
+	for file := range r.sampleFiles(ctx, others, maxFilesCompared) {
+		total++
+		own := file.form()
+		// Importing may take long, and most files beside a package.json are not like it.
+		if !slices.ContainsFunc(unreadable, func(u unreadableFile) bool { return u.hasNoForm() || u.form.resembles(own) }) {
+			continue
+		}
+		s, release := r.readAlone(ctx, file)
+		if s.hasFeatures() {
+			forms = append(forms, own)
+		}
+		release()
+	}
+	return forms, total
+}
+
+func (u unreadableFile) hasNoForm() bool { return u.isDamaged && len(u.form.names) == 0 }
+
+// isLike takes the forms of the readable files among a total. An empty file or a web page is like most files of its folder.
+func (u unreadableFile) isLike(readable []form, total int) bool {
+	if u.hasNoForm() {
+		return len(readable) >= minReadableFiles && 2*len(readable) > total
+	}
+	similar := 0
+	for _, other := range readable {
+		if u.form.resembles(other) {
+			similar++
+		}
+	}
+	return similar >= minReadableFiles
+}

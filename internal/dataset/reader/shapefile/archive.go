@@ -1,0 +1,182 @@
+package shapefile
+
+import (
+	"archive/zip"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path"
+	"strings"
+
+	"github.com/honua-io/honua-gitops/internal/dataset/reader"
+	"github.com/honua-io/honua-gitops/internal/dataset/reader/cell"
+)
+
+// archive is the directory of a ZIP archive. Names in it are only compared, and never become paths.
+type archive struct {
+	*zip.Reader
+
+	// byStem has the members by their names in lower case, without the endings.
+	byStem map[string][]*zip.File
+}
+
+func openArchive(file reader.File) (*archive, error) {
+	directory, err := zip.NewReader(file, file.Size)
+	if err != nil && !errors.Is(err, zip.ErrInsecurePath) {
+		return nil, fmt.Errorf("the archive is damaged or cut off: %w", err)
+	}
+	a := &archive{Reader: directory, byStem: map[string][]*zip.File{}}
+	for _, member := range a.File {
+		stem, _ := splitName(member)
+		a.byStem[foldCase(stem)] = append(a.byStem[foldCase(stem)], member)
+	}
+	return a, nil
+}
+
+// foldCase returns the same text for all names that strings.EqualFold takes for equal.
+func foldCase(name string) string { return strings.ToLower(strings.ToUpper(name)) }
+
+// Archives keeps archives open between their Shapefiles, so that each directory is read once. The zero value is ready for
+// use by one goroutine at a time.
+type Archives struct {
+	byPath map[string]*archive
+	files  []*os.File
+}
+
+// Close closes all archives.
+func (a *Archives) Close() {
+	for _, file := range a.files {
+		_ = file.Close() // only read from
+	}
+}
+
+// Read is the function Read for an archive that stays open.
+func (a *Archives) Read(ctx context.Context, in reader.Input, out reader.Sink) error {
+	return read(ctx, in, out, a.open)
+}
+
+func (a *Archives) open(file reader.File) (*archive, error) {
+	if opened := a.byPath[file.DiskPath]; opened != nil {
+		return opened, nil
+	}
+	onDisk, err := os.Open(file.DiskPath) // the caller closes its own file after each Shapefile
+	if err != nil {
+		return nil, err
+	}
+	a.files = append(a.files, onDisk)
+	file.ReaderAt = onDisk
+	opened, err := openArchive(file)
+	if err != nil {
+		return nil, err
+	}
+	if a.byPath == nil {
+		a.byPath = map[string]*archive{}
+	}
+	a.byPath[file.DiskPath] = opened
+	return opened, nil
+}
+
+// parts finds the Shapefile that the input names, or the only one.
+func (a *archive) parts(in reader.Input) (parts, error) {
+	chosen, err := a.chooseShapefile(in.Table)
+	if err != nil {
+		return nil, err
+	}
+	found := parts{}
+	limit := uint64(min(max(maxRatio*in.Size, minUnpacked), maxUnpacked))
+	room := limit
+	for _, member := range a.byStem[foldCase(chosen)] {
+		stem, ending := splitName(member)
+		if !strings.EqualFold(stem, chosen) || !isPart(ending) {
+			continue
+		}
+		_, twice := found[ending]
+		switch {
+		case twice:
+			return nil, fmt.Errorf("the archive has %.100q twice", member.Name)
+		case member.Flags&1 != 0:
+			return nil, errors.New("the archive has a password; pack it without one")
+		case member.Method != zip.Store && member.Method != zip.Deflate:
+			return nil, fmt.Errorf("the archive is not compressed with Deflate; unpack it with `7z x %s`, and commit the files, or pack them again with `zip`",
+				reader.ShellPath(in.Path))
+		case member.UncompressedSize64 > room:
+			return nil, fmt.Errorf("the archive unpacks to more than %d MiB, the limit for its size; commit the files that are in it", limit>>20)
+		}
+		room -= member.UncompressedSize64
+		found[ending] = part{size: int64(member.UncompressedSize64), packed: member}
+	}
+	return found, nil
+}
+
+// isResourceFork reports whether macOS added a member for the metadata of another.
+func isResourceFork(stem string) bool {
+	return strings.HasPrefix(stem, "__MACOSX/") || strings.HasPrefix(path.Base(stem), "._")
+}
+
+// Tables lists the Shapefiles of an archive without their endings, and its other files as unreadable.
+func Tables(file reader.File) (tables []reader.Table, err error) {
+	archive, err := openArchive(file)
+	if err != nil {
+		return nil, err
+	}
+	stems := map[string]bool{}
+	for _, member := range archive.File {
+		if stem, ending := splitName(member); ending == ".shp" {
+			stems[strings.ToLower(stem)] = true
+		}
+	}
+	for _, member := range archive.File {
+		stem, ending := splitName(member)
+		switch {
+		case isResourceFork(stem), member.FileInfo().IsDir():
+		case ending == ".shp":
+			tables = append(tables, reader.Table{Name: stem})
+		case !isPart(ending) || !stems[strings.ToLower(stem)]:
+			tables = append(tables, reader.Table{
+				Name:       member.Name,
+				Unreadable: "only the Shapefiles of an archive are read; unpack it with `unzip " + reader.ShellPath(file.Path) + "`",
+				Checksum:   fmt.Sprint(member.CRC32, member.UncompressedSize64),
+			})
+		}
+	}
+	return tables, nil
+}
+
+func splitName(member *zip.File) (stem, ending string) {
+	name := strings.ReplaceAll(member.Name, `\`, "/")
+	return strings.TrimSuffix(name, path.Ext(name)), strings.ToLower(path.Ext(name))
+}
+
+// chooseShapefile returns the name, without the ending, of the only Shapefile or of the one that table names.
+func (a *archive) chooseShapefile(table string) (string, error) {
+	if strings.EqualFold(path.Ext(table), ".shp") {
+		table = table[:len(table)-len(".shp")]
+	}
+	for _, member := range a.byStem[foldCase(table)] {
+		stem, ending := splitName(member)
+		if table != "" && ending == ".shp" && !isResourceFork(stem) && strings.EqualFold(stem, table) {
+			return stem, nil
+		}
+	}
+	var all, matches []string
+	for _, member := range a.File {
+		stem, ending := splitName(member)
+		if ending != ".shp" || isResourceFork(stem) {
+			continue
+		}
+		all = append(all, stem)
+		if table == "" || strings.EqualFold(path.Base(stem), table) {
+			matches = append(matches, stem)
+		}
+	}
+	switch {
+	case len(all) == 0:
+		return "", errors.New("the archive has no .shp")
+	case len(matches) == 0:
+		return "", fmt.Errorf("the archive has no Shapefile %q; set table (--table) to one of %s", table, cell.List(all))
+	case len(matches) > 1:
+		return "", fmt.Errorf("the archive has several Shapefiles; set table (--table) to one of %s", cell.List(matches))
+	}
+	return matches[0], nil
+}
