@@ -1,6 +1,8 @@
 package test
 
 import (
+	"os"
+	"os/exec"
 	"path/filepath"
 	"regexp"
 	"strings"
@@ -46,6 +48,28 @@ func TestCITemplatesForRequestsNeedNoVariablesAndKeepOtherJobs(t *testing.T) {
 		text := source(t, "../deploy/ci/"+name)
 		if strings.Contains(text, "vars.") || !regexp.MustCompile(wanted).MatchString(text) {
 			t.Errorf("%s uses a variable of the repository, or does not match %s", name, wanted)
+		}
+	}
+}
+
+// GitLab starts a pipeline for each push to a branch, and another one for its merge request.
+func TestGitLabTemplatesRunNoJobTwice(t *testing.T) {
+	const skipsPush = `(?m)^    - if: .*"push".*\$CI_OPEN_MERGE_REQUESTS\n      when: never.*\n    - when: always$`
+	for _, name := range []string{"gitlab.yml", "gitlab-diff.yml"} {
+		if !regexp.MustCompile(skipsPush).MatchString(source(t, "../deploy/ci/"+name)) {
+			t.Errorf("%s has no workflow rule against the branch's own pipeline", name)
+		}
+	}
+}
+
+func TestDiffTemplatesTakeOnlyCodesFromLabels(t *testing.T) {
+	const labels = "bug,expect:outliers,expect:$(echo x),expect:a --to=b,no expect:duplicates,expect:count-dropped"
+	for _, name := range []string{"github-diff.yml", "gitlab-diff.yml"} {
+		assignment := regexp.MustCompile(`EXPECT=.*`).FindString(source(t, "../deploy/ci/"+name))
+		command := exec.CommandContext(t.Context(), "sh", "-c", assignment+"; echo $EXPECT")
+		command.Env = append(os.Environ(), "LABELS="+labels, "CI_MERGE_REQUEST_LABELS="+labels)
+		if got, err := command.Output(); err != nil || string(got) != "--expect=outliers --expect=count-dropped\n" {
+			t.Errorf("%s: got %q: %v", name, got, err)
 		}
 	}
 }

@@ -11,6 +11,8 @@
 workflow:
   rules:
     - if: $CI_PIPELINE_SOURCE == "merge_request_event"
+    - if: $CI_PIPELINE_SOURCE == "push" && $CI_COMMIT_BRANCH && $CI_OPEN_MERGE_REQUESTS
+      when: never # the merge request's pipeline runs the same jobs
     - when: always
 honua-plan:
   stage: test # if .gitlab-ci.yml lists its stages, it must have this one
