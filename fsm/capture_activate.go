@@ -13,20 +13,21 @@ func (c *change) activateCaptures(env *Environment, op *Operation, command *pb.A
 	if c.meta.Format < format.Captures {
 		return nil
 	}
-	uses := map[string]*pb.CaptureUse{}
 	for _, use := range command.GetCaptures() {
 		if err := c.checkCaptureUse(env, op, use, command.GetVoters()); err != nil {
 			return err
 		}
-		uses[use.GetTable()] = use
 	}
+	next := newSuccession(c.base, command.GetCaptures())
+	var own []*Capture
 	for known := range c.capturedTables.all(env.Name + "\x00") {
-		use := uses[known.Name]
-		t := c.base.asSuccessor(*known, use.GetPredecessors())
+		use := next.uses[known.Name]
+		t := c.succeed(next, *known)
 		if use != nil && use.GetCaptureId() == t.Waiting {
 			capture := *c.captures.get(t.Waiting)
 			c.audit("capture.publish", env.Name, capture.ID, "", capture.auditDetail()+" deployment="+op.TargetID)
 			c.markPublished(&t, &capture)
+			own = append(own, &capture)
 		}
 		published := c.captures.get(t.Published())
 		if op.Automatic && published != nil && published.DeploymentID == op.DeploymentID && published.ID != use.GetCaptureId() {
@@ -34,6 +35,10 @@ func (c *change) activateCaptures(env *Environment, op *Operation, command *pb.A
 		}
 		c.useTable(&t, use)
 	}
+	for _, capture := range own { // last, because only now is it known which names are out of use
+		c.settleFormerNames(c.capturedTables.get(join(env.Name, capture.Table)), capture)
+	}
+	c.trimDormantTables(env.Name)
 	return nil
 }
 
@@ -58,8 +63,8 @@ func (c *change) checkCaptureUse(env *Environment, op *Operation, use *pb.Captur
 	return nil
 }
 
-// useTable records how the new active version reads a table. use is nil if it does not capture the table. The record goes
-// once neither this version nor the one before it needs it.
+// useTable records how the new active version reads a table. use is nil if it does not capture the table. Its captures go
+// once neither this version nor the one before it needs them.
 func (c *change) useTable(t *CapturedTable, use *pb.CaptureUse) {
 	t.Previous = t.Use
 	t.Use = nil
@@ -82,12 +87,15 @@ func (c *change) useTable(t *CapturedTable, use *pb.CaptureUse) {
 	if waiting := c.captures.get(t.Waiting); waiting != nil && waiting.DeploymentID == "" && !waiting.Serves {
 		c.endCapture(t, CaptureSuperseded, "it does not serve the new version")
 	}
-	if t.Use == nil && t.Previous == nil && t.Waiting == "" {
+	switch {
+	case t.Use != nil || t.Previous != nil || t.Waiting != "":
+		c.decideTable(t)
+	case c.meta.Format >= format.TableIdentities:
+		c.retireTable(t)
+	default:
 		c.moveHistory(t)
 		c.dropTable(t)
-		return
 	}
-	c.decideTable(t)
 }
 
 func (c *change) dropTable(t *CapturedTable) {

@@ -19,38 +19,55 @@ func (t *tables) erased(c *Capture) bool {
 	if c == nil || !c.Retained {
 		return false
 	}
-	e := t.erasureOf(c.Table, c.Scope)
-	return e != nil && c.Taken <= e.Through
+	return slices.ContainsFunc(t.erasuresOf(c), func(e *Erasure) bool { return c.Taken <= e.Through })
 }
 
-// erasureOf returns the erasure of the origin of some rows, or nil. It parses their scope only if the table has any.
-func (t *tables) erasureOf(name string, scope []byte) *Erasure {
-	for range t.erasures.all(originOf(name, nil)) {
-		return t.erasures.get(originOf(name, scope))
+// erasuresOf returns the erasures of all origins of a capture. Most clusters have none, and then its scope is not parsed.
+func (t *tables) erasuresOf(capture *Capture) (found []*Erasure) {
+	for range t.erasures.all("") {
+		for _, key := range erasureKeys(capture) {
+			if e := t.erasures.get(key); e != nil {
+				found = append(found, e)
+			}
+		}
+		break
 	}
-	return nil
+	return found
 }
 
 // Erasures yields the erasures, sorted by origin.
 func (s *State) Erasures() iter.Seq[*Erasure] { return tablesOf(s).erasures.all("") }
 
 // CapturesFrom returns the captures of all environments that have one of some origins. A capture without a file has no scope,
-// and counts if its table ever had one.
+// and counts if its table ever had one of the origins that a scope would tell.
 func (s *State) CapturesFrom(origins []string) []*Capture { return tablesOf(s).capturesFrom(origins) }
 
 func (t *tables) capturesFrom(origins []string) (found []*Capture) {
-	isWanted := func(origin string) bool { return slices.Contains(origins, origin) }
+	wanted := union(origins)
 	for table := range t.capturedTables.all("") {
-		if !slices.ContainsFunc(t.originsOf(table), isWanted) {
-			continue
-		}
+		ofTable := t.originsOf(table)
 		for capture := range t.capturesOf(table.Environment, table.Name) {
-			if capture.SHA256 != "" && (!capture.Retained || isWanted(originOf(capture.Table, capture.Scope))) {
+			if capture.SHA256 != "" && intersect(wanted, possibleKeys(capture, ofTable)) {
 				found = append(found, capture)
 			}
 		}
 	}
 	return found
+}
+
+// possibleKeys is erasureKeys for a capture that may have lost its scope, given the origins of its table.
+func possibleKeys(capture *Capture, ofTable []string) []string {
+	if capture.Retained {
+		return erasureKeys(capture)
+	}
+	keys := slices.Clone(ofTable)
+	if capture.Relation != "" {
+		return slices.Concat(keys, capture.BaseTables, []string{anyTableOf(capture.Relation)})
+	}
+	for _, origin := range ofTable {
+		keys = append(keys, anyTableOf(origin))
+	}
+	return keys
 }
 
 // eraseCaptures removes every capture of some origins that is not served, and asks for reads that replace or renew the
@@ -68,10 +85,14 @@ func (c *change) eraseCaptures(command *pb.EraseCapturesCommand) (Result, error)
 		return Result{}, refuse(ClassInvalid, "not_captured", "an erasure needs a table")
 	}
 	c.recordErasure(command.GetOrigins(), math.MaxInt64)
+	named := union(command.GetOrigins())
 	for _, t := range c.tablesWithErasedCaptures() {
 		needsRead := c.erased(c.captures.get(t.Published())) || c.erased(c.captures.get(t.Waiting))
 		if needsRead && !c.environments.get(t.Environment).Retired {
 			c.requestRead(&t)
+		}
+		if served := c.captures.get(t.Published()); c.erased(served) && intersect(named, erasureKeys(served)) {
+			t.RefreshConfirmed = command.GetConfirmRefreshed()
 		}
 		c.dropErased(&t)
 	}
@@ -83,7 +104,8 @@ func (c *change) eraseCaptures(command *pb.EraseCapturesCommand) (Result, error)
 func (c *change) eraseThroughFile(hash string) {
 	for _, capture := range slices.Collect(c.captures.all("")) {
 		if capture.SHA256 == hash {
-			c.recordErasure(c.originsOf(c.capturedTables.get(join(capture.Environment, capture.Table))), capture.Taken)
+			t := c.capturedTables.get(join(capture.Environment, capture.Table))
+			c.recordErasure(union(c.originsOf(t), t.Relations), capture.Taken)
 		}
 	}
 	for _, t := range c.tablesWithErasedCaptures() {
@@ -136,17 +158,16 @@ func (c *change) dropErased(t *CapturedTable) {
 	c.decideTable(t)
 }
 
-// readTime returns the Taken of rows, or refuses them if their read began before an erasure. It goes by the ordinal that the
-// leader knew then, so that no clock decides.
-func (c *change) readTime(name string, scope []byte, taken int64, ordinal uint64) (int64, error) {
-	e := c.erasureOf(name, scope)
-	switch {
-	case e == nil:
-		return taken, nil
-	case ordinal < e.Ordinal:
-		return 0, refuse(ClassPrecondition, ReasonErased, "the read of table %s began before an erasure", name)
+// readTime returns the Taken of rows from the source of a capture, or refuses them if their read began before an erasure.
+// It goes by the ordinal that the leader knew then, so that no clock decides.
+func (c *change) readTime(source *Capture, taken int64, ordinal uint64) (int64, error) {
+	for _, e := range c.erasuresOf(source) {
+		if ordinal < e.Ordinal {
+			return 0, refuse(ClassPrecondition, ReasonErased, "the read of table %s began before an erasure", source.Table)
+		}
+		taken = max(taken, e.Through+1)
 	}
-	return max(taken, e.Through+1), nil
+	return taken, nil
 }
 
 // renewCapture lets the published capture outlast an erasure, because a later read has found the same rows.
@@ -155,20 +176,33 @@ func (c *change) renewCapture(t *CapturedTable, command *pb.RecordRead) {
 	if !c.erased(known) {
 		return
 	}
-	taken, err := c.readTime(t.Name, known.Scope, command.GetTakenMs(), command.GetOrdinal())
+	taken, err := c.readTime(known, command.GetTakenMs(), command.GetOrdinal())
 	if err != nil {
 		return // the requested read follows
 	}
+	if len(command.GetUnrefreshed()) > 0 { // the same rows prove nothing: deleting a row changes no materialized view
+		t.Unrefreshed = command.GetUnrefreshed()
+		return
+	}
+	t.endRefreshWait()
 	c.cleanDisksIfErased(known)
 	renewed := *known
 	renewed.Taken = taken
 	c.captures.put(&renewed)
 }
 
+func (t *CapturedTable) endRefreshWait() {
+	t.Unrefreshed = nil
+	t.RefreshConfirmed = false
+}
+
 // cleanDisksIfErased makes the nodes clean their disks again when an erased capture is released or renewed.
 func (c *change) cleanDisksIfErased(capture *Capture) {
-	if c.erased(capture) {
-		c.mergeErasure(*c.erasureOf(capture.Table, capture.Scope))
+	if !c.erased(capture) {
+		return
+	}
+	for _, e := range c.erasuresOf(capture) {
+		c.mergeErasure(*e)
 	}
 }
 

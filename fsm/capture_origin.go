@@ -23,7 +23,22 @@ func originOf(name string, scope []byte) string {
 
 // SameOrigin reports whether two retained captures were read from the same table of the same database.
 func (c *Capture) SameOrigin(other *Capture) bool {
-	return originOf(c.Table, c.Scope) == originOf(other.Table, other.Scope)
+	sameRelation := c.Relation != "" && c.Relation == other.Relation // whatever the role
+	return sameRelation || originOf(c.Table, c.Scope) == originOf(other.Table, other.Scope)
+}
+
+// erasureKeys returns the origins whose erasure covers a capture that has its scope.
+func erasureKeys(capture *Capture) []string {
+	origin := originOf(capture.Table, capture.Scope)
+	if capture.Relation == "" { // nobody knows from which tables its rows come
+		return []string{origin, anyTableOf(origin)}
+	}
+	return append([]string{origin, anyTableOf(capture.Relation)}, capture.BaseTables...)
+}
+
+// anyTableOf returns the origin that stands for every table in the database of an origin or a relation.
+func anyTableOf(origin string) string {
+	return CaptureOrigin("*", origin[strings.LastIndex(origin, "@")+1:])
 }
 
 // CaptureOrigins returns everything that the layers of a captured table were ever read from, sorted.
@@ -68,6 +83,7 @@ func (s *State) asSuccessor(t CapturedTable, predecessors []string) CapturedTabl
 }
 
 // moveHistory gives the records of a table's captures to the table that has taken over its layers, if there is one.
+// From format 9 on, the table's own record stays instead.
 func (c *change) moveHistory(t *CapturedTable) {
 	for successor := range c.capturedTables.all(t.Environment + "\x00") {
 		if !slices.Contains(successor.Predecessors, t.Name) {

@@ -33,8 +33,8 @@ func (c *change) recordCaptureImports(command *pb.RecordCaptureImports) (Result,
 	return Result{}, nil
 }
 
-// CaptureCurrent reports whether a waiting capture was compared with the published one, under the policy in effect, and
-// for the layers that definition identifies.
+// CaptureCurrent reports whether a waiting capture was compared with the published one, under the policy and guards in
+// effect, and for the layers that definition identifies.
 func (s *State) CaptureCurrent(capture *Capture, definition string) bool {
 	return newChange(s, Entry{}, nil).captureCurrent(capture, definition)
 }
@@ -42,7 +42,17 @@ func (s *State) CaptureCurrent(capture *Capture, definition string) bool {
 func (c *change) captureCurrent(capture *Capture, definition string) bool {
 	t := c.capturedTables.get(join(capture.Environment, capture.Table))
 	policy := policyInForce(c.meta.Settings, c.environments.get(capture.Environment), capture.Environment)
-	return capture.Base == t.Published() && capture.PolicyDigest == policy.Digest() && capture.Comparison.Definition == definition
+	return capture.Base == t.Published() && capture.PolicyDigest == policy.Digest() &&
+		capture.Comparison.Definition == definition && !c.missesGuard(t, capture)
+}
+
+// missesGuard reports whether a guard has begun since a capture was judged, possibly under another name of its table.
+func (c *change) missesGuard(t *CapturedTable, capture *Capture) bool {
+	if c.meta.Format < format.TableIdentities {
+		return false
+	}
+	isNew := func(reason string) bool { return !slices.Contains(capture.ApprovalReasons, reason) }
+	return slices.ContainsFunc(c.captureApprovalReasons(t, capture), isNew)
 }
 
 // ImportDeadline returns the time from which a capture is published without the voters that have not imported it.
@@ -105,7 +115,7 @@ func (c *change) publishCapture(command *pb.PublishCapture) (Result, error) {
 	switch {
 	case capture.RollbackTo != "":
 		c.undoCapture(t.Published(), "rolled back to "+capture.RollbackTo+": "+capture.Message)
-		t.AfterRollback = true
+		c.noteRollback(t, capture)
 		c.audit("capture.publish", t.Environment, capture.ID, capture.Message, capture.auditDetail())
 		c.emitCapture(capture, Event{Kind: EventRolledBack, Actor: capture.Requesters[0], Reason: capture.Message})
 	case capture.Required > 0 || capture.Overridden:
@@ -115,6 +125,7 @@ func (c *change) publishCapture(command *pb.PublishCapture) (Result, error) {
 		c.emitCapture(capture, Event{Kind: EventCaptured, Reason: capture.Comparison.Summary})
 	}
 	c.markPublished(t, capture)
+	c.settleFormerNames(t, capture)
 	c.supersedeEarlierReads(capture)
 	use := *t.Use
 	use.CaptureID = capture.ID
@@ -148,15 +159,11 @@ func (c *change) markPublished(t *CapturedTable, capture *Capture) {
 	capture.PublishedAt = c.now()
 	capture.ChangedAt = c.now()
 	capture.Imports = nil
-	if before := c.captures.get(t.Published()); before != nil && capture.Comparison.Invisible {
+	if before := c.captures.get(t.Published()); before != nil && capture.Comparison.keepsFeatures() {
 		capture.ChangedAt = before.ChangedAt
 	}
-	if capture.Required > 0 && capture.RollbackTo == "" {
-		t.AfterRollback = false
-	}
-	if capture.DeploymentID == "" || capture.Required > 0 { // it was approved, or shows the same features as before
-		t.forgetRejection()
-	}
+	c.settleGuards(t, capture)
+	t.endRefreshWait()
 	t.Waiting = ""
 	c.captures.put(capture)
 }

@@ -27,7 +27,7 @@ func (c *change) requestCapture(command *pb.RequestCapture) (Result, error) {
 	names := command.GetTables()
 	if len(names) == 0 {
 		for t := range c.capturedTables.all(env.Name + "\x00") {
-			if t.Use != nil {
+			if t.Use != nil || slices.Contains(env.Waiting, t.RefusedFor) {
 				names = append(names, t.Name)
 			}
 		}
@@ -85,6 +85,7 @@ func (c *change) recordRead(command *pb.RecordRead) (Result, error) {
 
 func (c *change) recordKnownRows(t *CapturedTable, command *pb.RecordRead) {
 	t.answer(command.GetRequest(), command.GetCaptureId(), "")
+	t.RefusedFor = cmp.Or(command.GetRefusedFor(), t.RefusedFor)
 	c.noteRead(t, command.GetCaptureId())
 	if command.GetCaptureId() != t.Failed {
 		t.Failed = ""
@@ -93,9 +94,36 @@ func (c *change) recordKnownRows(t *CapturedTable, command *pb.RecordRead) {
 		c.endCapture(t, CaptureSuperseded, "the table has the published rows again")
 	}
 	if command.GetCaptureId() == t.Published() {
-		t.forgetRejection()
+		c.noteReturnOfRows(t, c.captures.get(t.Published()))
 		c.renewCapture(t, command)
+		c.amendCapture(t, command)
 	}
+}
+
+// amendCapture adds to the published capture what a read of the same rows has found out about them. An erased one stays as
+// it is, because other base tables could take it out of its erasure.
+func (c *change) amendCapture(t *CapturedTable, command *pb.RecordRead) {
+	known := c.captures.get(t.Published())
+	if known == nil || command.GetIdentity() == nil {
+		return
+	}
+	t.noteIdentity(command.GetIdentity())
+	if c.erased(known) {
+		return
+	}
+	amended := *known
+	amended.Relation = command.GetRelation()
+	amended.BaseTables = union(known.BaseTables, command.GetIdentity().GetBaseTables())
+	amended.Scope = command.GetScope()
+	// The erasure of a table that it now turns out to share may be newer than the capture, but not than this read.
+	taken, err := c.readTime(&amended, command.GetTakenMs(), command.GetOrdinal())
+	if err != nil {
+		return
+	}
+	if c.erased(&amended) {
+		amended.Taken = taken
+	}
+	c.captures.put(&amended)
 }
 
 func (t *CapturedTable) answer(request uint64, captureID, failure string) {
@@ -149,6 +177,7 @@ func (s *State) CaptureObstacle(command *pb.CreateCapture, now int64) *Capture {
 	if err != nil {
 		return nil // the command is refused for another reason
 	}
+	t.noteIdentity(command.GetIdentity())
 	return c.captureObstacle(env, t, command, now)
 }
 
@@ -159,7 +188,7 @@ func (c *change) captureObstacle(env *Environment, t *CapturedTable, command *pb
 	if waiting != nil && waiting.RollbackTo != "" {
 		return waiting
 	}
-	if waiting != nil && waiting.SHA256 == command.GetSha256() && waiting.DeploymentID == owner {
+	if waiting != nil && waiting.hasRows(command.GetSha256(), command.GetContent()) && waiting.DeploymentID == owner {
 		return waiting
 	}
 	// Otherwise other reads could starve a commit that may start only at night.
@@ -177,9 +206,8 @@ func (c *change) captureObstacle(env *Environment, t *CapturedTable, command *pb
 	if !undecided && !ofDeployment {
 		return nil
 	}
-	proposed := &Capture{Comparison: comparisonOf(command.GetComparison())}
-	protected := c.base.withProtection(*t, proposed.Comparison.Predecessors)
-	needsApproval := len(captureApprovalReasons(policyInForce(c.meta.Settings, env, env.Name), &protected, proposed)) > 0
+	proposed := &Capture{Comparison: comparisonOf(command.GetComparison()), DeploymentID: owner, Content: command.GetContent()}
+	needsApproval := len(c.captureApprovalReasons(t, proposed)) > 0
 	failed := len(proposed.Comparison.Problems) > 0
 	paused := env.Pause != nil || c.meta.Freeze != nil || c.meta.Settings.DryRun
 	switch {
@@ -200,7 +228,7 @@ func (c *change) refusedCapture(t *CapturedTable, command *pb.CreateCapture) *Ca
 	}
 	for earlier := range c.capturesOf(t.Environment, t.Name) {
 		switch {
-		case earlier.SHA256 != command.GetSha256() || earlier.RollbackTo != "":
+		case !earlier.hasRows(command.GetSha256(), command.GetContent()) || earlier.RollbackTo != "":
 		case earlier.State == CaptureRejected:
 			return earlier
 		case earlier.PublishedAt != 0:
@@ -216,10 +244,15 @@ func (c *change) createCapture(command *pb.CreateCapture) (Result, error) {
 	if err != nil {
 		return Result{}, err
 	}
+	t.noteIdentity(command.GetIdentity())
 	if err := c.mayCreateCapture(env, t, command); err != nil {
 		return Result{}, err
 	}
-	taken, err := c.readTime(t.Name, command.GetScope(), command.GetTakenMs(), command.GetOrdinal())
+	source := Capture{
+		Table: t.Name, Scope: command.GetScope(),
+		Relation: command.GetRelation(), BaseTables: union(command.GetIdentity().GetBaseTables()),
+	}
+	taken, err := c.readTime(&source, command.GetTakenMs(), command.GetOrdinal())
 	if err != nil {
 		return Result{}, err
 	}
@@ -227,7 +260,10 @@ func (c *change) createCapture(command *pb.CreateCapture) (Result, error) {
 	capture := c.newCapture(t, command.GetSha256())
 	capture.Size = command.GetSize()
 	capture.Rows = command.GetRows()
-	capture.Scope = command.GetScope()
+	capture.Content = command.GetContent()
+	capture.Relation = source.Relation
+	capture.BaseTables = source.BaseTables
+	capture.Scope = source.Scope
 	capture.Taken = taken
 	capture.DeploymentID = command.GetDeploymentId()
 	capture.Serves = capture.DeploymentID == ""
@@ -237,6 +273,9 @@ func (c *change) createCapture(command *pb.CreateCapture) (Result, error) {
 	}
 	t.answer(command.GetRequest(), capture.ID, "")
 	c.noteRead(t, capture.ID)
+	if capture.DeploymentID != "" {
+		t.RefusedFor = ""
+	}
 
 	announced := c.captures.get(t.Waiting)
 	if len(capture.Comparison.Problems) == 0 {
@@ -329,5 +368,6 @@ func comparisonOf(m *pb.CaptureComparison) CaptureComparison {
 		Summary: m.GetSummary(), Definition: m.GetDefinition(), Invisible: m.GetInvisible(), Covered: m.GetCovered(),
 		ApproveAlways: m.GetApproveAlways(), Problems: m.GetProblems(), Removed: m.GetRemoved(),
 		Limited: m.GetLimited(), Counts: m.GetCounts(), Advice: m.GetAdvice(), Predecessors: m.GetPredecessors(),
+		Effect: uint32(m.GetEffect()),
 	}
 }

@@ -9,15 +9,12 @@ import (
 
 // restoreCaptures keeps the present captures through a restore, as it keeps tokens, and drops the waiting ones. A table
 // takes a capture of the backup only if the command chooses it, or if the table has no present captures.
-func (c *change) restoreCaptures(before *State, chosen []*pb.CaptureUse) error {
+func (c *change) restoreCaptures(before *State, command *pb.RestoreBackup) error {
 	if c.meta.Format < format.Captures {
 		return nil
 	}
 	saved := c.base
-	uses := map[string]*pb.CaptureUse{}
-	for _, use := range chosen {
-		uses[join(use.GetEnvironment(), use.GetTable())] = use
-	}
+	chosen := command.GetCaptures()
 	// The restore has already released some captures of the backup. Iterating over saved.captures would release them twice.
 	replaced := slices.Collect(c.captures.all(""))
 	c.capturedTables.clear()
@@ -35,14 +32,89 @@ func (c *change) restoreCaptures(before *State, chosen []*pb.CaptureUse) error {
 			c.unreferFile(capture.SHA256)
 		}
 	}
-	for known := range c.capturedTables.all("") {
-		use := uses[join(known.Environment, known.Name)]
-		t := before.asSuccessor(*known, use.GetPredecessors())
-		c.endCapture(&t, CaptureSuperseded, "a backup was restored")
-		t.answer(t.Requested, "", "a backup was restored")
-		c.useTable(&t, use)
+	for env := range c.environments.all("") {
+		c.useRestoredTables(before, env.Name, command)
+	}
+	if c.meta.Format >= format.TableIdentities {
+		c.matchRestoredCaptures(before)
 	}
 	return nil
+}
+
+// useRestoredTables is activateCaptures for a restore.
+func (c *change) useRestoredTables(before *State, environment string, command *pb.RestoreBackup) {
+	next := newSuccession(before, slices.DeleteFunc(slices.Clone(command.GetCaptures()), func(use *pb.CaptureUse) bool {
+		return use.GetEnvironment() != environment
+	}))
+	for known := range c.capturedTables.all(environment + "\x00") {
+		use := next.uses[known.Name]
+		t := *known
+		if c.meta.Format >= format.TableIdentities {
+			c.keepGuardsOfBackup(before, &t)
+		}
+		c.endCapture(&t, CaptureSuperseded, "a backup was restored")
+		t.answer(t.Requested, "", "a backup was restored")
+		t = c.succeed(next, t)
+		if use != nil && command.GetWithoutCaptures() {
+			c.requestRead(&t)
+		}
+		c.useTable(&t, use)
+	}
+}
+
+// keepGuardsOfBackup reconciles a restored record with the other of the two states.
+func (c *change) keepGuardsOfBackup(before *State, t *CapturedTable) {
+	saved := c.base.CapturedTable(t.Environment, t.Name)
+	switch {
+	case before.CapturedTable(t.Environment, t.Name) == nil:
+		// Its waiting capture may have been decided since, and be on record under another name.
+		if waiting := c.captures.get(t.Waiting); waiting == nil || !waiting.State.Waiting() {
+			t.Waiting = ""
+		}
+	case saved != nil && c.base.meta.ClusterID != before.meta.ClusterID:
+		t.inheritGuards(saved) // a new cluster has never heard of these decisions, so it cannot have ended them
+	}
+}
+
+// matchRestoredCaptures gives the captures of a backup what format 9 knows of their rows.
+func (c *change) matchRestoredCaptures(before *State) {
+	if c.base.meta.Format < format.TableIdentities {
+		c.upgradeCaptures()
+		return
+	}
+	for gone := range before.DataFiles() {
+		saved := c.base.DataFile(gone.SHA256)
+		if gone.RemovedAtMs == 0 || (saved != nil && saved.RemovedAtMs != 0 && saved.RemovedRows == "") {
+			continue // the backup has dealt with that removal
+		}
+		c.noteRemovedRows(c.dataFiles.get(gone.SHA256), c.tablesThatHad(gone.SHA256))
+	}
+}
+
+// WithoutCaptures returns the state of a backup without the files of its captures. What was decided about them stays.
+func (s *State) WithoutCaptures() *State {
+	c := newChange(s, Entry{Index: s.meta.Index, Term: s.meta.Term}, nil)
+	for known := range c.capturedTables.all("") {
+		t := *known
+		t.Origins = c.originsOf(known) // releasing a capture drops its scope
+		c.endCapture(&t, CaptureSuperseded, "a backup was restored")
+		t.Use = t.Use.withoutCapture()
+		t.Previous = t.Previous.withoutCapture()
+		c.capturedTables.put(&t)
+	}
+	for capture := range c.captures.all("") {
+		c.releaseCapture(capture)
+	}
+	c.recountCaptureFiles()
+	return c.commit()
+}
+
+// withoutCapture returns the same settings without a capture. u may be nil.
+func (u *TableUse) withoutCapture() *TableUse {
+	if u == nil {
+		return nil
+	}
+	return &TableUse{Every: u.Every, ApproveAlways: u.ApproveAlways}
 }
 
 // adoptTables copies the tables of a state that have no captures yet, with their captures. A new cluster has such a record
@@ -57,7 +129,10 @@ func (c *change) adoptTables(from *State) {
 			c.capturedTables.put(t)
 		}
 		for capture := range tablesOf(from).capturesOf(t.Environment, t.Name) {
-			if known == nil || !capture.State.Waiting() {
+			// Format 8 moves the records of a renamed table, so the two states can have one capture under two names.
+			// Replacing the present record would undo its decisions, and leak the reference to its file.
+			present := c.meta.Format >= format.TableIdentities && c.captures.get(capture.ID) != nil
+			if !present && (known == nil || !capture.State.Waiting()) {
 				c.adoptCapture(from, *capture)
 			}
 		}

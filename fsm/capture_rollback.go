@@ -37,6 +37,9 @@ func (c *change) rollbackCapture(command *pb.RollbackCaptureCommand) (Result, er
 	capture := c.newCapture(&t, target.SHA256)
 	capture.Size = target.Size
 	capture.Rows = target.Rows
+	capture.Content = target.Content
+	capture.Relation = target.Relation
+	capture.BaseTables = target.BaseTables
 	capture.Scope = target.Scope
 	capture.Taken = target.Taken
 	capture.Serves = true
@@ -67,12 +70,8 @@ func (c *change) mayReplaceWaiting(env *Environment, t *CapturedTable) error {
 
 // captureRollbackTarget returns the named capture, or else the newest one with other rows that no rollback undid or skipped.
 func (c *change) captureRollbackTarget(t *CapturedTable, id string) (*Capture, error) {
-	var current string
-	if published := c.captures.get(t.Published()); published != nil {
-		current = published.SHA256
-	}
 	if id != "" {
-		return c.namedRollbackTarget(t, id, current)
+		return c.namedRollbackTarget(t, id)
 	}
 	undone := hashesOfRows(c.captures.get(t.Published()))
 	skipTo := "" // the target of a rollback: the captures between the two were skipped
@@ -85,7 +84,7 @@ func (c *change) captureRollbackTarget(t *CapturedTable, id string) (*Capture, e
 			continue
 		case capture.State == CaptureRolledBack || skipTo != "":
 			undone = append(undone, hashesOfRows(capture)...)
-		case capture.Retained && capture.Serves && !slices.Contains(undone, capture.SHA256):
+		case capture.Retained && capture.Serves && !slices.Contains(undone, capture.SHA256) && !slices.Contains(undone, capture.Content):
 			return capture, nil
 		}
 		if skipTo == "" {
@@ -95,8 +94,8 @@ func (c *change) captureRollbackTarget(t *CapturedTable, id string) (*Capture, e
 	return nil, refuse(ClassPrecondition, "no_target", "table %s has no earlier capture that is retained and serves its layers", t.Name)
 }
 
-// hashesOfRows returns the hash of a capture, which may be nil, and that of the same rows in the layout of 0.7.0. Only scopes
-// from format 8 on have the second one.
+// hashesOfRows returns the hashes by which the rows of a capture are known, which may be nil: that of its file, that of
+// its content, and that of the same rows in the layout of 0.7.0, which some scopes have.
 func hashesOfRows(capture *Capture) []string {
 	if capture == nil {
 		return nil
@@ -104,14 +103,14 @@ func hashesOfRows(capture *Capture) []string {
 	var read struct {
 		Version1SHA256 string `json:"version1Sha256"`
 	}
-	if json.Unmarshal(capture.Scope, &read) != nil || read.Version1SHA256 == "" {
-		return []string{capture.SHA256}
-	}
-	return []string{capture.SHA256, read.Version1SHA256}
+	_ = json.Unmarshal(capture.Scope, &read) // a released capture has no scope
+	hashes := []string{capture.SHA256, capture.Content, read.Version1SHA256}
+	return slices.DeleteFunc(hashes, func(hash string) bool { return hash == "" })
 }
 
-func (c *change) namedRollbackTarget(t *CapturedTable, id, currentHash string) (*Capture, error) {
+func (c *change) namedRollbackTarget(t *CapturedTable, id string) (*Capture, error) {
 	target := c.captures.get(id)
+	served := c.captures.get(t.Published())
 	switch {
 	case target == nil:
 		return nil, refuse(ClassNotFound, "unknown_capture", "there is no capture %q", id)
@@ -119,7 +118,7 @@ func (c *change) namedRollbackTarget(t *CapturedTable, id, currentHash string) (
 		return nil, refuse(ClassPrecondition, "other_table", "capture %s is of table %s in environment %q", id, target.Table, target.Environment)
 	case target.PublishedAt == 0:
 		return nil, refuse(ClassPrecondition, "never_published", "capture %s was never published", id)
-	case target.SHA256 == currentHash:
+	case served != nil && target.hasRows(served.SHA256, served.Content):
 		return nil, refuse(ClassPrecondition, "active", "capture %s has the rows that are served", id)
 	case !target.Retained:
 		return nil, refuse(ClassPrecondition, "no_content", "the rows of capture %s are no longer retained", id)

@@ -4,16 +4,20 @@ import (
 	"reflect"
 	"slices"
 	"strconv"
+	"strings"
 	"testing"
+
+	"github.com/honua-io/honua-gitops/internal/format"
+	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
 func TestI27ReasonsForTheApprovalOfACapture(t *testing.T) {
 	rated := func(risk Risk) Capture { return Capture{Comparison: CaptureComparison{Risk: risk}} }
-	strict := CapturedTable{Use: &TableUse{ApproveAlways: true}, AfterRollback: true}
+	strict := guards{approveAlways: true, rollback: true}
 	rollback := Capture{RollbackTo: "earlier", Comparison: CaptureComparison{Risk: High}}
 	for name, test := range map[string]struct {
 		policy  Policy
-		table   CapturedTable
+		guards  guards
 		capture Capture
 		want    []string
 	}{
@@ -24,22 +28,56 @@ func TestI27ReasonsForTheApprovalOfACapture(t *testing.T) {
 		"a higher threshold is ignored":   {policy: Policy{MinimumRisk: Critical}, capture: rated(High), want: []string{"risk"}},
 		"requiresApproval is for commits": {policy: Policy{RequiresApproval: true}, capture: rated(Low)},
 
-		"approval always, in effect": {table: CapturedTable{Use: &TableUse{ApproveAlways: true}}, capture: rated(Low), want: []string{"approval_always"}},
+		"approval always, in effect": {guards: guards{approveAlways: true}, capture: rated(Low), want: []string{"approval_always"}},
 		"approval always, upcoming":  {capture: Capture{Comparison: CaptureComparison{Risk: Low, ApproveAlways: true}}, want: []string{"approval_always"}},
-		"after a rollback":           {table: CapturedTable{AfterRollback: true}, capture: rated(Low), want: []string{"after_rollback"}},
-		"after a rejection":          {table: CapturedTable{Rejected: "earlier"}, capture: rated(Low), want: []string{"after_rejection"}},
-		"captured without approvals": {table: CapturedTable{Use: &TableUse{}}, capture: rated(Low)},
-		"all at once":                {table: strict, capture: rated(High), want: []string{"risk", "approval_always", "after_rollback"}},
+		"approval always, both":      {guards: guards{approveAlways: true}, capture: Capture{Comparison: CaptureComparison{ApproveAlways: true}}, want: []string{"approval_always"}},
+		"after a rollback":           {guards: guards{rollback: true}, capture: rated(Low), want: []string{"after_rollback"}},
+		"after a rejection":          {guards: guards{rejection: true}, capture: rated(Low), want: []string{"after_rejection"}},
+		"all at once":                {guards: strict, capture: rated(High), want: []string{"after_rollback", "approval_always", "risk"}},
 
-		"readers see no change":    {table: strict, capture: Capture{Comparison: CaptureComparison{Risk: Low, Invisible: true}}},
-		"its deployment covers it": {table: strict, capture: Capture{Comparison: CaptureComparison{Risk: High, Covered: true}}},
-		"a rollback":               {table: strict, capture: rollback},
-		"a rollback under review":  {policy: Policy{RollbackRequiresApproval: true}, table: strict, capture: rollback, want: []string{"rollback"}},
+		"readers see no change":    {guards: strict, capture: Capture{Comparison: CaptureComparison{Risk: Low, Invisible: true}}},
+		"a rollback":               {guards: strict, capture: rollback},
+		"a rollback under review":  {policy: Policy{RollbackRequiresApproval: true}, guards: strict, capture: rollback, want: []string{"rollback"}},
 		"a load under that policy": {policy: Policy{RollbackRequiresApproval: true}, capture: rated(Low)},
 	} {
-		if got := captureApprovalReasons(&test.policy, &test.table, &test.capture); !slices.Equal(got, test.want) {
-			t.Errorf("%s: got %q, want %q", name, got, test.want)
+		for _, stateFormat := range []uint32{format.Erasures, format.TableIdentities} {
+			got := captureCase{policy: &test.policy, guards: test.guards, capture: &test.capture}.approvalReasons(stateFormat)
+			if !slices.Equal(slices.Sorted(slices.Values(got)), test.want) {
+				t.Errorf("%s, format %d: got %q, want %q", name, stateFormat, got, test.want)
+			}
 		}
+	}
+}
+
+// I27. Each capture has the risk High, and its version sets approval: always.
+func TestGuardsComeBeforeExemptions(t *testing.T) {
+	all := guards{rejection: true, rollback: true, removal: true, approveAlways: true}
+	for effect, want := range map[pb.CaptureEffect]struct{ guarded, unguarded string }{
+		pb.CaptureEffect_CAPTURE_EFFECT_UNCHANGED:  {"", ""},
+		pb.CaptureEffect_CAPTURE_EFFECT_WIDENED:    {"after_rejection after_rollback", ""},
+		pb.CaptureEffect_CAPTURE_EFFECT_FIRST:      {"after_rejection after_rollback after_removal approval_always", ""},
+		pb.CaptureEffect_CAPTURE_EFFECT_UNCOMPARED: {"after_rejection after_rollback after_removal approval_always", "approval_always"},
+		pb.CaptureEffect_CAPTURE_EFFECT_CHANGED:    {"after_rejection after_rollback after_removal approval_always risk", "approval_always risk"},
+	} {
+		capture := &Capture{Comparison: CaptureComparison{Risk: High, ApproveAlways: true, Effect: uint32(effect)}}
+		reasons := func(g guards) string {
+			return strings.Join(captureCase{policy: &Policy{}, guards: g, capture: capture}.approvalReasons(format.TableIdentities), " ")
+		}
+		if reasons(all) != want.guarded || reasons(guards{}) != want.unguarded {
+			t.Errorf("%s: %q with all guards, and %q without", effect, reasons(all), reasons(guards{}))
+		}
+	}
+}
+
+// Logs of format 8 have to replay to the same states.
+func TestDeploymentCoversAGuardedCaptureOnlyInFormat8(t *testing.T) {
+	covered := &Capture{Comparison: CaptureComparison{Risk: High, Covered: true}}
+	c := captureCase{policy: &Policy{}, guards: guards{approveAlways: true, rollback: true}, capture: covered}
+	if got := c.approvalReasons(format.Erasures); got != nil {
+		t.Errorf("format 8 has the reasons %q", got)
+	}
+	if got := c.approvalReasons(format.TableIdentities); !slices.Equal(got, []string{"after_rollback", "approval_always"}) {
+		t.Errorf("format 9 has the reasons %q", got)
 	}
 }
 

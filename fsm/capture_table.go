@@ -51,6 +51,7 @@ func (c *change) fencedTable(fence *pb.CaptureFence) (*Environment, *CapturedTab
 	if t.Sequence != fence.GetSequence() || env.LastActivation != fence.GetActivation() {
 		return nil, nil, staleTable(&t)
 	}
+	t.Dormant = false
 	return env, &t, nil
 }
 

@@ -113,6 +113,8 @@ func commandOf(payload *pb.Payload) command {
 		return decided(m.CreateCapture, (*change).createCapture).since(format.Captures).awaitedByNodes()
 	case *pb.Payload_RecordRead:
 		return decided(m.RecordRead, (*change).recordRead).since(format.Captures).awaitedByNodes()
+	case *pb.Payload_IdentifyTable:
+		return decided(m.IdentifyTable, (*change).identifyTable).since(format.TableIdentities)
 	case *pb.Payload_RecompareCapture:
 		return decided(m.RecompareCapture, (*change).recompareCapture).since(format.Captures)
 	case *pb.Payload_PublishCapture:

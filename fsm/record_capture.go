@@ -38,6 +38,27 @@ type CapturedTable struct {
 	LockedSince int64
 	// CheckedFor is the last deployment whose new checks the published capture has passed.
 	CheckedFor string
+
+	// The remaining fields exist from format 9 on.
+
+	// Layers are the layers that last read it, Relations all its names, and BaseTables those of its newest capture. All are
+	// sorted, and spelled as in the message TableIdentity.
+	Layers, Relations, BaseTables []string
+	// Unidentified means that an earlier format left the record without these, or its captures without Content.
+	Unidentified bool
+	// Dormant means that no version needs the table. The record stays for its identity, its guards and its history.
+	Dormant bool
+	// AfterApproveAlways stands for approval: always since no layer reads the table. AfterRemoval means that a capture was
+	// removed whose rows cannot be recognised. Both make changed captures need approval, until one is approved.
+	AfterApproveAlways, AfterRemoval bool
+	// AcceptedContent is the Content that was published when the present rejection or rollback began.
+	AcceptedContent string
+	// RefusedFor is the deployment that gets no capture, because the table still has rows that were rejected.
+	RefusedFor string
+	// Unrefreshed identifies the materialized views as the first read after an erasure found them, with unchanged rows.
+	// RefreshConfirmed means that the operator has vouched for them.
+	Unrefreshed      []string
+	RefreshConfirmed bool
 }
 
 var capturedTableCodec = codec[CapturedTable]{
@@ -63,6 +84,17 @@ var capturedTableCodec = codec[CapturedTable]{
 	textsField(20, func(t *CapturedTable) *[]string { return &t.Predecessors }),
 	numberField(21, func(t *CapturedTable) *int64 { return &t.LockedSince }),
 	textField(22, func(t *CapturedTable) *string { return &t.CheckedFor }),
+	textsField(23, func(t *CapturedTable) *[]string { return &t.Layers }),
+	textsField(24, func(t *CapturedTable) *[]string { return &t.Relations }),
+	textsField(25, func(t *CapturedTable) *[]string { return &t.BaseTables }),
+	flagField(26, func(t *CapturedTable) *bool { return &t.Unidentified }),
+	flagField(27, func(t *CapturedTable) *bool { return &t.Dormant }),
+	flagField(28, func(t *CapturedTable) *bool { return &t.AfterApproveAlways }),
+	flagField(29, func(t *CapturedTable) *bool { return &t.AfterRemoval }),
+	textField(30, func(t *CapturedTable) *string { return &t.AcceptedContent }),
+	textField(31, func(t *CapturedTable) *string { return &t.RefusedFor }),
+	textsField(32, func(t *CapturedTable) *[]string { return &t.Unrefreshed }),
+	flagField(33, func(t *CapturedTable) *bool { return &t.RefreshConfirmed }),
 }
 
 // Published returns the id of the capture that readers get, or "". t may be nil.
@@ -123,6 +155,11 @@ type Capture struct {
 	SHA256 string
 	Size   int64
 	Rows   uint64
+	// Content is the digest of the rows, whatever their compression and layout. Relation and BaseTables say where they were
+	// read, as in the message TableIdentity. All three outlast the file, and exist from format 9 on. An earlier capture
+	// gets its Content if it is still retained then.
+	Content, Relation string
+	BaseTables        []string
 	// Scope describes the database, the columns and the audiences for which the table was read. The state machine reads only the database.
 	Scope []byte
 	// Retained means that the cluster keeps the file for this capture.
@@ -158,6 +195,11 @@ type Capture struct {
 	Message string
 }
 
+// hasRows reports whether a capture has the rows of a file, whose content may be unknown.
+func (c *Capture) hasRows(hash, content string) bool {
+	return c.SHA256 == hash || (content != "" && c.Content == content)
+}
+
 func captureAge(c *Capture) string { return join(c.Environment, c.Table, number(c.Ordinal)) }
 
 var captureCodec = codec[Capture]{
@@ -191,6 +233,9 @@ var captureCodec = codec[Capture]{
 	textField(28, func(c *Capture) *string { return &c.Message }),
 	numberField(29, func(c *Capture) *int64 { return &c.HeldSince }),
 	numberField(30, func(c *Capture) *int64 { return &c.MutedUntil }),
+	textField(31, func(c *Capture) *string { return &c.Content }),
+	textField(32, func(c *Capture) *string { return &c.Relation }),
+	textsField(33, func(c *Capture) *[]string { return &c.BaseTables }),
 }
 
 // CaptureComparison is the leader's verdict on a capture. The message CaptureComparison in capture_command.proto
@@ -210,6 +255,7 @@ type CaptureComparison struct {
 	Counts        []byte
 	Advice        string
 	Predecessors  []string
+	Effect        uint32
 }
 
 var captureComparisonCodec = codec[CaptureComparison]{
@@ -228,4 +274,5 @@ var captureComparisonCodec = codec[CaptureComparison]{
 	blobField(13, func(c *CaptureComparison) *[]byte { return &c.Counts }),
 	textField(14, func(c *CaptureComparison) *string { return &c.Advice }),
 	textsField(15, func(c *CaptureComparison) *[]string { return &c.Predecessors }),
+	numberField(16, func(c *CaptureComparison) *uint32 { return &c.Effect }),
 }

@@ -36,6 +36,8 @@ type DataFile struct {
 	Reservations uint32
 	// Since is the raft index from which on the file has been on record, or 0 if it came through the log.
 	Since uint64
+	// RemovedRows is the Content of a removed capture, from format 9 on.
+	RemovedRows string
 }
 
 // DataCopy says that a data directory has a file, or has no room for it.
@@ -87,6 +89,7 @@ var dataFileCodec = codec[DataFile]{
 	listField(16, dataCopyCodec, func(f *DataFile) *[]DataCopy { return &f.Copies }),
 	numberField(17, func(f *DataFile) *uint32 { return &f.Reservations }),
 	numberField(18, func(f *DataFile) *uint64 { return &f.Since }),
+	textField(19, func(f *DataFile) *string { return &f.RemovedRows }),
 }
 
 // appendDataFileKey encodes what the state hash covers. The hash of the file stands for its parts.

@@ -204,7 +204,7 @@ var goldenHashes = map[string]string{
 	"v6.snap": "f4aeb4ed0495479a7d10a8bff2e475f6c2210d1579a0b46581c1f63f6af3ddb2",
 	"v7.snap": "fbd07abe70ecd917cb884e38164378eb70923346dcb42ed30939bae6174649cc",
 	"v8.snap": "ad05575ad03bd5d43c9f4e8c37050006f828b8d598613c79f2f61cee0e740f9b",
-	"v9.snap": "fcfe6d3dfba0371f54527ad08c585193b98157ea3b38a3bd59f2caef19074d2f",
+	"v9.snap": "23691701036c0032db4c19cae093f41520d65c905e0f632c815a77a84108e03d",
 }
 
 func TestSnapshotInfo(t *testing.T) {

@@ -43,12 +43,18 @@ func (s *captures) TakeCaptures(ctx context.Context, r *pb.TakeCapturesRequest) 
 	}
 	command := &pb.RequestCapture{Environment: r.GetEnvironment()}
 	for _, layer := range r.GetLayers() {
-		table, err := s.findTable(state, r.GetEnvironment(), layer)
+		subject, err := s.findCaptured(state, r.GetEnvironment(), layer)
 		if err != nil {
 			return nil, err
 		}
-		if !slices.Contains(command.GetTables(), table) {
-			command.Tables = append(command.Tables, table)
+		tables := subject.Readable(s.versions, state, state.Environment(r.GetEnvironment()))
+		if len(tables) == 0 {
+			return nil, notServed(layer, "its table is read when a commit that serves it again is approved")
+		}
+		for _, table := range tables {
+			if !slices.Contains(command.GetTables(), table) {
+				command.Tables = append(command.Tables, table)
+			}
 		}
 	}
 	result, state, err := s.execute(ctx, change{
@@ -147,12 +153,15 @@ func (s *captures) RollbackCapture(ctx context.Context, r *pb.RollbackCaptureReq
 	if err != nil {
 		return nil, err
 	}
-	table, err := s.findTable(state, r.GetEnvironment(), r.GetLayer())
+	subject, err := s.findCaptured(state, r.GetEnvironment(), r.GetLayer())
 	if err != nil {
 		return nil, err
 	}
+	if subject.Active == nil {
+		return nil, notServed(r.GetLayer(), "commit it again, or undo that change with honua deployment rollback")
+	}
 	command := &pb.RollbackCaptureCommand{
-		Environment: r.GetEnvironment(), Table: table, Reason: r.GetReason(), FromId: r.GetFromId(), ToId: r.GetToId(),
+		Environment: r.GetEnvironment(), Table: subject.Active.Name, Reason: r.GetReason(), FromId: r.GetFromId(), ToId: r.GetToId(),
 	}
 	result, state, err := s.execute(ctx, change{
 		requestID: r.GetRequestId(), actor: r.GetActor(), payload: &pb.Payload{Command: &pb.Payload_RollbackCapture{RollbackCapture: command}},

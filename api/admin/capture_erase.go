@@ -7,7 +7,6 @@ import (
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/internal/capture"
 	"github.com/honua-io/honua-gitops/internal/format"
-	"github.com/honua-io/honua-gitops/internal/model"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -17,7 +16,7 @@ type erasures struct {
 	*captures
 }
 
-// EraseCaptures removes the captures of a layer's present and former tables from all environments (I30).
+// EraseCaptures removes the captures of a layer's present and former tables, and of all that share their rows (I30).
 func (s *erasures) EraseCaptures(ctx context.Context, r *pb.EraseCapturesRequest) (*pb.EraseCapturesResponse, error) {
 	var c check
 	c.requestID(r.GetRequestId())
@@ -39,15 +38,23 @@ func (s *erasures) EraseCaptures(ctx context.Context, r *pb.EraseCapturesRequest
 		return nil, &problem{failure: Precondition, reason: "format_not_in_force",
 			message: "erasures need format 8: upgrade every node, then run honua cluster finish-upgrade"}
 	}
-	origins, err := s.originsOf(state, r.GetEnvironment(), r.GetLayer())
+	if (r.GetAllTables() || r.GetConfirmRefreshed()) && !state.FormatEnabled(format.BaseTables) {
+		return nil, &problem{failure: Precondition, reason: "format_not_in_force",
+			message: "these options need format 9: upgrade every node, then run honua cluster finish-upgrade"}
+	}
+	subject, err := s.findSubject(state, r.GetEnvironment(), r.GetLayer())
 	if err != nil {
 		return nil, err
 	}
-	answer := describeErasure(state, r, origins)
+	erasure := subject.Erasure(s.versions, state, r.GetAllTables())
+	answer := describeErasure(state, r, erasure)
 	if r.GetDryRun() {
 		return answer, nil
 	}
-	command := &pb.EraseCapturesCommand{Environment: r.GetEnvironment(), Layer: r.GetLayer(), Reason: r.GetReason(), Origins: origins}
+	command := &pb.EraseCapturesCommand{
+		Environment: r.GetEnvironment(), Layer: r.GetLayer(), Reason: r.GetReason(), Origins: erasure.Origins,
+		ConfirmRefreshed: r.GetConfirmRefreshed(),
+	}
 	result, state, err := s.execute(ctx, change{
 		requestID: r.GetRequestId(), actor: r.GetActor(), payload: &pb.Payload{Command: &pb.Payload_EraseCaptures{EraseCaptures: command}},
 	})
@@ -63,51 +70,12 @@ func (s *erasures) EraseCaptures(ctx context.Context, r *pb.EraseCapturesRequest
 	return answer, nil
 }
 
-// originsOf returns what a layer reads and has read, in every spelling that an environment uses. The layer may be live by now.
-func (s *erasures) originsOf(state *fsm.State, environment, id string) (origins []string, err error) {
-	name, err := s.findTable(state, environment, id)
-	if err == nil {
-		origins = state.CaptureOrigins(state.CapturedTable(environment, name))
-	}
-	source, table := s.databaseTableOf(state, environment, id)
-	if source == nil {
-		return origins, err
-	}
-	origins = append(origins, capture.Origin(source, table))
-	for env := range state.Environments() {
-		for _, other := range s.activeTables(state, env) {
-			if other.MayRead(source, table) {
-				origins = append(origins, capture.Origin(other.Source, other.Layers[0].Table))
-			}
-		}
-	}
-	slices.Sort(origins)
-	return slices.Compact(origins), nil
-}
-
-// databaseTableOf returns the PostgreSQL table of an active layer, or of a captured table's name. Otherwise the source is nil.
-func (s *erasures) databaseTableOf(state *fsm.State, environment, id string) (*model.DataSource, string) {
-	env := state.Environment(environment)
-	if named := capture.Named(s.activeTables(state, env), id); named != nil {
-		return named.Source, named.Layers[0].Table
-	}
-	m := activeModel(state, env)
-	if m == nil {
-		return nil, ""
-	}
-	layer, _ := m.Layer(id)
-	if source, _ := m.DataSource(layer.DataSource); source.Type == model.TypePostgreSQL {
-		return &source, layer.Table
-	}
-	return nil, ""
-}
-
-// describeErasure lists what an erasure covers, and the environments with a layer of the same id that it does not.
-func describeErasure(state *fsm.State, r *pb.EraseCapturesRequest, origins []string) *pb.EraseCapturesResponse {
+// describeErasure lists what an erasure covers, and the tables of the same database and layers of the same id that it does not.
+func describeErasure(state *fsm.State, r *pb.EraseCapturesRequest, erasure capture.Erasure) *pb.EraseCapturesResponse {
 	answer := &pb.EraseCapturesResponse{AppliedIndex: state.Index()}
 	covered := []string{r.GetEnvironment()}
 	var last *pb.ErasedTable
-	for _, c := range state.CapturesFrom(origins) {
+	for _, c := range state.CapturesFrom(erasure.Origins) {
 		if last.GetEnvironment() != c.Environment || last.GetName() != c.Table {
 			last = &pb.ErasedTable{Environment: c.Environment, Name: c.Table}
 			answer.Tables = append(answer.Tables, last)
@@ -116,6 +84,9 @@ func describeErasure(state *fsm.State, r *pb.EraseCapturesRequest, origins []str
 		if !slices.Contains(last.GetFiles(), c.SHA256) {
 			last.Files = append(last.Files, c.SHA256)
 		}
+	}
+	for _, t := range erasure.NotCovered {
+		answer.NotCovered = append(answer.NotCovered, &pb.ErasedTable{Environment: t.Environment, Name: t.Name})
 	}
 	for env := range state.Environments() {
 		if slices.Contains(covered, env.Name) {

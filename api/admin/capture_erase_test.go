@@ -107,14 +107,23 @@ func (a erasureAPI) read(environment string, table *capture.Table, owner, rows s
 		{Name: "id", Type: capturefile.TypeID},
 		{Name: "geom", Type: capturefile.TypeGeometry, LayerSRID: 4326, SRID: 4326},
 	}}
-	a.node.Lead(&pb.Payload{Command: &pb.Payload_CreateCapture{CreateCapture: &pb.CreateCapture{
+	m := &pb.CreateCapture{
 		Fence: &pb.CaptureFence{
 			Environment: environment, Table: table.Name, Sequence: record.Sequence,
 			Activation: a.node.Environment(environment).LastActivation,
 		},
 		DeploymentId: owner, Sha256: hash, Size: 1, Voters: []string{"n1"}, Ordinal: a.state().Meta().Ordinal,
 		Scope: table.Scope(capture.Read{Header: header}), Comparison: &pb.CaptureComparison{Risk: uint32(fsm.Low)},
-	}}})
+	}
+	if a.state().FormatEnabled(format.BaseTables) { // the name of a view lists its tables, as in people_and_roads
+		name := table.Layers[0].Table
+		tables := append(strings.Split(name, "_and_"), name)
+		for i := range tables {
+			tables[i] = "public." + tables[i]
+		}
+		m.Identity, m.Relation = table.Identify(capturefile.Source{Database: "gis", Relation: "public." + name, BaseTables: tables})
+	}
+	a.node.Lead(&pb.Payload{Command: &pb.Payload_CreateCapture{CreateCapture: m}})
 }
 
 func eraseRequest(layer string) *pb.EraseCapturesRequest {
@@ -297,4 +306,63 @@ func TestErasureNeedsItsFormatAndADatabaseLayer(t *testing.T) {
 	request.Environment = "staging"
 	_, err = a.erase(request)
 	wantCode(t, err, codes.NotFound, "UNKNOWN_ENVIRONMENT")
+}
+
+// I30. Production retains the capture of its earlier layer.
+func TestErasureCoversSharedBaseTablesAndNamesTheOthers(t *testing.T) {
+	for name, test := range map[string]struct {
+		allTables           bool
+		covered, notCovered []string
+	}{
+		"sharing is not transitive": {
+			covered: []string{"development db:people reading", "production db:people_and_roads reading"}, notCovered: []string{"production db:roads"},
+		},
+		"all tables": {
+			allTables: true, covered: []string{"development db:people reading", "production db:people_and_roads reading", "production db:roads"},
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			a := serveErasures(t)
+			a.node.Raise(format.BaseTables)
+			a.deployLayer("development", databaseLayer{}, "rows")
+			a.deployLayer("production", databaseLayer{id: "roads", table: "roads"}, "roads")
+			a.deployLayer("production", databaseLayer{id: "map", table: "people_and_roads", connection: "Host=copy;Database=gis"}, "both")
+			request := eraseRequest("owners")
+			request.AllTables = test.allTables
+			answer := must(a.erase(request))(t)
+			others := erasedTables(&pb.EraseCapturesResponse{Tables: answer.GetNotCovered()})
+			if got := erasedTables(answer); !slices.Equal(got, test.covered) || !slices.Equal(others, test.notCovered) {
+				t.Errorf("the erasure covers %q, and not %q", got, others)
+			}
+		})
+	}
+}
+
+func TestCommandsTakeALayerThatWasRemoved(t *testing.T) {
+	for _, stateFormat := range []uint32{format.Erasures, format.TableIdentities} {
+		a := erasureAPI{serve(t), t}
+		a.node.Raise(stateFormat)
+		a.deployLayer("development", databaseLayer{}, "rows")
+		a.deployLayer("development", databaseLayer{id: "roads", table: "roads"}, "roads")
+		service := pb.NewCaptureServiceClient(a.conn)
+
+		history := must(service.ListCaptures(t.Context(), &pb.ListCapturesRequest{Environment: "development", Layer: "owners"}))(t)
+		if got := history.GetCaptures(); len(got) != 1 || got[0].GetTable() != "db:people" {
+			t.Errorf("format %d: the history is %v", stateFormat, got)
+		}
+		tables := must(service.ListCapturedTables(t.Context(), &pb.ListCapturedTablesRequest{}))(t).GetTables()
+		if stateFormat == format.TableIdentities && (!tables[0].GetUnused() || !slices.Equal(tables[0].GetLayers(), []string{"owners"})) {
+			t.Errorf("the list begins with %v", tables[0])
+		}
+		_, takeErr := service.TakeCaptures(t.Context(), &pb.TakeCapturesRequest{Environment: "development", Layers: []string{"owners"}})
+		_, rollbackErr := service.RollbackCapture(t.Context(), &pb.RollbackCaptureRequest{Environment: "development", Layer: "owners", Reason: "wrong"})
+		for remedy, err := range map[string]error{"a commit that serves it again": takeErr, "honua deployment rollback": rollbackErr} {
+			if err == nil || !strings.Contains(err.Error(), remedy) {
+				t.Errorf("format %d: got %v, want %q", stateFormat, err, remedy)
+			}
+		}
+		if got := erasedTables(must(a.erase(eraseRequest("owners")))(t)); !slices.Equal(got, []string{"development db:people"}) {
+			t.Errorf("format %d: the erasure covers %q", stateFormat, got)
+		}
+	}
 }

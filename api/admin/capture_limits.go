@@ -20,14 +20,14 @@ type limitedLayer struct {
 }
 
 // limitedLayers returns the layer of a table that has an id, or all of them if name is that of the table.
-func (s *captures) limitedLayers(state *fsm.State, environment, table, name string) (layers []limitedLayer) {
-	active := capture.Named(s.activeTables(state, state.Environment(environment)), table)
+// active may be nil.
+func limitedLayers(state *fsm.State, environment string, active *capture.Table, name string) (layers []limitedLayer) {
 	if active == nil {
 		return nil
 	}
 	rules := planning.SignRulesOf(state, environment)
 	for _, layer := range active.Layers {
-		if name != table && !strings.EqualFold(name, layer.ID) {
+		if name != active.Name && !strings.EqualFold(name, layer.ID) {
 			continue
 		}
 		found := limitedLayer{id: layer.ID, limits: layer.Limits(), inEffect: len(layer.Limits()) > 0}

@@ -1,8 +1,8 @@
 package admin
 
 import (
-	"cmp"
 	"context"
+	"fmt"
 	"slices"
 	"sync"
 	"time"
@@ -97,18 +97,29 @@ func (s *captures) activeTables(state *fsm.State, env *fsm.Environment) []*captu
 func (s *captures) tableMessages(state *fsm.State, env *fsm.Environment) (list []*pb.CapturedTable) {
 	active := s.activeTables(state, env)
 	for t := range state.CapturedTables(env.Name) {
-		if t.Use == nil && t.Previous != nil && t.Waiting == "" && t.Requested == t.Answered {
-			continue // only a rollback needs it
+		unused := t.Use == nil && (t.Previous != nil || t.Dormant) && t.Waiting == "" && t.Requested == t.Answered
+		if unused && !isOfInterest(state, t) {
+			continue
 		}
 		m := capturedTableMessage(state, t)
+		m.Unused = unused
 		if table := capture.Named(active, t.Name); table != nil {
 			for _, layer := range table.Layers {
 				m.Layers = append(m.Layers, layer.ID)
 			}
+		} else {
+			m.Layers = t.Layers
 		}
 		list = append(list, m)
 	}
 	return list
+}
+
+// isOfInterest reports whether a table that no layer reads is listed: a capture of it is retained or was refused, and its
+// layers have not moved on to another name.
+func isOfInterest(state *fsm.State, t *fsm.CapturedTable) bool {
+	retained := t.Previous != nil && state.Capture(t.Previous.CaptureID) != nil && state.Capture(t.Previous.CaptureID).Retained
+	return len(t.Layers) > 0 && (retained || t.Rejected != "" || t.AfterRollback)
 }
 
 // addNodeFacts adds what is not replicated: the reads that changed nothing, and which captures each node serves.
@@ -139,25 +150,40 @@ func (s *captures) addNodeFacts(ctx context.Context, state *fsm.State, tables []
 	}
 }
 
-// findTable returns the name of the captured table that a layer reads. A table's own name is accepted too.
-func (s *captures) findTable(state *fsm.State, environment, layer string) (string, error) {
-	env := state.Environment(environment)
-	tables := s.activeTables(state, env)
-	if table, _ := capture.TableOf(tables, layer); table != nil {
-		return table.Name, nil
+// findSubject returns what a command means by a layer. A table's own name is accepted too.
+func (s *captures) findSubject(state *fsm.State, environment, layer string) (*capture.Subject, error) {
+	defer s.versions.Prune(state)
+	if subject := capture.Find(s.versions, state, state.Environment(environment), layer); subject != nil {
+		return subject, nil
 	}
-	if state.CapturedTable(environment, layer) != nil {
-		return layer, nil
+	return nil, s.notCaptured(state, environment, layer)
+}
+
+// findCaptured is findSubject for a layer that has to have been captured.
+func (s *captures) findCaptured(state *fsm.State, environment, layer string) (*capture.Subject, error) {
+	subject, err := s.findSubject(state, environment, layer)
+	if err == nil && len(subject.Records) == 0 {
+		return nil, s.notCaptured(state, environment, layer)
 	}
+	return subject, err
+}
+
+func (s *captures) notCaptured(state *fsm.State, environment, layer string) error {
 	var known []string
-	for _, table := range tables {
+	for _, table := range s.activeTables(state, state.Environment(environment)) {
 		for _, l := range table.Layers {
 			known = append(known, l.ID)
 		}
 	}
 	p := unknown("captured layer", layer, nearest(layer, slices.Values(known))).(*problem) //nolint:errorlint // it is never wrapped
 	p.reason = "not_captured"
-	return "", p
+	return p
+}
+
+// notServed refuses a command that needs a layer which the active version serves from captures.
+func notServed(layer, remedy string) error {
+	return &problem{failure: Precondition, reason: "not_captured",
+		message: fmt.Sprintf("layer %q is disabled, removed or no longer captured: %s", layer, remedy)}
 }
 
 // ListCaptures returns the history of the table that a layer reads.
@@ -172,33 +198,21 @@ func (s *captures) ListCaptures(ctx context.Context, r *pb.ListCapturesRequest) 
 	if err != nil {
 		return nil, err
 	}
-	table, err := s.findTable(state, r.GetEnvironment(), r.GetLayer())
+	subject, err := s.findCaptured(state, r.GetEnvironment(), r.GetLayer())
 	if err != nil {
 		return nil, err
 	}
 	answer := &pb.ListCapturesResponse{AppliedIndex: state.Index()}
-	layers := s.limitedLayers(state, r.GetEnvironment(), table, r.GetLayer())
+	layers := limitedLayers(state, r.GetEnvironment(), subject.Active, r.GetLayer())
 	for _, layer := range layers {
 		answer.Limits = append(answer.Limits, layer.messages()...)
 	}
-	for _, one := range captureHistory(state, state.CapturedTable(r.GetEnvironment(), table)) {
+	for _, one := range subject.Captures(state) {
 		m := captureMessage(state, one)
 		m.Changes = changeMessages(one, layers)
 		answer.Captures = append(answer.Captures, m)
 	}
 	return answer, nil
-}
-
-// captureHistory returns the captures of a table and of those that it has replaced, the newest first.
-func captureHistory(state *fsm.State, t *fsm.CapturedTable) []*fsm.Capture {
-	all := slices.Collect(state.Captures(t.Environment, t.Name))
-	for _, name := range t.Predecessors {
-		if state.CapturedTable(t.Environment, name).Published() == "" { // otherwise it is the history of other layers by now
-			all = slices.AppendSeq(all, state.Captures(t.Environment, name))
-		}
-	}
-	slices.SortFunc(all, func(a, b *fsm.Capture) int { return cmp.Compare(b.Ordinal, a.Ordinal) })
-	return all
 }
 
 // GetCapture returns a capture with its plan.

@@ -20,6 +20,7 @@ func capturedTableMessage(state *fsm.State, t *fsm.CapturedTable) *pb.CapturedTa
 		Answered: t.Answered, Answer: captureMessage(state, state.Capture(t.Answer)), AnswerError: t.AnswerError,
 		AfterRejection: t.Rejected != "", ErasurePending: state.Erased(state.Capture(t.Published())),
 	}
+	m.AwaitsRefresh = m.GetErasurePending() && len(t.Unrefreshed) > 0
 	lag := capture.LagOf(state, t)
 	m.BehindReason = lag.Reason
 	m.BehindSince = timestamp(lag.Since)
@@ -88,35 +89,6 @@ func captureWait(state *fsm.State, c *fsm.Capture) wait {
 		return wait{code: "deployment", words: "the nodes import it, or " + env.Operation.DeploymentID + " is changing its layers"}
 	}
 	return wait{code: fsm.ReasonImporting, words: "the nodes import it"}
-}
-
-// waitForCaptures says why a deployment that could start has to wait for people or a database. It is zero while the leader
-// merely reads its tables.
-func waitForCaptures(state *fsm.State, d *fsm.Deployment) wait {
-	for t := range state.CapturedTables(d.Environment) {
-		var newest *fsm.Capture
-		for newest = range state.Captures(d.Environment, t.Name) {
-			break
-		}
-		own := newest != nil && newest.DeploymentID == d.ID
-		switch {
-		case own && newest.State == fsm.CaptureAwaitingApproval:
-			return wait{code: "capture", words: fmt.Sprintf("its capture of table %s awaits approval: honua capture show %s", t.Name, newest.ID)}
-		case own && newest.State == fsm.CaptureRejected:
-			return wait{code: "capture", words: fmt.Sprintf("its capture of table %s was rejected: correct the table, and run honua capture take %[1]s -e %s",
-				t.Name, d.Environment)}
-		case t.LockedSince != 0 && needsCapture(state, d, t.Name):
-			return wait{code: "capture", words: fmt.Sprintf("table %s is locked in the database", t.Name)}
-		case t.Failure != "" && needsCapture(state, d, t.Name):
-			return wait{code: fsm.ReasonCaptureFailed, words: fmt.Sprintf("table %s cannot be captured: %s", t.Name, t.Failure)}
-		}
-	}
-	return wait{}
-}
-
-func needsCapture(state *fsm.State, d *fsm.Deployment, table string) bool {
-	choice, _ := capture.ForDeployment(nil, state, d) // a version that cannot be read fails at staging
-	return capture.Named(choice.Missing(), table) != nil
 }
 
 // describeCaptures says in one line for each table how old the rows of a version would be.

@@ -55,6 +55,9 @@ func (s *clusters) restoreWithData(ctx context.Context, h *pb.RestoreSnapshotHea
 	if err != nil {
 		return err
 	}
+	if command.GetWithoutCaptures() { // their files then reach no other node, and leave this one with the lease
+		saved = saved.WithoutCaptures()
+	}
 	var snapshot bytes.Buffer
 	if err := fsm.WriteSnapshot(&snapshot, saved); err != nil {
 		return err

@@ -58,10 +58,10 @@ func hideGateReason(m *pb.Deployment, state *fsm.State, hidden func(string) bool
 	if !shareable && m.GetGate() != nil {
 		m.Gate.TrialEndsAt = nil // it tells whether the other environment is healthy
 	}
-	if m.GetGate().GetWaitingFor() != "" {
+	if reason := m.GetGate().GetWaitingFor(); reason != "" { // it may be any one of the deployment's reasons
+		m.WaitingFor = strings.Replace(m.GetWaitingFor(), reason, words, 1)
 		m.Gate.WaitingFor = words
-	}
-	if m.GetWaitingCode() == fsm.ReasonGate || m.GetWaitingCode() == closed {
+	} else if m.GetWaitingCode() == fsm.ReasonGate || m.GetWaitingCode() == closed {
 		m.WaitingFor = words
 	}
 }

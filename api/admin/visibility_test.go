@@ -65,7 +65,7 @@ func TestReasonsOfAnotherEnvironmentAreHidden(t *testing.T) {
 		shareable bool
 	}{
 		"to serve commit":   {func(g gated) { g.Stage("development", g.waiting("development")) }, true},
-		"window of its":     {func(gated) {}, false},
+		"waits: the window": {func(gated) {}, false},
 		"healthy for 0 of":  {func(g gated) { g.serve(); g.health(true) }, true},
 		"holidays":          {func(g gated) { g.pause(0) }, false},
 		"the table is gone": {func(g gated) { g.serve(); g.health(false); g.Advance(time.Hour); g.health(false) }, false},

@@ -2,6 +2,7 @@ package admin
 
 import (
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -61,13 +62,13 @@ func TestWaitingForResumption(t *testing.T) {
 		t.Helper()
 		d := a.node.Store().State().Deployment(id)
 		m := deploymentMessage(a.node.Store().State(), d)
-		if m.GetWaitingCode() != code || m.GetWaitingFor() != words {
+		if m.GetWaitingCode() != code || !strings.HasPrefix(m.GetWaitingFor(), words) { // the policy of the test has no valid window
 			t.Errorf("waits for %s: %q", m.GetWaitingCode(), m.GetWaitingFor())
 		}
 	}
 	want("frozen", "the cluster is frozen by grace: audit")
 	a.node.Call(&pb.Payload{Command: &pb.Payload_Pause{Pause: &pb.PauseCommand{Environment: "development", Reason: "census", UntilMs: until.UnixMilli()}}})
-	want("paused", "development is paused by grace until "+until.Format(time.RFC3339)+": census")
+	want("paused", "development is paused by grace until "+until.Format(time.RFC3339)+": census; also: the cluster is frozen by grace: audit")
 }
 
 func TestPlanOfTheHead(t *testing.T) {
@@ -140,7 +141,7 @@ func TestWaitingWithFilesOnHold(t *testing.T) {
 	code, words := WaitsFor(state, state.Deployment(reverted))
 	want := "it has the files of " + faulty + ", which are on hold (rolled_back): " +
 		"fix them with a new commit, or run honua environment sync development --lift-hold"
-	if code != "" || words != want {
+	if code != "" || !strings.HasPrefix(words, want) {
 		t.Errorf("%q: %q", code, words)
 	}
 }

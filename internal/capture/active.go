@@ -72,6 +72,32 @@ func (a *activeInputs) find() []*Table {
 	}))
 }
 
+// deployedTables are the captured tables of the version that an environment was last asked to deploy.
+type deployedTables struct {
+	digest string
+	tables []*Table
+}
+
+// tablesToDeploy returns the captured tables of a deployment. They are cached for the same reason as those of Active.
+func tablesToDeploy(versions *planning.Versions, state *fsm.State, d *fsm.Deployment) ([]*Table, error) {
+	cache := versions.UpcomingTables()
+	if cache != nil && state.Bundle(d.Digest) != nil {
+		cached, _ := cache.Get(d.Environment)
+		if known, ok := cached.(*deployedTables); ok && known.digest == d.Digest {
+			return known.tables, nil
+		}
+	}
+	next, err := versions.Stored(state, d.Environment, d.Digest)
+	if err != nil {
+		return nil, err
+	}
+	tables := slices.Clip(tablesOf(next.Model, func(*model.Layer) *model.Capture { return nil }))
+	if cache != nil {
+		cache.Add(d.Environment, &deployedTables{digest: d.Digest, tables: tables}, 1)
+	}
+	return tables, nil
+}
+
 // BatchPause returns how long a loop that looks at all of some tables waits before it looks again. When many tables change
 // together, each look then covers many changes, and the total work grows only with their number.
 func BatchPause(tables int) time.Duration {

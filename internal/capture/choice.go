@@ -51,11 +51,11 @@ func ForDeployment(versions *planning.Versions, state *fsm.State, d *fsm.Deploym
 	if !state.FormatEnabled(format.Captures) {
 		return c, nil
 	}
-	next, err := versions.Stored(state, d.Environment, d.Digest)
+	var err error
+	c.Tables, err = tablesToDeploy(versions, state, d)
 	if err != nil {
 		return c, err
 	}
-	c.Tables = tablesOf(next.Model, func(*model.Layer) *model.Capture { return nil })
 	if err := c.loadActive(versions); err != nil {
 		return c, err
 	}
@@ -64,7 +64,7 @@ func ForDeployment(versions *planning.Versions, state *fsm.State, d *fsm.Deploym
 		published := state.Capture(record.Published())
 		// The published capture may be from a time when the layers showed more, and have rows that were hidden and then deleted.
 		now := Named(c.active, t.Name)
-		if now != nil && t.showsMoreThan(now.scope()) {
+		if now != nil && t.ShowsMoreThan(now) {
 			published = nil
 		}
 		own := ownCapture(state, record, d.ID)
@@ -270,6 +270,9 @@ func (c Choice) Uses() (uses []*pb.CaptureUse) {
 		use := &pb.CaptureUse{
 			Environment: c.environment, Table: t.Name, CaptureId: FileOf(c.Captures[t.Name]).ID,
 			EveryMs: t.Settings.Every.Milliseconds(), ApproveAlways: t.Settings.ApproveAlways, Predecessors: t.Predecessors(c.active),
+		}
+		if c.states[0].FormatEnabled(format.TableIdentities) {
+			use.Layers = t.layerIDs()
 		}
 		if record := c.states[0].CapturedTable(c.environment, t.Name); record != nil {
 			use.Sequence = record.Sequence

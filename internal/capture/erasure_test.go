@@ -10,7 +10,7 @@ import (
 )
 
 // I30: an erasure of the table homes also covers the other ways to name it.
-func TestMayReadRecognizesOtherRolesAndSpellings(t *testing.T) {
+func TestRelationIsTheSameForOtherRolesAndSpellings(t *testing.T) {
 	const usual = "Host=db;Database=gis;Username=web"
 	for name, test := range map[string]struct {
 		// table and connection are those of the captured table, and erased is the connection of the erased one.
@@ -23,24 +23,24 @@ func TestMayReadRecognizesOtherRolesAndSpellings(t *testing.T) {
 		"a quoted default schema":        {table: `"public"."homes"`, want: true},
 		"another host":                   {connection: "Host=standby;Database=gis;Username=web", want: true},
 		"another role":                   {connection: "Host=db;Database=gis;Username=staff", want: true},
+		"another role and host":          {connection: "Host=standby;Database=gis;Username=staff", want: true},
+		"the schema of a search path":    {table: "city.homes", erased: usual + ";Search Path=city,public", want: true},
 		"a URL":                          {connection: "postgres://web@db/gis", want: true},
 		"another role of a service":      {connection: "service=gis user=web", erased: "service=gis user=staff", want: true},
 		"the same unreadable connection": {connection: "${GIS}", erased: "${GIS}", want: true},
 
-		"another table":    {table: "houses"},
-		"another schema":   {table: "archive.homes"},
-		"another database": {connection: "Host=db;Database=archive;Username=web"},
-		"another service":  {connection: "service=gis user=web", erased: "service=archive user=web"},
+		"another table":       {table: "houses"},
+		"another search path": {connection: usual + ";Search Path=city"},
+		"another schema":      {table: "archive.homes"},
+		"another database":    {connection: "Host=db;Database=archive;Username=web"},
+		"another service":     {connection: "service=gis user=web", erased: "service=archive user=web"},
 		// Neither an unreadable connection nor this URL has a host or a database, which does not make them equal.
 		"its connection is unreadable": {connection: "${GIS}", erased: "postgres://"},
 		"the erased one is unreadable": {connection: "postgres://", erased: "${GIS}"},
 	} {
-		table := &Table{
-			Source: &model.DataSource{ConnectionString: cmp.Or(test.connection, usual)},
-			Layers: []*model.Layer{{Table: cmp.Or(test.table, "homes")}},
-		}
-		erased := &model.DataSource{ConnectionString: cmp.Or(test.erased, usual)}
-		if got := table.MayRead(erased, "homes"); got != test.want {
+		own := relationOf(&model.DataSource{ConnectionString: cmp.Or(test.connection, usual)}, cmp.Or(test.table, "homes"))
+		erased := relationOf(&model.DataSource{ConnectionString: cmp.Or(test.erased, usual)}, "homes")
+		if got := own == erased; got != test.want {
 			t.Errorf("%s: got %t, want %t", name, got, test.want)
 		}
 	}
@@ -49,7 +49,7 @@ func TestMayReadRecognizesOtherRolesAndSpellings(t *testing.T) {
 // erase erases the table homes by the origin that a version gives it, as the admin API does.
 func (l *lab) erase() {
 	l.t.Helper()
-	origin := Origin(tableOf(l.t, version{}).Source, "homes")
+	origin := originOf(tableOf(l.t, version{}).Source, "homes")
 	l.Call(&pb.Payload{Command: &pb.Payload_EraseCaptures{EraseCaptures: &pb.EraseCapturesCommand{
 		Environment: environment, Layer: "homes", Origins: []string{origin}, Reason: "a request",
 	}}})

@@ -24,8 +24,9 @@ type Table struct {
 	Layers []*model.Layer
 
 	grants []exposure.Grant
-	// definition caches Definition.
-	definition atomic.Pointer[string]
+	// These cache the results of Definition and of the last Mismatch.
+	definition   atomic.Pointer[string]
+	lastMismatch atomic.Pointer[scopeMismatch]
 }
 
 // Name returns the name under which the cluster records the table of a layer.

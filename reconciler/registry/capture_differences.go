@@ -12,6 +12,7 @@ import (
 // captureSurveyor is a Source that can tell beforehand what a capture changes.
 type captureSurveyor interface {
 	CaptureDifferences(ctx context.Context, layer *model.Layer, where *cql.Filter) (capturefile.Differences, error)
+	ForeignKeys(ctx context.Context, layer *model.Layer) (capturefile.ForeignKeys, error)
 }
 
 // CaptureDifferences scans the table for features that a capture would serve differently.
@@ -27,4 +28,13 @@ func (r *Rows) CaptureDifferences(ctx context.Context) (capturefile.Differences,
 	return scan(ctx, r, func() (capturefile.Differences, error) {
 		return surveyor.CaptureDifferences(ctx, r.layer.keyed(), where)
 	})
+}
+
+// ForeignKeys returns the tables that the layer's rows come from, and those that they refer to.
+func (r *Rows) ForeignKeys(ctx context.Context) (capturefile.ForeignKeys, error) {
+	surveyor, ok := r.profiler.(captureSurveyor)
+	if !ok {
+		return capturefile.ForeignKeys{}, errors.ErrUnsupported
+	}
+	return scan(ctx, r, func() (capturefile.ForeignKeys, error) { return surveyor.ForeignKeys(ctx, r.layer.keyed()) })
 }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"strings"
 	"syscall"
+	"time"
 
 	"github.com/jackc/pgx/v5"
 
@@ -36,6 +37,11 @@ func manyCaptures(ctx context.Context, b *bench) error {
 	return withCaptureDatabase(ctx, b, (*tableRun).compareTableCounts)
 }
 
+// firstCaptures measures how the time of a first deployment grows with the number of its captured tables.
+func firstCaptures(ctx context.Context, b *bench) error {
+	return withCaptureDatabase(ctx, b, (*tableRun).compareFirstDeployments)
+}
+
 // projectedCapture measures the capture of a large table that has to be converted to WGS 84.
 func projectedCapture(ctx context.Context, b *bench) error {
 	return withCaptureDatabase(ctx, b, (*tableRun).captureProjected)
@@ -55,21 +61,58 @@ func (r *tableRun) compareTableCounts(ctx context.Context) error {
 	return nil
 }
 
-// captureTables changes some small tables in each round, and returns the CPU time that the nodes need to publish them all.
-func (r *tableRun) captureTables(ctx context.Context, count int) (cpu []float64, err error) {
+func (r *tableRun) compareFirstDeployments(ctx context.Context) error {
+	counts := [2]int{200, 20}
+	layers, _, err := r.createSmallTables(ctx, counts[0])
+	if err != nil {
+		return err
+	}
+	clusters := 0
+	values, err := r.alternate(func(side int) (float64, error) {
+		clusters++
+		took, err := r.deployFirst(ctx, fmt.Sprint("capture-first", clusters), layers[:counts[side]])
+		return milliseconds(took), err
+	})
+	if err == nil {
+		r.addRatio("capture-first/deployment", "ms", [2]string{"200-tables", "20-tables"}, values, atMost(12))
+	}
+	return err
+}
+
+// deployFirst starts a cluster without layers, and returns the time from a sync until it serves some.
+func (r *tableRun) deployFirst(ctx context.Context, name string, layers []string) (time.Duration, error) {
+	r.layers = map[string][]string{bulkEnvironment: nil, urgentEnvironment: nil}
+	stop, err := r.start(ctx, name, nil)
+	if err != nil {
+		return 0, err
+	}
+	defer stop()
+	return r.swap(ctx, bulkEnvironment, strings.Join(layers, ","))
+}
+
+// createSmallTables returns a layer for each new table, and a statement that changes one of its rows.
+func (r *tableRun) createSmallTables(ctx context.Context, count int) (layers, loads []string, err error) {
 	const rows = 100
-	var layers, loads []string
 	for i := range count {
 		name := fmt.Sprint("small", i)
 		if err := r.create(ctx, name, rows); err != nil {
-			return nil, err
+			return nil, nil, err
 		}
 		// Tables with equal rows would share one file and one index.
 		if _, err := r.admin.Exec(ctx, "UPDATE "+name+" SET name = name || $1", name); err != nil {
-			return nil, err
+			return nil, nil, err
 		}
 		layers = append(layers, tableLayer(name, name, ""))
 		loads = append(loads, "UPDATE "+name+" SET name = name || 'a' WHERE id = 1")
+	}
+	return layers, loads, nil
+}
+
+// captureTables changes some small tables in each round, and returns the CPU time that the nodes need to publish them all.
+func (r *tableRun) captureTables(ctx context.Context, count int) (cpu []float64, err error) {
+	layers, loads, err := r.createSmallTables(ctx, count)
+	if err != nil {
+		return nil, err
 	}
 	r.layers = map[string][]string{bulkEnvironment: layers, urgentEnvironment: nil}
 	stop, err := r.start(ctx, fmt.Sprint("capture-tables", count), nil)

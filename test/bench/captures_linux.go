@@ -58,9 +58,9 @@ func (r *tableRun) compareRowCounts(ctx context.Context) error {
 	return r.compareWithRelease(ctx)
 }
 
-// compareWithRelease records the CPU time of capturing the same load with this build and with 0.7.0, which has no change limits.
+// compareWithRelease records the CPU time of capturing the same load with this build and with 0.8.0, which digests no rows.
 func (r *tableRun) compareWithRelease(ctx context.Context) error {
-	folder, err := released.Prepare(released.Seventh)
+	folder, err := released.Prepare(released.Eighth)
 	if err != nil {
 		return err
 	}
@@ -90,7 +90,7 @@ func (r *tableRun) compareWithRelease(ctx context.Context) error {
 		return milliseconds(took.cpu), err
 	})
 	if err == nil {
-		r.addRatio("captures/cpu", "ms", [2]string{thisBuild, "0.7.0"}, values, atMost(noWorse))
+		r.addRatio("captures/cpu", "ms", [2]string{thisBuild, "0.8.0"}, values, atMost(noWorse))
 	}
 	return err
 }

@@ -73,6 +73,7 @@ func measurements() []measurement {
 		{"tables", "the plan for a table of 1,000,000 rows, small swaps beside ten times that, and watching 60 and 600 tables; Debian packages needed", 5, tables},
 		{"captures", "captures of 100,000 and 1,000,000 rows on three nodes, beside ogr2ogr and the live table; Debian packages needed", 9, captures},
 		{"capture-tables", "the CPU time of capturing 20 and 200 changed tables on three nodes; Debian packages needed", 5, manyCaptures},
+		{"capture-first", "the first deployment of 20 and of 200 captured tables on three nodes; Debian packages needed", 3, firstCaptures},
 		{"capture-projected", "captures of 1,000,000 rows in UTM on three nodes, in turns with ogr2ogr; Debian packages needed", 5, projectedCapture},
 		{"tiles", "the first tiles of a web map of 200,000 points, from that PostGIS and from a GeoJSON file; Debian packages needed", 5, tiles},
 		{"towns", "dense tiles of 50,000 and 500,000 parcels, buildings and streets, and of large polygons, beside ST_AsMVT; Debian packages needed", 5, denseTiles},

@@ -34,5 +34,8 @@ func lowZoom(ctx context.Context, b *bench) error { return postgis(ctx, b) }
 // manyCaptures fails for the same reason.
 func manyCaptures(ctx context.Context, b *bench) error { return postgis(ctx, b) }
 
+// firstCaptures fails for the same reason.
+func firstCaptures(ctx context.Context, b *bench) error { return postgis(ctx, b) }
+
 // projectedCapture fails for the same reason.
 func projectedCapture(ctx context.Context, b *bench) error { return postgis(ctx, b) }

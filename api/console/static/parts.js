@@ -193,7 +193,7 @@ export function waits(d) {
       const needed = d.requiredApprovers || 1;
       return `waits for approval: ${given} of ${needed} given`;
     }
-    case 'Pending': return !d.waitingFor ? 'is about to start' : d.waitingCode === 'paused' ? 'waits until the environment is resumed' : `${d.waitingFor.startsWith('waits for ') ? '' : 'waits: '}${inClock(d.waitingFor)}`;
+    case 'Pending': return !d.waitingFor ? 'is about to start' : d.waitingCode === 'paused' && !d.waitingFor.includes('; also: ') ? 'waits until the environment is resumed' : `${d.waitingFor.startsWith('waits for ') ? '' : 'waits: '}${inClock(d.waitingFor)}`;
     case 'Applying': return `is being applied: ${word(d.phase, 'DEPLOYMENT_PHASE').toLowerCase()}`;
     case 'Failed': return `failed: ${causeText(d.errorMessage) || d.reasonCode || ''}`;
     default: return '';

@@ -25,6 +25,10 @@ type CapturedTable struct {
 	BehindSince  *Time  `json:"behindSince,omitempty"`
 	// ErasurePending means that the published capture was read before an erasure.
 	ErasurePending bool `json:"erasurePending,omitempty"`
+	// AwaitsRefresh means that this is because of a materialized view whose rows have not changed.
+	AwaitsRefresh bool `json:"awaitsRefresh,omitempty"`
+	// Unused means that no active layer reads the table. Layers are then those that read it last.
+	Unused bool `json:"unused,omitempty"`
 }
 
 // Capture is one copy of the rows of a table.
@@ -116,6 +120,7 @@ func NewCapturedTable(t *pb.CapturedTable) CapturedTable {
 		Published:      NewCapture(t.GetPublished()), Waiting: NewCapture(t.GetWaiting()), Failed: NewCapture(t.GetFailed()),
 		Failure: t.GetFailure(), LastReadAt: moment(t.GetLastReadAt()), LaggingNodes: texts(t.GetLaggingNodes()),
 		BehindReason: t.GetBehindReason(), BehindSince: moment(t.GetBehindSince()), ErasurePending: t.GetErasurePending(),
+		AwaitsRefresh: t.GetAwaitsRefresh(), Unused: t.GetUnused(),
 	}
 }
 

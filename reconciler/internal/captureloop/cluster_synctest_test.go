@@ -12,6 +12,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strconv"
+	"strings"
 	"sync"
 	"testing"
 	"testing/synctest"
@@ -70,6 +71,25 @@ type version struct {
 	projected bool
 	// unlisted leaves out the layers' properties, so that they publish every column.
 	unlisted bool
+	// disabled and removed take the layer a away, and aliased gives it the id a9.
+	disabled, removed, aliased bool
+	// shared adds the layer c, which reads the table of a. withView adds the layer v, which reads a view of the table a.
+	shared, withView bool
+	// role is the database role of the data source, or "".
+	role string
+}
+
+// has reports whether a version serves a layer.
+func (v version) has(layer string) bool {
+	return map[string]bool{"a": !v.disabled && !v.removed, "b": true, "c": v.shared, "v": v.withView}[layer]
+}
+
+// id returns the id of a layer in the configuration.
+func (v version) id(layer string) string {
+	if v.aliased && layer == "a" {
+		return "a9"
+	}
+	return layer
 }
 
 func (v version) source() string {
@@ -81,10 +101,13 @@ func (v version) source() string {
 
 // table returns the table of a layer.
 func (v version) table(layer string) string {
-	if v.swapped && layer == "a" {
+	switch {
+	case layer != "a" && layer != "c":
+		return layer
+	case v.swapped:
 		return "a2"
 	}
-	return layer
+	return "a"
 }
 
 // tableName returns the name under which the cluster records the table of a layer.
@@ -111,15 +134,23 @@ func (v version) files(environment string) []catalog.File {
 	if v.projected {
 		srid = 27200
 	}
-	layer := func(id string) string {
-		return fmt.Sprintf(`{"id": %q, "title": "%[2]d", "datasource": %[4]q, "table": %[5]q, "geometryColumn": "geom", "geometryType": "Point",
-			"srid": %[6]d%[3]s}`, id, v.serial, keys, v.source(), v.table(id), srid)
+	var layers []string
+	for _, layer := range layerIDs() {
+		if v.has(layer) || (layer == "a" && !v.removed) {
+			layers = append(layers, fmt.Sprintf(`{"id": %q, "title": "%d", "datasource": %q, "table": %q, "enabled": %t,
+				"geometryColumn": "geom", "geometryType": "Point", "srid": %d%s}`,
+				v.id(layer), v.serial, v.source(), v.table(layer), v.has(layer), srid, keys))
+		}
+	}
+	connection := "Host=db;Database=gis"
+	if v.role != "" {
+		connection += ";Username=" + v.role
 	}
 	return []catalog.File{
-		{Path: "environments/" + environment + "/datasources.json", Content: []byte(
-			`{"datasources": [{"id": "` + v.source() + `", "type": "PostgreSQL", "connectionString": "Host=db;Database=gis", "capture": ` + v.capture + `}]}`)},
-		{Path: "environments/" + environment + "/metadata.json", Content: []byte(
-			`{"services": [{"id": "s", "title": "S", "layers": [` + layer("a") + "," + layer("b") + `]}]}`)},
+		{Path: "environments/" + environment + "/datasources.json", Content: fmt.Appendf(nil,
+			`{"datasources": [{"id": %q, "type": "PostgreSQL", "connectionString": %q, "capture": %s}]}`, v.source(), connection, v.capture)},
+		{Path: "environments/" + environment + "/metadata.json", Content: fmt.Appendf(nil,
+			`{"services": [{"id": "s", "title": "S", "layers": [%s]}]}`, strings.Join(layers, ","))},
 	}
 }
 
@@ -167,6 +198,7 @@ type group struct {
 type setup struct {
 	format                         uint32
 	maxDataFileBytes, maxDataBytes int64
+	clusterID                      string
 }
 
 func inCluster(t *testing.T, test func(*cluster)) {
@@ -222,7 +254,7 @@ func (c *cluster) must(err error) {
 }
 
 func (c *cluster) initialise(s setup) {
-	c.must(c.lead(&pb.InitCluster{ClusterId: "id", ClusterName: "test", Settings: setup{}.settings()}).Err())
+	c.must(c.lead(&pb.InitCluster{ClusterId: cmp.Or(s.clusterID, "id"), ClusterName: "test", Settings: setup{}.settings()}).Err())
 	for _, id := range voters() {
 		c.must(c.lead(&pb.RegisterNode{NodeId: id, Incarnation: id, Voter: true}).Err())
 		c.must(c.lead(&pb.ObserveNode{NodeId: id, Incarnation: id, Available: true, Format: format.Newest}).Err())
@@ -389,7 +421,7 @@ func (c *cluster) served(name string) []row {
 
 // commit creates a deployment, which needs approval if it is critical.
 func (c *cluster) commit(v version, critical bool) string {
-	files := content.Bundle{Dialect: format.DialectNewest, Files: v.files(c.env)}
+	files := content.Bundle{Dialect: model.Dialect(c.store.State().Meta().Format), Files: v.files(c.env)}
 	if v.legacy {
 		files.Dialect = format.DialectCaptures
 	}
@@ -508,10 +540,23 @@ func (c *cluster) backup() []byte {
 	return file.Bytes()
 }
 
-func (c *cluster) restore(file []byte) fsm.Result {
+func (c *cluster) restore(file []byte) fsm.Result { return c.restoreWith(file, &pb.RestoreBackup{}) }
+
+// restoreWithoutCaptures does what the admin API does for --without-captures.
+func (c *cluster) restoreWithoutCaptures(file []byte) fsm.Result {
 	saved, err := fsm.ReadSnapshot(bytes.NewReader(file))
 	c.must(err)
-	m := &pb.RestoreBackup{UploadId: "upload", Digest: bundle.Digest(file), Reason: "a drill"}
+	var stripped bytes.Buffer
+	c.must(fsm.WriteSnapshot(&stripped, saved.WithoutCaptures()))
+	return c.restoreWith(stripped.Bytes(), &pb.RestoreBackup{WithoutCaptures: true})
+}
+
+func (c *cluster) restoreWith(file []byte, m *pb.RestoreBackup) fsm.Result {
+	saved, err := fsm.ReadSnapshot(bytes.NewReader(file))
+	c.must(err)
+	m.UploadId = "upload"
+	m.Digest = bundle.Digest(file)
+	m.Reason = "a drill"
 	parts := slices.Collect(slices.Chunk(file, fsm.MaxChunk))
 	for i, part := range parts {
 		c.ask("ann", &pb.StoreBackup{UploadId: "upload", Digest: m.GetDigest(), Sequence: uint32(i), Total: uint32(len(parts)), Data: part})

@@ -77,6 +77,11 @@ func (t *tenure) copyTable(ctx context.Context, on *target, lease *blobstore.Lea
 	rows.file = capture.File{SHA256: hash, Size: size}
 	rows.count = result.Rows
 	rows.Read = capture.Read{Header: result.Header, Definition: result.Definition, IndexLimited: request.MaxIndexBytes > 0}
+	if state.FormatEnabled(format.DefinitionEffects) {
+		rows.source = result.Source
+	} else {
+		rows.Definition = capturefile.Definition{SQL: result.Definition.SQL}
+	}
 	return rows, err
 }
 
@@ -103,6 +108,11 @@ func (t *target) request(state *fsm.State) capturefile.Request {
 	request := capturefile.Request{Layers: t.Layers, Key: capture.ScopeOf(state.Capture(t.record(state).Published())).Header.Key}
 	request.IDProperties = t.Limited()
 	request.AllowVersion2 = state.FormatEnabled(format.StorageGeometries)
+	if state.FormatEnabled(format.DefinitionEffects) {
+		request.Known = capture.ScopeOf(t.lastPublished(state)).Definition
+		// A definition of 0.8.0 can be compared only with printed SQL, so the first read after it has to wait for that.
+		request.SkipLockedSQL = request.Known.SQL == "" || request.Known.Catalog != ""
+	}
 	for _, layer := range t.Layers {
 		if live := state.LayerRows(t.environment, layer.ID); request.Key == "" && live != nil && live.KeyTable == layer.Table {
 			request.Key = live.Key

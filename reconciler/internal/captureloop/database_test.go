@@ -1,10 +1,10 @@
 package captureloop_test
 
 import (
+	"bytes"
 	"context"
 	"crypto/sha256"
 	"encoding/binary"
-	"encoding/hex"
 	"fmt"
 	"io"
 	"math"
@@ -12,6 +12,8 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+
+	"github.com/klauspost/compress/zstd"
 
 	"github.com/honua-io/honua-gitops/internal/dataset/reader/capturefile"
 	"github.com/honua-io/honua-gitops/internal/geo"
@@ -54,7 +56,7 @@ type tableRead struct {
 	number int
 }
 
-// database is a driver with one source, whose tables are in memory.
+// database is a driver with one source, whose tables are in memory. v is a view of all rows of a.
 type database struct {
 	registry.Source // readers never reach it
 
@@ -66,6 +68,13 @@ type database struct {
 	rowSecurity bool
 	// definition stands for the SQL of a view.
 	definition string
+	// effects stands for the policies that apply, and lockedBelow keeps the definition from being printed.
+	effects     string
+	lockedBelow bool
+	// materialized is the value of the view v in capturefile.Source.Materialized, or "" if that is a plain view.
+	materialized string
+	// recompress gives the same rows other bytes, as another version of the compression library would.
+	recompress bool
 	// hasOwner gives the tables one more column.
 	hasOwner bool
 	// version2 makes reads follow the request, as this build's driver does. Otherwise they are those of 0.7.0.
@@ -73,8 +82,9 @@ type database struct {
 	reads    map[string]int
 	// files has the rows of each file that was written.
 	files map[string][]row
-	// readsByFile has the reads that gave each file. Two tables with the same rows give the same one.
-	readsByFile map[string][]tableRead
+	// readsByFile has the reads that gave each file, by its uncompressed bytes. uncompressed has the hash of those.
+	readsByFile  map[[sha256.Size]byte][]tableRead
+	uncompressed map[string][sha256.Size]byte
 	// lastRequest is that of the latest read.
 	lastRequest capturefile.Request
 	// onRead is told of each read, and may be nil.
@@ -83,8 +93,9 @@ type database struct {
 
 func newDatabase() *database {
 	return &database{
-		tables: map[string][]row{"a": places(100), "b": places(100)}, reads: map[string]int{},
-		files: map[string][]row{}, readsByFile: map[string][]tableRead{},
+		tables: map[string][]row{"a": places(100), "b": places(100), "v": places(100)}, reads: map[string]int{},
+		files: map[string][]row{}, readsByFile: map[[sha256.Size]byte][]tableRead{},
+		uncompressed: map[string][sha256.Size]byte{},
 	}
 }
 
@@ -97,8 +108,14 @@ func (d *database) locked(do func()) {
 	do()
 }
 
-func (d *database) load(table string, rows []row) { d.locked(func() { d.tables[table] = rows }) }
-func (d *database) fail(err error)                { d.locked(func() { d.err = err }) }
+func (d *database) load(table string, rows []row) {
+	d.locked(func() {
+		d.tables[table] = rows
+		d.tables["v"] = d.tables["a"]
+	})
+}
+
+func (d *database) fail(err error) { d.locked(func() { d.err = err }) }
 
 func (d *database) rows(table string) (rows []row) {
 	d.locked(func() { rows = slices.Clone(d.tables[table]) })
@@ -117,7 +134,7 @@ func (d *database) file(hash string) (rows []row) {
 
 // gave reports whether a file is the result of a read that meets a condition.
 func (d *database) gave(hash string, condition func(tableRead) bool) (found bool) {
-	d.locked(func() { found = slices.ContainsFunc(d.readsByFile[hash], condition) })
+	d.locked(func() { found = slices.ContainsFunc(d.readsByFile[d.uncompressed[hash]], condition) })
 	return found
 }
 
@@ -153,14 +170,71 @@ func (d *database) Capture(_ context.Context, request capturefile.Request, to io
 			Name: "geom", Type: capturefile.TypeStorageGeometry, LayerSRID: layer.SRID, SRID: layer.SRID,
 		})
 	}
-	sum := sha256.New()
-	if err := writeRows(io.MultiWriter(to, sum), header, request, rows); err != nil {
+	var written bytes.Buffer
+	if err := writeRows(&written, header, request, rows); err != nil {
 		return capturefile.Result{}, err
 	}
-	hash := hex.EncodeToString(sum.Sum(nil))
+	file, raw, err := d.compress(written.Bytes())
+	if err != nil {
+		return capturefile.Result{}, err
+	}
+	if _, err := to.Write(file); err != nil {
+		return capturefile.Result{}, err
+	}
+	hash := fmt.Sprintf("%x", sha256.Sum256(file))
 	d.files[hash] = slices.Clone(rows)
-	d.readsByFile[hash] = append(d.readsByFile[hash], tableRead{layer: layer, number: d.reads[layer.Table]})
-	return capturefile.Result{Header: header, Rows: uint64(len(rows)), Definition: "digest of " + d.definition}, nil
+	content := sha256.Sum256(raw)
+	d.uncompressed[hash] = content
+	d.readsByFile[content] = append(d.readsByFile[content], tableRead{layer: layer, number: d.reads[layer.Table]})
+	result := capturefile.Result{Header: header, Rows: uint64(len(rows)), Source: d.sourceOf(layer.Table)}
+	result.Definition, err = d.definitionFor(request)
+	return result, err
+}
+
+// compress returns a file as the database's library writes it, and its uncompressed bytes.
+func (d *database) compress(written []byte) (file, raw []byte, err error) {
+	decoder, err := zstd.NewReader(nil, zstd.WithDecoderConcurrency(1))
+	if err != nil {
+		return nil, nil, err
+	}
+	defer decoder.Close()
+	raw, err = decoder.DecodeAll(written, nil)
+	if err != nil || !d.recompress {
+		return written, raw, err
+	}
+	encoder, err := zstd.NewWriter(nil, zstd.WithEncoderConcurrency(1), zstd.WithEncoderLevel(zstd.SpeedDefault),
+		zstd.WithEncoderCRC(false), zstd.WithWindowSize(1<<16))
+	if err != nil {
+		return nil, nil, err
+	}
+	return encoder.EncodeAll(raw, nil), raw, nil
+}
+
+func (d *database) sourceOf(table string) capturefile.Source {
+	source := capturefile.Source{Database: "gis", Relation: "public." + table, BaseTables: []string{"public." + table}}
+	if table == "v" {
+		source.BaseTables = []string{"public.a", "public.v"}
+		if d.materialized != "" {
+			source.Materialized = []string{d.materialized}
+		}
+	}
+	return source
+}
+
+// definitionFor follows a request as the driver for PostGIS does.
+func (d *database) definitionFor(request capturefile.Request) (capturefile.Definition, error) {
+	definition := capturefile.Definition{
+		SQL: "digest of " + d.definition, Catalog: "catalog of " + d.definition, Effects: "effects of " + d.effects,
+	}
+	known := request.Known.Catalog == definition.Catalog && request.Known.SQL != ""
+	switch {
+	case known || !d.lockedBelow:
+	case request.SkipLockedSQL:
+		definition.SQL = ""
+	default:
+		return definition, registry.ErrLocked
+	}
+	return definition, nil
 }
 
 func writeRows(to io.Writer, header capturefile.Header, request capturefile.Request, rows []row) error {

@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/internal/capture"
+	"github.com/honua-io/honua-gitops/internal/format"
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/model"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
@@ -18,9 +20,19 @@ func withoutPerson() []row {
 	return slices.DeleteFunc(places(100), func(r row) bool { return r.id == person })
 }
 
-func (c *cluster) erase(name string) fsm.Result {
-	origins := c.store.State().CaptureOrigins(c.table(name))
-	return c.ask("ann", &pb.EraseCapturesCommand{Environment: c.env, Layer: name, Origins: origins, Reason: "a request"})
+// erase does what the admin API does for the id of a layer.
+func (c *cluster) erase(layer string) fsm.Result {
+	return c.eraseWith(&pb.EraseCapturesCommand{Layer: layer})
+}
+
+func (c *cluster) eraseWith(m *pb.EraseCapturesCommand) fsm.Result {
+	state := c.store.State()
+	if subject := capture.Find(c.versions, state, state.Environment(c.env), m.GetLayer()); subject != nil {
+		m.Origins = subject.Erasure(c.versions, state, false).Origins
+	}
+	m.Environment = c.env
+	m.Reason = "a request"
+	return c.ask("ann", m)
 }
 
 // wantForgotten checks that no file of the table a has the person. The table b has to be without that row too.
@@ -173,8 +185,127 @@ func TestHistoryFollowsARenamedSource(t *testing.T) {
 		for serial := 2; serial <= 3; serial++ {
 			c.deploy(version{serial: serial, capture: `{}`, renamed: true})
 		}
-		if got := c.store.State().Capture(first); got == nil || got.Table != "gis:a" || got.Retained {
+		state := c.store.State()
+		history := capture.Find(c.versions, state, c.environment(), "a").Captures(state)
+		if got := history[len(history)-1]; got.ID != first || got.Retained {
 			t.Errorf("the first capture is %+v", got)
+		}
+	})
+}
+
+// I30.
+func TestErasureCoversViewsAndLayersThatAreGone(t *testing.T) {
+	for name, test := range map[string]struct {
+		then  []version
+		layer string
+	}{
+		"a view of its table":    {layer: "a"},
+		"the table of its view":  {layer: "v"},
+		"a disabled layer":       {[]version{{withView: true, disabled: true}}, "a"},
+		"a layer removed before": {[]version{{withView: true, removed: true}, {withView: true, removed: true}}, "a"},
+		"its former id":          {[]version{{withView: true, aliased: true, role: "staff"}}, "a"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			withPersonOnlyInA(t, func(c *cluster) {
+				c.deployAll(version{withView: true})
+				c.in(staging).deployAll(version{withView: true, removed: true, role: "guest"})
+				c.deployAll(test.then...)
+				c.db.load("a", withoutPerson())
+				reads := c.db.readsOf("b")
+				c.must(c.erase(test.layer).Err())
+				c.settle()
+				c.wantForgotten()
+				if c.db.readsOf("b") != reads {
+					t.Error("the erasure covers an unrelated table")
+				}
+			})
+		})
+	}
+}
+
+// I30.
+func TestUnchangedMaterializedViewKeepsAnErasureOpen(t *testing.T) {
+	for name, finish := range map[string]func(*cluster){
+		"its rows change": func(c *cluster) {
+			c.db.load("a", withoutPerson())
+			c.take("v")
+		},
+		"it is refreshed": func(c *cluster) {
+			c.db.locked(func() { c.db.materialized = "second file" })
+			c.erase("a")
+		},
+		"the operator says so": func(c *cluster) { c.eraseWith(&pb.EraseCapturesCommand{Layer: "a", ConfirmRefreshed: true}) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			inCluster(t, func(c *cluster) {
+				c.db.locked(func() { c.db.materialized = "first file" })
+				c.deployAll(version{withView: true})
+				isOpen := func() bool { return c.store.State().Erased(c.published("v")) }
+				for range 2 {
+					c.must(c.erase("a").Err())
+					c.settle()
+					if !isOpen() || c.store.State().Erased(c.published("a")) {
+						t.Fatalf("the erasure is open for the view: %t", isOpen())
+					}
+				}
+				finish(c)
+				c.settle()
+				if isOpen() {
+					t.Error("the erasure is still open")
+				}
+			})
+		})
+	}
+}
+
+// I20, I30. Format 8 moves the record of a capture to the new name of its table, so two backups disagree about it.
+func TestErasureReleasesAFileThatTwoBackupsNameDifferently(t *testing.T) {
+	for name, upgradeFirst := range map[string]bool{"restored in format 9": true, "leaked in format 8": false} {
+		t.Run(name, func(t *testing.T) {
+			inClusterWith(t, setup{format: format.Erasures}, func(c *cluster) {
+				c.db.load("b", withoutPerson())
+				c.deployAll(version{})
+				first := c.backup()
+				c.deployAll(version{renamed: true}, version{renamed: true})
+				second := c.backup()
+				if upgradeFirst {
+					c.finishUpgrade()
+				}
+				for _, backup := range [][]byte{first, second} {
+					c.must(c.restore(backup).Err())
+					c.settle()
+				}
+				if !upgradeFirst {
+					c.finishUpgrade()
+				}
+				c.db.load("a", withoutPerson())
+				c.must(c.erase("a").Err())
+				c.settle()
+				c.wantForgotten()
+			})
+		})
+	}
+}
+
+// I30: a new cluster knows of no erasure.
+func TestRestoreWithoutCapturesReadsTheTablesAgain(t *testing.T) {
+	var backup []byte
+	withPersonOnlyInA(t, func(c *cluster) {
+		c.loadAndTake("a", places(101))
+		c.loadAndTake("a", places(50))
+		backup = c.backup()
+	})
+	inCluster(t, func(c *cluster) {
+		c.requests = 1000 // the backup remembers the results of the earlier ids
+		c.db.load("a", withoutPerson())
+		c.must(c.restoreWithoutCaptures(backup).Err())
+		if files := slices.Collect(c.store.State().DataFiles()); len(files) > 0 {
+			t.Fatalf("the cluster has the file %s", files[0].Path)
+		}
+		c.settle()
+		state := c.store.State()
+		if own := state.Capture(state.CapturedTable(production, "db:a").Waiting); own == nil || own.Rows != 99 {
+			t.Fatalf("the table waits with %+v", own)
 		}
 	})
 }

@@ -11,13 +11,46 @@ import (
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/internal/capture"
 	"github.com/honua-io/honua-gitops/internal/dataset/reader/capturefile"
+	"github.com/honua-io/honua-gitops/internal/format"
 	"github.com/honua-io/honua-gitops/internal/model"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
-// A cluster knows rows by the hash of their file, and that changes with the layout. So that a new layout changes no decision,
-// a read also gets the hash that its rows have in version 1.
+// From format 9 on, a cluster knows rows by the digest of their content. Decisions of earlier formats may have only the hash
+// of a file, which changes with the layout and the compression. For those, a read also gets the hash that its rows have in
+// version 1. That can only refuse more: where it no longer matches, the guards of the table still hold the rows.
+
+// digestRows adds to new rows what they are recognised by.
+func (t *tenure) digestRows(on *target, rows *rowSet) (err error) {
+	state := t.config.Store.State()
+	if state.FormatEnabled(format.ContentDigests) && rows.file.SHA256 != "" {
+		rows.content, err = t.contentOf(state, on, rows.file.SHA256)
+	}
+	if err == nil {
+		rows.Version1SHA256, err = t.version1Hash(on, *rows)
+	}
+	return err
+}
+
+// contentOf returns the digest of the rows in a file of this node. Most reads find a file that is on record with it.
+func (t *tenure) contentOf(state *fsm.State, on *target, hash string) (string, error) {
+	for c := range state.Captures(on.environment, on.Name) {
+		if c.SHA256 == hash && c.Content != "" {
+			return c.Content, nil
+		}
+	}
+	return t.digestFile(hash)
+}
+
+func (t *tenure) digestFile(hash string) (string, error) {
+	file, err := t.config.Files.Blobs().Open(hash)
+	if err != nil {
+		return "", err
+	}
+	defer file.Close()
+	return capturefile.Digest(file)
+}
 
 // version1Hash returns the value of capture.Read.Version1SHA256.
 func (t *tenure) version1Hash(on *target, rows rowSet) (string, error) {
@@ -44,26 +77,36 @@ func mayKnowVersion1(state *fsm.State, on *target, rows rowSet) bool {
 	}
 	for c := range state.Captures(on.environment, on.Name) {
 		decides := c.ID == published || c.State.Waiting() || c.State == fsm.CaptureRejected
-		if decides && capture.ScopeOf(c).Header.Version != capturefile.Version2 { // a rejected one has lost its scope
+		if decides && c.Content == "" && capture.ScopeOf(c).Header.Version != capturefile.Version2 { // a rejected one has lost its scope
 			return true
 		}
 	}
 	for f := range state.DataFiles() {
-		if f.RemovedAtMs != 0 { // the state does not say of which table it was
+		if f.RemovedAtMs != 0 && f.RemovedRows == "" { // the state does not say of which table it was
 			return true
 		}
 	}
 	return false
 }
 
-// hasHash reports whether a file with a hash has these rows, in any layout.
-func (rows rowSet) hasHash(hash string) bool {
-	return hash == rows.file.SHA256 || (hash != "" && hash == rows.Version1SHA256)
+// areThoseOf reports whether a capture has these rows, in any layout. c may be nil.
+func (rows rowSet) areThoseOf(c *fsm.Capture) bool {
+	if c == nil || c.SHA256 == "" {
+		return false
+	}
+	return c.SHA256 == rows.file.SHA256 || c.SHA256 == rows.Version1SHA256 || (c.Content != "" && c.Content == rows.content)
 }
 
-// upgrades reports whether the rows are those of a capture in version 1, and show some layers the same features. c may be nil.
+// upgrades reports whether the rows are those of a capture, and show some layers the same features. c may
+// be nil.
 func (rows rowSet) upgrades(c *fsm.Capture, layers ...*model.Layer) bool {
-	return c != nil && c.SHA256 == rows.Version1SHA256 && !slices.ContainsFunc(layers, rows.Header.FiltersByPadded)
+	if !rows.areThoseOf(c) {
+		return false
+	}
+	earlier := capture.ScopeOf(c).Header
+	return !slices.ContainsFunc(layers, func(layer *model.Layer) bool {
+		return rows.Header.FiltersByPadded(layer) != earlier.FiltersByPadded(layer)
+	})
 }
 
 // version1Obstacle returns the capture that has the same rows in version 1, and waits or was rejected. It may be nil.

@@ -8,6 +8,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/internal/capture"
+	"github.com/honua-io/honua-gitops/internal/dataset/reader/capturefile"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 )
 
@@ -18,13 +19,16 @@ type rowSet struct {
 	file  capture.File
 	count uint64
 	taken time.Time
+	// content and source are known from format 9 on.
+	content string
+	source  capturefile.Source
 	// misfits say why the table does not fit its layers. There is no file then.
 	misfits []string
 }
 
 // rowsOf returns the rows of a retained capture.
 func rowsOf(c *fsm.Capture) rowSet {
-	return rowSet{Read: capture.ScopeOf(c).Read, file: capture.FileOf(c), count: c.Rows}
+	return rowSet{Read: capture.ScopeOf(c).Read, file: capture.FileOf(c), count: c.Rows, content: c.Content}
 }
 
 // errUnrested means that a scheduled read would need a person, and that the table may still be loading.
@@ -44,7 +48,7 @@ func (t *tenure) read(ctx context.Context, r *reading) (*settling, error) {
 	defer lease.Release()
 	rows, err := t.copyTable(ctx, r.target, lease)
 	if err == nil {
-		rows.Version1SHA256, err = t.version1Hash(r.target, rows)
+		err = t.digestRows(r.target, &rows)
 	}
 	if err == nil {
 		t.noteRead(r.target, rows.taken)
@@ -87,7 +91,7 @@ func (t *tenure) unsettled(r *reading, rows rowSet) *settling {
 	if rows.count >= served.Rows && len(rows.misfits) == 0 {
 		return nil
 	}
-	if waiting := state.Capture(record.Waiting); waiting != nil && rows.hasHash(waiting.SHA256) {
+	if rows.areThoseOf(state.Capture(record.Waiting)) {
 		return nil
 	}
 	switch {

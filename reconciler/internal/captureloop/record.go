@@ -1,7 +1,6 @@
 package captureloop
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -9,7 +8,6 @@ import (
 
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/fsm/bundle"
-	"github.com/honua-io/honua-gitops/internal/capture"
 	"github.com/honua-io/honua-gitops/internal/format"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
@@ -43,10 +41,18 @@ func (t *tenure) recordOnce(ctx context.Context, state *fsm.State, on *target, r
 		Fence: on.fence(state), Request: r.request, Ordinal: r.ordinal, DeploymentId: on.owner, Sha256: rows.file.SHA256, Size: rows.file.Size,
 		Rows: rows.count, Scope: on.Scope(rows.Read), TakenMs: rows.taken.UnixMilli(), Voters: t.config.Voters(),
 	}
-	if known := t.knownCapture(state, on, m, rows); known != nil {
-		return t.recordKnown(ctx, state, on, m, known)
+	if state.FormatEnabled(format.TableIdentities) {
+		m.Content = rows.content
+		m.Identity, m.Relation = on.Identify(rows.source)
 	}
-	if err := state.RefusesData(rows.Version1SHA256, rows.references(on)[0].Path); err != nil {
+	if known := t.knownCapture(state, on, m, rows); known != nil {
+		return t.recordKnown(ctx, state, on, m, rows, known)
+	}
+	path := rows.references(on)[0].Path
+	if err := state.RefusesRows(rows.content, path); err != nil {
+		return err
+	}
+	if err := state.RefusesData(rows.Version1SHA256, path); err != nil {
 		return err
 	}
 	if len(rows.misfits) == 0 && record.Waiting == "" && record.Failed == "" { // the nodes fetch it while it is compared
@@ -60,7 +66,7 @@ func (t *tenure) recordOnce(ctx context.Context, state *fsm.State, on *target, r
 		return err
 	}
 	if obstacle := state.CaptureObstacle(m, t.config.Now().UnixMilli()); obstacle != nil {
-		return t.recordKnown(ctx, state, on, m, obstacle)
+		return t.recordKnown(ctx, state, on, m, rows, obstacle)
 	}
 	failed := len(m.GetComparison().GetProblems()) > 0
 	needsPerson := failed || state.CaptureNeedsApproval(on.environment, on.Name, m.GetComparison())
@@ -78,48 +84,6 @@ func (t *tenure) recordOnce(ctx context.Context, state *fsm.State, on *target, r
 	}
 	t.logOutcome(ctx, on, m.GetComparison())
 	return nil
-}
-
-// knownCapture returns the capture that makes a comparison of new rows needless, or nil.
-func (t *tenure) knownCapture(state *fsm.State, on *target, m *pb.CreateCapture, rows rowSet) *fsm.Capture {
-	record := on.record(state)
-	published := state.Capture(record.Published())
-	failed := state.Capture(record.Failed)
-	// Equal rows from another definition are reviewed too. A capture of 0.7.0 is replaced once, to record its definition.
-	sameDefinition := !on.Limited() || capture.ScopeOf(published).Definition == rows.Definition
-	switch {
-	case m.GetSha256() == "":
-		return nil
-	case on.owner != "":
-	case published != nil && published.SHA256 == m.GetSha256() && sameDefinition && on.ServedBy(published):
-		return published
-	case failed != nil && failed.SHA256 == m.GetSha256() && failed.Comparison.Definition == on.definition:
-		return failed
-	}
-	return cmp.Or(state.CaptureObstacle(m, t.config.Now().UnixMilli()), t.version1Obstacle(state, m, rows))
-}
-
-// recordKnown records a read without new rows, if it answers a request, renews an erased capture, or ends a wait, a lag or a finding.
-func (t *tenure) recordKnown(ctx context.Context, state *fsm.State, on *target, read *pb.CreateCapture, known *fsm.Capture) error {
-	record := on.record(state)
-	endsWait := known.ID == record.Published() && (state.Capture(record.Waiting).Scheduled() || record.Rejected != "")
-	endsFinding := record.Failure != "" || record.AnswerError != "" || (record.Failed != "" && record.Failed != known.ID)
-	endsLag := record.LockedSince != 0 || (known.ID == record.Published() && known.RollbackTo != "" && record.ReadAt <= known.PublishedAt)
-	renews := state.Erased(known)
-	if read.GetRequest() == 0 && !endsWait && !endsFinding && !endsLag && !renews {
-		return nil
-	}
-	m := &pb.RecordRead{Fence: on.fence(state), Request: read.GetRequest(), CaptureId: known.ID}
-	if read.GetRequest() != 0 && known.State.Waiting() && known.DeploymentID != "" && on.owner == "" {
-		m.CaptureId = ""
-		m.Error = fmt.Sprintf("its rows cannot be published at once, and deployment %s already waits with capture %s: "+
-			"take it again when that deployment has ended", known.DeploymentID, known.ID)
-	}
-	if renews {
-		m.TakenMs = read.GetTakenMs()
-		m.Ordinal = read.GetOrdinal()
-	}
-	return t.propose(ctx, &pb.Payload{Command: &pb.Payload_RecordRead{RecordRead: m}})
 }
 
 // recordFailure answers a request with an error, and raises the finding if the read before failed too. It records no capture

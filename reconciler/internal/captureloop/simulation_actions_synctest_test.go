@@ -44,6 +44,15 @@ func actions() []action {
 		{weight: 3, name: "change the limits", commit: changeLimits},
 		{weight: 3, name: "change filter, settings and limits", commit: changeEverything},
 		{weight: 3, name: "add a check", commit: addCheck},
+		{weight: 4, name: "disable or enable the layer", commit: toggleDisabled},
+		{weight: 3, name: "remove or add the layer", commit: toggleRemoved},
+		{weight: 3, name: "rename the layer", commit: renameLayer},
+		{weight: 2, name: "toggle a second layer of the table", commit: func(s *simulation, v *version) { v.shared = !v.shared && s.random.IntN(2) == 0 }},
+		{weight: 2, name: "toggle the layer of the view", commit: func(_ *simulation, v *version) { v.withView = !v.withView }},
+		{weight: 2, name: "change the role", commit: func(s *simulation, v *version) { v.role = seed.Pick(s.random, "", "web", "staff") }},
+		{weight: 1, name: "rename the source, and change its settings", commit: renameAndChangeSettings},
+		{weight: 2, name: "change only the titles", commit: func(*simulation, *version) {}},
+		{weight: 6, name: "take the layer away for a while", do: takeLayerAway},
 
 		{weight: 4, name: "request a capture", do: (*simulation).requestCapture},
 		{weight: 8, name: "decide about captures", do: (*simulation).decideCaptures},
@@ -58,6 +67,7 @@ func actions() []action {
 		{weight: 3, name: "elect another leader", do: func(s *simulation, _ layerKey) { s.elect() }},
 		{weight: 1, name: "stop the database", do: setDatabaseError(errors.New("the database is down"))},
 		{weight: 2, name: "start the database", do: setDatabaseError(nil)},
+		{weight: 1, name: "update the compression library", do: changeCompression},
 		{weight: 1, name: "pause", do: pause},
 		{weight: 2, name: "resume", do: resume},
 	}
@@ -89,7 +99,7 @@ func (s *simulation) perform(a action, at layerKey) {
 }
 
 func (s *simulation) performLoad(a action, at layerKey) {
-	table := s.activeVersion(at.env).table(at.id)
+	table := baseTableOf(s.activeVersion(at.env).table(at.id))
 	s.load(table, a.load(s, s.db.rows(table)))
 	steps := s.random.IntN(5)
 	if steps >= 1 {
@@ -196,6 +206,81 @@ func swapTable(s *simulation, v *version) {
 	s.load(table, rows)
 }
 
+func toggleDisabled(_ *simulation, v *version) {
+	v.disabled = v.has("a")
+	v.removed = false
+}
+
+func toggleRemoved(_ *simulation, v *version) {
+	v.removed = v.has("a")
+	v.disabled = false
+}
+
+// renameLayer often changes more, so that the published capture no longer serves.
+func renameLayer(s *simulation, v *version) {
+	v.aliased = !v.aliased
+	v.renamed = v.renamed != (s.random.IntN(3) == 0)
+	v.filtered = v.filtered && s.random.IntN(2) == 0
+}
+
+func renameAndChangeSettings(s *simulation, v *version) {
+	v.renamed = !v.renamed
+	changeCaptureSettings(s, v)
+}
+
+// takeLayerAway removes the layer a and brings it back, with loads and commits in between. Single actions rarely do that
+// before an approval has ended the guards.
+func takeLayerAway(s *simulation, at layerKey) {
+	at.id = "a"
+	commit := func(change func(*version)) {
+		v := s.activeVersion(at.env)
+		v.check = ""
+		change(&v)
+		s.in(at.env).commit(s.newVersion(at.env, v), false)
+		s.settleAll()
+	}
+	load := func(next func(*simulation, []row) []row) {
+		table := s.activeVersion(at.env).table(at.id)
+		s.load(table, next(s, s.db.rows(table)))
+	}
+	if s.random.IntN(2) == 0 {
+		load(func(s *simulation, rows []row) []row { return s.withNewRows(rows, len(rows)/2) })
+		s.requestCapture(at)
+		s.settleAll()
+		if waiting := s.in(at.env).waiting(at.id); waiting != nil {
+			s.rejectCapture(waiting)
+		}
+	}
+	commit(func(v *version) { v.removed = true })
+	for range s.random.IntN(3) {
+		commit(func(*version) {})
+	}
+	if s.random.IntN(4) > 0 {
+		load(seed.Pick(s.random, addFewRows, deleteTwoRows, deleteShare))
+	}
+	if s.random.IntN(3) == 0 {
+		rollBackDeployment(s, at)
+	} else {
+		commit(func(v *version) { *v = v.withLayer() })
+	}
+	if s.random.IntN(2) == 0 {
+		s.rest()
+	}
+}
+
+func (v version) withLayer() version {
+	v.disabled = false
+	v.removed = false
+	return v
+}
+
+// changeCompression is left out in format 8, which knows rows only by their files.
+func changeCompression(s *simulation, _ layerKey) {
+	if s.upgraded() {
+		s.db.locked(func() { s.db.recompress = !s.db.recompress })
+	}
+}
+
 func changeCaptureSettings(s *simulation, v *version) {
 	const everyHour, onRequest = `{"every": "1h"}`, `{}`
 	v.capture = seed.Pick(s.random, everyHour, everyHour, onRequest, onRequest, onRequest, alwaysApproved, notCaptured)
@@ -225,7 +310,7 @@ func (s *simulation) requestCapture(at layerKey) { s.in(at.env).take(at.id) }
 // decideCaptures decides about the waiting captures of a layer, also those of its other tables.
 func (s *simulation) decideCaptures(at layerKey) {
 	for waiting := range s.store.State().CapturesInUse() {
-		if !waiting.State.Waiting() || layerOf(waiting) != at {
+		if !waiting.State.Waiting() || waiting.Environment != at.env || !mayRead(at.id, tableOf(waiting)) {
 			continue
 		}
 		seed.Pick(s.random,
@@ -257,7 +342,7 @@ func (s *simulation) rejectCapture(c *fsm.Capture) {
 
 // shrinkLoad deletes all but two of the rows that a rejected load added, so that the rest is within the limits.
 func (s *simulation) shrinkLoad(at layerKey) {
-	table := s.activeVersion(at.env).table(at.id)
+	table := baseTableOf(s.activeVersion(at.env).table(at.id))
 	served := idsOf(s.in(at.env).served(at.id))
 	added := 0
 	s.load(table, slices.DeleteFunc(s.db.rows(table), func(r row) bool {
@@ -304,31 +389,40 @@ func takeBackup(s *simulation, _ layerKey) { s.backups = append(s.backups, s.bac
 func restoreBackup(s *simulation, _ layerKey) {
 	if len(s.backups) > 0 {
 		backup := seed.Pick(s.random, s.backups...)
-		s.noteLeakedFiles(backup)
-		s.restore(backup)
+		if s.upgraded() && s.random.IntN(4) == 0 {
+			s.restoreWithoutCaptures(backup)
+		} else {
+			s.restore(backup)
+		}
 	}
 }
 
-// eraseRow deletes a served row from all tables of a layer, and erases their captures.
+// eraseRow deletes a row that a layer has shown from all of its tables, and erases their captures. The layer may be gone.
 func eraseRow(s *simulation, at layerKey) {
-	served := s.in(at.env).served(at.id)
-	if len(served) == 0 {
+	var last view
+	s.locked(func() { last = s.oracle.layer(at).lastCaptured })
+	if len(last.rows) == 0 {
 		return
 	}
-	id := seed.Pick(s.random, served...).id
-	for _, table := range slices.Compact([]string{at.id, version{swapped: true}.table(at.id)}) {
-		s.load(table, slices.DeleteFunc(s.db.rows(table), func(r row) bool { return r.id == id }))
+	id := seed.Pick(s.random, last.rows...).id
+	for _, table := range databaseTables() {
+		if mayRead(at.id, table) || mayRead(at.id, viewOf(table)) {
+			s.load(table, slices.DeleteFunc(s.db.rows(table), func(r row) bool { return r.id == id }))
+		}
 	}
-	s.must(s.in(at.env).erase(at.id).Err())
-	s.locked(func() { s.oracle.noteErasedRow(at, id) })
+	layer := last.version.id(at.id)
+	err := s.in(at.env).erase(layer).Err()
+	s.locked(func() {
+		if err == nil {
+			s.oracle.noteErasedRow(at.env, layer, id)
+		} else if s.oracle.tablesOfLayer[layerKey{at.env, layer}] != nil && s.upgraded() {
+			s.t.Errorf("layer %s cannot be erased: %v", layer, err)
+		}
+	})
 }
 
-// eraseLayer erases the captures of a layer, which may be live by now.
-func (s *simulation) eraseLayer(at layerKey) {
-	if c := s.in(at.env); c.table(at.id) != nil {
-		c.erase(at.id)
-	}
-}
+// eraseLayer erases the captures of a layer, which may be live or gone by now.
+func (s *simulation) eraseLayer(at layerKey) { s.in(at.env).erase(s.activeVersion(at.env).id(at.id)) }
 
 func setDatabaseError(err error) func(*simulation, layerKey) {
 	return func(s *simulation, _ layerKey) { s.db.fail(err) }

@@ -6,13 +6,17 @@ import (
 	"iter"
 	"slices"
 
+	"github.com/honua-io/honua-gitops/api/admin"
 	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/internal/format"
 	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 // check is a rule of the simulation. It has one of the functions, which returns how the rule is broken, or nil.
 type check struct {
 	rule string
+	// since is the first format that keeps the rule, or 0.
+	since uint32
 
 	// atEntry runs after each log entry, before the oracle follows its changes.
 	atEntry func(m *oracle, e *entry) error
@@ -31,17 +35,19 @@ func checks() []check {
 		{rule: "I27: a capture for a filtered layer serves none without the filter", atEntry: eachChange(checkFilter)},
 		{rule: "I27: a capture returns only with an earlier version", atEntry: eachChange(checkPublishedOnce)},
 		{rule: "I27: only a deployment ends approval: always", atEntry: eachChange(checkApproveAlwaysStays)},
-		{rule: "I27: a protected layer changes only with approval", atEntry: eachUnapprovedChange(checkProtection)},
-		{rule: "I27: a refused row is shown only with approval", atEntry: eachNewRow(checkRowIsNotRefused)},
+		{rule: "I27: with approval: always, rows change only with approval", since: format.TableIdentities, atEntry: eachUnapprovedChange(checkApproveAlways)},
+		{rule: "I27: a refused value is shown only with approval", since: format.TableIdentities, atEntry: eachUnreviewedCapture(checkNoValueIsRefused)},
+		{rule: "I27: a table is judged by its history when it is served again", since: format.TableIdentities, atEntry: eachUnreviewedCapture(checkRevivedTable)},
 		{rule: "I29: a change beyond a limit needs approval", atEntry: eachUnapprovedChange(checkLimits)},
 		{rule: "I30: a commit that shows more gets a new capture", atEntry: eachChange(checkWiderCommit)},
 		{rule: "I30: a commit shows no row that was deleted before its approval", atEntry: eachNewRow(checkRowOfCommit)},
 		{rule: "I30: a deleted row returns only with a rollback or a restore", atEntry: eachNewRow(checkRowIsNotGone)},
-		{rule: "I30: a table whose deleted rows have returned is read again", atRest: checkOwedReads},
+		{rule: "I30: a table whose deleted rows have returned is read again", since: format.TableIdentities, atRest: checkOwedReads},
 		{rule: "I30: an erased capture is retained only while it keeps its audience", atEntry: checkErasedCaptures},
 		{rule: "I30: no capture has the row of a finished erasure", atEntry: checkErasedRows},
 		{rule: "a table and its captures agree on which ones are in use", atEntry: checkCapturesInUse},
-		{rule: "I20: the cluster has the files of retained captures, and no others", atEntry: checkFileReferences},
+		{rule: "I20: the cluster has the files of retained captures, and no others", since: format.TableIdentities, atEntry: checkFileReferences},
+		{rule: "a deployment that does not progress says why", since: format.TableIdentities, atRest: checkWaitsHaveReasons},
 
 		{rule: "approved commits and rollbacks end without a request for a capture", atEnd: checkOperationsEnd},
 		{rule: "a commit completes if only new rows pass its check", atEnd: checkCommitReadsNewRows},
@@ -84,7 +90,10 @@ func eachNewRow(rule func(*oracle, change, rowKey) error) func(*oracle, *entry) 
 func eachUnapprovedChange(rule func(c change, old, next []row) error) func(*oracle, *entry) error {
 	return eachChange(func(m *oracle, c change) error {
 		history := m.capture(c.next.captureID())
-		replacesWithNew := c.replacesCapture() && c.layer.capture != nil && history.publishedAt == 0
+		replacesWithNew := c.isNew && c.layer.capture != nil
+		if c.renames() && (!m.upgraded || c.layer.table != c.next.table) {
+			return nil // nothing connects the two layers
+		}
 		if !replacesWithNew || history.isRollback || history.approved() {
 			return nil
 		}
@@ -92,8 +101,12 @@ func eachUnapprovedChange(rule func(c change, old, next []row) error) func(*orac
 		if newer := c.layer.displaced; newer != nil && c.cause == byRead && isRetained(c.entry.before, newer.captureID()) {
 			base = *newer // the rows of an older capture need no approval to go away again
 		}
-		old := visible(base.rows, c.layer.version.filtered)
-		next := visible(c.next.rows, c.layer.version.filtered)
+		filtered := c.layer.version.filtered
+		if c.renames() { // the plan has a new layer then, and says nothing about its filter
+			filtered = c.next.version.filtered
+		}
+		old := visible(base.rows, filtered)
+		next := visible(c.next.rows, filtered)
 		if slices.Equal(old, next) {
 			return nil
 		}
@@ -129,7 +142,7 @@ func checkReadIsApproved(m *oracle, layer *model.Layer) error {
 }
 
 func checkCaptureStays(_ *oracle, c change) error {
-	wantsCapture := c.next.version.capture != notCaptured
+	wantsCapture := !c.next.absent && c.next.version.capture != notCaptured
 	if wantsCapture && c.layer.capture != nil && c.next.capture == nil && c.cause != byRestore {
 		return fmt.Errorf("it has lost capture %s", c.layer.captureID())
 	}
@@ -149,8 +162,13 @@ func checkFilter(m *oracle, c change) error {
 	return nil
 }
 
+// isServed reports whether any layer was served from a capture before the present entry.
+func (m *oracle) isServed(id string) bool {
+	return slices.ContainsFunc(m.layers, func(layer *layerHistory) bool { return layer.captureID() == id })
+}
+
 func checkPublishedOnce(m *oracle, c change) error {
-	if c.replacesCapture() && m.capture(c.next.captureID()).publishedAt != 0 && !c.cause.goesBack() {
+	if c.replacesCapture() && !c.isNew && !c.cause.goesBack() && !m.isServed(c.next.captureID()) {
 		return errors.New("it is published twice")
 	}
 	return nil
@@ -164,45 +182,38 @@ func checkApproveAlwaysStays(_ *oracle, c change) error {
 	return nil
 }
 
-func checkProtection(c change, _, _ []row) error {
-	layer := c.layer
-	switch {
-	case layer.approveAlways && !c.escapesApproveAlways():
+func checkApproveAlways(c change, _, _ []row) error {
+	if c.layer.approveAlways {
 		return errors.New("every change needs approval")
-	case layer.afterRollback:
-		return errors.New("its capture was rolled back")
-	case layer.rejected != nil:
-		return fmt.Errorf("capture %s was rejected", layer.rejected.ID)
-	}
-	return nil
-}
-
-func checkRowIsNotRefused(m *oracle, c change, r rowKey) error {
-	approved := c.replacesCapture() && m.capture(c.next.captureID()).approved()
-	if c.layer.refused[r.id] && !approved {
-		return errors.New("it was rejected or rolled back")
 	}
 	return nil
 }
 
 func checkLimits(c change, old, next []row) error {
-	if excess := c.layer.limits.exceeded(old, next); excess != "" {
+	limits := &c.layer.limits
+	if c.renames() {
+		limits = c.next.ownLimits()
+	}
+	if excess := limits.exceeded(old, next); excess != "" {
 		return errors.New(excess)
 	}
 	return nil
 }
 
-func (c change) showsMore() bool { return c.layer.version.filtered && !c.next.version.filtered }
+func (c change) showsMore() bool {
+	return !c.next.absent && c.layer.version.filtered && !c.next.version.filtered
+}
 
 func checkWiderCommit(m *oracle, c change) error {
-	if c.cause == byCommit && c.showsMore() && m.capture(c.next.captureID()).publishedAt != 0 {
+	if c.cause == byCommit && c.showsMore() && c.next.capture != nil && !c.isNew {
 		return errors.New("that capture was published before")
 	}
 	return nil
 }
 
 func checkRowOfCommit(m *oracle, c change, r rowKey) error {
-	if c.cause == byCommit && m.deleted(r) && m.deletedAt[r] < m.versions[c.next.version.serial].approvedAt {
+	shownElsewhere := !c.isNew && m.isServed(c.next.captureID()) // by another layer of the table, to the same audience
+	if c.cause == byCommit && !shownElsewhere && m.deleted(r) && m.deletedAt[r] < m.versions[c.next.version.serial].approvedAt {
 		return errors.New("its table had lost it by then")
 	}
 	return nil
@@ -229,6 +240,24 @@ func checkOwedReads(m *oracle, state *fsm.State) error {
 	return nil
 }
 
+// checkWaitsHaveReasons asks for a code, because the cluster has had time for all that ends by itself.
+func checkWaitsHaveReasons(_ *oracle, state *fsm.State) error {
+	for env := range state.Environments() {
+		for _, id := range env.Waiting {
+			d := state.Deployment(id)
+			if code, words := admin.WaitsFor(state, d); d.State == fsm.Pending && code == "" && state.Hold(env.Name, d.Digest) == nil {
+				return fmt.Errorf("deployment %s is Pending, and says %q", id, words)
+			}
+		}
+		if op := env.Operation; op != nil && op.Phase == fsm.PhaseNone {
+			if _, words := admin.WaitsFor(state, state.Deployment(op.DeploymentID)); words == "" {
+				return fmt.Errorf("the %s of %s does not begin", op.Kind, op.DeploymentID)
+			}
+		}
+	}
+	return nil
+}
+
 func checkErasedCaptures(m *oracle, e *entry) error {
 	for t, c := range allCaptures(e.after) {
 		table := tableOf(c)
@@ -236,9 +265,8 @@ func checkErasedCaptures(m *oracle, e *entry) error {
 		if !c.Retained || m.db.gave(c.SHA256, followsErasure) {
 			continue
 		}
-		layer := m.layer(layerOf(c))
-		gains := slices.ContainsFunc(e.changes, func(c change) bool { return c.layer == layer && c.showsMore() })
-		if c.ID != layer.captureID() || c.ID != t.Published() || gains {
+		gains := slices.ContainsFunc(e.changes, func(ch change) bool { return ch.next.captureID() == c.ID && ch.showsMore() })
+		if !m.isServed(c.ID) || c.ID != t.Published() || gains {
 			return fmt.Errorf("capture %s of %s outlasts an erasure", c.ID, c.Table)
 		}
 	}
@@ -276,7 +304,7 @@ func checkCapturesInUse(_ *oracle, e *entry) error {
 	return nil
 }
 
-func checkFileReferences(m *oracle, e *entry) error {
+func checkFileReferences(_ *oracle, e *entry) error {
 	users := map[string]uint32{}
 	for _, c := range allCaptures(e.after) {
 		if c.Retained {
@@ -284,8 +312,7 @@ func checkFileReferences(m *oracle, e *entry) error {
 		}
 	}
 	for f := range e.after.DataFiles() {
-		leaked := m.leakedFiles[f.SHA256] && f.Refs > users[f.SHA256]
-		if f.Refs != users[f.SHA256] && !leaked {
+		if f.Refs != users[f.SHA256] {
 			return fmt.Errorf("file %.8s has %d references, and %d captures", f.SHA256, f.Refs, users[f.SHA256])
 		}
 		delete(users, f.SHA256)

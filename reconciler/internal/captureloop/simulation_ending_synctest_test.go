@@ -46,12 +46,12 @@ func (s *simulation) complete(env string, v version) error {
 	return nil
 }
 
-// captureLiveLayers deploys a version that captures the tables to each environment that has none.
+// captureLiveLayers deploys a version that captures the tables and has the layer a to each environment that lacks one.
 func (s *simulation) captureLiveLayers() error {
 	for _, env := range environments() {
-		if v := s.activeVersion(env); v.capture == notCaptured {
+		if v := s.activeVersion(env); v.capture == notCaptured || !v.has("a") {
 			v.capture = `{}`
-			if err := s.complete(env, v); err != nil {
+			if err := s.complete(env, v.withLayer()); err != nil {
 				return err
 			}
 		}
@@ -84,11 +84,14 @@ func checkCommitReadsNewRows(s *simulation) error {
 
 func checkLayersCatchUp(s *simulation) error {
 	s.grow()
-	for _, layer := range s.oracle.layers {
+	layers := slices.DeleteFunc(slices.Clone(s.oracle.layers), func(layer *layerHistory) bool {
+		return !s.activeVersion(layer.env).has(layer.id)
+	})
+	for _, layer := range layers {
 		s.requestCapture(layer.layerKey)
 	}
 	s.approveAll()
-	for _, layer := range s.oracle.layers {
+	for _, layer := range layers {
 		if err := s.wantCaughtUp(layer.layerKey); err != nil {
 			return err
 		}
@@ -149,7 +152,7 @@ func checkIndependence(s *simulation) error {
 	s.settle()
 	s.want("a", initialRows, 10)
 	s.want("b", initialRows-1, -1)
-	if binding := capture.Published(s.store.State(), production); len(binding) != len(layerIDs()) {
+	if binding := capture.Published(s.store.State(), production); len(binding) != 2 {
 		return fmt.Errorf("the nodes are told to serve %v", binding)
 	}
 	return nil

@@ -36,12 +36,18 @@ type limitModel struct {
 	inEffect, previous []limitChoice
 }
 
+// ownLimits returns the limits that the version of a view states.
+func (v view) ownLimits() *limitModel {
+	return &limitModel{inEffect: slices.DeleteFunc(limitChoices(), func(choice limitChoice) bool {
+		return v.absent || v.version.capture == notCaptured || choice.text != v.version.limits
+	})}
+}
+
 func (l *limitModel) follow(c change) {
-	v := c.next.version
-	own := slices.DeleteFunc(limitChoices(), func(choice limitChoice) bool {
-		return v.capture == notCaptured || choice.text != v.limits
-	})
+	own := c.next.ownLimits().inEffect
 	switch {
+	case c.renames() || c.next.absent: // limits belong to the id of a layer
+		*l = limitModel{inEffect: own}
 	case c.cause == byCommit:
 		*l = limitModel{inEffect: own, previous: l.inEffect}
 	case c.cause == byAutomaticRollback:

@@ -1,12 +1,13 @@
 package captureloop_test
 
 import (
+	"cmp"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 
 	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/internal/format"
 	"github.com/honua-io/honua-gitops/internal/model"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
@@ -26,8 +27,13 @@ type oracle struct {
 	erasedReads map[string]int
 	// erasedRows says whether the erasure of a row has finished: the cluster has reported no capture that is left.
 	erasedRows map[rowKey]bool
-	// leakedFiles may have too many references: see [simulation.noteLeakedFiles].
-	leakedFiles map[string]bool
+	// tablesOfLayer has, by the id in the configuration, the tables that a layer was served from.
+	tablesOfLayer map[layerKey]map[string]bool
+	tables        map[tableKey]*tableHistory
+	// published has the rows of all captures that were served, by environment.
+	published map[string][][]row
+	// upgraded means that format 9 is enabled.
+	upgraded bool
 }
 
 // rowKey is a row of a database table.
@@ -63,9 +69,10 @@ func (h *captureHistory) approved() bool { return len(h.approvers) >= 2 }
 type view struct {
 	version version
 	table   string
-	// live means that they read the database. Otherwise, capture is nil only if a restore has found none to serve.
-	live    bool
-	capture *fsm.Capture
+	// absent means that the version lacks the layer, and live that readers get the database. Otherwise, capture is nil
+	// only if a restore has found none to serve.
+	absent, live bool
+	capture      *fsm.Capture
 	// rows are those of the capture, including the ones that the filter hides.
 	rows []row
 }
@@ -80,6 +87,9 @@ func (v view) captureID() string {
 func (v view) shown() []row { return visible(v.rows, v.version.filtered) }
 
 func (v view) String() string {
+	if v.absent {
+		return fmt.Sprintf("nothing of version %d", v.version.serial)
+	}
 	if v.live {
 		return fmt.Sprintf("version %d from the database", v.version.serial)
 	}
@@ -90,32 +100,18 @@ func (v view) String() string {
 type layerHistory struct {
 	layerKey
 	view
-	protection
 
+	// lastCaptured is the last view that had a capture.
+	lastCaptured view
+	// gone has the rows that went away because a read did not find them.
+	gone map[rowKey]bool
+	// owesRead means that deleted rows have returned with an older capture, and that no read has followed.
+	owesRead bool
 	// approveAlways means that every change needs approval.
 	approveAlways bool
 	limits        limitModel
 	// displaced is the view in whose place the last activation put an older capture of the same table, or nil.
 	displaced *view
-}
-
-// protection is the part of a layer's history that ends when it becomes live.
-type protection struct {
-	// tables are all that the layer was served from.
-	tables map[string]bool
-	// gone has the rows that went away because a read did not find them.
-	gone map[rowKey]bool
-	// refused has the rows that a rejection or a rollback keeps from readers.
-	refused map[int]bool
-	// rejected is the capture whose rejection was the last decision, or nil. afterRollback is the same for a rollback.
-	rejected      *fsm.Capture
-	afterRollback bool
-	// owesRead means that deleted rows have returned with an older capture, and that no read has followed.
-	owesRead bool
-}
-
-func newProtection() protection {
-	return protection{tables: map[string]bool{}, gone: map[rowKey]bool{}, refused: map[int]bool{}}
 }
 
 // entry is a log entry that was not refused.
@@ -133,6 +129,8 @@ type change struct {
 	layer *layerHistory
 	next  view
 	cause cause
+	// isNew means that no reader has had the capture, and revives that no layer was served from its table until now.
+	isNew, revives bool
 }
 
 // cause is why the view of a layer changes.
@@ -156,6 +154,10 @@ func (c change) replacesCapture() bool {
 	return c.next.capture != nil && c.next.captureID() != c.layer.captureID()
 }
 
+func (c change) renames() bool {
+	return c.layer.version.id(c.layer.id) != c.next.version.id(c.layer.id)
+}
+
 // newRows returns the rows that readers begin to get.
 func (c change) newRows() (rows []rowKey) {
 	shown := idsOf(c.layer.shown())
@@ -169,8 +171,12 @@ func (c change) newRows() (rows []rowKey) {
 
 // approveAlways reports whether every change needs approval from now on. Only a deployment or its failure ends that.
 func (c change) approveAlways() bool {
+	if c.next.absent {
+		return false
+	}
 	own := c.next.version.capture == alwaysApproved
-	if c.cause == byCommit || c.cause == byAutomaticRollback {
+	unrelated := c.renames() && c.layer.version.source() != c.next.version.source() // neither id is the same
+	if c.cause == byCommit || c.cause == byAutomaticRollback || unrelated {
 		return own
 	}
 	return own || c.layer.approveAlways
@@ -179,11 +185,12 @@ func (c change) approveAlways() bool {
 func newOracle(db *database) *oracle {
 	m := &oracle{
 		db: db, deletedAt: map[rowKey]int{}, captures: map[string]*captureHistory{},
-		erasedReads: map[string]int{}, erasedRows: map[rowKey]bool{}, leakedFiles: map[string]bool{},
+		erasedReads: map[string]int{}, erasedRows: map[rowKey]bool{},
+		tablesOfLayer: map[layerKey]map[string]bool{}, tables: map[tableKey]*tableHistory{}, published: map[string][][]row{},
 	}
 	for _, env := range environments() {
 		for _, id := range layerIDs() {
-			m.layers = append(m.layers, &layerHistory{layerKey: layerKey{env, id}, view: view{live: true}, protection: newProtection()})
+			m.layers = append(m.layers, &layerHistory{layerKey: layerKey{env, id}, view: view{absent: true}, gone: map[rowKey]bool{}})
 		}
 	}
 	return m
@@ -207,8 +214,14 @@ func tableOf(c *fsm.Capture) string {
 	return table
 }
 
-// layerOf returns the layer for which a capture was read. The name of a table begins with the id of its layer.
-func layerOf(c *fsm.Capture) layerKey { return layerKey{c.Environment, tableOf(c)[:1]} }
+// mayRead reports whether some version gives a layer a table.
+func mayRead(layer, table string) bool {
+	return table == version{}.table(layer) || table == version{swapped: true}.table(layer)
+}
+
+// viewOf returns the view of a table, and baseTableOf the table of a view. Both return other names unchanged.
+func viewOf(table string) string      { return cmp.Or(map[string]string{"a": "v"}[table], table) }
+func baseTableOf(table string) string { return cmp.Or(map[string]string{"v": "a"}[table], table) }
 
 func (m *oracle) addVersion(env string, v version) version {
 	v.serial = len(m.versions)
@@ -219,6 +232,14 @@ func (m *oracle) addVersion(env string, v version) version {
 // load replaces the rows of a table in the database.
 func (m *oracle) load(table string, rows []row) {
 	m.clock++
+	for _, name := range slices.Compact([]string{table, viewOf(table)}) {
+		m.noteLoad(name, rows)
+	}
+	m.db.load(table, rows)
+	m.endRefusalsOfCorrectedTables()
+}
+
+func (m *oracle) noteLoad(table string, rows []row) {
 	for _, r := range m.db.rows(table) {
 		m.deletedAt[rowKey{table, r.id}] = m.clock
 	}
@@ -231,46 +252,36 @@ func (m *oracle) load(table string, rows []row) {
 			delete(layer.gone, key)
 		}
 	}
-	m.db.load(table, rows)
+}
+
+func (m *oracle) noteRead(read *model.Layer) {
 	for _, layer := range m.layers {
-		m.forgetCorrectedRows(layer)
-	}
-}
-
-// forgetCorrectedRows forgets the rejected rows that a load has since deleted. If they return, that is a new change, which
-// the layer's limits judge.
-func (m *oracle) forgetCorrectedRows(layer *layerHistory) {
-	if len(layer.refused) > 0 {
-		present := idsOf(m.db.rows(layer.table))
-		maps.DeleteFunc(layer.refused, func(id int, _ bool) bool { return !present[id] })
-	}
-}
-
-// refuse records the rows that a rejected or rolled-back capture would have added. It leaves out secret rows: a filter
-// may hide them, and then the decision was not about them.
-func (m *oracle) refuse(layer *layerHistory, rows []row) {
-	shown := idsOf(layer.shown())
-	for _, r := range visible(rows, true) {
-		if !shown[r.id] {
-			layer.refused[r.id] = true
+		if layer.env == m.versions[serialOf(read)].env && layer.table == read.Table {
+			layer.owesRead = false
 		}
 	}
-	m.forgetCorrectedRows(layer)
 }
 
-func (m *oracle) noteRead(layer *model.Layer) {
-	m.layer(layerKey{m.versions[serialOf(layer)].env, layer.ID}).owesRead = false
+// erasedTables returns the tables that the erasure of a layer has to cover. Format 8 knows nothing of views.
+func (m *oracle) erasedTables(env, layer string) (tables []string) {
+	for table := range m.tablesOfLayer[layerKey{env, layer}] {
+		tables = append(tables, table)
+		if m.upgraded {
+			tables = append(tables, viewOf(table), baseTableOf(table))
+		}
+	}
+	return tables
 }
 
 // noteErasedRow notes that a layer was erased to forget a row.
-func (m *oracle) noteErasedRow(at layerKey, id int) {
-	for table := range m.layer(at).tables {
+func (m *oracle) noteErasedRow(env, layer string, id int) {
+	for _, table := range m.erasedTables(env, layer) {
 		m.erasedRows[rowKey{table, id}] = false
 	}
 }
 
-// noteDecision notes what people decide with an entry, and the read that settles a rejection.
-func (m *oracle) noteDecision(e *entry) {
+// noteDecision notes what people decide with an entry.
+func (m *oracle) noteDecision(e *entry, byDigest map[string]version) {
 	m.clock++
 	id := e.result.Message
 	switch {
@@ -279,35 +290,13 @@ func (m *oracle) noteDecision(e *entry) {
 	case e.payload.GetRollbackCapture() != nil:
 		m.capture(id).isRollback = true
 	case e.payload.GetRejectCapture() != nil && !m.capture(id).isRollback:
-		m.noteRejection(e.before.Capture(id))
+		m.noteRejection(e.before, e.before.Capture(id), byDigest)
 	case e.payload.GetEraseCaptures() != nil:
-		m.noteErasure(e.payload.GetEraseCaptures())
-	case e.payload.GetRecordRead().GetCaptureId() != "":
-		for _, layer := range m.layers {
-			if layer.captureID() == e.payload.GetRecordRead().GetCaptureId() { // the table has the published rows again
-				layer.rejected = nil
-			}
+		for _, table := range m.erasedTables(e.payload.GetEraseCaptures().GetEnvironment(), e.payload.GetEraseCaptures().GetLayer()) {
+			m.erasedReads[table] = m.db.readsOf(table)
 		}
-	}
-}
-
-func (m *oracle) noteRejection(c *fsm.Capture) {
-	layer := m.layer(layerOf(c))
-	layer.rejected = c
-	if !layer.live { // readers of a live layer have the rows already
-		m.refuse(layer, m.db.file(c.SHA256))
-	}
-}
-
-// noteErasure notes the tables that an erasure names, and those that it has to cover.
-func (m *oracle) noteErasure(command *pb.EraseCapturesCommand) {
-	tables := maps.Clone(m.layer(layerKey{command.GetEnvironment(), command.GetLayer()}).tables)
-	for _, origin := range command.GetOrigins() {
-		table, _, _ := strings.Cut(origin, "@")
-		tables[table] = true
-	}
-	for table := range tables {
-		m.erasedReads[table] = m.db.readsOf(table)
+	case !m.upgraded && e.after.FormatEnabled(format.TableIdentities):
+		m.noteUpgrade(e.after)
 	}
 }
 
@@ -320,16 +309,23 @@ func (m *oracle) changesBy(e *entry, byDigest map[string]version) (changes []cha
 		}
 		v := byDigest[env.Active.Digest]
 		record := e.after.CapturedTable(layer.env, v.tableName(layer.id))
+		if !v.has(layer.id) {
+			record = nil
+		}
 		before := e.before.Environment(layer.env)
 		if before.LastActivation == env.LastActivation && record.Published() == layer.captureID() {
 			continue
 		}
-		next := view{version: v, table: v.table(layer.id), live: record == nil || record.Use == nil}
+		next := view{version: v, table: v.table(layer.id), absent: !v.has(layer.id)}
+		next.live = !next.absent && (record == nil || record.Use == nil)
 		next.capture = e.after.Capture(record.Published())
 		if next.capture != nil {
 			next.rows = m.db.file(next.capture.SHA256)
 		}
-		changes = append(changes, change{entry: e, layer: layer, next: next, cause: m.causeOf(e, layer.env, next)})
+		changes = append(changes, change{
+			entry: e, layer: layer, next: next, cause: m.causeOf(e, layer.env, next),
+			isNew: next.capture != nil && m.capture(next.captureID()).publishedAt == 0, revives: len(m.readersOf(layer.env, next.table)) == 0,
+		})
 	}
 	return changes
 }
@@ -363,6 +359,7 @@ func (m *oracle) follow(e *entry, byDigest map[string]version) {
 			}
 		}
 	}
+	m.followTables(e)
 	for _, c := range e.changes {
 		m.followChange(c)
 	}
@@ -383,19 +380,25 @@ func (m *oracle) followChange(c change) {
 	layer.approveAlways = c.approveAlways()
 	layer.limits.follow(c)
 	layer.displaced = m.displacedBy(c)
-	if c.replacesCapture() {
-		m.followDecisions(c)
-	}
 	earlier := layer.view
 	m.followNewRows(c)
 	layer.view = c.next
-	switch {
-	case c.next.live:
-		layer.protection = newProtection()
-	case c.next.capture != nil:
-		layer.tables[layer.table] = true
-		m.followLostRows(layer, earlier, c.cause)
+	if c.next.live || c.next.absent {
+		clear(layer.gone)
+		layer.owesRead = false
 	}
+	if c.next.capture == nil {
+		return
+	}
+	history := m.capture(c.next.captureID())
+	history.publishedAt = cmp.Or(history.publishedAt, m.clock)
+	layer.lastCaptured = c.next
+	key := layerKey{layer.env, layer.version.id(layer.id)}
+	if m.tablesOfLayer[key] == nil {
+		m.tablesOfLayer[key] = map[string]bool{}
+	}
+	m.tablesOfLayer[key][layer.table] = true
+	m.followLostRows(layer, earlier, c.cause)
 }
 
 // displacedBy returns the view that a change replaces by an older capture of the same table, or nil.
@@ -412,55 +415,27 @@ func (m *oracle) displacedBy(c change) *view {
 	return nil
 }
 
-// followDecisions notes the rejections and rollbacks that the publication of a capture begins or ends.
-func (m *oracle) followDecisions(c change) {
-	layer := c.layer
-	history := m.capture(c.next.captureID())
-	if layer.live && layer.rejected != nil && layer.rejected.Table != c.next.capture.Table {
-		layer.rejected = nil // a live layer has no table from which another one could inherit it
-	}
-	if history.publishedAt != 0 {
-		return
-	}
-	history.publishedAt = m.clock
-	switch {
-	case history.isRollback:
-		layer.afterRollback = true
-		layer.rejected = nil
-	case history.approved():
-		layer.afterRollback = false
-		layer.rejected = nil
-		clear(layer.refused)
-	case c.cause == byRead: // it changes nothing for readers, so the table has the published rows again
-		layer.rejected = nil
-	}
-}
-
 func (m *oracle) followNewRows(c change) {
 	returns := false
 	for _, r := range c.newRows() {
-		returns = returns || c.layer.gone[r]
+		unserved := m.upgraded && c.revives // nobody has read the table meanwhile
+		returns = returns || c.layer.gone[r] || (unserved && m.deleted(r))
 		delete(c.layer.gone, r)
-		delete(c.layer.refused, r.id)
 	}
 	if c.replacesCapture() {
-		c.layer.owesRead = returns && c.cause.goesBack()
+		c.layer.owesRead = returns && c.cause.goesBack() && !c.isNew
 	}
 }
 
-// followLostRows notes why the rows of an earlier view are missing from the layer's capture.
+// followLostRows notes the rows of an earlier view that a read did not find.
 func (m *oracle) followLostRows(layer *layerHistory, earlier view, why cause) {
+	if why == byCaptureRollback || why.goesBack() || earlier.table != layer.table {
+		return
+	}
 	captured := idsOf(layer.rows)
-	lost := slices.DeleteFunc(earlier.shown(), func(r row) bool { return captured[r.id] })
-	switch {
-	case why == byCaptureRollback:
-		m.refuse(layer, lost)
-	case !why.goesBack() && earlier.table == layer.table:
-		for _, r := range lost {
-			if key := (rowKey{layer.table, r.id}); m.deleted(key) {
-				layer.gone[key] = true
-			}
+	for _, r := range earlier.shown() {
+		if key := (rowKey{layer.table, r.id}); !captured[r.id] && m.deleted(key) {
+			layer.gone[key] = true
 		}
 	}
-	m.forgetCorrectedRows(layer)
 }

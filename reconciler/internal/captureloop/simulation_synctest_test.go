@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/internal/format"
 	"github.com/honua-io/honua-gitops/internal/model"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 	"github.com/honua-io/honua-gitops/test/seed"
@@ -22,20 +23,27 @@ const (
 )
 
 func environments() []string   { return []string{production, staging} }
-func layerIDs() []string       { return []string{"a", "b"} }
+func layerIDs() []string       { return []string{"a", "b", "c", "v"} }
 func databaseTables() []string { return []string{"a", "a2", "b"} }
 
 // I27 to I30. Two environments capture the same tables, while random actions (see [actions]) change rows and versions,
-// decide, and cause faults. An [oracle] follows what readers get, and [checks] compares that with the rules.
+// decide, and cause faults. An [oracle] follows what readers get, and [checks] compares that with the rules. Half of
+// the runs begin in format 8.
 func TestCapturesAgainstModel(t *testing.T) {
 	seed.Run(t, simulationRuns, func(t *testing.T, random *rand.Rand) {
-		inCluster(t, func(c *cluster) {
+		first := setup{format: seed.Pick[uint32](random, format.Erasures, format.Newest)}
+		upgradeAt := random.IntN(simulationSteps / 2)
+		inClusterWith(t, first, func(c *cluster) {
 			s := newSimulation(c, random)
 			defer s.printTraceOfFailure()
 			for _, env := range environments() {
 				c.in(env).deploy(s.newVersion(env, version{capture: `{}`, filtered: random.IntN(2) == 0}))
 			}
 			for step := 0; step < simulationSteps && !t.Failed(); step++ {
+				if step == upgradeAt && !s.upgraded() {
+					s.note("the upgrade is finished")
+					s.finishUpgrade()
+				}
 				s.step()
 			}
 			for _, check := range s.checks {
@@ -77,6 +85,8 @@ func newSimulation(c *cluster, random *rand.Rand) *simulation {
 	return s
 }
 
+func (s *simulation) upgraded() bool { return s.store.State().FormatEnabled(format.TableIdentities) }
+
 func (s *simulation) locked(do func()) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -86,7 +96,7 @@ func (s *simulation) locked(do func()) {
 // step performs one action, and then lets the cluster work for a random time, which may end in the middle of anything.
 func (s *simulation) step() {
 	// One layer gets most actions, so that they meet each other.
-	at := layerKey{env: seed.Pick(s.random, production, production, staging), id: seed.Pick(s.random, "a", "a", "a", "b")}
+	at := layerKey{env: seed.Pick(s.random, production, production, staging), id: seed.Pick(s.random, "a", "a", "a", "a", "a", "b", "v")}
 	s.perform(pickAction(s.random, s.actions), at)
 	for range s.random.IntN(4) {
 		for _, env := range environments() {
@@ -113,6 +123,7 @@ func (s *simulation) rest() {
 	}
 	s.settleAll()
 	time.Sleep(5 * time.Minute)
+	s.settleAll()
 	s.locked(func() {
 		for _, check := range s.checks {
 			if check.atRest != nil {
@@ -127,7 +138,7 @@ func (s *simulation) observeEntry(before, after *fsm.State, payload *pb.Payload,
 		return
 	}
 	e := &entry{before: before, after: after, payload: payload, who: who, result: result}
-	s.oracle.noteDecision(e)
+	s.oracle.noteDecision(e, s.byDigest)
 	e.changes = s.oracle.changesBy(e, s.byDigest)
 	s.traceEntry(e)
 	for _, check := range s.checks {
@@ -151,7 +162,7 @@ func (s *simulation) observeRead(layer *model.Layer) {
 
 // report fails the test if a check has an error. Later errors only follow from the first. The caller holds the lock.
 func (s *simulation) report(c check, err error) {
-	if err != nil && !s.t.Failed() {
+	if err != nil && !s.t.Failed() && s.store.State().FormatEnabled(c.since) {
 		s.t.Errorf("at entry %d, a rule is broken: %s: %v", s.store.State().Index(), c.rule, err)
 	}
 }

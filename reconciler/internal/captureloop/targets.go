@@ -7,6 +7,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/internal/capture"
+	"github.com/honua-io/honua-gitops/internal/format"
 	"github.com/honua-io/honua-gitops/internal/planning"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
@@ -49,7 +50,7 @@ func (t *tenure) targetsOf(ctx context.Context, state *fsm.State, env *fsm.Envir
 	upcoming := t.upcomingIn(env.Name)
 	known := t.targets[env.Name]
 	if known == nil || known.changed != env.Changed || known.upcoming != upcoming {
-		tables, err := findTargets(t.config.Versions, state, env, upcoming)
+		tables, err := findTargets(t.config.Versions, state, env, upcoming, "")
 		if err != nil {
 			t.config.Logger.WarnContext(ctx, "the captured tables of a version cannot be determined", "environment", env.Name, "error", err)
 		}
@@ -59,8 +60,9 @@ func (t *tenure) targetsOf(ctx context.Context, state *fsm.State, env *fsm.Envir
 	return known.tables
 }
 
-// findTargets returns the tables that an environment needs. upcoming is a deployment that could start, or "".
-func findTargets(versions *planning.Versions, state *fsm.State, env *fsm.Environment, upcoming string) ([]tableTargets, error) {
+// findTargets returns the tables that an environment needs, or only the one with a name. upcoming is a deployment that
+// could start, or "".
+func findTargets(versions *planning.Versions, state *fsm.State, env *fsm.Environment, upcoming, only string) ([]tableTargets, error) {
 	if env.Retired {
 		return nil, nil
 	}
@@ -68,12 +70,13 @@ func findTargets(versions *planning.Versions, state *fsm.State, env *fsm.Environ
 	if err != nil {
 		return nil, err
 	}
+	skipped := func(table *capture.Table) bool { return only != "" && table.Name != only }
 	var found []tableTargets
-	for _, table := range active {
+	for _, table := range slices.DeleteFunc(slices.Clone(active), skipped) {
 		found = append(found, tableTargets{active: &target{Table: table, environment: env.Name, active: active, definition: table.Definition()}})
 	}
 	owner, choice, err := nextVersion(versions, state, env, upcoming)
-	for _, table := range choice.Tables {
+	for _, table := range slices.DeleteFunc(slices.Clone(choice.Tables), skipped) {
 		at := slices.IndexFunc(found, func(t tableTargets) bool { return t.read().Name == table.Name })
 		chosen := choice.Captures[table.Name]
 		unchecked := slices.Contains(choice.Unchecked, table.Name)
@@ -112,17 +115,40 @@ func nextVersion(versions *planning.Versions, state *fsm.State, env *fsm.Environ
 }
 
 func newOwnedTarget(state *fsm.State, environment string, table *capture.Table, owner string, active []*capture.Table) *target {
+	on := &target{Table: table, environment: environment, owner: owner, active: active}
 	parts := []any{table.Definition()}
+	hasNewLayer := false
 	for _, layer := range table.Layers {
-		if before, _ := capture.TableOf(active, layer.ID); before != nil {
-			record := state.CapturedTable(environment, before.Name)
-			parts = append(parts, before.Definition(), record.Published())
-			if record.Rejected != "" { // it concerns a capture that was judged before it
-				parts = append(parts, record.Rejected)
-			}
+		before, _ := capture.TableOf(active, layer.ID)
+		if before == nil {
+			hasNewLayer = true
+			continue
+		}
+		record := state.CapturedTable(environment, before.Name)
+		parts = append(parts, before.Definition(), record.Published())
+		if record.Rejected != "" { // it concerns a capture that was judged before it
+			parts = append(parts, record.Rejected)
 		}
 	}
-	return &target{Table: table, environment: environment, owner: owner, active: active, definition: planning.Digest(parts...)}
+	if hasNewLayer {
+		if last := on.lastPublished(state); last != nil {
+			parts = append(parts, last.ID)
+		}
+	}
+	on.definition = planning.Digest(parts...)
+	return on
+}
+
+// lastPublished returns the capture that readers of the table got last, under any name, or nil. Its file may be gone.
+// Before format 9, an environment remembers none.
+func (t *target) lastPublished(state *fsm.State) *fsm.Capture {
+	if !state.FormatEnabled(format.TableIdentities) {
+		return nil
+	}
+	if own := state.Capture(t.record(state).Published()); own != nil {
+		return own // another role may have published other rows since
+	}
+	return state.TableHistory(t.environment, t.Name, t.Identity()).LastPublished()
 }
 
 // record returns the table's record in a state. It is never nil.
@@ -143,7 +169,7 @@ func (t *tenure) refreshed(state *fsm.State, old *target) *target {
 	if env == nil {
 		return nil
 	}
-	tables, _ := findTargets(t.config.Versions, state, env, old.owner) // step logs the error
+	tables, _ := findTargets(t.config.Versions, state, env, old.owner, old.Name) // step logs the error
 	for _, targets := range tables {
 		for _, now := range []*target{targets.active, targets.upcoming} {
 			if now != nil && now.sameRead(old) {

@@ -31,8 +31,9 @@ func (c *Comparer) addCaptureDifferences(ctx context.Context, before, after *mod
 	layers, release := Bind(ctx, c.Registry, before, live)
 	defer release()
 	budget := c.newScanBudget()
+	related := foreignKeyWarnings(ctx, budget, after, pairs, layers) // first, because the scans may use up the budget
 	for _, p := range pairs {
-		for _, message := range captureWarnings(ctx, budget, layers[p.Before.ID]) {
+		for _, message := range append(captureWarnings(ctx, budget, layers[p.Before.ID]), related[p.After.ID]...) {
 			at := slices.IndexFunc(found, func(d catalog.LayerData) bool { return d.Layer == p.After })
 			if at < 0 { // an entry that adds no line and no risk to the plan
 				at = len(found)

@@ -65,7 +65,7 @@ func (s *source) capture(ctx context.Context, conn *pgxpool.Conn, request captur
 		return capturefile.Result{}, s.captureError(ctx, err)
 	}
 	rows, err := s.copyRows(ctx, conn, first.Table, read, to)
-	return capturefile.Result{Header: read.header, Rows: rows, Definition: read.definition}, err
+	return capturefile.Result{Header: read.header, Rows: rows, Definition: read.definition, Source: read.source}, err
 }
 
 // findUnconvertible returns the rows of each layer that a live table would serve without a geometry.
@@ -150,7 +150,11 @@ func (s *source) copyRows(ctx context.Context, conn *pgxpool.Conn, name string, 
 	if !read.table.sameShape(locked) {
 		return 0, errTableChanged
 	}
-	read.definition, err = definitionOf(ctx, conn, read.table)
+	read.source, err = sourceOf(ctx, conn, read.table)
+	if err != nil {
+		return 0, s.captureError(ctx, err)
+	}
+	read.definition, err = definitionOf(ctx, conn, read.table, read.request)
 	if err != nil {
 		return 0, s.captureError(ctx, err)
 	}
@@ -186,8 +190,9 @@ type captureRead struct {
 	table   *table
 	request capturefile.Request
 	header  capturefile.Header
-	// definition is known once the table is locked.
-	definition string
+	// definition and source are known once the table is locked.
+	definition capturefile.Definition
+	source     capturefile.Source
 	// selected and writers have an entry for each column of the header. A geometry has no writer.
 	selected []string
 	writers  []func(out, raw []byte) []byte

@@ -5,14 +5,15 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"encoding/json"
+
+	"github.com/jackc/pgx/v5/pgxpool"
+
+	"github.com/honua-io/honua-gitops/internal/dataset/reader/capturefile"
 )
 
-// selectDefinition lists the SQL that decides which rows a relation gives: the views that it is made of, and the row-level
-// security of the tables below them. It leaves out the names of views and policies, and tables without row-level security,
-// so that a load may recreate them.
-//
-// A view reads with the rights of its owner, unless it is a security invoker. That matters only for row-level security.
-const selectDefinition = `
+// withTree begins a statement about the relations that decide which rows $1 gives: the views that it is made of, the
+// tables below them, and whatever their policies read.
+const withTree = `
 WITH RECURSIVE relations(oid) AS (
   SELECT $1::text::pg_catalog.regclass::pg_catalog.oid
   UNION
@@ -25,7 +26,14 @@ WITH RECURSIVE relations(oid) AS (
   JOIN pg_catalog.pg_depend d ON d.classid = o.classid AND d.objid = o.objid AND d.refclassid = 'pg_catalog.pg_class'::pg_catalog.regclass
 ), tree AS (
   SELECT c.*, pg_catalog.bool_or(c.relrowsecurity) OVER () AS secured FROM relations JOIN pg_catalog.pg_class c USING (oid)
-), parts(part) AS (
+)`
+
+// selectSQL prints the views, and the row-level security of the tables. It leaves out the names of views and policies, and
+// tables without row-level security, so that a load may recreate them. Clusters store a digest of the result, so it must
+// not change. Printing locks every table that is named, also those below a materialized view.
+//
+// A view reads with the rights of its owner, unless it is a security invoker. That matters only for row-level security.
+const selectSQL = withTree + `, parts(part) AS (
   SELECT pg_catalog.concat('view ', pg_catalog.pg_get_viewdef(oid), CASE WHEN secured THEN pg_catalog.concat(
            ' owner ', pg_catalog.pg_get_userbyid(relowner), ' invoker ', EXISTS (
              SELECT FROM pg_catalog.pg_options_to_table(reloptions) WHERE option_name = 'security_invoker' AND option_value::boolean)) END)
@@ -40,13 +48,77 @@ WITH RECURSIVE relations(oid) AS (
 )
 SELECT ARRAY(SELECT part COLLATE "C" FROM parts ORDER BY 1)`
 
-// definitionOf returns a digest of the SQL that decides which rows a table or view gives.
-func definitionOf(ctx context.Context, q rowQuerier, t *table) (string, error) {
-	var parts []string
-	if err := q.QueryRow(ctx, selectDefinition, t.quoted).Scan(&parts); err != nil {
+// selectCatalog returns two lists without locking a table. The first has all that selectSQL prints, as the catalog stores
+// it. The second says how the row-level security of each table treats the reading role and the owners of the views.
+// Grants and role attributes change that, although no view or policy changes.
+const selectCatalog = withTree + `, roles(label, oid) AS (
+  SELECT 'reader', oid FROM pg_catalog.pg_roles WHERE rolname = CURRENT_USER
+  UNION
+  SELECT pg_catalog.concat('owner ', pg_catalog.pg_get_userbyid(relowner)), relowner FROM tree WHERE relkind IN ('v', 'm')
+)
+SELECT ARRAY(
+  SELECT pg_catalog.concat_ws(' ', t.oid::pg_catalog.regclass, pg_catalog.pg_get_userbyid(t.relowner), t.reloptions,
+           t.relrowsecurity, t.relforcerowsecurity,
+           ARRAY(SELECT w.ev_action::text FROM pg_catalog.pg_rewrite w WHERE w.ev_class = t.oid AND w.ev_type = '1'),
+           ARRAY(SELECT pg_catalog.concat(p.polpermissive, p.polroles, p.polqual::text) COLLATE "C"
+                 FROM pg_catalog.pg_policy p WHERE p.polrelid = t.oid AND p.polcmd IN ('r', '*') ORDER BY 1)) COLLATE "C"
+  FROM tree t ORDER BY 1
+), ARRAY(
+  SELECT pg_catalog.concat(r.label, ' ', CASE
+           WHEN a.rolsuper OR a.rolbypassrls THEN 'bypasses'
+           WHEN NOT t.relforcerowsecurity AND pg_catalog.pg_has_role(r.oid, t.relowner, 'USAGE') THEN 'bypasses'
+           ELSE ARRAY(
+             SELECT pg_catalog.concat(p.polpermissive, ' ', ARRAY(
+                      SELECT CASE g WHEN 0 THEN 'public' ELSE pg_catalog.pg_get_userbyid(g)::text END COLLATE "C"
+                      FROM pg_catalog.unnest(p.polroles) g ORDER BY 1)) COLLATE "C"
+             FROM pg_catalog.pg_policy p WHERE p.polrelid = t.oid AND p.polcmd IN ('r', '*') AND EXISTS (
+               SELECT FROM pg_catalog.unnest(p.polroles) g
+               WHERE CASE g WHEN 0 THEN true ELSE pg_catalog.pg_has_role(r.oid, g, 'USAGE') END)
+             ORDER BY 1)::text END) COLLATE "C"
+  FROM tree t CROSS JOIN roles r JOIN pg_catalog.pg_roles a ON a.oid = r.oid WHERE t.relrowsecurity ORDER BY 1
+)`
+
+// definitionOf describes what decides which rows a table or view gives. The connection is in a transaction.
+func definitionOf(ctx context.Context, conn *pgxpool.Conn, t *table, request capturefile.Request) (capturefile.Definition, error) {
+	var stored, effects []string
+	if err := conn.QueryRow(ctx, selectCatalog, t.quoted).Scan(&stored, &effects); err != nil {
+		return capturefile.Definition{}, err
+	}
+	definition := capturefile.Definition{Catalog: digestOf(stored), Effects: digestOf(effects)}
+	if definition.Catalog == request.Known.Catalog && request.Known.SQL != "" {
+		definition.SQL = request.Known.SQL
+		return definition, nil
+	}
+	var err error
+	definition.SQL, err = printDefinition(ctx, conn, t, request.SkipLockedSQL)
+	return definition, err
+}
+
+// printDefinition returns the digest of selectSQL, or "" if skipLocked is set and a table is locked. Its savepoint gives
+// the locks back at once, so that a load below a materialized view does not wait until the rows have been read.
+func printDefinition(ctx context.Context, conn *pgxpool.Conn, t *table, skipLocked bool) (string, error) {
+	begin := "SAVEPOINT definition"
+	if skipLocked {
+		begin += "; SET LOCAL lock_timeout = 1" // milliseconds: there is no NOWAIT for these locks
+	}
+	if _, err := conn.Conn().PgConn().Exec(ctx, begin).ReadAll(); err != nil {
 		return "", err
 	}
+	var parts []string
+	digest := ""
+	switch err := conn.QueryRow(ctx, selectSQL, t.quoted).Scan(&parts); {
+	case err == nil:
+		digest = digestOf(parts)
+	case !skipLocked || !hasCode(err, codeLocked):
+		return "", err
+	}
+	_, err := conn.Exec(ctx, "ROLLBACK TO SAVEPOINT definition")
+	return digest, err
+}
+
+// digestOf hashes the JSON of a list, as 0.8.0 did. TestDigestOfADefinitionIsPinned notices if the encoder changes.
+func digestOf(parts []string) string {
 	sum := sha256.New()
 	_ = json.NewEncoder(sum).Encode(parts) // strings always have JSON
-	return hex.EncodeToString(sum.Sum(nil)), nil
+	return hex.EncodeToString(sum.Sum(nil))
 }

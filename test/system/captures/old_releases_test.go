@@ -82,3 +82,40 @@ func TestLimitsBeginWithTheFirstDeploymentAfterTheUpgrade(t *testing.T) {
 	m.SQL("CALL fill('plain', 200)")
 	m.wantReason("plain", "gains 50; the limit is 20 %")
 }
+
+// I27.
+func TestDecisionsOfEarlierReleasesKeepTheirEffect(t *testing.T) {
+	t.Parallel()
+	for name, commit := range map[string]string{"0.7.0": released.Seventh, "0.8.0": released.Eighth} {
+		t.Run(name, func(t *testing.T) {
+			m := newScenario(t, harness.Options{Nodes: 1})
+			m.SQL("CALL fill('removed', 110); CALL fill('undone', 100); CALL fill('nightly', 90); CREATE VIEW shown AS SELECT * FROM nightly")
+			for _, layer := range []string{"removed", "undone", "shown"} {
+				m.Define(layer, "gis:"+layer, named+", idColumn: id")
+			}
+			node := m.Nodes[0]
+			node.Use(released.Binary(t, commit))
+			m.Start()
+			leaked := m.take("removed", "Unchanged")
+			m.SQL("UPDATE removed SET name = 'corrected' WHERE id = 1; CALL fill('undone', 101)")
+			m.take("removed", "Published")
+			m.Honua(0, "", "data", "remove", leaked.SHA256, "--reason", "a request")
+			m.take("undone", "Published")
+			m.Honua(0, "", "capture", "rollback", "undone", "-e", production, "--reason", "a bad load")
+			m.Define("undone", "gis:undone", named+", idColumn: id, enabled: false")
+			m.Deploy("Take a layer offline")
+			node.Stop()
+			node.Use(harness.Binary(t))
+			node.Start()
+			m.Leader()
+			m.Honua(0, "", "cluster", "finish-upgrade")
+
+			m.SQL("CALL fill('nightly', 91); UPDATE removed SET name = 'place 2 again' WHERE id = 2")
+			m.take("shown", "Published")
+			m.Honua(0, "after_removal", "capture", "show", m.take("removed", "AwaitingApproval").ID)
+			m.Define("undone", "gis:undone", named+", idColumn: id")
+			m.Repo.Commit("Enable the layer")
+			m.Honua(0, "its capture of table gis:undone awaits approval", "environment", "sync", production)
+		})
+	}
+}

@@ -27,6 +27,7 @@ const approvalReasons = {
   approval_always: 'The data source asks for approval of every change.',
   after_rollback: 'The table was rolled back, so its next capture needs approval.',
   after_rejection: 'An earlier capture was rejected, so this one needs approval.',
+  after_removal: 'It may have the rows of a removed capture, which an earlier release took.',
   rollback: 'The policy of this environment asks for approval of rollbacks.',
 };
 

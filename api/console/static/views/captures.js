@@ -35,7 +35,7 @@ import { count, number, riskOf, word } from '../text.js';
  * @property {number} [requiredApprovers]
  * @property {{approver: string, comment?: string}[]} [approvals]
  * @typedef {{name: string, layers?: string[], published?: Capture, waiting?: Capture, failed?: Capture, failure?: string,
- *   behindReason?: string, behindSince?: string}} CapturedTable
+ *   behindReason?: string, behindSince?: string, unused?: boolean}} CapturedTable
  * @typedef {(key: unknown, read: () => Promise<unknown>, redraw: () => void) => {value?: any, error?: Error & {status: number}}} Loader
  * @typedef {{name: string, capturedTables?: number, heldTables?: CapturedTable[]}} Environment
  */
@@ -107,7 +107,7 @@ export function capturedTables(redraw) {
     const tables = answer.value?.tables ?? [];
     const rows = tables.map((t) => {
       const held = t.waiting ?? t.failed;
-      return [t.name, t.layers?.join(', '), t.published && [link(t.published), ', ', when(t.published.publishedAt)],
+      return [t.name, t.layers?.join(', '), t.unused ? 'Not served' : t.published && [link(t.published), ', ', when(t.published.publishedAt)],
         t.failure ?? (held && [captureBadge(held), ' ', link(held)]),
         t.behindReason && [`${t.behindReason.replace('_', ' ')}, `, when(t.behindSince)]];
     });

@@ -108,6 +108,7 @@ const tones = { AwaitingApproval: 'wait', Pending: 'wait', Applying: 'busy', Com
 // sentence describes the state of a deployment.
 function sentence(d) {
   if (gated(d)) return `The rollback of this deployment waits for approval: ${given(d)} given.`;
+  if (d.waitingFor && stateOf(d) !== 'Pending') return `The rollback of this deployment waits: ${d.waitingFor}.`;
   switch (shownStateOf(d)) {
     case 'Completed': {
       const active = live.environments.get(d.environment)?.activeDeploymentId === d.id;

@@ -34,6 +34,7 @@ var approvalTexts = map[string]string{
 	"corrected":         "it would publish data that a newer commit hides again",
 	"approval_always":   "the data source requires approval for every change",
 	"after_rejection":   "an earlier capture was rejected",
+	"after_removal":     "it may have the rows of a removed capture, which an earlier release took",
 	"rollback":          "the policy requires approval for rollbacks",
 }
 

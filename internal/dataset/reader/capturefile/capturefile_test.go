@@ -3,6 +3,7 @@ package capturefile_test
 import (
 	"bytes"
 	"context"
+	"crypto/sha256"
 	"encoding/hex"
 	"errors"
 	"io"
@@ -155,5 +156,56 @@ func TestReadPassesOnTheTraitsOfVersion2(t *testing.T) {
 	want := &reader.Traits{StorageSRID: 27200, Padded: []string{"name"}, UUIDs: true}
 	if !reflect.DeepEqual(got.traits, want) || !slices.Equal(got.storage, []string{"stored", ""}) {
 		t.Errorf("traits %+v, storage geometries %q", got.traits, got.storage)
+	}
+}
+
+// Clusters store digests, so the expected one is spelled out here.
+func TestDigestDependsOnlyOnTheRows(t *testing.T) {
+	const content = "\x04" + "\x02id\x02id" + "\x04geom\x08geometry" + "\x04name\x06string" + "\x04zone\x07integer" +
+		"\x017\x15" + point + "\x05\"Elm\"\x013" + "\x018\x00\x00\x014"
+	sum := sha256.Sum256([]byte(content))
+	want := hex.EncodeToString(sum[:])
+	idAsProperty := strings.NewReplacer(`}],"key"`, `},{"name":"id","type":"integer","natural":true}],"key"`,
+		"\x013", "\x013\x017", "\x014", "\x014\x018").Replace(version1)
+	for name, test := range map[string]struct {
+		file string
+		same bool
+	}{
+		"version 1":            {version1, true},
+		"version 2":            {version2, true},
+		"the id as a property": {idAsProperty, true},
+		"another value":        {strings.Replace(version1, "Elm", "Oak", 1), false},
+		"another column":       {strings.Replace(version1, "zone", "ward", 1), false},
+	} {
+		for _, level := range []zstd.EncoderLevel{zstd.SpeedFastest, zstd.SpeedBetterCompression} {
+			encoder, err := zstd.NewWriter(nil, zstd.WithEncoderLevel(level), zstd.WithWindowSize(1<<20))
+			if err != nil {
+				t.Fatal(err)
+			}
+			got, err := capturefile.Digest(bytes.NewReader(encoder.EncodeAll([]byte(test.file), nil)))
+			if err != nil || (got == want) != test.same {
+				t.Errorf("%s, %s: %s, %v", name, level, got, err)
+			}
+		}
+	}
+}
+
+func TestDefinitionChangesOnlyInWhatBothReadsRecorded(t *testing.T) {
+	full := capturefile.Definition{SQL: "sql", Catalog: "catalog", Effects: "effects"}
+	for name, test := range map[string]struct {
+		earlier, later capturefile.Definition
+		want           bool
+	}{
+		"after 0.7.0":           {later: full},
+		"after 0.8.0":           {earlier: capturefile.Definition{SQL: "sql"}, later: full},
+		"created again":         {earlier: full, later: capturefile.Definition{SQL: "sql", Catalog: "other", Effects: "effects"}},
+		"locked":                {earlier: full, later: capturefile.Definition{Catalog: "catalog", Effects: "effects"}},
+		"locked, and different": {earlier: full, later: capturefile.Definition{Catalog: "other", Effects: "effects"}, want: true},
+		"other SQL":             {earlier: capturefile.Definition{SQL: "other"}, later: full, want: true},
+		"other effects":         {earlier: full, later: capturefile.Definition{SQL: "sql", Catalog: "catalog", Effects: "other"}, want: true},
+	} {
+		if got := test.earlier.Changed(test.later); got != test.want {
+			t.Errorf("%s: got %t", name, got)
+		}
 	}
 }

@@ -2,7 +2,7 @@
 //
 // A capture is one Zstandard stream. It starts with the Header as a line of JSON. Each row follows as one cell for each
 // column: a varint length, and that many bytes. An empty cell is null. A geometry is WKB, and any other value is the JSON
-// that the live table would serve. Equal rows give equal bytes.
+// that the live table would serve. The compressed bytes depend on the library, so only [Digest] tells equal rows.
 //
 // Version 2 adds the geometries as the table stores them, and the traits of columns that a live table's answers depend on.
 // A table that needs neither is written in version 1, so that its rows keep their hash.

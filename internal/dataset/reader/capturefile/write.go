@@ -1,7 +1,6 @@
 package capturefile
 
 import (
-	"encoding/binary"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -31,6 +30,10 @@ type Request struct {
 	OmitStorageGeometry bool
 	// MaxIndexBytes is as in NewWriter.
 	MaxIndexBytes int64
+	// Known is the definition of an earlier read. Its SQL is not printed again while its Catalog is the same.
+	Known Definition
+	// SkipLockedSQL leaves the definition without SQL if printing that would wait for a lock.
+	SkipLockedSQL bool
 }
 
 // ErrTooLarge means that a capture, or its index, exceeds a size limit.
@@ -41,11 +44,10 @@ var ErrUnconvertible = errors.New("a geometry cannot be converted to WGS 84")
 
 // Result describes a capture that a driver has written.
 type Result struct {
-	Header Header
-	Rows   uint64
-	// Definition is a digest of the SQL that decides which rows a read gets. It is not in the file, because equal rows have to
-	// give equal bytes.
-	Definition string
+	Header     Header
+	Rows       uint64
+	Definition Definition
+	Source     Source
 	// Misfits say, by the id of the layer, why the table does not fit it. If there are any, nothing was written.
 	Misfits map[string][]geo.Finding
 }
@@ -89,7 +91,7 @@ func (w *Writer) Cell(value []byte) error {
 	if w.maxIndexBytes > 0 && w.indexBytes > w.maxIndexBytes {
 		return fmt.Errorf("%w: uncompressed, its rows need more than %d bytes on each node", ErrTooLarge, w.maxIndexBytes)
 	}
-	w.pending = append(binary.AppendUvarint(w.pending, uint64(len(value))), value...)
+	w.pending = appendCell(w.pending, value)
 	if len(w.pending) < batchBytes {
 		return nil
 	}

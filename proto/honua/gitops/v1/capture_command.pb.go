@@ -23,6 +23,71 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
+// CaptureEffect is what a capture means for the readers of its layers.
+type CaptureEffect int32
+
+const (
+	// Before format 9, invisible and covered say it instead.
+	CaptureEffect_CAPTURE_EFFECT_UNSPECIFIED CaptureEffect = 0
+	// Readers get other rows, or the capture has a sign.
+	CaptureEffect_CAPTURE_EFFECT_CHANGED CaptureEffect = 1
+	// No reader can tell it from the published capture.
+	CaptureEffect_CAPTURE_EFFECT_UNCHANGED CaptureEffect = 2
+	// What readers had stays the same, but its deployment shows them more.
+	CaptureEffect_CAPTURE_EFFECT_WIDENED CaptureEffect = 3
+	// The table was published before, but nothing is left to compare with.
+	CaptureEffect_CAPTURE_EFFECT_UNCOMPARED CaptureEffect = 4
+	// The environment has never published the table.
+	CaptureEffect_CAPTURE_EFFECT_FIRST CaptureEffect = 5
+)
+
+// Enum value maps for CaptureEffect.
+var (
+	CaptureEffect_name = map[int32]string{
+		0: "CAPTURE_EFFECT_UNSPECIFIED",
+		1: "CAPTURE_EFFECT_CHANGED",
+		2: "CAPTURE_EFFECT_UNCHANGED",
+		3: "CAPTURE_EFFECT_WIDENED",
+		4: "CAPTURE_EFFECT_UNCOMPARED",
+		5: "CAPTURE_EFFECT_FIRST",
+	}
+	CaptureEffect_value = map[string]int32{
+		"CAPTURE_EFFECT_UNSPECIFIED": 0,
+		"CAPTURE_EFFECT_CHANGED":     1,
+		"CAPTURE_EFFECT_UNCHANGED":   2,
+		"CAPTURE_EFFECT_WIDENED":     3,
+		"CAPTURE_EFFECT_UNCOMPARED":  4,
+		"CAPTURE_EFFECT_FIRST":       5,
+	}
+)
+
+func (x CaptureEffect) Enum() *CaptureEffect {
+	p := new(CaptureEffect)
+	*p = x
+	return p
+}
+
+func (x CaptureEffect) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (CaptureEffect) Descriptor() protoreflect.EnumDescriptor {
+	return file_honua_gitops_v1_capture_command_proto_enumTypes[0].Descriptor()
+}
+
+func (CaptureEffect) Type() protoreflect.EnumType {
+	return &file_honua_gitops_v1_capture_command_proto_enumTypes[0]
+}
+
+func (x CaptureEffect) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+// Deprecated: Use CaptureEffect.Descriptor instead.
+func (CaptureEffect) EnumDescriptor() ([]byte, []int) {
+	return file_honua_gitops_v1_capture_command_proto_rawDescGZIP(), []int{0}
+}
+
 // CaptureFence names the state on which the leader decided (I10).
 type CaptureFence struct {
 	state       protoimpl.MessageState `protogen:"open.v1"`
@@ -95,6 +160,71 @@ func (x *CaptureFence) GetActivation() uint64 {
 	return 0
 }
 
+// TableIdentity has the names by which a database table is recognised. It exists from format 9 on.
+type TableIdentity struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The ids of the layers that read it, in lower case.
+	Layers []string `protobuf:"bytes,1,rep,name=layers,proto3" json:"layers,omitempty"`
+	// The table as its layers spell it, and as the database resolves it. Each is a schema, a dot, a name, an at sign, and the
+	// digest of the database's name.
+	Relations []string `protobuf:"bytes,2,rep,name=relations,proto3" json:"relations,omitempty"`
+	// The relations from which its rows come, including itself. Only a read knows them.
+	BaseTables    []string `protobuf:"bytes,3,rep,name=base_tables,json=baseTables,proto3" json:"base_tables,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *TableIdentity) Reset() {
+	*x = TableIdentity{}
+	mi := &file_honua_gitops_v1_capture_command_proto_msgTypes[1]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *TableIdentity) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*TableIdentity) ProtoMessage() {}
+
+func (x *TableIdentity) ProtoReflect() protoreflect.Message {
+	mi := &file_honua_gitops_v1_capture_command_proto_msgTypes[1]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use TableIdentity.ProtoReflect.Descriptor instead.
+func (*TableIdentity) Descriptor() ([]byte, []int) {
+	return file_honua_gitops_v1_capture_command_proto_rawDescGZIP(), []int{1}
+}
+
+func (x *TableIdentity) GetLayers() []string {
+	if x != nil {
+		return x.Layers
+	}
+	return nil
+}
+
+func (x *TableIdentity) GetRelations() []string {
+	if x != nil {
+		return x.Relations
+	}
+	return nil
+}
+
+func (x *TableIdentity) GetBaseTables() []string {
+	if x != nil {
+		return x.BaseTables
+	}
+	return nil
+}
+
 // CaptureComparison is the leader's verdict on a capture.
 type CaptureComparison struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -109,9 +239,9 @@ type CaptureComparison struct {
 	Summary string   `protobuf:"bytes,5,opt,name=summary,proto3" json:"summary,omitempty"`
 	// Identifies the definitions of the layers that were compared.
 	Definition string `protobuf:"bytes,6,opt,name=definition,proto3" json:"definition,omitempty"`
-	// No reader can tell the capture from the published one.
+	// Before format 9: no reader can tell the capture from the published one.
 	Invisible bool `protobuf:"varint,7,opt,name=invisible,proto3" json:"invisible,omitempty"`
-	// The approval of its deployment covers it.
+	// Before format 9: the approval of its deployment covers it.
 	Covered       bool `protobuf:"varint,8,opt,name=covered,proto3" json:"covered,omitempty"`
 	ApproveAlways bool `protobuf:"varint,9,opt,name=approve_always,json=approveAlways,proto3" json:"approve_always,omitempty"`
 	// Failed checks of severity error, or why the rows do not fit the layers. They fail the capture.
@@ -125,14 +255,16 @@ type CaptureComparison struct {
 	// From format 8 on: what a reviewer could do instead of approving.
 	Advice string `protobuf:"bytes,14,opt,name=advice,proto3" json:"advice,omitempty"`
 	// From format 8 on: the other tables from which its layers are served now. Their rejections and rollbacks count too.
-	Predecessors  []string `protobuf:"bytes,15,rep,name=predecessors,proto3" json:"predecessors,omitempty"`
+	Predecessors []string `protobuf:"bytes,15,rep,name=predecessors,proto3" json:"predecessors,omitempty"`
+	// From format 9 on.
+	Effect        CaptureEffect `protobuf:"varint,16,opt,name=effect,proto3,enum=honua.gitops.v1.CaptureEffect" json:"effect,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *CaptureComparison) Reset() {
 	*x = CaptureComparison{}
-	mi := &file_honua_gitops_v1_capture_command_proto_msgTypes[1]
+	mi := &file_honua_gitops_v1_capture_command_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -144,7 +276,7 @@ func (x *CaptureComparison) String() string {
 func (*CaptureComparison) ProtoMessage() {}
 
 func (x *CaptureComparison) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_capture_command_proto_msgTypes[1]
+	mi := &file_honua_gitops_v1_capture_command_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -157,7 +289,7 @@ func (x *CaptureComparison) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CaptureComparison.ProtoReflect.Descriptor instead.
 func (*CaptureComparison) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_capture_command_proto_rawDescGZIP(), []int{1}
+	return file_honua_gitops_v1_capture_command_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *CaptureComparison) GetRisk() uint32 {
@@ -265,6 +397,13 @@ func (x *CaptureComparison) GetPredecessors() []string {
 	return nil
 }
 
+func (x *CaptureComparison) GetEffect() CaptureEffect {
+	if x != nil {
+		return x.Effect
+	}
+	return CaptureEffect_CAPTURE_EFFECT_UNSPECIFIED
+}
+
 // CreateCapture records a read whose rows differ from the published ones.
 type CreateCapture struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -284,14 +423,19 @@ type CreateCapture struct {
 	// A majority of these has to hold the file (I20).
 	Voters []string `protobuf:"bytes,10,rep,name=voters,proto3" json:"voters,omitempty"`
 	// From format 8 on: the newest ordinal in the state when the read began. It tells whether that was before an erasure.
-	Ordinal       uint64 `protobuf:"varint,11,opt,name=ordinal,proto3" json:"ordinal,omitempty"`
+	Ordinal uint64 `protobuf:"varint,11,opt,name=ordinal,proto3" json:"ordinal,omitempty"`
+	// From format 9 on: the digest of the rows, which depends on neither compression nor layout.
+	Content string `protobuf:"bytes,12,opt,name=content,proto3" json:"content,omitempty"`
+	// From format 9 on: the table, and the one of its relations that the database resolved.
+	Identity      *TableIdentity `protobuf:"bytes,13,opt,name=identity,proto3" json:"identity,omitempty"`
+	Relation      string         `protobuf:"bytes,14,opt,name=relation,proto3" json:"relation,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *CreateCapture) Reset() {
 	*x = CreateCapture{}
-	mi := &file_honua_gitops_v1_capture_command_proto_msgTypes[2]
+	mi := &file_honua_gitops_v1_capture_command_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -303,7 +447,7 @@ func (x *CreateCapture) String() string {
 func (*CreateCapture) ProtoMessage() {}
 
 func (x *CreateCapture) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_capture_command_proto_msgTypes[2]
+	mi := &file_honua_gitops_v1_capture_command_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -316,7 +460,7 @@ func (x *CreateCapture) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateCapture.ProtoReflect.Descriptor instead.
 func (*CreateCapture) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_capture_command_proto_rawDescGZIP(), []int{2}
+	return file_honua_gitops_v1_capture_command_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *CreateCapture) GetFence() *CaptureFence {
@@ -396,6 +540,27 @@ func (x *CreateCapture) GetOrdinal() uint64 {
 	return 0
 }
 
+func (x *CreateCapture) GetContent() string {
+	if x != nil {
+		return x.Content
+	}
+	return ""
+}
+
+func (x *CreateCapture) GetIdentity() *TableIdentity {
+	if x != nil {
+		return x.Identity
+	}
+	return nil
+}
+
+func (x *CreateCapture) GetRelation() string {
+	if x != nil {
+		return x.Relation
+	}
+	return ""
+}
+
 // RecordRead records a read that produced no new capture.
 type RecordRead struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
@@ -413,13 +578,21 @@ type RecordRead struct {
 	Locked bool `protobuf:"varint,8,opt,name=locked,proto3" json:"locked,omitempty"`
 	// From format 8 on: no read was needed, because the published capture passes the new checks of this deployment.
 	PassesChecksOf string `protobuf:"bytes,9,opt,name=passes_checks_of,json=passesChecksOf,proto3" json:"passes_checks_of,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// From format 9 on: this deployment gets no capture, because the table still has rows that were rejected.
+	RefusedFor string `protobuf:"bytes,10,opt,name=refused_for,json=refusedFor,proto3" json:"refused_for,omitempty"`
+	// From format 9 on: the read renews no erased capture, because these materialized views may not have been refreshed.
+	Unrefreshed []string `protobuf:"bytes,11,rep,name=unrefreshed,proto3" json:"unrefreshed,omitempty"`
+	// From format 9 on, as in CreateCapture: what the read knows of the published rows, if their capture lacks that.
+	Identity      *TableIdentity `protobuf:"bytes,12,opt,name=identity,proto3" json:"identity,omitempty"`
+	Relation      string         `protobuf:"bytes,13,opt,name=relation,proto3" json:"relation,omitempty"`
+	Scope         []byte         `protobuf:"bytes,14,opt,name=scope,proto3" json:"scope,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *RecordRead) Reset() {
 	*x = RecordRead{}
-	mi := &file_honua_gitops_v1_capture_command_proto_msgTypes[3]
+	mi := &file_honua_gitops_v1_capture_command_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -431,7 +604,7 @@ func (x *RecordRead) String() string {
 func (*RecordRead) ProtoMessage() {}
 
 func (x *RecordRead) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_capture_command_proto_msgTypes[3]
+	mi := &file_honua_gitops_v1_capture_command_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -444,7 +617,7 @@ func (x *RecordRead) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordRead.ProtoReflect.Descriptor instead.
 func (*RecordRead) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_capture_command_proto_rawDescGZIP(), []int{3}
+	return file_honua_gitops_v1_capture_command_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *RecordRead) GetFence() *CaptureFence {
@@ -510,6 +683,155 @@ func (x *RecordRead) GetPassesChecksOf() string {
 	return ""
 }
 
+func (x *RecordRead) GetRefusedFor() string {
+	if x != nil {
+		return x.RefusedFor
+	}
+	return ""
+}
+
+func (x *RecordRead) GetUnrefreshed() []string {
+	if x != nil {
+		return x.Unrefreshed
+	}
+	return nil
+}
+
+func (x *RecordRead) GetIdentity() *TableIdentity {
+	if x != nil {
+		return x.Identity
+	}
+	return nil
+}
+
+func (x *RecordRead) GetRelation() string {
+	if x != nil {
+		return x.Relation
+	}
+	return ""
+}
+
+func (x *RecordRead) GetScope() []byte {
+	if x != nil {
+		return x.Scope
+	}
+	return nil
+}
+
+// IdentifyTable adds what format 9 records to a table that an earlier format captured.
+type IdentifyTable struct {
+	state    protoimpl.MessageState `protogen:"open.v1"`
+	Fence    *CaptureFence          `protobuf:"bytes,1,opt,name=fence,proto3" json:"fence,omitempty"`
+	Identity *TableIdentity         `protobuf:"bytes,2,opt,name=identity,proto3" json:"identity,omitempty"`
+	// The digests of the rows of its retained captures, by the hashes of their files.
+	Contents      []*FileContent `protobuf:"bytes,3,rep,name=contents,proto3" json:"contents,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *IdentifyTable) Reset() {
+	*x = IdentifyTable{}
+	mi := &file_honua_gitops_v1_capture_command_proto_msgTypes[5]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *IdentifyTable) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*IdentifyTable) ProtoMessage() {}
+
+func (x *IdentifyTable) ProtoReflect() protoreflect.Message {
+	mi := &file_honua_gitops_v1_capture_command_proto_msgTypes[5]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use IdentifyTable.ProtoReflect.Descriptor instead.
+func (*IdentifyTable) Descriptor() ([]byte, []int) {
+	return file_honua_gitops_v1_capture_command_proto_rawDescGZIP(), []int{5}
+}
+
+func (x *IdentifyTable) GetFence() *CaptureFence {
+	if x != nil {
+		return x.Fence
+	}
+	return nil
+}
+
+func (x *IdentifyTable) GetIdentity() *TableIdentity {
+	if x != nil {
+		return x.Identity
+	}
+	return nil
+}
+
+func (x *IdentifyTable) GetContents() []*FileContent {
+	if x != nil {
+		return x.Contents
+	}
+	return nil
+}
+
+type FileContent struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Sha256        string                 `protobuf:"bytes,1,opt,name=sha256,proto3" json:"sha256,omitempty"`
+	Content       string                 `protobuf:"bytes,2,opt,name=content,proto3" json:"content,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *FileContent) Reset() {
+	*x = FileContent{}
+	mi := &file_honua_gitops_v1_capture_command_proto_msgTypes[6]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *FileContent) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*FileContent) ProtoMessage() {}
+
+func (x *FileContent) ProtoReflect() protoreflect.Message {
+	mi := &file_honua_gitops_v1_capture_command_proto_msgTypes[6]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use FileContent.ProtoReflect.Descriptor instead.
+func (*FileContent) Descriptor() ([]byte, []int) {
+	return file_honua_gitops_v1_capture_command_proto_rawDescGZIP(), []int{6}
+}
+
+func (x *FileContent) GetSha256() string {
+	if x != nil {
+		return x.Sha256
+	}
+	return ""
+}
+
+func (x *FileContent) GetContent() string {
+	if x != nil {
+		return x.Content
+	}
+	return ""
+}
+
 // RecompareCapture replaces the comparison of the waiting capture.
 type RecompareCapture struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -521,7 +843,7 @@ type RecompareCapture struct {
 
 func (x *RecompareCapture) Reset() {
 	*x = RecompareCapture{}
-	mi := &file_honua_gitops_v1_capture_command_proto_msgTypes[4]
+	mi := &file_honua_gitops_v1_capture_command_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -533,7 +855,7 @@ func (x *RecompareCapture) String() string {
 func (*RecompareCapture) ProtoMessage() {}
 
 func (x *RecompareCapture) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_capture_command_proto_msgTypes[4]
+	mi := &file_honua_gitops_v1_capture_command_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -546,7 +868,7 @@ func (x *RecompareCapture) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecompareCapture.ProtoReflect.Descriptor instead.
 func (*RecompareCapture) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_capture_command_proto_rawDescGZIP(), []int{4}
+	return file_honua_gitops_v1_capture_command_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *RecompareCapture) GetFence() *CaptureFence {
@@ -576,7 +898,7 @@ type PublishCapture struct {
 
 func (x *PublishCapture) Reset() {
 	*x = PublishCapture{}
-	mi := &file_honua_gitops_v1_capture_command_proto_msgTypes[5]
+	mi := &file_honua_gitops_v1_capture_command_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -588,7 +910,7 @@ func (x *PublishCapture) String() string {
 func (*PublishCapture) ProtoMessage() {}
 
 func (x *PublishCapture) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_capture_command_proto_msgTypes[5]
+	mi := &file_honua_gitops_v1_capture_command_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -601,7 +923,7 @@ func (x *PublishCapture) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PublishCapture.ProtoReflect.Descriptor instead.
 func (*PublishCapture) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_capture_command_proto_rawDescGZIP(), []int{5}
+	return file_honua_gitops_v1_capture_command_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *PublishCapture) GetFence() *CaptureFence {
@@ -637,7 +959,7 @@ type RecordCaptureImports struct {
 
 func (x *RecordCaptureImports) Reset() {
 	*x = RecordCaptureImports{}
-	mi := &file_honua_gitops_v1_capture_command_proto_msgTypes[6]
+	mi := &file_honua_gitops_v1_capture_command_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -649,7 +971,7 @@ func (x *RecordCaptureImports) String() string {
 func (*RecordCaptureImports) ProtoMessage() {}
 
 func (x *RecordCaptureImports) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_capture_command_proto_msgTypes[6]
+	mi := &file_honua_gitops_v1_capture_command_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -662,7 +984,7 @@ func (x *RecordCaptureImports) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordCaptureImports.ProtoReflect.Descriptor instead.
 func (*RecordCaptureImports) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_capture_command_proto_rawDescGZIP(), []int{6}
+	return file_honua_gitops_v1_capture_command_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *RecordCaptureImports) GetNodeId() string {
@@ -698,7 +1020,7 @@ type RequestCapture struct {
 
 func (x *RequestCapture) Reset() {
 	*x = RequestCapture{}
-	mi := &file_honua_gitops_v1_capture_command_proto_msgTypes[7]
+	mi := &file_honua_gitops_v1_capture_command_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -710,7 +1032,7 @@ func (x *RequestCapture) String() string {
 func (*RequestCapture) ProtoMessage() {}
 
 func (x *RequestCapture) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_capture_command_proto_msgTypes[7]
+	mi := &file_honua_gitops_v1_capture_command_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -723,7 +1045,7 @@ func (x *RequestCapture) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RequestCapture.ProtoReflect.Descriptor instead.
 func (*RequestCapture) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_capture_command_proto_rawDescGZIP(), []int{7}
+	return file_honua_gitops_v1_capture_command_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *RequestCapture) GetEnvironment() string {
@@ -754,7 +1076,7 @@ type ApproveCaptureCommand struct {
 
 func (x *ApproveCaptureCommand) Reset() {
 	*x = ApproveCaptureCommand{}
-	mi := &file_honua_gitops_v1_capture_command_proto_msgTypes[8]
+	mi := &file_honua_gitops_v1_capture_command_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -766,7 +1088,7 @@ func (x *ApproveCaptureCommand) String() string {
 func (*ApproveCaptureCommand) ProtoMessage() {}
 
 func (x *ApproveCaptureCommand) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_capture_command_proto_msgTypes[8]
+	mi := &file_honua_gitops_v1_capture_command_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -779,7 +1101,7 @@ func (x *ApproveCaptureCommand) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ApproveCaptureCommand.ProtoReflect.Descriptor instead.
 func (*ApproveCaptureCommand) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_capture_command_proto_rawDescGZIP(), []int{8}
+	return file_honua_gitops_v1_capture_command_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *ApproveCaptureCommand) GetCaptureId() string {
@@ -820,7 +1142,7 @@ type RejectCaptureCommand struct {
 
 func (x *RejectCaptureCommand) Reset() {
 	*x = RejectCaptureCommand{}
-	mi := &file_honua_gitops_v1_capture_command_proto_msgTypes[9]
+	mi := &file_honua_gitops_v1_capture_command_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -832,7 +1154,7 @@ func (x *RejectCaptureCommand) String() string {
 func (*RejectCaptureCommand) ProtoMessage() {}
 
 func (x *RejectCaptureCommand) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_capture_command_proto_msgTypes[9]
+	mi := &file_honua_gitops_v1_capture_command_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -845,7 +1167,7 @@ func (x *RejectCaptureCommand) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RejectCaptureCommand.ProtoReflect.Descriptor instead.
 func (*RejectCaptureCommand) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_capture_command_proto_rawDescGZIP(), []int{9}
+	return file_honua_gitops_v1_capture_command_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *RejectCaptureCommand) GetCaptureId() string {
@@ -877,7 +1199,7 @@ type RollbackCaptureCommand struct {
 
 func (x *RollbackCaptureCommand) Reset() {
 	*x = RollbackCaptureCommand{}
-	mi := &file_honua_gitops_v1_capture_command_proto_msgTypes[10]
+	mi := &file_honua_gitops_v1_capture_command_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -889,7 +1211,7 @@ func (x *RollbackCaptureCommand) String() string {
 func (*RollbackCaptureCommand) ProtoMessage() {}
 
 func (x *RollbackCaptureCommand) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_capture_command_proto_msgTypes[10]
+	mi := &file_honua_gitops_v1_capture_command_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -902,7 +1224,7 @@ func (x *RollbackCaptureCommand) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RollbackCaptureCommand.ProtoReflect.Descriptor instead.
 func (*RollbackCaptureCommand) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_capture_command_proto_rawDescGZIP(), []int{10}
+	return file_honua_gitops_v1_capture_command_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *RollbackCaptureCommand) GetEnvironment() string {
@@ -947,15 +1269,18 @@ type EraseCapturesCommand struct {
 	Environment string `protobuf:"bytes,1,opt,name=environment,proto3" json:"environment,omitempty"`
 	Layer       string `protobuf:"bytes,2,opt,name=layer,proto3" json:"layer,omitempty"`
 	Reason      string `protobuf:"bytes,3,opt,name=reason,proto3" json:"reason,omitempty"`
-	// Each is a table, an at sign, and the digest of its database.
-	Origins       []string `protobuf:"bytes,4,rep,name=origins,proto3" json:"origins,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	// Each is a table, an at sign, and the digest of its database. From format 9 on, it can also be a relation as in
+	// TableIdentity, or have an asterisk in place of the table.
+	Origins []string `protobuf:"bytes,4,rep,name=origins,proto3" json:"origins,omitempty"`
+	// From format 9 on: the caller vouches that the covered materialized views were refreshed.
+	ConfirmRefreshed bool `protobuf:"varint,5,opt,name=confirm_refreshed,json=confirmRefreshed,proto3" json:"confirm_refreshed,omitempty"`
+	unknownFields    protoimpl.UnknownFields
+	sizeCache        protoimpl.SizeCache
 }
 
 func (x *EraseCapturesCommand) Reset() {
 	*x = EraseCapturesCommand{}
-	mi := &file_honua_gitops_v1_capture_command_proto_msgTypes[11]
+	mi := &file_honua_gitops_v1_capture_command_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -967,7 +1292,7 @@ func (x *EraseCapturesCommand) String() string {
 func (*EraseCapturesCommand) ProtoMessage() {}
 
 func (x *EraseCapturesCommand) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_capture_command_proto_msgTypes[11]
+	mi := &file_honua_gitops_v1_capture_command_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -980,7 +1305,7 @@ func (x *EraseCapturesCommand) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EraseCapturesCommand.ProtoReflect.Descriptor instead.
 func (*EraseCapturesCommand) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_capture_command_proto_rawDescGZIP(), []int{11}
+	return file_honua_gitops_v1_capture_command_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *EraseCapturesCommand) GetEnvironment() string {
@@ -1011,6 +1336,13 @@ func (x *EraseCapturesCommand) GetOrigins() []string {
 	return nil
 }
 
+func (x *EraseCapturesCommand) GetConfirmRefreshed() bool {
+	if x != nil {
+		return x.ConfirmRefreshed
+	}
+	return false
+}
+
 // CaptureUse says how a version that is being activated reads one table.
 type CaptureUse struct {
 	state       protoimpl.MessageState `protogen:"open.v1"`
@@ -1024,14 +1356,16 @@ type CaptureUse struct {
 	EveryMs       int64    `protobuf:"varint,6,opt,name=every_ms,json=everyMs,proto3" json:"every_ms,omitempty"`
 	ApproveAlways bool     `protobuf:"varint,7,opt,name=approve_always,json=approveAlways,proto3" json:"approve_always,omitempty"`
 	// From format 8 on: the other tables from which its layers were served until now.
-	Predecessors  []string `protobuf:"bytes,8,rep,name=predecessors,proto3" json:"predecessors,omitempty"`
+	Predecessors []string `protobuf:"bytes,8,rep,name=predecessors,proto3" json:"predecessors,omitempty"`
+	// From format 9 on: as in TableIdentity.
+	Layers        []string `protobuf:"bytes,9,rep,name=layers,proto3" json:"layers,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *CaptureUse) Reset() {
 	*x = CaptureUse{}
-	mi := &file_honua_gitops_v1_capture_command_proto_msgTypes[12]
+	mi := &file_honua_gitops_v1_capture_command_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1043,7 +1377,7 @@ func (x *CaptureUse) String() string {
 func (*CaptureUse) ProtoMessage() {}
 
 func (x *CaptureUse) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_capture_command_proto_msgTypes[12]
+	mi := &file_honua_gitops_v1_capture_command_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1056,7 +1390,7 @@ func (x *CaptureUse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CaptureUse.ProtoReflect.Descriptor instead.
 func (*CaptureUse) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_capture_command_proto_rawDescGZIP(), []int{12}
+	return file_honua_gitops_v1_capture_command_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *CaptureUse) GetEnvironment() string {
@@ -1115,6 +1449,13 @@ func (x *CaptureUse) GetPredecessors() []string {
 	return nil
 }
 
+func (x *CaptureUse) GetLayers() []string {
+	if x != nil {
+		return x.Layers
+	}
+	return nil
+}
+
 var File_honua_gitops_v1_capture_command_proto protoreflect.FileDescriptor
 
 const file_honua_gitops_v1_capture_command_proto_rawDesc = "" +
@@ -1126,7 +1467,12 @@ const file_honua_gitops_v1_capture_command_proto_rawDesc = "" +
 	"\bsequence\x18\x03 \x01(\x04R\bsequence\x12\x1e\n" +
 	"\n" +
 	"activation\x18\x04 \x01(\x04R\n" +
-	"activation\"\xa4\x03\n" +
+	"activation\"f\n" +
+	"\rTableIdentity\x12\x16\n" +
+	"\x06layers\x18\x01 \x03(\tR\x06layers\x12\x1c\n" +
+	"\trelations\x18\x02 \x03(\tR\trelations\x12\x1f\n" +
+	"\vbase_tables\x18\x03 \x03(\tR\n" +
+	"baseTables\"\xdc\x03\n" +
 	"\x11CaptureComparison\x12\x12\n" +
 	"\x04risk\x18\x01 \x01(\rR\x04risk\x12\x12\n" +
 	"\x04plan\x18\x02 \x01(\fR\x04plan\x12\x14\n" +
@@ -1145,7 +1491,8 @@ const file_honua_gitops_v1_capture_command_proto_rawDesc = "" +
 	"\alimited\x18\f \x01(\bR\alimited\x12\x16\n" +
 	"\x06counts\x18\r \x01(\fR\x06counts\x12\x16\n" +
 	"\x06advice\x18\x0e \x01(\tR\x06advice\x12\"\n" +
-	"\fpredecessors\x18\x0f \x03(\tR\fpredecessors\"\xea\x02\n" +
+	"\fpredecessors\x18\x0f \x03(\tR\fpredecessors\x126\n" +
+	"\x06effect\x18\x10 \x01(\x0e2\x1e.honua.gitops.v1.CaptureEffectR\x06effect\"\xdc\x03\n" +
 	"\rCreateCapture\x123\n" +
 	"\x05fence\x18\x01 \x01(\v2\x1d.honua.gitops.v1.CaptureFenceR\x05fence\x12\x18\n" +
 	"\arequest\x18\x02 \x01(\x04R\arequest\x12#\n" +
@@ -1160,7 +1507,10 @@ const file_honua_gitops_v1_capture_command_proto_rawDesc = "" +
 	"comparison\x12\x16\n" +
 	"\x06voters\x18\n" +
 	" \x03(\tR\x06voters\x12\x18\n" +
-	"\aordinal\x18\v \x01(\x04R\aordinal\"\xa3\x02\n" +
+	"\aordinal\x18\v \x01(\x04R\aordinal\x12\x18\n" +
+	"\acontent\x18\f \x01(\tR\acontent\x12:\n" +
+	"\bidentity\x18\r \x01(\v2\x1e.honua.gitops.v1.TableIdentityR\bidentity\x12\x1a\n" +
+	"\brelation\x18\x0e \x01(\tR\brelation\"\xd4\x03\n" +
 	"\n" +
 	"RecordRead\x123\n" +
 	"\x05fence\x18\x01 \x01(\v2\x1d.honua.gitops.v1.CaptureFenceR\x05fence\x12\x18\n" +
@@ -1172,7 +1522,21 @@ const file_honua_gitops_v1_capture_command_proto_rawDesc = "" +
 	"\btaken_ms\x18\x06 \x01(\x03R\atakenMs\x12\x18\n" +
 	"\aordinal\x18\a \x01(\x04R\aordinal\x12\x16\n" +
 	"\x06locked\x18\b \x01(\bR\x06locked\x12(\n" +
-	"\x10passes_checks_of\x18\t \x01(\tR\x0epassesChecksOf\"\x8b\x01\n" +
+	"\x10passes_checks_of\x18\t \x01(\tR\x0epassesChecksOf\x12\x1f\n" +
+	"\vrefused_for\x18\n" +
+	" \x01(\tR\n" +
+	"refusedFor\x12 \n" +
+	"\vunrefreshed\x18\v \x03(\tR\vunrefreshed\x12:\n" +
+	"\bidentity\x18\f \x01(\v2\x1e.honua.gitops.v1.TableIdentityR\bidentity\x12\x1a\n" +
+	"\brelation\x18\r \x01(\tR\brelation\x12\x14\n" +
+	"\x05scope\x18\x0e \x01(\fR\x05scope\"\xba\x01\n" +
+	"\rIdentifyTable\x123\n" +
+	"\x05fence\x18\x01 \x01(\v2\x1d.honua.gitops.v1.CaptureFenceR\x05fence\x12:\n" +
+	"\bidentity\x18\x02 \x01(\v2\x1e.honua.gitops.v1.TableIdentityR\bidentity\x128\n" +
+	"\bcontents\x18\x03 \x03(\v2\x1c.honua.gitops.v1.FileContentR\bcontents\"?\n" +
+	"\vFileContent\x12\x16\n" +
+	"\x06sha256\x18\x01 \x01(\tR\x06sha256\x12\x18\n" +
+	"\acontent\x18\x02 \x01(\tR\acontent\"\x8b\x01\n" +
 	"\x10RecompareCapture\x123\n" +
 	"\x05fence\x18\x01 \x01(\v2\x1d.honua.gitops.v1.CaptureFenceR\x05fence\x12B\n" +
 	"\n" +
@@ -1207,12 +1571,13 @@ const file_honua_gitops_v1_capture_command_proto_rawDesc = "" +
 	"\x05table\x18\x02 \x01(\tR\x05table\x12\x16\n" +
 	"\x06reason\x18\x03 \x01(\tR\x06reason\x12\x17\n" +
 	"\afrom_id\x18\x04 \x01(\tR\x06fromId\x12\x13\n" +
-	"\x05to_id\x18\x05 \x01(\tR\x04toId\"\x80\x01\n" +
+	"\x05to_id\x18\x05 \x01(\tR\x04toId\"\xad\x01\n" +
 	"\x14EraseCapturesCommand\x12 \n" +
 	"\venvironment\x18\x01 \x01(\tR\venvironment\x12\x14\n" +
 	"\x05layer\x18\x02 \x01(\tR\x05layer\x12\x16\n" +
 	"\x06reason\x18\x03 \x01(\tR\x06reason\x12\x18\n" +
-	"\aorigins\x18\x04 \x03(\tR\aorigins\"\xff\x01\n" +
+	"\aorigins\x18\x04 \x03(\tR\aorigins\x12+\n" +
+	"\x11confirm_refreshed\x18\x05 \x01(\bR\x10confirmRefreshed\"\x97\x02\n" +
 	"\n" +
 	"CaptureUse\x12 \n" +
 	"\venvironment\x18\x01 \x01(\tR\venvironment\x12\x14\n" +
@@ -1223,7 +1588,15 @@ const file_honua_gitops_v1_capture_command_proto_rawDesc = "" +
 	"\aserving\x18\x05 \x03(\tR\aserving\x12\x19\n" +
 	"\bevery_ms\x18\x06 \x01(\x03R\aeveryMs\x12%\n" +
 	"\x0eapprove_always\x18\a \x01(\bR\rapproveAlways\x12\"\n" +
-	"\fpredecessors\x18\b \x03(\tR\fpredecessorsBAZ?github.com/honua-io/honua-gitops/proto/honua/gitops/v1;gitopsv1b\x06proto3"
+	"\fpredecessors\x18\b \x03(\tR\fpredecessors\x12\x16\n" +
+	"\x06layers\x18\t \x03(\tR\x06layers*\xbe\x01\n" +
+	"\rCaptureEffect\x12\x1e\n" +
+	"\x1aCAPTURE_EFFECT_UNSPECIFIED\x10\x00\x12\x1a\n" +
+	"\x16CAPTURE_EFFECT_CHANGED\x10\x01\x12\x1c\n" +
+	"\x18CAPTURE_EFFECT_UNCHANGED\x10\x02\x12\x1a\n" +
+	"\x16CAPTURE_EFFECT_WIDENED\x10\x03\x12\x1d\n" +
+	"\x19CAPTURE_EFFECT_UNCOMPARED\x10\x04\x12\x18\n" +
+	"\x14CAPTURE_EFFECT_FIRST\x10\x05BAZ?github.com/honua-io/honua-gitops/proto/honua/gitops/v1;gitopsv1b\x06proto3"
 
 var (
 	file_honua_gitops_v1_capture_command_proto_rawDescOnce sync.Once
@@ -1237,34 +1610,45 @@ func file_honua_gitops_v1_capture_command_proto_rawDescGZIP() []byte {
 	return file_honua_gitops_v1_capture_command_proto_rawDescData
 }
 
-var file_honua_gitops_v1_capture_command_proto_msgTypes = make([]protoimpl.MessageInfo, 13)
+var file_honua_gitops_v1_capture_command_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
+var file_honua_gitops_v1_capture_command_proto_msgTypes = make([]protoimpl.MessageInfo, 16)
 var file_honua_gitops_v1_capture_command_proto_goTypes = []any{
-	(*CaptureFence)(nil),           // 0: honua.gitops.v1.CaptureFence
-	(*CaptureComparison)(nil),      // 1: honua.gitops.v1.CaptureComparison
-	(*CreateCapture)(nil),          // 2: honua.gitops.v1.CreateCapture
-	(*RecordRead)(nil),             // 3: honua.gitops.v1.RecordRead
-	(*RecompareCapture)(nil),       // 4: honua.gitops.v1.RecompareCapture
-	(*PublishCapture)(nil),         // 5: honua.gitops.v1.PublishCapture
-	(*RecordCaptureImports)(nil),   // 6: honua.gitops.v1.RecordCaptureImports
-	(*RequestCapture)(nil),         // 7: honua.gitops.v1.RequestCapture
-	(*ApproveCaptureCommand)(nil),  // 8: honua.gitops.v1.ApproveCaptureCommand
-	(*RejectCaptureCommand)(nil),   // 9: honua.gitops.v1.RejectCaptureCommand
-	(*RollbackCaptureCommand)(nil), // 10: honua.gitops.v1.RollbackCaptureCommand
-	(*EraseCapturesCommand)(nil),   // 11: honua.gitops.v1.EraseCapturesCommand
-	(*CaptureUse)(nil),             // 12: honua.gitops.v1.CaptureUse
+	(CaptureEffect)(0),             // 0: honua.gitops.v1.CaptureEffect
+	(*CaptureFence)(nil),           // 1: honua.gitops.v1.CaptureFence
+	(*TableIdentity)(nil),          // 2: honua.gitops.v1.TableIdentity
+	(*CaptureComparison)(nil),      // 3: honua.gitops.v1.CaptureComparison
+	(*CreateCapture)(nil),          // 4: honua.gitops.v1.CreateCapture
+	(*RecordRead)(nil),             // 5: honua.gitops.v1.RecordRead
+	(*IdentifyTable)(nil),          // 6: honua.gitops.v1.IdentifyTable
+	(*FileContent)(nil),            // 7: honua.gitops.v1.FileContent
+	(*RecompareCapture)(nil),       // 8: honua.gitops.v1.RecompareCapture
+	(*PublishCapture)(nil),         // 9: honua.gitops.v1.PublishCapture
+	(*RecordCaptureImports)(nil),   // 10: honua.gitops.v1.RecordCaptureImports
+	(*RequestCapture)(nil),         // 11: honua.gitops.v1.RequestCapture
+	(*ApproveCaptureCommand)(nil),  // 12: honua.gitops.v1.ApproveCaptureCommand
+	(*RejectCaptureCommand)(nil),   // 13: honua.gitops.v1.RejectCaptureCommand
+	(*RollbackCaptureCommand)(nil), // 14: honua.gitops.v1.RollbackCaptureCommand
+	(*EraseCapturesCommand)(nil),   // 15: honua.gitops.v1.EraseCapturesCommand
+	(*CaptureUse)(nil),             // 16: honua.gitops.v1.CaptureUse
 }
 var file_honua_gitops_v1_capture_command_proto_depIdxs = []int32{
-	0, // 0: honua.gitops.v1.CreateCapture.fence:type_name -> honua.gitops.v1.CaptureFence
-	1, // 1: honua.gitops.v1.CreateCapture.comparison:type_name -> honua.gitops.v1.CaptureComparison
-	0, // 2: honua.gitops.v1.RecordRead.fence:type_name -> honua.gitops.v1.CaptureFence
-	0, // 3: honua.gitops.v1.RecompareCapture.fence:type_name -> honua.gitops.v1.CaptureFence
-	1, // 4: honua.gitops.v1.RecompareCapture.comparison:type_name -> honua.gitops.v1.CaptureComparison
-	0, // 5: honua.gitops.v1.PublishCapture.fence:type_name -> honua.gitops.v1.CaptureFence
-	6, // [6:6] is the sub-list for method output_type
-	6, // [6:6] is the sub-list for method input_type
-	6, // [6:6] is the sub-list for extension type_name
-	6, // [6:6] is the sub-list for extension extendee
-	0, // [0:6] is the sub-list for field type_name
+	0,  // 0: honua.gitops.v1.CaptureComparison.effect:type_name -> honua.gitops.v1.CaptureEffect
+	1,  // 1: honua.gitops.v1.CreateCapture.fence:type_name -> honua.gitops.v1.CaptureFence
+	3,  // 2: honua.gitops.v1.CreateCapture.comparison:type_name -> honua.gitops.v1.CaptureComparison
+	2,  // 3: honua.gitops.v1.CreateCapture.identity:type_name -> honua.gitops.v1.TableIdentity
+	1,  // 4: honua.gitops.v1.RecordRead.fence:type_name -> honua.gitops.v1.CaptureFence
+	2,  // 5: honua.gitops.v1.RecordRead.identity:type_name -> honua.gitops.v1.TableIdentity
+	1,  // 6: honua.gitops.v1.IdentifyTable.fence:type_name -> honua.gitops.v1.CaptureFence
+	2,  // 7: honua.gitops.v1.IdentifyTable.identity:type_name -> honua.gitops.v1.TableIdentity
+	7,  // 8: honua.gitops.v1.IdentifyTable.contents:type_name -> honua.gitops.v1.FileContent
+	1,  // 9: honua.gitops.v1.RecompareCapture.fence:type_name -> honua.gitops.v1.CaptureFence
+	3,  // 10: honua.gitops.v1.RecompareCapture.comparison:type_name -> honua.gitops.v1.CaptureComparison
+	1,  // 11: honua.gitops.v1.PublishCapture.fence:type_name -> honua.gitops.v1.CaptureFence
+	12, // [12:12] is the sub-list for method output_type
+	12, // [12:12] is the sub-list for method input_type
+	12, // [12:12] is the sub-list for extension type_name
+	12, // [12:12] is the sub-list for extension extendee
+	0,  // [0:12] is the sub-list for field type_name
 }
 
 func init() { file_honua_gitops_v1_capture_command_proto_init() }
@@ -1277,13 +1661,14 @@ func file_honua_gitops_v1_capture_command_proto_init() {
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_honua_gitops_v1_capture_command_proto_rawDesc), len(file_honua_gitops_v1_capture_command_proto_rawDesc)),
-			NumEnums:      0,
-			NumMessages:   13,
+			NumEnums:      1,
+			NumMessages:   16,
 			NumExtensions: 0,
 			NumServices:   0,
 		},
 		GoTypes:           file_honua_gitops_v1_capture_command_proto_goTypes,
 		DependencyIndexes: file_honua_gitops_v1_capture_command_proto_depIdxs,
+		EnumInfos:         file_honua_gitops_v1_capture_command_proto_enumTypes,
 		MessageInfos:      file_honua_gitops_v1_capture_command_proto_msgTypes,
 	}.Build()
 	File_honua_gitops_v1_capture_command_proto = out.File

@@ -1639,11 +1639,13 @@ type RestoreSnapshotHeader struct {
 	Digest string `protobuf:"bytes,2,opt,name=digest,proto3" json:"digest,omitempty"`
 	Size   uint64 `protobuf:"varint,3,opt,name=size,proto3" json:"size,omitempty"`
 	// Replace what the cluster has, and take another cluster's snapshot.
-	Force         bool   `protobuf:"varint,4,opt,name=force,proto3" json:"force,omitempty"`
-	Reason        string `protobuf:"bytes,5,opt,name=reason,proto3" json:"reason,omitempty"`
-	Actor         string `protobuf:"bytes,6,opt,name=actor,proto3" json:"actor,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Force  bool   `protobuf:"varint,4,opt,name=force,proto3" json:"force,omitempty"`
+	Reason string `protobuf:"bytes,5,opt,name=reason,proto3" json:"reason,omitempty"`
+	Actor  string `protobuf:"bytes,6,opt,name=actor,proto3" json:"actor,omitempty"`
+	// Restore none of the snapshot's captures, and read the tables again. It needs format 9, and older nodes ignore it.
+	WithoutCaptures bool `protobuf:"varint,7,opt,name=without_captures,json=withoutCaptures,proto3" json:"without_captures,omitempty"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *RestoreSnapshotHeader) Reset() {
@@ -1716,6 +1718,13 @@ func (x *RestoreSnapshotHeader) GetActor() string {
 		return x.Actor
 	}
 	return ""
+}
+
+func (x *RestoreSnapshotHeader) GetWithoutCaptures() bool {
+	if x != nil {
+		return x.WithoutCaptures
+	}
+	return false
 }
 
 type RestoreSnapshotResponse struct {
@@ -1964,7 +1973,7 @@ const file_honua_gitops_v1_cluster_service_proto_rawDesc = "" +
 	"\x04data\x18\x01 \x01(\fR\x04data\"l\n" +
 	"\x16RestoreSnapshotRequest\x12>\n" +
 	"\x06header\x18\x01 \x01(\v2&.honua.gitops.v1.RestoreSnapshotHeaderR\x06header\x12\x12\n" +
-	"\x04data\x18\x02 \x01(\fR\x04data\"\xa6\x01\n" +
+	"\x04data\x18\x02 \x01(\fR\x04data\"\xd1\x01\n" +
 	"\x15RestoreSnapshotHeader\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x01 \x01(\tR\trequestId\x12\x16\n" +
@@ -1972,7 +1981,8 @@ const file_honua_gitops_v1_cluster_service_proto_rawDesc = "" +
 	"\x04size\x18\x03 \x01(\x04R\x04size\x12\x14\n" +
 	"\x05force\x18\x04 \x01(\bR\x05force\x12\x16\n" +
 	"\x06reason\x18\x05 \x01(\tR\x06reason\x12\x14\n" +
-	"\x05actor\x18\x06 \x01(\tR\x05actor\"\xb5\x03\n" +
+	"\x05actor\x18\x06 \x01(\tR\x05actor\x12)\n" +
+	"\x10without_captures\x18\a \x01(\bR\x0fwithoutCaptures\"\xb5\x03\n" +
 	"\x17RestoreSnapshotResponse\x12#\n" +
 	"\rapplied_index\x18\x01 \x01(\x04R\fappliedIndex\x12\x14\n" +
 	"\x05epoch\x18\x02 \x01(\x04R\x05epoch\x12\"\n" +

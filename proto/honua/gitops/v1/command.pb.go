@@ -484,6 +484,7 @@ type Payload struct {
 	//	*Payload_RejectCapture
 	//	*Payload_RollbackCapture
 	//	*Payload_EraseCaptures
+	//	*Payload_IdentifyTable
 	//	*Payload_ObserveRows
 	//	*Payload_RecordRemoval
 	//	*Payload_RecordSettingsFile
@@ -1080,6 +1081,15 @@ func (x *Payload) GetEraseCaptures() *EraseCapturesCommand {
 	return nil
 }
 
+func (x *Payload) GetIdentifyTable() *IdentifyTable {
+	if x != nil {
+		if x, ok := x.Command.(*Payload_IdentifyTable); ok {
+			return x.IdentifyTable
+		}
+	}
+	return nil
+}
+
 func (x *Payload) GetObserveRows() *ObserveRows {
 	if x != nil {
 		if x, ok := x.Command.(*Payload_ObserveRows); ok {
@@ -1373,6 +1383,10 @@ type Payload_EraseCaptures struct {
 	EraseCaptures *EraseCapturesCommand `protobuf:"bytes,129,opt,name=erase_captures,json=eraseCaptures,proto3,oneof"`
 }
 
+type Payload_IdentifyTable struct {
+	IdentifyTable *IdentifyTable `protobuf:"bytes,139,opt,name=identify_table,json=identifyTable,proto3,oneof"`
+}
+
 type Payload_ObserveRows struct {
 	ObserveRows *ObserveRows `protobuf:"bytes,91,opt,name=observe_rows,json=observeRows,proto3,oneof"`
 }
@@ -1514,6 +1528,8 @@ func (*Payload_RejectCapture) isPayload_Command() {}
 func (*Payload_RollbackCapture) isPayload_Command() {}
 
 func (*Payload_EraseCaptures) isPayload_Command() {}
+
+func (*Payload_IdentifyTable) isPayload_Command() {}
 
 func (*Payload_ObserveRows) isPayload_Command() {}
 
@@ -5970,9 +5986,11 @@ type RestoreBackup struct {
 	// Set if data files were reserved for the backup: a majority of these has to hold them (I20).
 	Voters []string `protobuf:"bytes,5,rep,name=voters,proto3" json:"voters,omitempty"`
 	// From format 5 on: restrictions that come into effect beside those of the cluster and of the backup.
-	Restrictions  []*RestrictionsValue `protobuf:"bytes,6,rep,name=restrictions,proto3" json:"restrictions,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Restrictions []*RestrictionsValue `protobuf:"bytes,6,rep,name=restrictions,proto3" json:"restrictions,omitempty"`
+	// From format 9 on: the uploaded state has no files of captures, so every captured table is read again.
+	WithoutCaptures bool `protobuf:"varint,31,opt,name=without_captures,json=withoutCaptures,proto3" json:"without_captures,omitempty"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *RestoreBackup) Reset() {
@@ -6052,6 +6070,13 @@ func (x *RestoreBackup) GetRestrictions() []*RestrictionsValue {
 		return x.Restrictions
 	}
 	return nil
+}
+
+func (x *RestoreBackup) GetWithoutCaptures() bool {
+	if x != nil {
+		return x.WithoutCaptures
+	}
+	return false
 }
 
 // RestrictionsValue has restrictions for one environment.
@@ -8036,7 +8061,7 @@ const file_honua_gitops_v1_command_proto_rawDesc = "" +
 	"\x0eauthentication\x18\x02 \x01(\tR\x0eauthentication\x12\x16\n" +
 	"\x06source\x18\x03 \x01(\tR\x06source\x12\x19\n" +
 	"\btoken_id\x18\x04 \x01(\tR\atokenId\x12\x16\n" +
-	"\x06groups\x18\x05 \x03(\tR\x06groups\"\x8d%\n" +
+	"\x06groups\x18\x05 \x03(\tR\x06groups\"\xd7%\n" +
 	"\aPayload\x12A\n" +
 	"\fobserve_poll\x18\x01 \x01(\v2\x1c.honua.gitops.v1.ObservePollH\x00R\vobservePoll\x12A\n" +
 	"\fupload_chunk\x18\x02 \x01(\v2\x1c.honua.gitops.v1.UploadChunkH\x00R\vuploadChunk\x12P\n" +
@@ -8106,7 +8131,8 @@ const file_honua_gitops_v1_command_proto_rawDesc = "" +
 	"\x0fapprove_capture\x18~ \x01(\v2&.honua.gitops.v1.ApproveCaptureCommandH\x00R\x0eapproveCapture\x12N\n" +
 	"\x0ereject_capture\x18\x7f \x01(\v2%.honua.gitops.v1.RejectCaptureCommandH\x00R\rrejectCapture\x12U\n" +
 	"\x10rollback_capture\x18\x80\x01 \x01(\v2'.honua.gitops.v1.RollbackCaptureCommandH\x00R\x0frollbackCapture\x12O\n" +
-	"\x0eerase_captures\x18\x81\x01 \x01(\v2%.honua.gitops.v1.EraseCapturesCommandH\x00R\reraseCaptures\x12A\n" +
+	"\x0eerase_captures\x18\x81\x01 \x01(\v2%.honua.gitops.v1.EraseCapturesCommandH\x00R\reraseCaptures\x12H\n" +
+	"\x0eidentify_table\x18\x8b\x01 \x01(\v2\x1e.honua.gitops.v1.IdentifyTableH\x00R\ridentifyTable\x12A\n" +
 	"\fobserve_rows\x18[ \x01(\v2\x1c.honua.gitops.v1.ObserveRowsH\x00R\vobserveRows\x12G\n" +
 	"\x0erecord_removal\x18\\ \x01(\v2\x1e.honua.gitops.v1.RecordRemovalH\x00R\rrecordRemoval\x12W\n" +
 	"\x14record_settings_file\x18d \x01(\v2#.honua.gitops.v1.RecordSettingsFileH\x00R\x12recordSettingsFile\x12Z\n" +
@@ -8499,7 +8525,7 @@ const file_honua_gitops_v1_command_proto_rawDesc = "" +
 	"\x06digest\x18\x02 \x01(\tR\x06digest\x12\x1a\n" +
 	"\bsequence\x18\x03 \x01(\rR\bsequence\x12\x14\n" +
 	"\x05total\x18\x04 \x01(\rR\x05total\x12\x12\n" +
-	"\x04data\x18\x05 \x01(\fR\x04data\"\x8b\x02\n" +
+	"\x04data\x18\x05 \x01(\fR\x04data\"\xb6\x02\n" +
 	"\rRestoreBackup\x12\x1b\n" +
 	"\tupload_id\x18\x01 \x01(\tR\buploadId\x12\x16\n" +
 	"\x06digest\x18\x02 \x01(\tR\x06digest\x12\x14\n" +
@@ -8507,7 +8533,8 @@ const file_honua_gitops_v1_command_proto_rawDesc = "" +
 	"\x06reason\x18\x04 \x01(\tR\x06reason\x127\n" +
 	"\bcaptures\x18\x1e \x03(\v2\x1b.honua.gitops.v1.CaptureUseR\bcaptures\x12\x16\n" +
 	"\x06voters\x18\x05 \x03(\tR\x06voters\x12F\n" +
-	"\frestrictions\x18\x06 \x03(\v2\".honua.gitops.v1.RestrictionsValueR\frestrictions\"O\n" +
+	"\frestrictions\x18\x06 \x03(\v2\".honua.gitops.v1.RestrictionsValueR\frestrictions\x12)\n" +
+	"\x10without_captures\x18\x1f \x01(\bR\x0fwithoutCaptures\"O\n" +
 	"\x11RestrictionsValue\x12 \n" +
 	"\venvironment\x18\x01 \x01(\tR\venvironment\x12\x18\n" +
 	"\aentries\x18\x02 \x03(\tR\aentries\"%\n" +
@@ -8790,7 +8817,8 @@ var file_honua_gitops_v1_command_proto_goTypes = []any{
 	(*RejectCaptureCommand)(nil),   // 98: honua.gitops.v1.RejectCaptureCommand
 	(*RollbackCaptureCommand)(nil), // 99: honua.gitops.v1.RollbackCaptureCommand
 	(*EraseCapturesCommand)(nil),   // 100: honua.gitops.v1.EraseCapturesCommand
-	(*CaptureUse)(nil),             // 101: honua.gitops.v1.CaptureUse
+	(*IdentifyTable)(nil),          // 101: honua.gitops.v1.IdentifyTable
+	(*CaptureUse)(nil),             // 102: honua.gitops.v1.CaptureUse
 }
 var file_honua_gitops_v1_command_proto_depIdxs = []int32{
 	4,   // 0: honua.gitops.v1.Envelope.caller:type_name -> honua.gitops.v1.Caller
@@ -8855,58 +8883,59 @@ var file_honua_gitops_v1_command_proto_depIdxs = []int32{
 	98,  // 59: honua.gitops.v1.Payload.reject_capture:type_name -> honua.gitops.v1.RejectCaptureCommand
 	99,  // 60: honua.gitops.v1.Payload.rollback_capture:type_name -> honua.gitops.v1.RollbackCaptureCommand
 	100, // 61: honua.gitops.v1.Payload.erase_captures:type_name -> honua.gitops.v1.EraseCapturesCommand
-	85,  // 62: honua.gitops.v1.Payload.observe_rows:type_name -> honua.gitops.v1.ObserveRows
-	88,  // 63: honua.gitops.v1.Payload.record_removal:type_name -> honua.gitops.v1.RecordRemoval
-	39,  // 64: honua.gitops.v1.Payload.record_settings_file:type_name -> honua.gitops.v1.RecordSettingsFile
-	40,  // 65: honua.gitops.v1.Payload.follow_settings_files:type_name -> honua.gitops.v1.FollowSettingsFiles
-	41,  // 66: honua.gitops.v1.Payload.remove_environment:type_name -> honua.gitops.v1.RemoveEnvironment
-	13,  // 67: honua.gitops.v1.InitCluster.settings:type_name -> honua.gitops.v1.SettingsValue
-	0,   // 68: honua.gitops.v1.PolicyValue.minimum_risk:type_name -> honua.gitops.v1.RiskValue
-	10,  // 69: honua.gitops.v1.PolicyValue.after:type_name -> honua.gitops.v1.GateValue
-	9,   // 70: honua.gitops.v1.EnvironmentValue.policy:type_name -> honua.gitops.v1.PolicyValue
-	12,  // 71: honua.gitops.v1.EnvironmentValue.verification:type_name -> honua.gitops.v1.VerificationValue
-	11,  // 72: honua.gitops.v1.SettingsValue.environments:type_name -> honua.gitops.v1.EnvironmentValue
-	89,  // 73: honua.gitops.v1.SettingsValue.identities:type_name -> honua.gitops.v1.SettingsValue.IdentitiesEntry
-	14,  // 74: honua.gitops.v1.SettingsValue.notifications:type_name -> honua.gitops.v1.NotificationValue
-	13,  // 75: honua.gitops.v1.SetSettings.settings:type_name -> honua.gitops.v1.SettingsValue
-	19,  // 76: honua.gitops.v1.ObservePoll.findings:type_name -> honua.gitops.v1.PollFinding
-	18,  // 77: honua.gitops.v1.RecordPlanning.environments:type_name -> honua.gitops.v1.PlanningValue
-	23,  // 78: honua.gitops.v1.CreateDeployment.contributors:type_name -> honua.gitops.v1.ContributorValue
-	0,   // 79: honua.gitops.v1.CreateDeployment.risk:type_name -> honua.gitops.v1.RiskValue
-	9,   // 80: honua.gitops.v1.CreateDeployment.next_policy:type_name -> honua.gitops.v1.PolicyValue
-	33,  // 81: honua.gitops.v1.CreateDeployment.signature:type_name -> honua.gitops.v1.SignatureValue
-	25,  // 82: honua.gitops.v1.CreateDeployment.corrections:type_name -> honua.gitops.v1.CorrectionValue
-	0,   // 83: honua.gitops.v1.ReplanDeployment.risk:type_name -> honua.gitops.v1.RiskValue
-	27,  // 84: honua.gitops.v1.ReplanDeployment.lineage:type_name -> honua.gitops.v1.LineageValue
-	25,  // 85: honua.gitops.v1.ReplanDeployment.correction:type_name -> honua.gitops.v1.CorrectionValue
-	23,  // 86: honua.gitops.v1.LineageValue.contributors:type_name -> honua.gitops.v1.ContributorValue
-	29,  // 87: honua.gitops.v1.StoreManifest.components:type_name -> honua.gitops.v1.ComponentValue
-	34,  // 88: honua.gitops.v1.BeginStaging.participants:type_name -> honua.gitops.v1.ParticipantValue
-	36,  // 89: honua.gitops.v1.RecordStaging.answers:type_name -> honua.gitops.v1.AnswerValue
-	43,  // 90: honua.gitops.v1.Activate.layers:type_name -> honua.gitops.v1.LayerValue
-	101, // 91: honua.gitops.v1.Activate.captures:type_name -> honua.gitops.v1.CaptureUse
-	42,  // 92: honua.gitops.v1.Activate.policy_comparison:type_name -> honua.gitops.v1.PolicyComparison
-	90,  // 93: honua.gitops.v1.RecordSettingsFile.changes:type_name -> honua.gitops.v1.RecordSettingsFile.ChangesEntry
-	13,  // 94: honua.gitops.v1.FollowSettingsFiles.settings:type_name -> honua.gitops.v1.SettingsValue
-	9,   // 95: honua.gitops.v1.PolicyComparison.stricter:type_name -> honua.gitops.v1.PolicyValue
-	36,  // 96: honua.gitops.v1.FinishDeployment.answers:type_name -> honua.gitops.v1.AnswerValue
-	84,  // 97: honua.gitops.v1.ServedValue.faults:type_name -> honua.gitops.v1.ServingFaultValue
-	47,  // 98: honua.gitops.v1.ObserveNode.serves:type_name -> honua.gitops.v1.ServedValue
-	101, // 99: honua.gitops.v1.RestoreBackup.captures:type_name -> honua.gitops.v1.CaptureUse
-	61,  // 100: honua.gitops.v1.RestoreBackup.restrictions:type_name -> honua.gitops.v1.RestrictionsValue
-	64,  // 101: honua.gitops.v1.ImportHistory.deployments:type_name -> honua.gitops.v1.ImportedDeployment
-	66,  // 102: honua.gitops.v1.RecordDenials.denials:type_name -> honua.gitops.v1.DenialValue
-	1,   // 103: honua.gitops.v1.GrantValue.role:type_name -> honua.gitops.v1.RoleValue
-	68,  // 104: honua.gitops.v1.CreateTokenCommand.grants:type_name -> honua.gitops.v1.GrantValue
-	2,   // 105: honua.gitops.v1.RecordDelivery.step:type_name -> honua.gitops.v1.DeliveryStep
-	80,  // 106: honua.gitops.v1.ReserveData.files:type_name -> honua.gitops.v1.DataReference
-	86,  // 107: honua.gitops.v1.ObserveRows.layers:type_name -> honua.gitops.v1.LayerRowsValue
-	87,  // 108: honua.gitops.v1.LayerRowsValue.findings:type_name -> honua.gitops.v1.RowFindingValue
-	109, // [109:109] is the sub-list for method output_type
-	109, // [109:109] is the sub-list for method input_type
-	109, // [109:109] is the sub-list for extension type_name
-	109, // [109:109] is the sub-list for extension extendee
-	0,   // [0:109] is the sub-list for field type_name
+	101, // 62: honua.gitops.v1.Payload.identify_table:type_name -> honua.gitops.v1.IdentifyTable
+	85,  // 63: honua.gitops.v1.Payload.observe_rows:type_name -> honua.gitops.v1.ObserveRows
+	88,  // 64: honua.gitops.v1.Payload.record_removal:type_name -> honua.gitops.v1.RecordRemoval
+	39,  // 65: honua.gitops.v1.Payload.record_settings_file:type_name -> honua.gitops.v1.RecordSettingsFile
+	40,  // 66: honua.gitops.v1.Payload.follow_settings_files:type_name -> honua.gitops.v1.FollowSettingsFiles
+	41,  // 67: honua.gitops.v1.Payload.remove_environment:type_name -> honua.gitops.v1.RemoveEnvironment
+	13,  // 68: honua.gitops.v1.InitCluster.settings:type_name -> honua.gitops.v1.SettingsValue
+	0,   // 69: honua.gitops.v1.PolicyValue.minimum_risk:type_name -> honua.gitops.v1.RiskValue
+	10,  // 70: honua.gitops.v1.PolicyValue.after:type_name -> honua.gitops.v1.GateValue
+	9,   // 71: honua.gitops.v1.EnvironmentValue.policy:type_name -> honua.gitops.v1.PolicyValue
+	12,  // 72: honua.gitops.v1.EnvironmentValue.verification:type_name -> honua.gitops.v1.VerificationValue
+	11,  // 73: honua.gitops.v1.SettingsValue.environments:type_name -> honua.gitops.v1.EnvironmentValue
+	89,  // 74: honua.gitops.v1.SettingsValue.identities:type_name -> honua.gitops.v1.SettingsValue.IdentitiesEntry
+	14,  // 75: honua.gitops.v1.SettingsValue.notifications:type_name -> honua.gitops.v1.NotificationValue
+	13,  // 76: honua.gitops.v1.SetSettings.settings:type_name -> honua.gitops.v1.SettingsValue
+	19,  // 77: honua.gitops.v1.ObservePoll.findings:type_name -> honua.gitops.v1.PollFinding
+	18,  // 78: honua.gitops.v1.RecordPlanning.environments:type_name -> honua.gitops.v1.PlanningValue
+	23,  // 79: honua.gitops.v1.CreateDeployment.contributors:type_name -> honua.gitops.v1.ContributorValue
+	0,   // 80: honua.gitops.v1.CreateDeployment.risk:type_name -> honua.gitops.v1.RiskValue
+	9,   // 81: honua.gitops.v1.CreateDeployment.next_policy:type_name -> honua.gitops.v1.PolicyValue
+	33,  // 82: honua.gitops.v1.CreateDeployment.signature:type_name -> honua.gitops.v1.SignatureValue
+	25,  // 83: honua.gitops.v1.CreateDeployment.corrections:type_name -> honua.gitops.v1.CorrectionValue
+	0,   // 84: honua.gitops.v1.ReplanDeployment.risk:type_name -> honua.gitops.v1.RiskValue
+	27,  // 85: honua.gitops.v1.ReplanDeployment.lineage:type_name -> honua.gitops.v1.LineageValue
+	25,  // 86: honua.gitops.v1.ReplanDeployment.correction:type_name -> honua.gitops.v1.CorrectionValue
+	23,  // 87: honua.gitops.v1.LineageValue.contributors:type_name -> honua.gitops.v1.ContributorValue
+	29,  // 88: honua.gitops.v1.StoreManifest.components:type_name -> honua.gitops.v1.ComponentValue
+	34,  // 89: honua.gitops.v1.BeginStaging.participants:type_name -> honua.gitops.v1.ParticipantValue
+	36,  // 90: honua.gitops.v1.RecordStaging.answers:type_name -> honua.gitops.v1.AnswerValue
+	43,  // 91: honua.gitops.v1.Activate.layers:type_name -> honua.gitops.v1.LayerValue
+	102, // 92: honua.gitops.v1.Activate.captures:type_name -> honua.gitops.v1.CaptureUse
+	42,  // 93: honua.gitops.v1.Activate.policy_comparison:type_name -> honua.gitops.v1.PolicyComparison
+	90,  // 94: honua.gitops.v1.RecordSettingsFile.changes:type_name -> honua.gitops.v1.RecordSettingsFile.ChangesEntry
+	13,  // 95: honua.gitops.v1.FollowSettingsFiles.settings:type_name -> honua.gitops.v1.SettingsValue
+	9,   // 96: honua.gitops.v1.PolicyComparison.stricter:type_name -> honua.gitops.v1.PolicyValue
+	36,  // 97: honua.gitops.v1.FinishDeployment.answers:type_name -> honua.gitops.v1.AnswerValue
+	84,  // 98: honua.gitops.v1.ServedValue.faults:type_name -> honua.gitops.v1.ServingFaultValue
+	47,  // 99: honua.gitops.v1.ObserveNode.serves:type_name -> honua.gitops.v1.ServedValue
+	102, // 100: honua.gitops.v1.RestoreBackup.captures:type_name -> honua.gitops.v1.CaptureUse
+	61,  // 101: honua.gitops.v1.RestoreBackup.restrictions:type_name -> honua.gitops.v1.RestrictionsValue
+	64,  // 102: honua.gitops.v1.ImportHistory.deployments:type_name -> honua.gitops.v1.ImportedDeployment
+	66,  // 103: honua.gitops.v1.RecordDenials.denials:type_name -> honua.gitops.v1.DenialValue
+	1,   // 104: honua.gitops.v1.GrantValue.role:type_name -> honua.gitops.v1.RoleValue
+	68,  // 105: honua.gitops.v1.CreateTokenCommand.grants:type_name -> honua.gitops.v1.GrantValue
+	2,   // 106: honua.gitops.v1.RecordDelivery.step:type_name -> honua.gitops.v1.DeliveryStep
+	80,  // 107: honua.gitops.v1.ReserveData.files:type_name -> honua.gitops.v1.DataReference
+	86,  // 108: honua.gitops.v1.ObserveRows.layers:type_name -> honua.gitops.v1.LayerRowsValue
+	87,  // 109: honua.gitops.v1.LayerRowsValue.findings:type_name -> honua.gitops.v1.RowFindingValue
+	110, // [110:110] is the sub-list for method output_type
+	110, // [110:110] is the sub-list for method input_type
+	110, // [110:110] is the sub-list for extension type_name
+	110, // [110:110] is the sub-list for extension extendee
+	0,   // [0:110] is the sub-list for field type_name
 }
 
 func init() { file_honua_gitops_v1_command_proto_init() }
@@ -8977,6 +9006,7 @@ func file_honua_gitops_v1_command_proto_init() {
 		(*Payload_RejectCapture)(nil),
 		(*Payload_RollbackCapture)(nil),
 		(*Payload_EraseCaptures)(nil),
+		(*Payload_IdentifyTable)(nil),
 		(*Payload_ObserveRows)(nil),
 		(*Payload_RecordRemoval)(nil),
 		(*Payload_RecordSettingsFile)(nil),

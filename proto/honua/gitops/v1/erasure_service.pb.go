@@ -29,10 +29,15 @@ type EraseCapturesRequest struct {
 	Layer  string `protobuf:"bytes,3,opt,name=layer,proto3" json:"layer,omitempty"`
 	Reason string `protobuf:"bytes,4,opt,name=reason,proto3" json:"reason,omitempty"`
 	// Only describe the erasure.
-	DryRun        bool   `protobuf:"varint,5,opt,name=dry_run,json=dryRun,proto3" json:"dry_run,omitempty"`
-	Actor         string `protobuf:"bytes,6,opt,name=actor,proto3" json:"actor,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	DryRun bool   `protobuf:"varint,5,opt,name=dry_run,json=dryRun,proto3" json:"dry_run,omitempty"`
+	Actor  string `protobuf:"bytes,6,opt,name=actor,proto3" json:"actor,omitempty"`
+	// These two need format 9, and older nodes ignore them.
+	// Also cover the other captured tables of the layer's database.
+	AllTables bool `protobuf:"varint,7,opt,name=all_tables,json=allTables,proto3" json:"all_tables,omitempty"`
+	// The covered materialized views were refreshed after the rows were deleted, so unchanged rows finish the erasure.
+	ConfirmRefreshed bool `protobuf:"varint,8,opt,name=confirm_refreshed,json=confirmRefreshed,proto3" json:"confirm_refreshed,omitempty"`
+	unknownFields    protoimpl.UnknownFields
+	sizeCache        protoimpl.SizeCache
 }
 
 func (x *EraseCapturesRequest) Reset() {
@@ -107,14 +112,30 @@ func (x *EraseCapturesRequest) GetActor() string {
 	return ""
 }
 
+func (x *EraseCapturesRequest) GetAllTables() bool {
+	if x != nil {
+		return x.AllTables
+	}
+	return false
+}
+
+func (x *EraseCapturesRequest) GetConfirmRefreshed() bool {
+	if x != nil {
+		return x.ConfirmRefreshed
+	}
+	return false
+}
+
 type EraseCapturesResponse struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	Tables []*ErasedTable         `protobuf:"bytes,1,rep,name=tables,proto3" json:"tables,omitempty"`
 	// The environments that have a layer of the same id, and that the erasure does not cover.
 	OtherEnvironments []string `protobuf:"bytes,2,rep,name=other_environments,json=otherEnvironments,proto3" json:"other_environments,omitempty"`
 	// As in TakeCapturesResponse; 0 in a dry run.
-	Request       uint64 `protobuf:"varint,3,opt,name=request,proto3" json:"request,omitempty"`
-	AppliedIndex  uint64 `protobuf:"varint,4,opt,name=applied_index,json=appliedIndex,proto3" json:"applied_index,omitempty"`
+	Request      uint64 `protobuf:"varint,3,opt,name=request,proto3" json:"request,omitempty"`
+	AppliedIndex uint64 `protobuf:"varint,4,opt,name=applied_index,json=appliedIndex,proto3" json:"applied_index,omitempty"`
+	// The other captured tables of the database. They may have copies of the rows. Only environment and name are set.
+	NotCovered    []*ErasedTable `protobuf:"bytes,5,rep,name=not_covered,json=notCovered,proto3" json:"not_covered,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -175,6 +196,13 @@ func (x *EraseCapturesResponse) GetAppliedIndex() uint64 {
 		return x.AppliedIndex
 	}
 	return 0
+}
+
+func (x *EraseCapturesResponse) GetNotCovered() []*ErasedTable {
+	if x != nil {
+		return x.NotCovered
+	}
+	return nil
 }
 
 // ErasedTable is a captured table that an erasure covers.
@@ -252,7 +280,7 @@ var File_honua_gitops_v1_erasure_service_proto protoreflect.FileDescriptor
 
 const file_honua_gitops_v1_erasure_service_proto_rawDesc = "" +
 	"\n" +
-	"%honua/gitops/v1/erasure_service.proto\x12\x0fhonua.gitops.v1\"\xb4\x01\n" +
+	"%honua/gitops/v1/erasure_service.proto\x12\x0fhonua.gitops.v1\"\x80\x02\n" +
 	"\x14EraseCapturesRequest\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x01 \x01(\tR\trequestId\x12 \n" +
@@ -260,12 +288,17 @@ const file_honua_gitops_v1_erasure_service_proto_rawDesc = "" +
 	"\x05layer\x18\x03 \x01(\tR\x05layer\x12\x16\n" +
 	"\x06reason\x18\x04 \x01(\tR\x06reason\x12\x17\n" +
 	"\adry_run\x18\x05 \x01(\bR\x06dryRun\x12\x14\n" +
-	"\x05actor\x18\x06 \x01(\tR\x05actor\"\xbb\x01\n" +
+	"\x05actor\x18\x06 \x01(\tR\x05actor\x12\x1d\n" +
+	"\n" +
+	"all_tables\x18\a \x01(\bR\tallTables\x12+\n" +
+	"\x11confirm_refreshed\x18\b \x01(\bR\x10confirmRefreshed\"\xfa\x01\n" +
 	"\x15EraseCapturesResponse\x124\n" +
 	"\x06tables\x18\x01 \x03(\v2\x1c.honua.gitops.v1.ErasedTableR\x06tables\x12-\n" +
 	"\x12other_environments\x18\x02 \x03(\tR\x11otherEnvironments\x12\x18\n" +
 	"\arequest\x18\x03 \x01(\x04R\arequest\x12#\n" +
-	"\rapplied_index\x18\x04 \x01(\x04R\fappliedIndex\"s\n" +
+	"\rapplied_index\x18\x04 \x01(\x04R\fappliedIndex\x12=\n" +
+	"\vnot_covered\x18\x05 \x03(\v2\x1c.honua.gitops.v1.ErasedTableR\n" +
+	"notCovered\"s\n" +
 	"\vErasedTable\x12 \n" +
 	"\venvironment\x18\x01 \x01(\tR\venvironment\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x14\n" +
@@ -294,13 +327,14 @@ var file_honua_gitops_v1_erasure_service_proto_goTypes = []any{
 }
 var file_honua_gitops_v1_erasure_service_proto_depIdxs = []int32{
 	2, // 0: honua.gitops.v1.EraseCapturesResponse.tables:type_name -> honua.gitops.v1.ErasedTable
-	0, // 1: honua.gitops.v1.ErasureService.EraseCaptures:input_type -> honua.gitops.v1.EraseCapturesRequest
-	1, // 2: honua.gitops.v1.ErasureService.EraseCaptures:output_type -> honua.gitops.v1.EraseCapturesResponse
-	2, // [2:3] is the sub-list for method output_type
-	1, // [1:2] is the sub-list for method input_type
-	1, // [1:1] is the sub-list for extension type_name
-	1, // [1:1] is the sub-list for extension extendee
-	0, // [0:1] is the sub-list for field type_name
+	2, // 1: honua.gitops.v1.EraseCapturesResponse.not_covered:type_name -> honua.gitops.v1.ErasedTable
+	0, // 2: honua.gitops.v1.ErasureService.EraseCaptures:input_type -> honua.gitops.v1.EraseCapturesRequest
+	1, // 3: honua.gitops.v1.ErasureService.EraseCaptures:output_type -> honua.gitops.v1.EraseCapturesResponse
+	3, // [3:4] is the sub-list for method output_type
+	2, // [2:3] is the sub-list for method input_type
+	2, // [2:2] is the sub-list for extension type_name
+	2, // [2:2] is the sub-list for extension extendee
+	0, // [0:2] is the sub-list for field type_name
 }
 
 func init() { file_honua_gitops_v1_erasure_service_proto_init() }

@@ -4689,10 +4689,12 @@ type DataFileRecord struct {
 	// The digests of removed contents that had the whole file.
 	Contents []string `protobuf:"bytes,14,rep,name=contents,proto3" json:"contents,omitempty"`
 	// The bytes are on the disks of the nodes, and not in parts.
-	Detached      bool              `protobuf:"varint,15,opt,name=detached,proto3" json:"detached,omitempty"`
-	Copies        []*DataCopyRecord `protobuf:"bytes,16,rep,name=copies,proto3" json:"copies,omitempty"`
-	Reservations  uint32            `protobuf:"varint,17,opt,name=reservations,proto3" json:"reservations,omitempty"`
-	Since         uint64            `protobuf:"varint,18,opt,name=since,proto3" json:"since,omitempty"`
+	Detached     bool              `protobuf:"varint,15,opt,name=detached,proto3" json:"detached,omitempty"`
+	Copies       []*DataCopyRecord `protobuf:"bytes,16,rep,name=copies,proto3" json:"copies,omitempty"`
+	Reservations uint32            `protobuf:"varint,17,opt,name=reservations,proto3" json:"reservations,omitempty"`
+	Since        uint64            `protobuf:"varint,18,opt,name=since,proto3" json:"since,omitempty"`
+	// The digest of the rows of a removed capture.
+	RemovedRows   string `protobuf:"bytes,19,opt,name=removed_rows,json=removedRows,proto3" json:"removed_rows,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4851,6 +4853,13 @@ func (x *DataFileRecord) GetSince() uint64 {
 		return x.Since
 	}
 	return 0
+}
+
+func (x *DataFileRecord) GetRemovedRows() string {
+	if x != nil {
+		return x.RemovedRows
+	}
+	return ""
 }
 
 // BundleKey is what the state hash covers of a bundle: its digest stands for
@@ -6115,31 +6124,42 @@ func (x *EventRecord) GetCaptureId() string {
 
 // CapturedTableRecord is a table of which an environment serves captures.
 type CapturedTableRecord struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Environment   string                 `protobuf:"bytes,1,opt,name=environment,proto3" json:"environment,omitempty"`
-	Name          string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
-	Sequence      uint64                 `protobuf:"varint,3,opt,name=sequence,proto3" json:"sequence,omitempty"`
-	Use           *TableUseRecord        `protobuf:"bytes,4,opt,name=use,proto3" json:"use,omitempty"`
-	Previous      *TableUseRecord        `protobuf:"bytes,5,opt,name=previous,proto3" json:"previous,omitempty"`
-	Waiting       string                 `protobuf:"bytes,6,opt,name=waiting,proto3" json:"waiting,omitempty"`
-	AfterRollback bool                   `protobuf:"varint,7,opt,name=after_rollback,json=afterRollback,proto3" json:"after_rollback,omitempty"`
-	Requested     uint64                 `protobuf:"varint,8,opt,name=requested,proto3" json:"requested,omitempty"`
-	Requesters    []string               `protobuf:"bytes,9,rep,name=requesters,proto3" json:"requesters,omitempty"`
-	Answered      uint64                 `protobuf:"varint,10,opt,name=answered,proto3" json:"answered,omitempty"`
-	Answer        string                 `protobuf:"bytes,11,opt,name=answer,proto3" json:"answer,omitempty"`
-	AnswerError   string                 `protobuf:"bytes,12,opt,name=answer_error,json=answerError,proto3" json:"answer_error,omitempty"`
-	Failure       string                 `protobuf:"bytes,13,opt,name=failure,proto3" json:"failure,omitempty"`
-	FailedSince   int64                  `protobuf:"varint,14,opt,name=failed_since,json=failedSince,proto3" json:"failed_since,omitempty"`
-	ReadAt        int64                  `protobuf:"varint,15,opt,name=read_at,json=readAt,proto3" json:"read_at,omitempty"`
-	Failed        string                 `protobuf:"bytes,16,opt,name=failed,proto3" json:"failed,omitempty"`
-	Rejected      string                 `protobuf:"bytes,17,opt,name=rejected,proto3" json:"rejected,omitempty"`
-	RejectedAt    int64                  `protobuf:"varint,18,opt,name=rejected_at,json=rejectedAt,proto3" json:"rejected_at,omitempty"`
-	Origins       []string               `protobuf:"bytes,19,rep,name=origins,proto3" json:"origins,omitempty"`
-	Predecessors  []string               `protobuf:"bytes,20,rep,name=predecessors,proto3" json:"predecessors,omitempty"`
-	LockedSince   int64                  `protobuf:"varint,21,opt,name=locked_since,json=lockedSince,proto3" json:"locked_since,omitempty"`
-	CheckedFor    string                 `protobuf:"bytes,22,opt,name=checked_for,json=checkedFor,proto3" json:"checked_for,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state              protoimpl.MessageState `protogen:"open.v1"`
+	Environment        string                 `protobuf:"bytes,1,opt,name=environment,proto3" json:"environment,omitempty"`
+	Name               string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
+	Sequence           uint64                 `protobuf:"varint,3,opt,name=sequence,proto3" json:"sequence,omitempty"`
+	Use                *TableUseRecord        `protobuf:"bytes,4,opt,name=use,proto3" json:"use,omitempty"`
+	Previous           *TableUseRecord        `protobuf:"bytes,5,opt,name=previous,proto3" json:"previous,omitempty"`
+	Waiting            string                 `protobuf:"bytes,6,opt,name=waiting,proto3" json:"waiting,omitempty"`
+	AfterRollback      bool                   `protobuf:"varint,7,opt,name=after_rollback,json=afterRollback,proto3" json:"after_rollback,omitempty"`
+	Requested          uint64                 `protobuf:"varint,8,opt,name=requested,proto3" json:"requested,omitempty"`
+	Requesters         []string               `protobuf:"bytes,9,rep,name=requesters,proto3" json:"requesters,omitempty"`
+	Answered           uint64                 `protobuf:"varint,10,opt,name=answered,proto3" json:"answered,omitempty"`
+	Answer             string                 `protobuf:"bytes,11,opt,name=answer,proto3" json:"answer,omitempty"`
+	AnswerError        string                 `protobuf:"bytes,12,opt,name=answer_error,json=answerError,proto3" json:"answer_error,omitempty"`
+	Failure            string                 `protobuf:"bytes,13,opt,name=failure,proto3" json:"failure,omitempty"`
+	FailedSince        int64                  `protobuf:"varint,14,opt,name=failed_since,json=failedSince,proto3" json:"failed_since,omitempty"`
+	ReadAt             int64                  `protobuf:"varint,15,opt,name=read_at,json=readAt,proto3" json:"read_at,omitempty"`
+	Failed             string                 `protobuf:"bytes,16,opt,name=failed,proto3" json:"failed,omitempty"`
+	Rejected           string                 `protobuf:"bytes,17,opt,name=rejected,proto3" json:"rejected,omitempty"`
+	RejectedAt         int64                  `protobuf:"varint,18,opt,name=rejected_at,json=rejectedAt,proto3" json:"rejected_at,omitempty"`
+	Origins            []string               `protobuf:"bytes,19,rep,name=origins,proto3" json:"origins,omitempty"`
+	Predecessors       []string               `protobuf:"bytes,20,rep,name=predecessors,proto3" json:"predecessors,omitempty"`
+	LockedSince        int64                  `protobuf:"varint,21,opt,name=locked_since,json=lockedSince,proto3" json:"locked_since,omitempty"`
+	CheckedFor         string                 `protobuf:"bytes,22,opt,name=checked_for,json=checkedFor,proto3" json:"checked_for,omitempty"`
+	Layers             []string               `protobuf:"bytes,23,rep,name=layers,proto3" json:"layers,omitempty"`
+	Relations          []string               `protobuf:"bytes,24,rep,name=relations,proto3" json:"relations,omitempty"`
+	BaseTables         []string               `protobuf:"bytes,25,rep,name=base_tables,json=baseTables,proto3" json:"base_tables,omitempty"`
+	Unidentified       bool                   `protobuf:"varint,26,opt,name=unidentified,proto3" json:"unidentified,omitempty"`
+	Dormant            bool                   `protobuf:"varint,27,opt,name=dormant,proto3" json:"dormant,omitempty"`
+	AfterApproveAlways bool                   `protobuf:"varint,28,opt,name=after_approve_always,json=afterApproveAlways,proto3" json:"after_approve_always,omitempty"`
+	AfterRemoval       bool                   `protobuf:"varint,29,opt,name=after_removal,json=afterRemoval,proto3" json:"after_removal,omitempty"`
+	AcceptedContent    string                 `protobuf:"bytes,30,opt,name=accepted_content,json=acceptedContent,proto3" json:"accepted_content,omitempty"`
+	RefusedFor         string                 `protobuf:"bytes,31,opt,name=refused_for,json=refusedFor,proto3" json:"refused_for,omitempty"`
+	Unrefreshed        []string               `protobuf:"bytes,32,rep,name=unrefreshed,proto3" json:"unrefreshed,omitempty"`
+	RefreshConfirmed   bool                   `protobuf:"varint,33,opt,name=refresh_confirmed,json=refreshConfirmed,proto3" json:"refresh_confirmed,omitempty"`
+	unknownFields      protoimpl.UnknownFields
+	sizeCache          protoimpl.SizeCache
 }
 
 func (x *CapturedTableRecord) Reset() {
@@ -6326,6 +6346,83 @@ func (x *CapturedTableRecord) GetCheckedFor() string {
 	return ""
 }
 
+func (x *CapturedTableRecord) GetLayers() []string {
+	if x != nil {
+		return x.Layers
+	}
+	return nil
+}
+
+func (x *CapturedTableRecord) GetRelations() []string {
+	if x != nil {
+		return x.Relations
+	}
+	return nil
+}
+
+func (x *CapturedTableRecord) GetBaseTables() []string {
+	if x != nil {
+		return x.BaseTables
+	}
+	return nil
+}
+
+func (x *CapturedTableRecord) GetUnidentified() bool {
+	if x != nil {
+		return x.Unidentified
+	}
+	return false
+}
+
+func (x *CapturedTableRecord) GetDormant() bool {
+	if x != nil {
+		return x.Dormant
+	}
+	return false
+}
+
+func (x *CapturedTableRecord) GetAfterApproveAlways() bool {
+	if x != nil {
+		return x.AfterApproveAlways
+	}
+	return false
+}
+
+func (x *CapturedTableRecord) GetAfterRemoval() bool {
+	if x != nil {
+		return x.AfterRemoval
+	}
+	return false
+}
+
+func (x *CapturedTableRecord) GetAcceptedContent() string {
+	if x != nil {
+		return x.AcceptedContent
+	}
+	return ""
+}
+
+func (x *CapturedTableRecord) GetRefusedFor() string {
+	if x != nil {
+		return x.RefusedFor
+	}
+	return ""
+}
+
+func (x *CapturedTableRecord) GetUnrefreshed() []string {
+	if x != nil {
+		return x.Unrefreshed
+	}
+	return nil
+}
+
+func (x *CapturedTableRecord) GetRefreshConfirmed() bool {
+	if x != nil {
+		return x.RefreshConfirmed
+	}
+	return false
+}
+
 // ErasureRecord says that a table's captures up to a time must be forgotten.
 type ErasureRecord struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -6497,6 +6594,9 @@ type CaptureRecord struct {
 	Message         string                   `protobuf:"bytes,28,opt,name=message,proto3" json:"message,omitempty"`
 	HeldSince       int64                    `protobuf:"varint,29,opt,name=held_since,json=heldSince,proto3" json:"held_since,omitempty"`
 	MutedUntil      int64                    `protobuf:"varint,30,opt,name=muted_until,json=mutedUntil,proto3" json:"muted_until,omitempty"`
+	Content         string                   `protobuf:"bytes,31,opt,name=content,proto3" json:"content,omitempty"`
+	Relation        string                   `protobuf:"bytes,32,opt,name=relation,proto3" json:"relation,omitempty"`
+	BaseTables      []string                 `protobuf:"bytes,33,rep,name=base_tables,json=baseTables,proto3" json:"base_tables,omitempty"`
 	unknownFields   protoimpl.UnknownFields
 	sizeCache       protoimpl.SizeCache
 }
@@ -6741,6 +6841,27 @@ func (x *CaptureRecord) GetMutedUntil() int64 {
 	return 0
 }
 
+func (x *CaptureRecord) GetContent() string {
+	if x != nil {
+		return x.Content
+	}
+	return ""
+}
+
+func (x *CaptureRecord) GetRelation() string {
+	if x != nil {
+		return x.Relation
+	}
+	return ""
+}
+
+func (x *CaptureRecord) GetBaseTables() []string {
+	if x != nil {
+		return x.BaseTables
+	}
+	return nil
+}
+
 // CaptureComparisonRecord is the leader's verdict on a capture.
 type CaptureComparisonRecord struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -6759,6 +6880,7 @@ type CaptureComparisonRecord struct {
 	Counts        []byte                 `protobuf:"bytes,13,opt,name=counts,proto3" json:"counts,omitempty"`
 	Advice        string                 `protobuf:"bytes,14,opt,name=advice,proto3" json:"advice,omitempty"`
 	Predecessors  []string               `protobuf:"bytes,15,rep,name=predecessors,proto3" json:"predecessors,omitempty"`
+	Effect        uint32                 `protobuf:"varint,16,opt,name=effect,proto3" json:"effect,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -6896,6 +7018,13 @@ func (x *CaptureComparisonRecord) GetPredecessors() []string {
 		return x.Predecessors
 	}
 	return nil
+}
+
+func (x *CaptureComparisonRecord) GetEffect() uint32 {
+	if x != nil {
+		return x.Effect
+	}
+	return 0
 }
 
 // OutageRecord follows a node or the Git server from its loss until people know that it is back.
@@ -8861,7 +8990,7 @@ const file_honua_gitops_v1_snapshot_proto_rawDesc = "" +
 	"\tstored_at\x18\x05 \x01(\x04R\bstoredAt\x12\x12\n" +
 	"\x04refs\x18\x06 \x01(\rR\x04refs\x12\x12\n" +
 	"\x04data\x18\a \x03(\tR\x04data\x12\"\n" +
-	"\frestrictions\x18\b \x03(\tR\frestrictions\"\x8b\x04\n" +
+	"\frestrictions\x18\b \x03(\tR\frestrictions\"\xae\x04\n" +
 	"\x0eDataFileRecord\x12\x16\n" +
 	"\x06sha256\x18\x01 \x01(\tR\x06sha256\x12\x12\n" +
 	"\x04size\x18\x02 \x01(\x03R\x04size\x12\x12\n" +
@@ -8883,7 +9012,8 @@ const file_honua_gitops_v1_snapshot_proto_rawDesc = "" +
 	"\bdetached\x18\x0f \x01(\bR\bdetached\x127\n" +
 	"\x06copies\x18\x10 \x03(\v2\x1f.honua.gitops.v1.DataCopyRecordR\x06copies\x12\"\n" +
 	"\freservations\x18\x11 \x01(\rR\freservations\x12\x14\n" +
-	"\x05since\x18\x12 \x01(\x04R\x05since\"\xac\x01\n" +
+	"\x05since\x18\x12 \x01(\x04R\x05since\x12!\n" +
+	"\fremoved_rows\x18\x13 \x01(\tR\vremovedRows\"\xac\x01\n" +
 	"\tBundleKey\x12\x16\n" +
 	"\x06digest\x18\x01 \x01(\tR\x06digest\x12'\n" +
 	"\x0fcompressed_size\x18\x02 \x01(\x04R\x0ecompressedSize\x12\x19\n" +
@@ -9012,7 +9142,7 @@ const file_honua_gitops_v1_snapshot_proto_rawDesc = "" +
 	"\treexposed\x18\x16 \x01(\tR\treexposed\x12\x16\n" +
 	"\x06layers\x18\x1e \x01(\tR\x06layers\x12\x1d\n" +
 	"\n" +
-	"capture_id\x18\x1f \x01(\tR\tcaptureId\"\xda\x05\n" +
+	"capture_id\x18\x1f \x01(\tR\tcaptureId\"\xe1\b\n" +
 	"\x13CapturedTableRecord\x12 \n" +
 	"\venvironment\x18\x01 \x01(\tR\venvironment\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x1a\n" +
@@ -9040,7 +9170,20 @@ const file_honua_gitops_v1_snapshot_proto_rawDesc = "" +
 	"\fpredecessors\x18\x14 \x03(\tR\fpredecessors\x12!\n" +
 	"\flocked_since\x18\x15 \x01(\x03R\vlockedSince\x12\x1f\n" +
 	"\vchecked_for\x18\x16 \x01(\tR\n" +
-	"checkedFor\"\x87\x01\n" +
+	"checkedFor\x12\x16\n" +
+	"\x06layers\x18\x17 \x03(\tR\x06layers\x12\x1c\n" +
+	"\trelations\x18\x18 \x03(\tR\trelations\x12\x1f\n" +
+	"\vbase_tables\x18\x19 \x03(\tR\n" +
+	"baseTables\x12\"\n" +
+	"\funidentified\x18\x1a \x01(\bR\funidentified\x12\x18\n" +
+	"\adormant\x18\x1b \x01(\bR\adormant\x120\n" +
+	"\x14after_approve_always\x18\x1c \x01(\bR\x12afterApproveAlways\x12#\n" +
+	"\rafter_removal\x18\x1d \x01(\bR\fafterRemoval\x12)\n" +
+	"\x10accepted_content\x18\x1e \x01(\tR\x0facceptedContent\x12\x1f\n" +
+	"\vrefused_for\x18\x1f \x01(\tR\n" +
+	"refusedFor\x12 \n" +
+	"\vunrefreshed\x18  \x03(\tR\vunrefreshed\x12+\n" +
+	"\x11refresh_confirmed\x18! \x01(\bR\x10refreshConfirmed\"\x87\x01\n" +
 	"\rErasureRecord\x12\x16\n" +
 	"\x06origin\x18\x01 \x01(\tR\x06origin\x12\x18\n" +
 	"\athrough\x18\x02 \x01(\x03R\athrough\x12\x18\n" +
@@ -9051,7 +9194,7 @@ const file_honua_gitops_v1_snapshot_proto_rawDesc = "" +
 	"\n" +
 	"capture_id\x18\x01 \x01(\tR\tcaptureId\x12\x14\n" +
 	"\x05every\x18\x02 \x01(\x03R\x05every\x12%\n" +
-	"\x0eapprove_always\x18\x03 \x01(\bR\rapproveAlways\"\xc9\a\n" +
+	"\x0eapprove_always\x18\x03 \x01(\bR\rapproveAlways\"\xa0\b\n" +
 	"\rCaptureRecord\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12 \n" +
 	"\venvironment\x18\x02 \x01(\tR\venvironment\x12\x14\n" +
@@ -9093,7 +9236,11 @@ const file_honua_gitops_v1_snapshot_proto_rawDesc = "" +
 	"\n" +
 	"held_since\x18\x1d \x01(\x03R\theldSince\x12\x1f\n" +
 	"\vmuted_until\x18\x1e \x01(\x03R\n" +
-	"mutedUntil\"\xc9\x03\n" +
+	"mutedUntil\x12\x18\n" +
+	"\acontent\x18\x1f \x01(\tR\acontent\x12\x1a\n" +
+	"\brelation\x18  \x01(\tR\brelation\x12\x1f\n" +
+	"\vbase_tables\x18! \x03(\tR\n" +
+	"baseTables\"\xe1\x03\n" +
 	"\x17CaptureComparisonRecord\x121\n" +
 	"\x04risk\x18\x01 \x01(\x0e2\x1d.honua.gitops.v1.RecordedRiskR\x04risk\x12\x12\n" +
 	"\x04plan\x18\x02 \x01(\fR\x04plan\x12\x14\n" +
@@ -9112,7 +9259,8 @@ const file_honua_gitops_v1_snapshot_proto_rawDesc = "" +
 	"\alimited\x18\f \x01(\bR\alimited\x12\x16\n" +
 	"\x06counts\x18\r \x01(\fR\x06counts\x12\x16\n" +
 	"\x06advice\x18\x0e \x01(\tR\x06advice\x12\"\n" +
-	"\fpredecessors\x18\x0f \x03(\tR\fpredecessors\"n\n" +
+	"\fpredecessors\x18\x0f \x03(\tR\fpredecessors\x12\x16\n" +
+	"\x06effect\x18\x10 \x01(\rR\x06effect\"n\n" +
 	"\fOutageRecord\x12\x18\n" +
 	"\asubject\x18\x01 \x01(\tR\asubject\x12\x12\n" +
 	"\x04down\x18\x02 \x01(\bR\x04down\x12\x14\n" +

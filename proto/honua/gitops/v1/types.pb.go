@@ -756,7 +756,7 @@ type Deployment struct {
 	// gate (another environment has to serve the commit first) or gate_closed (that environment needs manual action).
 	// Empty if the deployment is about to begin, is on hold, or is not Pending.
 	WaitingCode string `protobuf:"bytes,36,opt,name=waiting_code,json=waitingCode,proto3" json:"waiting_code,omitempty"`
-	// The reason as a message. It is also set if the deployment is on hold.
+	// All reasons as one message, beginning with that of the code. It is also set if the deployment is on hold.
 	WaitingFor string `protobuf:"bytes,37,opt,name=waiting_for,json=waitingFor,proto3" json:"waiting_for,omitempty"`
 	// When its window opens, or the pause ends by itself; absent if that cannot be said.
 	MayBeginAt *timestamppb.Timestamp `protobuf:"bytes,38,opt,name=may_begin_at,json=mayBeginAt,proto3" json:"may_begin_at,omitempty"`
@@ -4232,8 +4232,12 @@ type CapturedTable struct {
 	BehindSince  *timestamppb.Timestamp `protobuf:"bytes,19,opt,name=behind_since,json=behindSince,proto3" json:"behind_since,omitempty"`
 	// The published capture was read before an erasure.
 	ErasurePending bool `protobuf:"varint,20,opt,name=erasure_pending,json=erasurePending,proto3" json:"erasure_pending,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// The erasure is pending because the table is or reads a materialized view, which still has the same rows.
+	AwaitsRefresh bool `protobuf:"varint,21,opt,name=awaits_refresh,json=awaitsRefresh,proto3" json:"awaits_refresh,omitempty"`
+	// No active layer reads the table. It is listed because a capture is retained, or its next one needs approval.
+	Unused        bool `protobuf:"varint,22,opt,name=unused,proto3" json:"unused,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *CapturedTable) Reset() {
@@ -4402,6 +4406,20 @@ func (x *CapturedTable) GetBehindSince() *timestamppb.Timestamp {
 func (x *CapturedTable) GetErasurePending() bool {
 	if x != nil {
 		return x.ErasurePending
+	}
+	return false
+}
+
+func (x *CapturedTable) GetAwaitsRefresh() bool {
+	if x != nil {
+		return x.AwaitsRefresh
+	}
+	return false
+}
+
+func (x *CapturedTable) GetUnused() bool {
+	if x != nil {
+		return x.Unused
 	}
 	return false
 }
@@ -5480,7 +5498,7 @@ const file_honua_gitops_v1_types_proto_rawDesc = "" +
 	"\n" +
 	"checked_at\x18\x01 \x01(\v2\x1a.google.protobuf.TimestampR\tcheckedAt\x127\n" +
 	"\bfindings\x18\x02 \x03(\v2\x1b.honua.gitops.v1.RowFindingR\bfindings\x12\x16\n" +
-	"\x06unread\x18\x03 \x03(\tR\x06unread\"\xd1\x06\n" +
+	"\x06unread\x18\x03 \x03(\tR\x06unread\"\x90\a\n" +
 	"\rCapturedTable\x12 \n" +
 	"\venvironment\x18\x01 \x01(\tR\venvironment\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x16\n" +
@@ -5503,7 +5521,9 @@ const file_honua_gitops_v1_types_proto_rawDesc = "" +
 	"\x0fafter_rejection\x18\x11 \x01(\bR\x0eafterRejection\x12#\n" +
 	"\rbehind_reason\x18\x12 \x01(\tR\fbehindReason\x12=\n" +
 	"\fbehind_since\x18\x13 \x01(\v2\x1a.google.protobuf.TimestampR\vbehindSince\x12'\n" +
-	"\x0ferasure_pending\x18\x14 \x01(\bR\x0eerasurePending\"\xd2\b\n" +
+	"\x0ferasure_pending\x18\x14 \x01(\bR\x0eerasurePending\x12%\n" +
+	"\x0eawaits_refresh\x18\x15 \x01(\bR\rawaitsRefresh\x12\x16\n" +
+	"\x06unused\x18\x16 \x01(\bR\x06unused\"\xd2\b\n" +
 	"\aCapture\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12 \n" +
 	"\venvironment\x18\x02 \x01(\tR\venvironment\x12\x14\n" +

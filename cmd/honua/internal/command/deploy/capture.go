@@ -118,6 +118,15 @@ func captureNotes(t view.CapturedTable) (notes []string) {
 	if t.ErasurePending {
 		notes = append(notes, t.Table+": the published capture is from before an erasure")
 	}
+	if t.AwaitsRefresh {
+		notes = append(notes, t.Table+": refresh its materialized view, or run honua capture erase with --confirm-refreshed")
+	}
+	switch {
+	case t.Unused && (t.AfterRejection || t.AfterRollback):
+		notes = append(notes, t.Table+" is not served; if it is again, changed rows need approval")
+	case t.Unused:
+		notes = append(notes, t.Table+" is not served; its captures are retained for a rollback")
+	}
 	if t.Waiting != nil && t.Waiting.State == "AwaitingApproval" {
 		notes = append(notes, t.Table+": "+heldBack(t.Waiting))
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/cli"
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/terminal"
 	"github.com/honua-io/honua-gitops/cmd/honua/view"
+	"github.com/honua-io/honua-gitops/internal/format"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -22,6 +23,13 @@ This command does not reach backups, nodes that were removed, or copies in brows
 	withdrawAtOnce = `
 To withdraw a row at once, even without the database, commit a filter for its layer, such as:
   "filter": "id <> 17"`
+	notCoveredTitle = `
+Not covered: these tables of the same database may have copies of the rows, or read them through a function.
+To cover them too, add --all-tables.
+`
+	removedTitle = `
+Removed. If you must keep an older backup, restore it only with --without-captures.
+`
 )
 
 // erasureView is the answer of `capture erase`.
@@ -34,6 +42,8 @@ type erasureView struct {
 	StillServed []*view.Capture `json:"stillServed"`
 	// OtherEnvironments have a layer of the same id that the erasure does not cover.
 	OtherEnvironments []string `json:"otherEnvironments"`
+	// NotCovered are the other captured tables of the same database.
+	NotCovered []erasedTable `json:"notCovered"`
 
 	warnings []string
 }
@@ -43,6 +53,8 @@ type erasedTable struct {
 	Environment string `json:"environment"`
 	Table       string `json:"table"`
 	Message     string `json:"message"`
+	// AwaitsRefresh means that it is or reads a materialized view, which still has the same rows.
+	AwaitsRefresh bool `json:"awaitsRefresh,omitempty"`
 }
 
 func newCaptureEraseCommand(s *cli.Session) *cobra.Command {
@@ -51,9 +63,10 @@ func newCaptureEraseCommand(s *cli.Session) *cobra.Command {
 	command := &cobra.Command{
 		Use:   "erase LAYER -e ENVIRONMENT --reason WHY",
 		Short: "Forget rows that were deleted from a layer's table",
-		Long: `Remove all earlier captures of a layer's present and former tables from every node, in every environment that captures
-the same table. Delete the rows from the database first: the tables are read again. No rollback or restore serves an
-earlier capture afterwards. The command exits with 3 while one is still served.`,
+		Long: `Remove all earlier captures of a layer's present and former tables from every node and environment, together with those
+of the views and tables that share their rows. The layer may be disabled or removed. Delete the rows from the database
+and refresh its materialized views first: the tables are read again. No rollback or restore serves an earlier capture
+afterwards. The command exits with 3 while one is still served.`,
 		Example: `  honua capture erase owners -e production --reason "a request to be forgotten"`,
 		Args: func(cmd *cobra.Command, args []string) error {
 			if !request.GetDryRun() {
@@ -75,12 +88,20 @@ earlier capture afterwards. The command exits with 3 while one is still served.`
 	}
 	command.Flags().StringVarP(&request.Environment, "environment", "e", "", "the environment (required; with --dry-run, only if there are several)")
 	command.Flags().BoolVar(&request.DryRun, "dry-run", false, "only show what would be erased")
+	command.Flags().BoolVar(&request.AllTables, "all-tables", false, "also erase the other captured tables of the layer's database")
+	command.Flags().BoolVar(&request.ConfirmRefreshed, "confirm-refreshed", false,
+		"confirm that the materialized views were refreshed, although their rows are unchanged")
 	write.RequireReason(command)
 	write.Register(command.Flags())
 	return command
 }
 
 func eraseCaptures(ctx context.Context, s *cli.Session, request *pb.EraseCapturesRequest) error {
+	if request.GetAllTables() {
+		if err := cli.RequireFormat(ctx, s, format.BaseTables, "--all-tables"); err != nil {
+			return err
+		}
+	}
 	var answer *pb.EraseCapturesResponse
 	err := s.Call(ctx, func(ctx context.Context, c *client.Client) (err error) {
 		answer, err = c.Erasures().EraseCaptures(ctx, request)
@@ -91,7 +112,10 @@ func eraseCaptures(ctx context.Context, s *cli.Session, request *pb.EraseCapture
 	}
 	shown := &erasureView{
 		DryRun: request.GetDryRun(), Tables: []erasedTable{}, Removed: []string{}, StillServed: []*view.Capture{},
-		OtherEnvironments: append([]string{}, answer.GetOtherEnvironments()...),
+		OtherEnvironments: append([]string{}, answer.GetOtherEnvironments()...), NotCovered: []erasedTable{},
+	}
+	for _, t := range answer.GetNotCovered() {
+		shown.NotCovered = append(shown.NotCovered, erasedTable{Environment: t.GetEnvironment(), Table: t.GetName(), Message: "not covered"})
 	}
 	for _, t := range answer.GetTables() {
 		shown.Tables = append(shown.Tables, erasedTable{Environment: t.GetEnvironment(), Table: t.GetName(), Message: "covered"})
@@ -130,6 +154,7 @@ func (v *erasureView) follow(ctx context.Context, s *cli.Session, erasure *pb.Er
 				return false, nil
 			}
 			v.Tables[i].Message = takenOf(t).Message
+			v.Tables[i].AwaitsRefresh = t.GetAwaitsRefresh()
 		}
 		return true, nil
 	})
@@ -144,19 +169,29 @@ func (v *erasureView) follow(ctx context.Context, s *cli.Session, erasure *pb.Er
 		return slices.ContainsFunc(files.GetFiles(), func(f *pb.DataFile) bool { return f.GetSha256() == hash && f.GetRemovedAtMs() == 0 })
 	})
 	for _, c := range files.GetErasedCaptures() {
-		if slices.ContainsFunc(v.Tables, func(t erasedTable) bool { return t.Environment == c.GetEnvironment() && t.Table == c.GetTable() }) {
+		at := slices.IndexFunc(v.Tables, func(t erasedTable) bool { return t.Environment == c.GetEnvironment() && t.Table == c.GetTable() })
+		if at >= 0 {
 			v.StillServed = append(v.StillServed, view.NewCapture(c))
-			v.warnings = append(v.warnings, cli.ServedAfterErasure(c))
+			v.warnings = append(v.warnings, v.Tables[at].warning(c))
 		}
 	}
 	return nil
+}
+
+// warning says what to do about the table's capture from before the erasure.
+func (t erasedTable) warning(served *pb.Capture) string {
+	if !t.AwaitsRefresh {
+		return cli.ServedAfterErasure(served)
+	}
+	return terminal.Sanitize(fmt.Sprintf("%s: table %s has the rows of a materialized view, which have not changed: refresh it, and run "+
+		"this command again. If it was refreshed after the rows were deleted, add --confirm-refreshed.", t.Environment, t.Table))
 }
 
 func (v *erasureView) print(w io.Writer) error {
 	for _, t := range v.Tables {
 		fmt.Fprintln(w, terminal.Sanitize(t.Environment+": "+t.Table+": "+t.Message))
 	}
-	title := "\nRemoved. Before you restore an older backup into a new cluster, run honua data remove there for each:\n"
+	title := removedTitle
 	summary := erasureDone
 	switch {
 	case v.DryRun:
@@ -166,6 +201,11 @@ func (v *erasureView) print(w io.Writer) error {
 		summary = strings.Join(v.warnings, "\n") + withdrawAtOnce
 	}
 	cli.PrintLines(w, title, "  ", v.Removed)
+	var others []string
+	for _, t := range v.NotCovered {
+		others = append(others, t.Environment+": "+t.Table)
+	}
+	cli.PrintLines(w, notCoveredTitle, "  ", others)
 	cli.PrintLines(w, "\nThese environments have a layer of that id, but do not capture the same table. Erase them separately:\n", "  ", v.OtherEnvironments)
 	_, err := fmt.Fprintf(w, "\n%s\n", summary)
 	return err

@@ -222,6 +222,7 @@ func untilRolledBack(ctx context.Context, s *cli.Session, environment string, an
 		e := m.GetEnvironment()
 		state = fmt.Sprintf("rolling back %s to %s", environment, target)
 		display.Show(rollbackLines(state, e, answer.GetOperationId()))
+		state += reasonsOf(e.GetCurrentDeployment())
 		if e.GetLastOutcome().GetOperationId() > answer.GetOperationId() { // the watch skipped its end
 			outcome, err := rollbackOutcome(bounded, s, environment, answer.GetOperationId())
 			if err != nil {

@@ -170,7 +170,7 @@ func beforeApproval(w io.Writer, d view.Deployment) {
 		cli.PrintField(w, "Notice", terminal.Sanitize(notice))
 	}
 	if g := d.Gate; g != nil {
-		if g.WaitingFor != d.WaitingFor {
+		if !strings.Contains(d.WaitingFor, g.WaitingFor) {
 			cli.PrintField(w, "Gate", terminal.Sanitize(g.WaitingFor))
 		}
 		cli.PrintField(w, "Tried there", strings.Join(g.Tried, ", "))

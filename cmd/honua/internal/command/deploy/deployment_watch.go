@@ -60,7 +60,7 @@ func watchOne(ctx context.Context, s *cli.Session, request *pb.WatchDeploymentsR
 		return nil
 	})
 	display.Close()
-	if err := cli.WatchError(ctx, s, err, request.GetId()+" is "+stateName(last)); err != nil {
+	if err := cli.WatchError(ctx, s, err, request.GetId()+" is "+stateName(last)+reasonsOf(last)); err != nil {
 		return err
 	}
 	return deploymentOutcome(ctx, s, last, false, false)

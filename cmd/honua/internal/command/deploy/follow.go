@@ -35,7 +35,7 @@ func untilSettled(ctx context.Context, s *cli.Session, from decided) (*pb.Deploy
 		}
 		return nil
 	})
-	return last, cli.WatchError(ctx, s, err, fmt.Sprintf("%s is %s", last.GetId(), stateName(last)))
+	return last, cli.WatchError(ctx, s, err, fmt.Sprintf("%s is %s%s", last.GetId(), stateName(last), reasonsOf(last)))
 }
 
 // watchEnvironment follows an environment until done returns an error. cli.ErrSettled is the normal end, and any other

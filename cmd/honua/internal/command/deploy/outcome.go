@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/honua-io/honua-gitops/cmd/honua/internal/terminal"
 	"github.com/honua-io/honua-gitops/cmd/honua/view"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
@@ -42,7 +43,7 @@ func syncOutcome(e *pb.Environment, polled, asked uint64) (syncResult, string) {
 	case e.GetOperation().GetAwaitingApproval():
 		return syncAwaiting, fmt.Sprintf("the rollback of %[1]s awaits approval: honua deployment approve %[1]s", e.GetOperation().GetDeploymentId())
 	case e.GetOperation() != nil:
-		return syncRunning, e.GetOperation().GetKind() + " of " + e.GetOperation().GetDeploymentId()
+		return syncRunning, e.GetOperation().GetKind() + " of " + e.GetOperation().GetDeploymentId() + reasonsOf(current)
 	case current.GetState() == pb.DeploymentState_DEPLOYMENT_STATE_APPLYING:
 		return syncRunning, current.GetId() + " is Applying"
 	case latest != "" && current.GetCommit() == latest && current.GetState() == pb.DeploymentState_DEPLOYMENT_STATE_FAILED:
@@ -58,9 +59,17 @@ func syncOutcome(e *pb.Environment, polled, asked uint64) (syncResult, string) {
 		}
 	}
 	if hold := holdOf(e, latest); hold != nil {
-		return syncHeld, fmt.Sprintf("%s is on hold: %s", view.Short(latest), hold.GetReason())
+		return syncHeld, fmt.Sprintf("%s is on hold: %s%s", view.Short(latest), hold.GetReason(), reasonsOf(current))
 	}
-	return syncRunning, fmt.Sprintf("%s: %s is on its way", e.GetName(), view.Short(latest))
+	return syncRunning, fmt.Sprintf("%s: %s is on its way%s", e.GetName(), view.Short(latest), reasonsOf(current))
+}
+
+// reasonsOf says what a deployment waits for, as the continuation of a sentence. d may be nil.
+func reasonsOf(d *pb.Deployment) string {
+	if d.GetWaitingFor() == "" {
+		return ""
+	}
+	return "; " + terminal.Sanitize(d.GetWaitingFor())
 }
 
 // latestDeployment returns the waiting deployment with the files of the newest commit, or else the current one.

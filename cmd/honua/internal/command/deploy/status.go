@@ -69,6 +69,8 @@ type overview struct {
 	CapturesAwaitingApproval []*view.Capture    `json:"capturesAwaitingApproval,omitempty"`
 	// BeginsByItself are the deployments that need no more decision, and wait for a time or another deployment.
 	BeginsByItself []view.Deployment `json:"beginsByItself"`
+	// Waiting are the other deployments that cannot go on, such as those on hold.
+	Waiting []view.Deployment `json:"waiting,omitempty"`
 	// Stale means that the environments are shown as one node knows them, for example because there is no leader.
 	Stale bool `json:"stale"`
 	// Attention lists problems, each with a command that helps.
@@ -117,7 +119,12 @@ func getOverview(ctx context.Context, s *cli.Session, read cli.ReadFlags) (overv
 				o.AwaitingApproval = append(o.AwaitingApproval, d)
 			case d.BeginsByItself():
 				o.BeginsByItself = append(o.BeginsByItself, d)
+			case d.WaitingCode == "" && d.WaitingFor != "":
+				o.Waiting = append(o.Waiting, d)
 			}
+		}
+		if d := e.CurrentDeployment; d != nil && d.State != "Pending" && d.WaitingFor != "" { // its rollback lacks a capture
+			o.Waiting = append(o.Waiting, *d)
 		}
 	}
 	o.AttentionEntries, err = cli.AttentionEntries(ctx, s, status)
@@ -164,6 +171,11 @@ func printOverview(s *cli.Session, w io.Writer, o overview, why explanations) er
 	}
 	printAwaitingCaptures(w, o.CapturesAwaitingApproval)
 	printPending(w, o.BeginsByItself, why)
+	var waiting []string
+	for _, d := range o.Waiting {
+		waiting = append(waiting, d.ID+"  "+view.Short(d.Commit)+"  "+d.WaitingFor)
+	}
+	cli.PrintLines(w, "\nWaiting:\n", "  ", waiting)
 	entries := slices.DeleteFunc(slices.Clone(o.AttentionEntries), func(e view.AttentionEntry) bool {
 		return e.Code == health.ChangeReplaced.Code // printPending has explained it
 	})

@@ -1,0 +1,114 @@
+package admin
+
+import (
+	"fmt"
+	"sync"
+	"time"
+
+	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/internal/capture"
+	"github.com/honua-io/honua-gitops/internal/format"
+	"github.com/honua-io/honua-gitops/internal/syntax/quantity"
+)
+
+const (
+	// waitCapture is the code of a wait for a capture that people or the database hold back.
+	waitCapture = "capture"
+	// namedTables is how many tables the reasons of one deployment name.
+	namedTables = 5
+	// slowRead is the time after which a deployment says which tables are still being read. Finding that out parses its
+	// version, which is too much work for each step of a deployment that goes well.
+	slowRead = 30 * time.Second
+)
+
+// waitsForCaptures lists the tables that hold a deployment back. unblocked means that nothing else does, so that the leader
+// is reading its tables.
+func waitsForCaptures(state *fsm.State, d *fsm.Deployment, unblocked bool) []wait {
+	missing := sync.OnceValue(func() []*capture.Table {
+		choice, _ := capture.ForDeployment(nil, state, d) // a version that cannot be read fails at staging
+		return choice.Missing()
+	})
+	waits := waitsOfTables(state, d, missing)
+	if len(waits) == 0 && unblocked && len(d.History) > 0 && state.Now()-d.History[len(d.History)-1].At >= slowRead.Milliseconds() {
+		return readsOf(missing())
+	}
+	return waits
+}
+
+// waitOfOperation says which captures the operation of a deployment lacks, such as its rollback. It has no code, because
+// codes are for Pending deployments.
+func waitOfOperation(state *fsm.State, env *fsm.Environment, d *fsm.Deployment) wait {
+	op := env.Operation
+	if op == nil || op.DeploymentID != d.ID || op.Gated || op.Phase != fsm.PhaseNone || state.Deployment(op.TargetID) == nil {
+		return wait{}
+	}
+	missing := sync.OnceValue(func() []*capture.Table {
+		choice, _ := capture.ForOperation(nil, state, env)
+		return choice.Missing()
+	})
+	return wait{words: joinWaits(waitsOfTables(state, state.Deployment(op.TargetID), missing)).words}
+}
+
+func waitsOfTables(state *fsm.State, d *fsm.Deployment, missing func() []*capture.Table) (waits []wait) {
+	more := 0
+	for t := range state.CapturedTables(d.Environment) {
+		w := waitOfTable(state, d, t)
+		switch {
+		case w.words == "" || capture.Named(missing(), t.Name) == nil:
+		case len(waits) < namedTables:
+			waits = append(waits, w)
+		default:
+			more++
+		}
+	}
+	if more > 0 {
+		words := fmt.Sprintf("%s: honua capture list -e %s", quantity.Count(more, "more table", "more tables"), d.Environment)
+		waits = append(waits, wait{code: waitCapture, words: words})
+	}
+	return waits
+}
+
+// waitOfTable says what would hold a deployment back if it needed a capture of a table, and what ends that.
+func waitOfTable(state *fsm.State, d *fsm.Deployment, t *fsm.CapturedTable) wait {
+	held := func(template string, args ...any) wait {
+		return wait{code: waitCapture, words: fmt.Sprintf(template, args...)}
+	}
+	take := fmt.Sprintf("honua capture take %s -e %s", t.Name, d.Environment)
+	waiting := state.Capture(t.Waiting)
+	var newest *fsm.Capture
+	for newest = range state.Captures(d.Environment, t.Name) {
+		break
+	}
+	wasRejected := newest != nil && newest.State == fsm.CaptureRejected
+	switch {
+	case waiting != nil && waiting.DeploymentID == d.ID && waiting.State == fsm.CaptureAwaitingApproval:
+		return held("its capture of table %s awaits approval: honua capture show %s", t.Name, waiting.ID)
+	case waiting != nil && waiting.RollbackTo != "" && waiting.State == fsm.CaptureAwaitingApproval:
+		return held("the rollback of table %s comes first, and awaits approval: honua capture show %s", t.Name, waiting.ID)
+	case t.LockedSince != 0:
+		return held("table %s is locked in the database", t.Name)
+	case t.Failure != "":
+		return wait{code: fsm.ReasonCaptureFailed, words: fmt.Sprintf("table %s cannot be captured: %s", t.Name, t.Failure)}
+	case t.Requested > t.Answered: // it is being read again
+	case wasRejected && newest.DeploymentID == d.ID:
+		return held("its capture of table %s was rejected: correct the table, and run %s", t.Name, take)
+	case t.RefusedFor == d.ID:
+		return held("it needs a capture of table %s, which still has rows that were rejected: correct the table, and run %s", t.Name, take)
+	case wasRejected && !state.FormatEnabled(format.TableIdentities): // nothing records whether the read has found them
+		return wait{words: fmt.Sprintf("it needs a capture of table %s, whose last one was rejected: if the table still has "+
+			"those rows, correct it, and run %s", t.Name, take)}
+	}
+	return wait{}
+}
+
+// readsOf names the tables that are being read. It has no code, so that clients go on waiting.
+func readsOf(tables []*capture.Table) []wait {
+	if len(tables) == 0 {
+		return nil
+	}
+	var names []string
+	for _, t := range tables {
+		names = append(names, t.Name)
+	}
+	return []wait{{words: "it starts when these tables have been captured: " + quantity.List(names, namedTables)}}
+}

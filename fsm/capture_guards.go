@@ -1,0 +1,242 @@
+package fsm
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/honua-io/honua-gitops/internal/format"
+	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
+)
+
+// guards are what an environment remembers against changed captures of a table. Each makes them need approval.
+type guards struct {
+	rejection, rollback, removal, approveAlways bool
+}
+
+func (t *CapturedTable) guards() guards {
+	return guards{
+		rejection:     t.Rejected != "",
+		rollback:      t.AfterRollback,
+		removal:       t.AfterRemoval,
+		approveAlways: t.AfterApproveAlways || (t.Use != nil && t.Use.ApproveAlways),
+	}
+}
+
+func (g guards) with(other guards) guards {
+	return guards{
+		rejection:     g.rejection || other.rejection,
+		rollback:      g.rollback || other.rollback,
+		removal:       g.removal || other.removal,
+		approveAlways: g.approveAlways || other.approveAlways,
+	}
+}
+
+// guardsAgainst returns the guards of one record that concern a capture.
+func (t *CapturedTable) guardsAgainst(capture *Capture) guards {
+	g := t.guards()
+	if t.accepts(capture.Content) && capture.Comparison.effect() != pb.CaptureEffect_CAPTURE_EFFECT_CHANGED {
+		g.rejection = false
+		g.rollback = false
+	}
+	return g
+}
+
+// accepts reports whether some rows are those that were published when the table's rejection or rollback began.
+func (t *CapturedTable) accepts(content string) bool {
+	return content != "" && content == t.AcceptedContent
+}
+
+// guardsOf returns all guards that concern a capture of a table.
+func (c *change) guardsOf(t *CapturedTable, capture *Capture) guards {
+	if c.meta.Format < format.TableIdentities {
+		protected := c.base.withProtection(*t, capture.Comparison.Predecessors)
+		return protected.guards()
+	}
+	g := t.guardsAgainst(capture)
+	if capture.DeploymentID == "" {
+		return g // a table in use has its own copy of each guard: see spreadGuard
+	}
+	relatives := c.relativesOf(t)
+	for _, other := range relatives.Records() {
+		g = g.with(other.guardsAgainst(capture))
+	}
+	if t.Use != nil {
+		return g // tables that are served hold back no other (I28)
+	}
+	for _, other := range relatives.sharing { // or a new view of a table would publish its refused rows
+		shared := other.guards()
+		g = g.with(guards{rejection: shared.rejection, rollback: shared.rollback})
+	}
+	return g
+}
+
+// withProtection returns a table with the rollbacks and rejections of the tables whose layers it takes over. Otherwise,
+// renaming a data source would publish the rows that somebody has just refused.
+func (s *State) withProtection(t CapturedTable, predecessors []string) CapturedTable {
+	for _, name := range predecessors {
+		if former := s.CapturedTable(t.Environment, name); former != nil {
+			t.inheritGuards(former)
+		}
+	}
+	return t
+}
+
+func (t *CapturedTable) inheritGuards(former *CapturedTable) {
+	unguarded := t.Rejected == "" && !t.AfterRollback
+	if unguarded || (t.AcceptedContent == "" && t.Rejected == former.Rejected) {
+		t.AcceptedContent = former.AcceptedContent
+	}
+	t.AfterRollback = t.AfterRollback || former.AfterRollback
+	t.AfterRemoval = t.AfterRemoval || former.AfterRemoval
+	t.AfterApproveAlways = t.AfterApproveAlways || former.AfterApproveAlways
+	if t.Rejected == "" {
+		t.Rejected = former.Rejected
+		t.RejectedAt = former.RejectedAt
+	}
+}
+
+// spreadGuard begins a guard for a table, and for its relatives that are served: their next read would find the same
+// rows. The caller stores t. Relatives that are not served inherit the guard when they are.
+func (c *change) spreadGuard(t *CapturedTable, begin func(*CapturedTable)) {
+	guard := func(record *CapturedTable) {
+		if last := c.lastPublished(record); last != nil && record.Rejected == "" && !record.AfterRollback {
+			record.AcceptedContent = last.Content
+		}
+		begin(record)
+	}
+	guard(t)
+	for _, known := range c.relativesOf(t).Records() {
+		if known.Use != nil {
+			other := *known
+			guard(&other)
+			c.decideTable(&other)
+		}
+	}
+}
+
+// noteRejection makes the changed captures of a table need approval. Otherwise a slightly smaller copy of the rejected
+// load would pass.
+func (c *change) noteRejection(t *CapturedTable, capture *Capture) {
+	reject := func(record *CapturedTable) {
+		record.Rejected = capture.ID
+		record.RejectedAt = c.now()
+	}
+	if c.meta.Format >= format.TableIdentities {
+		c.spreadGuard(t, reject)
+		return
+	}
+	reject(t)
+	c.rejectInPredecessors(t, capture)
+}
+
+// rejectInPredecessors is spreadGuard in format 8, which knows only the tables from which the same layers are still served.
+func (c *change) rejectInPredecessors(t *CapturedTable, capture *Capture) {
+	for _, name := range capture.Comparison.Predecessors {
+		known := c.capturedTables.get(join(t.Environment, name))
+		if known == nil {
+			continue
+		}
+		former := *known
+		former.Rejected = t.Rejected
+		former.RejectedAt = t.RejectedAt
+		if waiting := c.captures.get(former.Waiting); waiting.Scheduled() && waiting.Required == 0 {
+			c.endCapture(&former, CaptureSuperseded, "capture "+capture.ID+" of its layers was rejected")
+		}
+		c.decideTable(&former)
+	}
+}
+
+// noteRollback makes the changed captures of a table need approval, once a rollback is published.
+func (c *change) noteRollback(t *CapturedTable, rollback *Capture) {
+	if c.meta.Format < format.TableIdentities {
+		t.AfterRollback = true
+		return
+	}
+	c.spreadGuard(t, func(record *CapturedTable) { record.AfterRollback = true })
+	t.AcceptedContent = rollback.Content
+}
+
+// settleGuards ends the guards that the publication of a capture settles.
+func (c *change) settleGuards(t *CapturedTable, capture *Capture) {
+	switch {
+	case capture.reviewed():
+		t.endGuards()
+	case capture.RollbackTo != "":
+		t.forgetRejection() // the guard of the rollback takes its place
+	case capture.DeploymentID == "":
+		c.noteReturnOfRows(t, capture)
+	}
+}
+
+// reviewed reports whether a capture needed approval for its rows.
+func (c *Capture) reviewed() bool { return c.Required > 0 && c.RollbackTo == "" }
+
+// noteReturnOfRows ends a rejection after a read that changes nothing for readers.
+func (c *change) noteReturnOfRows(t *CapturedTable, published *Capture) {
+	if c.meta.Format < format.TableIdentities {
+		t.forgetRejection()
+		return
+	}
+	// That readers notice nothing is not enough: a commit may have hidden the rejected values, and another may show them.
+	if t.Rejected == "" || !t.accepts(published.Content) {
+		return
+	}
+	for _, known := range c.relativesOf(t).Same {
+		if known.Use == nil && known.Rejected == t.Rejected && known.accepts(published.Content) {
+			other := *known
+			other.forgetRejection()
+			c.decideTable(&other)
+		}
+	}
+	t.forgetRejection()
+}
+
+// settleFormerNames ends the guards that a table has under names that no layer uses, once a capture of it was approved.
+// Only those end that made the capture wait, because another role or layer may have shown other columns.
+func (c *change) settleFormerNames(t *CapturedTable, capture *Capture) {
+	if c.meta.Format < format.TableIdentities || !capture.reviewed() {
+		return
+	}
+	for _, known := range c.relativesOf(t).Same {
+		madeItWait := capture.DeploymentID != "" || slices.Contains(t.Predecessors, known.Name) ||
+			(known.Rejected != "" && len(known.Layers) == 0)
+		if known.Use == nil && known.guards() != (guards{}) && madeItWait {
+			other := *known
+			other.endGuards()
+			c.decideTable(&other)
+		}
+	}
+}
+
+func (t *CapturedTable) endGuards() {
+	t.AfterRollback = false
+	t.AfterRemoval = false
+	t.AfterApproveAlways = false
+	t.forgetRejection()
+}
+
+func (t *CapturedTable) forgetRejection() {
+	t.Rejected = ""
+	t.RejectedAt = 0
+	if !t.AfterRollback {
+		t.AcceptedContent = ""
+	}
+}
+
+// effect returns what a comparison of any format means for readers.
+func (c *CaptureComparison) effect() pb.CaptureEffect {
+	effect := pb.CaptureEffect_CAPTURE_EFFECT_CHANGED
+	switch {
+	case c.Covered:
+		effect = pb.CaptureEffect_CAPTURE_EFFECT_FIRST
+	case c.Invisible:
+		effect = pb.CaptureEffect_CAPTURE_EFFECT_UNCHANGED
+	}
+	return cmp.Or(pb.CaptureEffect(c.Effect), effect)
+}
+
+// keepsFeatures reports whether readers keep exactly the features that they had.
+func (c *CaptureComparison) keepsFeatures() bool {
+	effect := c.effect()
+	return c.Invisible || effect == pb.CaptureEffect_CAPTURE_EFFECT_UNCHANGED || effect == pb.CaptureEffect_CAPTURE_EFFECT_WIDENED
+}

@@ -1,0 +1,108 @@
+package fsm
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+
+	"github.com/honua-io/honua-gitops/internal/format"
+	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
+)
+
+// withTables returns a change in format 9 that has some records, in production unless they name another environment.
+func withTables(tables ...CapturedTable) *change {
+	c := newChange(New(), Entry{Index: 1}, nil)
+	c.meta.Format = format.TableIdentities
+	for _, t := range tables {
+		t.Environment = orText(t.Environment, "production")
+		c.capturedTables.put(&t)
+	}
+	return c
+}
+
+func namesOf(records []*CapturedTable) (names []string) {
+	for _, t := range records {
+		names = append(names, t.Name)
+	}
+	return names
+}
+
+func TestHistoryFindsATableByItsRelationAndItsLayers(t *testing.T) {
+	c := withTables(
+		CapturedTable{Name: "db:roads", Relations: []string{"public.roads@/1", "streets.roads@/1"}},
+		CapturedTable{Name: "admin:streets.roads", Relations: []string{"streets.roads@/1"}},
+		CapturedTable{Name: "db:old", Relations: []string{"public.old@/1"}, Layers: []string{"paths", "roads"}},
+		CapturedTable{Name: "db:view", Relations: []string{"public.view@/1"}, BaseTables: []string{"streets.roads@/1"}},
+		CapturedTable{Name: "archive:roads", Relations: []string{"public.roads@/2"}},
+		CapturedTable{Name: "other:roads", Environment: "staging", Relations: []string{"public.roads@/1"}},
+	)
+	h := c.history("production", "db:roads", &pb.TableIdentity{Layers: []string{"roads"}, BaseTables: []string{"streets.roads@/1"}})
+	got := fmt.Sprint(namesOf(h.Same), namesOf(h.Former), namesOf(h.sharing))
+	if want := "[db:roads admin:streets.roads] [db:old] [db:view]"; got != want {
+		t.Errorf("got %s, want %s", got, want)
+	}
+}
+
+// I27: two data sources read one table, for example with two roles.
+func TestRejectionGuardsEveryServedNameOfATableUntilItsOwnApproval(t *testing.T) {
+	roads := []string{"public.roads@/1"}
+	c := withTables(
+		CapturedTable{Name: "web:roads", Relations: roads, Use: &TableUse{}},
+		CapturedTable{Name: "staff:roads", Relations: roads, Use: &TableUse{}},
+		CapturedTable{Name: "web:rivers", Relations: []string{"public.rivers@/1"}, Use: &TableUse{}},
+	)
+	rejected := func() []string {
+		return namesOf(slices.DeleteFunc(slices.Collect(c.capturedTables.all("")), func(t *CapturedTable) bool { return t.Rejected == "" }))
+	}
+	web := *c.capturedTables.get(join("production", "web:roads"))
+	c.noteRejection(&web, &Capture{ID: "bad"})
+	c.decideTable(&web)
+	if got := rejected(); !slices.Equal(got, []string{"staff:roads", "web:roads"}) {
+		t.Errorf("the rejection guards %q", got)
+	}
+
+	next := web
+	approved := &Capture{Required: 1}
+	c.settleGuards(&next, approved)
+	c.settleFormerNames(&next, approved)
+	c.decideTable(&next)
+	if got := rejected(); !slices.Equal(got, []string{"staff:roads"}) {
+		t.Errorf("after an approval, it guards %q", got)
+	}
+}
+
+func TestOnlyUnguardedDormantTablesAreTrimmed(t *testing.T) {
+	tables := []CapturedTable{{Name: "guarded", Dormant: true, AfterRollback: true}, {Name: "served"}, {Name: "oldest", Dormant: true}}
+	for i := range maxDormantTables {
+		tables = append(tables, CapturedTable{Name: fmt.Sprint(i), Dormant: true, ReadAt: 1})
+	}
+	c := withTables(tables...)
+	c.trimDormantTables("production")
+	left := namesOf(slices.Collect(c.capturedTables.all("")))
+	if len(left) != len(tables)-1 || slices.Contains(left, "oldest") {
+		t.Errorf("%d of %d tables are left", len(left), len(tables))
+	}
+}
+
+func TestEarlierRemovalGuardsTheTablesThatItMayConcern(t *testing.T) {
+	for name, test := range map[string]struct {
+		file DataFile
+		want []string
+	}{
+		"a capture":                  {DataFile{Path: "capture of db:roads"}, []string{"db:roads", `staff:public."roads"`}},
+		"a capture of a former name": {DataFile{Path: "capture of old:rivers"}, []string{"db:rivers"}},
+		"a file of the repository":   {DataFile{Path: "data/roads.csv"}, nil},
+		"an unknown file":            {DataFile{}, []string{"db:rivers", "db:roads", `staff:public."roads"`}},
+	} {
+		c := withTables(CapturedTable{Name: "db:roads"}, CapturedTable{Name: `staff:public."roads"`},
+			CapturedTable{Name: "db:rivers", Predecessors: []string{"old:rivers"}})
+		test.file.SHA256 = "removed"
+		test.file.RemovedAtMs = 1
+		c.dataFiles.put(&test.file)
+		c.upgradeCaptures()
+		guarded := slices.DeleteFunc(slices.Collect(c.capturedTables.all("")), func(t *CapturedTable) bool { return !t.AfterRemoval })
+		if got := namesOf(guarded); !slices.Equal(got, test.want) {
+			t.Errorf("%s: got %q, want %q", name, got, test.want)
+		}
+	}
+}

@@ -1,0 +1,150 @@
+package fsm
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/honua-io/honua-gitops/internal/format"
+	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
+)
+
+// capturePath begins the Path of a capture's data file. The name of its table follows.
+const capturePath = "capture of "
+
+// upgradeCaptures prepares the records of formats 7 and 8 for format 9, when that is enabled or their backup is restored.
+func (c *change) upgradeCaptures() {
+	for known := range c.capturedTables.all("") {
+		t := *known
+		t.Unidentified = true
+		c.decideTable(&t)
+	}
+	for f := range c.dataFiles.all("") {
+		if f.RemovedAtMs != 0 {
+			c.noteRemovedRows(f, c.mayHaveHad(f))
+		}
+	}
+	c.recountCaptureFiles()
+}
+
+// identifyTable adds the identity of a table and the digests of its retained captures, which only the leader can work out.
+func (c *change) identifyTable(command *pb.IdentifyTable) (Result, error) {
+	_, t, err := c.fencedTable(command.GetFence())
+	if err != nil {
+		return Result{}, err
+	}
+	known := c.capturedTables.get(join(t.Environment, t.Name))
+	if known == nil {
+		return Result{}, staleTable(t)
+	}
+	t.Dormant = known.Dormant
+	t.Unidentified = false
+	t.noteIdentity(command.GetIdentity())
+	contents := map[string]string{}
+	for _, file := range command.GetContents() {
+		contents[file.GetSha256()] = file.GetContent()
+	}
+	for _, earlier := range slices.Collect(c.capturesOf(t.Environment, t.Name)) {
+		if earlier.Content == "" && contents[earlier.SHA256] != "" {
+			capture := *earlier
+			capture.Content = contents[capture.SHA256]
+			c.captures.put(&capture)
+		}
+	}
+	guarded := t.Rejected != "" || t.AfterRollback
+	if last := c.lastPublished(t); guarded && last != nil && t.AcceptedContent == "" {
+		t.AcceptedContent = last.Content
+	}
+	c.decideTable(t)
+	return Result{Environment: t.Environment}, nil
+}
+
+// tablesThatHad returns the tables that have a capture of a file on record.
+func (c *change) tablesThatHad(hash string) (found []*CapturedTable) {
+	for capture := range c.captures.all("") {
+		if t := c.capturedTables.get(join(capture.Environment, capture.Table)); capture.SHA256 == hash && t != nil {
+			found = append(found, t)
+		}
+	}
+	return found
+}
+
+// mayHaveHad returns the tables of which a file may have been a capture, if an earlier format removed it.
+func (c *change) mayHaveHad(f *DataFile) []*CapturedTable {
+	found := c.tablesThatHad(f.SHA256)
+	name, isCapture := strings.CutPrefix(f.Path, capturePath)
+	unknown := f.Path == "" && len(f.Contents) == 0 && len(found) == 0 // the cluster no longer had the file
+	for t := range c.capturedTables.all("") {
+		if unknown || (isCapture && (t.Name == name || slices.Contains(t.Predecessors, name))) {
+			found = append(found, t)
+		}
+	}
+	return found
+}
+
+// noteRemovedRows records the content of a removed file, so that its rows are refused in any other file too. If that is
+// not known, it fails closed: the next changed capture of some tables needs approval, in all environments.
+func (c *change) noteRemovedRows(f *DataFile, concerned []*CapturedTable) {
+	if f.RemovedRows != "" {
+		return
+	}
+	for capture := range c.captures.all("") {
+		if capture.SHA256 == f.SHA256 && capture.Content != "" {
+			removed := *f
+			removed.RemovedRows = capture.Content
+			c.dataFiles.put(&removed)
+			return
+		}
+	}
+	var names []string
+	for _, t := range concerned {
+		names = append(names, bareName(t.Name))
+	}
+	for known := range c.capturedTables.all("") {
+		if !known.AfterRemoval && slices.Contains(names, bareName(known.Name)) {
+			t := *known
+			t.AfterRemoval = true
+			c.decideTable(&t)
+		}
+	}
+}
+
+// bareName returns the name of a captured table without its data source, schema and quotes. The records of earlier
+// formats have no better identity yet.
+func bareName(name string) string {
+	return strings.Trim(name[strings.LastIndexAny(name, ":.")+1:], `"`)
+}
+
+// RefusesRows returns the refusal of a read whose rows are those of a capture that an operator removed, or nil.
+func (s *State) RefusesRows(content, path string) error {
+	if content == "" || !s.FormatEnabled(format.ContentDigests) {
+		return nil
+	}
+	for f := range s.DataFiles() {
+		if f.RemovedRows == content {
+			return s.RefusesData(f.SHA256, path)
+		}
+	}
+	return nil
+}
+
+// recountCaptureFiles drops the references that restores of format 8 leaked. They kept files beyond their erasure.
+func (c *change) recountCaptureFiles() {
+	users := map[string]uint32{}
+	for capture := range c.captures.all("") {
+		if capture.Retained {
+			users[capture.SHA256]++
+		}
+	}
+	for b := range c.bundles.all("") {
+		for _, hash := range b.Data {
+			users[hash]++
+		}
+	}
+	for known := range c.dataFiles.all("") {
+		if strings.HasPrefix(known.Path, capturePath) && known.RemovedAtMs == 0 && known.Refs > users[known.SHA256] {
+			f := *known
+			f.Refs = users[f.SHA256]
+			c.putIfUsed(&f)
+		}
+	}
+}

@@ -1,0 +1,67 @@
+package capturefile
+
+import (
+	"crypto/sha256"
+	"encoding/binary"
+	"encoding/hex"
+	"io"
+	"slices"
+)
+
+// Digest returns the digest of the rows of a capture. It is the same for every compression and layout, whereas the hash
+// of the file changes with both.
+//
+// Clusters store it, so it must never change. It is the SHA-256 of the number of columns that count, their names and
+// types, and their cells row by row. Each number is a varint, and each text or cell follows its length.
+func Digest(from io.Reader) (string, error) {
+	in, err := open(from)
+	if err != nil {
+		return "", err
+	}
+	defer in.close()
+	counted := in.header.contentColumns()
+	batch := binary.AppendUvarint(nil, uint64(len(counted)))
+	for _, at := range counted {
+		column := in.header.Columns[at]
+		batch = appendCell(appendCell(batch, []byte(column.Name)), []byte(column.Type))
+	}
+	sum := sha256.New()
+	err = in.eachRow(func(cells [][]byte) error {
+		for _, at := range counted {
+			batch = appendCell(batch, cells[at])
+		}
+		if len(batch) >= batchBytes {
+			sum.Write(batch)
+			batch = batch[:0]
+		}
+		return nil
+	})
+	if err != nil {
+		return "", err
+	}
+	sum.Write(batch)
+	return hex.EncodeToString(sum.Sum(nil)), nil
+}
+
+// contentColumns returns the positions of the columns, except those that some layouts add as a second form of another:
+// the geometry as the table stores it, and the id as a property.
+func (h *Header) contentColumns() (positions []int) {
+	for at, c := range h.Columns {
+		isItsID := func(other Column) bool { return other.Type == TypeID && other.Name == c.Name }
+		repeatsID := c.Type != TypeID && slices.ContainsFunc(h.Columns, isItsID)
+		if c.Type != TypeStorageGeometry && !repeatsID {
+			positions = append(positions, at)
+		}
+	}
+	return positions
+}
+
+// SameLayout reports whether two captures of the same rows serve every layer alike.
+func (h *Header) SameLayout(other *Header) bool {
+	return h.Version == other.Version && h.Key == other.Key && h.All == other.All && h.RowSecurity == other.RowSecurity &&
+		slices.Equal(h.Columns, other.Columns)
+}
+
+func appendCell(to, value []byte) []byte {
+	return append(binary.AppendUvarint(to, uint64(len(value))), value...)
+}

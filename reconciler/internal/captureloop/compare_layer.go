@@ -1,0 +1,228 @@
+package captureloop
+
+import (
+	"cmp"
+	"context"
+	"io"
+	"slices"
+
+	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/internal/capture"
+	"github.com/honua-io/honua-gitops/internal/datachange"
+	"github.com/honua-io/honua-gitops/internal/dataset/reader/capturefile"
+	"github.com/honua-io/honua-gitops/internal/model"
+	"github.com/honua-io/honua-gitops/reconciler/catalog"
+)
+
+// layerComparison is the comparison of one layer.
+type layerComparison struct {
+	*tableComparison
+
+	layer *model.Layer
+	// servedBy is the table from which the active version serves the layer, and served its capture. Both may be nil.
+	servedBy *capture.Table
+	served   *fsm.Capture
+	// base is the capture with which the rows are compared, or nil. It is read as the layer old of the table oldTable.
+	base     *fsm.Capture
+	old      *model.Layer
+	oldTable *capture.Table
+
+	change catalog.LayerData
+}
+
+// compareLayer checks and compares one layer.
+func (c *tableComparison) compareLayer(ctx context.Context, layer *model.Layer) *layerComparison {
+	l := &layerComparison{tableComparison: c, layer: layer}
+	l.findServedCapture()
+	l.chooseBase()
+	l.compareFeatures(ctx)
+	l.nameIDColumn()
+	l.keepExpectedChanges()
+	l.addSigns()
+	return l
+}
+
+// findServedCapture goes by the layer's id, because a commit may give the layer another data source or table.
+func (l *layerComparison) findServedCapture() {
+	l.servedBy, l.old = capture.TableOf(l.on.active, l.layer.ID)
+	l.oldTable = l.servedBy
+	if l.servedBy != nil {
+		l.served = l.state.Capture(l.state.CapturedTable(l.on.environment, l.servedBy.Name).Published())
+	}
+}
+
+// chooseBase decides with which capture the rows are compared. The first case that applies decides.
+func (l *layerComparison) chooseBase() {
+	newer := servedBeforeRollback(l.state, l.on)
+	switch {
+	case l.servedBy == nil && l.last != nil && l.last.Retained && sharesColumns(l.layer, l.last, l.rows):
+		// The layer is new, renamed or enabled again, but its table is not. Otherwise a commit would lift the limits.
+		l.base = l.last
+		l.old = l.layer
+		l.oldTable = l.on.Table
+	case l.served == nil:
+		// It is the layer's first capture, or the last one is gone.
+	case newer != nil && !l.repeatsServedRows() && sharesColumns(l.layer, newer, l.rows):
+		// A rollback has brought deleted rows back, and they need no approval to go away again (I30).
+		l.base = newer
+	default:
+		l.base = l.served
+	}
+}
+
+// repeatsServedRows reports whether a read for the active version has found the served rows, possibly in another layout.
+func (l *layerComparison) repeatsServedRows() bool {
+	return l.on.owner == "" && l.rows.upgrades(l.served, l.layer)
+}
+
+// compareFeatures pairs the features of the base with the new ones, and runs the layer's checks.
+func (l *layerComparison) compareFeatures(ctx context.Context) {
+	before := func(layer *model.Layer) *model.Model {
+		return l.oldTable.Model(l.on.environment, capture.FileOf(l.base), layer)
+	}
+	after := func(file capture.File, layer *model.Layer) *model.Model {
+		return l.on.Model(l.on.environment, file, layer)
+	}
+	switch {
+	case l.base == nil:
+		l.change = l.models(ctx, nil, after(l.rows.file, l.layer))
+	case l.repeatsServedRows():
+		// No pairing is needed, so the layer cannot be too large for one.
+		l.change = l.models(ctx, before(l.old), after(capture.FileOf(l.base), l.layer))
+	case l.on.owner == "" && l.base == l.served:
+		l.change = l.models(ctx, before(l.old), after(l.rows.file, l.layer))
+	default:
+		// The two captures were taken for different versions. What a commit hides or reveals is rated by its plan, so only
+		// the rows and columns that both have are compared.
+		baseHeader := capture.ScopeOf(l.base).Header
+		was, is := alignLayers(l.old, l.layer, &baseHeader, &l.rows.Header)
+		l.change = l.models(ctx, before(was), after(l.rows.file, is))
+		takeChecks(&l.change, l.models(ctx, nil, after(l.rows.file, l.layer)))
+		shownHeader := capture.ScopeOf(cmp.Or(l.served, l.base)).Header
+		addUnlistedColumns(&l.change, l.layer, &shownHeader, &l.rows.Header)
+	}
+}
+
+// nameIDColumn lets a limit name the id column of a layer that uses the table's key.
+func (l *layerComparison) nameIDColumn() {
+	if l.base != nil && l.change.Counts != nil {
+		counts := *l.change.Counts // they are shared
+		counts.IDColumn = cmp.Or(l.layer.IDColumn, l.rows.Header.Key)
+		l.change.Counts = &counts
+	}
+}
+
+// keepExpectedChanges is for equal files: they are not paired, so nothing has said which signs the layer expects. Only those
+// count that it expected before, or a commit could excuse its own capture.
+func (l *layerComparison) keepExpectedChanges() {
+	if l.base != nil && !l.change.Replaced {
+		isNew := func(code string) bool { return !slices.Contains(l.old.ExpectedChanges(), code) }
+		l.change.Expected = slices.DeleteFunc(l.layer.ExpectedChanges(), isNew)
+	}
+}
+
+// addSigns adds the signs that the features do not show.
+func (l *layerComparison) addSigns() {
+	signs := l.change.Change.Signs
+	earlier := l.base
+	if earlier == nil {
+		signs = firstSigns(l.change.Change, l.servedBy != nil)
+		// Another layer may show other columns of the table.
+		earlier = cmp.Or(l.state.Capture(l.on.record(l.state).Published()), l.last)
+	}
+	l.change.Change.Signs = slices.Concat(signs, scopeSigns(capture.ScopeOf(earlier), l.rows, l.layer))
+}
+
+// sharesColumns reports whether an earlier capture has a layer's filter, and some of its columns.
+func sharesColumns(layer *model.Layer, earlier *fsm.Capture, rows rowSet) bool {
+	header := capture.ScopeOf(earlier).Header
+	was, _ := alignLayers(layer, layer, &header, &rows.Header)
+	return header.Has(was)
+}
+
+// takeChecks replaces the results of a comparison's checks, which ran on an aligned layer, by those of the real one.
+func takeChecks(change *catalog.LayerData, checked catalog.LayerData) {
+	change.Problems = checked.Problems
+	change.FailedChecks = checked.FailedChecks
+	if checked.ImportError != nil {
+		change.ImportError = checked.ImportError
+	}
+}
+
+// addUnlistedColumns adds the columns that a table has gained, and that a layer without properties would publish. No commit
+// asked for them, but alignLayers has left them out.
+func addUnlistedColumns(change *catalog.LayerData, layer *model.Layer, oldHeader, nextHeader *capturefile.Header) {
+	if len(layer.Properties) > 0 || !oldHeader.All || change.Change.Columns == nil {
+		return
+	}
+	change.Change.Columns = new(*change.Change.Columns) // they are shared
+	change.Change.Columns.Added = datachange.DiffColumns(oldHeader.Published(layer), nextHeader.Published(layer)).Added
+	change.Layer = layer
+	change.Listed = false
+}
+
+// scopeSigns returns the signs that only the circumstances of two reads show.
+func scopeSigns(published capture.Scope, rows rowSet, layer *model.Layer) (signs []datachange.Sign) {
+	if published.Header.RowSecurity && !rows.Header.RowSecurity { // a load that recreates a table drops its policies
+		signs = append(signs, datachange.Sign{Code: model.SignHiddenRowsAppear, Message: "the table had row-level security and has lost it"})
+	}
+	if len(layer.Limits()) > 0 && published.Changed(rows.Definition) {
+		signs = append(signs, datachange.Sign{
+			Code: model.SignDefinitionChanged, Message: "the views or the row-level security that select the rows have changed",
+		})
+	}
+	return signs
+}
+
+// firstSigns returns the signs of a layer's first capture. lost means that a restore has left it without a published one.
+func firstSigns(change datachange.Summary, lost bool) []datachange.Sign {
+	switch {
+	case lost:
+		return []datachange.Sign{{Code: model.SignNotCompared, Message: "there is no published capture to compare with"}}
+	case change.After != nil && *change.After == 0:
+		return []datachange.Sign{{Code: model.SignCountDropped, Message: "the layer has no features"}}
+	}
+	return nil
+}
+
+// models compares two models of one layer. before may be nil.
+func (t *tenure) models(ctx context.Context, before, after *model.Model) catalog.LayerData {
+	changes := t.config.Comparer.Models(ctx, before, after, func(sha256 string) io.WriterTo {
+		if blobs := t.config.Files.Blobs(); blobs.Has(sha256) { // the state may not know it yet
+			return blobs.File(sha256)
+		}
+		return t.config.Files.File(ctx, sha256)
+	})
+	if len(changes) > 0 {
+		return changes[0]
+	}
+	unchanged := datachange.Summary{Compared: true, Columns: &datachange.ColumnChanges{}}
+	return catalog.LayerData{Layer: &after.Services[0].Layers[0], SameData: true, Change: unchanged}
+}
+
+// alignLayers returns two definitions of a layer that show the same rows and columns, so that what a commit itself hides or
+// reveals raises no sign. If the captures lack the columns for that, each side keeps its own.
+func alignLayers(old, next *model.Layer, oldHeader, nextHeader *capturefile.Header) (was, is *model.Layer) {
+	common := commonProperties(old, next, oldHeader, nextHeader)
+	for _, filter := range []string{old.Filter, next.Filter} {
+		was, is = new(*old), new(*next)
+		for _, side := range []*model.Layer{was, is} {
+			side.Filter = filter
+			side.Properties = common
+			side.Checks = nil
+		}
+		if len(common) > 0 && oldHeader.Has(was) && nextHeader.Has(is) {
+			return was, is
+		}
+	}
+	return old, next
+}
+
+func commonProperties(old, next *model.Layer, oldHeader, nextHeader *capturefile.Header) []model.Property {
+	before := slices.DeleteFunc(oldHeader.Published(old), func(p model.Property) bool {
+		return !slices.ContainsFunc(oldHeader.Columns, func(c capturefile.Column) bool { return c.Name == p.Name && c.Type == p.Type })
+	})
+	return slices.DeleteFunc(nextHeader.Published(next), func(p model.Property) bool {
+		return !slices.ContainsFunc(before, func(b model.Property) bool { return b.Name == p.Name && b.Type == p.Type })
+	})
+}

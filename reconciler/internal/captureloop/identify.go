@@ -1,0 +1,90 @@
+package captureloop
+
+import (
+	"context"
+	"io"
+
+	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/internal/capture"
+	"github.com/honua-io/honua-gitops/internal/dataset/reader/capturefile"
+	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
+)
+
+// identifyTables completes the records that formats 7 and 8 have left in an environment, in the background. It reports
+// whether there are any.
+func (t *tenure) identifyTables(ctx context.Context, state *fsm.State, env *fsm.Environment) bool {
+	var names []string
+	for record := range state.CapturedTables(env.Name) {
+		if record.Unidentified && !env.Retired {
+			names = append(names, record.Name)
+		}
+	}
+	if len(names) == 0 {
+		return false
+	}
+	if t.identifying[env.Name] == nil {
+		t.identifying[env.Name] = &tracked{}
+	}
+	switch work := t.identifying[env.Name]; {
+	case work.deciding:
+	case t.config.Now().Before(work.decideAfter):
+		t.wakeAt(work.decideAfter)
+	default:
+		t.decide(ctx, work, func() error { return t.identify(ctx, state, env, names) })
+	}
+	return true
+}
+
+func (t *tenure) identify(ctx context.Context, state *fsm.State, env *fsm.Environment, names []string) error {
+	ids := capture.Identities(t.config.Versions, state, env)
+	for _, name := range names {
+		m := &pb.IdentifyTable{Identity: ids[name], Contents: t.contentsOf(ctx, state, env.Name, name)}
+		now := t.config.Store.State()
+		record := now.CapturedTable(env.Name, name)
+		if record == nil || now.Meta().Epoch != state.Meta().Epoch { // a restore may have brought other captures
+			return nil
+		}
+		m.Fence = &pb.CaptureFence{
+			Environment: env.Name, Table: name, Sequence: record.Sequence, Activation: now.Environment(env.Name).LastActivation,
+		}
+		if err := t.propose(ctx, &pb.Payload{Command: &pb.Payload_IdentifyTable{IdentifyTable: m}}); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// contentsOf returns the digests of the retained captures of a table that have none. A file that cannot be read stays known
+// by its hash, or it would keep the table from ever being read again.
+func (t *tenure) contentsOf(ctx context.Context, state *fsm.State, environment, table string) (contents []*pb.FileContent) {
+	for c := range state.Captures(environment, table) {
+		if !c.Retained || c.Content != "" {
+			continue
+		}
+		content, err := digestOf(t.config.Files.File(ctx, c.SHA256))
+		if err != nil {
+			t.config.Logger.WarnContext(ctx, "the rows of a capture cannot be digested", "capture", c.ID, "error", err)
+			continue
+		}
+		contents = append(contents, &pb.FileContent{Sha256: c.SHA256, Content: content})
+	}
+	return contents
+}
+
+// digestOf returns the digest of the rows in a file of the cluster, which is nil if this node cannot get it.
+func digestOf(file io.WriterTo) (string, error) {
+	if file == nil {
+		return "", fsm.ErrDetached
+	}
+	from, to := io.Pipe()
+	written := make(chan struct{})
+	go func() {
+		defer close(written)
+		_, err := file.WriteTo(to)
+		to.CloseWithError(err)
+	}()
+	content, err := capturefile.Digest(from)
+	from.CloseWithError(err) // or the writer of a damaged file would never end
+	<-written
+	return content, err
+}

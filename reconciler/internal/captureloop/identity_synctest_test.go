@@ -1,0 +1,276 @@
+package captureloop_test
+
+import (
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/honua-io/honua-gitops/api/admin"
+	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/internal/capture"
+	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
+)
+
+// deployAll deploys versions that are read on request, and gives them serials of their own.
+func (c *cluster) deployAll(versions ...version) {
+	c.t.Helper()
+	for _, v := range versions {
+		c.deploy(c.numbered(v))
+	}
+}
+
+func (c *cluster) numbered(v version) version {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	v.serial = len(c.byDigest) + 1
+	if v.capture == "" {
+		v.capture = `{}`
+	}
+	return v
+}
+
+// wantHeld commits a version, and checks that its capture of a table awaits approval for a reason.
+func (c *cluster) wantHeld(v version, table, reason string) (deployment string) {
+	c.t.Helper()
+	id := c.commit(c.numbered(v), false)
+	c.settle()
+	state := c.store.State()
+	own := state.Capture(state.CapturedTable(c.env, v.tableName(table)).Waiting)
+	if own == nil || own.State != fsm.CaptureAwaitingApproval || !slices.Contains(own.ApprovalReasons, reason) {
+		c.t.Fatalf("the deployment is %s, and its capture %+v, want the reason %s", state.Deployment(id).State, own, reason)
+	}
+	return id
+}
+
+func (c *cluster) approveOwn(table string) {
+	c.t.Helper()
+	for _, who := range []string{"ann", "bob"} {
+		c.must(c.ask(who, &pb.ApproveCaptureCommand{CaptureId: c.store.State().CapturedTable(c.env, table).Waiting}).Err())
+	}
+	c.settle()
+}
+
+// detour is a series of commits, of which the last needs a capture of the table a.
+type detour struct {
+	between []version
+	last    version
+}
+
+func detours() map[string]detour {
+	gone := version{removed: true}
+	return map[string]detour{
+		"disabled":               {between: []version{{disabled: true}}},
+		"removed for long":       {between: []version{gone, gone, gone}},
+		"live for a while":       {between: []version{{capture: notCaptured}, {capture: notCaptured}}},
+		"renamed":                {last: version{aliased: true, renamed: true}},
+		"another role":           {last: version{role: "staff"}},
+		"back under other names": {between: []version{gone, gone}, last: version{aliased: true, renamed: true, role: "staff"}},
+		"back on another table":  {between: []version{gone, gone}, last: version{swapped: true}},
+	}
+}
+
+// I27: the load is within the limits, so only the guard holds it.
+func TestGuardsOutliveTheirLayer(t *testing.T) {
+	for reason, refuse := range refusals() {
+		for name, d := range detours() {
+			t.Run(reason+"/"+name, func(t *testing.T) {
+				inCluster(t, func(c *cluster) {
+					c.deployAll(version{})
+					refuse(c)
+					c.db.load("a2", places(101))
+					c.deployAll(d.between...)
+					c.wantHeld(d.last, "a", reason)
+
+					c.approveOwn(d.last.tableName("a"))
+					c.db.load(d.last.table("a"), places(102))
+					c.take("a")
+					c.settle()
+					c.want("a", 102, -1)
+				})
+			})
+		}
+	}
+}
+
+// I27: the commit that needs the capture no longer has the setting.
+func TestApproveAlwaysOutlivesItsLayer(t *testing.T) {
+	gone := version{removed: true}
+	for name, d := range map[string]detour{
+		"the source is renamed": {last: version{renamed: true}},
+		"removed for long":      {between: []version{gone, gone, gone}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			inCluster(t, func(c *cluster) {
+				c.deployAll(version{capture: alwaysApproved})
+				c.deployAll(d.between...)
+				c.db.load("a", places(101))
+				c.wantHeld(d.last, "a", "approval_always")
+				c.approveOwn(d.last.tableName("a"))
+				c.loadAndTake("a", places(102))
+				c.want("a", 102, -1)
+			})
+		})
+	}
+}
+
+func TestPublishedRowsReturnWithoutApproval(t *testing.T) {
+	for name, d := range detours() {
+		if d.last.swapped {
+			continue
+		}
+		t.Run(name, func(t *testing.T) {
+			inCluster(t, func(c *cluster) {
+				c.deployAll(version{capture: alwaysApproved})
+				c.loadAndTake("a", places(200))
+				c.reject("a")
+				c.db.load("a", places(100))
+				c.deployAll(append(d.between, d.last)...)
+				c.take("a")
+				c.settle()
+				if c.table("a").Rejected != "" {
+					t.Error("the table has the published rows, but the rejection goes on")
+				}
+			})
+		})
+	}
+}
+
+// I29.
+func TestReturningLayerIsComparedWhileItsCaptureIsRetained(t *testing.T) {
+	inCluster(t, func(c *cluster) {
+		c.deployAll(version{}, version{disabled: true})
+		c.db.load("a", places(50))
+		c.wantHeld(version{}, "a", "risk")
+	})
+	inCluster(t, func(c *cluster) {
+		c.deployAll(version{}, version{disabled: true}, version{disabled: true})
+		c.db.load("a", places(50))
+		c.deployAll(version{})
+		c.want("a", 50, -1)
+	})
+}
+
+// I27: while a filter hides the rejected values, their capture changes nothing for readers.
+func TestHidingRejectedValuesDoesNotEndTheRejection(t *testing.T) {
+	inCluster(t, func(c *cluster) {
+		c.deployAll(version{limits: `{"changed": 0}`})
+		rows := places(100)
+		rows[9].edits++ // a secret row
+		c.loadAndTake("a", rows)
+		c.reject("a")
+		c.deployAll(version{filtered: true})
+		c.loadAndTake("a", rows)
+		c.want("a", 100, -1)
+		c.wantHeld(version{}, "a", "after_rejection")
+	})
+}
+
+// I27, I28.
+func TestRejectionHoldsANewViewButNoServedOne(t *testing.T) {
+	inCluster(t, func(c *cluster) {
+		c.deployAll(version{})
+		refusals()["after_rejection"](c)
+		c.wantHeld(version{withView: true}, "v", "after_rejection")
+		c.approveOwn("db:v")
+		c.db.load("a", places(102))
+		c.take("v")
+		c.settle()
+		c.want("v", 102, -1)
+	})
+}
+
+// I27: the commit's capture was judged before the rollback.
+func TestRollbackUnderTheOldNameHoldsAPendingCapture(t *testing.T) {
+	inCluster(t, func(c *cluster) {
+		c.deployAll(version{})
+		c.loadAndTake("a", places(101))
+		c.db.load("b", places(10)) // its capture keeps the commit waiting
+		c.wantHeld(version{renamed: true, aliased: true}, "b", "risk")
+		c.rollBackRows("a")
+		c.approveOwn("gis:b")
+		if c.tableName("a") != "db:a" {
+			t.Errorf("the commit serves %d rows", len(c.served("a")))
+		}
+	})
+}
+
+// I30.
+func TestRollbackOfARemovalReadsTheTableAgain(t *testing.T) {
+	inCluster(t, func(c *cluster) {
+		c.deployAll(version{}, version{removed: true})
+		c.db.load("a", withoutPerson())
+		c.must(c.ask("ann", &pb.RollbackCommand{Environment: production, Reason: "wrong"}).Err())
+		c.settle()
+		c.want("a", 99, -1)
+	})
+}
+
+func TestCommitSaysThatItsTableStillHasRejectedRows(t *testing.T) {
+	for name, d := range map[string]detour{"wider": {}, "enabled again": {between: []version{{disabled: true}}}} {
+		t.Run(name, func(t *testing.T) {
+			inCluster(t, func(c *cluster) {
+				c.deployAll(version{filtered: true})
+				c.loadAndTake("a", places(200))
+				c.reject("a")
+				c.deployAll(d.between...)
+				id := c.commit(c.numbered(d.last), false)
+				c.settle()
+				state := c.store.State()
+				code, words := admin.WaitsFor(state, state.Deployment(id))
+				if code != "capture" || !strings.Contains(words, "rejected: correct the table, and run honua capture take db:a") {
+					t.Fatalf("it waits for %q: %s", code, words)
+				}
+
+				c.db.load("a", places(100))
+				tables := capture.Find(c.versions, state, c.environment(), "a").Readable(c.versions, state, c.environment())
+				c.must(c.ask("loader", &pb.RequestCapture{Environment: production, Tables: tables}).Err())
+				c.settle()
+				if d := c.store.State().Deployment(id); d.State != fsm.Completed {
+					t.Errorf("with the published rows, the deployment is %s", d.State)
+				}
+			})
+		})
+	}
+}
+
+func TestRejectionMutesOnlyTheSameLimits(t *testing.T) {
+	renamed := places(100)
+	for i := range 30 {
+		renamed[i].edits++
+	}
+	for name, test := range map[string]struct {
+		next []row
+		want int
+	}{"the same limit": {places(140), 0}, "another limit": {renamed, 1}} {
+		inCluster(t, func(c *cluster) {
+			c.deployAll(version{})
+			c.loadAndTake("a", places(130))
+			c.reject("a")
+			announced := c.announcements()
+			c.loadAndTake("a", test.next)
+			if *announced != test.want {
+				t.Errorf("%s: %d announcements", name, *announced)
+			}
+		})
+	}
+}
+
+// I27: a new cluster has its own captures of the table, but knows of no rejection.
+func TestRestoreBringsGuardsIntoAnotherCluster(t *testing.T) {
+	var backup []byte
+	inCluster(t, func(c *cluster) {
+		c.deployAll(version{})
+		refusals()["after_rejection"](c)
+		backup = c.backup()
+	})
+	inClusterWith(t, setup{clusterID: "another"}, func(c *cluster) {
+		c.requests = 1000 // the backup remembers the results of the earlier ids
+		time.Sleep(time.Hour)
+		c.db.load("a", places(99))
+		c.deployAll(version{})
+		c.must(c.restoreWith(backup, &pb.RestoreBackup{Force: true}).Err())
+		c.loadAndTake("a", places(101))
+		c.want("a", 99, 101)
+	})
+}

@@ -1,0 +1,198 @@
+package captureloop_test
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/honua-io/honua-gitops/fsm"
+)
+
+// This part of the oracle follows decisions by database table, whichever layer, data source and role reads that.
+
+// tableKey is a table of the database, as one environment sees it.
+type tableKey struct{ env, table string }
+
+// tableHistory is what an environment has published of a table, and what people have refused.
+type tableHistory struct {
+	// refused has the row values that were rejected or rolled back, and that no decision has released since.
+	refused map[row]bool
+	// shown has all values that readers have had.
+	shown map[row]bool
+	// last is the view that was served last, and approveAlways whether its changes needed approval.
+	last          view
+	approveAlways bool
+}
+
+func (m *oracle) table(env, name string) *tableHistory {
+	key := tableKey{env, name}
+	if m.tables[key] == nil {
+		m.tables[key] = &tableHistory{refused: map[row]bool{}, shown: map[row]bool{}}
+	}
+	return m.tables[key]
+}
+
+// readersOf returns the layers of an environment that are served from captures of a table.
+func (m *oracle) readersOf(env, table string) []*layerHistory {
+	return slices.DeleteFunc(slices.Clone(m.layers), func(layer *layerHistory) bool {
+		return layer.env != env || layer.table != table || layer.absent || layer.live
+	})
+}
+
+// noteRejection refuses the values that a capture would have shown for the first time. If it was for a commit that swaps the
+// table, the rejection also concerns the table that is still served.
+func (m *oracle) noteRejection(state *fsm.State, c *fsm.Capture, byDigest map[string]version) {
+	v := byDigest[state.Environment(c.Environment).Base().Digest]
+	if owner := state.Deployment(c.DeploymentID); owner != nil {
+		v = byDigest[owner.Digest]
+	}
+	tables := []string{tableOf(c)}
+	for _, layer := range m.layers {
+		sameID := v.has(layer.id) && v.id(layer.id) == layer.version.id(layer.id)
+		if layer.env == c.Environment && layer.capture != nil && sameID && v.table(layer.id) == tableOf(c) {
+			tables = append(tables, layer.table)
+		}
+	}
+	for _, name := range tables {
+		table := m.table(c.Environment, name)
+		for _, r := range visible(m.db.file(c.SHA256), v.filtered) {
+			if !table.shown[r] && !slices.Contains(table.last.rows, r) {
+				table.refused[r] = true
+			}
+		}
+	}
+	m.endRefusalsOfCorrectedTables()
+}
+
+// endRefusalsOfCorrectedTables releases the values of each table that has published rows again. If they return, that is a
+// new change, which the limits judge.
+func (m *oracle) endRefusalsOfCorrectedTables() {
+	for key, table := range m.tables {
+		rows := m.db.rows(key.table)
+		isPresent := func(published []row) bool { return slices.Equal(published, rows) }
+		if len(table.refused) > 0 && slices.ContainsFunc(m.published[key.env], isPresent) {
+			clear(table.refused)
+		}
+	}
+}
+
+// noteUpgrade drops what format 8 may have forgotten. The rest has to keep its effect.
+func (m *oracle) noteUpgrade(state *fsm.State) {
+	m.upgraded = true
+	for key, table := range m.tables {
+		readers := m.readersOf(key.env, key.table)
+		if len(readers) == 0 {
+			*table = tableHistory{refused: map[row]bool{}, shown: table.shown}
+			continue
+		}
+		if record := state.CapturedTable(key.env, readers[0].version.tableName(readers[0].id)); record.Rejected == "" && !record.AfterRollback {
+			clear(table.refused)
+		}
+	}
+	clear(m.tablesOfLayer)
+	for _, layer := range m.layers {
+		if layer.capture != nil {
+			m.tablesOfLayer[layerKey{layer.env, layer.version.id(layer.id)}] = map[string]bool{layer.table: true}
+		}
+	}
+}
+
+// refusedFor returns the values that a change must not show without approval.
+func (m *oracle) refusedFor(c change) map[row]bool {
+	refused := maps.Clone(m.table(c.layer.env, c.next.table).refused)
+	if last := c.layer.lastCaptured; last.capture != nil && last.version.id(c.layer.id) == c.next.version.id(c.layer.id) {
+		maps.Copy(refused, m.table(c.layer.env, last.table).refused) // a refusal follows its layer to another table
+	}
+	return refused
+}
+
+// followTables updates the tables before the layers of an entry change.
+func (m *oracle) followTables(e *entry) {
+	for _, c := range e.changes {
+		table := m.table(c.layer.env, c.next.table)
+		if c.next.capture == nil {
+			continue
+		}
+		table.refused = m.refusedFor(c)
+		switch {
+		case c.isNew && c.cause == byCaptureRollback:
+			for _, r := range c.layer.shown() {
+				table.refused[r] = true
+			}
+		case c.isNew && m.capture(c.next.captureID()).approved():
+			clear(table.refused)
+		}
+		if c.isNew {
+			m.published[c.layer.env] = append(m.published[c.layer.env], c.next.rows)
+		}
+		table.last = c.next
+		table.approveAlways = c.approveAlways()
+	}
+	for _, c := range e.changes { // last, because two layers can share the table
+		table := m.table(c.layer.env, c.next.table)
+		for _, r := range c.next.shown() {
+			table.shown[r] = true
+			delete(table.refused, r)
+		}
+		if c.isNew && m.capture(c.next.captureID()).approved() && c.cause != byCaptureRollback {
+			clear(table.refused)
+		}
+		if c.cause == byCaptureRollback {
+			// The values of the rolled-back capture are published ones too, but their return settles nothing.
+			undone := func(rows []row) bool { return slices.Equal(rows, c.layer.rows) }
+			m.published[c.layer.env] = slices.DeleteFunc(m.published[c.layer.env], undone)
+			for _, r := range c.next.rows {
+				delete(table.refused, r)
+			}
+		}
+	}
+}
+
+// eachUnreviewedCapture applies a rule to each new capture that is published without approval, and is no rollback.
+func eachUnreviewedCapture(rule func(*oracle, change) error) func(*oracle, *entry) error {
+	return eachChange(func(m *oracle, c change) error {
+		if history := m.capture(c.next.captureID()); !c.isNew || history.isRollback || history.approved() {
+			return nil
+		}
+		return rule(m, c)
+	})
+}
+
+func checkNoValueIsRefused(m *oracle, c change) error {
+	refused := m.refusedFor(c)
+	if c.revives { // a view that is not served yet answers for the rows of its table, and the other way round
+		own := m.table(c.layer.env, c.next.table)
+		for _, other := range []string{viewOf(c.next.table), baseTableOf(c.next.table)} {
+			for r := range m.table(c.layer.env, other).refused {
+				refused[r] = refused[r] || !(own.shown[r] || slices.Contains(own.last.rows, r))
+			}
+		}
+	}
+	for _, r := range c.next.shown() {
+		if refused[r] && !slices.Contains(c.layer.shown(), r) {
+			return fmt.Errorf("the value %+v was rejected or rolled back", r)
+		}
+	}
+	return nil
+}
+
+// checkRevivedTable compares a table that is served again with what readers had last.
+func checkRevivedTable(m *oracle, c change) error {
+	table := m.table(c.layer.env, c.next.table)
+	// A layer that moves from another table is compared with that one.
+	if !c.revives || table.last.capture == nil || c.layer.capture != nil || c.layer.lastCaptured.captureID() != table.last.captureID() {
+		return nil
+	}
+	old := visible(table.last.rows, c.next.version.filtered)
+	switch {
+	case slices.Equal(old, c.next.shown()):
+	case table.approveAlways:
+		return errors.New("every change needed approval")
+	case isRetained(c.entry.before, table.last.captureID()):
+		if excess := c.next.ownLimits().exceeded(old, c.next.shown()); excess != "" {
+			return errors.New(excess)
+		}
+	}
+	return nil
+}

@@ -1,0 +1,67 @@
+package compare
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/honua-io/honua-gitops/internal/dataset/reader/capturefile"
+	"github.com/honua-io/honua-gitops/internal/model"
+	"github.com/honua-io/honua-gitops/internal/syntax/connstring"
+	"github.com/honua-io/honua-gitops/internal/syntax/quantity"
+	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/reconciler/registry"
+)
+
+// namedReferences is how many layers a warning of foreign keys names.
+const namedReferences = 3
+
+// foreignKeyWarnings returns, by the id of a layer that becomes captured, a warning if its table refers to that of another
+// captured layer. live has the layers that may be opened. If one cannot be read, captureWarnings says so.
+func foreignKeyWarnings(
+	ctx context.Context, budget *scanBudget, after *model.Model, pairs []catalog.DataPair, live map[string]*registry.Layer,
+) map[string][]string {
+	keys := map[string]capturefile.ForeignKeys{}
+	for _, p := range pairs {
+		if layer := live[p.Before.ID]; layer != nil {
+			_ = budget.run(ctx, func(ctx context.Context) error {
+				rows, err := layer.Rows(ctx)
+				if err == nil {
+					keys[p.After.ID], err = rows.ForeignKeys(ctx)
+				}
+				return err
+			})
+		}
+	}
+	captured := slices.DeleteFunc(catalog.ChangedLayers(nil, after), func(p catalog.DataPair) bool {
+		return p.NewSource == nil || p.NewSource.Capture == nil
+	})
+	warnings := map[string][]string{}
+	for _, p := range pairs {
+		if ids := referencedLayers(p, captured, keys); len(ids) > 0 {
+			warnings[p.After.ID] = []string{fmt.Sprintf("its table has a foreign key to that of %s. Tables are captured and "+
+				"published separately, so readers can get features that refer to missing ones", quantity.List(ids, namedReferences))}
+		}
+	}
+	return warnings
+}
+
+// referencedLayers returns the ids of the captured layers to whose tables that of a layer refers.
+func referencedLayers(from catalog.DataPair, captured []catalog.DataPair, keys map[string]capturefile.ForeignKeys) (ids []string) {
+	own := keys[from.After.ID]
+	for _, other := range captured {
+		tables := keys[other.After.ID].BaseTables
+		if tables == nil { // it is not live, so only its name is known
+			name := strings.ReplaceAll(other.After.Table, `"`, "")
+			tables = []string{name, "public." + name}
+		}
+		// Layers of one table are published together, also if that refers to itself.
+		refers := other.After.Table != from.After.Table &&
+			slices.ContainsFunc(own.Referenced, func(table string) bool { return slices.Contains(tables, table) })
+		if refers && connstring.DatabaseName(from.NewSource.ConnectionString) == connstring.DatabaseName(other.NewSource.ConnectionString) {
+			ids = append(ids, other.After.ID)
+		}
+	}
+	return ids
+}

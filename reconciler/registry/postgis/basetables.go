@@ -1,0 +1,60 @@
+package postgis
+
+import (
+	"context"
+
+	"github.com/jackc/pgx/v5/pgxpool"
+
+	"github.com/honua-io/honua-gitops/internal/dataset/reader/capturefile"
+	"github.com/honua-io/honua-gitops/internal/model"
+)
+
+// withBaseTables begins a statement about the relations from which the rows of $1 come, and locks none of them. A partition
+// counts as its parent, whose partitions could be thousands. What a policy reads gives no rows, and so is left out.
+const withBaseTables = `
+WITH RECURSIVE relations(oid) AS (
+  SELECT $1::text::pg_catalog.regclass::pg_catalog.oid
+  UNION
+  SELECT below.oid FROM relations r CROSS JOIN LATERAL (
+    SELECT d.refobjid FROM pg_catalog.pg_rewrite w JOIN pg_catalog.pg_depend d
+      ON d.classid = 'pg_catalog.pg_rewrite'::pg_catalog.regclass AND d.objid = w.oid
+      AND d.refclassid = 'pg_catalog.pg_class'::pg_catalog.regclass
+    WHERE w.ev_class = r.oid AND w.ev_type = '1'
+    UNION ALL
+    SELECT i.inhparent FROM pg_catalog.pg_inherits i WHERE i.inhrelid = r.oid
+  ) below(oid)
+), base AS (
+  SELECT c.oid, c.relkind, c.relfilenode, pg_catalog.concat(n.nspname, '.', c.relname) COLLATE "C" AS name
+  FROM relations JOIN pg_catalog.pg_class c USING (oid) JOIN pg_catalog.pg_namespace n ON n.oid = c.relnamespace
+  WHERE c.relkind IN ('r', 'p', 'f', 'v', 'm')
+)`
+
+// selectSource fills a capturefile.Source. A refresh gives a materialized view a new file, unless it is concurrent.
+const selectSource = withBaseTables + `
+SELECT pg_catalog.current_database()::text, ARRAY(SELECT name FROM base ORDER BY 1),
+  ARRAY(SELECT pg_catalog.concat(oid, ' ', relfilenode) FROM base WHERE relkind = 'm' ORDER BY oid)`
+
+const selectForeignKeys = withBaseTables + `
+SELECT ARRAY(SELECT name FROM base ORDER BY 1), ARRAY(
+  SELECT DISTINCT pg_catalog.concat(n.nspname, '.', c.relname) COLLATE "C" FROM base
+  JOIN pg_catalog.pg_constraint k ON k.conrelid = base.oid AND k.contype = 'f'
+  JOIN pg_catalog.pg_class c ON c.oid = k.confrelid JOIN pg_catalog.pg_namespace n ON n.oid = c.relnamespace ORDER BY 1)`
+
+// sourceOf says where the rows of a table or view come from.
+func sourceOf(ctx context.Context, q rowQuerier, t *table) (capturefile.Source, error) {
+	found := capturefile.Source{Relation: t.schema + "." + t.name}
+	err := q.QueryRow(ctx, selectSource, t.quoted).Scan(&found.Database, &found.BaseTables, &found.Materialized)
+	return found, err
+}
+
+// ForeignKeys returns the tables that a layer's rows come from, and those that they refer to.
+func (s *source) ForeignKeys(ctx context.Context, layer *model.Layer) (keys capturefile.ForeignKeys, err error) {
+	p, err := s.backgroundPlan(ctx, layer)
+	if err != nil {
+		return keys, err
+	}
+	err = s.inBackground(ctx, func(conn *pgxpool.Conn) error {
+		return conn.QueryRow(ctx, selectForeignKeys, p.table.quoted).Scan(&keys.BaseTables, &keys.Referenced)
+	})
+	return keys, err
+}
