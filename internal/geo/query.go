@@ -1,10 +1,14 @@
 package geo
 
 import (
+	"math"
 	"time"
 
 	"github.com/honua-io/honua-gitops/internal/geo/cql"
 )
+
+// NoLimit is the Limit of a query for all features.
+const NoLimit = math.MaxInt32
 
 // Query selects a page of a layer's features. The conditions are joined by AND.
 type Query struct {

@@ -98,7 +98,7 @@ func arrayOf(texts []string) string {
 
 // exclude finds the rows whose geometry cannot be converted. It normally searches the rows of the page. It searches the
 // whole table if geometries are converted to compare them with an area, and if the page is sorted, because its rows can
-// be anywhere in the table.
+// be anywhere in the table. So it does for a download.
 func (s *source) exclude(ctx context.Context, layer *model.Layer, q geo.Query, emitted int) error {
 	return s.withConnection(ctx, layer, func(conn *pgxpool.Conn, t *table) error {
 		x, err := s.newExclusion(ctx, conn, layer, t, q.CRS.EPSG())
@@ -115,7 +115,7 @@ func (s *source) exclude(ctx context.Context, layer *model.Layer, q geo.Query, e
 				x.systems = append(x.systems, q.BBox.EPSG())
 			}
 		}
-		if q.BBox != nil || compares || len(q.Sort) > 0 {
+		if q.BBox != nil || compares || len(q.Sort) > 0 || q.Limit == geo.NoLimit {
 			x.systems = append(x.systems, geo.WGS84)
 			return x.searchTable(ctx)
 		}

@@ -221,23 +221,9 @@ func (s *source) sortedPage(ctx context.Context, conn *pgxpool.Conn, layer *mode
 		return read, false, changed(layer, "a column that was sorted by is gone")
 	}
 	parts := order.parts()
-	var after, before geo.SortKey
-	if q.From != nil {
-		if p.key() == "" || q.From.Key != q.Order(p.key()) {
-			return read, false, geo.ErrCursor
-		}
-		after, err = geo.ParseSortKey(q.From.Value, len(q.Sort))
-		if err != nil {
-			return read, false, err
-		}
-		if q.From.Before {
-			before = after
-			after, err = s.sortKeyBefore(ctx, conn, parts, c, before, q.Limit)
-			if err != nil {
-				return read, false, err
-			}
-			c.before = after != nil
-		}
+	after, before, err := s.sortedBounds(ctx, conn, order, c, q)
+	if err != nil {
+		return read, false, err
 	}
 	page.Matched = -1
 	skip := q.Offset + page.Returned
@@ -300,6 +286,26 @@ func (s *source) sortedPage(ctx context.Context, conn *pgxpool.Conn, layer *mode
 		page.Matched, err = s.count(ctx, conn, p.selectCount(c))
 	}
 	return read, read.more || c.before, err
+}
+
+// sortedBounds returns the sort keys between which the page of a query lies. A key is nil if that end is open.
+func (s *source) sortedBounds(
+	ctx context.Context, conn *pgxpool.Conn, order *sorting, c *conditions, q geo.Query,
+) (after, before geo.SortKey, err error) {
+	if q.From == nil {
+		return nil, nil, nil
+	}
+	key := order.plan.key()
+	if key == "" || q.From.Key != q.Order(key) {
+		return nil, nil, geo.ErrCursor
+	}
+	at, err := geo.ParseSortKey(q.From.Value, len(q.Sort))
+	if err != nil || !q.From.Before {
+		return at, nil, err
+	}
+	after, err = s.sortKeyBefore(ctx, conn, order.parts(), c, at, q.Limit)
+	c.before = after != nil
+	return after, at, err
 }
 
 // sortKeyBefore returns the sort key of the feature before the page that ends at a given sort key, or nil if there is none.

@@ -1,0 +1,256 @@
+package postgis
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"sync"
+	"time"
+
+	"github.com/jackc/pgx/v5/pgxpool"
+
+	"github.com/honua-io/honua-gitops/internal/geo"
+	"github.com/honua-io/honua-gitops/internal/model"
+	"github.com/honua-io/honua-gitops/internal/platform/clock"
+	"github.com/honua-io/honua-gitops/reconciler/registry"
+)
+
+const (
+	// downloadQueue is the limiter's key for all downloads. Together they get the share of one table, which leaves a
+	// connection for other readers.
+	downloadQueue = "downloads"
+	// blockingQueue is the limiter's key for the checks whether a download blocks another session.
+	blockingQueue = "checks of downloads"
+	// blockingInterval is the time between two such checks.
+	blockingInterval = 500 * time.Millisecond
+
+	// A download fetches more rows each time, as long as a fetch is quick.
+	firstFetch   = 100
+	largestFetch = 10_000
+	quickFetch   = 100 * time.Millisecond
+
+	// selectBlocking reports whether any session waits for a lock that the backend with a process id holds.
+	selectBlocking = "SELECT EXISTS (SELECT FROM pg_catalog.pg_locks " +
+		"WHERE NOT granted AND $1::int4 = ANY (pg_catalog.pg_blocking_pids(pid)))"
+)
+
+// errGaveWay ends a download that blocks another session. Otherwise any visitor could hold up a load.
+var errGaveWay = fmt.Errorf("%w: a download was ended, because another session of the database waits for its table",
+	registry.ErrLocked)
+
+// ReadSnapshot passes all features that a query selects to emit, as they were at one instant (I31).
+func (s *source) ReadSnapshot(ctx context.Context, layer *model.Layer, q geo.Query, emit func([]byte) error) error {
+	var readErr error
+	unavailable := s.borrow(ctx, downloadQueue, func(conn *pgxpool.Conn) error {
+		read := snapshotRead{source: s, conn: conn, layer: layer, query: q, emit: emit}
+		readErr = read.run(ctx)
+		return nil // the limiter would pass one table's lock on to the whole queue
+	})
+	err := cmp.Or(unavailable, readErr)
+	switch {
+	case err == nil || ctx.Err() != nil:
+		return err
+	case q.From != nil && isDataException(err) && s.refusesCursor(ctx, layer, q):
+		return geo.ErrCursor
+	case isUnconvertible(err):
+		if unsure := s.exclude(ctx, layer, q, 0); unsure != nil {
+			return errors.Join(err, unsure)
+		}
+		return errors.Join(geo.ErrRestart, err)
+	case errors.Is(err, errAgain) || isRecoveryConflict(err):
+		s.tables.forget(layer.Table)
+		if isBroken(err) {
+			s.pool.Reset() // other connections probably have the same fault
+		}
+		return errors.Join(geo.ErrRestart, failed(ctx, s.where, err))
+	default:
+		return err
+	}
+}
+
+// snapshotRead is one attempt to read a download. All its rows come from one cursor, and so from one snapshot.
+type snapshotRead struct {
+	source *source
+	conn   *pgxpool.Conn
+	layer  *model.Layer
+	query  geo.Query
+	emit   func([]byte) error
+	// backend is the process id of the session. Behind a pooler, it is known only within the transaction.
+	backend int32
+}
+
+func (r *snapshotRead) run(ctx context.Context) error {
+	s := r.source
+	t, err := s.tables.get(ctx, r.conn, r.layer.Table)
+	if err != nil {
+		return s.classify(ctx, err)
+	}
+	if t == nil {
+		return changed(r.layer, "it does not exist")
+	}
+	p, err := t.planFor(r.layer)
+	if err != nil {
+		return err
+	}
+	prefilter := s.unconvertibleOf(r.layer) == nil // as for pages, an attempt after a failed conversion has none
+	c, err := s.conditions(ctx, r.conn, r.layer, p, r.query, prefilter)
+	if err != nil || c.none {
+		return err
+	}
+	selection, err := r.selectAll(ctx, p, c)
+	if err != nil {
+		return err
+	}
+
+	// If this fails, the pool discards the connection.
+	defer func() { _, _ = r.conn.Exec(ctx, "ROLLBACK") }()
+	if err := r.begin(ctx, t); err != nil {
+		return s.classify(ctx, err)
+	}
+	reading, stop := context.WithCancelCause(ctx)
+	var watcher sync.WaitGroup
+	defer watcher.Wait()
+	defer stop(nil)
+	watcher.Go(func() { r.watch(reading, stop) })
+	err = r.fetchAll(reading, p, selection)
+	if err != nil && errors.Is(context.Cause(reading), errGaveWay) {
+		return errGaveWay
+	}
+	return err
+}
+
+// begin starts the transaction, and locks the table.
+//
+// TRUNCATE is not MVCC-safe: a snapshot from before it commits sees an empty table. So the transaction is READ COMMITTED,
+// and has the locks on the table, its partitions and the tables of a view before the cursor takes its snapshot.
+func (r *snapshotRead) begin(ctx context.Context, t *table) error {
+	// A pooler does not keep the session's settings.
+	const settings = "SELECT pg_catalog.pg_backend_pid(), pg_catalog.set_config('statement_timeout', $1, true), " +
+		"pg_catalog.set_config('lock_timeout', $2, true)"
+	if _, err := r.conn.Exec(ctx, "BEGIN ISOLATION LEVEL READ COMMITTED READ ONLY"); err != nil {
+		return err
+	}
+	if err := r.conn.QueryRow(ctx, settings, r.source.timeout, r.source.lockTimeout).Scan(&r.backend, nil, nil); err != nil {
+		return err
+	}
+	_, err := r.conn.Exec(ctx, "SELECT FROM "+t.quoted+" LIMIT 0")
+	return err
+}
+
+// selectAll returns the one statement that declares a cursor for all rows.
+func (r *snapshotRead) selectAll(ctx context.Context, p *plan, c *conditions) (*statement, error) {
+	q := r.query
+	st := newStatement()
+	st.without = c.without
+	st.fresh = true
+	st.add("DECLARE download NO SCROLL CURSOR FOR ")
+	p.addColumns(st, q.CRS)
+	p.addFrom(st)
+	order := &sorting{p, p.terms(q.Sort)}
+	if len(order.terms) != len(q.Sort) {
+		return nil, changed(r.layer, "a column that was sorted by is gone")
+	}
+	if len(q.Sort) > 0 && q.From != nil {
+		after, before, err := r.source.sortedBounds(ctx, r.conn, order, c, q)
+		if err != nil {
+			return nil, err
+		}
+		c.whereWith(st, func(st *statement) { order.addBetween(st, after, before) })
+	} else {
+		c.where(st)
+		c.within(st)
+	}
+	st.add(" ORDER BY ")
+	for _, t := range order.terms {
+		st.add(t.value())
+		if t.descending {
+			st.add(" DESC")
+		}
+		if t.nullable || t.shown != "" { // otherwise it would only keep an index from being read backwards
+			st.add(" NULLS LAST")
+		}
+		st.add(", ")
+	}
+	p.orderByID(st, "")
+	st.add(" LIMIT ")
+	st.bind(int64(q.Limit), "::int8")
+	st.add(" OFFSET ")
+	st.bind(int64(q.Offset), "::int8")
+	return st, nil
+}
+
+// addBetween adds the condition that a row of any part lies between two sort keys. A key is nil if that end is open.
+func (s *sorting) addBetween(st *statement, after, before geo.SortKey) {
+	st.add("(false")
+	for _, part := range between(s.parts(), after, before) {
+		st.add(" OR ", cmp.Or(part.condition(), "true"))
+		if after != nil && part.has(after) {
+			st.add(" AND ")
+			part.beside(st, after, false)
+		}
+		if before != nil && part.has(before) {
+			st.add(" AND ")
+			part.beside(st, before, true)
+		}
+	}
+	st.add(")")
+}
+
+// fetchAll declares the cursor, and emits its rows. The statement timeout applies to each fetch.
+func (r *snapshotRead) fetchAll(ctx context.Context, p *plan, declare *statement) error {
+	s := r.source
+	if _, err := s.first(ctx, r.conn, declare); err != nil {
+		return err
+	}
+	checked := time.Now()
+	for size := firstFetch; ; {
+		fetch := newStatement()
+		fetch.fresh = true
+		fetch.results = slices.Repeat([]int16{binaryFormat}, p.width())
+		fetch.add("FETCH ", strconv.Itoa(size), " FROM download")
+		begun := time.Now()
+		fetched := 0
+		_, err := s.rows(ctx, r.conn, r.layer, p, fetch, r.query.CRS, func(feature []byte) (bool, error) {
+			fetched++
+			return true, r.emit(feature)
+		})
+		if err != nil || fetched < size {
+			return err
+		}
+		if time.Since(begun) < quickFetch {
+			size = min(2*size, largestFetch)
+		}
+		// The session checks for itself too: the pool may have no other connection, or only one to another server.
+		if time.Since(checked) >= blockingInterval {
+			blocking, err := r.blocks(ctx, r.conn)
+			if err != nil {
+				return s.classify(ctx, err)
+			}
+			if blocking {
+				return errGaveWay
+			}
+			checked = time.Now()
+		}
+	}
+}
+
+// watch stops a download that blocks another session during a long fetch, such as the one that sorts the table.
+func (r *snapshotRead) watch(ctx context.Context, stop context.CancelCauseFunc) {
+	for clock.Sleep(ctx, 2*blockingInterval) {
+		// A check that fails says nothing about the download, and is repeated.
+		_ = r.source.borrow(ctx, blockingQueue, func(conn *pgxpool.Conn) error {
+			if blocking, _ := r.blocks(ctx, conn); blocking {
+				stop(errGaveWay)
+			}
+			return nil
+		})
+	}
+}
+
+func (r *snapshotRead) blocks(ctx context.Context, q rowQuerier) (blocking bool, err error) {
+	err = q.QueryRow(ctx, selectBlocking, r.backend).Scan(&blocking)
+	return blocking, err
+}
