@@ -13,8 +13,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/honua-io/honua-gitops/internal/export"
 	"github.com/honua-io/honua-gitops/internal/model"
-	"github.com/honua-io/honua-gitops/reconciler/registry/export"
 )
 
 // asset is a generated feature: a point, a line, or a clockwise ring.

@@ -4,27 +4,24 @@ import (
 	"context"
 	"database/sql"
 	"encoding/binary"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"math"
-	"math/big"
 	"net/url"
 	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/paulmach/orb"
 	"modernc.org/sqlite" // the driver "sqlite"
 	sqlite3 "modernc.org/sqlite/lib"
 
 	"github.com/honua-io/honua-gitops/internal/geo"
-	"github.com/honua-io/honua-gitops/internal/geo/instant"
 	"github.com/honua-io/honua-gitops/internal/geo/projection"
 	"github.com/honua-io/honua-gitops/internal/geo/rawjson"
 	"github.com/honua-io/honua-gitops/internal/geo/stored"
-	"github.com/honua-io/honua-gitops/internal/geo/wkb"
 )
 
 // ErrTooLarge says that a file would exceed its limit.
@@ -38,33 +35,11 @@ const (
 	pageBytes = 4096
 	// maxColumns is the greatest number of columns in a table of SQLite.
 	maxColumns = 2000
+	// ownColumns counts the columns beside the properties: the key, the geometry and ids that are no integers.
+	ownColumns = 3
+	// timestampLayout is the only form that the standard allows.
+	timestampLayout = "2006-01-02T15:04:05.000Z"
 )
-
-// Misfit says that the values of a property do not fit its column. The file has to be made again, with another Layer.
-type Misfit struct {
-	// Property is the name of the property.
-	Property string
-	// Type is the type that the column needs: number or string. If it is empty, the property cannot be the key.
-	Type string
-}
-
-func (m *Misfit) Error() string {
-	return "the values of the property " + strconv.Quote(m.Property) + " need another column"
-}
-
-// Adapted returns the layer with a column that takes the values of the misfit.
-func (l Layer) Adapted(m *Misfit) Layer {
-	l.Properties = slices.Clone(l.Properties)
-	for i := range l.Properties {
-		if l.Properties[i].Name == m.Property && m.Type != "" {
-			l.Properties[i].Type = m.Type
-		}
-	}
-	if l.Key == m.Property {
-		l.Key = ""
-	}
-	return l
-}
 
 // GeoPackage writes a GeoPackage 1.3 (OGC 12-128r17) with one table of features.
 type GeoPackage struct {
@@ -73,15 +48,20 @@ type GeoPackage struct {
 	tx     *sql.Tx
 	insert *sql.Stmt
 	key    int    // index of the property that is the primary key, or -1
-	multi  bool   // the layer has a multiple geometry type
 	ids    string // column for ids that are not whole numbers; empty until there is one
 	bound  orb.Bound
 	srid   int
 
 	table, geometry, fid string
-	columns              []string        // of the properties
-	taken                map[string]bool // all names of columns, in small letters
-	flat, high           bool            // there are geometries without heights, and with heights
+	columns              []string // of the properties
+	taken                columnNames
+	flat, high           bool // there are geometries without heights, and with heights
+
+	// These are used again for each feature.
+	row    *row
+	shape  *shape
+	buffer []byte
+	values []any
 }
 
 // Every GeoPackage has these three tables (clause 1.1). The application id is "GPKG", the version 1.3.0.
@@ -111,9 +91,10 @@ func NewGeoPackage(ctx context.Context, path string, layer Layer, limit int64) (
 		return nil, err
 	}
 	db.SetMaxOpenConns(1)
-	g := &GeoPackage{layer: layer, db: db, key: -1, srid: layer.epsg(), taken: map[string]bool{}, bound: orb.Bound{
-		Min: orb.Point{math.Inf(1), math.Inf(1)}, Max: orb.Point{math.Inf(-1), math.Inf(-1)},
-	}}
+	g := &GeoPackage{
+		layer: layer, db: db, key: -1, srid: layer.epsg(), taken: columnNames{}, bound: nowhere(),
+		row: newRow(layer), shape: newShape(layer), values: make([]any, 0, len(layer.Properties)+ownColumns),
+	}
 	if err := g.begin(ctx); err != nil {
 		return nil, errors.Join(g.failed(err), db.Close())
 	}
@@ -152,13 +133,12 @@ func (g *GeoPackage) createTable(ctx context.Context) error {
 	if kind == "" {
 		kind = "GEOMETRY"
 	}
-	g.multi = strings.HasPrefix(kind, "MULTI")
 	for i, p := range g.layer.Properties {
 		if p.Name != "" && p.Name == g.layer.Key && p.Type == "integer" {
 			g.key = i
 		}
 	}
-	if needed := len(g.layer.Properties) + 3; needed > maxColumns { // with those for the key, the geometry and ids
+	if needed := len(g.layer.Properties) + ownColumns; needed > maxColumns {
 		return fmt.Errorf("%w: %d, and at most %d are possible", ErrColumns, needed, maxColumns)
 	}
 	g.nameColumns()
@@ -175,13 +155,17 @@ func (g *GeoPackage) createTable(ctx context.Context) error {
 		columns = append(columns, stored.Quote(g.columns[i])+" "+declared)
 	}
 	table := g.table
+	updated := g.layer.Updated
+	if updated.IsZero() {
+		updated = time.Now()
+	}
 	for _, step := range []struct {
 		statement string
 		args      []any
 	}{
 		{"CREATE TABLE " + stored.Quote(table) + " (" + strings.Join(columns, ", ") + ")", nil},
-		{"INSERT INTO gpkg_contents (table_name, data_type, identifier, description, srs_id) VALUES (?, 'features', ?, ?, ?)",
-			[]any{table, g.layer.Name, g.layer.Description, g.srid}},
+		{"INSERT INTO gpkg_contents (table_name, data_type, identifier, description, last_change, srs_id) VALUES (?, 'features', ?, ?, ?, ?)",
+			[]any{table, g.layer.Name, g.layer.Description, updated.UTC().Format(timestampLayout), g.srid}},
 		{"INSERT INTO gpkg_geometry_columns VALUES (?, ?, ?, ?, 0, 0)", []any{table, g.geometry, kind, g.srid}},
 	} {
 		if err := g.run(ctx, step.statement, step.args...); err != nil {
@@ -201,22 +185,12 @@ func (g *GeoPackage) nameColumns() {
 		}
 	}
 	for _, p := range g.layer.Properties {
-		g.columns = append(g.columns, g.free(p.Name))
+		g.columns = append(g.columns, g.taken.take(p.Name))
 	}
-	g.geometry = g.free("geom")
+	g.geometry = g.taken.take("geom")
 	if g.key < 0 {
-		g.fid = g.free("fid")
+		g.fid = g.taken.take("fid")
 	}
-}
-
-// free returns a name for a further column. If there is a column of this name, a number is added. SQLite ignores case.
-func (g *GeoPackage) free(wanted string) string {
-	name := wanted
-	for n := 2; g.taken[strings.ToLower(name)]; n++ {
-		name = wanted + "_" + strconv.Itoa(n)
-	}
-	g.taken[strings.ToLower(name)] = true
-	return name
 }
 
 // prepare prepares the statement that adds a feature: its geometry, its properties, and its id.
@@ -255,22 +229,22 @@ func columnType(propertyType string) string {
 
 // Add writes a feature.
 func (g *GeoPackage) Add(ctx context.Context, text []byte) error {
-	f, err := parse(text)
+	if err := g.row.read(text); err != nil {
+		return err
+	}
+	if misfit := g.row.misfit(); misfit != nil {
+		return misfit
+	}
+	blob, err := g.blob(g.row.geometry)
 	if err != nil {
 		return err
 	}
-	shape, err := g.shape(f.Geometry)
-	if err != nil {
-		return err
+	values := append(g.values[:0], blob)
+	for i, p := range g.layer.Properties {
+		values = append(values, columnValue(p.Type, g.row.values[i]))
 	}
-	values := []any{shape}
-	for _, p := range g.layer.Properties {
-		value := f.Properties[p.Name]
-		if kind := fitting(p.Type, value); kind != p.Type {
-			return &Misfit{Property: p.Name, Type: kind}
-		}
-		values = append(values, columnValue(p.Type, value))
-	}
+	// The driver would watch the context with a goroutine for each row. The transaction still ends with it.
+	ctx = context.WithoutCancel(ctx)
 	if g.key >= 0 {
 		key := g.layer.Properties[g.key].Name
 		if _, whole := values[g.key+1].(int64); !whole { // SQLite would invent a number
@@ -281,15 +255,15 @@ func (g *GeoPackage) Add(ctx context.Context, text []byte) error {
 		}
 		return g.failed(err)
 	}
-	if number, notWhole := strconv.ParseInt(string(f.ID), 10, 64); notWhole == nil {
+	if number, notWhole := strconv.ParseInt(string(g.row.id), 10, 64); notWhole == nil {
 		err := g.addRow(ctx, values, number, nil)
 		if !hasCode(err, sqlite3.SQLITE_CONSTRAINT) {
 			return g.failed(err)
 		} // another feature has this id, or another row got this number as its key
 	}
 	var own any
-	if !isNull(f.ID) {
-		own = textOf(f.ID)
+	if !rawjson.IsNull(g.row.id) {
+		own = string(textOf(g.row.id))
 	}
 	return g.failed(g.addRow(ctx, values, nil, own))
 }
@@ -298,7 +272,7 @@ func (g *GeoPackage) Add(ctx context.Context, text []byte) error {
 // to a separate column, which is added with the first such feature.
 func (g *GeoPackage) addRow(ctx context.Context, values []any, key, id any) error {
 	if id != nil && g.ids == "" {
-		g.ids = g.free("id")
+		g.ids = g.taken.take("id")
 		if err := g.run(ctx, "ALTER TABLE "+stored.Quote(g.table)+" ADD COLUMN "+stored.Quote(g.ids)+" TEXT"); err != nil {
 			return err
 		}
@@ -306,7 +280,7 @@ func (g *GeoPackage) addRow(ctx context.Context, values []any, key, id any) erro
 			return err
 		}
 	}
-	values = append(values[:len(values):len(values)], key)
+	values = append(values, key)
 	if g.ids != "" {
 		values = append(values, id)
 	}
@@ -314,114 +288,55 @@ func (g *GeoPackage) addRow(ctx context.Context, values []any, key, id any) erro
 	return err
 }
 
-// fitting returns the type that a column needs for a value. This is the type of the property, unless it is a number that
-// the column could not hold exactly.
-func fitting(propertyType string, value json.RawMessage) string {
-	numericType := propertyType == "integer" || propertyType == "number"
-	if !numericType || !rawjson.IsNumber(value) {
-		return propertyType
-	}
-	if _, err := strconv.ParseInt(string(value), 10, 64); err == nil && propertyType == "integer" {
-		return propertyType
-	}
-	number, err := strconv.ParseFloat(string(value), 64)
-	whole := number == math.Trunc(number)
-	switch {
-	case err != nil:
-		return "string"
-	case whole && math.Abs(number) < 1<<53 && len(value) <= 18:
-		return propertyType // also 5.0
-	case math.Abs(number) > 1 && len(value) > 15: // the others have no digits to lose
-		if exact, ok := new(big.Rat).SetString(string(value)); !ok || losesDigits(exact, number) {
-			return "string"
-		}
-	}
-	return "number"
-}
-
-// losesDigits reports whether a floating-point number differs from the exact one by more than a millionth. Smaller
-// differences are those of numbers that were measured or computed, which some programs write with more digits than they have.
-func losesDigits(exact *big.Rat, number float64) bool {
-	stored := new(big.Rat)
-	if stored.SetFloat64(number) == nil {
-		return true
-	}
-	if shortest, ok := new(big.Rat).SetString(strconv.FormatFloat(number, 'g', -1, 64)); ok && shortest.Cmp(exact) == 0 {
-		return false
-	}
-	off := stored.Sub(stored, exact)
-	return off.Abs(off).Cmp(big.NewRat(1, 1_000_000)) > 0
-}
-
-func columnValue(propertyType string, value json.RawMessage) any {
-	switch {
-	case isNull(value):
+// columnValue returns a value as SQLite stores it in a column that it fits.
+func columnValue(propertyType string, value []byte) any {
+	if rawjson.IsNull(value) {
 		return nil
-	case value[0] == 't', value[0] == 'f':
-		return value[0] == 't'
-	case value[0] == '"' && propertyType == "datetime":
-		at, _, ok := instant.Parse(textOf(value))
-		if !ok {
-			return textOf(value)
-		}
-		return at.UTC().Format("2006-01-02T15:04:05.000Z") // the standard allows only this form
-	case value[0] == '"', value[0] == '{', value[0] == '[', columnType(propertyType) == "TEXT":
-		return textOf(value)
 	}
-	if whole, err := strconv.ParseInt(string(value), 10, 64); err == nil {
-		return whole
+	switch propertyType {
+	case "integer":
+		return integerOf(value)
+	case "number":
+		return numberOf(value)
+	case "boolean":
+		return booleanOf(value)
+	case "date":
+		return timeOf(value).Format(time.DateOnly)
+	case "datetime":
+		return timeOf(value).Format(timestampLayout)
 	}
-	number, err := strconv.ParseFloat(string(value), 64)
-	if err != nil {
-		return string(value) // too large for a number; as text it keeps all digits
-	}
-	return number
+	return string(textOf(value))
 }
 
-// shape returns a geometry in GeoPackage's format (clause 2.1.3). All geometries except points have an envelope.
-func (g *GeoPackage) shape(value json.RawMessage) (any, error) {
-	if isNull(value) {
+// blob returns a geometry in GeoPackage's format (clause 2.1.3), or nil. All geometries except points have an envelope.
+func (g *GeoPackage) blob(geometry geometry) (any, error) {
+	if len(geometry.kind) == 0 {
 		return nil, nil
 	}
-	encoded, err := wkb.FromGeoJSON(value)
-	if err != nil {
-		return nil, err
-	}
-	decoded, err := wkb.Decode(encoded)
-	if err != nil {
+	shape := g.shape
+	if err := shape.read(geometry); err != nil {
 		return nil, err
 	}
 	const littleEndian, empty, withEnvelope = 1, 0x10, 2
-	flags, bound := byte(littleEndian), orb.Bound{}
-	if decoded != nil {
-		bound = decoded.Bound()
-	}
-	_, isPoint := decoded.(orb.Point)
+	flags := byte(littleEndian)
+	bound := shape.bound
 	switch {
-	case decoded == nil || bound.IsEmpty():
+	case bound.IsEmpty():
 		flags |= empty
-	case !isPoint:
+	case shape.kind != wkbPoint:
 		flags |= withEnvelope
 	}
-	out := binary.LittleEndian.AppendUint32([]byte{'G', 'P', 0, flags}, uint32(int32(g.srid)))
+	out := binary.LittleEndian.AppendUint32(append(g.buffer[:0], 'G', 'P', 0, flags), uint32(int32(g.srid)))
 	if flags&withEnvelope != 0 {
 		for _, v := range []float64{bound.Min[0], bound.Max[0], bound.Min[1], bound.Max[1]} {
 			out = binary.LittleEndian.AppendUint64(out, math.Float64bits(v))
 		}
 	}
-	if flags&empty == 0 {
-		g.bound = g.bound.Union(bound)
-	}
-	if isHigh := binary.LittleEndian.Uint32(encoded[1:]) >= 1000; isHigh {
-		g.high = true
-	} else {
-		g.flat = true
-	}
-	if single := binary.LittleEndian.Uint32(encoded[1:]); g.multi && single%1000 <= 3 { // GeoJSON files mix single and multiple types
-		out = binary.LittleEndian.AppendUint32(append(out, 1), single+3)
-		out = binary.LittleEndian.AppendUint32(out, 1)
-	}
-	return append(out, encoded...), nil
+	g.bound = extended(g.bound, bound)
+	g.high = g.high || shape.high
+	g.flat = g.flat || !shape.high
+	g.buffer = append(out, shape.wkb...)
+	return g.buffer, nil
 }
 
 // Close writes the extent of the features and completes the file.

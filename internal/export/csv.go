@@ -3,12 +3,9 @@ package export
 import (
 	"bytes"
 	"context"
-	"encoding/json"
-	"fmt"
 	"io"
 	"strconv"
 	"strings"
-	"unicode/utf8"
 
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/geo/rawjson"
@@ -22,10 +19,7 @@ type CSV struct {
 	line   []byte
 	ids    bool // the table has a column of ids
 	points bool
-
-	columns   map[string]int // the positions of the properties
-	values    [][]byte       // of the present feature
-	compacted bytes.Buffer
+	row    *row
 }
 
 // byteOrderMark tells Excel that a file is in UTF-8.
@@ -34,7 +28,7 @@ const byteOrderMark = "\ufeff"
 // NewCSV writes the header line of a table. For a spreadsheet the file begins with a byte order mark, which can confuse
 // other programs.
 func NewCSV(out io.Writer, layer Layer, spreadsheet bool) (*CSV, error) {
-	c := &CSV{layer: layer, out: out, points: strings.EqualFold(layer.GeometryType, "Point")}
+	c := &CSV{layer: layer, out: out, row: newRow(layer), points: strings.EqualFold(layer.GeometryType, "Point")}
 	c.ids = layer.Key == "" && layer.IDs == ""
 	if spreadsheet {
 		c.line = append(c.line, byteOrderMark...)
@@ -43,10 +37,8 @@ func NewCSV(out io.Writer, layer Layer, spreadsheet bool) (*CSV, error) {
 	if c.ids {
 		names = append(names, layer.free("id"))
 	}
-	c.columns, c.values = make(map[string]int, len(layer.Properties)), make([][]byte, len(layer.Properties))
-	for i, p := range layer.Properties {
+	for _, p := range layer.Properties {
 		names = append(names, p.Name)
-		c.columns[p.Name] = i
 	}
 	if c.points {
 		x, y := "x", "y"
@@ -78,33 +70,14 @@ func (c *CSV) end() error {
 
 // Add writes a feature.
 func (c *CSV) Add(_ context.Context, text []byte) error {
-	if !c.layer.Compact {
-		c.compacted.Reset()
-		if err := json.Compact(&c.compacted, text); err != nil {
-			return fmt.Errorf("%w: %w", errNoFeature, err)
-		}
-		text = c.compacted.Bytes()
+	if err := c.row.read(text); err != nil {
+		return err
 	}
-	if !bytes.HasPrefix(text, []byte("{")) {
-		return errNoFeature
-	}
-	var id []byte
-	var shape geometry
-	clear(c.values)
-	for name, value := range rawjson.Members(text) {
-		switch string(name) {
-		case "id":
-			id = value
-		case "geometry":
-			shape = geometryOf(value)
-		case "properties":
-			c.readProperties(value)
-		}
-	}
+	shape := c.row.geometry
 	if c.ids {
-		c.line = append(appendValue(c.line, id), ',')
+		c.line = append(appendValue(c.line, c.row.id), ',')
 	}
-	for _, value := range c.values {
+	for _, value := range c.row.values {
 		c.line = append(appendValue(c.line, value), ',')
 	}
 	if c.points {
@@ -118,32 +91,16 @@ func (c *CSV) Add(_ context.Context, text []byte) error {
 	return c.end()
 }
 
-// readProperties puts the values of a feature into their columns.
-func (c *CSV) readProperties(object []byte) {
-	next := 0 // most features have their properties in the order of the columns
-	for name, value := range rawjson.Members(object) {
-		at, known := next, next < len(c.values) && c.layer.Properties[next].Name == string(name)
-		if !known {
-			at, known = c.columns[string(name)]
-		}
-		if known {
-			c.values[at], next = value, at+1
-		}
-	}
-}
-
 // Close does nothing, because every line is already written.
 func (c *CSV) Close(context.Context) error { return nil }
 
 // appendValue writes texts in quotes, so that programs can distinguish them from numbers, and null as an empty field.
 func appendValue(out, value []byte) []byte {
 	switch {
-	case isNull(value):
+	case rawjson.IsNull(value):
 		return out
-	case rawjson.IsString(value) && utf8.Valid(value):
-		return appendQuoted(out, rawjson.Text(value))
 	case value[0] == '"', value[0] == '{', value[0] == '[':
-		return appendQuoted(out, []byte(textOf(value)))
+		return appendQuoted(out, textOf(value))
 	}
 	return append(out, value...)
 }

@@ -2,12 +2,10 @@ package export
 
 import (
 	"context"
-	"encoding/json"
-	"errors"
-	"fmt"
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/model"
@@ -30,6 +28,10 @@ type Layer struct {
 	SRID int
 	// Compact promises that the features are valid JSON without white space, so that a writer need not check them.
 	Compact bool
+	// TextIDs means that some ids are not integers.
+	TextIDs bool
+	// Updated is when the features last changed. If it is zero, a GeoPackage has the time at which it was written.
+	Updated time.Time
 }
 
 // Writer writes one file.
@@ -40,43 +42,25 @@ type Writer interface {
 	Close(ctx context.Context) error
 }
 
-var errNoFeature = errors.New("a source handed out what is no feature")
-
-// feature is a decoded GeoJSON Feature object.
-type feature struct {
-	ID         json.RawMessage
-	Geometry   json.RawMessage
-	Properties map[string]json.RawMessage
-}
-
-func parse(text []byte) (feature, error) {
-	var f feature
-	if err := json.Unmarshal(text, &f); err != nil {
-		return f, fmt.Errorf("%w: %w", errNoFeature, err)
-	}
-	return f, nil
-}
-
-// isNull reports whether a value is null or missing.
-func isNull(value json.RawMessage) bool { return len(value) == 0 || value[0] == 'n' }
-
-// textOf returns the content of a string, or the JSON of any other value.
-func textOf(value json.RawMessage) string {
-	if len(value) > 0 && value[0] == '"' {
-		var s string
-		if err := json.Unmarshal(value, &s); err == nil {
-			return s
-		}
-	}
-	return string(value)
-}
-
 // free returns a name that no property has. It ignores case, as databases do.
 func (l Layer) free(wanted string) string {
 	name := wanted
 	for n := 2; slices.ContainsFunc(l.Properties, func(p model.Property) bool { return strings.EqualFold(p.Name, name) }); n++ {
 		name = wanted + "_" + strconv.Itoa(n)
 	}
+	return name
+}
+
+// columnNames has the names of a file's columns in lower case, because SQLite and DuckDB ignore case.
+type columnNames map[string]bool
+
+// take returns a name for a further column. If there is a column of this name, a number is added.
+func (taken columnNames) take(wanted string) string {
+	name := wanted
+	for n := 2; taken[strings.ToLower(name)]; n++ {
+		name = wanted + "_" + strconv.Itoa(n)
+	}
+	taken[strings.ToLower(name)] = true
 	return name
 }
 

@@ -1,0 +1,269 @@
+package export
+
+import (
+	"context"
+	"encoding/json"
+	"io"
+	"maps"
+	"math"
+	"slices"
+	"strconv"
+
+	"github.com/parquet-go/parquet-go"
+	"github.com/parquet-go/parquet-go/compress/zstd"
+	"github.com/paulmach/orb"
+
+	"github.com/honua-io/honua-gitops/internal/geo/rawjson"
+)
+
+const (
+	// A row group ends at either limit. Readers skip whole row groups by their boxes, and the writer has one in memory.
+	rowGroupRows  = 20_000
+	rowGroupBytes = 32 << 20
+	// The page buffers of all columns share pageBufferBytes, within the bounds for one page.
+	pageBufferBytes = 16 << 20
+	smallestPage    = 4 << 10
+	largestPage     = 256 << 10
+
+	secondsPerDay = 24 * 60 * 60
+)
+
+// boxFields are the fields of the covering, in the order that the specification requires.
+var boxFields = []string{"xmin", "ymin", "xmax", "ymax"}
+
+// Parquet writes a GeoParquet 1.1 file: the ids, the properties, the geometry as WKB in CRS84, and a covering with its
+// box. Row groups have the features in the order in which they are added.
+type Parquet struct {
+	layer         Layer
+	writer        *parquet.GenericWriter[any]
+	geometry, box string // the names of these columns
+	// groupRows and groupBytes measure the present row group.
+	groupRows, groupBytes int
+
+	bound orb.Bound
+	types map[uint32]bool // the codes of the geometry types in the file
+
+	// These are used again for each feature.
+	row    *row
+	shape  *shape
+	values []parquet.Row
+}
+
+// NewParquet begins a file. The features must be in CRS84.
+func NewParquet(out io.Writer, layer Layer) *Parquet {
+	p := &Parquet{
+		layer: layer, bound: nowhere(), types: map[uint32]bool{},
+		row: newRow(layer), shape: newShape(layer), values: make([]parquet.Row, 1),
+	}
+	schema := parquet.NewSchema("schema", p.columns())
+	pageSize := min(max(pageBufferBytes/len(schema.Columns()), smallestPage), largestPage)
+	p.writer = parquet.NewGenericWriter[any](out, schema,
+		parquet.Compression(&zstd.Codec{}),
+		parquet.DataPageVersion(1), // every reader supports it
+		parquet.PageBufferSize(pageSize),
+		parquet.DataPageStatistics(false),
+		parquet.SkipPageBounds(p.geometry), // the least and greatest WKB mean nothing, and can be huge
+	)
+	return p
+}
+
+// columns returns the file's columns. Properties keep their names, and the other columns give way.
+func (p *Parquet) columns() parquet.Node {
+	taken := columnNames{}
+	var names []string
+	for _, property := range p.layer.Properties {
+		names = append(names, taken.take(property.Name))
+	}
+	var all orderedGroup
+	if p.layer.Key == "" {
+		all.add(taken.take("id"), parquet.Optional(parquetType(p.idType())))
+	}
+	for i, property := range p.layer.Properties {
+		all.add(names[i], parquet.Optional(parquetType(property.Type)))
+	}
+	p.geometry = taken.take("geometry")
+	all.add(p.geometry, parquet.Optional(parquet.Leaf(parquet.ByteArrayType)))
+	var box orderedGroup
+	for _, name := range boxFields {
+		box.add(name, parquet.Leaf(parquet.DoubleType))
+	}
+	p.box = taken.take("bbox")
+	all.add(p.box, parquet.Optional(box))
+	return all
+}
+
+func (p *Parquet) idType() string {
+	if p.layer.TextIDs {
+		return "string"
+	}
+	return "integer"
+}
+
+// orderedGroup keeps its fields in the order in which they were added. A parquet.Group sorts them by name.
+type orderedGroup struct {
+	parquet.Group
+
+	fields []parquet.Field
+}
+
+func (g *orderedGroup) add(name string, node parquet.Node) {
+	if g.Group == nil {
+		g.Group = parquet.Group{}
+	}
+	g.Group[name] = node
+	g.fields = append(g.fields, parquet.Group{name: node}.Fields()...)
+}
+
+func (g orderedGroup) Fields() []parquet.Field { return g.fields }
+
+func parquetType(propertyType string) parquet.Node {
+	switch propertyType {
+	case "integer":
+		return parquet.Int(64)
+	case "number":
+		return parquet.Leaf(parquet.DoubleType)
+	case "boolean":
+		return parquet.Leaf(parquet.BooleanType)
+	case "date":
+		return parquet.Date()
+	case "datetime":
+		return parquet.Timestamp(parquet.Microsecond)
+	}
+	return parquet.String()
+}
+
+// parquetValue converts a value that fits its column.
+func parquetValue(propertyType string, value []byte) parquet.Value {
+	if rawjson.IsNull(value) {
+		return parquet.NullValue()
+	}
+	switch propertyType {
+	case "integer":
+		return parquet.Int64Value(integerOf(value))
+	case "number":
+		return parquet.DoubleValue(numberOf(value))
+	case "boolean":
+		return parquet.BooleanValue(booleanOf(value))
+	case "date":
+		return parquet.Int32Value(int32(timeOf(value).Unix() / secondsPerDay))
+	case "datetime":
+		return parquet.Int64Value(timeOf(value).UnixMicro())
+	}
+	return parquet.ByteArrayValue(textOf(value))
+}
+
+// Add writes a feature.
+func (p *Parquet) Add(_ context.Context, text []byte) error {
+	if err := p.row.read(text); err != nil {
+		return err
+	}
+	if misfit := p.row.misfit(); misfit != nil {
+		return misfit
+	}
+	p.values[0] = p.values[0][:0]
+	if err := p.addID(); err != nil {
+		return err
+	}
+	for i, property := range p.layer.Properties {
+		p.addValue(parquetValue(property.Type, p.row.values[i]))
+	}
+	if err := p.addGeometry(); err != nil {
+		return err
+	}
+	if _, err := p.writer.WriteRows(p.values); err != nil {
+		return err
+	}
+	p.groupRows++
+	p.groupBytes += len(text)
+	if p.groupRows < rowGroupRows && p.groupBytes < rowGroupBytes {
+		return nil
+	}
+	p.groupRows = 0
+	p.groupBytes = 0
+	return p.writer.Flush()
+}
+
+// addValue adds the value of the next column to the present row.
+func (p *Parquet) addValue(value parquet.Value) {
+	definitionLevel := 1 // each column is optional, or in a group that is
+	if value.IsNull() {
+		definitionLevel = 0
+	}
+	p.values[0] = append(p.values[0], value.Level(0, definitionLevel, len(p.values[0])))
+}
+
+func (p *Parquet) addID() error {
+	if p.layer.Key != "" {
+		return nil // that property has the ids
+	}
+	id := p.row.id
+	if !p.layer.TextIDs && !rawjson.IsNull(id) {
+		if _, err := strconv.ParseInt(string(id), 10, 64); err != nil {
+			return &Misfit{TextIDs: true}
+		}
+	}
+	p.addValue(parquetValue(p.idType(), id))
+	return nil
+}
+
+// addGeometry adds the geometry and its box. The specification asks for a box wherever there is a geometry, so that of an
+// empty one has NaN.
+func (p *Parquet) addGeometry() error {
+	if len(p.row.geometry.kind) == 0 {
+		for range 1 + len(boxFields) {
+			p.addValue(parquet.NullValue())
+		}
+		return nil
+	}
+	shape := p.shape
+	if err := shape.read(p.row.geometry); err != nil {
+		return err
+	}
+	p.addValue(parquet.ByteArrayValue(shape.wkb))
+	for _, side := range sidesOf(shape.bound) {
+		if shape.bound.IsEmpty() {
+			side = math.NaN()
+		}
+		p.addValue(parquet.DoubleValue(side))
+	}
+	p.bound = extended(p.bound, shape.bound)
+	code := shape.kind
+	if shape.high {
+		code += withHeights
+	}
+	p.types[code] = true
+	return nil
+}
+
+func sidesOf(b orb.Bound) []float64 { return []float64{b.Min[0], b.Min[1], b.Max[0], b.Max[1]} }
+
+// Close writes the metadata and completes the file.
+func (p *Parquet) Close(context.Context) error {
+	metadata, err := json.Marshal(p.metadata())
+	if err != nil {
+		return err
+	}
+	p.writer.SetKeyValueMetadata("geo", string(metadata))
+	return p.writer.Close()
+}
+
+// metadata returns the file's GeoParquet metadata. A column without the member crs is in CRS84.
+func (p *Parquet) metadata() map[string]any {
+	types := []string{}
+	for _, code := range slices.Sorted(maps.Keys(p.types)) {
+		name := typeNames[code%withHeights]
+		if code > withHeights {
+			name += " Z"
+		}
+		types = append(types, name)
+	}
+	covering := map[string][]string{}
+	for _, name := range boxFields {
+		covering[name] = []string{p.box, name}
+	}
+	column := map[string]any{"encoding": "WKB", "geometry_types": types, "covering": map[string]any{"bbox": covering}}
+	if !p.bound.IsEmpty() {
+		column["bbox"] = sidesOf(p.bound)
+	}
+	return map[string]any{"version": "1.1.0", "primary_column": p.geometry, "columns": map[string]any{p.geometry: column}}
+}

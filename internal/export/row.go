@@ -1,0 +1,86 @@
+package export
+
+import (
+	"bytes"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"unicode/utf8"
+
+	"github.com/honua-io/honua-gitops/internal/geo/rawjson"
+)
+
+var errNoFeature = errors.New("a source handed out what is no feature")
+
+// row has the members of one feature, as slices of its compact text. They are valid until the next read.
+type row struct {
+	id       []byte
+	geometry geometry
+	// values has the value of each property of the layer, or nil.
+	values [][]byte
+
+	layer     Layer
+	columns   map[string]int // the positions of the properties
+	compacted bytes.Buffer
+}
+
+func newRow(layer Layer) *row {
+	r := &row{layer: layer, values: make([][]byte, len(layer.Properties)), columns: map[string]int{}}
+	for i, p := range layer.Properties {
+		r.columns[p.Name] = i
+	}
+	return r
+}
+
+// read takes the members of a GeoJSON Feature object.
+func (r *row) read(text []byte) error {
+	if !r.layer.Compact {
+		r.compacted.Reset()
+		if err := json.Compact(&r.compacted, text); err != nil {
+			return fmt.Errorf("%w: %w", errNoFeature, err)
+		}
+		text = r.compacted.Bytes()
+	}
+	if !bytes.HasPrefix(text, []byte("{")) {
+		return errNoFeature
+	}
+	r.id = nil
+	r.geometry = geometry{}
+	clear(r.values)
+	for name, value := range rawjson.Members(text) {
+		switch string(name) {
+		case "id":
+			r.id = value
+		case "geometry":
+			r.geometry = geometryOf(value)
+		case "properties":
+			r.readProperties(value)
+		}
+	}
+	return nil
+}
+
+// readProperties puts the values of a feature into their columns.
+func (r *row) readProperties(object []byte) {
+	next := 0 // most features have their properties in the order of the columns
+	for name, value := range rawjson.Members(object) {
+		at := next
+		known := next < len(r.values) && r.layer.Properties[next].Name == string(name)
+		if !known {
+			at, known = r.columns[string(name)]
+		}
+		if known {
+			r.values[at] = value
+			next = at + 1
+		}
+	}
+}
+
+// textOf returns the content of a string, or the JSON of any other value, in valid UTF-8.
+func textOf(value []byte) []byte {
+	text := rawjson.Plain(value)
+	if !utf8.Valid(text) {
+		return []byte(string(bytes.Runes(text))) // each invalid byte becomes U+FFFD
+	}
+	return text
+}

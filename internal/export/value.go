@@ -1,0 +1,139 @@
+package export
+
+import (
+	"encoding/json"
+	"math"
+	"math/big"
+	"slices"
+	"strconv"
+	"time"
+
+	"github.com/honua-io/honua-gitops/internal/geo/instant"
+	"github.com/honua-io/honua-gitops/internal/geo/rawjson"
+)
+
+// Misfit says that the values of a property do not fit its column. The file has to be made again, with another Layer.
+type Misfit struct {
+	// Property is the name of the property.
+	Property string
+	// Type is the type that the column needs: number, datetime or string. If it is empty, the property cannot be the key.
+	Type string
+	// TextIDs means that it is not a property that needs another column, but the ids.
+	TextIDs bool
+}
+
+func (m *Misfit) Error() string {
+	return "the values of the property " + strconv.Quote(m.Property) + " need another column"
+}
+
+// Adapted returns the layer with a column that takes the values of the misfit.
+func (l Layer) Adapted(m *Misfit) Layer {
+	if m.TextIDs {
+		l.TextIDs = true
+		return l
+	}
+	l.Properties = slices.Clone(l.Properties)
+	for i := range l.Properties {
+		if l.Properties[i].Name == m.Property && m.Type != "" {
+			l.Properties[i].Type = m.Type
+		}
+	}
+	if l.Key == m.Property {
+		l.Key = ""
+	}
+	return l
+}
+
+// misfit returns the first value of the row that its column cannot hold, or nil.
+func (r *row) misfit() *Misfit {
+	for i, p := range r.layer.Properties {
+		if kind := fitting(p.Type, r.values[i]); kind != p.Type {
+			return &Misfit{Property: p.Name, Type: kind}
+		}
+	}
+	return nil
+}
+
+// fitting returns the type that a column needs for a value. This is the type of the property, unless such a column would
+// lose the value. All typed formats share this rule, so that their files have the same columns.
+func fitting(propertyType string, value []byte) string {
+	if rawjson.IsNull(value) {
+		return propertyType
+	}
+	switch propertyType {
+	case "integer", "number":
+		return fittingNumber(propertyType, value)
+	case "boolean":
+		if !slices.Contains([]string{"true", "false", "1", "0"}, string(value)) {
+			return "string"
+		}
+	case "date", "datetime":
+		from, to, ok := instant.Parse(string(rawjson.Plain(value)))
+		if !ok {
+			return "string"
+		}
+		if from.Equal(to) { // a date is a whole day
+			return "datetime"
+		}
+	}
+	return propertyType
+}
+
+func fittingNumber(propertyType string, value []byte) string {
+	quoted := rawjson.IsString(value)
+	value = rawjson.Plain(value)
+	if !rawjson.IsNumber(value) || (quoted && !json.Valid(value)) {
+		return "string"
+	}
+	if _, err := strconv.ParseInt(string(value), 10, 64); err == nil && propertyType == "integer" {
+		return propertyType
+	}
+	number, err := strconv.ParseFloat(string(value), 64)
+	whole := number == math.Trunc(number)
+	switch {
+	case err != nil:
+		return "string"
+	case whole && math.Abs(number) < 1<<53 && len(value) <= 18:
+		return propertyType // also 5.0
+	case math.Abs(number) > 1 && len(value) > 15: // the others have no digits to lose
+		if exact, ok := new(big.Rat).SetString(string(value)); !ok || losesDigits(exact, number) {
+			return "string"
+		}
+	}
+	return "number"
+}
+
+// losesDigits reports whether a floating-point number differs from the exact one by more than a millionth. Smaller
+// differences are those of numbers that were measured or computed, which some programs write with more digits than they have.
+func losesDigits(exact *big.Rat, number float64) bool {
+	stored := new(big.Rat)
+	if stored.SetFloat64(number) == nil {
+		return true
+	}
+	if shortest, ok := new(big.Rat).SetString(strconv.FormatFloat(number, 'g', -1, 64)); ok && shortest.Cmp(exact) == 0 {
+		return false
+	}
+	off := stored.Sub(stored, exact)
+	return off.Abs(off).Cmp(big.NewRat(1, 1_000_000)) > 0
+}
+
+// These functions convert a value that fits their type.
+
+func integerOf(value []byte) int64 {
+	if whole, err := strconv.ParseInt(string(rawjson.Plain(value)), 10, 64); err == nil {
+		return whole
+	}
+	return int64(numberOf(value)) // such as 5.0
+}
+
+func numberOf(value []byte) float64 {
+	number, _ := strconv.ParseFloat(string(rawjson.Plain(value)), 64)
+	return number
+}
+
+func booleanOf(value []byte) bool { return value[0] == 't' || value[0] == '1' }
+
+func timeOf(value []byte) time.Time {
+	at, _, _ := instant.Parse(string(rawjson.Plain(value)))
+	return at.UTC()
+}

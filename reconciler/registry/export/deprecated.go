@@ -1,0 +1,44 @@
+// Package export keeps the released names of the code that writes downloads. The code itself is in internal/export.
+//
+// Deprecated: kept for programs written against 0.8.0 or earlier. New programs should use only api/client and proto.
+package export
+
+import (
+	"context"
+	"io"
+
+	"github.com/honua-io/honua-gitops/internal/export"
+)
+
+// CSV and the types below are those of internal/export.
+//
+// Deprecated: kept for programs written against 0.8.0 or earlier.
+type (
+	CSV        = export.CSV
+	GeoPackage = export.GeoPackage
+	Layer      = export.Layer
+	Misfit     = export.Misfit
+	Writer     = export.Writer
+)
+
+// The errors of internal/export.
+//
+// Deprecated: kept for programs written against 0.8.0 or earlier.
+var (
+	ErrColumns  = export.ErrColumns
+	ErrTooLarge = export.ErrTooLarge
+)
+
+// NewCSV forwards to [export.NewCSV].
+//
+// Deprecated: kept for programs written against 0.8.0 or earlier.
+func NewCSV(out io.Writer, layer Layer, spreadsheet bool) (*CSV, error) {
+	return export.NewCSV(out, layer, spreadsheet)
+}
+
+// NewGeoPackage forwards to [export.NewGeoPackage].
+//
+// Deprecated: kept for programs written against 0.8.0 or earlier.
+func NewGeoPackage(ctx context.Context, path string, layer Layer, limit int64) (*GeoPackage, error) {
+	return export.NewGeoPackage(ctx, path, layer, limit)
+}

@@ -1,3 +1,0 @@
-// Package export writes features into files for download: CSV tables for spreadsheets, and GeoPackages. A writer takes
-// one feature at a time, and its use of memory does not grow with their number.
-package export
