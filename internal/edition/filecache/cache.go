@@ -1,0 +1,202 @@
+// Package filecache keeps the files of editions on a node's disk.
+//
+// A file is built at its first request, once for all who wait for it. It is deleted when its edition ends, or evicted
+// when others need the room. Its checksum, or the reason why it cannot be built, is remembered until the edition ends.
+// Nothing survives a restart: the next request builds the same bytes again.
+package filecache
+
+import (
+	"cmp"
+	"context"
+	"crypto/sha256"
+	"errors"
+	"math"
+	"os"
+	"path/filepath"
+	"sync"
+	"time"
+)
+
+var (
+	// ErrEnded means that a file's edition ended before the file was ready.
+	ErrEnded = errors.New("the edition has ended")
+	// ErrNoRoom means that the disk, or the budget for files, has no room for a file.
+	ErrNoRoom = errors.New("no room for the file")
+	// ErrStopped means that the node is stopping, and builds no more files.
+	ErrStopped = errors.New("the node is stopping")
+)
+
+// defaultBudget has room for both files of a layer of the largest size.
+const defaultBudget = 4 << 30
+
+// Config holds the settings of a Cache.
+type Config struct {
+	// Directory has the files and nothing else. It is created when it is needed.
+	Directory string
+	// Budget limits the size of all finished files, in bytes. Default 4 GiB.
+	Budget int64
+	// Available returns how many more bytes the disk may take. The files use no more than they leave. Nil: unlimited.
+	Available func() int64
+}
+
+// Key names a file. It covers everything that the file's bytes depend on.
+type Key struct {
+	Environment, Layer, Edition, Format string
+	// Variant is what else the bytes depend on.
+	Variant string
+}
+
+// File says how a file is made. Its functions are kept until its edition ends.
+type File struct {
+	Key Key
+	// Write creates the file at a path. It returns ErrEnded if the key is no longer current.
+	Write func(ctx context.Context, path string) error
+	// Current reports whether the key is still served, and its data can be read.
+	Current func(ctx context.Context) bool
+}
+
+// Info describes the bytes of a file.
+type Info struct {
+	SHA256 [sha256.Size]byte
+	Size   int64
+}
+
+// Cache builds and keeps files. Its methods may be called concurrently.
+type Cache struct {
+	config  Config
+	workers sync.WaitGroup
+	// deleting is held while the trash is emptied, so that Erase cannot return while another call is still at it.
+	deleting sync.Mutex
+
+	mu      sync.Mutex
+	entries map[Key]*entry
+	builds  map[*build]struct{}
+	readers map[*Reader]struct{}
+	used    int64 // bytes of all blobs that are cached or open
+	trash   []string
+	stopped bool
+}
+
+// entry is what is known about one key. Cache.mu guards its fields.
+type entry struct {
+	file File
+	info Info // zero until the file has been built once
+	blob *blob
+	// build is the one that is running, or nil.
+	build *build
+	// failure is why the last build failed. It is tried again after retryAt, and never if that is zero.
+	failure error
+	retryAt time.Time
+	ended   bool
+}
+
+// blob is a finished file on the disk. One that was dropped takes its room until its last reader has closed it.
+type blob struct {
+	path    string
+	size    int64
+	usedAt  time.Time
+	readers int
+	dropped bool
+}
+
+// New returns a cache, and deletes the files that an earlier process has left.
+func New(config Config) *Cache {
+	config.Budget = cmp.Or(config.Budget, defaultBudget)
+	if config.Available == nil {
+		config.Available = func() int64 { return math.MaxInt64 }
+	}
+	c := &Cache{
+		config: config, entries: map[Key]*entry{}, builds: map[*build]struct{}{}, readers: map[*Reader]struct{}{},
+	}
+	left, _ := os.ReadDir(config.Directory) // it may not exist yet
+	for _, file := range left {
+		c.trash = append(c.trash, filepath.Join(config.Directory, file.Name()))
+	}
+	_ = c.emptyTrash() // each sweep tries again, and Erase reports it
+	return c
+}
+
+// Budget returns the limit for all files, in bytes.
+func (c *Cache) Budget() int64 { return c.config.Budget }
+
+// Stat returns the checksum and size of a file. It builds the file only if they are not known yet.
+func (c *Cache) Stat(ctx context.Context, file File) (info Info, err error) {
+	err = c.await(ctx, file, func(e *entry) bool {
+		info = e.info
+		return info != Info{}
+	})
+	return info, err
+}
+
+// Open returns a file, which it builds if necessary. The caller closes it. Until then, Erase may call abort, which has to
+// end the transfer soon, and must not wait for that.
+func (c *Cache) Open(ctx context.Context, file File, abort func()) (*Reader, error) {
+	reader := &Reader{cache: c, abort: abort, closed: make(chan struct{})}
+	var openErr error
+	err := c.await(ctx, file, func(e *entry) bool {
+		if e.blob == nil {
+			return false
+		}
+		reader.File, openErr = e.blob.open()
+		if errors.Is(openErr, errLost) {
+			c.drop(e)
+			return false
+		}
+		if openErr == nil {
+			c.attach(reader, e)
+		}
+		return true
+	})
+	if err != nil {
+		return nil, err
+	}
+	if openErr != nil {
+		return nil, openErr
+	}
+	return reader, nil
+}
+
+// maxBuilds limits the builds that one call waits for. The others' requests can evict a file before it is opened.
+const maxBuilds = 3
+
+// await builds a file until ready accepts its entry. It calls ready with the lock.
+func (c *Cache) await(ctx context.Context, file File, ready func(*entry) bool) error {
+	for builds := 0; ; builds++ {
+		running, err := c.join(ctx, file, ready, builds < maxBuilds)
+		if running == nil {
+			return err
+		}
+		select {
+		case <-running.done:
+		case <-ctx.Done():
+			return ctx.Err()
+		}
+		if running.err != nil {
+			return running.err
+		}
+	}
+}
+
+// join returns the build to wait for, which it may have started. It returns nil if the entry is ready, or with an error.
+func (c *Cache) join(ctx context.Context, file File, ready func(*entry) bool, mayBuild bool) (*build, error) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	e := c.entries[file.Key]
+	if e == nil {
+		e = &entry{file: file}
+		c.entries[file.Key] = e
+	}
+	switch {
+	case ready(e):
+		return nil, nil
+	case !mayBuild:
+		return nil, ErrNoRoom
+	case e.build != nil:
+		return e.build, nil
+	case e.failure != nil && (e.retryAt.IsZero() || time.Now().Before(e.retryAt)):
+		return nil, e.failure
+	case c.stopped:
+		return nil, ErrStopped
+	}
+	return c.start(ctx, e), nil
+}

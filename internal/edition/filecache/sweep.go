@@ -1,0 +1,162 @@
+package filecache
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"os"
+	"slices"
+	"time"
+
+	"github.com/honua-io/honua-gitops/internal/platform/clock"
+)
+
+const (
+	// sweepInterval is how long a file can outlive its edition.
+	sweepInterval = 500 * time.Millisecond
+	// eraseTimeout limits how long Erase waits for builds and transfers to end.
+	eraseTimeout = 10 * time.Second
+)
+
+// Run deletes the files of editions that have ended, and makes room on a disk that fills up. When ctx ends, it cancels
+// the builds and waits for them.
+func (c *Cache) Run(ctx context.Context) error {
+	for clock.Sleep(ctx, sweepInterval) {
+		c.sweep(ctx)
+		_ = c.emptyTrash() // the next sweep tries again, and Erase reports it
+	}
+	c.mu.Lock()
+	c.stopped = true
+	for b := range c.builds {
+		b.cancel(ErrStopped)
+	}
+	c.mu.Unlock()
+	c.workers.Wait()
+	return nil
+}
+
+// Erase deletes the files of all editions that have ended, and aborts their transfers. If it returns nil, nothing of them is
+// on the disk, also not in a file that is still open.
+func (c *Cache) Erase(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, eraseTimeout)
+	defer cancel()
+	c.sweep(ctx)
+	builds, readers := c.ending()
+	var ends []<-chan struct{}
+	for _, b := range builds {
+		ends = append(ends, b.done)
+	}
+	for _, r := range readers {
+		r.interrupt()
+		ends = append(ends, r.closed)
+	}
+	for _, end := range ends {
+		select {
+		case <-end:
+		case <-ctx.Done():
+			return fmt.Errorf("a file of an earlier edition is still in use: %w", ctx.Err())
+		}
+	}
+	return c.emptyTrash()
+}
+
+// ending returns the builds and readers whose editions have ended.
+func (c *Cache) ending() (builds []*build, readers []*Reader) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for b := range c.builds {
+		if b.entry.ended {
+			builds = append(builds, b)
+		}
+	}
+	for r := range c.readers {
+		if r.entry.ended {
+			readers = append(readers, r)
+		}
+	}
+	return builds, readers
+}
+
+// sweep forgets the keys that are no longer current, cancels their builds, and moves their files to the trash.
+func (c *Cache) sweep(ctx context.Context) {
+	c.mu.Lock()
+	entries := slices.Collect(maps.Values(c.entries))
+	c.mu.Unlock()
+	if len(entries) == 0 {
+		return
+	}
+	ended := slices.DeleteFunc(entries, func(e *entry) bool { return e.file.Current(ctx) })
+	available := c.config.Available()
+
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for _, e := range ended {
+		if e.ended {
+			continue // another sweep was first, and the key may have a new entry
+		}
+		e.ended = true
+		delete(c.entries, e.file.Key)
+		c.drop(e)
+		if e.build != nil {
+			e.build.cancel(ErrEnded)
+		}
+	}
+	c.evict(available)
+}
+
+// evict drops the files that were used longest ago until the rest fit, and reports whether they do. They fit if they are
+// within the budget, and take no more of the disk than they leave to deployments and the Raft log. The caller holds the lock.
+func (c *Cache) evict(available int64) bool {
+	limit := min(c.config.Budget, c.used/2+available/2)
+	if c.used <= limit {
+		return true
+	}
+	var idle []*entry
+	for _, e := range c.entries {
+		if e.blob != nil && e.blob.readers == 0 {
+			idle = append(idle, e)
+		}
+	}
+	slices.SortFunc(idle, func(a, b *entry) int { return a.blob.usedAt.Compare(b.blob.usedAt) })
+	for _, e := range idle {
+		if c.used > limit {
+			c.drop(e)
+		}
+	}
+	return c.used <= limit
+}
+
+// drop moves the file of an entry to the trash, if it has one. The caller holds the lock.
+func (c *Cache) drop(e *entry) {
+	b := e.blob
+	if b == nil {
+		return
+	}
+	e.blob = nil
+	b.dropped = true
+	c.trash = append(c.trash, b.path)
+	if b.readers == 0 {
+		c.used -= b.size
+	}
+}
+
+// emptyTrash deletes files without the lock, because a large one takes a while. Those that remain stay in the trash.
+func (c *Cache) emptyTrash() (err error) {
+	c.deleting.Lock()
+	defer c.deleting.Unlock()
+	c.mu.Lock()
+	paths := c.trash
+	c.trash = nil
+	c.mu.Unlock()
+
+	remaining := slices.DeleteFunc(paths, func(path string) bool {
+		failure := os.RemoveAll(path)
+		err = errors.Join(err, failure)
+		return failure == nil
+	})
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.trash = append(c.trash, remaining...)
+	return err
+}
