@@ -54,6 +54,7 @@ func typists() map[string]typist {
 		"proxy":      {"test/browser/proxy_test.go", "TestBehindAProxy"},
 		"publish":    {"test/system/publish_test.go", "TestDocumentedPublishing"},
 		"table":      {"test/system/publish_test.go", "TestDocumentedTableBecomesALayer"},
+		"copy":       {"test/system/docs_copy_test.go", "TestDocumentedCopies"},
 		"tutorial":   {"test/system/docs_test.go", "TestTutorial"},
 		"postgis":    {"test/system/docs_test.go", "TestDocumentedDatabase"},
 		"capture":    {"test/system/docs_test.go", "TestDocumentedDatabase"},

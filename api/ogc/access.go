@@ -169,7 +169,7 @@ func (x *exchange) layers() []*registry.Layer {
 func (x *exchange) pageKey() pageKey {
 	return pageKey{
 		base: x.base, route: x.at.route, collection: x.collection, audience: strings.Join(x.view.readable, " "), login: x.view.login,
-		language: x.locale.tag, forPage: x.locale.varies && x.isForPage(),
+		language: x.locale.tag, forPage: x.locale.varies && x.isForPage(), files: x.offersFiles(),
 	}
 }
 

@@ -35,6 +35,26 @@ func (c *cors) allowAuthorization() {
 	}
 }
 
+// exposeEdition lets the page that may read a response read its edition too, and the headers of a file.
+func (c *cors) exposeEdition(header http.Header, file bool) {
+	if !c.settings.Enabled || header.Get("Access-Control-Allow-Origin") == "" {
+		return
+	}
+	names := editionHeader
+	if file {
+		names += ", Accept-Ranges, Content-Location, Content-Range, ETag, Repr-Digest"
+	}
+	header.Set("Access-Control-Expose-Headers", strings.TrimPrefix(c.exposed+", "+names, ", "))
+}
+
+// allowRanges adds the headers with which pages read parts of a file to a preflight that has succeeded.
+func allowRanges(header http.Header) {
+	const allowedHeaders = "Access-Control-Allow-Headers"
+	if header.Get("Access-Control-Allow-Methods") != "" {
+		header.Set(allowedHeaders, strings.TrimPrefix(header.Get(allowedHeaders)+", Range, If-Range", ", "))
+	}
+}
+
 // varies reports whether responses depend on the header Origin.
 func (c *cors) varies() bool { return c.settings.Enabled && !c.any }
 

@@ -6,6 +6,9 @@
 // Each request takes the environment's current catalog once and uses no other; the header Honua-Digest names its
 // digest. Documents that depend only on the catalog are rendered once for each base URL.
 //
+// A layer on repository files or on a captured table has editions (I31). Its pages can be pinned to one (pinning.go), and
+// the current one is also served as two files (files.go). Any download reads one snapshot.
+//
 // Responses are buffered before they are sent, so that slow clients block no request and a failure of the source gets a proper
 // status. The buffers are limited to 32 MiB of memory and 1 GiB of disk space, plus 2 GiB for downloads. One client can use at
 // most half of that, and 128 MiB of disk space stay free. When they are full, up to two responses at a time are streamed.

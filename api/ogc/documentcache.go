@@ -20,6 +20,9 @@ const (
 	pageShare = 20
 )
 
+// varyByFormat begins the header Vary of every resource that has several representations.
+const varyByFormat = "Accept, Accept-Encoding"
+
 // documentCache holds the headers and rendered documents that are made once for a catalog.
 type documentCache struct {
 	catalog   *registry.Catalog
@@ -28,6 +31,7 @@ type documentCache struct {
 	control   []string // Cache-Control of successful responses; nil for none
 	cors      cors
 	languages languages
+	pinned    map[string]bool // by the ids of layers: whether all their paging links name their edition
 	pages     *lru.Cache[pageKey, *page]
 
 	privacy
@@ -42,6 +46,8 @@ type pageKey struct {
 	language                string
 	// forPage sets apart the documents of HTML pages, which may be offered in more languages.
 	forPage bool
+	// files means that it links to the files of editions.
+	files bool
 }
 
 // documentCacheOf returns the cache of a catalog and keeps it as the latest of the environment. A request that began before an
@@ -54,7 +60,7 @@ func (h *Handler) documentCacheOf(c *registry.Catalog, restrictions []string) *d
 	}
 	settings := c.Model().Settings
 	e := &documentCache{
-		catalog: c, digest: []string{c.Digest()}, vary: []string{"Accept, Accept-Encoding"},
+		catalog: c, digest: []string{c.Digest()}, vary: []string{varyByFormat}, pinned: pinnedLayers(c.Model()),
 		control: cacheControl(settings.ResponseCaching), cors: newCORS(settings.Cors), pages: lru.New[pageKey, *page](maxPages, maxPageBytes),
 	}
 	if h.config.Preauthorized {
@@ -67,7 +73,7 @@ func (h *Handler) documentCacheOf(c *registry.Catalog, restrictions []string) *d
 		e.cors.allowAuthorization()
 	}
 	if e.cors.varies() {
-		e.vary = []string{"Accept, Accept-Encoding, Origin"}
+		e.vary = []string{varyByFormat + ", Origin"}
 	}
 	e.varyByReader = []string{e.vary[0] + ", Authorization, Cookie"}
 	h.documentCaches.Store(c.Environment(), e)

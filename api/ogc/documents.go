@@ -137,17 +137,18 @@ func (x *exchange) collectionDocument(served *registry.Layer) collection {
 			{Href: at, Rel: "self", Type: typeJSON, Title: "This collection"},
 			{Href: at + "/items", Rel: "items", Type: typeGeoJSON, Title: titleOf(layer)},
 			{Href: at + "/items?f=json", Rel: "items", Type: typeJSON, Title: titleOf(layer)},
-			{Href: at + "/items?f=csv", Rel: "enclosure", Type: typeCSV, Title: "Download as CSV"},
-			{Href: at + "/items?f=gpkg", Rel: "enclosure", Type: typeGeoPackage, Title: "Download as GeoPackage"},
-			{Href: at + "/items?f=" + formatGeoJSONFile, Rel: "enclosure", Type: typeGeoJSON, Title: "Download as GeoJSON"},
-			{Href: at + "/tiles", Rel: relVectorTiles, Type: typeJSON, Title: "Vector tiles"},
-			{Href: at + "/queryables", Rel: relQueryables, Type: typeSchema, Title: "Queryables"},
-			{Href: at + "/sortables", Rel: relSortables, Type: typeSchema, Title: "Sortables"},
-			{Href: at + "/schema", Rel: relSchema, Type: typeSchema, Title: "Schema"},
-			{Href: at + "/schema/feature", Rel: relDescribedBy, Type: typeSchema, Title: "Schema of a feature in GeoJSON"},
 		},
 	}
-	document.Links = slices.Concat(document.Links, licenseLinks(layer.Terms.License), publisherLinks(layer.Links()))
+	document.Links = slices.Concat(document.Links, x.fileLinks(served), []link{
+		{Href: at + "/items?f=csv", Rel: "enclosure", Type: typeCSV, Title: "Download as CSV"},
+		{Href: at + "/items?f=gpkg", Rel: "enclosure", Type: typeGeoPackage, Title: "Download as GeoPackage"},
+		{Href: at + "/items?f=" + formatGeoJSONFile, Rel: "enclosure", Type: typeGeoJSON, Title: "Download as GeoJSON"},
+		{Href: at + "/tiles", Rel: relVectorTiles, Type: typeJSON, Title: "Vector tiles"},
+		{Href: at + "/queryables", Rel: relQueryables, Type: typeSchema, Title: "Queryables"},
+		{Href: at + "/sortables", Rel: relSortables, Type: typeSchema, Title: "Sortables"},
+		{Href: at + "/schema", Rel: relSchema, Type: typeSchema, Title: "Schema"},
+		{Href: at + "/schema/feature", Rel: relDescribedBy, Type: typeSchema, Title: "Schema of a feature in GeoJSON"},
+	}, licenseLinks(layer.Terms.License), publisherLinks(layer.Links()))
 	return document
 }
 

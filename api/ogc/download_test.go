@@ -1,11 +1,14 @@
 package ogc
 
 import (
+	"bytes"
+	"compress/gzip"
 	"context"
 	"database/sql"
 	"encoding/csv"
 	"errors"
 	"fmt"
+	"io"
 	"net/http"
 	"net/http/httptest"
 	"os"
@@ -157,17 +160,59 @@ func TestDownloadsKeepNothingInMemory(t *testing.T) {
 	}
 }
 
-// Each query of a file counts all its matches, so a query for each page would make a download quadratic.
-func TestDownloadOfAFileIsOneQuery(t *testing.T) {
-	for file, want := range map[bool]int{true: 1, false: 3} {
+// I31: a second query could read another state of the data.
+func TestDownloadIsOneQuery(t *testing.T) {
+	for _, file := range []bool{true, false} {
 		queries := 0
 		h := scriptedHandler(t, scripted{failAfter: -1, file: file, queries: &queries})
 		h.config.Scratch = t.TempDir()
 		recorder := httptest.NewRecorder()
 		h.ServeHTTP(recorder, httptest.NewRequest(http.MethodGet, "/ogc/collections/towns/items?f=csv&limit=25000", nil))
-		if lines := strings.Count(recorder.Body.String(), "\n"); lines != 25_001 || queries != want {
+		if lines := strings.Count(recorder.Body.String(), "\n"); lines != 25_001 || queries != 1 {
 			t.Errorf("file %t: %d lines from %d queries", file, lines, queries)
 		}
+	}
+}
+
+// I31: nothing remains of a read that lost its snapshot.
+func TestDownloadStartsAgainAfterALostSnapshot(t *testing.T) {
+	h := townBench(t, nil).handler
+	for losses, wantErr := range map[int]error{maxRestarts: nil, maxRestarts + 1: geo.ErrRestart} {
+		attempts := 0
+		job := fileJob{format: newDownload("csv", typeCSV, ".csv"), read: func(_ context.Context, emit func([]byte) error) error {
+			attempts++
+			if err := emit(fmt.Appendf(nil, `{"id":%d}`, attempts)); err != nil || attempts > losses {
+				return err
+			}
+			return geo.ErrRestart
+		}}
+		path := filepath.Join(t.TempDir(), "file")
+		err := h.writeFile(t.Context(), job, path, 1<<20)
+		content, _ := os.ReadFile(path)
+		if !errors.Is(err, wantErr) || string(content) != "id,WKT\n3,\n" {
+			t.Errorf("%d losses: %q, %v", losses, content, err)
+		}
+	}
+}
+
+func TestTextDownloadsAreCompressed(t *testing.T) {
+	b := townBench(t, nil)
+	for _, f := range []string{"csv", "geojson-file"} {
+		path := "/ogc/collections/towns/items?f=" + f
+		plain, zipped := b.get(path), b.get(path, "Accept-Encoding", "gzip")
+		reader, err := gzip.NewReader(bytes.NewReader(zipped.body))
+		if err != nil {
+			t.Fatal(f, err)
+		}
+		unzipped, err := io.ReadAll(reader)
+		if err != nil || !bytes.Equal(unzipped, plain.body) || zipped.Header.Get("Content-Encoding") != "gzip" {
+			t.Errorf("%s: %d bytes instead of %d, %v, %v", f, len(unzipped), len(plain.body), zipped.Header, err)
+		}
+	}
+	b = townBench(t, func(c *Config) { c.DownloadBytes = 5000 }) // it limits what the client saves
+	got := b.get("/ogc/collections/towns/items?f=csv", "Accept-Encoding", "gzip")
+	if got.StatusCode != http.StatusBadRequest || got.Header.Get("Content-Encoding") != "" {
+		t.Errorf("%s %v", got.Status, got.Header)
 	}
 }
 
@@ -246,14 +291,8 @@ func (failing) Close(context.Context) error       { return nil }
 
 // An error of this node's disk is not one of the data source.
 func TestDownloadsThatCannotBeWritten(t *testing.T) {
-	b := townBench(t, nil)
-	current, release, ok := b.registry.Current("production")
-	if !ok {
-		t.Fatal("nothing is served")
-	}
-	defer release()
-	layer, _ := current.Layer("towns")
-	if err := everything(t.Context(), layer, geo.Query{Limit: 10}, failing{}); !errors.Is(err, errWriting) || !errors.Is(err, errFull) {
+	job := fileJob{read: func(_ context.Context, emit func([]byte) error) error { return emit([]byte("{}")) }}
+	if err := job.fill(t.Context(), failing{}); !errors.Is(err, errWriting) || !errors.Is(err, errFull) {
 		t.Error(err)
 	}
 }

@@ -2,6 +2,7 @@ package ogc
 
 import (
 	"context"
+	"maps"
 	"net/http"
 	"slices"
 	"strings"
@@ -49,25 +50,30 @@ func New(config Config) (*Handler, error) {
 
 // exchange is one request and its response.
 type exchange struct {
-	h           *Handler
-	w           http.ResponseWriter
-	r           *http.Request
-	at          target
-	base        string // URL of the landing page, without a slash at its end
-	params      params
-	documents   *documentCache
-	view        view
-	locale      locale
-	collection  string
-	title       string          // of the collection
-	columns     map[string]bool // the properties that features have in the response; nil: all
-	dataVersion string          // of the layer's source, once answeredByValidator has read it
+	h          *Handler
+	w          http.ResponseWriter
+	r          *http.Request
+	at         target
+	base       string // URL of the landing page, without a slash at its end
+	params     params
+	documents  *documentCache
+	view       view
+	locale     locale
+	collection string
+	title      string          // of the collection
+	columns    map[string]bool // the properties that features have in the response; nil: all
+	pin        pinning
 	// foreignVersion means that the URL names another version of the layer than this node serves.
 	foreignVersion bool
 	cards          []card // the layers that an HTML page describes
 	status         int
 	aborted        bool
 	release        func() // frees the slot; nil without one
+	// revalidate means that no cache may use the response without asking this node.
+	revalidate bool
+	// again means that nothing was answered, because the layer has changed. attempt counts how often that has happened.
+	again   bool
+	attempt int
 }
 
 // ServeHTTP answers one request.
@@ -96,7 +102,20 @@ func (h *Handler) serve(w http.ResponseWriter, r *http.Request) *exchange {
 }
 
 // answer answers the request.
-func (x *exchange) answer(ctx context.Context) { x.resolve(ctx, x.dispatch) }
+func (x *exchange) answer(ctx context.Context) {
+	x.resolve(ctx, x.dispatch)
+	for x.again {
+		maps.DeleteFunc(x.w.Header(), func(name string, _ []string) bool { return isCatalogHeader(name) })
+		*x = exchange{h: x.h, w: x.w, r: x.r, attempt: x.attempt + 1}
+		x.resolve(ctx, x.dispatch)
+	}
+}
+
+// isCatalogHeader reports whether a header of a response depends on the catalog from which it is answered.
+func isCatalogHeader(name string) bool {
+	return strings.HasPrefix(name, "Honua-") || strings.HasPrefix(name, "Access-Control-") ||
+		slices.Contains([]string{"Cache-Control", "Content-Language", "Etag", "Vary"}, name)
+}
 
 // resolve finds the requested resource and the catalog of its environment. It calls handle if the sender may see the
 // resource, and answers by itself otherwise.
@@ -155,6 +174,9 @@ func (x *exchange) answerFrom(ctx context.Context, catalog *registry.Catalog, ha
 	header["Honua-Digest"] = x.documents.digest
 	x.documents.cors.apply(header, x.r)
 	if x.r.Method == http.MethodOptions {
+		if x.at.route == routeFile {
+			allowRanges(header)
+		}
 		header.Set("Allow", allowed)
 		x.status = http.StatusNoContent
 		x.w.WriteHeader(x.status)
@@ -178,7 +200,7 @@ func (x *exchange) dispatch(ctx context.Context) {
 	defer x.releaseSlot()
 	switch x.at.route {
 	case routeCollection, routeQueryables, routeSortables, routeSchema, routeFeatureSchema, routeItems, routeItem,
-		routeTilesets, routeTileset, routeTile:
+		routeFile, routeTilesets, routeTileset, routeTile:
 		layer := x.view.layer
 		x.collection, x.title = layer.Definition().ID, titleOf(x.localized(layer.Definition()))
 		switch x.at.route {
@@ -192,14 +214,20 @@ func (x *exchange) dispatch(ctx context.Context) {
 		case routeSchema, routeFeatureSchema:
 			x.schema(ctx, layer)
 		case routeItems:
+			x.stateEdition(layer)
 			x.items(ctx, layer)
 		case routeItem:
+			x.stateEdition(layer)
 			x.item(ctx, layer)
+		case routeFile:
+			x.stateEdition(layer)
+			x.file(ctx, layer)
 		case routeTilesets:
 			x.page(x.h.offers.document, func() any { return tilesetsDocument(x.base, x.localized(layer.Definition())) })
 		case routeTileset:
 			x.tileset(ctx, layer)
 		case routeTile:
+			x.stateEdition(layer)
 			x.tile(ctx, layer)
 		}
 	case routeCollections:

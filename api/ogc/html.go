@@ -74,18 +74,23 @@ func (h *Handler) wantsPage(r *http.Request) bool {
 	}
 	if strings.ContainsAny(r.URL.RawQuery, "f%") { // the name f may be percent-encoded
 		if query := r.URL.Query(); query.Has("f") {
-			return query.Get("f") == "html"
+			return query.Get("f") == "html" && h.routeOf(r) != routeFile
 		}
 	}
 	if given := r.Header["Accept"]; len(given) == 0 || (len(given) == 1 && given[0] == "*/*") {
 		return false // most programs send this, so it is decided without parsing
 	}
-	if at, _ := parseTarget(strings.TrimPrefix(r.URL.EscapedPath(), h.config.Mount), ""); at.route == routeTile {
+	if route := h.routeOf(r); route == routeTile || route == routeFile {
 		return false
 	}
 	accept := parseAccept(strings.Join(r.Header["Accept"], ","))
 	page, other := accept.weight(typeHTML), max(accept.weight(typeJSON), accept.weight(typeGeoJSON))
 	return page > other || (accept[typeHTML] > 0 && page == other)
+}
+
+func (h *Handler) routeOf(r *http.Request) string {
+	at, _ := parseTarget(strings.TrimPrefix(r.URL.EscapedPath(), h.config.Mount), "")
+	return at.route
 }
 
 // withPages adds to a JSON document the link to its HTML page, if there are pages.
@@ -176,6 +181,21 @@ type pageData struct {
 	Language       pageLanguage
 }
 
+// Enclosures returns the downloads of a collection, one for each format. A file of an edition comes first, and so wins.
+func (d pageData) Enclosures() (found []crumb) {
+	links, _ := d.Document["links"].([]any)
+	seen := map[string]bool{}
+	for _, l := range links {
+		one, _ := l.(map[string]any)
+		href, mediaType := cellText(one["href"]), cellText(one["type"])
+		if one["rel"] == "enclosure" && !d.IsPublisherLink(href) && !seen[mediaType] {
+			seen[mediaType] = true
+			found = append(found, crumb{cellText(one["title"]), localPath(href)})
+		}
+	}
+	return found
+}
+
 // column is the head of a table's column.
 type column struct {
 	// Label is the name for people, and Name that for programs.
@@ -241,10 +261,11 @@ func (h *Handler) servePage(w http.ResponseWriter, r *http.Request) {
 	}
 	x.offerSignIn(&data, w, r)
 	data.Others = x.otherEnvironments(w, prefix)
-	if x.view.private {
-		data.Usages = PrivateUsages(h.originOf(r).URL()+h.config.Mount+at.prefix, x.collection)
-	} else if x.collection != "" {
-		data.Usages = Usages(h.originOf(r).URL()+h.config.Mount+at.prefix, x.collection)
+	if x.collection != "" {
+		data.Usages = usages(x.base, x.collection, x.view.private)
+		if len(x.fileLinks(x.view.layer)) > 0 {
+			data.Usages = slices.Insert(data.Usages, firstWebUsage(data.Usages), fileUsages(x.base, x.collection, x.view.private)...)
+		}
 	}
 	page := h.spool.NewBuffer(admission.Client(r.Context()))
 	defer page.Close()
@@ -265,7 +286,7 @@ func (h *Handler) servePage(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	header := w.Header()
-	for _, name := range []string{"Vary", "Content-Language", "Honua-Digest", "Honua-Stale", "Cache-Control", "Retry-After", "Allow", "Www-Authenticate"} {
+	for _, name := range []string{"Vary", "Content-Language", "Honua-Digest", editionHeader, "Honua-Stale", "Cache-Control", "Retry-After", "Allow", "Www-Authenticate"} {
 		if values := answer.header.Values(name); len(values) > 0 {
 			header[name] = values
 		}
@@ -303,7 +324,7 @@ func (h *Handler) asProgram(r *http.Request) *http.Request {
 	if limit, err := strconv.Atoi(query.Get("limit")); err == nil && limit > maxPageRows {
 		query.Set("limit", strconv.Itoa(maxPageRows))
 	}
-	if at, _ := parseTarget(strings.TrimPrefix(r.URL.EscapedPath(), h.config.Mount), ""); at.route == routeCollections && !query.Has("limit") {
+	if h.routeOf(r) == routeCollections && !query.Has("limit") {
 		query.Set("limit", strconv.Itoa(cardsPerPage))
 	}
 	asked.URL.RawQuery = query.Encode()

@@ -66,7 +66,7 @@ func (x *exchange) chooseLanguage(ctx context.Context) {
 	wanted, given := x.params.lookup(languageParameter)
 	x.locale.hasParameter = given && !x.hasLanguageProperty(ctx)
 	switch x.at.route {
-	case routeTile, routeConformance, routeMatrixSets, routeMatrixSet: // they have no text of the publisher
+	case routeTile, routeFile, routeConformance, routeMatrixSets, routeMatrixSet: // they are the same in all languages
 		return
 	}
 	if !x.locale.hasParameter {

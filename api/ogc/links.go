@@ -109,14 +109,9 @@ func (x *exchange) appendPageLinks(out []byte, layer *model.Layer, chosen format
 
 // atOffset adds a link to the page that begins at an offset, or to the first page if that is not positive.
 func (l *linkList) atOffset(from geo.Page, offset int, rel, mediaType, title string) {
-	p := l.x.params.fromStart()
+	p := l.x.pinnedParams(offset > 0 && !from.Keyed)
 	if offset > 0 {
 		p = p.with("offset", strconv.Itoa(offset))
-	}
-	if offset > 0 && !from.Keyed && !l.x.h.config.Upgrading() {
-		if version := l.x.pageVersion(); version != "" {
-			p = p.with(pageVersionParameter, version)
-		}
 	}
 	l.addURL(l.at+p.query(), rel, mediaType, title)
 }
@@ -127,7 +122,7 @@ func (l *linkList) continued(at *geo.Cursor, rel, mediaType, title string) {
 		return
 	}
 	l.open()
-	l.out = l.x.params.fromStart().appendWith(append(l.out, l.at...), cursorParameter, at.String())
+	l.out = l.x.pinnedParams(false).appendWith(append(l.out, l.at...), cursorParameter, at.String())
 	l.close(rel, mediaType, title)
 }
 

@@ -24,7 +24,7 @@ type format struct {
 }
 
 // offers lists the formats of each kind of resource. The first of a list is the default.
-type offers struct{ document, api, features, items, schema, tileset, tile []format }
+type offers struct{ document, api, features, items, files, schema, tileset, tile []format }
 
 func newOffers() offers {
 	return offers{
@@ -36,6 +36,7 @@ func newOffers() offers {
 			newDownload("csv", typeCSV, ".csv"), newDownload("gpkg", typeGeoPackage, ".gpkg"),
 			newDownload(formatGeoJSONFile, typeGeoJSON, ".geojson"),
 		},
+		files:   []format{newDownload("gpkg", typeGeoPackage, ".gpkg"), newDownload("parquet", typeParquet, ".parquet")},
 		tileset: []format{newFormat("json", typeJSON), newFormat("tilejson", typeTileJSON)},
 		tile:    []format{newFormat("mvt", typeTile)},
 		schema:  []format{newFormat("json", typeSchema), newFormat("", typeJSON)},

@@ -39,6 +39,9 @@ func (x *exchange) apiDocument() any {
 			references("collectionId", "featureId", "crs", "format"), featuresReply("feature")),
 	}
 	maps.Copy(paths, tilePaths())
+	if x.offersFiles() {
+		maps.Copy(paths, filePaths())
+	}
 	if len(layers) <= maxDescribed {
 		for _, layer := range layers {
 			definition := x.localized(layer.Definition())
@@ -178,8 +181,10 @@ func reply(description, schema string) object {
 func featuresReply(schema string) object {
 	return object{
 		"description": "GeoJSON",
-		"headers": object{"Content-Crs": object{
-			"description": "Identifier of the CRS of the coordinates, in angle brackets.", "schema": object{"type": "string"}}},
+		"headers": object{
+			"Content-Crs": textHeader("Identifier of the CRS of the coordinates, in angle brackets."),
+			editionHeader: textHeader("The edition of the features, if the collection has editions."),
+		},
 		"content": object{typeGeoJSON: schemaOf(schema), typeJSON: schemaOf(schema)},
 	}
 }
@@ -192,6 +197,48 @@ func itemsReply() object {
 		content[mediaType] = object{"schema": object{"type": "string", "format": "binary"}}
 	}
 	return answer
+}
+
+// filePaths describes the files of editions.
+func filePaths() object {
+	binary := object{"schema": object{"type": "string", "format": "binary"}}
+	file := func(description string) object {
+		return object{
+			"description": description, "content": object{typeGeoPackage: binary, typeParquet: binary},
+			"headers": object{
+				editionHeader:      textHeader("The edition of the features."),
+				"Content-Location": textHeader("The URL of exactly these bytes."),
+				"Repr-Digest":      textHeader("The SHA-256 of the whole file (RFC 9530)."),
+			},
+		}
+	}
+	operation := func(id, summary string, parameters []object, problems ...string) object {
+		path := get(id, summary, parameters, file("The whole file"))
+		responses, _ := operationOf(path)["responses"].(object)
+		responses["206"] = file("The bytes that the header Range names")
+		for _, status := range problems {
+			responses[status] = object{"$ref": "#/components/responses/Problem"}
+		}
+		return path
+	}
+	name := object{
+		"name": "fileName", "in": "path", "required": true, "schema": object{"type": "string"},
+		"description": "The id of the collection, followed by .gpkg or .parquet.",
+	}
+	checksum := object{
+		"name": "sha256", "in": "path", "required": true, "schema": object{"type": "string", "pattern": "^[0-9a-f]{64}$"},
+		"description": "The SHA-256 of the file. Only that of the current edition is served.",
+	}
+	return object{
+		"/collections/{collectionId}/files/{fileName}": operation("file", "The current edition as a file",
+			append(references("collectionId"), name), "412", "416"),
+		"/collections/{collectionId}/files/{sha256}/{fileName}": operation("file-by-checksum", "The file with a checksum",
+			append(references("collectionId"), checksum, name), "410", "412", "416"),
+	}
+}
+
+func textHeader(description string) object {
+	return object{"description": description, "schema": object{"type": "string"}}
 }
 
 func apiReply() object {

@@ -21,10 +21,11 @@ func apiParameters(settings model.OgcSettings, layers []*registry.Layer) object 
 		"tileFormat":    query("f", "Format of the response.", object{"type": "string", "enum": []string{"mvt"}}),
 		"limit": query("limit", "Most features in a page.", object{
 			"type": "integer", "minimum": 1, "maximum": settings.MaxLimit, "default": settings.DefaultLimit}),
-		"collectionsLimit":   query("limit", "The largest number of collections in the list. Without it, the list has all.", object{"type": "integer", "minimum": 1}),
-		"offset":             query("offset", "Number of features or collections to skip.", object{"type": "integer", "minimum": 0, "default": 0}),
-		cursorParameter:      query(cursorParameter, "Where the page continues. The links next and prev have it.", object{"type": "string"}),
-		pageVersionParameter: query(pageVersionParameter, "The file in which offset counts. The links next and prev have it.", object{"type": "string"}),
+		"collectionsLimit": query("limit", "The largest number of collections in the list. Without it, the list has all.", object{"type": "integer", "minimum": 1}),
+		"offset":           query("offset", "Number of features or collections to skip.", object{"type": "integer", "minimum": 0, "default": 0}),
+		cursorParameter:    query(cursorParameter, "Where the page continues. The links next and prev have it.", object{"type": "string"}),
+		pageVersionParameter: query(pageVersionParameter, "The edition to which the page and its links next and prev are pinned, "+
+			"or latest for the current one. Another edition gets the status 400.", object{"type": "string"}),
 		searchParameter: query(searchParameter, "Only collections with all of these words in their id, title, description or keywords; case-insensitive.",
 			object{"type": "string"}),
 		"tileVersion": query(tileVersionParameter, "A version for caches, from the TileJSON. The response is always the active version.", object{"type": "string"}),

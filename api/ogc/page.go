@@ -176,6 +176,8 @@ func (x *exchange) setCacheControl() {
 		header.Set("Cache-Control", "no-store")
 	case x.at.route == routeTileset && !x.h.config.Preauthorized:
 		header.Set("Cache-Control", "no-cache") // it has the version of the tiles
+	case x.revalidate && !x.h.config.Preauthorized:
+		header.Set("Cache-Control", "no-cache")
 	case x.documents.control != nil:
 		header["Cache-Control"] = x.documents.control
 	}
@@ -203,12 +205,20 @@ func mediaTypes(offers []format) string {
 
 // unmodified answers 304 and returns true if the client already has this state of the resource.
 func (x *exchange) unmodified(etag string) bool {
+	if !x.clientHas(etag) {
+		return false
+	}
+	x.status = http.StatusNotModified
+	x.w.WriteHeader(x.status)
+	return true
+}
+
+// clientHas reports whether the header If-None-Match names an ETag.
+func (x *exchange) clientHas(etag string) bool {
 	for _, header := range x.r.Header["If-None-Match"] {
 		for known := range strings.SplitSeq(header, ",") {
 			known = strings.TrimSpace(known)
 			if known == "*" || strings.TrimPrefix(known, "W/") == strings.TrimPrefix(etag, "W/") {
-				x.status = http.StatusNotModified
-				x.w.WriteHeader(x.status)
 				return true
 			}
 		}

@@ -43,15 +43,16 @@ func (x *exchange) problemWith(status int, detail string, links ...link) {
 	header.Set("X-Content-Type-Options", "nosniff")
 	header.Del("ETag")
 	header.Del("Content-Crs")
+	header.Del(editionHeader)
 	header.Del("Content-Language")
 	x.w.WriteHeader(status)
 	// This fails only if the client has closed the connection.
 	_, _ = x.w.Write(body)
 }
 
-// outdatedCursor answers 400 for a link to a page that was made before the layer's order or file changed.
+// outdatedCursor answers 400 for a link to a page that was made before the layer's order or edition changed.
 func (x *exchange) outdatedCursor(layer *model.Layer) {
-	start := collectionURL(x.base, layer.ID) + "/items" + x.params.fromStart().query()
+	start := collectionURL(x.base, layer.ID) + "/items" + x.firstPageQuery()
 	x.problemWith(http.StatusBadRequest, "This link to a page is from an earlier state of the collection. Begin again at "+start,
 		link{Href: start, Rel: "start", Type: typeGeoJSON, Title: "First page"})
 }

@@ -31,6 +31,8 @@ type bench struct {
 	handler   *Handler
 	logger    *slog.Logger // a test that fails prints what was logged
 	server    *httptest.Server
+	// editionFolder has the files of editions, if the bench serves any.
+	editionFolder string
 
 	mu       sync.Mutex
 	observed []Observation
@@ -47,7 +49,7 @@ func newBench(t testing.TB, change func(*Config)) *bench {
 	})
 	b := &bench{t: t, directory: t.TempDir(), logger: slog.New(slog.NewTextHandler(recent, nil))}
 	logger := b.logger
-	driver, err := geojson.New(geojson.Config{DataDirectory: b.directory, Logger: logger})
+	driver, err := geojson.New(geojson.Config{DataDirectory: b.directory, RepositoryDirectory: b.directory, Logger: logger})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -57,7 +59,7 @@ func newBench(t testing.TB, change func(*Config)) *bench {
 	}
 	b.drivers = map[string]registry.Driver{"GeoJSON": driver, "GeoPackage": packages}
 	b.registry, err = registry.New(registry.Config{
-		Drivers: b.drivers, Logger: logger,
+		Drivers: b.drivers, Importer: driver, Logger: logger,
 		LookupEnv: os.LookupEnv, ReadFile: os.ReadFile, RetryInterval: time.Nanosecond,
 	})
 	if err != nil {

@@ -18,6 +18,7 @@ const (
 	routeSchema      = "schema"
 	routeItems       = "items"
 	routeItem        = "item"
+	routeFile        = "file"
 
 	routeFeatureSchema = "feature-schema"
 
@@ -44,6 +45,8 @@ type target struct {
 	prefix      string // path of the landing page, as the client escaped it
 	collection  string
 	feature     string
+	file        string
+	checksum    string    // of the file, if the path names one
 	tile        [3]string // matrix, row and column
 }
 
@@ -123,6 +126,13 @@ func (at target) within(rest string) (target, bool) {
 		at.route = routeItems
 	case len(parts) == 3 && parts[1] == "items":
 		at.route, at.feature = routeItem, parts[2]
+	case len(parts) == 3 && parts[1] == "files":
+		at.route = routeFile
+		at.file = parts[2]
+	case len(parts) == 4 && parts[1] == "files":
+		at.route = routeFile
+		at.checksum = parts[2]
+		at.file = parts[3]
 	case parts[1] == "tiles":
 		return at.ofTiles(parts[2:])
 	default:

@@ -3,6 +3,7 @@ package ogc
 import (
 	"embed"
 	"encoding/json"
+	"slices"
 	"strings"
 	"sync"
 	"text/template"
@@ -24,6 +25,9 @@ var sampleFiles embed.FS
 var sampleTemplates = sync.OnceValue(func() *template.Template {
 	return template.Must(template.New("").Funcs(template.FuncMap{"string": quotedText}).ParseFS(sampleFiles, "samples/*"))
 })
+
+// pythonAuthorization is the argument with which a request in Python sends a token.
+const pythonAuthorization = `, headers={"Authorization": "Bearer " + os.environ["HONUA_TOKEN"]}`
 
 // webSample is the input of the templates in samples.
 type webSample struct {
@@ -48,7 +52,7 @@ func usages(base, layer string, private bool) []Usage {
 		qgis += "\nAuthentication, Basic: any user name, and your token as the password"
 		curl += ` -H "Authorization: Bearer $HONUA_TOKEN"`
 		gdal = `GDAL_HTTP_USERPWD="reader:$HONUA_TOKEN" ` + gdal
-		imports, headers = "io, os, urllib.request", `, headers={"Authorization": "Bearer " + os.environ["HONUA_TOKEN"]}`
+		imports, headers = "io, os, urllib.request", pythonAuthorization
 	}
 	// GeoPandas reads a download with either of its engines. Fiona refuses GDAL's driver for OGC API Features.
 	python := "import " + imports + "\nimport geopandas\n\n" +
@@ -67,6 +71,36 @@ func usages(base, layer string, private bool) []Usage {
 		web.usage("Leaflet"),
 	}
 }
+
+// fileUsages returns how programs read the files of a layer's edition.
+func fileUsages(base, layer string, private bool) []Usage {
+	geoPackage, parquet := fileURL(base, layer, "", ".gpkg"), fileURL(base, layer, "", ".parquet")
+	gdal := "ogrinfo -ro -so -al " + shell.Quote("/vsicurl/"+geoPackage)
+	duckDB := "INSTALL spatial;\nLOAD spatial;\n"
+	imports, headers := "io, urllib.request", ""
+	if private {
+		gdal = `GDAL_HTTP_HEADERS="Authorization: Bearer $HONUA_TOKEN" ` + gdal
+		duckDB += "CREATE SECRET (TYPE http, SCOPE " + sqlText(base+"/") + ", BEARER_TOKEN 'your token');\n"
+		imports = "io, os, urllib.request"
+		headers = pythonAuthorization
+	}
+	duckDB += "SELECT * FROM read_parquet(" + sqlText(parquet) + ") LIMIT 10;"
+	geoPandas := "import " + imports + "\nimport geopandas\n\n" +
+		"request = urllib.request.Request(" + quotedText(parquet) + headers + ")\n" +
+		"layer = geopandas.read_parquet(io.BytesIO(urllib.request.urlopen(request).read()))\nprint(layer)"
+	return []Usage{
+		{Program: "GDAL, without a copy", Text: gdal},
+		{Program: "DuckDB", Text: duckDB},
+		{Program: "GeoPandas", Text: geoPandas},
+	}
+}
+
+func firstWebUsage(all []Usage) int {
+	return slices.IndexFunc(all, func(u Usage) bool { return u.Web })
+}
+
+// sqlText writes a text as a string literal of SQL.
+func sqlText(text string) string { return "'" + strings.ReplaceAll(text, "'", "''") + "'" }
 
 // usage returns the page for a map library.
 func (s webSample) usage(library string) Usage {

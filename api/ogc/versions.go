@@ -18,8 +18,6 @@ const (
 	// tileVersionParameter is in URLs only for caches. Its first half names the deployed layer, and its second half the data
 	// outside the repository.
 	tileVersionParameter = "v"
-	// pageVersionParameter is in links that continue from an offset, and names the file in which the offset was counted.
-	pageVersionParameter = "page-version"
 
 	versionBytes = 8
 )
@@ -93,19 +91,4 @@ func joinAppendedQuery(query string) string {
 func isVersion(value string) bool {
 	decoded, err := hex.DecodeString(value)
 	return err == nil && len(decoded) == versionBytes
-}
-
-// pageVersion identifies the list of features in which offsets count. It is empty unless the layer is an indexed file, whose
-// version is the same on every node. Call it after answeredByValidator.
-func (x *exchange) pageVersion() string {
-	if !x.view.layer.InMemory() {
-		return ""
-	}
-	return versionOf(x.dataVersion, x.view.layer.Definition().Filter)
-}
-
-// continuesOtherVersion reports whether the request follows a link whose offset was counted in another file.
-func (x *exchange) continuesOtherVersion() bool {
-	version, given := x.params.lookup(pageVersionParameter)
-	return given && version != x.pageVersion()
 }

@@ -26,6 +26,8 @@ type OgcSettings struct {
 	Extra        map[string]json.RawMessage
 	// Private means that Ogc.Access makes all layers private.
 	Private bool
+	// ConsistentPaging pins the paging links of layers to their editions.
+	ConsistentPaging bool `json:",omitempty"`
 }
 
 // CorsSettings say which pages of other origins may read.
@@ -56,6 +58,9 @@ func DefaultSettings() Settings {
 		ResponseCaching: CacheSettings{MaxAge: time.Minute},
 	}
 }
+
+// ConsistentPagingSetting is the name of the setting that pins paging links.
+const ConsistentPagingSetting = "Ogc.ConsistentPaging"
 
 // AccessSetting is the name of the setting that makes all layers of an environment private.
 const AccessSetting = "Ogc.Access"

@@ -66,6 +66,9 @@ func namesOf(dialect model.Dialect) names {
 	if dialect >= format.DialectChangeLimits {
 		n.layer = append(n.layer, changeLimitsKey)
 	}
+	if dialect >= format.DialectConsistentPaging {
+		n.ogc = append(n.ogc, "ConsistentPaging")
+	}
 	return n
 }
 

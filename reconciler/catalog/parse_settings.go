@@ -81,6 +81,8 @@ func (p *parser) ogc(v value) {
 			s.DefaultLimit = bounded(member, 1, maxLimit, s.DefaultLimit)
 		case "Access":
 			s.Private = p.isPrivate(member)
+		case "ConsistentPaging":
+			s.ConsistentPaging = member.boolean()
 		case "MaxLimit":
 			s.MaxLimit = bounded(member, 1, maxLimit, s.MaxLimit)
 		default:

@@ -88,7 +88,9 @@ func SettingsSchema() Schema {
 	n := namesOf(model.NewestDialect)
 	whole, flag, texts := typed("integer"), typed("boolean"), listOf(typed("string"))
 	return object(n.settings, Schema{
-		"Ogc": object(n.ogc, Schema{"DefaultLimit": whole, "MaxLimit": whole, "Access": suggested(accessValues())}),
+		"Ogc": object(n.ogc, Schema{
+			"DefaultLimit": whole, "MaxLimit": whole, "Access": suggested(accessValues()), "ConsistentPaging": flag,
+		}),
 		"Cors": object(n.cors, Schema{
 			"Enabled": flag, "AllowedOrigins": texts, "AllowedMethods": texts, "AllowedHeaders": texts, "ExposedHeaders": texts,
 			"AllowCredentials": flag, "MaxAgeSeconds": whole,

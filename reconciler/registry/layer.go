@@ -29,6 +29,8 @@ type Layer struct {
 	withKey atomic.Pointer[model.Layer]
 	// revision caches Revision.
 	revision atomic.Pointer[string]
+	// edition caches Edition.
+	edition atomic.Pointer[string]
 	// unchecked means that the strict checks left it out.
 	unchecked bool
 	// health is shared with the unchanged layer of the previous catalog.
@@ -82,25 +84,54 @@ func (l *Layer) Origin() string {
 // Query passes each feature of a page to emit; see Source. An error that wraps ErrUnavailable or ErrConnectionString
 // means that the source cannot answer now. Features that the layer's own filter hides are treated as if they did not
 // exist.
-func (l *Layer) Query(ctx context.Context, q geo.Query, emit func(feature []byte) error) (geo.Page, error) {
+func (l *Layer) Query(ctx context.Context, q geo.Query, emit func(feature []byte) error) (page geo.Page, err error) {
+	err = l.read(ctx, q, emit, func(source Source, q geo.Query, emit func([]byte) error) (err error) {
+		page, err = source.Query(ctx, l.keyed(), q, emit)
+		return err
+	})
+	return page, err
+}
+
+// snapshotReader is a Source whose Query may read a long page from several states of its data.
+type snapshotReader interface {
+	ReadSnapshot(ctx context.Context, layer *model.Layer, q geo.Query, emit func(feature []byte) error) error
+}
+
+// ReadSnapshot is Query for a download: however many features there are, all come from one state of the data (I31). After
+// an error that wraps geo.ErrRestart, discard them and call it again.
+func (l *Layer) ReadSnapshot(ctx context.Context, q geo.Query, emit func(feature []byte) error) error {
+	return l.read(ctx, q, emit, func(source Source, q geo.Query, emit func([]byte) error) error {
+		if reader, ok := source.(snapshotReader); ok {
+			return reader.ReadSnapshot(ctx, l.keyed(), q, emit)
+		}
+		_, err := source.Query(ctx, l.keyed(), q, emit)
+		return err
+	})
+}
+
+// readFunc passes the features that a query selects in a source to emit.
+type readFunc func(source Source, q geo.Query, emit func([]byte) error) error
+
+// read calls do with the layer's source and filter. It removes secrets from the errors of the source.
+func (l *Layer) read(ctx context.Context, q geo.Query, emit func([]byte) error, do readFunc) error {
 	open, err := l.openKeyed(ctx)
 	if err != nil {
-		return geo.Page{}, err
+		return err
 	}
 	fixed, err := l.fixedFilter(ctx)
 	if err != nil {
-		return geo.Page{}, err
+		return err
 	}
 	q.Where = geo.Restrict(fixed, q.Where)
 	var emitErr error
-	page, err := open.entry.source.Query(ctx, l.keyed(), q, func(feature []byte) error {
+	err = do(open.entry.source, q, func(feature []byte) error {
 		emitErr = emit(feature)
 		return emitErr
 	})
 	if err != nil && (emitErr == nil || !errors.Is(err, emitErr)) {
 		err = l.binding.fail(open, err)
 	}
-	return page, err
+	return err
 }
 
 // Get returns the feature with the id and its geometry in crs, or an error that wraps ErrFeatureNotFound.

@@ -57,6 +57,7 @@ func ogcRoutes() map[string][]string {
 			layer + "/items?properties=owner", layer + "/items?sortby=owner&limit=1", layer + "/items?f=html&limit=1&limit=2", "/collections/staff::{layer}/items",
 		},
 		"item":             {layer + "/items/1", layer + "/items/2", layer + "/items/1?f=html"},
+		"file":             {layer + "/files/{layer}.gpkg", layer + "/files/{layer}.parquet"},
 		"tile-matrix-sets": {"/tileMatrixSets"}, "tile-matrix-set": {"/tileMatrixSets/WebMercatorQuad"},
 		"tilesets": {layer + "/tiles"}, "tileset": {tiles, tiles + "?f=tilejson"},
 		"tile": {tiles + "/0/0/0", tiles + "/0/0/0?filter=status%3D%27closed%27"},

@@ -20,6 +20,8 @@
 //     version of the importer. They are never replicated, and can be deleted.
 //   - index/<key>.<hash>.column: the features of an index, sorted by one column. They are built on demand, and can be
 //     deleted.
+//   - editions/: the GeoPackage and GeoParquet files of the editions that are served. They are built on demand, are
+//     deleted at startup, and can be deleted at any time.
 //   - journal.jsonl: the activations that the node performed, as one JSON object on each line: Intent before an
 //     activation, Active after it, Resumed for a version that was loaded at startup, Removed for a removed environment.
 //   - restrictions.json, credentials.json, default-environment.json: what a node needs to start without a leader: the

@@ -54,6 +54,7 @@ func (srv *Server) Run(ctx context.Context) error {
 	serve(func() error { return srv.learnDefaultEnvironment(nodeCtx) })
 	serve(func() error { return srv.logAccessWarnings(nodeCtx) })
 	serve(func() error { return srv.logWaiting(nodeCtx) })
+	serve(func() error { return srv.editionFiles.Run(nodeCtx) })
 	if srv.replica != nil {
 		serve(func() error { return srv.replica.Run(nodeCtx) })
 	}

@@ -4,6 +4,7 @@ package listen
 
 import (
 	"errors"
+	"io"
 	"log/slog"
 	"net"
 	"sync"
@@ -91,6 +92,9 @@ type counted struct {
 	net.Conn
 	release func()
 }
+
+// ReadFrom lets net/http send files with sendfile, which embedding the interface would hide.
+func (c *counted) ReadFrom(source io.Reader) (int64, error) { return io.Copy(c.Conn, source) }
 
 // Close closes the connection.
 func (c *counted) Close() error {

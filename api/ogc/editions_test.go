@@ -1,0 +1,282 @@
+package ogc
+
+import (
+	"context"
+	"crypto/sha256"
+	"fmt"
+	"net/http"
+	"net/url"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/honua-io/honua-gitops/internal/edition"
+	"github.com/honua-io/honua-gitops/internal/model"
+	"github.com/honua-io/honua-gitops/test/wait"
+)
+
+const townItems = "/ogc/collections/towns/items"
+
+// commit stores a file of the repository, and returns a data source that reads it.
+func (b *bench) commit(kind, path, content string) model.DataSource {
+	b.t.Helper()
+	file := model.DataFile{Path: path, SHA256: fmt.Sprintf("%x", sha256.Sum256([]byte(content))), Size: int64(len(content))}
+	b.write(file.SHA256, content)
+	return model.DataSource{
+		ID: "towns", Type: kind, Path: path, Data: file, Files: []model.DataFile{file}, Dialect: model.NewestDialect,
+	}
+}
+
+// committedTowns returns a model whose layer towns has editions, and whose responses may be cached.
+func (b *bench) committedTowns(content string) *model.Model {
+	m := townModel()
+	m.DataSources[0] = b.commit(model.TypeGeoJSON, "data/towns.geojson", content)
+	m.Settings.ResponseCaching = model.CacheSettings{Enabled: true, Public: true, MaxAge: time.Minute}
+	return m
+}
+
+// publish serves a file of the repository as the layer towns.
+func (b *bench) publish(content string, changes ...func(*model.Model)) {
+	b.t.Helper()
+	m := b.committedTowns(content)
+	for _, change := range changes {
+		change(m)
+	}
+	b.activate("digest", m)
+}
+
+func consistentPaging(m *model.Model) { m.Settings.Ogc.ConsistentPaging = true }
+
+func versionIn(t *testing.T, path string) string {
+	t.Helper()
+	parsed, err := url.Parse(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return parsed.Query().Get("page-version")
+}
+
+func (r response) expect(t *testing.T, status int, control string) response {
+	t.Helper()
+	if r.StatusCode != status || r.Header.Get("Cache-Control") != control {
+		t.Fatalf("%s: %s with %q, want %d with %q\n%.300s",
+			r.Request.URL, r.Status, r.Header.Get("Cache-Control"), status, control, r.body)
+	}
+	return r
+}
+
+const cacheable = "public, max-age=60"
+
+// I31: a series of pinned pages ends with an error once its edition has ended, and starting again gives a pinned series.
+func TestPinnedPagesExpireWithTheirEdition(t *testing.T) {
+	for name, test := range map[string]struct {
+		query   string
+		content func(n int, mark string) string
+		setting func(*model.Model)
+	}{
+		"latest":              {"?limit=3&page-version=latest", towns, func(*model.Model) {}},
+		"latest, sorted":      {"?limit=3&page-version=latest&sortby=-size", towns, func(*model.Model) {}},
+		"the setting":         {"?limit=3&port=true", towns, consistentPaging},
+		"the setting, no ids": {"?limit=3", withoutIDs, consistentPaging},
+		"offsets":             {"?limit=3", withoutIDs, func(*model.Model) {}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			b := newBench(t, nil)
+			b.publish(test.content(30, "a"), test.setting)
+			first := townItems + test.query
+			id := b.get(first).expect(t, http.StatusOK, "no-cache").Header.Get("Honua-Edition")
+			second := b.linkOfPage(first, "next")
+			links := []string{second, b.linkOfPage(second, "next"), b.linkOfPage(second, "prev")}
+			for _, path := range links {
+				got := b.get(path).expect(t, http.StatusOK, cacheable)
+				if id == "" || versionIn(t, path) != id || got.Header.Get("Honua-Edition") != id {
+					t.Errorf("%s is not pinned to %q", path, id)
+				}
+			}
+
+			b.publish(test.content(30, "b"), test.setting)
+			for _, path := range append(links, second+"&f=csv") {
+				got := b.get(path, "If-None-Match", "*").expect(t, http.StatusBadRequest, "no-store")
+				if !strings.Contains(string(got.body), `"rel":"start"`) {
+					t.Errorf("%s: %s", path, got.body)
+				}
+			}
+			if want := `"href":"` + b.server.URL + first + `"`; !strings.Contains(string(b.get(second).body), want) {
+				t.Errorf("a reader is not sent to %s: %s", first, b.get(second).body)
+			}
+
+			b.publish(test.content(30, "a"), test.setting) // a rollback
+			b.get(second).expect(t, http.StatusOK, cacheable)
+		})
+	}
+}
+
+func TestPagesAreNotPinnedByDefault(t *testing.T) {
+	b := newBench(t, nil)
+	b.publish(towns(30, "a"))
+	first := b.get(townItems).expect(t, http.StatusOK, cacheable)
+	b.get(townItems, "If-None-Match", first.Header.Get("Etag")).expect(t, http.StatusNotModified, cacheable)
+	second := b.linkOfPage(townItems, "next")
+	b.publish(towns(30, "b"))
+	got := b.get(second).expect(t, http.StatusOK, cacheable)
+	if strings.Contains(string(first.body)+string(got.body), "page-version") {
+		t.Errorf("a link is pinned: %s", first.body)
+	}
+	if got.Header.Get("Honua-Edition") == first.Header.Get("Honua-Edition") {
+		t.Error("the reader cannot tell that the edition has changed")
+	}
+}
+
+func TestFirstPageWithPinnedLinkIsRevalidated(t *testing.T) {
+	b := newBench(t, nil)
+	b.publish(towns(30, "a"))
+	unpinned := b.get(townItems).Header.Get("Etag")
+	b.publish(towns(30, "a"), consistentPaging)
+	pinned := b.get(townItems, "If-None-Match", unpinned).expect(t, http.StatusOK, "no-cache").Header.Get("Etag")
+	b.get(townItems, "If-None-Match", pinned).expect(t, http.StatusNotModified, "no-cache")
+	for _, path := range []string{townItems + "?limit=50", townItems + "?f=csv"} { // they have no such link
+		whole := b.get(path).expect(t, http.StatusOK, cacheable).Header.Get("Etag")
+		b.get(path, "If-None-Match", whole).expect(t, http.StatusNotModified, cacheable)
+	}
+	b.publish(towns(30, "a"))
+	b.get(townItems, "If-None-Match", pinned).expect(t, http.StatusOK, cacheable)
+}
+
+func TestConsistentPagingExemptsTablesThatChangeOften(t *testing.T) {
+	m := townModel()
+	consistentPaging(m)
+	for every, want := range map[time.Duration]bool{0: true, 59 * time.Minute: false, time.Hour: true} {
+		m.DataSources[0].Capture = &model.Capture{Every: every}
+		if got := pinnedLayers(m)["towns"]; got != want {
+			t.Errorf("every %v: pinned is %t", every, got)
+		}
+	}
+	b := newBench(t, nil)
+	b.publish(towns(30, "a"), consistentPaging, func(m *model.Model) { m.DataSources[0].Capture = &model.Capture{Every: time.Minute} })
+	if next := b.linkOfPage(townItems, "next"); versionIn(t, next) != "" {
+		t.Errorf("an exempt layer has the link %s", next)
+	}
+	if next := b.linkOfPage(townItems+"?page-version=latest", "next"); versionIn(t, next) == "" {
+		t.Errorf("a reader who asks for a pin gets %s", next)
+	}
+}
+
+func TestLayerWithoutEditionsRefusesAPin(t *testing.T) {
+	b, m := townBench(t, nil), townModel()
+	consistentPaging(m)
+	b.activate("digest-2", m)
+	if got := b.get(townItems); got.Header.Get("Honua-Edition") != "" || strings.Contains(string(got.body), "page-version") {
+		t.Errorf("%v %s", got.Header, got.body)
+	}
+	b.get(townItems+"?page-version=latest").expect(t, http.StatusBadRequest, "no-store").shows(t, "no editions")
+}
+
+// Nodes of 0.8.0 check page-version against their own hash, and have no files.
+func TestLinksDuringAnUpgradeHaveNoEditions(t *testing.T) {
+	var before atomic.Bool
+	before.Store(true)
+	b := fileBench(t, func(c *Config) { c.BeforeEditions = before.Load })
+	b.publish(withoutIDs(30, "a"))
+	next := b.linkOfPage(townItems, "next")
+	id := b.get(next).expect(t, http.StatusOK, cacheable).Header.Get("Honua-Edition")
+	if version := versionIn(t, next); version == "" || version == id {
+		t.Errorf("the link is %s", next)
+	}
+	b.get(townItems+"?page-version=latest").expect(t, http.StatusBadRequest, "no-store").shows(t, "upgrade")
+	etag := b.get(townItems).Header.Get("Etag")
+	for _, path := range []string{"/ogc/collections/towns", "/ogc/api"} {
+		before.Store(true)
+		during := strings.Contains(string(b.get(path).body), "/files/")
+		before.Store(false)
+		if after := strings.Contains(string(b.get(path).body), "/files/"); during || !after {
+			t.Errorf("%s names files during the upgrade: %t, after it: %t", path, during, after)
+		}
+	}
+	b.get(townItems, "If-None-Match", etag).expect(t, http.StatusOK, "no-cache")
+
+	b = newBench(t, func(c *Config) { c.Upgrading = func() bool { return true } })
+	b.publish(towns(30, "a"), consistentPaging)
+	if next := b.linkOfPage(townItems, "next"); versionIn(t, next) != "" {
+		t.Errorf("the link is %s", next)
+	}
+}
+
+func TestNodeThatIsBehindCatchesUp(t *testing.T) {
+	var published atomic.Value
+	var meanwhile func()
+	b := fileBench(t, func(c *Config) {
+		c.PublishedEdition = func(context.Context, string, string) string {
+			meanwhile()
+			return published.Load().(string)
+		}
+	})
+	b.publish(towns(30, "old"))
+	next := b.committedTowns(strings.ReplaceAll(towns(30, "new"), `"size"`, `"area"`))
+	next.Services[0].Layers[0].Properties[2].Name = "area"
+	id := edition.ID(next.DataSources[0], &next.Services[0].Layers[0])
+	pinned := townItems + "?sortby=area&page-version=" + id
+	const invented = townItems + "?page-version=0123456789abcdef"
+	otherFile := "/ogc/collections/towns/files/" + strings.Repeat("0", 64) + "/towns.gpkg"
+
+	meanwhile = func() {}
+	published.Store("") // it does not know that it is behind
+	b.get(pinned).expect(t, http.StatusBadRequest, "no-store")
+	b.get(otherFile).expect(t, http.StatusGone, "no-store")
+	published.Store(b.get(townItems).Header.Get("Honua-Edition")) // it is behind for other layers
+	b.get(invented).expect(t, http.StatusBadRequest, "no-store")
+	b.get(otherFile).expect(t, http.StatusGone, "no-store")
+
+	published.Store(id)
+	b.get(invented).expect(t, http.StatusBadRequest, "no-store")
+	var waiting sync.WaitGroup
+	for _, path := range []string{pinned, otherFile} {
+		waiting.Go(func() {
+			if got := b.get(path); got.StatusCode != http.StatusServiceUnavailable || got.Header.Get("Retry-After") == "" {
+				t.Errorf("%s on a node that stays behind: %s", path, got.Status)
+			}
+		})
+	}
+	wait.Done(t, waiting.Wait)
+
+	meanwhile = func() { b.activate("next", next) }
+	got := b.get(pinned).expect(t, http.StatusOK, cacheable)
+	if got.Header.Get("Honua-Edition") != id || got.Header.Get("Honua-Digest") != "next" {
+		t.Errorf("after it has caught up: %v", got.Header)
+	}
+}
+
+// The layer may become private with the edition that the request waits for.
+func TestAccessIsCheckedAgainAfterCatchingUp(t *testing.T) {
+	var activate func()
+	b := newBench(t, func(c *Config) {
+		c.Identify = identifyByService
+		c.PublishedEdition = func(context.Context, string, string) string { activate(); return "" }
+	})
+	b.publish(towns(3, "public"))
+	next := b.committedTowns(towns(3, "secret"))
+	next.Services[0].Layers[0].Private = true
+	activate = func() { b.activate("next", next) }
+	id := edition.ID(next.DataSources[0], &next.Services[0].Layers[0])
+	if got := b.get(townItems+"?page-version="+id).expect(t, http.StatusUnauthorized, "no-store"); got.Header.Get("Honua-Edition") != "" {
+		t.Errorf("a stranger gets %v", got.Header)
+	}
+}
+
+func TestResponsesWithFeaturesStateTheirEdition(t *testing.T) {
+	b := fileBench(t, nil)
+	b.publish(towns(30, "a"), func(m *model.Model) {
+		m.Settings.Cors = model.CorsSettings{Enabled: true, AllowedOrigins: []string{"*"}, ExposedHeaders: []string{"X-Own"}}
+	})
+	id := b.get(townItems).Header.Get("Honua-Edition")
+	for _, path := range []string{"/items", "/items/1", "/items?f=csv", "/items?f=gpkg", "/tiles/WebMercatorQuad/0/0/0", "/files/towns.parquet"} {
+		got := b.get("/ogc/collections/towns" + path).Header
+		if got.Get("Honua-Edition") != id || !strings.HasPrefix(got.Get("Access-Control-Expose-Headers"), "X-Own, Honua-Edition") {
+			t.Errorf("%s: %v", path, got)
+		}
+	}
+	if got := b.get(townItems + "?f=html").Header.Get("Honua-Edition"); got != id || len(id) != 16 {
+		t.Errorf("the page states %q, and the edition is %q", got, id)
+	}
+}

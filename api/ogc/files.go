@@ -1,0 +1,230 @@
+package ogc
+
+import (
+	"context"
+	"crypto/sha256"
+	"encoding/base64"
+	"encoding/hex"
+	"errors"
+	"io"
+	"net/http"
+	"net/url"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/honua-io/honua-gitops/internal/edition/filecache"
+	"github.com/honua-io/honua-gitops/internal/geo"
+	"github.com/honua-io/honua-gitops/internal/network/admission"
+	"github.com/honua-io/honua-gitops/reconciler/registry"
+)
+
+// fileHeaders describe the bytes of a file, and must not be part of an error.
+var fileHeaders = []string{"Content-Disposition", "Content-Location", "Last-Modified", "Repr-Digest"}
+
+// offersFiles reports whether documents link to the files of editions. Nodes of earlier releases would answer 404.
+func (x *exchange) offersFiles() bool { return x.h.config.Files != nil && x.editionsEnabled() }
+
+// fileLinks returns the links to the files of a layer's edition, if it has one.
+func (x *exchange) fileLinks(layer *registry.Layer) []link {
+	if !x.offersFiles() || layer.Edition() == "" {
+		return nil
+	}
+	id := layer.Definition().ID
+	return []link{
+		{Href: fileURL(x.base, id, "", ".gpkg"), Rel: "enclosure", Type: typeGeoPackage, Title: "Download as GeoPackage"},
+		{Href: fileURL(x.base, id, "", ".parquet"), Rel: "enclosure", Type: typeParquet, Title: "Download as GeoParquet"},
+	}
+}
+
+// fileURL returns the URL of a file: of the current one, or of that with a checksum.
+func fileURL(base, id, checksum, extension string) string {
+	if checksum != "" {
+		checksum += "/"
+	}
+	return collectionURL(base, id) + "/files/" + checksum + url.PathEscape(id) + extension
+}
+
+// file answers with a file of the layer's edition.
+func (x *exchange) file(ctx context.Context, layer *registry.Layer) {
+	x.varyOnlyByReader()
+	chosen, exists := x.requestedFile(layer)
+	if !exists || !x.onlyParams() {
+		return
+	}
+	if x.at.checksum != "" && !isChecksum(x.at.checksum) {
+		x.gone(layer, chosen, "")
+		return
+	}
+	key, err := fileKey(ctx, x.at.environment, layer, chosen)
+	if err != nil {
+		x.fail(layer.Definition(), err)
+		return
+	}
+	file := x.h.editionFile(key, chosen)
+	info, err := x.h.config.Files.Stat(ctx, file)
+	if !x.describeFile(ctx, layer, chosen, info, err) || x.unmodified(x.w.Header().Get("Etag")) {
+		return
+	}
+	out := &transfer{ResponseWriter: x.w}
+	if x.r.Method == http.MethodHead { // the size is enough, so an evicted file is not built again
+		x.serveFile(out, chosen, io.NewSectionReader(strings.NewReader(""), 0, info.Size))
+		return
+	}
+	opened, err := x.h.config.Files.Open(ctx, file, out.abort)
+	if err == nil {
+		defer opened.Close()
+		info = opened.Info // it may have been built again, and nothing relies on getting the same bytes
+	}
+	if x.describeFile(ctx, layer, chosen, info, err) {
+		x.serveFile(out, chosen, opened.File)
+	}
+}
+
+// varyOnlyByReader takes content negotiation out of the header Vary, so that a cache stores each file once.
+func (x *exchange) varyOnlyByReader() {
+	header := x.w.Header()
+	rest := strings.TrimPrefix(header.Get("Vary"), varyByFormat)
+	header.Del("Vary")
+	if rest != "" {
+		header.Set("Vary", strings.TrimPrefix(rest, ", "))
+	}
+}
+
+// requestedFile returns the format of the file that the path names, or answers 404.
+func (x *exchange) requestedFile(layer *registry.Layer) (chosen format, exists bool) {
+	if x.h.config.Files == nil || layer.Edition() == "" {
+		x.problem(http.StatusNotFound, "This collection has no editions, and so no files. Download its items with f=gpkg.")
+		return format{}, false
+	}
+	id := layer.Definition().ID
+	for _, offer := range x.h.offers.files {
+		if x.at.file == id+offer.extension || x.at.file == x.at.collection+offer.extension {
+			return offer, true
+		}
+	}
+	x.problem(http.StatusNotFound, "The files of this collection are "+id+".gpkg and "+id+".parquet.")
+	return format{}, false
+}
+
+func isChecksum(text string) bool {
+	decoded, err := hex.DecodeString(text)
+	return err == nil && len(decoded) == sha256.Size
+}
+
+// describeFile sets the headers of a file. If there is an error instead, or the URL asks for other bytes, it answers and
+// returns false.
+func (x *exchange) describeFile(ctx context.Context, layer *registry.Layer, chosen format, info filecache.Info, err error) bool {
+	header := x.w.Header()
+	for _, name := range fileHeaders {
+		header.Del(name)
+	}
+	checksum := hex.EncodeToString(info.SHA256[:])
+	switch {
+	case errors.Is(err, filecache.ErrEnded):
+		x.answerAgain()
+		return false
+	case err != nil:
+		x.failDownload(layer.Definition(), err)
+		return false
+	case x.at.checksum != "" && !strings.EqualFold(x.at.checksum, checksum):
+		if !x.answeredByCatchingUp(ctx, layer, "") {
+			x.gone(layer, chosen, checksum)
+		}
+		return false
+	}
+	id := layer.Definition().ID
+	header.Set("Etag", `"`+checksum+`"`)
+	header.Set("Repr-Digest", "sha-256=:"+base64.StdEncoding.EncodeToString(info.SHA256[:])+":")
+	header.Set("Content-Location", fileURL(x.base, id, checksum, chosen.extension))
+	header.Set("Content-Disposition", attachment(id, chosen))
+	if updated := updatedOf(layer); !updated.IsZero() {
+		header.Set("Last-Modified", updated.UTC().Format(http.TimeFormat))
+	}
+	x.revalidate = x.documents.control == nil // or caches would guess a lifetime from Last-Modified
+	x.setCacheControl()
+	return true
+}
+
+// gone answers a request for other bytes than those of the current file. It links to that by its checksum, if that is known,
+// because a cache may still answer the other URL with the file that is gone.
+func (x *exchange) gone(layer *registry.Layer, chosen format, checksum string) {
+	current := fileURL(x.base, layer.Definition().ID, checksum, chosen.extension)
+	x.problemWith(http.StatusGone, "The current edition has no file with this checksum, and earlier editions are not kept. "+
+		"Begin again at "+current, link{Href: current, Rel: "latest-version", Type: chosen.mediaType, Title: "Current file"})
+}
+
+// serveFile sends a file, or the ranges of it that the request names.
+func (x *exchange) serveFile(out *transfer, chosen format, content io.ReadSeeker) {
+	header := x.w.Header()
+	header["Content-Type"] = chosen.header
+	// Without a time, only the ETag validates: two editions can share a second, and a restore moves updated back.
+	http.ServeContent(out, x.r, "", time.Time{}, content)
+	x.status = out.status
+	x.aborted = out.incomplete
+	if !out.refused() {
+		return
+	}
+	for _, name := range fileHeaders {
+		header.Del(name)
+	}
+	switch out.status {
+	case http.StatusRequestedRangeNotSatisfiable:
+		x.problem(out.status, "The header Range must name bytes within the file, as in bytes=0-1023.")
+	case http.StatusPreconditionFailed:
+		x.problem(out.status, "The file has another ETag than the one in If-Match.")
+	default:
+		x.problem(out.status, "The file cannot be read.")
+	}
+}
+
+// fileKey names a file of the layer's edition. It fails if the layer's data were removed.
+func fileKey(ctx context.Context, environment string, layer *registry.Layer, chosen format) (filecache.Key, error) {
+	definition := layer.Definition()
+	variant, err := layer.Version(ctx) // it changes when a damaged index is rebuilt, whose files must not stay
+	if chosen.mediaType == typeGeoPackage {
+		variant += " " + strconv.FormatInt(lastChange(layer).UnixMilli(), 10) + " " + definition.Description
+	}
+	return filecache.Key{
+		Environment: environment, Layer: definition.ID, Edition: layer.Edition(), Format: chosen.name, Variant: variant,
+	}, err
+}
+
+// editionFile tells the cache how to make a file. That outlasts the request, so it holds no catalog, and looks the layer up.
+func (h *Handler) editionFile(key filecache.Key, chosen format) filecache.File {
+	withLayer := func(ctx context.Context, use func(*registry.Layer) error) error {
+		layer, release := h.servedLayer(key.Environment, key.Layer)
+		defer release()
+		if layer == nil || layer.Edition() != key.Edition {
+			return filecache.ErrEnded
+		}
+		if current, err := fileKey(ctx, key.Environment, layer, chosen); err != nil || current != key {
+			return filecache.ErrEnded
+		}
+		return use(layer)
+	}
+	current := func(ctx context.Context) bool {
+		return withLayer(ctx, func(*registry.Layer) error { return nil }) == nil
+	}
+	write := func(ctx context.Context, path string) error {
+		release, err := h.downloads.Acquire(ctx, "")
+		if err != nil {
+			return admission.ErrBusy
+		}
+		defer release()
+		return withLayer(ctx, func(layer *registry.Layer) error { return h.writeEditionFile(ctx, layer, chosen, path) })
+	}
+	return filecache.File{Key: key, Current: current, Write: write}
+}
+
+func (h *Handler) writeEditionFile(ctx context.Context, layer *registry.Layer, chosen format, path string) error {
+	room := min(h.spool.Available()/downloadsAtOnce, h.config.Files.Budget())
+	if room <= 0 {
+		return filecache.ErrNoRoom
+	}
+	job, err := newFileJob(ctx, layer, layer.Definition(), chosen, geo.Query{Limit: geo.NoLimit}, nil)
+	if err != nil {
+		return err
+	}
+	return h.writeFile(ctx, job, path, room)
+}

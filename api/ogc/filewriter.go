@@ -1,0 +1,221 @@
+package ogc
+
+import (
+	"bufio"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"slices"
+	"syscall"
+	"time"
+
+	"github.com/honua-io/honua-gitops/internal/edition/filecache"
+	"github.com/honua-io/honua-gitops/internal/export"
+	"github.com/honua-io/honua-gitops/internal/geo"
+	"github.com/honua-io/honua-gitops/internal/model"
+	"github.com/honua-io/honua-gitops/reconciler/registry"
+	"github.com/honua-io/honua-gitops/reconciler/registry/geojson"
+)
+
+// maxRestarts limits how often a file is begun again because its source has lost the snapshot.
+const maxRestarts = 2
+
+var (
+	// errDownloadTime is returned when making a file takes longer than Config.DownloadTime.
+	errDownloadTime = errors.New("the file took too long")
+	// errWriting is returned when the features can be read, but not written into a file. Repeating the request does not help.
+	errWriting = errors.New("the file cannot be written")
+)
+
+// fileJob says what a download, or a file of an edition, is made of.
+type fileJob struct {
+	format  format
+	content export.Layer
+	// read passes all features to emit, from one state of the layer.
+	read func(ctx context.Context, emit func(feature []byte) error) error
+	// columns are the properties that the features keep; nil for all.
+	columns map[string]bool
+	// spreadsheet means that a CSV file begins with a byte order mark.
+	spreadsheet bool
+	// compressed means that the file is sent with the content coding gzip.
+	compressed bool
+}
+
+// newFileJob returns the job for the features that a query selects. definition has the texts for the file.
+func newFileJob(
+	ctx context.Context, layer *registry.Layer, definition *model.Layer, chosen format, q geo.Query, columns map[string]bool,
+) (fileJob, error) {
+	description, err := layer.Describe(ctx)
+	if err != nil {
+		return fileJob{}, err
+	}
+	content := export.Layer{
+		Name: definition.ID, Title: titleOf(definition), Description: definition.Description, Properties: description.Properties,
+		GeometryType: definition.GeometryType, SRID: q.CRS.SRID, Compact: isIndexed(ctx, layer), Updated: lastChange(layer),
+	}
+	if columns != nil {
+		isLeftOut := func(p model.Property) bool { return !columns[p.Name] }
+		content.Properties = slices.DeleteFunc(slices.Clone(content.Properties), isLeftOut)
+	}
+	for _, p := range content.Properties {
+		if p.Name == description.Key && !description.OwnIDs {
+			content.Key = p.Name
+		}
+		if p.Name == definition.IDColumn {
+			content.IDs = p.Name
+		}
+	}
+	job := fileJob{format: chosen, content: content, columns: columns}
+	job.read = func(ctx context.Context, emit func([]byte) error) error { return layer.ReadSnapshot(ctx, q, emit) }
+	if chosen.mediaType == typeParquet {
+		job.read = func(ctx context.Context, emit func([]byte) error) error { return readByLocation(ctx, layer, emit) }
+		if description.Key != "" && content.IDs != "" { // every feature has its id from there, so no second column is needed
+			job.content.Key = content.IDs
+		}
+	}
+	return job, nil
+}
+
+// lastChange returns the time that a GeoPackage states. An edition never has the present time, or no two of its files would
+// have the same bytes.
+func lastChange(layer *registry.Layer) time.Time {
+	updated := updatedOf(layer)
+	if updated.IsZero() && layer.Edition() != "" {
+		return time.Unix(0, 0)
+	}
+	return updated
+}
+
+// isIndexed reports whether a layer is served from an index, whose features the import has validated.
+func isIndexed(ctx context.Context, layer *registry.Layer) bool {
+	index, _ := geojson.IndexOf(ctx, layer) // the query meets the error again
+	if index != nil {
+		index.Close()
+	}
+	return index != nil
+}
+
+// readByLocation passes the features of an edition to emit, nearby ones together.
+func readByLocation(ctx context.Context, layer *registry.Layer, emit func([]byte) error) error {
+	index, err := geojson.IndexOf(ctx, layer)
+	if err != nil {
+		return err
+	}
+	if index == nil { // a registry without an importer lets other drivers read files of the repository
+		return layer.ReadSnapshot(ctx, geo.Query{Limit: geo.NoLimit}, emit)
+	}
+	defer index.Close()
+	return index.Guard(func() error { return index.ReadByLocation(ctx, layer.Definition(), emit) })
+}
+
+// writeFile creates the file of a job, within the limits of downloads and the room that the caller has for it.
+func (h *Handler) writeFile(ctx context.Context, job fileJob, path string, room int64) error {
+	ctx, cancel := context.WithTimeoutCause(ctx, h.config.DownloadTime, errDownloadTime)
+	defer cancel()
+	limit := min(h.config.DownloadBytes, room)
+	err := h.writeUntilItFits(ctx, job, path, limit)
+	if err == nil {
+		return nil
+	}
+	// SQLite has one error for its own limit and for a full disk.
+	limitedByDisk := limit < h.config.DownloadBytes || h.spool.Available() <= 0
+	switch {
+	case errors.Is(context.Cause(ctx), errDownloadTime):
+		return errDownloadTime
+	case errors.Is(err, syscall.ENOSPC), errors.Is(err, export.ErrTooLarge) && limitedByDisk:
+		return fmt.Errorf("%w: the disk has no room for a file of %d MiB", filecache.ErrNoRoom, limit>>20)
+	}
+	return err
+}
+
+// writeUntilItFits writes a file, and begins again if a column needs another type or the source has lost its snapshot.
+func (h *Handler) writeUntilItFits(ctx context.Context, job fileJob, path string, limit int64) error {
+	for restarts := 0; ; {
+		err := h.writeOnce(ctx, job, path, limit)
+		misfit, misfits := errors.AsType[*export.Misfit](err)
+		switch {
+		case misfits: // at most twice for each property
+			job.content = job.content.Adapted(misfit)
+		case errors.Is(err, geo.ErrRestart) && restarts < maxRestarts:
+			restarts++
+		default:
+			return err
+		}
+		if err := os.Remove(path); err != nil {
+			return err
+		}
+	}
+}
+
+func (h *Handler) writeOnce(ctx context.Context, job fileJob, path string, limit int64) (err error) {
+	if job.format.mediaType == typeGeoPackage {
+		writer, err := export.NewGeoPackage(ctx, path, job.content, limit)
+		if err != nil {
+			return fmt.Errorf("%w: %w", errWriting, err)
+		}
+		return job.fill(ctx, writer)
+	}
+
+	file, err := os.OpenFile(path, os.O_CREATE|os.O_WRONLY|os.O_EXCL, 0o600)
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, file.Close()) }()
+	target := io.Writer(file)
+	if job.compressed {
+		zipper := h.newZipper(file)
+		defer h.zippers.Put(zipper)
+		defer func() { err = errors.Join(err, zipper.Close()) }()
+		target = zipper
+	}
+	out := bufio.NewWriterSize(&limited{target, limit}, 64<<10) // it keeps its first error for Flush
+	writer, err := job.newWriter(out)
+	if err != nil {
+		return err
+	}
+	return errors.Join(job.fill(ctx, writer), out.Flush())
+}
+
+// newWriter begins a file in a format that is written in order.
+func (job fileJob) newWriter(out *bufio.Writer) (export.Writer, error) {
+	switch job.format.mediaType {
+	case typeParquet:
+		return export.NewParquet(out, job.content), nil
+	case typeGeoJSON:
+		return newGeoJSONWriter(out, job.content.SRID, job.columns), nil
+	}
+	return export.NewCSV(out, job.content, job.spreadsheet)
+}
+
+// fill writes all features, and closes the writer.
+func (job fileJob) fill(ctx context.Context, writer export.Writer) error {
+	var writeErr error
+	readErr := job.read(ctx, func(feature []byte) error {
+		writeErr = writer.Add(ctx, feature)
+		return writeErr
+	})
+	closeErr := writer.Close(ctx)
+	if readErr != nil && writeErr == nil {
+		return readErr
+	}
+	if err := errors.Join(writeErr, closeErr); err != nil {
+		return fmt.Errorf("%w: %w", errWriting, err)
+	}
+	return nil
+}
+
+// limited accepts only a limited number of further bytes.
+type limited struct {
+	out  io.Writer
+	left int64
+}
+
+func (l *limited) Write(part []byte) (int, error) {
+	l.left -= int64(len(part))
+	if l.left < 0 {
+		return 0, export.ErrTooLarge
+	}
+	return l.out.Write(part)
+}

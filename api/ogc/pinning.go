@@ -1,0 +1,166 @@
+package ogc
+
+import (
+	"context"
+	"net/http"
+	"strings"
+	"time"
+
+	"github.com/honua-io/honua-gitops/internal/model"
+	"github.com/honua-io/honua-gitops/reconciler/registry"
+)
+
+const (
+	// pageVersionParameter pins a request for items, and its paging links, to one edition (I31).
+	pageVersionParameter = "page-version"
+	// latestEdition is its value for whichever edition is current.
+	latestEdition = "latest"
+)
+
+// pinning says which version the paging links of a response name.
+type pinning struct {
+	// all is the edition in every link, or empty. offsets is the version in links that count features from the start, which
+	// mean nothing in other data.
+	all, offsets string
+	// optional means that the request has no version, and so starts a series of pinned pages if it has such a link.
+	optional bool
+	// linked means that the response has a link with a version.
+	linked bool
+	// plainETag is the ETag for the case that an optional pin is in no link.
+	plainETag string
+}
+
+// pinnedLayers returns the ids of the layers whose links Ogc.ConsistentPaging pins.
+func pinnedLayers(m *model.Model) map[string]bool {
+	if !m.Settings.Ogc.ConsistentPaging {
+		return nil
+	}
+	captures := make(map[string]*model.Capture, len(m.DataSources))
+	for _, source := range m.DataSources {
+		captures[source.ID] = source.Capture
+	}
+	pinned := make(map[string]bool, m.LayerCount())
+	for layer := range m.Layers() {
+		pinned[layer.ID] = !exemptFromConsistentPaging(layer, captures[layer.DataSource])
+	}
+	return pinned
+}
+
+// exemptFromConsistentPaging reports whether a layer changes so often that a slow reader could never finish an edition.
+// capture is nil unless its table is captured.
+func exemptFromConsistentPaging(_ *model.Layer, capture *model.Capture) bool {
+	return capture != nil && capture.Every > 0 && capture.Every < time.Hour
+}
+
+// choosePinning reads the parameter page-version. If this node cannot serve that version, it answers and returns false.
+func (x *exchange) choosePinning(ctx context.Context, layer *registry.Layer) bool {
+	asked, given := x.params.lookup(pageVersionParameter)
+	edition := layer.Edition()
+	enabled := edition != "" && x.editionsEnabled()
+	offsets := edition
+	if !enabled {
+		var err error
+		offsets, err = fileVersion(ctx, layer)
+		if err != nil {
+			x.fail(layer.Definition(), err)
+			return false
+		}
+	}
+	switch {
+	case !given, asked == offsets && !enabled:
+		x.pin = pinning{offsets: offsets, optional: !given}
+		if enabled && x.documents.pinned[layer.Definition().ID] {
+			x.pin.all = edition
+		}
+		if x.h.config.Upgrading() {
+			x.pin = pinning{}
+		}
+	case asked == edition && edition != "":
+		x.pin.all = edition
+	case asked == latestEdition && enabled:
+		x.pin.all = edition
+		x.params = x.params.without(pageVersionParameter).with(pageVersionParameter, edition)
+		x.revalidate = true
+	case asked == latestEdition && edition == "":
+		x.problem(http.StatusBadRequest, "This collection has no editions, because its data can change at any time. "+
+			"For a consistent copy, download its items with f=gpkg.")
+		return false
+	case asked == latestEdition:
+		x.problem(http.StatusBadRequest, "Pages cannot be pinned until the server's upgrade is finished. "+
+			"For a consistent copy, download the items with f=gpkg.")
+		return false
+	default:
+		if !isVersion(asked) || !x.answeredByCatchingUp(ctx, layer, asked) {
+			x.outdatedCursor(layer.Definition())
+		}
+		return false
+	}
+	return true
+}
+
+// fileVersion identifies the list of features in which offsets count, where no edition can: for a file in the nodes' data
+// directory, and while nodes of 0.8.0 check the links. It is empty unless the layer is an indexed file.
+func fileVersion(ctx context.Context, layer *registry.Layer) (string, error) {
+	if !layer.InMemory() {
+		return "", nil
+	}
+	version, err := layer.Version(ctx)
+	return versionOf(version, layer.Definition().Filter), err
+}
+
+// firstPageQuery returns the query with which a reader starts again. It asks for pinned pages if the reader had to.
+func (x *exchange) firstPageQuery() string {
+	first := x.params.fromStart()
+	layer := x.view.layer
+	_, pinned := x.params.lookup(pageVersionParameter)
+	_, counts := x.params.lookup("offset") // such links are pinned anyway
+	needsParameter := pinned && !counts && !x.documents.pinned[layer.Definition().ID]
+	if needsParameter && layer.Edition() != "" && x.editionsEnabled() {
+		first = first.with(pageVersionParameter, latestEdition)
+	}
+	return first.query()
+}
+
+// pinnedParams returns the parameters for a link to another page, without its position. counts means that the link has an
+// offset instead of a cursor.
+func (x *exchange) pinnedParams(counts bool) params {
+	p := x.params.fromStart()
+	version := x.pin.all
+	if version == "" && counts {
+		version = x.pin.offsets
+	}
+	if version == "" {
+		return p
+	}
+	x.pin.linked = true
+	return p.with(pageVersionParameter, version)
+}
+
+// expectPinnedLinks returns the ETag for a page that starts a series of pinned pages, and has caches revalidate it. A stale
+// copy would send a reader who starts again to the same expired link.
+//
+// Whether a page has such a link is known only after its query. The two cases have different ETags, so a 304 can tell
+// them apart without the query.
+func (x *exchange) expectPinnedLinks(etag string) string {
+	mayPin := x.pin.all != "" || x.pin.offsets != ""
+	if !x.pin.optional || !mayPin || x.clientHas(etag) {
+		return etag
+	}
+	x.pin.plainETag = etag
+	x.revalidate = true
+	return strings.TrimSuffix(etag, `"`) + `-pinned"`
+}
+
+// settlePinnedLinks takes that back if the page has no pinned link after all.
+func (x *exchange) settlePinnedLinks() {
+	if x.pin.plainETag == "" || x.pin.linked {
+		return
+	}
+	header := x.w.Header()
+	header["Etag"] = []string{x.pin.plainETag}
+	if !x.view.personal {
+		delete(header, "Cache-Control")
+	}
+	x.revalidate = false
+	x.setCacheControl()
+}

@@ -1,0 +1,70 @@
+package server
+
+import (
+	"context"
+	"path/filepath"
+	"time"
+
+	"github.com/honua-io/honua-gitops/internal/capture"
+	"github.com/honua-io/honua-gitops/internal/edition"
+	"github.com/honua-io/honua-gitops/internal/edition/filecache"
+	"github.com/honua-io/honua-gitops/internal/format"
+	"github.com/honua-io/honua-gitops/internal/model"
+)
+
+const (
+	// editionFolder is the folder below Cluster.DataDirectory with the files of editions.
+	editionFolder = "editions"
+	// editionReserve is the room on the disk that these files leave to Raft.
+	editionReserve = 128 << 20
+	// readIndexTimeout is how long a request for another edition waits for the leader.
+	readIndexTimeout = 500 * time.Millisecond
+)
+
+func (srv *Server) newEditionFiles() *filecache.Cache {
+	return filecache.New(filecache.Config{
+		Directory: filepath.Join(srv.config.Cluster.DataDirectory, editionFolder),
+		Available: func() int64 { return srv.freeBytes() - editionReserve },
+	})
+}
+
+// beforeEditions reports whether nodes of releases before 0.9.0 may be members. A node without a state yet assumes that
+// none are.
+func (srv *Server) beforeEditions() bool {
+	state := srv.cluster.Store().State()
+	return state.Settings() != nil && !state.FormatEnabled(format.Editions)
+}
+
+// publishedEdition implements ogc.Config.PublishedEdition. Concurrent calls share one read index.
+func (srv *Server) publishedEdition(ctx context.Context, environment, id string) string {
+	ctx, cancel := context.WithTimeout(ctx, readIndexTimeout)
+	defer cancel()
+	state, err := srv.cluster.Linearize(ctx)
+	if err != nil { // without a leader, the node's own state may still be ahead of what it serves
+		state = srv.cluster.Store().State()
+	}
+	env := state.Environment(environment)
+	if env == nil || env.Active == nil || srv.node.CaughtUpWith(state) {
+		return ""
+	}
+	version, err := srv.versions.Stored(state, environment, env.Active.Digest)
+	if err != nil || version.Model == nil {
+		return ""
+	}
+	return editionIn(version.Model, id, capture.Published(state, environment))
+}
+
+// editionIn returns the edition of one layer of a version, or "" if it has none.
+func editionIn(version *model.Model, id string, captures capture.Binding) string {
+	layer, found := version.Layer(id)
+	if !found {
+		return ""
+	}
+	source, _ := version.DataSource(layer.DataSource)
+	bound := captures.Apply(&model.Model{
+		Services: []model.Service{{Layers: []model.Layer{layer}}}, DataSources: []model.DataSource{source},
+	})
+	layer = bound.Services[0].Layers[0]
+	source, _ = bound.DataSource(layer.DataSource)
+	return edition.ID(source, &layer)
+}
