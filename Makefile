@@ -164,9 +164,10 @@ proto-check: ## fail when the committed generated code is not what proto would w
 	@bash $(TOOLS)/proto-check.sh $(BUF)
 
 .PHONY: tidy-check
-tidy-check: ## fail when go.mod or go.sum of the program, or of the manifests' checks that build on it, is not tidy
+tidy-check: ## fail when go.mod or go.sum of the program, of the manifests' checks or of the tests' Parquet reader is not tidy
 	go mod tidy -diff
 	cd deploy/kubernetes/checks && go mod tidy -diff
+	cd test/geoparquet && go mod tidy -diff
 
 .PHONY: mutants
 mutants: ## remove the checks in the lines changed SINCE=origin/main, or those of PACKAGES, one at a time, and list what no test notices (CHECKS=… TESTS=… SAMPLE=…)

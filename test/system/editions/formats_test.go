@@ -1,0 +1,230 @@
+//go:build system
+
+package editions
+
+import (
+	"bytes"
+	"encoding/binary"
+	"encoding/hex"
+	"encoding/json"
+	"fmt"
+	"math"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+	"github.com/google/go-cmp/cmp/cmpopts"
+
+	"github.com/honua-io/honua-gitops/test/harness"
+	"github.com/honua-io/honua-gitops/test/pages"
+)
+
+// table is a file as another program reads it.
+type table struct {
+	Geo struct {
+		Version       string
+		PrimaryColumn string `json:"primary_column"`
+		Columns       map[string]map[string]any
+	}
+	Columns []column
+}
+
+type column struct {
+	Name, Type string
+	Optional   bool
+	Values     []any
+}
+
+func (t table) column(name string) *column {
+	if i := slices.IndexFunc(t.Columns, func(c column) bool { return c.Name == name }); i >= 0 {
+		return &t.Columns[i]
+	}
+	return nil
+}
+
+// readTable runs a program that prints a table.
+func readTable(t *testing.T, program string, args ...string) (read table) {
+	t.Helper()
+	command := exec.CommandContext(t.Context(), program, args...)
+	var complaints bytes.Buffer
+	command.Stderr = &complaints
+	out, err := command.Output()
+	if err != nil {
+		t.Fatalf("%s: %v\n%s", command, err, &complaints)
+	}
+	decoder := json.NewDecoder(bytes.NewReader(out))
+	decoder.UseNumber() // integers can have more digits than a float
+	if err := decoder.Decode(&read); err != nil {
+		t.Fatal(err)
+	}
+	return read
+}
+
+// ownFiles have every type of column and geometry, and each kind of id.
+func ownFiles() map[string]string {
+	collection := func(features ...string) string {
+		return `{"type":"FeatureCollection","features":[{"type":"Feature",` + strings.Join(features, `},{"type":"Feature",`) + "}]}"
+	}
+	return map[string]string{
+		"values.geojson": collection(
+			`"id":7,"geometry":{"type":"Point","coordinates":[139.6917,35.6895]},"properties":{"name":"東京 \"1\"","count":9007199254740993,`+
+				`"share":0.1,"open":true,"day":"1850-12-31","at":"2020-01-02T03:04:05.25+01:00","tags":["a"],"long":12345678901234567891}`,
+			`"id":3,"geometry":{"type":"Point","coordinates":[-70.5,-33.4]},"properties":{"name":"","count":-1,"share":3,"open":false,"long":1}`,
+			`"id":5,"geometry":null,"properties":{}`),
+		"shapes.geojson": collection(
+			`"id":"a","properties":{"n":1},"geometry":{"type":"LineString","coordinates":[[1,2,30],[3,4,40]]}`,
+			`"id":"b","properties":{"n":2},"geometry":{"type":"Polygon","coordinates":[[[0,0],[9,0],[9,9],[0,0]],[[5,1],[6,2],[6,1],[5,1]]]}`,
+			`"id":"c","properties":{"n":3},"geometry":{"type":"MultiPoint","coordinates":[[1,2,3],[4,5,6]]}`,
+			`"id":"d","properties":{"n":4},"geometry":{"type":"GeometryCollection","geometries":[{"type":"Point","coordinates":[1,2]}]}`),
+		"districts.geojson": collection(
+			`"properties":{"n":1},"geometry":{"type":"Polygon","coordinates":[[[0,0],[9,0],[9,9],[0,0]]]}`,
+			`"properties":{"n":1},"geometry":{"type":"MultiPolygon","coordinates":[[[[10,0],[19,0],[19,9],[10,0]]],[[[20,0],[21,0],[21,1],[20,0]]]]}`),
+		"stations.csv": "code,name,lon,lat\nk/1,Harbour,8.5,47.5\nk/2,Pier,9,48\n",
+	}
+}
+
+// Apache Arrow reads the same ids, values, types and geometries from the Parquet file as GDAL does from the GeoPackage, which
+// it opens through /vsicurl/. HONUA_TEST_FILES can name further files, one on each line, each with its flags for layer add.
+func TestArrowAndGDALReadTheSameFeatures(t *testing.T) {
+	arrow := filepath.Join(t.TempDir(), "geoparquet")
+	if out, err := exec.CommandContext(t.Context(), "go", "build", "-C", "../../geoparquet", "-o", arrow).CombinedOutput(); err != nil {
+		t.Fatalf("%v\n%s", err, out)
+	}
+	c := harness.Start(t, harness.Options{Nodes: 1, Idle: true})
+	c.Repo.Git("rm", "-rq", ".")
+	commands := []string{"honua init ."}
+	for name, content := range ownFiles() {
+		c.Repo.Write("own/"+name, content)
+		commands = append(commands, "honua layer add own/"+name+" --id own-"+strings.TrimSuffix(name, filepath.Ext(name)))
+	}
+	for line := range strings.Lines(os.Getenv("HONUA_TEST_FILES")) {
+		path, flags, _ := strings.Cut(strings.TrimSpace(line), " ")
+		withSidecars := strings.TrimSuffix(path, filepath.Ext(path)) + ".*"
+		commands = append(commands, "cp "+withSidecars+" . && honua layer add "+filepath.Base(path)+" "+flags)
+	}
+	shell := pages.Shell{Dir: c.Repo.Dir, Env: []string{"PATH=" + harness.Programs(t) + ":" + os.Getenv("PATH")}}
+	for _, command := range commands {
+		if _, err := shell.Run(t, command); err != nil {
+			t.Fatal(err)
+		}
+	}
+	n := c.Nodes[0]
+	commit := c.Repo.Commit("Publish the files")
+	n.Start()
+	c.AwaitServed("development", commit)
+	layers, err := n.Collections(t.Context(), "development")
+	if err != nil || len(layers) < len(commands)-1 {
+		t.Fatal(layers, err)
+	}
+	for _, layer := range layers {
+		t.Run(layer, func(t *testing.T) {
+			at := "http://" + n.HTTP + "/ogc/collections/" + layer + "/files/" + layer
+			got, err := harness.Get(t.Context(), at+".parquet")
+			path := filepath.Join(t.TempDir(), "layer.parquet")
+			if err != nil || os.WriteFile(path, got.Body, 0o600) != nil {
+				t.Fatal(err)
+			}
+			parquet := readTable(t, arrow, path)
+			compareTables(t, parquet, readTable(t, "/usr/bin/python3", "testdata/read_layer.py", "/vsicurl/"+at+".gpkg"))
+			checkMetadata(t, parquet)
+			t.Logf("%d features with %d columns", len(parquet.Columns[0].Values), len(parquet.Columns))
+		})
+	}
+}
+
+// compareTables compares the columns of two files, whatever the order of their rows.
+func compareTables(t *testing.T, parquet, geoPackage table) {
+	// A GeoPackage has integer ids as its fid. It has others in a last column, also if a property has them already.
+	fid, last := geoPackage.Columns[0], geoPackage.Columns[len(geoPackage.Columns)-6]
+	matched := map[string]bool{fid.Name: true, last.Name: last.Name == "id" || last.Name == "id_2"}
+	var others []column
+	for i, c := range parquet.Columns {
+		other := geoPackage.column(c.Name)
+		if other == nil && i == 0 {
+			other = &fid
+		}
+		if other == nil || other.Type != c.Type {
+			t.Fatalf("the column %s is %s, and in the GeoPackage %.200v", c.Name, c.Type, other)
+		}
+		matched[other.Name] = true
+		others = append(others, column{Name: c.Name, Type: c.Type, Values: other.Values})
+	}
+	for _, c := range geoPackage.Columns {
+		if !matched[c.Name] {
+			t.Errorf("only the GeoPackage has the column %s", c.Name)
+		}
+	}
+	rows := rowsAsText(parquet.Columns)
+	if diff := cmp.Diff(rowsAsText(others), rows); diff != "" || len(rows) == 0 {
+		t.Errorf("%d rows (-GeoPackage +Parquet):\n%.2000s", len(rows), diff)
+	}
+}
+
+func rowsAsText(columns []column) []string {
+	rows := make([]string, len(columns[0].Values))
+	for _, c := range columns {
+		for i, value := range c.Values {
+			if c.Type == "number" && value != nil { // Python writes 3.0 where Go writes 3
+				value = number(value)
+			}
+			rows[i] += fmt.Sprintf("%s=%#v ", c.Name, value)
+		}
+	}
+	slices.Sort(rows)
+	return rows
+}
+
+func number(value any) float64 {
+	parsed, _ := value.(json.Number).Float64()
+	return parsed
+}
+
+// checkMetadata checks the requirements of GeoParquet 1.1.0 on the metadata, against the file's own rows.
+func checkMetadata(t *testing.T, file table) {
+	primary := file.column(file.Geo.PrimaryColumn)
+	if file.Geo.Version != "1.1.0" || len(file.Geo.Columns) != 1 || primary == nil || primary.Type != "binary" {
+		t.Fatalf("the metadata are %+v", file.Geo)
+	}
+	names := []string{"", "Point", "LineString", "Polygon", "MultiPoint", "MultiLineString", "MultiPolygon", "GeometryCollection"}
+	var types []any
+	for _, value := range primary.Values {
+		if value == nil {
+			continue
+		}
+		wkb, _ := hex.DecodeString(value.(string))
+		code := binary.LittleEndian.Uint32(wkb[1:])
+		if name := names[code%1000] + []string{"", " Z"}[code/1000]; !slices.Contains(types, any(name)) {
+			types = append(types, name)
+		}
+	}
+	covering := map[string]any{}
+	stated, _ := file.Geo.Columns[primary.Name]["bbox"].([]any)
+	for i, side := range []string{"xmin", "ymin", "xmax", "ymax"} {
+		covering[side] = []any{"bbox", side}
+		c := file.Columns[len(file.Columns)-4+i]
+		extreme, pick := math.Inf(1), math.Min
+		if i >= 2 {
+			extreme, pick = math.Inf(-1), math.Max
+		}
+		for _, value := range c.Values {
+			if value != nil {
+				extreme = pick(extreme, number(value))
+			}
+		}
+		if c.Name != "bbox."+side || c.Optional != primary.Optional || len(stated) != 4 || number(stated[i]) != extreme {
+			t.Errorf("%s reaches %v, and the metadata state %v", c.Name, extreme, stated)
+		}
+	}
+	// Without crs and edges, coordinates are in CRS84 and edges are planar.
+	want := map[string]any{"encoding": "WKB", "geometry_types": types, "bbox": stated, "covering": map[string]any{"bbox": covering}}
+	inAnyOrder := cmp.FilterPath(
+		func(p cmp.Path) bool { return strings.Contains(p.GoString(), "geometry_types") },
+		cmpopts.SortSlices(func(a, b any) bool { return fmt.Sprint(a) < fmt.Sprint(b) }))
+	if diff := cmp.Diff(want, file.Geo.Columns[primary.Name], inAnyOrder); diff != "" {
+		t.Error(diff)
+	}
+}
