@@ -53,7 +53,7 @@ func Run(e *Evidence) *Verdict {
 	v.count(e)
 	for _, check := range []func(*Verdict, *Evidence){
 		acknowledged, journals, digests, approvals, targets, records, goodCommits, deployedOnce, rewrites, held, logs, hashes, audits, sessions, dataFiles, ends, rates,
-		heldLoads, publishedOnce, captureApprovals,
+		heldLoads, publishedOnce, captureApprovals, copies,
 	} {
 		check(v, e)
 	}
@@ -66,7 +66,7 @@ func (v *Verdict) count(e *Evidence) {
 		switch {
 		case c.Read():
 			v.Reads++
-		case c.Kind == history.Commit, c.Kind == history.ReadRows:
+		case c.Kind == history.Commit, c.Kind == history.ReadRows, c.Kind == history.CopyTable:
 		case c.Outcome == history.OK:
 			v.Acked++
 		case c.Outcome == history.Refused:

@@ -65,6 +65,7 @@ func Run(ctx context.Context, c Config) error {
 		{"ivan", 200 * time.Millisecond, 800 * time.Millisecond, (*worker).decideCapture},
 		{"judy", 4 * time.Second, 12 * time.Second, (*worker).rollbackCapture},
 		{"visitor", 50 * time.Millisecond, 150 * time.Millisecond, (*worker).readRows},
+		{"mirror", 50 * time.Millisecond, 150 * time.Millisecond, (*worker).copyTable},
 	}
 	known := &known{}
 	var all sync.WaitGroup

@@ -72,6 +72,10 @@ func All() []Defect {
 			},
 		},
 		{
+			Name: "ignore the edition of a page", Breaks: []string{"I31"}, Faults: crashes,
+			Edits: []Edit{{"api/ogc/pinning.go", `case asked == edition && edition != "":`, `case isVersion(asked):`}},
+		},
+		{
 			Name: "skip the intent", Breaks: []string{"I2"}, Faults: crashes,
 			Edits: []Edit{{"reconciler/node/activate.go", "if err := n.journal.Append(entriesOf(ready)...); err != nil {", "if err := error(nil); err != nil {"}},
 		},

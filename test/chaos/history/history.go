@@ -88,6 +88,7 @@ type Call struct {
 	// AppliedIndex is the index of the state that the answer shows.
 	AppliedIndex uint64 `json:"appliedIndex,omitempty"`
 	Seen         *Seen  `json:"seen,omitempty"`
+	Copy         *Copy  `json:"copy,omitempty"`
 }
 
 // Read reports whether the call changes nothing.

@@ -1,0 +1,30 @@
+package check
+
+import (
+	"testing"
+
+	"github.com/honua-io/honua-gitops/test/chaos/history"
+)
+
+// I31: each kind of mixture is found, and copies of different editions or forms may differ.
+func TestCopiesOfOneEditionMustBeEqualAndWhole(t *testing.T) {
+	first := history.Copy{Form: "pages", Editions: []string{"a"}, SHA256: "1"}
+	for name, test := range map[string]struct {
+		second   history.Copy
+		findings int
+	}{
+		"the same":        {first, 0},
+		"another edition": {history.Copy{Form: "pages", Editions: []string{"b"}, SHA256: "2"}, 0},
+		"another form":    {history.Copy{Form: "ranges", Editions: []string{"a"}, SHA256: "2"}, 0},
+		"other features":  {history.Copy{Form: "pages", Editions: []string{"a"}, SHA256: "2"}, 1},
+		"two editions":    {history.Copy{Form: "pages", Editions: []string{"a", "b"}, SHA256: "1"}, 1},
+		"no edition":      {history.Copy{Form: "pages", Editions: []string{""}}, 1},
+		"incomplete":      {history.Copy{Form: "pages", Editions: []string{"b"}, Announced: "9 features", Received: "8 features"}, 1},
+	} {
+		v := &Verdict{}
+		copies(v, &Evidence{Calls: []history.Call{{Kind: history.CopyTable, Copy: &first}, {Kind: history.CopyTable, Copy: &test.second}}})
+		if len(v.Findings) != test.findings {
+			t.Errorf("%s: %v", name, v.Findings)
+		}
+	}
+}
