@@ -75,6 +75,7 @@ func measurements() []measurement {
 		{"capture-tables", "the CPU time of capturing 20 and 200 changed tables on three nodes; Debian packages needed", 5, manyCaptures},
 		{"capture-first", "the first deployment of 20 and of 200 captured tables on three nodes; Debian packages needed", 3, firstCaptures},
 		{"capture-projected", "captures of 1,000,000 rows in UTM on three nodes, in turns with ogr2ogr; Debian packages needed", 5, projectedCapture},
+		{"editions", "the files of 1,000,000 parcels, in turns with ogr2ogr and nginx, and pinned pages beside ordinary ones; Debian packages needed", 3, editions},
 		{"tiles", "the first tiles of a web map of 200,000 points, from that PostGIS and from a GeoJSON file; Debian packages needed", 5, tiles},
 		{"towns", "dense tiles of 50,000 and 500,000 parcels, buildings and streets, and of large polygons, beside ST_AsMVT; Debian packages needed", 5, denseTiles},
 		{"lowzoom", "low-zoom tiles of parcels, districts and countries, beside 0.6.0 and ST_AsMVT; Debian packages needed", 5, lowZoom},
@@ -141,7 +142,7 @@ func measure(ctx context.Context, args []string) error {
 	parcelMegabytes := flags.Int("parcels-mb", 95, "parcels, parcels10: the size of each file")
 	bulkMegabytes := flags.Int("isolation-mb", 400, "isolation: the size of the other environment's file")
 	versions := flags.Int("versions", 1000, "nightly: how many versions of the file")
-	rows := flags.Int("rows", 1_000_000, "attributes, capture-projected, captures, diff, tables: how many rows; at least 20,000")
+	rows := flags.Int("rows", 1_000_000, "attributes, capture-projected, captures, diff, editions, tables: how many rows; at least 20,000")
 	keep := flags.Bool("keep", false, "keep the folder in which everything ran, and name it")
 	list := flags.Bool("list", false, "list what can be measured")
 	if err := flags.Parse(args); err != nil {

@@ -84,13 +84,15 @@ func (r *parcelRepository) write(file int) error {
 	return writeParcels(r.path(fmt.Sprintf("data/%d.geojson", file)), r.bytes, uint64(file), r.edits[file])
 }
 
+// parcelBytes is about the size of one parcel in a file.
+const parcelBytes = 472
+
 // writeParcels writes a file of about this size. Versions with the same seed differ in ten parcels.
 func writeParcels(path string, bytes int, seed uint64, version int) error {
 	out, err := os.Create(path)
 	if err != nil {
 		return err
 	}
-	const parcelBytes = 472
 	w, random, count := bufio.NewWriter(out), rand.New(rand.NewPCG(1, seed)), bytes/parcelBytes/10*10
 	separator := `{"type":"FeatureCollection","features":[`
 	for i := range count {
@@ -274,17 +276,8 @@ func (c *running) largestMemory() (largest float64) {
 
 // withMemory records how long some work takes, and the peak of largestMemory meanwhile.
 func (b *bench) withMemory(ctx context.Context, name string, c *running, work func() error) error {
-	ctx, stop := context.WithCancel(ctx)
-	var sampler sync.WaitGroup
-	peak, begun := c.largestMemory(), time.Now()
-	sampler.Go(func() {
-		for clock.Sleep(ctx, 50*time.Millisecond) {
-			peak = max(peak, c.largestMemory())
-		}
-	})
-	err := work()
-	stop()
-	sampler.Wait()
+	begun := time.Now()
+	peak, err := c.peakMemory(ctx, work)
 	if err == nil {
 		b.add(name, "ms", goal{}, milliseconds(time.Since(begun)))
 		b.add(name+"/peak-memory", "MB", always(500), peak)

@@ -1,0 +1,229 @@
+package main
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"net/url"
+	"os"
+	"path/filepath"
+	"sync"
+	"time"
+
+	"github.com/honua-io/honua-gitops/internal/platform/clock"
+	"github.com/honua-io/honua-gitops/test/harness"
+)
+
+const (
+	parcelLayer = "/ogc/collections/parcels0"
+	parcelFile  = parcelLayer + "/files/parcels0"
+	// repeatFor is how long one round downloads a file again and again.
+	repeatFor = 2 * time.Second
+)
+
+// editions measures the files of an edition and its pinned pages, on one node.
+func editions(ctx context.Context, b *bench) error {
+	r, err := newParcelRepository(ctx, b, "editions")
+	if err != nil {
+		return err
+	}
+	defer r.stage.end()
+	r.bytes = b.rows * parcelBytes
+	c, err := startCluster(ctx, b.program, r.plan("cluster", 1))
+	if err != nil {
+		return err
+	}
+	defer c.stop()
+	if _, _, err := r.deploy(ctx, c, 0); err != nil {
+		return err
+	}
+	if err := r.served(ctx, c.nodes...); err != nil {
+		return err
+	}
+	if err := b.firstFiles(ctx, c, r.path("data/0.geojson")); err != nil {
+		return err
+	}
+	return errors.Join(b.repeatedDownloads(ctx, c.nodes[0]), b.pinnedPages(ctx, c.nodes[0]))
+}
+
+// firstFiles has a node build each file, in turns with ogr2ogr, which makes a GeoPackage of the same source.
+func (b *bench) firstFiles(ctx context.Context, c *running, source string) error {
+	n := c.nodes[0]
+	times, ratios, peaks := map[string][]float64{}, map[string][]float64{}, map[string][]float64{}
+	formats := []string{"gpkg", "parquet"}
+	for range b.rounds {
+		converted := filepath.Join(b.scratch, "converted.gpkg")
+		if err := errors.Join(os.RemoveAll(converted), os.RemoveAll(filepath.Join(n.clusterDirectory(), "editions"))); err != nil {
+			return err
+		}
+		begun := time.Now()
+		if err := convertWithGDAL(ctx, converted, source); err != nil {
+			return err
+		}
+		peer := time.Since(begun)
+		for _, format := range formats {
+			begun := time.Now()
+			peak, err := c.peakMemory(ctx, func() error { return download(ctx, "http://"+n.http+parcelFile+"."+format, io.Discard) })
+			if err != nil {
+				return err
+			}
+			took := time.Since(begun)
+			times[format] = append(times[format], milliseconds(took))
+			ratios[format] = append(ratios[format], float64(took)/float64(peer))
+			peaks[format] = append(peaks[format], peak)
+		}
+	}
+	for _, format := range formats {
+		name := "editions/first-" + format
+		b.add(name, "ms", goal{}, times[format]...)
+		b.add(name+"/beside-ogr2ogr", "times", atMost(1), ratios[format]...)
+		b.add(name+"/peak-memory", "MB", always(300), peaks[format]...)
+	}
+	return nil
+}
+
+// peakMemory returns the peak of largestMemory during some work.
+func (c *running) peakMemory(ctx context.Context, work func() error) (peak float64, err error) {
+	ctx, stop := context.WithCancel(ctx)
+	var sampler sync.WaitGroup
+	peak = c.largestMemory()
+	sampler.Go(func() {
+		for clock.Sleep(ctx, 50*time.Millisecond) {
+			peak = max(peak, c.largestMemory())
+		}
+	})
+	err = work()
+	stop()
+	sampler.Wait()
+	return peak, err
+}
+
+// repeatedDownloads compares the rate at which a node sends its GeoPackage with that of nginx for the same file.
+func (b *bench) repeatedDownloads(ctx context.Context, n *node) error {
+	own := "http://" + n.http + parcelFile + ".gpkg"
+	root := filepath.Join(b.scratch, "nginx")
+	if err := os.MkdirAll(root, 0o755); err != nil {
+		return err
+	}
+	file, err := os.Create(filepath.Join(root, "parcels.gpkg"))
+	if err != nil {
+		return err
+	}
+	if err := errors.Join(download(ctx, own, file), file.Close()); err != nil {
+		return err
+	}
+	nginx, host, err := startNginx(ctx, root)
+	if err != nil {
+		return err
+	}
+	defer nginx.stop()
+	var ratios []float64
+	for range b.rounds {
+		ours, ourErr := downloadRate(ctx, own)
+		theirs, err := downloadRate(ctx, "http://"+host+"/parcels.gpkg")
+		if err := errors.Join(ourErr, err); err != nil {
+			return err
+		}
+		ratios = append(ratios, ours/theirs)
+	}
+	b.add("editions/repeated-download/beside-nginx", "times", atLeast(0.7), ratios...)
+	return nil
+}
+
+// startNginx serves a folder with sendfile, and returns the host and port.
+func startNginx(ctx context.Context, root string) (nginx *process, host string, err error) {
+	host, err = reserveAddress()
+	if err != nil {
+		return nil, "", err
+	}
+	settings := fmt.Sprintf(`pid nginx.pid; error_log stderr; daemon off; master_process off; events {}
+http {
+  access_log off; sendfile on; tcp_nopush on;
+  client_body_temp_path body; proxy_temp_path proxy; fastcgi_temp_path fastcgi; uwsgi_temp_path uwsgi; scgi_temp_path scgi;
+  server { listen %s; root %q; }
+}`, host, root)
+	file := filepath.Join(root, "nginx.conf")
+	if err := os.WriteFile(file, []byte(settings), 0o600); err != nil {
+		return nil, "", err
+	}
+	nginx = &process{name: "nginx", program: "nginx", logFile: filepath.Join(root, "nginx.log"), args: []string{"-p", root, "-c", file}}
+	if err := nginx.start(); err != nil {
+		return nil, "", err
+	}
+	err = harness.Await(ctx, readyWithin, func() error { return download(ctx, "http://"+host+"/nginx.conf", io.Discard) })
+	if err != nil {
+		nginx.stop()
+	}
+	return nginx, host, err
+}
+
+// downloadRate returns how often a second one client gets a file.
+func downloadRate(ctx context.Context, target string) (float64, error) {
+	count, begun := 0, time.Now()
+	for ; time.Since(begun) < repeatFor; count++ {
+		if err := download(ctx, target, io.Discard); err != nil {
+			return 0, err
+		}
+	}
+	return float64(count) / time.Since(begun).Seconds(), nil
+}
+
+func download(ctx context.Context, target string, to io.Writer) error {
+	request, err := http.NewRequestWithContext(ctx, http.MethodGet, target, nil)
+	if err != nil {
+		return err
+	}
+	response, err := http.DefaultClient.Do(request)
+	if err != nil {
+		return err
+	}
+	defer response.Body.Close()
+	if response.StatusCode != http.StatusOK {
+		return fmt.Errorf("%w: %s: %s", errAnswer, target, response.Status)
+	}
+	// With small reads, the client would be slower than either server. The wrapper keeps the writer from using its own buffer.
+	_, err = io.CopyBuffer(struct{ io.Writer }{to}, response.Body, make([]byte, 1<<20))
+	return err
+}
+
+// pinnedPages compares the second page of a pinned series with that of an ordinary one.
+func (b *bench) pinnedPages(ctx context.Context, n *node) error {
+	const first = parcelLayer + "/items?limit=100"
+	ordinary, ordinaryErr := nextPage(ctx, "http://"+n.http+first)
+	pinned, err := nextPage(ctx, "http://"+n.http+first+"&page-version=latest")
+	if err := errors.Join(ordinaryErr, err); err != nil {
+		return err
+	}
+	var ratios []float64
+	for range b.rounds {
+		before, beforeErr := requests(ctx, 1, nil, n.http, func() string { return ordinary })
+		after, err := requests(ctx, 1, nil, n.http, func() string { return pinned })
+		if err := errors.Join(beforeErr, err); err != nil {
+			return err
+		}
+		ratios = append(ratios, before.rates[0]/after.rates[0])
+	}
+	b.add("editions/pinned-page/beside-ordinary", "times", atMost(1.05), ratios...)
+	return nil
+}
+
+// nextPage returns the path and query of a page's link to the next one.
+func nextPage(ctx context.Context, target string) (string, error) {
+	answer, err := harness.Get(ctx, target)
+	if err != nil {
+		return "", err
+	}
+	var page struct{ Links []struct{ Rel, Href string } }
+	if err := json.Unmarshal(answer.Body, &page); err != nil {
+		return "", err
+	}
+	for _, link := range page.Links {
+		if next, err := url.Parse(link.Href); err == nil && link.Rel == "next" {
+			return next.RequestURI(), nil
+		}
+	}
+	return "", fmt.Errorf("%w: %s has no next page", errAnswer, target)
+}
