@@ -5,6 +5,7 @@ import (
 	"encoding/binary"
 	"strconv"
 
+	"github.com/honua-io/honua-gitops/internal/format"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -50,6 +51,18 @@ func (c *change) chainAudit() {
 		}
 	}
 	c.unchained = nil
+}
+
+// keepAudit keeps the present chain across a restore, so that sequences never go back and exports miss nothing (I16). A
+// cluster that has never served anything replaces a lost one, and continues the chain of its backup.
+func (c *change) keepAudit(before *State, pristine bool) {
+	if pristine || before.meta.Format < format.AppendOnlyAudit {
+		return
+	}
+	c.audits = tablesOf(before).audits
+	c.meta.AuditSequence = before.meta.AuditSequence
+	c.meta.AuditHead = before.meta.AuditHead
+	c.meta.AuditAnchor = before.meta.AuditAnchor
 }
 
 // auditHash chains a record to the one before. Every field is length-prefixed,

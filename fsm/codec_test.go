@@ -56,6 +56,7 @@ func recordKinds() []recordKind {
 		kindOf(capturedTableCodec, &pb.CapturedTableRecord{}),
 		kindOf(captureCodec, &pb.CaptureRecord{}),
 		kindOf(erasureCodec, &pb.ErasureRecord{}),
+		kindOf(commitGraphCodec, &pb.CommitGraphRecord{}),
 		kindOf(settingsFileCodec, &pb.SettingsFileRecord{}),
 	}
 }

@@ -79,6 +79,7 @@ func (c *change) purge(env *Environment) {
 		c.layerRows.drop(join(env.Name, r.Layer))
 	}
 	c.layerTimes.drop(env.Name)
+	c.commitGraphs.drop(env.Name)
 	*env = Environment{
 		Name: env.Name, Branch: env.Branch, Retired: env.Retired, Removed: true, Kept: env.Kept, Counters: env.Counters,
 		Sequence: env.Sequence, LastActivation: env.LastActivation,

@@ -66,6 +66,7 @@ func populatedFrom(from source, records int) *State {
 		c.layerTimes.put(filled[layerTimes](from))
 		c.rollbacks.put(filled[rollbackRecord](from))
 		c.removedNodes.put(filled[removedNode](from))
+		c.commitGraphs.put(filled[CommitGraph](from))
 	}
 	return c.commit()
 }
@@ -204,7 +205,7 @@ var goldenHashes = map[string]string{
 	"v6.snap": "f4aeb4ed0495479a7d10a8bff2e475f6c2210d1579a0b46581c1f63f6af3ddb2",
 	"v7.snap": "fbd07abe70ecd917cb884e38164378eb70923346dcb42ed30939bae6174649cc",
 	"v8.snap": "ad05575ad03bd5d43c9f4e8c37050006f828b8d598613c79f2f61cee0e740f9b",
-	"v9.snap": "23691701036c0032db4c19cae093f41520d65c905e0f632c815a77a84108e03d",
+	"v9.snap": "150b6866d1bc0f37d646fa2b44359842dcc3dcf32e501a92c56efa8d595faa5e",
 }
 
 func TestSnapshotInfo(t *testing.T) {
@@ -223,7 +224,7 @@ func TestSnapshotInfo(t *testing.T) {
 			"upload": 2, "node": 2, "hold": 2, "request": 2, "audit": 2, "token": 2, "session": 2,
 			"reservation": 2, "outage": 2, "event": 2, "delivery": 2, "data_file": 2, "manifest": 2, "trial": 2, "restrictions": 2,
 			"layer_times": 2, "layer_rows": 2, "rollback": 2, "removed_node": 2, "captured_table": 2, "capture": 2,
-			"settings_file": 2, "erasure": 2,
+			"settings_file": 2, "erasure": 2, "commit_graph": 2,
 		},
 		StateHash: s.Hash(), Size: int64(len(data)),
 	}

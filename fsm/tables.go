@@ -33,6 +33,7 @@ type tables struct {
 	capturedTables table[CapturedTable]
 	captures       table[Capture]
 	erasures       table[Erasure]
+	commitGraphs   table[CommitGraph]
 }
 
 // The indexes of deployments, and the one of requests, in the order in which they are declared.
@@ -141,6 +142,10 @@ var declarations = []declaration{
 	declare(func(t *tables) *table[SettingsFile] { return &t.settingsFiles }, schema[SettingsFile]{
 		id: 51, kind: pb.SnapshotKind_SNAPSHOT_KIND_SETTINGS_FILE, codec: settingsFileCodec,
 		key: func(f *SettingsFile) string { return f.NodeID },
+	}),
+	declare(func(t *tables) *table[CommitGraph] { return &t.commitGraphs }, schema[CommitGraph]{
+		id: 60, kind: pb.SnapshotKind_SNAPSHOT_KIND_COMMIT_GRAPH, codec: commitGraphCodec,
+		key: func(g *CommitGraph) string { return g.Environment },
 	}),
 	declare(func(t *tables) *table[CapturedTable] { return &t.capturedTables }, schema[CapturedTable]{
 		id: 70, kind: pb.SnapshotKind_SNAPSHOT_KIND_CAPTURED_TABLE, codec: capturedTableCodec,

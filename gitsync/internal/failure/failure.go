@@ -114,6 +114,9 @@ type WaitError struct {
 // Error returns the text.
 func (e *WaitError) Error() string { return e.Text }
 
+// RetryAt returns when the server wants to be asked again.
+func (e *WaitError) RetryAt() time.Time { return e.Until }
+
 // Unwrap returns ErrUnavailable.
 func (e *WaitError) Unwrap() error { return ErrUnavailable }
 

@@ -28,7 +28,10 @@ type ListAuditRecordsRequest struct {
 	PageToken   string                 `protobuf:"bytes,3,opt,name=page_token,json=pageToken,proto3" json:"page_token,omitempty"`
 	Consistency Consistency            `protobuf:"varint,4,opt,name=consistency,proto3,enum=honua.gitops.v1.Consistency" json:"consistency,omitempty"`
 	// Oldest first, so that an export can go on where it ended.
-	Ascending     bool `protobuf:"varint,5,opt,name=ascending,proto3" json:"ascending,omitempty"`
+	Ascending bool `protobuf:"varint,5,opt,name=ascending,proto3" json:"ascending,omitempty"`
+	// With ascending: only the records after this one. The call fails with OUT_OF_RANGE if the next record is no longer
+	// retained, or if the log ends before this one. Nodes before 0.9.0 ignore it.
+	AfterSequence uint64 `protobuf:"varint,6,opt,name=after_sequence,json=afterSequence,proto3" json:"after_sequence,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -98,11 +101,20 @@ func (x *ListAuditRecordsRequest) GetAscending() bool {
 	return false
 }
 
+func (x *ListAuditRecordsRequest) GetAfterSequence() uint64 {
+	if x != nil {
+		return x.AfterSequence
+	}
+	return 0
+}
+
 type ListAuditRecordsResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Records       []*AuditRecord         `protobuf:"bytes,1,rep,name=records,proto3" json:"records,omitempty"`
 	NextPageToken string                 `protobuf:"bytes,2,opt,name=next_page_token,json=nextPageToken,proto3" json:"next_page_token,omitempty"`
 	AppliedIndex  uint64                 `protobuf:"varint,3,opt,name=applied_index,json=appliedIndex,proto3" json:"applied_index,omitempty"`
+	// The hash of the record before the oldest one of an ascending page. It is empty if the log begins with that record.
+	PreviousHash  string `protobuf:"bytes,4,opt,name=previous_hash,json=previousHash,proto3" json:"previous_hash,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -156,6 +168,13 @@ func (x *ListAuditRecordsResponse) GetAppliedIndex() uint64 {
 		return x.AppliedIndex
 	}
 	return 0
+}
+
+func (x *ListAuditRecordsResponse) GetPreviousHash() string {
+	if x != nil {
+		return x.PreviousHash
+	}
+	return ""
 }
 
 type VerifyAuditChainRequest struct {
@@ -284,18 +303,20 @@ var File_honua_gitops_v1_audit_service_proto protoreflect.FileDescriptor
 
 const file_honua_gitops_v1_audit_service_proto_rawDesc = "" +
 	"\n" +
-	"#honua/gitops/v1/audit_service.proto\x12\x0fhonua.gitops.v1\x1a\x1bhonua/gitops/v1/types.proto\"\xd5\x01\n" +
+	"#honua/gitops/v1/audit_service.proto\x12\x0fhonua.gitops.v1\x1a\x1bhonua/gitops/v1/types.proto\"\xfc\x01\n" +
 	"\x17ListAuditRecordsRequest\x12 \n" +
 	"\venvironment\x18\x01 \x01(\tR\venvironment\x12\x1b\n" +
 	"\tpage_size\x18\x02 \x01(\rR\bpageSize\x12\x1d\n" +
 	"\n" +
 	"page_token\x18\x03 \x01(\tR\tpageToken\x12>\n" +
 	"\vconsistency\x18\x04 \x01(\x0e2\x1c.honua.gitops.v1.ConsistencyR\vconsistency\x12\x1c\n" +
-	"\tascending\x18\x05 \x01(\bR\tascending\"\x9f\x01\n" +
+	"\tascending\x18\x05 \x01(\bR\tascending\x12%\n" +
+	"\x0eafter_sequence\x18\x06 \x01(\x04R\rafterSequence\"\xc4\x01\n" +
 	"\x18ListAuditRecordsResponse\x126\n" +
 	"\arecords\x18\x01 \x03(\v2\x1c.honua.gitops.v1.AuditRecordR\arecords\x12&\n" +
 	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\x12#\n" +
-	"\rapplied_index\x18\x03 \x01(\x04R\fappliedIndex\"\x19\n" +
+	"\rapplied_index\x18\x03 \x01(\x04R\fappliedIndex\x12#\n" +
+	"\rprevious_hash\x18\x04 \x01(\tR\fpreviousHash\"\x19\n" +
 	"\x17VerifyAuditChainRequest\"\xce\x01\n" +
 	"\x18VerifyAuditChainResponse\x12\x16\n" +
 	"\x06intact\x18\x01 \x01(\bR\x06intact\x12\x1b\n" +

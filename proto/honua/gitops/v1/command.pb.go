@@ -490,6 +490,7 @@ type Payload struct {
 	//	*Payload_RecordSettingsFile
 	//	*Payload_FollowSettingsFiles
 	//	*Payload_RemoveEnvironment
+	//	*Payload_RecordCommits
 	Command       isPayload_Command `protobuf_oneof:"command"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1135,6 +1136,15 @@ func (x *Payload) GetRemoveEnvironment() *RemoveEnvironment {
 	return nil
 }
 
+func (x *Payload) GetRecordCommits() *RecordCommits {
+	if x != nil {
+		if x, ok := x.Command.(*Payload_RecordCommits); ok {
+			return x.RecordCommits
+		}
+	}
+	return nil
+}
+
 type isPayload_Command interface {
 	isPayload_Command()
 }
@@ -1407,6 +1417,10 @@ type Payload_RemoveEnvironment struct {
 	RemoveEnvironment *RemoveEnvironment `protobuf:"bytes,102,opt,name=remove_environment,json=removeEnvironment,proto3,oneof"`
 }
 
+type Payload_RecordCommits struct {
+	RecordCommits *RecordCommits `protobuf:"bytes,140,opt,name=record_commits,json=recordCommits,proto3,oneof"`
+}
+
 func (*Payload_ObservePoll) isPayload_Command() {}
 
 func (*Payload_UploadChunk) isPayload_Command() {}
@@ -1540,6 +1554,8 @@ func (*Payload_RecordSettingsFile) isPayload_Command() {}
 func (*Payload_FollowSettingsFiles) isPayload_Command() {}
 
 func (*Payload_RemoveEnvironment) isPayload_Command() {}
+
+func (*Payload_RecordCommits) isPayload_Command() {}
 
 // AddSessionKey is a new random key for the sessions of browsers.
 type AddSessionKey struct {
@@ -2556,6 +2572,184 @@ func (x *ObservePoll) GetEnvironments() []string {
 	return nil
 }
 
+// RecordCommits extends the commit graphs of environments. From format 9 on.
+type RecordCommits struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Graphs        []*CommitGraphValue    `protobuf:"bytes,1,rep,name=graphs,proto3" json:"graphs,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RecordCommits) Reset() {
+	*x = RecordCommits{}
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[14]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RecordCommits) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RecordCommits) ProtoMessage() {}
+
+func (x *RecordCommits) ProtoReflect() protoreflect.Message {
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[14]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RecordCommits.ProtoReflect.Descriptor instead.
+func (*RecordCommits) Descriptor() ([]byte, []int) {
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{14}
+}
+
+func (x *RecordCommits) GetGraphs() []*CommitGraphValue {
+	if x != nil {
+		return x.Graphs
+	}
+	return nil
+}
+
+// CommitGraphValue is the part of a branch that a read has found to be new.
+type CommitGraphValue struct {
+	state       protoimpl.MessageState `protogen:"open.v1"`
+	Environment string                 `protobuf:"bytes,1,opt,name=environment,proto3" json:"environment,omitempty"`
+	// The head comes first, and no commit comes before one of its descendants.
+	Commits []*CommitValue `protobuf:"bytes,2,rep,name=commits,proto3" json:"commits,omitempty"`
+	// Too many commits were new, so these may not connect to the known ones.
+	Partial       bool `protobuf:"varint,3,opt,name=partial,proto3" json:"partial,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CommitGraphValue) Reset() {
+	*x = CommitGraphValue{}
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[15]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CommitGraphValue) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CommitGraphValue) ProtoMessage() {}
+
+func (x *CommitGraphValue) ProtoReflect() protoreflect.Message {
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[15]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CommitGraphValue.ProtoReflect.Descriptor instead.
+func (*CommitGraphValue) Descriptor() ([]byte, []int) {
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{15}
+}
+
+func (x *CommitGraphValue) GetEnvironment() string {
+	if x != nil {
+		return x.Environment
+	}
+	return ""
+}
+
+func (x *CommitGraphValue) GetCommits() []*CommitValue {
+	if x != nil {
+		return x.Commits
+	}
+	return nil
+}
+
+func (x *CommitGraphValue) GetPartial() bool {
+	if x != nil {
+		return x.Partial
+	}
+	return false
+}
+
+type CommitValue struct {
+	state   protoimpl.MessageState `protogen:"open.v1"`
+	Id      string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
+	Parents []string               `protobuf:"bytes,2,rep,name=parents,proto3" json:"parents,omitempty"`
+	// A fingerprint of the environment's files; empty if they could not be compared.
+	Files string `protobuf:"bytes,3,opt,name=files,proto3" json:"files,omitempty"`
+	// The digest of the version, if the commit was read as a head.
+	Digest        string `protobuf:"bytes,4,opt,name=digest,proto3" json:"digest,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CommitValue) Reset() {
+	*x = CommitValue{}
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[16]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CommitValue) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CommitValue) ProtoMessage() {}
+
+func (x *CommitValue) ProtoReflect() protoreflect.Message {
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[16]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CommitValue.ProtoReflect.Descriptor instead.
+func (*CommitValue) Descriptor() ([]byte, []int) {
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{16}
+}
+
+func (x *CommitValue) GetId() string {
+	if x != nil {
+		return x.Id
+	}
+	return ""
+}
+
+func (x *CommitValue) GetParents() []string {
+	if x != nil {
+		return x.Parents
+	}
+	return nil
+}
+
+func (x *CommitValue) GetFiles() string {
+	if x != nil {
+		return x.Files
+	}
+	return ""
+}
+
+func (x *CommitValue) GetDigest() string {
+	if x != nil {
+		return x.Digest
+	}
+	return ""
+}
+
 // RecordPlanning says what the leader is doing with commits that have no deployment yet. From format 5 on.
 type RecordPlanning struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -2566,7 +2760,7 @@ type RecordPlanning struct {
 
 func (x *RecordPlanning) Reset() {
 	*x = RecordPlanning{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[14]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2578,7 +2772,7 @@ func (x *RecordPlanning) String() string {
 func (*RecordPlanning) ProtoMessage() {}
 
 func (x *RecordPlanning) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[14]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2591,7 +2785,7 @@ func (x *RecordPlanning) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordPlanning.ProtoReflect.Descriptor instead.
 func (*RecordPlanning) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{14}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *RecordPlanning) GetEnvironments() []*PlanningValue {
@@ -2617,7 +2811,7 @@ type PlanningValue struct {
 
 func (x *PlanningValue) Reset() {
 	*x = PlanningValue{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[15]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2629,7 +2823,7 @@ func (x *PlanningValue) String() string {
 func (*PlanningValue) ProtoMessage() {}
 
 func (x *PlanningValue) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[15]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2642,7 +2836,7 @@ func (x *PlanningValue) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlanningValue.ProtoReflect.Descriptor instead.
 func (*PlanningValue) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{15}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *PlanningValue) GetEnvironment() string {
@@ -2696,7 +2890,7 @@ type PollFinding struct {
 
 func (x *PollFinding) Reset() {
 	*x = PollFinding{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[16]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2708,7 +2902,7 @@ func (x *PollFinding) String() string {
 func (*PollFinding) ProtoMessage() {}
 
 func (x *PollFinding) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[16]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2721,7 +2915,7 @@ func (x *PollFinding) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PollFinding.ProtoReflect.Descriptor instead.
 func (*PollFinding) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{16}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *PollFinding) GetEnvironment() string {
@@ -2779,7 +2973,7 @@ type StoreData struct {
 
 func (x *StoreData) Reset() {
 	*x = StoreData{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[17]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2791,7 +2985,7 @@ func (x *StoreData) String() string {
 func (*StoreData) ProtoMessage() {}
 
 func (x *StoreData) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[17]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2804,7 +2998,7 @@ func (x *StoreData) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoreData.ProtoReflect.Descriptor instead.
 func (*StoreData) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{17}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *StoreData) GetSha256() string {
@@ -2862,7 +3056,7 @@ type RemoveData struct {
 
 func (x *RemoveData) Reset() {
 	*x = RemoveData{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[18]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2874,7 +3068,7 @@ func (x *RemoveData) String() string {
 func (*RemoveData) ProtoMessage() {}
 
 func (x *RemoveData) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[18]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2887,7 +3081,7 @@ func (x *RemoveData) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveData.ProtoReflect.Descriptor instead.
 func (*RemoveData) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{18}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *RemoveData) GetSha256() string {
@@ -2928,7 +3122,7 @@ type UploadChunk struct {
 
 func (x *UploadChunk) Reset() {
 	*x = UploadChunk{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[19]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2940,7 +3134,7 @@ func (x *UploadChunk) String() string {
 func (*UploadChunk) ProtoMessage() {}
 
 func (x *UploadChunk) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[19]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2953,7 +3147,7 @@ func (x *UploadChunk) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UploadChunk.ProtoReflect.Descriptor instead.
 func (*UploadChunk) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{19}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *UploadChunk) GetUploadId() string {
@@ -3012,7 +3206,7 @@ type ContributorValue struct {
 
 func (x *ContributorValue) Reset() {
 	*x = ContributorValue{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[20]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3024,7 +3218,7 @@ func (x *ContributorValue) String() string {
 func (*ContributorValue) ProtoMessage() {}
 
 func (x *ContributorValue) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[20]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3037,7 +3231,7 @@ func (x *ContributorValue) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ContributorValue.ProtoReflect.Descriptor instead.
 func (*ContributorValue) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{20}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *ContributorValue) GetName() string {
@@ -3120,7 +3314,7 @@ type CreateDeployment struct {
 
 func (x *CreateDeployment) Reset() {
 	*x = CreateDeployment{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[21]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3132,7 +3326,7 @@ func (x *CreateDeployment) String() string {
 func (*CreateDeployment) ProtoMessage() {}
 
 func (x *CreateDeployment) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[21]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3145,7 +3339,7 @@ func (x *CreateDeployment) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateDeployment.ProtoReflect.Descriptor instead.
 func (*CreateDeployment) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{21}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *CreateDeployment) GetEnvironment() string {
@@ -3379,7 +3573,7 @@ type CorrectionValue struct {
 
 func (x *CorrectionValue) Reset() {
 	*x = CorrectionValue{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[22]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3391,7 +3585,7 @@ func (x *CorrectionValue) String() string {
 func (*CorrectionValue) ProtoMessage() {}
 
 func (x *CorrectionValue) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[22]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3404,7 +3598,7 @@ func (x *CorrectionValue) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CorrectionValue.ProtoReflect.Descriptor instead.
 func (*CorrectionValue) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{22}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *CorrectionValue) GetDeploymentId() string {
@@ -3454,7 +3648,7 @@ type ReplanDeployment struct {
 
 func (x *ReplanDeployment) Reset() {
 	*x = ReplanDeployment{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[23]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3466,7 +3660,7 @@ func (x *ReplanDeployment) String() string {
 func (*ReplanDeployment) ProtoMessage() {}
 
 func (x *ReplanDeployment) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[23]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3479,7 +3673,7 @@ func (x *ReplanDeployment) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplanDeployment.ProtoReflect.Descriptor instead.
 func (*ReplanDeployment) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{23}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *ReplanDeployment) GetDeploymentId() string {
@@ -3568,7 +3762,7 @@ type LineageValue struct {
 
 func (x *LineageValue) Reset() {
 	*x = LineageValue{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[24]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3580,7 +3774,7 @@ func (x *LineageValue) String() string {
 func (*LineageValue) ProtoMessage() {}
 
 func (x *LineageValue) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[24]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3593,7 +3787,7 @@ func (x *LineageValue) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LineageValue.ProtoReflect.Descriptor instead.
 func (*LineageValue) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{24}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *LineageValue) GetPreviousCommit() string {
@@ -3660,7 +3854,7 @@ type StoreManifest struct {
 
 func (x *StoreManifest) Reset() {
 	*x = StoreManifest{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[25]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3672,7 +3866,7 @@ func (x *StoreManifest) String() string {
 func (*StoreManifest) ProtoMessage() {}
 
 func (x *StoreManifest) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[25]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3685,7 +3879,7 @@ func (x *StoreManifest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoreManifest.ProtoReflect.Descriptor instead.
 func (*StoreManifest) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{25}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *StoreManifest) GetEnvironment() string {
@@ -3735,7 +3929,7 @@ type ComponentValue struct {
 
 func (x *ComponentValue) Reset() {
 	*x = ComponentValue{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[26]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3747,7 +3941,7 @@ func (x *ComponentValue) String() string {
 func (*ComponentValue) ProtoMessage() {}
 
 func (x *ComponentValue) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[26]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3760,7 +3954,7 @@ func (x *ComponentValue) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ComponentValue.ProtoReflect.Descriptor instead.
 func (*ComponentValue) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{26}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *ComponentValue) GetName() string {
@@ -3796,7 +3990,7 @@ type ObserveAncestry struct {
 
 func (x *ObserveAncestry) Reset() {
 	*x = ObserveAncestry{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[27]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3808,7 +4002,7 @@ func (x *ObserveAncestry) String() string {
 func (*ObserveAncestry) ProtoMessage() {}
 
 func (x *ObserveAncestry) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[27]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3821,7 +4015,7 @@ func (x *ObserveAncestry) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ObserveAncestry.ProtoReflect.Descriptor instead.
 func (*ObserveAncestry) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{27}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *ObserveAncestry) GetDeploymentId() string {
@@ -3859,7 +4053,7 @@ type ObserveHead struct {
 
 func (x *ObserveHead) Reset() {
 	*x = ObserveHead{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[28]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3871,7 +4065,7 @@ func (x *ObserveHead) String() string {
 func (*ObserveHead) ProtoMessage() {}
 
 func (x *ObserveHead) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[28]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3884,7 +4078,7 @@ func (x *ObserveHead) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ObserveHead.ProtoReflect.Descriptor instead.
 func (*ObserveHead) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{28}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *ObserveHead) GetBranch() string {
@@ -3925,7 +4119,7 @@ type ObserveGates struct {
 
 func (x *ObserveGates) Reset() {
 	*x = ObserveGates{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[29]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3937,7 +4131,7 @@ func (x *ObserveGates) String() string {
 func (*ObserveGates) ProtoMessage() {}
 
 func (x *ObserveGates) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[29]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3950,7 +4144,7 @@ func (x *ObserveGates) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ObserveGates.ProtoReflect.Descriptor instead.
 func (*ObserveGates) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{29}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *ObserveGates) GetDueMs() int64 {
@@ -3977,7 +4171,7 @@ type SignatureValue struct {
 
 func (x *SignatureValue) Reset() {
 	*x = SignatureValue{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[30]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3989,7 +4183,7 @@ func (x *SignatureValue) String() string {
 func (*SignatureValue) ProtoMessage() {}
 
 func (x *SignatureValue) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[30]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4002,7 +4196,7 @@ func (x *SignatureValue) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SignatureValue.ProtoReflect.Descriptor instead.
 func (*SignatureValue) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{30}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *SignatureValue) GetStatus() string {
@@ -4050,7 +4244,7 @@ type ParticipantValue struct {
 
 func (x *ParticipantValue) Reset() {
 	*x = ParticipantValue{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[31]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4062,7 +4256,7 @@ func (x *ParticipantValue) String() string {
 func (*ParticipantValue) ProtoMessage() {}
 
 func (x *ParticipantValue) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[31]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4075,7 +4269,7 @@ func (x *ParticipantValue) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ParticipantValue.ProtoReflect.Descriptor instead.
 func (*ParticipantValue) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{31}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *ParticipantValue) GetNodeId() string {
@@ -4106,7 +4300,7 @@ type BeginStaging struct {
 
 func (x *BeginStaging) Reset() {
 	*x = BeginStaging{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[32]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4118,7 +4312,7 @@ func (x *BeginStaging) String() string {
 func (*BeginStaging) ProtoMessage() {}
 
 func (x *BeginStaging) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[32]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4131,7 +4325,7 @@ func (x *BeginStaging) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BeginStaging.ProtoReflect.Descriptor instead.
 func (*BeginStaging) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{32}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *BeginStaging) GetEnvironment() string {
@@ -4183,7 +4377,7 @@ type AnswerValue struct {
 
 func (x *AnswerValue) Reset() {
 	*x = AnswerValue{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[33]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4195,7 +4389,7 @@ func (x *AnswerValue) String() string {
 func (*AnswerValue) ProtoMessage() {}
 
 func (x *AnswerValue) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[33]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4208,7 +4402,7 @@ func (x *AnswerValue) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AnswerValue.ProtoReflect.Descriptor instead.
 func (*AnswerValue) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{33}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *AnswerValue) GetNodeId() string {
@@ -4267,7 +4461,7 @@ type RecordStaging struct {
 
 func (x *RecordStaging) Reset() {
 	*x = RecordStaging{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[34]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4279,7 +4473,7 @@ func (x *RecordStaging) String() string {
 func (*RecordStaging) ProtoMessage() {}
 
 func (x *RecordStaging) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[34]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4292,7 +4486,7 @@ func (x *RecordStaging) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordStaging.ProtoReflect.Descriptor instead.
 func (*RecordStaging) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{34}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *RecordStaging) GetEnvironment() string {
@@ -4379,7 +4573,7 @@ type Activate struct {
 
 func (x *Activate) Reset() {
 	*x = Activate{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[35]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4391,7 +4585,7 @@ func (x *Activate) String() string {
 func (*Activate) ProtoMessage() {}
 
 func (x *Activate) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[35]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4404,7 +4598,7 @@ func (x *Activate) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Activate.ProtoReflect.Descriptor instead.
 func (*Activate) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{35}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *Activate) GetEnvironment() string {
@@ -4502,7 +4696,7 @@ type RecordSettingsFile struct {
 
 func (x *RecordSettingsFile) Reset() {
 	*x = RecordSettingsFile{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[36]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4514,7 +4708,7 @@ func (x *RecordSettingsFile) String() string {
 func (*RecordSettingsFile) ProtoMessage() {}
 
 func (x *RecordSettingsFile) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[36]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4527,7 +4721,7 @@ func (x *RecordSettingsFile) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordSettingsFile.ProtoReflect.Descriptor instead.
 func (*RecordSettingsFile) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{36}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *RecordSettingsFile) GetNodeId() string {
@@ -4586,7 +4780,7 @@ type FollowSettingsFiles struct {
 
 func (x *FollowSettingsFiles) Reset() {
 	*x = FollowSettingsFiles{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[37]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4598,7 +4792,7 @@ func (x *FollowSettingsFiles) String() string {
 func (*FollowSettingsFiles) ProtoMessage() {}
 
 func (x *FollowSettingsFiles) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[37]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4611,7 +4805,7 @@ func (x *FollowSettingsFiles) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FollowSettingsFiles.ProtoReflect.Descriptor instead.
 func (*FollowSettingsFiles) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{37}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *FollowSettingsFiles) GetSettings() *SettingsValue {
@@ -4646,7 +4840,7 @@ type RemoveEnvironment struct {
 
 func (x *RemoveEnvironment) Reset() {
 	*x = RemoveEnvironment{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[38]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4658,7 +4852,7 @@ func (x *RemoveEnvironment) String() string {
 func (*RemoveEnvironment) ProtoMessage() {}
 
 func (x *RemoveEnvironment) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[38]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4671,7 +4865,7 @@ func (x *RemoveEnvironment) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveEnvironment.ProtoReflect.Descriptor instead.
 func (*RemoveEnvironment) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{38}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *RemoveEnvironment) GetEnvironment() string {
@@ -4704,7 +4898,7 @@ type PolicyComparison struct {
 
 func (x *PolicyComparison) Reset() {
 	*x = PolicyComparison{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[39]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4716,7 +4910,7 @@ func (x *PolicyComparison) String() string {
 func (*PolicyComparison) ProtoMessage() {}
 
 func (x *PolicyComparison) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[39]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4729,7 +4923,7 @@ func (x *PolicyComparison) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PolicyComparison.ProtoReflect.Descriptor instead.
 func (*PolicyComparison) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{39}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *PolicyComparison) GetCurrentDigest() string {
@@ -4773,7 +4967,7 @@ type LayerValue struct {
 
 func (x *LayerValue) Reset() {
 	*x = LayerValue{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[40]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4785,7 +4979,7 @@ func (x *LayerValue) String() string {
 func (*LayerValue) ProtoMessage() {}
 
 func (x *LayerValue) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[40]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4798,7 +4992,7 @@ func (x *LayerValue) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LayerValue.ProtoReflect.Descriptor instead.
 func (*LayerValue) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{40}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *LayerValue) GetFingerprint() uint64 {
@@ -4830,7 +5024,7 @@ type FinishDeployment struct {
 
 func (x *FinishDeployment) Reset() {
 	*x = FinishDeployment{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[41]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4842,7 +5036,7 @@ func (x *FinishDeployment) String() string {
 func (*FinishDeployment) ProtoMessage() {}
 
 func (x *FinishDeployment) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[41]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4855,7 +5049,7 @@ func (x *FinishDeployment) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FinishDeployment.ProtoReflect.Descriptor instead.
 func (*FinishDeployment) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{41}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *FinishDeployment) GetEnvironment() string {
@@ -4904,7 +5098,7 @@ type ExpireApproval struct {
 
 func (x *ExpireApproval) Reset() {
 	*x = ExpireApproval{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[42]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4916,7 +5110,7 @@ func (x *ExpireApproval) String() string {
 func (*ExpireApproval) ProtoMessage() {}
 
 func (x *ExpireApproval) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[42]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4929,7 +5123,7 @@ func (x *ExpireApproval) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExpireApproval.ProtoReflect.Descriptor instead.
 func (*ExpireApproval) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{42}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *ExpireApproval) GetEnvironment() string {
@@ -4963,7 +5157,7 @@ type ExpirePause struct {
 
 func (x *ExpirePause) Reset() {
 	*x = ExpirePause{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[43]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4975,7 +5169,7 @@ func (x *ExpirePause) String() string {
 func (*ExpirePause) ProtoMessage() {}
 
 func (x *ExpirePause) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[43]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4988,7 +5182,7 @@ func (x *ExpirePause) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExpirePause.ProtoReflect.Descriptor instead.
 func (*ExpirePause) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{43}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *ExpirePause) GetEnvironment() string {
@@ -5014,7 +5208,7 @@ type ServedValue struct {
 
 func (x *ServedValue) Reset() {
 	*x = ServedValue{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[44]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5026,7 +5220,7 @@ func (x *ServedValue) String() string {
 func (*ServedValue) ProtoMessage() {}
 
 func (x *ServedValue) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[44]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5039,7 +5233,7 @@ func (x *ServedValue) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ServedValue.ProtoReflect.Descriptor instead.
 func (*ServedValue) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{44}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *ServedValue) GetEnvironment() string {
@@ -5111,7 +5305,7 @@ type ObserveNode struct {
 
 func (x *ObserveNode) Reset() {
 	*x = ObserveNode{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[45]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5123,7 +5317,7 @@ func (x *ObserveNode) String() string {
 func (*ObserveNode) ProtoMessage() {}
 
 func (x *ObserveNode) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[45]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5136,7 +5330,7 @@ func (x *ObserveNode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ObserveNode.ProtoReflect.Descriptor instead.
 func (*ObserveNode) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{45}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *ObserveNode) GetNodeId() string {
@@ -5232,7 +5426,7 @@ type RegisterNode struct {
 
 func (x *RegisterNode) Reset() {
 	*x = RegisterNode{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[46]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5244,7 +5438,7 @@ func (x *RegisterNode) String() string {
 func (*RegisterNode) ProtoMessage() {}
 
 func (x *RegisterNode) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[46]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5257,7 +5451,7 @@ func (x *RegisterNode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RegisterNode.ProtoReflect.Descriptor instead.
 func (*RegisterNode) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{46}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *RegisterNode) GetNodeId() string {
@@ -5326,7 +5520,7 @@ type ForgetNode struct {
 
 func (x *ForgetNode) Reset() {
 	*x = ForgetNode{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[47]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5338,7 +5532,7 @@ func (x *ForgetNode) String() string {
 func (*ForgetNode) ProtoMessage() {}
 
 func (x *ForgetNode) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[47]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5351,7 +5545,7 @@ func (x *ForgetNode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForgetNode.ProtoReflect.Descriptor instead.
 func (*ForgetNode) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{47}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *ForgetNode) GetNodeId() string {
@@ -5382,7 +5576,7 @@ type RequestPoll struct {
 
 func (x *RequestPoll) Reset() {
 	*x = RequestPoll{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[48]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5394,7 +5588,7 @@ func (x *RequestPoll) String() string {
 func (*RequestPoll) ProtoMessage() {}
 
 func (x *RequestPoll) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[48]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5407,7 +5601,7 @@ func (x *RequestPoll) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RequestPoll.ProtoReflect.Descriptor instead.
 func (*RequestPoll) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{48}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *RequestPoll) GetEnvironment() string {
@@ -5448,7 +5642,7 @@ type ApproveCommand struct {
 
 func (x *ApproveCommand) Reset() {
 	*x = ApproveCommand{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[49]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5460,7 +5654,7 @@ func (x *ApproveCommand) String() string {
 func (*ApproveCommand) ProtoMessage() {}
 
 func (x *ApproveCommand) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[49]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5473,7 +5667,7 @@ func (x *ApproveCommand) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ApproveCommand.ProtoReflect.Descriptor instead.
 func (*ApproveCommand) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{49}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *ApproveCommand) GetDeploymentId() string {
@@ -5542,7 +5736,7 @@ type RejectCommand struct {
 
 func (x *RejectCommand) Reset() {
 	*x = RejectCommand{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[50]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5554,7 +5748,7 @@ func (x *RejectCommand) String() string {
 func (*RejectCommand) ProtoMessage() {}
 
 func (x *RejectCommand) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[50]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5567,7 +5761,7 @@ func (x *RejectCommand) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RejectCommand.ProtoReflect.Descriptor instead.
 func (*RejectCommand) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{50}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *RejectCommand) GetDeploymentId() string {
@@ -5594,7 +5788,7 @@ type CancelCommand struct {
 
 func (x *CancelCommand) Reset() {
 	*x = CancelCommand{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[51]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5606,7 +5800,7 @@ func (x *CancelCommand) String() string {
 func (*CancelCommand) ProtoMessage() {}
 
 func (x *CancelCommand) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[51]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5619,7 +5813,7 @@ func (x *CancelCommand) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelCommand.ProtoReflect.Descriptor instead.
 func (*CancelCommand) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{51}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *CancelCommand) GetDeploymentId() string {
@@ -5647,7 +5841,7 @@ type RetryCommand struct {
 
 func (x *RetryCommand) Reset() {
 	*x = RetryCommand{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[52]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5659,7 +5853,7 @@ func (x *RetryCommand) String() string {
 func (*RetryCommand) ProtoMessage() {}
 
 func (x *RetryCommand) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[52]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5672,7 +5866,7 @@ func (x *RetryCommand) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetryCommand.ProtoReflect.Descriptor instead.
 func (*RetryCommand) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{52}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *RetryCommand) GetDeploymentId() string {
@@ -5709,7 +5903,7 @@ type RollbackCommand struct {
 
 func (x *RollbackCommand) Reset() {
 	*x = RollbackCommand{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[53]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5721,7 +5915,7 @@ func (x *RollbackCommand) String() string {
 func (*RollbackCommand) ProtoMessage() {}
 
 func (x *RollbackCommand) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[53]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5734,7 +5928,7 @@ func (x *RollbackCommand) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RollbackCommand.ProtoReflect.Descriptor instead.
 func (*RollbackCommand) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{53}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *RollbackCommand) GetEnvironment() string {
@@ -5777,7 +5971,7 @@ type PauseCommand struct {
 
 func (x *PauseCommand) Reset() {
 	*x = PauseCommand{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[54]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5789,7 +5983,7 @@ func (x *PauseCommand) String() string {
 func (*PauseCommand) ProtoMessage() {}
 
 func (x *PauseCommand) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[54]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5802,7 +5996,7 @@ func (x *PauseCommand) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PauseCommand.ProtoReflect.Descriptor instead.
 func (*PauseCommand) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{54}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *PauseCommand) GetEnvironment() string {
@@ -5844,7 +6038,7 @@ type ResumeCommand struct {
 
 func (x *ResumeCommand) Reset() {
 	*x = ResumeCommand{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[55]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5856,7 +6050,7 @@ func (x *ResumeCommand) String() string {
 func (*ResumeCommand) ProtoMessage() {}
 
 func (x *ResumeCommand) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[55]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5869,7 +6063,7 @@ func (x *ResumeCommand) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResumeCommand.ProtoReflect.Descriptor instead.
 func (*ResumeCommand) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{55}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *ResumeCommand) GetEnvironment() string {
@@ -5909,7 +6103,7 @@ type StoreBackup struct {
 
 func (x *StoreBackup) Reset() {
 	*x = StoreBackup{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[56]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5921,7 +6115,7 @@ func (x *StoreBackup) String() string {
 func (*StoreBackup) ProtoMessage() {}
 
 func (x *StoreBackup) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[56]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5934,7 +6128,7 @@ func (x *StoreBackup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoreBackup.ProtoReflect.Descriptor instead.
 func (*StoreBackup) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{56}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *StoreBackup) GetUploadId() string {
@@ -5995,7 +6189,7 @@ type RestoreBackup struct {
 
 func (x *RestoreBackup) Reset() {
 	*x = RestoreBackup{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[57]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6007,7 +6201,7 @@ func (x *RestoreBackup) String() string {
 func (*RestoreBackup) ProtoMessage() {}
 
 func (x *RestoreBackup) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[57]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6020,7 +6214,7 @@ func (x *RestoreBackup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RestoreBackup.ProtoReflect.Descriptor instead.
 func (*RestoreBackup) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{57}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *RestoreBackup) GetUploadId() string {
@@ -6090,7 +6284,7 @@ type RestrictionsValue struct {
 
 func (x *RestrictionsValue) Reset() {
 	*x = RestrictionsValue{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[58]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6102,7 +6296,7 @@ func (x *RestrictionsValue) String() string {
 func (*RestrictionsValue) ProtoMessage() {}
 
 func (x *RestrictionsValue) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[58]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6115,7 +6309,7 @@ func (x *RestrictionsValue) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RestrictionsValue.ProtoReflect.Descriptor instead.
 func (*RestrictionsValue) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{58}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *RestrictionsValue) GetEnvironment() string {
@@ -6142,7 +6336,7 @@ type RaiseFormat struct {
 
 func (x *RaiseFormat) Reset() {
 	*x = RaiseFormat{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[59]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6154,7 +6348,7 @@ func (x *RaiseFormat) String() string {
 func (*RaiseFormat) ProtoMessage() {}
 
 func (x *RaiseFormat) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[59]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6167,7 +6361,7 @@ func (x *RaiseFormat) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RaiseFormat.ProtoReflect.Descriptor instead.
 func (*RaiseFormat) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{59}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *RaiseFormat) GetFormat() uint32 {
@@ -6195,7 +6389,7 @@ type ImportHistory struct {
 
 func (x *ImportHistory) Reset() {
 	*x = ImportHistory{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[60]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6207,7 +6401,7 @@ func (x *ImportHistory) String() string {
 func (*ImportHistory) ProtoMessage() {}
 
 func (x *ImportHistory) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[60]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6220,7 +6414,7 @@ func (x *ImportHistory) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImportHistory.ProtoReflect.Descriptor instead.
 func (*ImportHistory) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{60}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *ImportHistory) GetEnvironment() string {
@@ -6278,7 +6472,7 @@ type ImportedDeployment struct {
 
 func (x *ImportedDeployment) Reset() {
 	*x = ImportedDeployment{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[61]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6290,7 +6484,7 @@ func (x *ImportedDeployment) String() string {
 func (*ImportedDeployment) ProtoMessage() {}
 
 func (x *ImportedDeployment) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[61]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6303,7 +6497,7 @@ func (x *ImportedDeployment) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImportedDeployment.ProtoReflect.Descriptor instead.
 func (*ImportedDeployment) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{61}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *ImportedDeployment) GetId() string {
@@ -6387,7 +6581,7 @@ type RecordDenials struct {
 
 func (x *RecordDenials) Reset() {
 	*x = RecordDenials{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[62]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6399,7 +6593,7 @@ func (x *RecordDenials) String() string {
 func (*RecordDenials) ProtoMessage() {}
 
 func (x *RecordDenials) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[62]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6412,7 +6606,7 @@ func (x *RecordDenials) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordDenials.ProtoReflect.Descriptor instead.
 func (*RecordDenials) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{62}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *RecordDenials) GetNodeId() string {
@@ -6443,7 +6637,7 @@ type DenialValue struct {
 
 func (x *DenialValue) Reset() {
 	*x = DenialValue{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[63]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6455,7 +6649,7 @@ func (x *DenialValue) String() string {
 func (*DenialValue) ProtoMessage() {}
 
 func (x *DenialValue) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[63]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6468,7 +6662,7 @@ func (x *DenialValue) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DenialValue.ProtoReflect.Descriptor instead.
 func (*DenialValue) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{63}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *DenialValue) GetIdentity() string {
@@ -6528,7 +6722,7 @@ type RecordFault struct {
 
 func (x *RecordFault) Reset() {
 	*x = RecordFault{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[64]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6540,7 +6734,7 @@ func (x *RecordFault) String() string {
 func (*RecordFault) ProtoMessage() {}
 
 func (x *RecordFault) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[64]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6553,7 +6747,7 @@ func (x *RecordFault) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordFault.ProtoReflect.Descriptor instead.
 func (*RecordFault) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{64}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *RecordFault) GetEnvironment() string {
@@ -6595,7 +6789,7 @@ type GrantValue struct {
 
 func (x *GrantValue) Reset() {
 	*x = GrantValue{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[65]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6607,7 +6801,7 @@ func (x *GrantValue) String() string {
 func (*GrantValue) ProtoMessage() {}
 
 func (x *GrantValue) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[65]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6620,7 +6814,7 @@ func (x *GrantValue) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GrantValue.ProtoReflect.Descriptor instead.
 func (*GrantValue) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{65}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *GrantValue) GetEnvironment() string {
@@ -6657,7 +6851,7 @@ type CreateTokenCommand struct {
 
 func (x *CreateTokenCommand) Reset() {
 	*x = CreateTokenCommand{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[66]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6669,7 +6863,7 @@ func (x *CreateTokenCommand) String() string {
 func (*CreateTokenCommand) ProtoMessage() {}
 
 func (x *CreateTokenCommand) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[66]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6682,7 +6876,7 @@ func (x *CreateTokenCommand) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateTokenCommand.ProtoReflect.Descriptor instead.
 func (*CreateTokenCommand) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{66}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *CreateTokenCommand) GetHash() []byte {
@@ -6737,7 +6931,7 @@ type RevokeTokenCommand struct {
 
 func (x *RevokeTokenCommand) Reset() {
 	*x = RevokeTokenCommand{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[67]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6749,7 +6943,7 @@ func (x *RevokeTokenCommand) String() string {
 func (*RevokeTokenCommand) ProtoMessage() {}
 
 func (x *RevokeTokenCommand) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[67]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6762,7 +6956,7 @@ func (x *RevokeTokenCommand) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevokeTokenCommand.ProtoReflect.Descriptor instead.
 func (*RevokeTokenCommand) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{67}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *RevokeTokenCommand) GetTokenId() string {
@@ -6793,7 +6987,7 @@ type RecordActionCommand struct {
 
 func (x *RecordActionCommand) Reset() {
 	*x = RecordActionCommand{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[68]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6805,7 +6999,7 @@ func (x *RecordActionCommand) String() string {
 func (*RecordActionCommand) ProtoMessage() {}
 
 func (x *RecordActionCommand) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[68]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6818,7 +7012,7 @@ func (x *RecordActionCommand) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordActionCommand.ProtoReflect.Descriptor instead.
 func (*RecordActionCommand) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{68}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *RecordActionCommand) GetAction() string {
@@ -6867,7 +7061,7 @@ type RecordDelivery struct {
 
 func (x *RecordDelivery) Reset() {
 	*x = RecordDelivery{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[69]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6879,7 +7073,7 @@ func (x *RecordDelivery) String() string {
 func (*RecordDelivery) ProtoMessage() {}
 
 func (x *RecordDelivery) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[69]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6892,7 +7086,7 @@ func (x *RecordDelivery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordDelivery.ProtoReflect.Descriptor instead.
 func (*RecordDelivery) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{69}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *RecordDelivery) GetTarget() string {
@@ -6948,7 +7142,7 @@ type ReportHealth struct {
 
 func (x *ReportHealth) Reset() {
 	*x = ReportHealth{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[70]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6960,7 +7154,7 @@ func (x *ReportHealth) String() string {
 func (*ReportHealth) ProtoMessage() {}
 
 func (x *ReportHealth) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[70]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6973,7 +7167,7 @@ func (x *ReportHealth) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportHealth.ProtoReflect.Descriptor instead.
 func (*ReportHealth) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{70}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *ReportHealth) GetEnvironment() string {
@@ -6992,7 +7186,7 @@ type ObserveOutages struct {
 
 func (x *ObserveOutages) Reset() {
 	*x = ObserveOutages{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[71]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7004,7 +7198,7 @@ func (x *ObserveOutages) String() string {
 func (*ObserveOutages) ProtoMessage() {}
 
 func (x *ObserveOutages) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[71]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7017,7 +7211,7 @@ func (x *ObserveOutages) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ObserveOutages.ProtoReflect.Descriptor instead.
 func (*ObserveOutages) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{71}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{74}
 }
 
 // RemindApproval puts on record that an approval is about to expire.
@@ -7030,7 +7224,7 @@ type RemindApproval struct {
 
 func (x *RemindApproval) Reset() {
 	*x = RemindApproval{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[72]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7042,7 +7236,7 @@ func (x *RemindApproval) String() string {
 func (*RemindApproval) ProtoMessage() {}
 
 func (x *RemindApproval) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[72]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7055,7 +7249,7 @@ func (x *RemindApproval) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemindApproval.ProtoReflect.Descriptor instead.
 func (*RemindApproval) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{72}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{75}
 }
 
 func (x *RemindApproval) GetDeploymentId() string {
@@ -7078,7 +7272,7 @@ type ChangeDelivery struct {
 
 func (x *ChangeDelivery) Reset() {
 	*x = ChangeDelivery{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[73]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7090,7 +7284,7 @@ func (x *ChangeDelivery) String() string {
 func (*ChangeDelivery) ProtoMessage() {}
 
 func (x *ChangeDelivery) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[73]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7103,7 +7297,7 @@ func (x *ChangeDelivery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeDelivery.ProtoReflect.Descriptor instead.
 func (*ChangeDelivery) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{73}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *ChangeDelivery) GetTarget() string {
@@ -7138,7 +7332,7 @@ type CorrectTime struct {
 
 func (x *CorrectTime) Reset() {
 	*x = CorrectTime{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[74]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7150,7 +7344,7 @@ func (x *CorrectTime) String() string {
 func (*CorrectTime) ProtoMessage() {}
 
 func (x *CorrectTime) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[74]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7163,7 +7357,7 @@ func (x *CorrectTime) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CorrectTime.ProtoReflect.Descriptor instead.
 func (*CorrectTime) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{74}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{77}
 }
 
 func (x *CorrectTime) GetTimeMs() int64 {
@@ -7193,7 +7387,7 @@ type CommandResult struct {
 
 func (x *CommandResult) Reset() {
 	*x = CommandResult{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[75]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7205,7 +7399,7 @@ func (x *CommandResult) String() string {
 func (*CommandResult) ProtoMessage() {}
 
 func (x *CommandResult) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[75]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7218,7 +7412,7 @@ func (x *CommandResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CommandResult.ProtoReflect.Descriptor instead.
 func (*CommandResult) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{75}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{78}
 }
 
 func (x *CommandResult) GetIndex() uint64 {
@@ -7302,7 +7496,7 @@ type ReserveData struct {
 
 func (x *ReserveData) Reset() {
 	*x = ReserveData{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[76]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[79]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7314,7 +7508,7 @@ func (x *ReserveData) String() string {
 func (*ReserveData) ProtoMessage() {}
 
 func (x *ReserveData) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[76]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[79]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7327,7 +7521,7 @@ func (x *ReserveData) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReserveData.ProtoReflect.Descriptor instead.
 func (*ReserveData) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{76}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{79}
 }
 
 func (x *ReserveData) GetEnvironment() string {
@@ -7384,7 +7578,7 @@ type DataReference struct {
 
 func (x *DataReference) Reset() {
 	*x = DataReference{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[77]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[80]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7396,7 +7590,7 @@ func (x *DataReference) String() string {
 func (*DataReference) ProtoMessage() {}
 
 func (x *DataReference) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[77]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[80]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7409,7 +7603,7 @@ func (x *DataReference) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DataReference.ProtoReflect.Descriptor instead.
 func (*DataReference) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{77}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{80}
 }
 
 func (x *DataReference) GetSha256() string {
@@ -7450,7 +7644,7 @@ type RecordData struct {
 
 func (x *RecordData) Reset() {
 	*x = RecordData{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[78]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[81]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7462,7 +7656,7 @@ func (x *RecordData) String() string {
 func (*RecordData) ProtoMessage() {}
 
 func (x *RecordData) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[78]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[81]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7475,7 +7669,7 @@ func (x *RecordData) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordData.ProtoReflect.Descriptor instead.
 func (*RecordData) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{78}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{81}
 }
 
 func (x *RecordData) GetNodeId() string {
@@ -7531,7 +7725,7 @@ type DetachData struct {
 
 func (x *DetachData) Reset() {
 	*x = DetachData{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[79]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[82]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7543,7 +7737,7 @@ func (x *DetachData) String() string {
 func (*DetachData) ProtoMessage() {}
 
 func (x *DetachData) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[79]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[82]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7556,7 +7750,7 @@ func (x *DetachData) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DetachData.ProtoReflect.Descriptor instead.
 func (*DetachData) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{79}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{82}
 }
 
 func (x *DetachData) GetSha256() []string {
@@ -7592,7 +7786,7 @@ type RecordProgress struct {
 
 func (x *RecordProgress) Reset() {
 	*x = RecordProgress{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[80]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[83]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7604,7 +7798,7 @@ func (x *RecordProgress) String() string {
 func (*RecordProgress) ProtoMessage() {}
 
 func (x *RecordProgress) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[80]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[83]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7617,7 +7811,7 @@ func (x *RecordProgress) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordProgress.ProtoReflect.Descriptor instead.
 func (*RecordProgress) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{80}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{83}
 }
 
 func (x *RecordProgress) GetNodeId() string {
@@ -7684,7 +7878,7 @@ type ServingFaultValue struct {
 
 func (x *ServingFaultValue) Reset() {
 	*x = ServingFaultValue{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[81]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[84]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7696,7 +7890,7 @@ func (x *ServingFaultValue) String() string {
 func (*ServingFaultValue) ProtoMessage() {}
 
 func (x *ServingFaultValue) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[81]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[84]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7709,7 +7903,7 @@ func (x *ServingFaultValue) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ServingFaultValue.ProtoReflect.Descriptor instead.
 func (*ServingFaultValue) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{81}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{84}
 }
 
 func (x *ServingFaultValue) GetKind() string {
@@ -7760,7 +7954,7 @@ type ObserveRows struct {
 
 func (x *ObserveRows) Reset() {
 	*x = ObserveRows{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[82]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[85]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7772,7 +7966,7 @@ func (x *ObserveRows) String() string {
 func (*ObserveRows) ProtoMessage() {}
 
 func (x *ObserveRows) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[82]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[85]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7785,7 +7979,7 @@ func (x *ObserveRows) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ObserveRows.ProtoReflect.Descriptor instead.
 func (*ObserveRows) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{82}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{85}
 }
 
 func (x *ObserveRows) GetEnvironment() string {
@@ -7832,7 +8026,7 @@ type LayerRowsValue struct {
 
 func (x *LayerRowsValue) Reset() {
 	*x = LayerRowsValue{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[83]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[86]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7844,7 +8038,7 @@ func (x *LayerRowsValue) String() string {
 func (*LayerRowsValue) ProtoMessage() {}
 
 func (x *LayerRowsValue) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[83]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[86]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7857,7 +8051,7 @@ func (x *LayerRowsValue) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LayerRowsValue.ProtoReflect.Descriptor instead.
 func (*LayerRowsValue) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{83}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{86}
 }
 
 func (x *LayerRowsValue) GetLayer() string {
@@ -7942,7 +8136,7 @@ type RowFindingValue struct {
 
 func (x *RowFindingValue) Reset() {
 	*x = RowFindingValue{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[84]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[87]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7954,7 +8148,7 @@ func (x *RowFindingValue) String() string {
 func (*RowFindingValue) ProtoMessage() {}
 
 func (x *RowFindingValue) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[84]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[87]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7967,7 +8161,7 @@ func (x *RowFindingValue) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RowFindingValue.ProtoReflect.Descriptor instead.
 func (*RowFindingValue) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{84}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{87}
 }
 
 func (x *RowFindingValue) GetCode() string {
@@ -8001,7 +8195,7 @@ type RecordRemoval struct {
 
 func (x *RecordRemoval) Reset() {
 	*x = RecordRemoval{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[85]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[88]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8013,7 +8207,7 @@ func (x *RecordRemoval) String() string {
 func (*RecordRemoval) ProtoMessage() {}
 
 func (x *RecordRemoval) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[85]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[88]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8026,7 +8220,7 @@ func (x *RecordRemoval) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordRemoval.ProtoReflect.Descriptor instead.
 func (*RecordRemoval) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{85}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{88}
 }
 
 func (x *RecordRemoval) GetNodeId() string {
@@ -8061,7 +8255,7 @@ const file_honua_gitops_v1_command_proto_rawDesc = "" +
 	"\x0eauthentication\x18\x02 \x01(\tR\x0eauthentication\x12\x16\n" +
 	"\x06source\x18\x03 \x01(\tR\x06source\x12\x19\n" +
 	"\btoken_id\x18\x04 \x01(\tR\atokenId\x12\x16\n" +
-	"\x06groups\x18\x05 \x03(\tR\x06groups\"\xd7%\n" +
+	"\x06groups\x18\x05 \x03(\tR\x06groups\"\xa1&\n" +
 	"\aPayload\x12A\n" +
 	"\fobserve_poll\x18\x01 \x01(\v2\x1c.honua.gitops.v1.ObservePollH\x00R\vobservePoll\x12A\n" +
 	"\fupload_chunk\x18\x02 \x01(\v2\x1c.honua.gitops.v1.UploadChunkH\x00R\vuploadChunk\x12P\n" +
@@ -8137,7 +8331,8 @@ const file_honua_gitops_v1_command_proto_rawDesc = "" +
 	"\x0erecord_removal\x18\\ \x01(\v2\x1e.honua.gitops.v1.RecordRemovalH\x00R\rrecordRemoval\x12W\n" +
 	"\x14record_settings_file\x18d \x01(\v2#.honua.gitops.v1.RecordSettingsFileH\x00R\x12recordSettingsFile\x12Z\n" +
 	"\x15follow_settings_files\x18e \x01(\v2$.honua.gitops.v1.FollowSettingsFilesH\x00R\x13followSettingsFiles\x12S\n" +
-	"\x12remove_environment\x18f \x01(\v2\".honua.gitops.v1.RemoveEnvironmentH\x00R\x11removeEnvironmentB\t\n" +
+	"\x12remove_environment\x18f \x01(\v2\".honua.gitops.v1.RemoveEnvironmentH\x00R\x11removeEnvironment\x12H\n" +
+	"\x0erecord_commits\x18\x8c\x01 \x01(\v2\x1e.honua.gitops.v1.RecordCommitsH\x00R\rrecordCommitsB\t\n" +
 	"\acommand\"!\n" +
 	"\rAddSessionKey\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\fR\x03key\">\n" +
@@ -8239,7 +8434,18 @@ const file_honua_gitops_v1_command_proto_rawDesc = "" +
 	"generation\x128\n" +
 	"\bfindings\x18\a \x03(\v2\x1c.honua.gitops.v1.PollFindingR\bfindings\x12\x10\n" +
 	"\x03tag\x18\b \x01(\tR\x03tag\x12\"\n" +
-	"\fenvironments\x18\t \x03(\tR\fenvironments\"T\n" +
+	"\fenvironments\x18\t \x03(\tR\fenvironments\"J\n" +
+	"\rRecordCommits\x129\n" +
+	"\x06graphs\x18\x01 \x03(\v2!.honua.gitops.v1.CommitGraphValueR\x06graphs\"\x86\x01\n" +
+	"\x10CommitGraphValue\x12 \n" +
+	"\venvironment\x18\x01 \x01(\tR\venvironment\x126\n" +
+	"\acommits\x18\x02 \x03(\v2\x1c.honua.gitops.v1.CommitValueR\acommits\x12\x18\n" +
+	"\apartial\x18\x03 \x01(\bR\apartial\"e\n" +
+	"\vCommitValue\x12\x0e\n" +
+	"\x02id\x18\x01 \x01(\tR\x02id\x12\x18\n" +
+	"\aparents\x18\x02 \x03(\tR\aparents\x12\x14\n" +
+	"\x05files\x18\x03 \x01(\tR\x05files\x12\x16\n" +
+	"\x06digest\x18\x04 \x01(\tR\x06digest\"T\n" +
 	"\x0eRecordPlanning\x12B\n" +
 	"\fenvironments\x18\x01 \x03(\v2\x1e.honua.gitops.v1.PlanningValueR\fenvironments\"\x87\x01\n" +
 	"\rPlanningValue\x12 \n" +
@@ -8714,7 +8920,7 @@ func file_honua_gitops_v1_command_proto_rawDescGZIP() []byte {
 }
 
 var file_honua_gitops_v1_command_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
-var file_honua_gitops_v1_command_proto_msgTypes = make([]protoimpl.MessageInfo, 88)
+var file_honua_gitops_v1_command_proto_msgTypes = make([]protoimpl.MessageInfo, 91)
 var file_honua_gitops_v1_command_proto_goTypes = []any{
 	(RiskValue)(0),                 // 0: honua.gitops.v1.RiskValue
 	(RoleValue)(0),                 // 1: honua.gitops.v1.RoleValue
@@ -8733,209 +8939,215 @@ var file_honua_gitops_v1_command_proto_goTypes = []any{
 	(*NotificationValue)(nil),      // 14: honua.gitops.v1.NotificationValue
 	(*SetSettings)(nil),            // 15: honua.gitops.v1.SetSettings
 	(*ObservePoll)(nil),            // 16: honua.gitops.v1.ObservePoll
-	(*RecordPlanning)(nil),         // 17: honua.gitops.v1.RecordPlanning
-	(*PlanningValue)(nil),          // 18: honua.gitops.v1.PlanningValue
-	(*PollFinding)(nil),            // 19: honua.gitops.v1.PollFinding
-	(*StoreData)(nil),              // 20: honua.gitops.v1.StoreData
-	(*RemoveData)(nil),             // 21: honua.gitops.v1.RemoveData
-	(*UploadChunk)(nil),            // 22: honua.gitops.v1.UploadChunk
-	(*ContributorValue)(nil),       // 23: honua.gitops.v1.ContributorValue
-	(*CreateDeployment)(nil),       // 24: honua.gitops.v1.CreateDeployment
-	(*CorrectionValue)(nil),        // 25: honua.gitops.v1.CorrectionValue
-	(*ReplanDeployment)(nil),       // 26: honua.gitops.v1.ReplanDeployment
-	(*LineageValue)(nil),           // 27: honua.gitops.v1.LineageValue
-	(*StoreManifest)(nil),          // 28: honua.gitops.v1.StoreManifest
-	(*ComponentValue)(nil),         // 29: honua.gitops.v1.ComponentValue
-	(*ObserveAncestry)(nil),        // 30: honua.gitops.v1.ObserveAncestry
-	(*ObserveHead)(nil),            // 31: honua.gitops.v1.ObserveHead
-	(*ObserveGates)(nil),           // 32: honua.gitops.v1.ObserveGates
-	(*SignatureValue)(nil),         // 33: honua.gitops.v1.SignatureValue
-	(*ParticipantValue)(nil),       // 34: honua.gitops.v1.ParticipantValue
-	(*BeginStaging)(nil),           // 35: honua.gitops.v1.BeginStaging
-	(*AnswerValue)(nil),            // 36: honua.gitops.v1.AnswerValue
-	(*RecordStaging)(nil),          // 37: honua.gitops.v1.RecordStaging
-	(*Activate)(nil),               // 38: honua.gitops.v1.Activate
-	(*RecordSettingsFile)(nil),     // 39: honua.gitops.v1.RecordSettingsFile
-	(*FollowSettingsFiles)(nil),    // 40: honua.gitops.v1.FollowSettingsFiles
-	(*RemoveEnvironment)(nil),      // 41: honua.gitops.v1.RemoveEnvironment
-	(*PolicyComparison)(nil),       // 42: honua.gitops.v1.PolicyComparison
-	(*LayerValue)(nil),             // 43: honua.gitops.v1.LayerValue
-	(*FinishDeployment)(nil),       // 44: honua.gitops.v1.FinishDeployment
-	(*ExpireApproval)(nil),         // 45: honua.gitops.v1.ExpireApproval
-	(*ExpirePause)(nil),            // 46: honua.gitops.v1.ExpirePause
-	(*ServedValue)(nil),            // 47: honua.gitops.v1.ServedValue
-	(*ObserveNode)(nil),            // 48: honua.gitops.v1.ObserveNode
-	(*RegisterNode)(nil),           // 49: honua.gitops.v1.RegisterNode
-	(*ForgetNode)(nil),             // 50: honua.gitops.v1.ForgetNode
-	(*RequestPoll)(nil),            // 51: honua.gitops.v1.RequestPoll
-	(*ApproveCommand)(nil),         // 52: honua.gitops.v1.ApproveCommand
-	(*RejectCommand)(nil),          // 53: honua.gitops.v1.RejectCommand
-	(*CancelCommand)(nil),          // 54: honua.gitops.v1.CancelCommand
-	(*RetryCommand)(nil),           // 55: honua.gitops.v1.RetryCommand
-	(*RollbackCommand)(nil),        // 56: honua.gitops.v1.RollbackCommand
-	(*PauseCommand)(nil),           // 57: honua.gitops.v1.PauseCommand
-	(*ResumeCommand)(nil),          // 58: honua.gitops.v1.ResumeCommand
-	(*StoreBackup)(nil),            // 59: honua.gitops.v1.StoreBackup
-	(*RestoreBackup)(nil),          // 60: honua.gitops.v1.RestoreBackup
-	(*RestrictionsValue)(nil),      // 61: honua.gitops.v1.RestrictionsValue
-	(*RaiseFormat)(nil),            // 62: honua.gitops.v1.RaiseFormat
-	(*ImportHistory)(nil),          // 63: honua.gitops.v1.ImportHistory
-	(*ImportedDeployment)(nil),     // 64: honua.gitops.v1.ImportedDeployment
-	(*RecordDenials)(nil),          // 65: honua.gitops.v1.RecordDenials
-	(*DenialValue)(nil),            // 66: honua.gitops.v1.DenialValue
-	(*RecordFault)(nil),            // 67: honua.gitops.v1.RecordFault
-	(*GrantValue)(nil),             // 68: honua.gitops.v1.GrantValue
-	(*CreateTokenCommand)(nil),     // 69: honua.gitops.v1.CreateTokenCommand
-	(*RevokeTokenCommand)(nil),     // 70: honua.gitops.v1.RevokeTokenCommand
-	(*RecordActionCommand)(nil),    // 71: honua.gitops.v1.RecordActionCommand
-	(*RecordDelivery)(nil),         // 72: honua.gitops.v1.RecordDelivery
-	(*ReportHealth)(nil),           // 73: honua.gitops.v1.ReportHealth
-	(*ObserveOutages)(nil),         // 74: honua.gitops.v1.ObserveOutages
-	(*RemindApproval)(nil),         // 75: honua.gitops.v1.RemindApproval
-	(*ChangeDelivery)(nil),         // 76: honua.gitops.v1.ChangeDelivery
-	(*CorrectTime)(nil),            // 77: honua.gitops.v1.CorrectTime
-	(*CommandResult)(nil),          // 78: honua.gitops.v1.CommandResult
-	(*ReserveData)(nil),            // 79: honua.gitops.v1.ReserveData
-	(*DataReference)(nil),          // 80: honua.gitops.v1.DataReference
-	(*RecordData)(nil),             // 81: honua.gitops.v1.RecordData
-	(*DetachData)(nil),             // 82: honua.gitops.v1.DetachData
-	(*RecordProgress)(nil),         // 83: honua.gitops.v1.RecordProgress
-	(*ServingFaultValue)(nil),      // 84: honua.gitops.v1.ServingFaultValue
-	(*ObserveRows)(nil),            // 85: honua.gitops.v1.ObserveRows
-	(*LayerRowsValue)(nil),         // 86: honua.gitops.v1.LayerRowsValue
-	(*RowFindingValue)(nil),        // 87: honua.gitops.v1.RowFindingValue
-	(*RecordRemoval)(nil),          // 88: honua.gitops.v1.RecordRemoval
-	nil,                            // 89: honua.gitops.v1.SettingsValue.IdentitiesEntry
-	nil,                            // 90: honua.gitops.v1.RecordSettingsFile.ChangesEntry
-	(*CreateCapture)(nil),          // 91: honua.gitops.v1.CreateCapture
-	(*RecordRead)(nil),             // 92: honua.gitops.v1.RecordRead
-	(*RecompareCapture)(nil),       // 93: honua.gitops.v1.RecompareCapture
-	(*PublishCapture)(nil),         // 94: honua.gitops.v1.PublishCapture
-	(*RecordCaptureImports)(nil),   // 95: honua.gitops.v1.RecordCaptureImports
-	(*RequestCapture)(nil),         // 96: honua.gitops.v1.RequestCapture
-	(*ApproveCaptureCommand)(nil),  // 97: honua.gitops.v1.ApproveCaptureCommand
-	(*RejectCaptureCommand)(nil),   // 98: honua.gitops.v1.RejectCaptureCommand
-	(*RollbackCaptureCommand)(nil), // 99: honua.gitops.v1.RollbackCaptureCommand
-	(*EraseCapturesCommand)(nil),   // 100: honua.gitops.v1.EraseCapturesCommand
-	(*IdentifyTable)(nil),          // 101: honua.gitops.v1.IdentifyTable
-	(*CaptureUse)(nil),             // 102: honua.gitops.v1.CaptureUse
+	(*RecordCommits)(nil),          // 17: honua.gitops.v1.RecordCommits
+	(*CommitGraphValue)(nil),       // 18: honua.gitops.v1.CommitGraphValue
+	(*CommitValue)(nil),            // 19: honua.gitops.v1.CommitValue
+	(*RecordPlanning)(nil),         // 20: honua.gitops.v1.RecordPlanning
+	(*PlanningValue)(nil),          // 21: honua.gitops.v1.PlanningValue
+	(*PollFinding)(nil),            // 22: honua.gitops.v1.PollFinding
+	(*StoreData)(nil),              // 23: honua.gitops.v1.StoreData
+	(*RemoveData)(nil),             // 24: honua.gitops.v1.RemoveData
+	(*UploadChunk)(nil),            // 25: honua.gitops.v1.UploadChunk
+	(*ContributorValue)(nil),       // 26: honua.gitops.v1.ContributorValue
+	(*CreateDeployment)(nil),       // 27: honua.gitops.v1.CreateDeployment
+	(*CorrectionValue)(nil),        // 28: honua.gitops.v1.CorrectionValue
+	(*ReplanDeployment)(nil),       // 29: honua.gitops.v1.ReplanDeployment
+	(*LineageValue)(nil),           // 30: honua.gitops.v1.LineageValue
+	(*StoreManifest)(nil),          // 31: honua.gitops.v1.StoreManifest
+	(*ComponentValue)(nil),         // 32: honua.gitops.v1.ComponentValue
+	(*ObserveAncestry)(nil),        // 33: honua.gitops.v1.ObserveAncestry
+	(*ObserveHead)(nil),            // 34: honua.gitops.v1.ObserveHead
+	(*ObserveGates)(nil),           // 35: honua.gitops.v1.ObserveGates
+	(*SignatureValue)(nil),         // 36: honua.gitops.v1.SignatureValue
+	(*ParticipantValue)(nil),       // 37: honua.gitops.v1.ParticipantValue
+	(*BeginStaging)(nil),           // 38: honua.gitops.v1.BeginStaging
+	(*AnswerValue)(nil),            // 39: honua.gitops.v1.AnswerValue
+	(*RecordStaging)(nil),          // 40: honua.gitops.v1.RecordStaging
+	(*Activate)(nil),               // 41: honua.gitops.v1.Activate
+	(*RecordSettingsFile)(nil),     // 42: honua.gitops.v1.RecordSettingsFile
+	(*FollowSettingsFiles)(nil),    // 43: honua.gitops.v1.FollowSettingsFiles
+	(*RemoveEnvironment)(nil),      // 44: honua.gitops.v1.RemoveEnvironment
+	(*PolicyComparison)(nil),       // 45: honua.gitops.v1.PolicyComparison
+	(*LayerValue)(nil),             // 46: honua.gitops.v1.LayerValue
+	(*FinishDeployment)(nil),       // 47: honua.gitops.v1.FinishDeployment
+	(*ExpireApproval)(nil),         // 48: honua.gitops.v1.ExpireApproval
+	(*ExpirePause)(nil),            // 49: honua.gitops.v1.ExpirePause
+	(*ServedValue)(nil),            // 50: honua.gitops.v1.ServedValue
+	(*ObserveNode)(nil),            // 51: honua.gitops.v1.ObserveNode
+	(*RegisterNode)(nil),           // 52: honua.gitops.v1.RegisterNode
+	(*ForgetNode)(nil),             // 53: honua.gitops.v1.ForgetNode
+	(*RequestPoll)(nil),            // 54: honua.gitops.v1.RequestPoll
+	(*ApproveCommand)(nil),         // 55: honua.gitops.v1.ApproveCommand
+	(*RejectCommand)(nil),          // 56: honua.gitops.v1.RejectCommand
+	(*CancelCommand)(nil),          // 57: honua.gitops.v1.CancelCommand
+	(*RetryCommand)(nil),           // 58: honua.gitops.v1.RetryCommand
+	(*RollbackCommand)(nil),        // 59: honua.gitops.v1.RollbackCommand
+	(*PauseCommand)(nil),           // 60: honua.gitops.v1.PauseCommand
+	(*ResumeCommand)(nil),          // 61: honua.gitops.v1.ResumeCommand
+	(*StoreBackup)(nil),            // 62: honua.gitops.v1.StoreBackup
+	(*RestoreBackup)(nil),          // 63: honua.gitops.v1.RestoreBackup
+	(*RestrictionsValue)(nil),      // 64: honua.gitops.v1.RestrictionsValue
+	(*RaiseFormat)(nil),            // 65: honua.gitops.v1.RaiseFormat
+	(*ImportHistory)(nil),          // 66: honua.gitops.v1.ImportHistory
+	(*ImportedDeployment)(nil),     // 67: honua.gitops.v1.ImportedDeployment
+	(*RecordDenials)(nil),          // 68: honua.gitops.v1.RecordDenials
+	(*DenialValue)(nil),            // 69: honua.gitops.v1.DenialValue
+	(*RecordFault)(nil),            // 70: honua.gitops.v1.RecordFault
+	(*GrantValue)(nil),             // 71: honua.gitops.v1.GrantValue
+	(*CreateTokenCommand)(nil),     // 72: honua.gitops.v1.CreateTokenCommand
+	(*RevokeTokenCommand)(nil),     // 73: honua.gitops.v1.RevokeTokenCommand
+	(*RecordActionCommand)(nil),    // 74: honua.gitops.v1.RecordActionCommand
+	(*RecordDelivery)(nil),         // 75: honua.gitops.v1.RecordDelivery
+	(*ReportHealth)(nil),           // 76: honua.gitops.v1.ReportHealth
+	(*ObserveOutages)(nil),         // 77: honua.gitops.v1.ObserveOutages
+	(*RemindApproval)(nil),         // 78: honua.gitops.v1.RemindApproval
+	(*ChangeDelivery)(nil),         // 79: honua.gitops.v1.ChangeDelivery
+	(*CorrectTime)(nil),            // 80: honua.gitops.v1.CorrectTime
+	(*CommandResult)(nil),          // 81: honua.gitops.v1.CommandResult
+	(*ReserveData)(nil),            // 82: honua.gitops.v1.ReserveData
+	(*DataReference)(nil),          // 83: honua.gitops.v1.DataReference
+	(*RecordData)(nil),             // 84: honua.gitops.v1.RecordData
+	(*DetachData)(nil),             // 85: honua.gitops.v1.DetachData
+	(*RecordProgress)(nil),         // 86: honua.gitops.v1.RecordProgress
+	(*ServingFaultValue)(nil),      // 87: honua.gitops.v1.ServingFaultValue
+	(*ObserveRows)(nil),            // 88: honua.gitops.v1.ObserveRows
+	(*LayerRowsValue)(nil),         // 89: honua.gitops.v1.LayerRowsValue
+	(*RowFindingValue)(nil),        // 90: honua.gitops.v1.RowFindingValue
+	(*RecordRemoval)(nil),          // 91: honua.gitops.v1.RecordRemoval
+	nil,                            // 92: honua.gitops.v1.SettingsValue.IdentitiesEntry
+	nil,                            // 93: honua.gitops.v1.RecordSettingsFile.ChangesEntry
+	(*CreateCapture)(nil),          // 94: honua.gitops.v1.CreateCapture
+	(*RecordRead)(nil),             // 95: honua.gitops.v1.RecordRead
+	(*RecompareCapture)(nil),       // 96: honua.gitops.v1.RecompareCapture
+	(*PublishCapture)(nil),         // 97: honua.gitops.v1.PublishCapture
+	(*RecordCaptureImports)(nil),   // 98: honua.gitops.v1.RecordCaptureImports
+	(*RequestCapture)(nil),         // 99: honua.gitops.v1.RequestCapture
+	(*ApproveCaptureCommand)(nil),  // 100: honua.gitops.v1.ApproveCaptureCommand
+	(*RejectCaptureCommand)(nil),   // 101: honua.gitops.v1.RejectCaptureCommand
+	(*RollbackCaptureCommand)(nil), // 102: honua.gitops.v1.RollbackCaptureCommand
+	(*EraseCapturesCommand)(nil),   // 103: honua.gitops.v1.EraseCapturesCommand
+	(*IdentifyTable)(nil),          // 104: honua.gitops.v1.IdentifyTable
+	(*CaptureUse)(nil),             // 105: honua.gitops.v1.CaptureUse
 }
 var file_honua_gitops_v1_command_proto_depIdxs = []int32{
 	4,   // 0: honua.gitops.v1.Envelope.caller:type_name -> honua.gitops.v1.Caller
 	16,  // 1: honua.gitops.v1.Payload.observe_poll:type_name -> honua.gitops.v1.ObservePoll
-	22,  // 2: honua.gitops.v1.Payload.upload_chunk:type_name -> honua.gitops.v1.UploadChunk
-	24,  // 3: honua.gitops.v1.Payload.create_deployment:type_name -> honua.gitops.v1.CreateDeployment
-	35,  // 4: honua.gitops.v1.Payload.begin_staging:type_name -> honua.gitops.v1.BeginStaging
-	37,  // 5: honua.gitops.v1.Payload.record_staging:type_name -> honua.gitops.v1.RecordStaging
-	38,  // 6: honua.gitops.v1.Payload.activate:type_name -> honua.gitops.v1.Activate
-	44,  // 7: honua.gitops.v1.Payload.finish_deployment:type_name -> honua.gitops.v1.FinishDeployment
-	45,  // 8: honua.gitops.v1.Payload.expire_approval:type_name -> honua.gitops.v1.ExpireApproval
-	48,  // 9: honua.gitops.v1.Payload.observe_node:type_name -> honua.gitops.v1.ObserveNode
+	25,  // 2: honua.gitops.v1.Payload.upload_chunk:type_name -> honua.gitops.v1.UploadChunk
+	27,  // 3: honua.gitops.v1.Payload.create_deployment:type_name -> honua.gitops.v1.CreateDeployment
+	38,  // 4: honua.gitops.v1.Payload.begin_staging:type_name -> honua.gitops.v1.BeginStaging
+	40,  // 5: honua.gitops.v1.Payload.record_staging:type_name -> honua.gitops.v1.RecordStaging
+	41,  // 6: honua.gitops.v1.Payload.activate:type_name -> honua.gitops.v1.Activate
+	47,  // 7: honua.gitops.v1.Payload.finish_deployment:type_name -> honua.gitops.v1.FinishDeployment
+	48,  // 8: honua.gitops.v1.Payload.expire_approval:type_name -> honua.gitops.v1.ExpireApproval
+	51,  // 9: honua.gitops.v1.Payload.observe_node:type_name -> honua.gitops.v1.ObserveNode
 	15,  // 10: honua.gitops.v1.Payload.set_settings:type_name -> honua.gitops.v1.SetSettings
-	49,  // 11: honua.gitops.v1.Payload.register_node:type_name -> honua.gitops.v1.RegisterNode
-	50,  // 12: honua.gitops.v1.Payload.forget_node:type_name -> honua.gitops.v1.ForgetNode
-	51,  // 13: honua.gitops.v1.Payload.request_poll:type_name -> honua.gitops.v1.RequestPoll
-	52,  // 14: honua.gitops.v1.Payload.approve:type_name -> honua.gitops.v1.ApproveCommand
-	53,  // 15: honua.gitops.v1.Payload.reject:type_name -> honua.gitops.v1.RejectCommand
-	54,  // 16: honua.gitops.v1.Payload.cancel:type_name -> honua.gitops.v1.CancelCommand
-	55,  // 17: honua.gitops.v1.Payload.retry:type_name -> honua.gitops.v1.RetryCommand
-	56,  // 18: honua.gitops.v1.Payload.rollback:type_name -> honua.gitops.v1.RollbackCommand
-	57,  // 19: honua.gitops.v1.Payload.pause:type_name -> honua.gitops.v1.PauseCommand
-	58,  // 20: honua.gitops.v1.Payload.resume:type_name -> honua.gitops.v1.ResumeCommand
+	52,  // 11: honua.gitops.v1.Payload.register_node:type_name -> honua.gitops.v1.RegisterNode
+	53,  // 12: honua.gitops.v1.Payload.forget_node:type_name -> honua.gitops.v1.ForgetNode
+	54,  // 13: honua.gitops.v1.Payload.request_poll:type_name -> honua.gitops.v1.RequestPoll
+	55,  // 14: honua.gitops.v1.Payload.approve:type_name -> honua.gitops.v1.ApproveCommand
+	56,  // 15: honua.gitops.v1.Payload.reject:type_name -> honua.gitops.v1.RejectCommand
+	57,  // 16: honua.gitops.v1.Payload.cancel:type_name -> honua.gitops.v1.CancelCommand
+	58,  // 17: honua.gitops.v1.Payload.retry:type_name -> honua.gitops.v1.RetryCommand
+	59,  // 18: honua.gitops.v1.Payload.rollback:type_name -> honua.gitops.v1.RollbackCommand
+	60,  // 19: honua.gitops.v1.Payload.pause:type_name -> honua.gitops.v1.PauseCommand
+	61,  // 20: honua.gitops.v1.Payload.resume:type_name -> honua.gitops.v1.ResumeCommand
 	8,   // 21: honua.gitops.v1.Payload.init_cluster:type_name -> honua.gitops.v1.InitCluster
-	46,  // 22: honua.gitops.v1.Payload.expire_pause:type_name -> honua.gitops.v1.ExpirePause
-	65,  // 23: honua.gitops.v1.Payload.record_denials:type_name -> honua.gitops.v1.RecordDenials
-	67,  // 24: honua.gitops.v1.Payload.record_fault:type_name -> honua.gitops.v1.RecordFault
-	69,  // 25: honua.gitops.v1.Payload.create_token:type_name -> honua.gitops.v1.CreateTokenCommand
-	70,  // 26: honua.gitops.v1.Payload.revoke_token:type_name -> honua.gitops.v1.RevokeTokenCommand
-	71,  // 27: honua.gitops.v1.Payload.record_action:type_name -> honua.gitops.v1.RecordActionCommand
-	63,  // 28: honua.gitops.v1.Payload.import_history:type_name -> honua.gitops.v1.ImportHistory
-	59,  // 29: honua.gitops.v1.Payload.store_backup:type_name -> honua.gitops.v1.StoreBackup
-	60,  // 30: honua.gitops.v1.Payload.restore_backup:type_name -> honua.gitops.v1.RestoreBackup
-	62,  // 31: honua.gitops.v1.Payload.raise_format:type_name -> honua.gitops.v1.RaiseFormat
-	72,  // 32: honua.gitops.v1.Payload.record_delivery:type_name -> honua.gitops.v1.RecordDelivery
-	73,  // 33: honua.gitops.v1.Payload.report_health:type_name -> honua.gitops.v1.ReportHealth
-	75,  // 34: honua.gitops.v1.Payload.remind_approval:type_name -> honua.gitops.v1.RemindApproval
-	76,  // 35: honua.gitops.v1.Payload.change_delivery:type_name -> honua.gitops.v1.ChangeDelivery
-	77,  // 36: honua.gitops.v1.Payload.correct_time:type_name -> honua.gitops.v1.CorrectTime
+	49,  // 22: honua.gitops.v1.Payload.expire_pause:type_name -> honua.gitops.v1.ExpirePause
+	68,  // 23: honua.gitops.v1.Payload.record_denials:type_name -> honua.gitops.v1.RecordDenials
+	70,  // 24: honua.gitops.v1.Payload.record_fault:type_name -> honua.gitops.v1.RecordFault
+	72,  // 25: honua.gitops.v1.Payload.create_token:type_name -> honua.gitops.v1.CreateTokenCommand
+	73,  // 26: honua.gitops.v1.Payload.revoke_token:type_name -> honua.gitops.v1.RevokeTokenCommand
+	74,  // 27: honua.gitops.v1.Payload.record_action:type_name -> honua.gitops.v1.RecordActionCommand
+	66,  // 28: honua.gitops.v1.Payload.import_history:type_name -> honua.gitops.v1.ImportHistory
+	62,  // 29: honua.gitops.v1.Payload.store_backup:type_name -> honua.gitops.v1.StoreBackup
+	63,  // 30: honua.gitops.v1.Payload.restore_backup:type_name -> honua.gitops.v1.RestoreBackup
+	65,  // 31: honua.gitops.v1.Payload.raise_format:type_name -> honua.gitops.v1.RaiseFormat
+	75,  // 32: honua.gitops.v1.Payload.record_delivery:type_name -> honua.gitops.v1.RecordDelivery
+	76,  // 33: honua.gitops.v1.Payload.report_health:type_name -> honua.gitops.v1.ReportHealth
+	78,  // 34: honua.gitops.v1.Payload.remind_approval:type_name -> honua.gitops.v1.RemindApproval
+	79,  // 35: honua.gitops.v1.Payload.change_delivery:type_name -> honua.gitops.v1.ChangeDelivery
+	80,  // 36: honua.gitops.v1.Payload.correct_time:type_name -> honua.gitops.v1.CorrectTime
 	6,   // 37: honua.gitops.v1.Payload.add_session_key:type_name -> honua.gitops.v1.AddSessionKey
 	7,   // 38: honua.gitops.v1.Payload.end_session:type_name -> honua.gitops.v1.EndSessionCommand
-	20,  // 39: honua.gitops.v1.Payload.store_data:type_name -> honua.gitops.v1.StoreData
-	21,  // 40: honua.gitops.v1.Payload.remove_data:type_name -> honua.gitops.v1.RemoveData
-	79,  // 41: honua.gitops.v1.Payload.reserve_data:type_name -> honua.gitops.v1.ReserveData
-	81,  // 42: honua.gitops.v1.Payload.record_data:type_name -> honua.gitops.v1.RecordData
-	82,  // 43: honua.gitops.v1.Payload.detach_data:type_name -> honua.gitops.v1.DetachData
-	83,  // 44: honua.gitops.v1.Payload.record_progress:type_name -> honua.gitops.v1.RecordProgress
-	26,  // 45: honua.gitops.v1.Payload.replan_deployment:type_name -> honua.gitops.v1.ReplanDeployment
-	28,  // 46: honua.gitops.v1.Payload.store_manifest:type_name -> honua.gitops.v1.StoreManifest
-	30,  // 47: honua.gitops.v1.Payload.observe_ancestry:type_name -> honua.gitops.v1.ObserveAncestry
-	32,  // 48: honua.gitops.v1.Payload.observe_gates:type_name -> honua.gitops.v1.ObserveGates
-	31,  // 49: honua.gitops.v1.Payload.observe_head:type_name -> honua.gitops.v1.ObserveHead
-	17,  // 50: honua.gitops.v1.Payload.record_planning:type_name -> honua.gitops.v1.RecordPlanning
-	74,  // 51: honua.gitops.v1.Payload.observe_outages:type_name -> honua.gitops.v1.ObserveOutages
-	91,  // 52: honua.gitops.v1.Payload.create_capture:type_name -> honua.gitops.v1.CreateCapture
-	92,  // 53: honua.gitops.v1.Payload.record_read:type_name -> honua.gitops.v1.RecordRead
-	93,  // 54: honua.gitops.v1.Payload.recompare_capture:type_name -> honua.gitops.v1.RecompareCapture
-	94,  // 55: honua.gitops.v1.Payload.publish_capture:type_name -> honua.gitops.v1.PublishCapture
-	95,  // 56: honua.gitops.v1.Payload.record_capture_imports:type_name -> honua.gitops.v1.RecordCaptureImports
-	96,  // 57: honua.gitops.v1.Payload.request_capture:type_name -> honua.gitops.v1.RequestCapture
-	97,  // 58: honua.gitops.v1.Payload.approve_capture:type_name -> honua.gitops.v1.ApproveCaptureCommand
-	98,  // 59: honua.gitops.v1.Payload.reject_capture:type_name -> honua.gitops.v1.RejectCaptureCommand
-	99,  // 60: honua.gitops.v1.Payload.rollback_capture:type_name -> honua.gitops.v1.RollbackCaptureCommand
-	100, // 61: honua.gitops.v1.Payload.erase_captures:type_name -> honua.gitops.v1.EraseCapturesCommand
-	101, // 62: honua.gitops.v1.Payload.identify_table:type_name -> honua.gitops.v1.IdentifyTable
-	85,  // 63: honua.gitops.v1.Payload.observe_rows:type_name -> honua.gitops.v1.ObserveRows
-	88,  // 64: honua.gitops.v1.Payload.record_removal:type_name -> honua.gitops.v1.RecordRemoval
-	39,  // 65: honua.gitops.v1.Payload.record_settings_file:type_name -> honua.gitops.v1.RecordSettingsFile
-	40,  // 66: honua.gitops.v1.Payload.follow_settings_files:type_name -> honua.gitops.v1.FollowSettingsFiles
-	41,  // 67: honua.gitops.v1.Payload.remove_environment:type_name -> honua.gitops.v1.RemoveEnvironment
-	13,  // 68: honua.gitops.v1.InitCluster.settings:type_name -> honua.gitops.v1.SettingsValue
-	0,   // 69: honua.gitops.v1.PolicyValue.minimum_risk:type_name -> honua.gitops.v1.RiskValue
-	10,  // 70: honua.gitops.v1.PolicyValue.after:type_name -> honua.gitops.v1.GateValue
-	9,   // 71: honua.gitops.v1.EnvironmentValue.policy:type_name -> honua.gitops.v1.PolicyValue
-	12,  // 72: honua.gitops.v1.EnvironmentValue.verification:type_name -> honua.gitops.v1.VerificationValue
-	11,  // 73: honua.gitops.v1.SettingsValue.environments:type_name -> honua.gitops.v1.EnvironmentValue
-	89,  // 74: honua.gitops.v1.SettingsValue.identities:type_name -> honua.gitops.v1.SettingsValue.IdentitiesEntry
-	14,  // 75: honua.gitops.v1.SettingsValue.notifications:type_name -> honua.gitops.v1.NotificationValue
-	13,  // 76: honua.gitops.v1.SetSettings.settings:type_name -> honua.gitops.v1.SettingsValue
-	19,  // 77: honua.gitops.v1.ObservePoll.findings:type_name -> honua.gitops.v1.PollFinding
-	18,  // 78: honua.gitops.v1.RecordPlanning.environments:type_name -> honua.gitops.v1.PlanningValue
-	23,  // 79: honua.gitops.v1.CreateDeployment.contributors:type_name -> honua.gitops.v1.ContributorValue
-	0,   // 80: honua.gitops.v1.CreateDeployment.risk:type_name -> honua.gitops.v1.RiskValue
-	9,   // 81: honua.gitops.v1.CreateDeployment.next_policy:type_name -> honua.gitops.v1.PolicyValue
-	33,  // 82: honua.gitops.v1.CreateDeployment.signature:type_name -> honua.gitops.v1.SignatureValue
-	25,  // 83: honua.gitops.v1.CreateDeployment.corrections:type_name -> honua.gitops.v1.CorrectionValue
-	0,   // 84: honua.gitops.v1.ReplanDeployment.risk:type_name -> honua.gitops.v1.RiskValue
-	27,  // 85: honua.gitops.v1.ReplanDeployment.lineage:type_name -> honua.gitops.v1.LineageValue
-	25,  // 86: honua.gitops.v1.ReplanDeployment.correction:type_name -> honua.gitops.v1.CorrectionValue
-	23,  // 87: honua.gitops.v1.LineageValue.contributors:type_name -> honua.gitops.v1.ContributorValue
-	29,  // 88: honua.gitops.v1.StoreManifest.components:type_name -> honua.gitops.v1.ComponentValue
-	34,  // 89: honua.gitops.v1.BeginStaging.participants:type_name -> honua.gitops.v1.ParticipantValue
-	36,  // 90: honua.gitops.v1.RecordStaging.answers:type_name -> honua.gitops.v1.AnswerValue
-	43,  // 91: honua.gitops.v1.Activate.layers:type_name -> honua.gitops.v1.LayerValue
-	102, // 92: honua.gitops.v1.Activate.captures:type_name -> honua.gitops.v1.CaptureUse
-	42,  // 93: honua.gitops.v1.Activate.policy_comparison:type_name -> honua.gitops.v1.PolicyComparison
-	90,  // 94: honua.gitops.v1.RecordSettingsFile.changes:type_name -> honua.gitops.v1.RecordSettingsFile.ChangesEntry
-	13,  // 95: honua.gitops.v1.FollowSettingsFiles.settings:type_name -> honua.gitops.v1.SettingsValue
-	9,   // 96: honua.gitops.v1.PolicyComparison.stricter:type_name -> honua.gitops.v1.PolicyValue
-	36,  // 97: honua.gitops.v1.FinishDeployment.answers:type_name -> honua.gitops.v1.AnswerValue
-	84,  // 98: honua.gitops.v1.ServedValue.faults:type_name -> honua.gitops.v1.ServingFaultValue
-	47,  // 99: honua.gitops.v1.ObserveNode.serves:type_name -> honua.gitops.v1.ServedValue
-	102, // 100: honua.gitops.v1.RestoreBackup.captures:type_name -> honua.gitops.v1.CaptureUse
-	61,  // 101: honua.gitops.v1.RestoreBackup.restrictions:type_name -> honua.gitops.v1.RestrictionsValue
-	64,  // 102: honua.gitops.v1.ImportHistory.deployments:type_name -> honua.gitops.v1.ImportedDeployment
-	66,  // 103: honua.gitops.v1.RecordDenials.denials:type_name -> honua.gitops.v1.DenialValue
-	1,   // 104: honua.gitops.v1.GrantValue.role:type_name -> honua.gitops.v1.RoleValue
-	68,  // 105: honua.gitops.v1.CreateTokenCommand.grants:type_name -> honua.gitops.v1.GrantValue
-	2,   // 106: honua.gitops.v1.RecordDelivery.step:type_name -> honua.gitops.v1.DeliveryStep
-	80,  // 107: honua.gitops.v1.ReserveData.files:type_name -> honua.gitops.v1.DataReference
-	86,  // 108: honua.gitops.v1.ObserveRows.layers:type_name -> honua.gitops.v1.LayerRowsValue
-	87,  // 109: honua.gitops.v1.LayerRowsValue.findings:type_name -> honua.gitops.v1.RowFindingValue
-	110, // [110:110] is the sub-list for method output_type
-	110, // [110:110] is the sub-list for method input_type
-	110, // [110:110] is the sub-list for extension type_name
-	110, // [110:110] is the sub-list for extension extendee
-	0,   // [0:110] is the sub-list for field type_name
+	23,  // 39: honua.gitops.v1.Payload.store_data:type_name -> honua.gitops.v1.StoreData
+	24,  // 40: honua.gitops.v1.Payload.remove_data:type_name -> honua.gitops.v1.RemoveData
+	82,  // 41: honua.gitops.v1.Payload.reserve_data:type_name -> honua.gitops.v1.ReserveData
+	84,  // 42: honua.gitops.v1.Payload.record_data:type_name -> honua.gitops.v1.RecordData
+	85,  // 43: honua.gitops.v1.Payload.detach_data:type_name -> honua.gitops.v1.DetachData
+	86,  // 44: honua.gitops.v1.Payload.record_progress:type_name -> honua.gitops.v1.RecordProgress
+	29,  // 45: honua.gitops.v1.Payload.replan_deployment:type_name -> honua.gitops.v1.ReplanDeployment
+	31,  // 46: honua.gitops.v1.Payload.store_manifest:type_name -> honua.gitops.v1.StoreManifest
+	33,  // 47: honua.gitops.v1.Payload.observe_ancestry:type_name -> honua.gitops.v1.ObserveAncestry
+	35,  // 48: honua.gitops.v1.Payload.observe_gates:type_name -> honua.gitops.v1.ObserveGates
+	34,  // 49: honua.gitops.v1.Payload.observe_head:type_name -> honua.gitops.v1.ObserveHead
+	20,  // 50: honua.gitops.v1.Payload.record_planning:type_name -> honua.gitops.v1.RecordPlanning
+	77,  // 51: honua.gitops.v1.Payload.observe_outages:type_name -> honua.gitops.v1.ObserveOutages
+	94,  // 52: honua.gitops.v1.Payload.create_capture:type_name -> honua.gitops.v1.CreateCapture
+	95,  // 53: honua.gitops.v1.Payload.record_read:type_name -> honua.gitops.v1.RecordRead
+	96,  // 54: honua.gitops.v1.Payload.recompare_capture:type_name -> honua.gitops.v1.RecompareCapture
+	97,  // 55: honua.gitops.v1.Payload.publish_capture:type_name -> honua.gitops.v1.PublishCapture
+	98,  // 56: honua.gitops.v1.Payload.record_capture_imports:type_name -> honua.gitops.v1.RecordCaptureImports
+	99,  // 57: honua.gitops.v1.Payload.request_capture:type_name -> honua.gitops.v1.RequestCapture
+	100, // 58: honua.gitops.v1.Payload.approve_capture:type_name -> honua.gitops.v1.ApproveCaptureCommand
+	101, // 59: honua.gitops.v1.Payload.reject_capture:type_name -> honua.gitops.v1.RejectCaptureCommand
+	102, // 60: honua.gitops.v1.Payload.rollback_capture:type_name -> honua.gitops.v1.RollbackCaptureCommand
+	103, // 61: honua.gitops.v1.Payload.erase_captures:type_name -> honua.gitops.v1.EraseCapturesCommand
+	104, // 62: honua.gitops.v1.Payload.identify_table:type_name -> honua.gitops.v1.IdentifyTable
+	88,  // 63: honua.gitops.v1.Payload.observe_rows:type_name -> honua.gitops.v1.ObserveRows
+	91,  // 64: honua.gitops.v1.Payload.record_removal:type_name -> honua.gitops.v1.RecordRemoval
+	42,  // 65: honua.gitops.v1.Payload.record_settings_file:type_name -> honua.gitops.v1.RecordSettingsFile
+	43,  // 66: honua.gitops.v1.Payload.follow_settings_files:type_name -> honua.gitops.v1.FollowSettingsFiles
+	44,  // 67: honua.gitops.v1.Payload.remove_environment:type_name -> honua.gitops.v1.RemoveEnvironment
+	17,  // 68: honua.gitops.v1.Payload.record_commits:type_name -> honua.gitops.v1.RecordCommits
+	13,  // 69: honua.gitops.v1.InitCluster.settings:type_name -> honua.gitops.v1.SettingsValue
+	0,   // 70: honua.gitops.v1.PolicyValue.minimum_risk:type_name -> honua.gitops.v1.RiskValue
+	10,  // 71: honua.gitops.v1.PolicyValue.after:type_name -> honua.gitops.v1.GateValue
+	9,   // 72: honua.gitops.v1.EnvironmentValue.policy:type_name -> honua.gitops.v1.PolicyValue
+	12,  // 73: honua.gitops.v1.EnvironmentValue.verification:type_name -> honua.gitops.v1.VerificationValue
+	11,  // 74: honua.gitops.v1.SettingsValue.environments:type_name -> honua.gitops.v1.EnvironmentValue
+	92,  // 75: honua.gitops.v1.SettingsValue.identities:type_name -> honua.gitops.v1.SettingsValue.IdentitiesEntry
+	14,  // 76: honua.gitops.v1.SettingsValue.notifications:type_name -> honua.gitops.v1.NotificationValue
+	13,  // 77: honua.gitops.v1.SetSettings.settings:type_name -> honua.gitops.v1.SettingsValue
+	22,  // 78: honua.gitops.v1.ObservePoll.findings:type_name -> honua.gitops.v1.PollFinding
+	18,  // 79: honua.gitops.v1.RecordCommits.graphs:type_name -> honua.gitops.v1.CommitGraphValue
+	19,  // 80: honua.gitops.v1.CommitGraphValue.commits:type_name -> honua.gitops.v1.CommitValue
+	21,  // 81: honua.gitops.v1.RecordPlanning.environments:type_name -> honua.gitops.v1.PlanningValue
+	26,  // 82: honua.gitops.v1.CreateDeployment.contributors:type_name -> honua.gitops.v1.ContributorValue
+	0,   // 83: honua.gitops.v1.CreateDeployment.risk:type_name -> honua.gitops.v1.RiskValue
+	9,   // 84: honua.gitops.v1.CreateDeployment.next_policy:type_name -> honua.gitops.v1.PolicyValue
+	36,  // 85: honua.gitops.v1.CreateDeployment.signature:type_name -> honua.gitops.v1.SignatureValue
+	28,  // 86: honua.gitops.v1.CreateDeployment.corrections:type_name -> honua.gitops.v1.CorrectionValue
+	0,   // 87: honua.gitops.v1.ReplanDeployment.risk:type_name -> honua.gitops.v1.RiskValue
+	30,  // 88: honua.gitops.v1.ReplanDeployment.lineage:type_name -> honua.gitops.v1.LineageValue
+	28,  // 89: honua.gitops.v1.ReplanDeployment.correction:type_name -> honua.gitops.v1.CorrectionValue
+	26,  // 90: honua.gitops.v1.LineageValue.contributors:type_name -> honua.gitops.v1.ContributorValue
+	32,  // 91: honua.gitops.v1.StoreManifest.components:type_name -> honua.gitops.v1.ComponentValue
+	37,  // 92: honua.gitops.v1.BeginStaging.participants:type_name -> honua.gitops.v1.ParticipantValue
+	39,  // 93: honua.gitops.v1.RecordStaging.answers:type_name -> honua.gitops.v1.AnswerValue
+	46,  // 94: honua.gitops.v1.Activate.layers:type_name -> honua.gitops.v1.LayerValue
+	105, // 95: honua.gitops.v1.Activate.captures:type_name -> honua.gitops.v1.CaptureUse
+	45,  // 96: honua.gitops.v1.Activate.policy_comparison:type_name -> honua.gitops.v1.PolicyComparison
+	93,  // 97: honua.gitops.v1.RecordSettingsFile.changes:type_name -> honua.gitops.v1.RecordSettingsFile.ChangesEntry
+	13,  // 98: honua.gitops.v1.FollowSettingsFiles.settings:type_name -> honua.gitops.v1.SettingsValue
+	9,   // 99: honua.gitops.v1.PolicyComparison.stricter:type_name -> honua.gitops.v1.PolicyValue
+	39,  // 100: honua.gitops.v1.FinishDeployment.answers:type_name -> honua.gitops.v1.AnswerValue
+	87,  // 101: honua.gitops.v1.ServedValue.faults:type_name -> honua.gitops.v1.ServingFaultValue
+	50,  // 102: honua.gitops.v1.ObserveNode.serves:type_name -> honua.gitops.v1.ServedValue
+	105, // 103: honua.gitops.v1.RestoreBackup.captures:type_name -> honua.gitops.v1.CaptureUse
+	64,  // 104: honua.gitops.v1.RestoreBackup.restrictions:type_name -> honua.gitops.v1.RestrictionsValue
+	67,  // 105: honua.gitops.v1.ImportHistory.deployments:type_name -> honua.gitops.v1.ImportedDeployment
+	69,  // 106: honua.gitops.v1.RecordDenials.denials:type_name -> honua.gitops.v1.DenialValue
+	1,   // 107: honua.gitops.v1.GrantValue.role:type_name -> honua.gitops.v1.RoleValue
+	71,  // 108: honua.gitops.v1.CreateTokenCommand.grants:type_name -> honua.gitops.v1.GrantValue
+	2,   // 109: honua.gitops.v1.RecordDelivery.step:type_name -> honua.gitops.v1.DeliveryStep
+	83,  // 110: honua.gitops.v1.ReserveData.files:type_name -> honua.gitops.v1.DataReference
+	89,  // 111: honua.gitops.v1.ObserveRows.layers:type_name -> honua.gitops.v1.LayerRowsValue
+	90,  // 112: honua.gitops.v1.LayerRowsValue.findings:type_name -> honua.gitops.v1.RowFindingValue
+	113, // [113:113] is the sub-list for method output_type
+	113, // [113:113] is the sub-list for method input_type
+	113, // [113:113] is the sub-list for extension type_name
+	113, // [113:113] is the sub-list for extension extendee
+	0,   // [0:113] is the sub-list for field type_name
 }
 
 func init() { file_honua_gitops_v1_command_proto_init() }
@@ -9012,6 +9224,7 @@ func file_honua_gitops_v1_command_proto_init() {
 		(*Payload_RecordSettingsFile)(nil),
 		(*Payload_FollowSettingsFiles)(nil),
 		(*Payload_RemoveEnvironment)(nil),
+		(*Payload_RecordCommits)(nil),
 	}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
@@ -9019,7 +9232,7 @@ func file_honua_gitops_v1_command_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_honua_gitops_v1_command_proto_rawDesc), len(file_honua_gitops_v1_command_proto_rawDesc)),
 			NumEnums:      3,
-			NumMessages:   88,
+			NumMessages:   91,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -21,6 +21,105 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
+type CheckRepositoryRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// A branch of the shared settings. If it is empty, the node repeats the attempts that have failed.
+	Branch string `protobuf:"bytes,1,opt,name=branch,proto3" json:"branch,omitempty"`
+	// Also fetch and read the head of the branch, without its data files.
+	Fetch         bool `protobuf:"varint,2,opt,name=fetch,proto3" json:"fetch,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CheckRepositoryRequest) Reset() {
+	*x = CheckRepositoryRequest{}
+	mi := &file_honua_gitops_v1_group_service_proto_msgTypes[0]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CheckRepositoryRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CheckRepositoryRequest) ProtoMessage() {}
+
+func (x *CheckRepositoryRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_honua_gitops_v1_group_service_proto_msgTypes[0]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CheckRepositoryRequest.ProtoReflect.Descriptor instead.
+func (*CheckRepositoryRequest) Descriptor() ([]byte, []int) {
+	return file_honua_gitops_v1_group_service_proto_rawDescGZIP(), []int{0}
+}
+
+func (x *CheckRepositoryRequest) GetBranch() string {
+	if x != nil {
+		return x.Branch
+	}
+	return ""
+}
+
+func (x *CheckRepositoryRequest) GetFetch() bool {
+	if x != nil {
+		return x.Fetch
+	}
+	return false
+}
+
+type CheckRepositoryResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Empty if the attempt succeeded.
+	Error         string `protobuf:"bytes,1,opt,name=error,proto3" json:"error,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CheckRepositoryResponse) Reset() {
+	*x = CheckRepositoryResponse{}
+	mi := &file_honua_gitops_v1_group_service_proto_msgTypes[1]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CheckRepositoryResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CheckRepositoryResponse) ProtoMessage() {}
+
+func (x *CheckRepositoryResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_honua_gitops_v1_group_service_proto_msgTypes[1]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CheckRepositoryResponse.ProtoReflect.Descriptor instead.
+func (*CheckRepositoryResponse) Descriptor() ([]byte, []int) {
+	return file_honua_gitops_v1_group_service_proto_rawDescGZIP(), []int{1}
+}
+
+func (x *CheckRepositoryResponse) GetError() string {
+	if x != nil {
+		return x.Error
+	}
+	return ""
+}
+
 // LostLeader identifies the process that led a term.
 type LostLeader struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
@@ -34,7 +133,7 @@ type LostLeader struct {
 
 func (x *LostLeader) Reset() {
 	*x = LostLeader{}
-	mi := &file_honua_gitops_v1_group_service_proto_msgTypes[0]
+	mi := &file_honua_gitops_v1_group_service_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -46,7 +145,7 @@ func (x *LostLeader) String() string {
 func (*LostLeader) ProtoMessage() {}
 
 func (x *LostLeader) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_group_service_proto_msgTypes[0]
+	mi := &file_honua_gitops_v1_group_service_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -59,7 +158,7 @@ func (x *LostLeader) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LostLeader.ProtoReflect.Descriptor instead.
 func (*LostLeader) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_group_service_proto_rawDescGZIP(), []int{0}
+	return file_honua_gitops_v1_group_service_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *LostLeader) GetTerm() uint64 {
@@ -94,7 +193,7 @@ type LogPosition struct {
 
 func (x *LogPosition) Reset() {
 	*x = LogPosition{}
-	mi := &file_honua_gitops_v1_group_service_proto_msgTypes[1]
+	mi := &file_honua_gitops_v1_group_service_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -106,7 +205,7 @@ func (x *LogPosition) String() string {
 func (*LogPosition) ProtoMessage() {}
 
 func (x *LogPosition) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_group_service_proto_msgTypes[1]
+	mi := &file_honua_gitops_v1_group_service_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -119,7 +218,7 @@ func (x *LogPosition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogPosition.ProtoReflect.Descriptor instead.
 func (*LogPosition) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_group_service_proto_rawDescGZIP(), []int{1}
+	return file_honua_gitops_v1_group_service_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *LogPosition) GetTerm() uint64 {
@@ -145,7 +244,7 @@ type ConfirmLeaderLossRequest struct {
 
 func (x *ConfirmLeaderLossRequest) Reset() {
 	*x = ConfirmLeaderLossRequest{}
-	mi := &file_honua_gitops_v1_group_service_proto_msgTypes[2]
+	mi := &file_honua_gitops_v1_group_service_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -157,7 +256,7 @@ func (x *ConfirmLeaderLossRequest) String() string {
 func (*ConfirmLeaderLossRequest) ProtoMessage() {}
 
 func (x *ConfirmLeaderLossRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_group_service_proto_msgTypes[2]
+	mi := &file_honua_gitops_v1_group_service_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -170,7 +269,7 @@ func (x *ConfirmLeaderLossRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfirmLeaderLossRequest.ProtoReflect.Descriptor instead.
 func (*ConfirmLeaderLossRequest) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_group_service_proto_rawDescGZIP(), []int{2}
+	return file_honua_gitops_v1_group_service_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *ConfirmLeaderLossRequest) GetLeader() *LostLeader {
@@ -190,7 +289,7 @@ type ConfirmLeaderLossResponse struct {
 
 func (x *ConfirmLeaderLossResponse) Reset() {
 	*x = ConfirmLeaderLossResponse{}
-	mi := &file_honua_gitops_v1_group_service_proto_msgTypes[3]
+	mi := &file_honua_gitops_v1_group_service_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -202,7 +301,7 @@ func (x *ConfirmLeaderLossResponse) String() string {
 func (*ConfirmLeaderLossResponse) ProtoMessage() {}
 
 func (x *ConfirmLeaderLossResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_group_service_proto_msgTypes[3]
+	mi := &file_honua_gitops_v1_group_service_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -215,7 +314,7 @@ func (x *ConfirmLeaderLossResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfirmLeaderLossResponse.ProtoReflect.Descriptor instead.
 func (*ConfirmLeaderLossResponse) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_group_service_proto_rawDescGZIP(), []int{3}
+	return file_honua_gitops_v1_group_service_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *ConfirmLeaderLossResponse) GetConfirmed() bool {
@@ -243,7 +342,7 @@ type EndorseCandidateRequest struct {
 
 func (x *EndorseCandidateRequest) Reset() {
 	*x = EndorseCandidateRequest{}
-	mi := &file_honua_gitops_v1_group_service_proto_msgTypes[4]
+	mi := &file_honua_gitops_v1_group_service_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -255,7 +354,7 @@ func (x *EndorseCandidateRequest) String() string {
 func (*EndorseCandidateRequest) ProtoMessage() {}
 
 func (x *EndorseCandidateRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_group_service_proto_msgTypes[4]
+	mi := &file_honua_gitops_v1_group_service_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -268,7 +367,7 @@ func (x *EndorseCandidateRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndorseCandidateRequest.ProtoReflect.Descriptor instead.
 func (*EndorseCandidateRequest) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_group_service_proto_rawDescGZIP(), []int{4}
+	return file_honua_gitops_v1_group_service_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *EndorseCandidateRequest) GetLeader() *LostLeader {
@@ -301,7 +400,7 @@ type EndorseCandidateResponse struct {
 
 func (x *EndorseCandidateResponse) Reset() {
 	*x = EndorseCandidateResponse{}
-	mi := &file_honua_gitops_v1_group_service_proto_msgTypes[5]
+	mi := &file_honua_gitops_v1_group_service_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -313,7 +412,7 @@ func (x *EndorseCandidateResponse) String() string {
 func (*EndorseCandidateResponse) ProtoMessage() {}
 
 func (x *EndorseCandidateResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_group_service_proto_msgTypes[5]
+	mi := &file_honua_gitops_v1_group_service_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -326,7 +425,7 @@ func (x *EndorseCandidateResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndorseCandidateResponse.ProtoReflect.Descriptor instead.
 func (*EndorseCandidateResponse) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_group_service_proto_rawDescGZIP(), []int{5}
+	return file_honua_gitops_v1_group_service_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *EndorseCandidateResponse) GetEndorsed() bool {
@@ -346,7 +445,7 @@ type LeaveRequest struct {
 
 func (x *LeaveRequest) Reset() {
 	*x = LeaveRequest{}
-	mi := &file_honua_gitops_v1_group_service_proto_msgTypes[6]
+	mi := &file_honua_gitops_v1_group_service_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -358,7 +457,7 @@ func (x *LeaveRequest) String() string {
 func (*LeaveRequest) ProtoMessage() {}
 
 func (x *LeaveRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_group_service_proto_msgTypes[6]
+	mi := &file_honua_gitops_v1_group_service_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -371,7 +470,7 @@ func (x *LeaveRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeaveRequest.ProtoReflect.Descriptor instead.
 func (*LeaveRequest) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_group_service_proto_rawDescGZIP(), []int{6}
+	return file_honua_gitops_v1_group_service_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *LeaveRequest) GetNodeId() string {
@@ -396,7 +495,7 @@ type LeaveResponse struct {
 
 func (x *LeaveResponse) Reset() {
 	*x = LeaveResponse{}
-	mi := &file_honua_gitops_v1_group_service_proto_msgTypes[7]
+	mi := &file_honua_gitops_v1_group_service_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -408,7 +507,7 @@ func (x *LeaveResponse) String() string {
 func (*LeaveResponse) ProtoMessage() {}
 
 func (x *LeaveResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_group_service_proto_msgTypes[7]
+	mi := &file_honua_gitops_v1_group_service_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -421,14 +520,19 @@ func (x *LeaveResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeaveResponse.ProtoReflect.Descriptor instead.
 func (*LeaveResponse) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_group_service_proto_rawDescGZIP(), []int{7}
+	return file_honua_gitops_v1_group_service_proto_rawDescGZIP(), []int{9}
 }
 
 var File_honua_gitops_v1_group_service_proto protoreflect.FileDescriptor
 
 const file_honua_gitops_v1_group_service_proto_rawDesc = "" +
 	"\n" +
-	"#honua/gitops/v1/group_service.proto\x12\x0fhonua.gitops.v1\"S\n" +
+	"#honua/gitops/v1/group_service.proto\x12\x0fhonua.gitops.v1\"F\n" +
+	"\x16CheckRepositoryRequest\x12\x16\n" +
+	"\x06branch\x18\x01 \x01(\tR\x06branch\x12\x14\n" +
+	"\x05fetch\x18\x02 \x01(\bR\x05fetch\"/\n" +
+	"\x17CheckRepositoryResponse\x12\x14\n" +
+	"\x05error\x18\x01 \x01(\tR\x05error\"S\n" +
 	"\n" +
 	"LostLeader\x12\x12\n" +
 	"\x04term\x18\x01 \x01(\x04R\x04term\x12\x17\n" +
@@ -456,7 +560,9 @@ const file_honua_gitops_v1_group_service_proto_rawDesc = "" +
 	"\x11ConfirmLeaderLoss\x12).honua.gitops.v1.ConfirmLeaderLossRequest\x1a*.honua.gitops.v1.ConfirmLeaderLossResponse\x12g\n" +
 	"\x10EndorseCandidate\x12(.honua.gitops.v1.EndorseCandidateRequest\x1a).honua.gitops.v1.EndorseCandidateResponse2X\n" +
 	"\x0eReplicaService\x12F\n" +
-	"\x05Leave\x12\x1d.honua.gitops.v1.LeaveRequest\x1a\x1e.honua.gitops.v1.LeaveResponseBAZ?github.com/honua-io/honua-gitops/proto/honua/gitops/v1;gitopsv1b\x06proto3"
+	"\x05Leave\x12\x1d.honua.gitops.v1.LeaveRequest\x1a\x1e.honua.gitops.v1.LeaveResponse2y\n" +
+	"\x11RepositoryService\x12d\n" +
+	"\x0fCheckRepository\x12'.honua.gitops.v1.CheckRepositoryRequest\x1a(.honua.gitops.v1.CheckRepositoryResponseBAZ?github.com/honua-io/honua-gitops/proto/honua/gitops/v1;gitopsv1b\x06proto3"
 
 var (
 	file_honua_gitops_v1_group_service_proto_rawDescOnce sync.Once
@@ -470,30 +576,34 @@ func file_honua_gitops_v1_group_service_proto_rawDescGZIP() []byte {
 	return file_honua_gitops_v1_group_service_proto_rawDescData
 }
 
-var file_honua_gitops_v1_group_service_proto_msgTypes = make([]protoimpl.MessageInfo, 8)
+var file_honua_gitops_v1_group_service_proto_msgTypes = make([]protoimpl.MessageInfo, 10)
 var file_honua_gitops_v1_group_service_proto_goTypes = []any{
-	(*LostLeader)(nil),                // 0: honua.gitops.v1.LostLeader
-	(*LogPosition)(nil),               // 1: honua.gitops.v1.LogPosition
-	(*ConfirmLeaderLossRequest)(nil),  // 2: honua.gitops.v1.ConfirmLeaderLossRequest
-	(*ConfirmLeaderLossResponse)(nil), // 3: honua.gitops.v1.ConfirmLeaderLossResponse
-	(*EndorseCandidateRequest)(nil),   // 4: honua.gitops.v1.EndorseCandidateRequest
-	(*EndorseCandidateResponse)(nil),  // 5: honua.gitops.v1.EndorseCandidateResponse
-	(*LeaveRequest)(nil),              // 6: honua.gitops.v1.LeaveRequest
-	(*LeaveResponse)(nil),             // 7: honua.gitops.v1.LeaveResponse
+	(*CheckRepositoryRequest)(nil),    // 0: honua.gitops.v1.CheckRepositoryRequest
+	(*CheckRepositoryResponse)(nil),   // 1: honua.gitops.v1.CheckRepositoryResponse
+	(*LostLeader)(nil),                // 2: honua.gitops.v1.LostLeader
+	(*LogPosition)(nil),               // 3: honua.gitops.v1.LogPosition
+	(*ConfirmLeaderLossRequest)(nil),  // 4: honua.gitops.v1.ConfirmLeaderLossRequest
+	(*ConfirmLeaderLossResponse)(nil), // 5: honua.gitops.v1.ConfirmLeaderLossResponse
+	(*EndorseCandidateRequest)(nil),   // 6: honua.gitops.v1.EndorseCandidateRequest
+	(*EndorseCandidateResponse)(nil),  // 7: honua.gitops.v1.EndorseCandidateResponse
+	(*LeaveRequest)(nil),              // 8: honua.gitops.v1.LeaveRequest
+	(*LeaveResponse)(nil),             // 9: honua.gitops.v1.LeaveResponse
 }
 var file_honua_gitops_v1_group_service_proto_depIdxs = []int32{
-	0, // 0: honua.gitops.v1.ConfirmLeaderLossRequest.leader:type_name -> honua.gitops.v1.LostLeader
-	1, // 1: honua.gitops.v1.ConfirmLeaderLossResponse.log:type_name -> honua.gitops.v1.LogPosition
-	0, // 2: honua.gitops.v1.EndorseCandidateRequest.leader:type_name -> honua.gitops.v1.LostLeader
-	1, // 3: honua.gitops.v1.EndorseCandidateRequest.log:type_name -> honua.gitops.v1.LogPosition
-	2, // 4: honua.gitops.v1.FailoverService.ConfirmLeaderLoss:input_type -> honua.gitops.v1.ConfirmLeaderLossRequest
-	4, // 5: honua.gitops.v1.FailoverService.EndorseCandidate:input_type -> honua.gitops.v1.EndorseCandidateRequest
-	6, // 6: honua.gitops.v1.ReplicaService.Leave:input_type -> honua.gitops.v1.LeaveRequest
-	3, // 7: honua.gitops.v1.FailoverService.ConfirmLeaderLoss:output_type -> honua.gitops.v1.ConfirmLeaderLossResponse
-	5, // 8: honua.gitops.v1.FailoverService.EndorseCandidate:output_type -> honua.gitops.v1.EndorseCandidateResponse
-	7, // 9: honua.gitops.v1.ReplicaService.Leave:output_type -> honua.gitops.v1.LeaveResponse
-	7, // [7:10] is the sub-list for method output_type
-	4, // [4:7] is the sub-list for method input_type
+	2, // 0: honua.gitops.v1.ConfirmLeaderLossRequest.leader:type_name -> honua.gitops.v1.LostLeader
+	3, // 1: honua.gitops.v1.ConfirmLeaderLossResponse.log:type_name -> honua.gitops.v1.LogPosition
+	2, // 2: honua.gitops.v1.EndorseCandidateRequest.leader:type_name -> honua.gitops.v1.LostLeader
+	3, // 3: honua.gitops.v1.EndorseCandidateRequest.log:type_name -> honua.gitops.v1.LogPosition
+	4, // 4: honua.gitops.v1.FailoverService.ConfirmLeaderLoss:input_type -> honua.gitops.v1.ConfirmLeaderLossRequest
+	6, // 5: honua.gitops.v1.FailoverService.EndorseCandidate:input_type -> honua.gitops.v1.EndorseCandidateRequest
+	8, // 6: honua.gitops.v1.ReplicaService.Leave:input_type -> honua.gitops.v1.LeaveRequest
+	0, // 7: honua.gitops.v1.RepositoryService.CheckRepository:input_type -> honua.gitops.v1.CheckRepositoryRequest
+	5, // 8: honua.gitops.v1.FailoverService.ConfirmLeaderLoss:output_type -> honua.gitops.v1.ConfirmLeaderLossResponse
+	7, // 9: honua.gitops.v1.FailoverService.EndorseCandidate:output_type -> honua.gitops.v1.EndorseCandidateResponse
+	9, // 10: honua.gitops.v1.ReplicaService.Leave:output_type -> honua.gitops.v1.LeaveResponse
+	1, // 11: honua.gitops.v1.RepositoryService.CheckRepository:output_type -> honua.gitops.v1.CheckRepositoryResponse
+	8, // [8:12] is the sub-list for method output_type
+	4, // [4:8] is the sub-list for method input_type
 	4, // [4:4] is the sub-list for extension type_name
 	4, // [4:4] is the sub-list for extension extendee
 	0, // [0:4] is the sub-list for field type_name
@@ -510,9 +620,9 @@ func file_honua_gitops_v1_group_service_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_honua_gitops_v1_group_service_proto_rawDesc), len(file_honua_gitops_v1_group_service_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   8,
+			NumMessages:   10,
 			NumExtensions: 0,
-			NumServices:   2,
+			NumServices:   3,
 		},
 		GoTypes:           file_honua_gitops_v1_group_service_proto_goTypes,
 		DependencyIndexes: file_honua_gitops_v1_group_service_proto_depIdxs,

@@ -358,10 +358,12 @@ type DiskReport struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// How long a write to the Raft log takes.
 	WriteUs int64 `protobuf:"varint,1,opt,name=write_us,json=writeUs,proto3" json:"write_us,omitempty"`
-	// The node recently gave up its leadership because of its disk.
+	// The node recently gave up its leadership because it could not do the job.
 	RecentlyYielded bool `protobuf:"varint,2,opt,name=recently_yielded,json=recentlyYielded,proto3" json:"recently_yielded,omitempty"`
-	unknownFields   protoimpl.UnknownFields
-	sizeCache       protoimpl.SizeCache
+	// The node knows that it could not deploy as the leader, for example because it cannot read the repository.
+	Impaired      bool `protobuf:"varint,3,opt,name=impaired,proto3" json:"impaired,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *DiskReport) Reset() {
@@ -404,6 +406,13 @@ func (x *DiskReport) GetWriteUs() int64 {
 func (x *DiskReport) GetRecentlyYielded() bool {
 	if x != nil {
 		return x.RecentlyYielded
+	}
+	return false
+}
+
+func (x *DiskReport) GetImpaired() bool {
+	if x != nil {
+		return x.Impaired
 	}
 	return false
 }
@@ -660,7 +669,9 @@ type GetPeerStateResponse struct {
 	CallerRemoved bool `protobuf:"varint,32,opt,name=caller_removed,json=callerRemoved,proto3" json:"caller_removed,omitempty"`
 	CallerExpired bool `protobuf:"varint,33,opt,name=caller_expired,json=callerExpired,proto3" json:"caller_expired,omitempty"`
 	// Only on request. Nodes before 0.8.0 never set it.
-	Disk          *DiskReport `protobuf:"bytes,34,opt,name=disk,proto3" json:"disk,omitempty"`
+	Disk *DiskReport `protobuf:"bytes,34,opt,name=disk,proto3" json:"disk,omitempty"`
+	// The peer has had a log, and found none when it started.
+	LostLog       bool `protobuf:"varint,35,opt,name=lost_log,json=lostLog,proto3" json:"lost_log,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -882,6 +893,13 @@ func (x *GetPeerStateResponse) GetDisk() *DiskReport {
 		return x.Disk
 	}
 	return nil
+}
+
+func (x *GetPeerStateResponse) GetLostLog() bool {
+	if x != nil {
+		return x.LostLog
+	}
+	return false
 }
 
 type RaiseFormatRequest struct {
@@ -1868,8 +1886,10 @@ type GetNodeStatusResponse struct {
 	// The format that the node knows to be enabled. It decides which keys settings has. Nodes before 0.7.0 leave it 0.
 	EnabledFormat uint32           `protobuf:"varint,23,opt,name=enabled_format,json=enabledFormat,proto3" json:"enabled_format,omitempty"`
 	Captures      []*ServedCapture `protobuf:"bytes,60,rep,name=captures,proto3" json:"captures,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	// Why the node's last attempt to read the repository failed; empty if it succeeded, or if there was none.
+	RepositoryError string `protobuf:"bytes,80,opt,name=repository_error,json=repositoryError,proto3" json:"repository_error,omitempty"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *GetNodeStatusResponse) Reset() {
@@ -2103,6 +2123,13 @@ func (x *GetNodeStatusResponse) GetCaptures() []*ServedCapture {
 		return x.Captures
 	}
 	return nil
+}
+
+func (x *GetNodeStatusResponse) GetRepositoryError() string {
+	if x != nil {
+		return x.RepositoryError
+	}
+	return ""
 }
 
 // ServedCapture is what a node knows of one captured table.
@@ -2580,11 +2607,12 @@ const file_honua_gitops_v1_node_service_proto_rawDesc = "" +
 	"diskSurvey\"2\n" +
 	"\n" +
 	"DiskSurvey\x12$\n" +
-	"\x0evoter_write_us\x18\x01 \x01(\x03R\fvoterWriteUs\"R\n" +
+	"\x0evoter_write_us\x18\x01 \x01(\x03R\fvoterWriteUs\"n\n" +
 	"\n" +
 	"DiskReport\x12\x19\n" +
 	"\bwrite_us\x18\x01 \x01(\x03R\awriteUs\x12)\n" +
-	"\x10recently_yielded\x18\x02 \x01(\bR\x0frecentlyYielded\"\xd6\x01\n" +
+	"\x10recently_yielded\x18\x02 \x01(\bR\x0frecentlyYielded\x12\x1a\n" +
+	"\bimpaired\x18\x03 \x01(\bR\bimpaired\"\xd6\x01\n" +
 	"\fPeerIdentity\x12\x1d\n" +
 	"\n" +
 	"cluster_id\x18\x01 \x01(\tR\tclusterId\x12\x17\n" +
@@ -2600,7 +2628,7 @@ const file_honua_gitops_v1_node_service_proto_rawDesc = "" +
 	"\x04from\x18\x02 \x01(\v2\x1d.honua.gitops.v1.PeerIdentityR\x04from\"Z\n" +
 	"\vRaftWelcome\x121\n" +
 	"\x04from\x18\x01 \x01(\v2\x1d.honua.gitops.v1.PeerIdentityR\x04from\x12\x18\n" +
-	"\arefusal\x18\x02 \x01(\tR\arefusal\"\x84\b\n" +
+	"\arefusal\x18\x02 \x01(\tR\arefusal\"\x9f\b\n" +
 	"\x14GetPeerStateResponse\x12\x17\n" +
 	"\anode_id\x18\x01 \x01(\tR\x06nodeId\x12 \n" +
 	"\vincarnation\x18\x02 \x01(\tR\vincarnation\x12\x1b\n" +
@@ -2632,7 +2660,8 @@ const file_honua_gitops_v1_node_service_proto_rawDesc = "" +
 	"\x0elast_log_index\x18\x1f \x01(\x04R\flastLogIndex\x12%\n" +
 	"\x0ecaller_removed\x18  \x01(\bR\rcallerRemoved\x12%\n" +
 	"\x0ecaller_expired\x18! \x01(\bR\rcallerExpired\x12/\n" +
-	"\x04disk\x18\" \x01(\v2\x1b.honua.gitops.v1.DiskReportR\x04disk\"E\n" +
+	"\x04disk\x18\" \x01(\v2\x1b.honua.gitops.v1.DiskReportR\x04disk\x12\x19\n" +
+	"\blost_log\x18# \x01(\bR\alostLog\"E\n" +
 	"\x12RaiseFormatRequest\x12/\n" +
 	"\x06caller\x18\x01 \x01(\v2\x17.honua.gitops.v1.CallerR\x06caller\"-\n" +
 	"\x13RaiseFormatResponse\x12\x16\n" +
@@ -2693,8 +2722,7 @@ const file_honua_gitops_v1_node_service_proto_rawDesc = "" +
 	"\ahealthy\x18\x05 \x01(\bR\ahealthy\x12\x18\n" +
 	"\amessage\x18\x06 \x01(\tR\amessage\x12#\n" +
 	"\rbroken_layers\x18\a \x03(\tR\fbrokenLayers\x12:\n" +
-	"\x06faults\x18\b \x03(\v2\".honua.gitops.v1.ServingFaultValueR\x06faults\"\xfb\n" +
-	"\n" +
+	"\x06faults\x18\b \x03(\v2\".honua.gitops.v1.ServingFaultValueR\x06faults\"\xa6\v\n" +
 	"\x15GetNodeStatusResponse\x12\x17\n" +
 	"\anode_id\x18\x01 \x01(\tR\x06nodeId\x12 \n" +
 	"\vincarnation\x18\x02 \x01(\tR\vincarnation\x12\x18\n" +
@@ -2729,7 +2757,8 @@ const file_honua_gitops_v1_node_service_proto_rawDesc = "" +
 	"\tnot_ready\x18) \x01(\bR\bnotReady\x12S\n" +
 	"\tshortages\x18* \x03(\v25.honua.gitops.v1.GetNodeStatusResponse.ShortagesEntryR\tshortages\x12%\n" +
 	"\x0eenabled_format\x18\x17 \x01(\rR\renabledFormat\x12:\n" +
-	"\bcaptures\x18< \x03(\v2\x1e.honua.gitops.v1.ServedCaptureR\bcaptures\x1a>\n" +
+	"\bcaptures\x18< \x03(\v2\x1e.honua.gitops.v1.ServedCaptureR\bcaptures\x12)\n" +
+	"\x10repository_error\x18P \x01(\tR\x0frepositoryError\x1a>\n" +
 	"\x10OwnSettingsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\x1a=\n" +

@@ -66,6 +66,7 @@ const (
 	SnapshotKind_SNAPSHOT_KIND_DATA_PART      SnapshotKind = 126
 	SnapshotKind_SNAPSHOT_KIND_OUTAGE         SnapshotKind = 50
 	SnapshotKind_SNAPSHOT_KIND_SETTINGS_FILE  SnapshotKind = 51
+	SnapshotKind_SNAPSHOT_KIND_COMMIT_GRAPH   SnapshotKind = 60
 	SnapshotKind_SNAPSHOT_KIND_CAPTURED_TABLE SnapshotKind = 70
 	SnapshotKind_SNAPSHOT_KIND_CAPTURE        SnapshotKind = 71
 	SnapshotKind_SNAPSHOT_KIND_ERASURE        SnapshotKind = 72
@@ -103,6 +104,7 @@ var (
 		126: "SNAPSHOT_KIND_DATA_PART",
 		50:  "SNAPSHOT_KIND_OUTAGE",
 		51:  "SNAPSHOT_KIND_SETTINGS_FILE",
+		60:  "SNAPSHOT_KIND_COMMIT_GRAPH",
 		70:  "SNAPSHOT_KIND_CAPTURED_TABLE",
 		71:  "SNAPSHOT_KIND_CAPTURE",
 		72:  "SNAPSHOT_KIND_ERASURE",
@@ -137,6 +139,7 @@ var (
 		"SNAPSHOT_KIND_DATA_PART":      126,
 		"SNAPSHOT_KIND_OUTAGE":         50,
 		"SNAPSHOT_KIND_SETTINGS_FILE":  51,
+		"SNAPSHOT_KIND_COMMIT_GRAPH":   60,
 		"SNAPSHOT_KIND_CAPTURED_TABLE": 70,
 		"SNAPSHOT_KIND_CAPTURE":        71,
 		"SNAPSHOT_KIND_ERASURE":        72,
@@ -2102,6 +2105,142 @@ func (x *EnvironmentRecord) GetRemoved() bool {
 	return false
 }
 
+type CommitGraphRecord struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Environment   string                 `protobuf:"bytes,1,opt,name=environment,proto3" json:"environment,omitempty"`
+	Branch        []*CommitRecord        `protobuf:"bytes,2,rep,name=branch,proto3" json:"branch,omitempty"`
+	Detached      []*CommitRecord        `protobuf:"bytes,3,rep,name=detached,proto3" json:"detached,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CommitGraphRecord) Reset() {
+	*x = CommitGraphRecord{}
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[10]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CommitGraphRecord) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CommitGraphRecord) ProtoMessage() {}
+
+func (x *CommitGraphRecord) ProtoReflect() protoreflect.Message {
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[10]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CommitGraphRecord.ProtoReflect.Descriptor instead.
+func (*CommitGraphRecord) Descriptor() ([]byte, []int) {
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{10}
+}
+
+func (x *CommitGraphRecord) GetEnvironment() string {
+	if x != nil {
+		return x.Environment
+	}
+	return ""
+}
+
+func (x *CommitGraphRecord) GetBranch() []*CommitRecord {
+	if x != nil {
+		return x.Branch
+	}
+	return nil
+}
+
+func (x *CommitGraphRecord) GetDetached() []*CommitRecord {
+	if x != nil {
+		return x.Detached
+	}
+	return nil
+}
+
+type CommitRecord struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Id            string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
+	Parents       []string               `protobuf:"bytes,2,rep,name=parents,proto3" json:"parents,omitempty"`
+	Files         string                 `protobuf:"bytes,3,opt,name=files,proto3" json:"files,omitempty"`
+	Digest        string                 `protobuf:"bytes,4,opt,name=digest,proto3" json:"digest,omitempty"`
+	Dropped       bool                   `protobuf:"varint,5,opt,name=dropped,proto3" json:"dropped,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CommitRecord) Reset() {
+	*x = CommitRecord{}
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[11]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CommitRecord) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CommitRecord) ProtoMessage() {}
+
+func (x *CommitRecord) ProtoReflect() protoreflect.Message {
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[11]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CommitRecord.ProtoReflect.Descriptor instead.
+func (*CommitRecord) Descriptor() ([]byte, []int) {
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{11}
+}
+
+func (x *CommitRecord) GetId() string {
+	if x != nil {
+		return x.Id
+	}
+	return ""
+}
+
+func (x *CommitRecord) GetParents() []string {
+	if x != nil {
+		return x.Parents
+	}
+	return nil
+}
+
+func (x *CommitRecord) GetFiles() string {
+	if x != nil {
+		return x.Files
+	}
+	return ""
+}
+
+func (x *CommitRecord) GetDigest() string {
+	if x != nil {
+		return x.Digest
+	}
+	return ""
+}
+
+func (x *CommitRecord) GetDropped() bool {
+	if x != nil {
+		return x.Dropped
+	}
+	return false
+}
+
 type PlanningRecord struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Commit        string                 `protobuf:"bytes,1,opt,name=commit,proto3" json:"commit,omitempty"`
@@ -2115,7 +2254,7 @@ type PlanningRecord struct {
 
 func (x *PlanningRecord) Reset() {
 	*x = PlanningRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[10]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2127,7 +2266,7 @@ func (x *PlanningRecord) String() string {
 func (*PlanningRecord) ProtoMessage() {}
 
 func (x *PlanningRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[10]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2140,7 +2279,7 @@ func (x *PlanningRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlanningRecord.ProtoReflect.Descriptor instead.
 func (*PlanningRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{10}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *PlanningRecord) GetCommit() string {
@@ -2189,7 +2328,7 @@ type FaultRecord struct {
 
 func (x *FaultRecord) Reset() {
 	*x = FaultRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[11]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2201,7 +2340,7 @@ func (x *FaultRecord) String() string {
 func (*FaultRecord) ProtoMessage() {}
 
 func (x *FaultRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[11]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2214,7 +2353,7 @@ func (x *FaultRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FaultRecord.ProtoReflect.Descriptor instead.
 func (*FaultRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{11}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *FaultRecord) GetCode() string {
@@ -2253,7 +2392,7 @@ type CountersRecord struct {
 
 func (x *CountersRecord) Reset() {
 	*x = CountersRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[12]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2265,7 +2404,7 @@ func (x *CountersRecord) String() string {
 func (*CountersRecord) ProtoMessage() {}
 
 func (x *CountersRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[12]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2278,7 +2417,7 @@ func (x *CountersRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CountersRecord.ProtoReflect.Descriptor instead.
 func (*CountersRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{12}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *CountersRecord) GetTotal() uint64 {
@@ -2341,7 +2480,7 @@ type HistogramRecord struct {
 
 func (x *HistogramRecord) Reset() {
 	*x = HistogramRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[13]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2353,7 +2492,7 @@ func (x *HistogramRecord) String() string {
 func (*HistogramRecord) ProtoMessage() {}
 
 func (x *HistogramRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[13]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2366,7 +2505,7 @@ func (x *HistogramRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HistogramRecord.ProtoReflect.Descriptor instead.
 func (*HistogramRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{13}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *HistogramRecord) GetBuckets() []uint64 {
@@ -2405,7 +2544,7 @@ type ActiveRecord struct {
 
 func (x *ActiveRecord) Reset() {
 	*x = ActiveRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[14]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2417,7 +2556,7 @@ func (x *ActiveRecord) String() string {
 func (*ActiveRecord) ProtoMessage() {}
 
 func (x *ActiveRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[14]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2430,7 +2569,7 @@ func (x *ActiveRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ActiveRecord.ProtoReflect.Descriptor instead.
 func (*ActiveRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{14}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *ActiveRecord) GetIndex() uint64 {
@@ -2542,7 +2681,7 @@ type PreviousPolicyRecord struct {
 
 func (x *PreviousPolicyRecord) Reset() {
 	*x = PreviousPolicyRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[15]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2554,7 +2693,7 @@ func (x *PreviousPolicyRecord) String() string {
 func (*PreviousPolicyRecord) ProtoMessage() {}
 
 func (x *PreviousPolicyRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[15]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2567,7 +2706,7 @@ func (x *PreviousPolicyRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PreviousPolicyRecord.ProtoReflect.Descriptor instead.
 func (*PreviousPolicyRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{15}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *PreviousPolicyRecord) GetPolicy() *PolicyRecord {
@@ -2596,7 +2735,7 @@ type PauseRecord struct {
 
 func (x *PauseRecord) Reset() {
 	*x = PauseRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[16]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2608,7 +2747,7 @@ func (x *PauseRecord) String() string {
 func (*PauseRecord) ProtoMessage() {}
 
 func (x *PauseRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[16]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2621,7 +2760,7 @@ func (x *PauseRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PauseRecord.ProtoReflect.Descriptor instead.
 func (*PauseRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{16}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *PauseRecord) GetReason() string {
@@ -2678,7 +2817,7 @@ type OperationRecord struct {
 
 func (x *OperationRecord) Reset() {
 	*x = OperationRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[17]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2690,7 +2829,7 @@ func (x *OperationRecord) String() string {
 func (*OperationRecord) ProtoMessage() {}
 
 func (x *OperationRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[17]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2703,7 +2842,7 @@ func (x *OperationRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OperationRecord.ProtoReflect.Descriptor instead.
 func (*OperationRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{17}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *OperationRecord) GetId() uint64 {
@@ -2847,7 +2986,7 @@ type ParticipantRecord struct {
 
 func (x *ParticipantRecord) Reset() {
 	*x = ParticipantRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[18]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2859,7 +2998,7 @@ func (x *ParticipantRecord) String() string {
 func (*ParticipantRecord) ProtoMessage() {}
 
 func (x *ParticipantRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[18]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2872,7 +3011,7 @@ func (x *ParticipantRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ParticipantRecord.ProtoReflect.Descriptor instead.
 func (*ParticipantRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{18}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *ParticipantRecord) GetNodeId() string {
@@ -2939,7 +3078,7 @@ type OutcomeRecord struct {
 
 func (x *OutcomeRecord) Reset() {
 	*x = OutcomeRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[19]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2951,7 +3090,7 @@ func (x *OutcomeRecord) String() string {
 func (*OutcomeRecord) ProtoMessage() {}
 
 func (x *OutcomeRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[19]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2964,7 +3103,7 @@ func (x *OutcomeRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OutcomeRecord.ProtoReflect.Descriptor instead.
 func (*OutcomeRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{19}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *OutcomeRecord) GetOperation() uint64 {
@@ -3027,7 +3166,7 @@ type RollbackRecord struct {
 
 func (x *RollbackRecord) Reset() {
 	*x = RollbackRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[20]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3039,7 +3178,7 @@ func (x *RollbackRecord) String() string {
 func (*RollbackRecord) ProtoMessage() {}
 
 func (x *RollbackRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[20]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3052,7 +3191,7 @@ func (x *RollbackRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RollbackRecord.ProtoReflect.Descriptor instead.
 func (*RollbackRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{20}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *RollbackRecord) GetEnvironment() string {
@@ -3141,7 +3280,7 @@ type DeploymentRecord struct {
 
 func (x *DeploymentRecord) Reset() {
 	*x = DeploymentRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[21]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3153,7 +3292,7 @@ func (x *DeploymentRecord) String() string {
 func (*DeploymentRecord) ProtoMessage() {}
 
 func (x *DeploymentRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[21]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3166,7 +3305,7 @@ func (x *DeploymentRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeploymentRecord.ProtoReflect.Descriptor instead.
 func (*DeploymentRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{21}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *DeploymentRecord) GetId() string {
@@ -3630,7 +3769,7 @@ type SignatureRecord struct {
 
 func (x *SignatureRecord) Reset() {
 	*x = SignatureRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[22]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3642,7 +3781,7 @@ func (x *SignatureRecord) String() string {
 func (*SignatureRecord) ProtoMessage() {}
 
 func (x *SignatureRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[22]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3655,7 +3794,7 @@ func (x *SignatureRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SignatureRecord.ProtoReflect.Descriptor instead.
 func (*SignatureRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{22}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *SignatureRecord) GetStatus() string {
@@ -3704,7 +3843,7 @@ type CrossingRecord struct {
 
 func (x *CrossingRecord) Reset() {
 	*x = CrossingRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[23]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3716,7 +3855,7 @@ func (x *CrossingRecord) String() string {
 func (*CrossingRecord) ProtoMessage() {}
 
 func (x *CrossingRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[23]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3729,7 +3868,7 @@ func (x *CrossingRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CrossingRecord.ProtoReflect.Descriptor instead.
 func (*CrossingRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{23}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *CrossingRecord) GetDigest() string {
@@ -3763,7 +3902,7 @@ type BaseRecord struct {
 
 func (x *BaseRecord) Reset() {
 	*x = BaseRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[24]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3775,7 +3914,7 @@ func (x *BaseRecord) String() string {
 func (*BaseRecord) ProtoMessage() {}
 
 func (x *BaseRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[24]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3788,7 +3927,7 @@ func (x *BaseRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BaseRecord.ProtoReflect.Descriptor instead.
 func (*BaseRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{24}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *BaseRecord) GetActivation() uint64 {
@@ -3818,7 +3957,7 @@ type ManifestRecord struct {
 
 func (x *ManifestRecord) Reset() {
 	*x = ManifestRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[25]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3830,7 +3969,7 @@ func (x *ManifestRecord) String() string {
 func (*ManifestRecord) ProtoMessage() {}
 
 func (x *ManifestRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[25]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3843,7 +3982,7 @@ func (x *ManifestRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ManifestRecord.ProtoReflect.Descriptor instead.
 func (*ManifestRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{25}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *ManifestRecord) GetEnvironment() string {
@@ -3892,7 +4031,7 @@ type ComponentRecord struct {
 
 func (x *ComponentRecord) Reset() {
 	*x = ComponentRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[26]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3904,7 +4043,7 @@ func (x *ComponentRecord) String() string {
 func (*ComponentRecord) ProtoMessage() {}
 
 func (x *ComponentRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[26]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3917,7 +4056,7 @@ func (x *ComponentRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ComponentRecord.ProtoReflect.Descriptor instead.
 func (*ComponentRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{26}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *ComponentRecord) GetName() string {
@@ -3953,7 +4092,7 @@ type TrialRecord struct {
 
 func (x *TrialRecord) Reset() {
 	*x = TrialRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[27]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3965,7 +4104,7 @@ func (x *TrialRecord) String() string {
 func (*TrialRecord) ProtoMessage() {}
 
 func (x *TrialRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[27]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3978,7 +4117,7 @@ func (x *TrialRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TrialRecord.ProtoReflect.Descriptor instead.
 func (*TrialRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{27}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *TrialRecord) GetEnvironment() string {
@@ -4023,7 +4162,7 @@ type PeriodRecord struct {
 
 func (x *PeriodRecord) Reset() {
 	*x = PeriodRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[28]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4035,7 +4174,7 @@ func (x *PeriodRecord) String() string {
 func (*PeriodRecord) ProtoMessage() {}
 
 func (x *PeriodRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[28]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4048,7 +4187,7 @@ func (x *PeriodRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PeriodRecord.ProtoReflect.Descriptor instead.
 func (*PeriodRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{28}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *PeriodRecord) GetDefinition() string {
@@ -4108,7 +4247,7 @@ type EvidenceRecord struct {
 
 func (x *EvidenceRecord) Reset() {
 	*x = EvidenceRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[29]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4120,7 +4259,7 @@ func (x *EvidenceRecord) String() string {
 func (*EvidenceRecord) ProtoMessage() {}
 
 func (x *EvidenceRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[29]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4133,7 +4272,7 @@ func (x *EvidenceRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EvidenceRecord.ProtoReflect.Descriptor instead.
 func (*EvidenceRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{29}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *EvidenceRecord) GetSince() int64 {
@@ -4195,7 +4334,7 @@ type ReplacementRecord struct {
 
 func (x *ReplacementRecord) Reset() {
 	*x = ReplacementRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[30]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4207,7 +4346,7 @@ func (x *ReplacementRecord) String() string {
 func (*ReplacementRecord) ProtoMessage() {}
 
 func (x *ReplacementRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[30]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4220,7 +4359,7 @@ func (x *ReplacementRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplacementRecord.ProtoReflect.Descriptor instead.
 func (*ReplacementRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{30}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *ReplacementRecord) GetName() string {
@@ -4249,7 +4388,7 @@ type ContributorRecord struct {
 
 func (x *ContributorRecord) Reset() {
 	*x = ContributorRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[31]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4261,7 +4400,7 @@ func (x *ContributorRecord) String() string {
 func (*ContributorRecord) ProtoMessage() {}
 
 func (x *ContributorRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[31]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4274,7 +4413,7 @@ func (x *ContributorRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ContributorRecord.ProtoReflect.Descriptor instead.
 func (*ContributorRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{31}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *ContributorRecord) GetName() string {
@@ -4318,7 +4457,7 @@ type TransitionRecord struct {
 
 func (x *TransitionRecord) Reset() {
 	*x = TransitionRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[32]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4330,7 +4469,7 @@ func (x *TransitionRecord) String() string {
 func (*TransitionRecord) ProtoMessage() {}
 
 func (x *TransitionRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[32]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4343,7 +4482,7 @@ func (x *TransitionRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransitionRecord.ProtoReflect.Descriptor instead.
 func (*TransitionRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{32}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *TransitionRecord) GetFrom() RecordedState {
@@ -4392,7 +4531,7 @@ type ApprovalRecord struct {
 
 func (x *ApprovalRecord) Reset() {
 	*x = ApprovalRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[33]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4404,7 +4543,7 @@ func (x *ApprovalRecord) String() string {
 func (*ApprovalRecord) ProtoMessage() {}
 
 func (x *ApprovalRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[33]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4417,7 +4556,7 @@ func (x *ApprovalRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ApprovalRecord.ProtoReflect.Descriptor instead.
 func (*ApprovalRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{33}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *ApprovalRecord) GetApprover() string {
@@ -4460,7 +4599,7 @@ type ActivationRecord struct {
 
 func (x *ActivationRecord) Reset() {
 	*x = ActivationRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[34]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4472,7 +4611,7 @@ func (x *ActivationRecord) String() string {
 func (*ActivationRecord) ProtoMessage() {}
 
 func (x *ActivationRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[34]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4485,7 +4624,7 @@ func (x *ActivationRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ActivationRecord.ProtoReflect.Descriptor instead.
 func (*ActivationRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{34}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *ActivationRecord) GetEnvironment() string {
@@ -4583,7 +4722,7 @@ type BundleRecord struct {
 
 func (x *BundleRecord) Reset() {
 	*x = BundleRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[35]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4595,7 +4734,7 @@ func (x *BundleRecord) String() string {
 func (*BundleRecord) ProtoMessage() {}
 
 func (x *BundleRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[35]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4608,7 +4747,7 @@ func (x *BundleRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BundleRecord.ProtoReflect.Descriptor instead.
 func (*BundleRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{35}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *BundleRecord) GetDigest() string {
@@ -4701,7 +4840,7 @@ type DataFileRecord struct {
 
 func (x *DataFileRecord) Reset() {
 	*x = DataFileRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[36]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4713,7 +4852,7 @@ func (x *DataFileRecord) String() string {
 func (*DataFileRecord) ProtoMessage() {}
 
 func (x *DataFileRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[36]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4726,7 +4865,7 @@ func (x *DataFileRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DataFileRecord.ProtoReflect.Descriptor instead.
 func (*DataFileRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{36}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *DataFileRecord) GetSha256() string {
@@ -4878,7 +5017,7 @@ type BundleKey struct {
 
 func (x *BundleKey) Reset() {
 	*x = BundleKey{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[37]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4890,7 +5029,7 @@ func (x *BundleKey) String() string {
 func (*BundleKey) ProtoMessage() {}
 
 func (x *BundleKey) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[37]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4903,7 +5042,7 @@ func (x *BundleKey) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BundleKey.ProtoReflect.Descriptor instead.
 func (*BundleKey) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{37}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *BundleKey) GetDigest() string {
@@ -4962,7 +5101,7 @@ type UploadRecord struct {
 
 func (x *UploadRecord) Reset() {
 	*x = UploadRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[38]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4974,7 +5113,7 @@ func (x *UploadRecord) String() string {
 func (*UploadRecord) ProtoMessage() {}
 
 func (x *UploadRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[38]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4987,7 +5126,7 @@ func (x *UploadRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UploadRecord.ProtoReflect.Descriptor instead.
 func (*UploadRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{38}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *UploadRecord) GetId() string {
@@ -5047,7 +5186,7 @@ type UploadKey struct {
 
 func (x *UploadKey) Reset() {
 	*x = UploadKey{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[39]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5059,7 +5198,7 @@ func (x *UploadKey) String() string {
 func (*UploadKey) ProtoMessage() {}
 
 func (x *UploadKey) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[39]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5072,7 +5211,7 @@ func (x *UploadKey) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UploadKey.ProtoReflect.Descriptor instead.
 func (*UploadKey) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{39}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *UploadKey) GetId() string {
@@ -5139,7 +5278,7 @@ type NodeRecord struct {
 
 func (x *NodeRecord) Reset() {
 	*x = NodeRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[40]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5151,7 +5290,7 @@ func (x *NodeRecord) String() string {
 func (*NodeRecord) ProtoMessage() {}
 
 func (x *NodeRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[40]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5164,7 +5303,7 @@ func (x *NodeRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeRecord.ProtoReflect.Descriptor instead.
 func (*NodeRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{40}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *NodeRecord) GetId() string {
@@ -5277,7 +5416,7 @@ type SettingsFileRecord struct {
 
 func (x *SettingsFileRecord) Reset() {
 	*x = SettingsFileRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[41]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5289,7 +5428,7 @@ func (x *SettingsFileRecord) String() string {
 func (*SettingsFileRecord) ProtoMessage() {}
 
 func (x *SettingsFileRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[41]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5302,7 +5441,7 @@ func (x *SettingsFileRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SettingsFileRecord.ProtoReflect.Descriptor instead.
 func (*SettingsFileRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{41}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *SettingsFileRecord) GetNodeId() string {
@@ -5347,7 +5486,7 @@ type ServedRecord struct {
 
 func (x *ServedRecord) Reset() {
 	*x = ServedRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[42]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5359,7 +5498,7 @@ func (x *ServedRecord) String() string {
 func (*ServedRecord) ProtoMessage() {}
 
 func (x *ServedRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[42]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5372,7 +5511,7 @@ func (x *ServedRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ServedRecord.ProtoReflect.Descriptor instead.
 func (*ServedRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{42}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *ServedRecord) GetEnvironment() string {
@@ -5431,7 +5570,7 @@ type HoldRecord struct {
 
 func (x *HoldRecord) Reset() {
 	*x = HoldRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[43]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5443,7 +5582,7 @@ func (x *HoldRecord) String() string {
 func (*HoldRecord) ProtoMessage() {}
 
 func (x *HoldRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[43]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5456,7 +5595,7 @@ func (x *HoldRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HoldRecord.ProtoReflect.Descriptor instead.
 func (*HoldRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{43}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *HoldRecord) GetEnvironment() string {
@@ -5516,7 +5655,7 @@ type RequestRecord struct {
 
 func (x *RequestRecord) Reset() {
 	*x = RequestRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[44]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5528,7 +5667,7 @@ func (x *RequestRecord) String() string {
 func (*RequestRecord) ProtoMessage() {}
 
 func (x *RequestRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[44]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5541,7 +5680,7 @@ func (x *RequestRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RequestRecord.ProtoReflect.Descriptor instead.
 func (*RequestRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{44}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *RequestRecord) GetId() string {
@@ -5609,7 +5748,7 @@ type ResultRecord struct {
 
 func (x *ResultRecord) Reset() {
 	*x = ResultRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[45]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5621,7 +5760,7 @@ func (x *ResultRecord) String() string {
 func (*ResultRecord) ProtoMessage() {}
 
 func (x *ResultRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[45]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5634,7 +5773,7 @@ func (x *ResultRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResultRecord.ProtoReflect.Descriptor instead.
 func (*ResultRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{45}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *ResultRecord) GetIndex() uint64 {
@@ -5704,7 +5843,7 @@ type RefusalRecord struct {
 
 func (x *RefusalRecord) Reset() {
 	*x = RefusalRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[46]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5716,7 +5855,7 @@ func (x *RefusalRecord) String() string {
 func (*RefusalRecord) ProtoMessage() {}
 
 func (x *RefusalRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[46]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5729,7 +5868,7 @@ func (x *RefusalRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RefusalRecord.ProtoReflect.Descriptor instead.
 func (*RefusalRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{46}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *RefusalRecord) GetClass() string {
@@ -5774,7 +5913,7 @@ type AuditEntryRecord struct {
 
 func (x *AuditEntryRecord) Reset() {
 	*x = AuditEntryRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[47]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5786,7 +5925,7 @@ func (x *AuditEntryRecord) String() string {
 func (*AuditEntryRecord) ProtoMessage() {}
 
 func (x *AuditEntryRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[47]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5799,7 +5938,7 @@ func (x *AuditEntryRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AuditEntryRecord.ProtoReflect.Descriptor instead.
 func (*AuditEntryRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{47}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *AuditEntryRecord) GetSequence() uint64 {
@@ -5926,7 +6065,7 @@ type EventRecord struct {
 
 func (x *EventRecord) Reset() {
 	*x = EventRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[48]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5938,7 +6077,7 @@ func (x *EventRecord) String() string {
 func (*EventRecord) ProtoMessage() {}
 
 func (x *EventRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[48]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5951,7 +6090,7 @@ func (x *EventRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EventRecord.ProtoReflect.Descriptor instead.
 func (*EventRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{48}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *EventRecord) GetNumber() uint64 {
@@ -6164,7 +6303,7 @@ type CapturedTableRecord struct {
 
 func (x *CapturedTableRecord) Reset() {
 	*x = CapturedTableRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[49]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6176,7 +6315,7 @@ func (x *CapturedTableRecord) String() string {
 func (*CapturedTableRecord) ProtoMessage() {}
 
 func (x *CapturedTableRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[49]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6189,7 +6328,7 @@ func (x *CapturedTableRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CapturedTableRecord.ProtoReflect.Descriptor instead.
 func (*CapturedTableRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{49}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *CapturedTableRecord) GetEnvironment() string {
@@ -6437,7 +6576,7 @@ type ErasureRecord struct {
 
 func (x *ErasureRecord) Reset() {
 	*x = ErasureRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[50]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6449,7 +6588,7 @@ func (x *ErasureRecord) String() string {
 func (*ErasureRecord) ProtoMessage() {}
 
 func (x *ErasureRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[50]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6462,7 +6601,7 @@ func (x *ErasureRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ErasureRecord.ProtoReflect.Descriptor instead.
 func (*ErasureRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{50}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *ErasureRecord) GetOrigin() string {
@@ -6512,7 +6651,7 @@ type TableUseRecord struct {
 
 func (x *TableUseRecord) Reset() {
 	*x = TableUseRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[51]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6524,7 +6663,7 @@ func (x *TableUseRecord) String() string {
 func (*TableUseRecord) ProtoMessage() {}
 
 func (x *TableUseRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[51]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6537,7 +6676,7 @@ func (x *TableUseRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TableUseRecord.ProtoReflect.Descriptor instead.
 func (*TableUseRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{51}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *TableUseRecord) GetCaptureId() string {
@@ -6603,7 +6742,7 @@ type CaptureRecord struct {
 
 func (x *CaptureRecord) Reset() {
 	*x = CaptureRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[52]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6615,7 +6754,7 @@ func (x *CaptureRecord) String() string {
 func (*CaptureRecord) ProtoMessage() {}
 
 func (x *CaptureRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[52]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6628,7 +6767,7 @@ func (x *CaptureRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CaptureRecord.ProtoReflect.Descriptor instead.
 func (*CaptureRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{52}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *CaptureRecord) GetId() string {
@@ -6887,7 +7026,7 @@ type CaptureComparisonRecord struct {
 
 func (x *CaptureComparisonRecord) Reset() {
 	*x = CaptureComparisonRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[53]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6899,7 +7038,7 @@ func (x *CaptureComparisonRecord) String() string {
 func (*CaptureComparisonRecord) ProtoMessage() {}
 
 func (x *CaptureComparisonRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[53]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6912,7 +7051,7 @@ func (x *CaptureComparisonRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CaptureComparisonRecord.ProtoReflect.Descriptor instead.
 func (*CaptureComparisonRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{53}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *CaptureComparisonRecord) GetRisk() RecordedRisk {
@@ -7041,7 +7180,7 @@ type OutageRecord struct {
 
 func (x *OutageRecord) Reset() {
 	*x = OutageRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[54]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7053,7 +7192,7 @@ func (x *OutageRecord) String() string {
 func (*OutageRecord) ProtoMessage() {}
 
 func (x *OutageRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[54]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7066,7 +7205,7 @@ func (x *OutageRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OutageRecord.ProtoReflect.Descriptor instead.
 func (*OutageRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{54}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *OutageRecord) GetSubject() string {
@@ -7122,7 +7261,7 @@ type DeliveryRecord struct {
 
 func (x *DeliveryRecord) Reset() {
 	*x = DeliveryRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[55]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7134,7 +7273,7 @@ func (x *DeliveryRecord) String() string {
 func (*DeliveryRecord) ProtoMessage() {}
 
 func (x *DeliveryRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[55]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7147,7 +7286,7 @@ func (x *DeliveryRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeliveryRecord.ProtoReflect.Descriptor instead.
 func (*DeliveryRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{55}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *DeliveryRecord) GetTarget() string {
@@ -7272,7 +7411,7 @@ type ClaimRecord struct {
 
 func (x *ClaimRecord) Reset() {
 	*x = ClaimRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[56]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7284,7 +7423,7 @@ func (x *ClaimRecord) String() string {
 func (*ClaimRecord) ProtoMessage() {}
 
 func (x *ClaimRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[56]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7297,7 +7436,7 @@ func (x *ClaimRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClaimRecord.ProtoReflect.Descriptor instead.
 func (*ClaimRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{56}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *ClaimRecord) GetFirst() uint64 {
@@ -7324,7 +7463,7 @@ type SetAsideRecord struct {
 
 func (x *SetAsideRecord) Reset() {
 	*x = SetAsideRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[57]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7336,7 +7475,7 @@ func (x *SetAsideRecord) String() string {
 func (*SetAsideRecord) ProtoMessage() {}
 
 func (x *SetAsideRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[57]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7349,7 +7488,7 @@ func (x *SetAsideRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetAsideRecord.ProtoReflect.Descriptor instead.
 func (*SetAsideRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{57}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *SetAsideRecord) GetEvent() *EventRecord {
@@ -7376,7 +7515,7 @@ type PostedRecord struct {
 
 func (x *PostedRecord) Reset() {
 	*x = PostedRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[58]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7388,7 +7527,7 @@ func (x *PostedRecord) String() string {
 func (*PostedRecord) ProtoMessage() {}
 
 func (x *PostedRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[58]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7401,7 +7540,7 @@ func (x *PostedRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PostedRecord.ProtoReflect.Descriptor instead.
 func (*PostedRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{58}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *PostedRecord) GetDeploymentId() string {
@@ -7430,7 +7569,7 @@ type SessionRecord struct {
 
 func (x *SessionRecord) Reset() {
 	*x = SessionRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[59]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7442,7 +7581,7 @@ func (x *SessionRecord) String() string {
 func (*SessionRecord) ProtoMessage() {}
 
 func (x *SessionRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[59]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7455,7 +7594,7 @@ func (x *SessionRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SessionRecord.ProtoReflect.Descriptor instead.
 func (*SessionRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{59}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *SessionRecord) GetId() string {
@@ -7496,7 +7635,7 @@ type TokenRecord struct {
 
 func (x *TokenRecord) Reset() {
 	*x = TokenRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[60]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7508,7 +7647,7 @@ func (x *TokenRecord) String() string {
 func (*TokenRecord) ProtoMessage() {}
 
 func (x *TokenRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[60]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7521,7 +7660,7 @@ func (x *TokenRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TokenRecord.ProtoReflect.Descriptor instead.
 func (*TokenRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{60}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *TokenRecord) GetId() string {
@@ -7597,7 +7736,7 @@ type GrantRecord struct {
 
 func (x *GrantRecord) Reset() {
 	*x = GrantRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[61]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7609,7 +7748,7 @@ func (x *GrantRecord) String() string {
 func (*GrantRecord) ProtoMessage() {}
 
 func (x *GrantRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[61]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7622,7 +7761,7 @@ func (x *GrantRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GrantRecord.ProtoReflect.Descriptor instead.
 func (*GrantRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{61}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *GrantRecord) GetEnvironment() string {
@@ -7650,7 +7789,7 @@ type RestrictionsRecord struct {
 
 func (x *RestrictionsRecord) Reset() {
 	*x = RestrictionsRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[62]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7662,7 +7801,7 @@ func (x *RestrictionsRecord) String() string {
 func (*RestrictionsRecord) ProtoMessage() {}
 
 func (x *RestrictionsRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[62]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7675,7 +7814,7 @@ func (x *RestrictionsRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RestrictionsRecord.ProtoReflect.Descriptor instead.
 func (*RestrictionsRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{62}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *RestrictionsRecord) GetEnvironment() string {
@@ -7703,7 +7842,7 @@ type LayerTimesRecord struct {
 
 func (x *LayerTimesRecord) Reset() {
 	*x = LayerTimesRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[63]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7715,7 +7854,7 @@ func (x *LayerTimesRecord) String() string {
 func (*LayerTimesRecord) ProtoMessage() {}
 
 func (x *LayerTimesRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[63]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7728,7 +7867,7 @@ func (x *LayerTimesRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LayerTimesRecord.ProtoReflect.Descriptor instead.
 func (*LayerTimesRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{63}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *LayerTimesRecord) GetEnvironment() string {
@@ -7755,7 +7894,7 @@ type LayerTimeRecord struct {
 
 func (x *LayerTimeRecord) Reset() {
 	*x = LayerTimeRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[64]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7767,7 +7906,7 @@ func (x *LayerTimeRecord) String() string {
 func (*LayerTimeRecord) ProtoMessage() {}
 
 func (x *LayerTimeRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[64]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7780,7 +7919,7 @@ func (x *LayerTimeRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LayerTimeRecord.ProtoReflect.Descriptor instead.
 func (*LayerTimeRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{64}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *LayerTimeRecord) GetFingerprint() uint64 {
@@ -7809,7 +7948,7 @@ type DataCopyRecord struct {
 
 func (x *DataCopyRecord) Reset() {
 	*x = DataCopyRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[65]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7821,7 +7960,7 @@ func (x *DataCopyRecord) String() string {
 func (*DataCopyRecord) ProtoMessage() {}
 
 func (x *DataCopyRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[65]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7834,7 +7973,7 @@ func (x *DataCopyRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DataCopyRecord.ProtoReflect.Descriptor instead.
 func (*DataCopyRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{65}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *DataCopyRecord) GetNodeId() string {
@@ -7874,7 +8013,7 @@ type ReservationRecord struct {
 
 func (x *ReservationRecord) Reset() {
 	*x = ReservationRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[66]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7886,7 +8025,7 @@ func (x *ReservationRecord) String() string {
 func (*ReservationRecord) ProtoMessage() {}
 
 func (x *ReservationRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[66]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7899,7 +8038,7 @@ func (x *ReservationRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReservationRecord.ProtoReflect.Descriptor instead.
 func (*ReservationRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{66}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *ReservationRecord) GetEnvironment() string {
@@ -7963,7 +8102,7 @@ type DataReferenceRecord struct {
 
 func (x *DataReferenceRecord) Reset() {
 	*x = DataReferenceRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[67]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7975,7 +8114,7 @@ func (x *DataReferenceRecord) String() string {
 func (*DataReferenceRecord) ProtoMessage() {}
 
 func (x *DataReferenceRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[67]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7988,7 +8127,7 @@ func (x *DataReferenceRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DataReferenceRecord.ProtoReflect.Descriptor instead.
 func (*DataReferenceRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{67}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *DataReferenceRecord) GetSha256() string {
@@ -8027,7 +8166,7 @@ type ProgressRecord struct {
 
 func (x *ProgressRecord) Reset() {
 	*x = ProgressRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[68]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8039,7 +8178,7 @@ func (x *ProgressRecord) String() string {
 func (*ProgressRecord) ProtoMessage() {}
 
 func (x *ProgressRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[68]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8052,7 +8191,7 @@ func (x *ProgressRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProgressRecord.ProtoReflect.Descriptor instead.
 func (*ProgressRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{68}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *ProgressRecord) GetNodeId() string {
@@ -8111,7 +8250,7 @@ type BackupDataPart struct {
 
 func (x *BackupDataPart) Reset() {
 	*x = BackupDataPart{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[69]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8123,7 +8262,7 @@ func (x *BackupDataPart) String() string {
 func (*BackupDataPart) ProtoMessage() {}
 
 func (x *BackupDataPart) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[69]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8136,7 +8275,7 @@ func (x *BackupDataPart) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupDataPart.ProtoReflect.Descriptor instead.
 func (*BackupDataPart) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{69}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *BackupDataPart) GetSha256() string {
@@ -8175,7 +8314,7 @@ type ServingFaultRecord struct {
 
 func (x *ServingFaultRecord) Reset() {
 	*x = ServingFaultRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[70]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8187,7 +8326,7 @@ func (x *ServingFaultRecord) String() string {
 func (*ServingFaultRecord) ProtoMessage() {}
 
 func (x *ServingFaultRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[70]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8200,7 +8339,7 @@ func (x *ServingFaultRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ServingFaultRecord.ProtoReflect.Descriptor instead.
 func (*ServingFaultRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{70}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *ServingFaultRecord) GetEnvironment() string {
@@ -8260,7 +8399,7 @@ type LayerOutageRecord struct {
 
 func (x *LayerOutageRecord) Reset() {
 	*x = LayerOutageRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[71]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8272,7 +8411,7 @@ func (x *LayerOutageRecord) String() string {
 func (*LayerOutageRecord) ProtoMessage() {}
 
 func (x *LayerOutageRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[71]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8285,7 +8424,7 @@ func (x *LayerOutageRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LayerOutageRecord.ProtoReflect.Descriptor instead.
 func (*LayerOutageRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{71}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *LayerOutageRecord) GetLayer() string {
@@ -8350,7 +8489,7 @@ type LayerRowsRecord struct {
 
 func (x *LayerRowsRecord) Reset() {
 	*x = LayerRowsRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[72]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8362,7 +8501,7 @@ func (x *LayerRowsRecord) String() string {
 func (*LayerRowsRecord) ProtoMessage() {}
 
 func (x *LayerRowsRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[72]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8375,7 +8514,7 @@ func (x *LayerRowsRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LayerRowsRecord.ProtoReflect.Descriptor instead.
 func (*LayerRowsRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{72}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *LayerRowsRecord) GetEnvironment() string {
@@ -8467,7 +8606,7 @@ type RowFindingRecord struct {
 
 func (x *RowFindingRecord) Reset() {
 	*x = RowFindingRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[73]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8479,7 +8618,7 @@ func (x *RowFindingRecord) String() string {
 func (*RowFindingRecord) ProtoMessage() {}
 
 func (x *RowFindingRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[73]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8492,7 +8631,7 @@ func (x *RowFindingRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RowFindingRecord.ProtoReflect.Descriptor instead.
 func (*RowFindingRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{73}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{75}
 }
 
 func (x *RowFindingRecord) GetCode() string {
@@ -8527,7 +8666,7 @@ type RemovedNodeRecord struct {
 
 func (x *RemovedNodeRecord) Reset() {
 	*x = RemovedNodeRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[74]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8539,7 +8678,7 @@ func (x *RemovedNodeRecord) String() string {
 func (*RemovedNodeRecord) ProtoMessage() {}
 
 func (x *RemovedNodeRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[74]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8552,7 +8691,7 @@ func (x *RemovedNodeRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemovedNodeRecord.ProtoReflect.Descriptor instead.
 func (*RemovedNodeRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{74}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *RemovedNodeRecord) GetId() string {
@@ -8733,7 +8872,17 @@ const file_honua_gitops_v1_snapshot_proto_rawDesc = "" +
 	"\x10ailing_announced\x183 \x01(\bR\x0failingAnnounced\x12\x18\n" +
 	"\askipped\x184 \x03(\tR\askipped\x12!\n" +
 	"\fawaited_poll\x185 \x01(\x04R\vawaitedPoll\x12\x18\n" +
-	"\aremoved\x186 \x01(\bR\aremoved\"|\n" +
+	"\aremoved\x186 \x01(\bR\aremoved\"\xa7\x01\n" +
+	"\x11CommitGraphRecord\x12 \n" +
+	"\venvironment\x18\x01 \x01(\tR\venvironment\x125\n" +
+	"\x06branch\x18\x02 \x03(\v2\x1d.honua.gitops.v1.CommitRecordR\x06branch\x129\n" +
+	"\bdetached\x18\x03 \x03(\v2\x1d.honua.gitops.v1.CommitRecordR\bdetached\"\x80\x01\n" +
+	"\fCommitRecord\x12\x0e\n" +
+	"\x02id\x18\x01 \x01(\tR\x02id\x12\x18\n" +
+	"\aparents\x18\x02 \x03(\tR\aparents\x12\x14\n" +
+	"\x05files\x18\x03 \x01(\tR\x05files\x12\x16\n" +
+	"\x06digest\x18\x04 \x01(\tR\x06digest\x12\x18\n" +
+	"\adropped\x18\x05 \x01(\bR\adropped\"|\n" +
 	"\x0ePlanningRecord\x12\x16\n" +
 	"\x06commit\x18\x01 \x01(\tR\x06commit\x12\x12\n" +
 	"\x04step\x18\x02 \x01(\tR\x04step\x12\x12\n" +
@@ -9381,7 +9530,7 @@ const file_honua_gitops_v1_snapshot_proto_rawDesc = "" +
 	"\amessage\x18\x03 \x01(\tR\amessage\"9\n" +
 	"\x11RemovedNodeRecord\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x14\n" +
-	"\x05index\x18\x02 \x01(\x04R\x05index*\x90\a\n" +
+	"\x05index\x18\x02 \x01(\x04R\x05index*\xb0\a\n" +
 	"\fSnapshotKind\x12\x1d\n" +
 	"\x19SNAPSHOT_KIND_UNSPECIFIED\x10\x00\x12\x18\n" +
 	"\x14SNAPSHOT_KIND_HEADER\x10\x01\x12\x16\n" +
@@ -9411,7 +9560,8 @@ const file_honua_gitops_v1_snapshot_proto_rawDesc = "" +
 	"\x19SNAPSHOT_KIND_RESERVATION\x10(\x12\x1b\n" +
 	"\x17SNAPSHOT_KIND_DATA_PART\x10~\x12\x18\n" +
 	"\x14SNAPSHOT_KIND_OUTAGE\x102\x12\x1f\n" +
-	"\x1bSNAPSHOT_KIND_SETTINGS_FILE\x103\x12 \n" +
+	"\x1bSNAPSHOT_KIND_SETTINGS_FILE\x103\x12\x1e\n" +
+	"\x1aSNAPSHOT_KIND_COMMIT_GRAPH\x10<\x12 \n" +
 	"\x1cSNAPSHOT_KIND_CAPTURED_TABLE\x10F\x12\x19\n" +
 	"\x15SNAPSHOT_KIND_CAPTURE\x10G\x12\x19\n" +
 	"\x15SNAPSHOT_KIND_ERASURE\x10H\x12\x19\n" +
@@ -9505,7 +9655,7 @@ func file_honua_gitops_v1_snapshot_proto_rawDescGZIP() []byte {
 }
 
 var file_honua_gitops_v1_snapshot_proto_enumTypes = make([]protoimpl.EnumInfo, 10)
-var file_honua_gitops_v1_snapshot_proto_msgTypes = make([]protoimpl.MessageInfo, 77)
+var file_honua_gitops_v1_snapshot_proto_msgTypes = make([]protoimpl.MessageInfo, 79)
 var file_honua_gitops_v1_snapshot_proto_goTypes = []any{
 	(SnapshotKind)(0),                 // 0: honua.gitops.v1.SnapshotKind
 	(RecordedState)(0),                // 1: honua.gitops.v1.RecordedState
@@ -9527,160 +9677,164 @@ var file_honua_gitops_v1_snapshot_proto_goTypes = []any{
 	(*PolicyRecord)(nil),              // 17: honua.gitops.v1.PolicyRecord
 	(*GateRecord)(nil),                // 18: honua.gitops.v1.GateRecord
 	(*EnvironmentRecord)(nil),         // 19: honua.gitops.v1.EnvironmentRecord
-	(*PlanningRecord)(nil),            // 20: honua.gitops.v1.PlanningRecord
-	(*FaultRecord)(nil),               // 21: honua.gitops.v1.FaultRecord
-	(*CountersRecord)(nil),            // 22: honua.gitops.v1.CountersRecord
-	(*HistogramRecord)(nil),           // 23: honua.gitops.v1.HistogramRecord
-	(*ActiveRecord)(nil),              // 24: honua.gitops.v1.ActiveRecord
-	(*PreviousPolicyRecord)(nil),      // 25: honua.gitops.v1.PreviousPolicyRecord
-	(*PauseRecord)(nil),               // 26: honua.gitops.v1.PauseRecord
-	(*OperationRecord)(nil),           // 27: honua.gitops.v1.OperationRecord
-	(*ParticipantRecord)(nil),         // 28: honua.gitops.v1.ParticipantRecord
-	(*OutcomeRecord)(nil),             // 29: honua.gitops.v1.OutcomeRecord
-	(*RollbackRecord)(nil),            // 30: honua.gitops.v1.RollbackRecord
-	(*DeploymentRecord)(nil),          // 31: honua.gitops.v1.DeploymentRecord
-	(*SignatureRecord)(nil),           // 32: honua.gitops.v1.SignatureRecord
-	(*CrossingRecord)(nil),            // 33: honua.gitops.v1.CrossingRecord
-	(*BaseRecord)(nil),                // 34: honua.gitops.v1.BaseRecord
-	(*ManifestRecord)(nil),            // 35: honua.gitops.v1.ManifestRecord
-	(*ComponentRecord)(nil),           // 36: honua.gitops.v1.ComponentRecord
-	(*TrialRecord)(nil),               // 37: honua.gitops.v1.TrialRecord
-	(*PeriodRecord)(nil),              // 38: honua.gitops.v1.PeriodRecord
-	(*EvidenceRecord)(nil),            // 39: honua.gitops.v1.EvidenceRecord
-	(*ReplacementRecord)(nil),         // 40: honua.gitops.v1.ReplacementRecord
-	(*ContributorRecord)(nil),         // 41: honua.gitops.v1.ContributorRecord
-	(*TransitionRecord)(nil),          // 42: honua.gitops.v1.TransitionRecord
-	(*ApprovalRecord)(nil),            // 43: honua.gitops.v1.ApprovalRecord
-	(*ActivationRecord)(nil),          // 44: honua.gitops.v1.ActivationRecord
-	(*BundleRecord)(nil),              // 45: honua.gitops.v1.BundleRecord
-	(*DataFileRecord)(nil),            // 46: honua.gitops.v1.DataFileRecord
-	(*BundleKey)(nil),                 // 47: honua.gitops.v1.BundleKey
-	(*UploadRecord)(nil),              // 48: honua.gitops.v1.UploadRecord
-	(*UploadKey)(nil),                 // 49: honua.gitops.v1.UploadKey
-	(*NodeRecord)(nil),                // 50: honua.gitops.v1.NodeRecord
-	(*SettingsFileRecord)(nil),        // 51: honua.gitops.v1.SettingsFileRecord
-	(*ServedRecord)(nil),              // 52: honua.gitops.v1.ServedRecord
-	(*HoldRecord)(nil),                // 53: honua.gitops.v1.HoldRecord
-	(*RequestRecord)(nil),             // 54: honua.gitops.v1.RequestRecord
-	(*ResultRecord)(nil),              // 55: honua.gitops.v1.ResultRecord
-	(*RefusalRecord)(nil),             // 56: honua.gitops.v1.RefusalRecord
-	(*AuditEntryRecord)(nil),          // 57: honua.gitops.v1.AuditEntryRecord
-	(*EventRecord)(nil),               // 58: honua.gitops.v1.EventRecord
-	(*CapturedTableRecord)(nil),       // 59: honua.gitops.v1.CapturedTableRecord
-	(*ErasureRecord)(nil),             // 60: honua.gitops.v1.ErasureRecord
-	(*TableUseRecord)(nil),            // 61: honua.gitops.v1.TableUseRecord
-	(*CaptureRecord)(nil),             // 62: honua.gitops.v1.CaptureRecord
-	(*CaptureComparisonRecord)(nil),   // 63: honua.gitops.v1.CaptureComparisonRecord
-	(*OutageRecord)(nil),              // 64: honua.gitops.v1.OutageRecord
-	(*DeliveryRecord)(nil),            // 65: honua.gitops.v1.DeliveryRecord
-	(*ClaimRecord)(nil),               // 66: honua.gitops.v1.ClaimRecord
-	(*SetAsideRecord)(nil),            // 67: honua.gitops.v1.SetAsideRecord
-	(*PostedRecord)(nil),              // 68: honua.gitops.v1.PostedRecord
-	(*SessionRecord)(nil),             // 69: honua.gitops.v1.SessionRecord
-	(*TokenRecord)(nil),               // 70: honua.gitops.v1.TokenRecord
-	(*GrantRecord)(nil),               // 71: honua.gitops.v1.GrantRecord
-	(*RestrictionsRecord)(nil),        // 72: honua.gitops.v1.RestrictionsRecord
-	(*LayerTimesRecord)(nil),          // 73: honua.gitops.v1.LayerTimesRecord
-	(*LayerTimeRecord)(nil),           // 74: honua.gitops.v1.LayerTimeRecord
-	(*DataCopyRecord)(nil),            // 75: honua.gitops.v1.DataCopyRecord
-	(*ReservationRecord)(nil),         // 76: honua.gitops.v1.ReservationRecord
-	(*DataReferenceRecord)(nil),       // 77: honua.gitops.v1.DataReferenceRecord
-	(*ProgressRecord)(nil),            // 78: honua.gitops.v1.ProgressRecord
-	(*BackupDataPart)(nil),            // 79: honua.gitops.v1.BackupDataPart
-	(*ServingFaultRecord)(nil),        // 80: honua.gitops.v1.ServingFaultRecord
-	(*LayerOutageRecord)(nil),         // 81: honua.gitops.v1.LayerOutageRecord
-	(*LayerRowsRecord)(nil),           // 82: honua.gitops.v1.LayerRowsRecord
-	(*RowFindingRecord)(nil),          // 83: honua.gitops.v1.RowFindingRecord
-	(*RemovedNodeRecord)(nil),         // 84: honua.gitops.v1.RemovedNodeRecord
-	nil,                               // 85: honua.gitops.v1.SettingsRecord.IdentitiesEntry
-	nil,                               // 86: honua.gitops.v1.SettingsFileRecord.ChangesEntry
+	(*CommitGraphRecord)(nil),         // 20: honua.gitops.v1.CommitGraphRecord
+	(*CommitRecord)(nil),              // 21: honua.gitops.v1.CommitRecord
+	(*PlanningRecord)(nil),            // 22: honua.gitops.v1.PlanningRecord
+	(*FaultRecord)(nil),               // 23: honua.gitops.v1.FaultRecord
+	(*CountersRecord)(nil),            // 24: honua.gitops.v1.CountersRecord
+	(*HistogramRecord)(nil),           // 25: honua.gitops.v1.HistogramRecord
+	(*ActiveRecord)(nil),              // 26: honua.gitops.v1.ActiveRecord
+	(*PreviousPolicyRecord)(nil),      // 27: honua.gitops.v1.PreviousPolicyRecord
+	(*PauseRecord)(nil),               // 28: honua.gitops.v1.PauseRecord
+	(*OperationRecord)(nil),           // 29: honua.gitops.v1.OperationRecord
+	(*ParticipantRecord)(nil),         // 30: honua.gitops.v1.ParticipantRecord
+	(*OutcomeRecord)(nil),             // 31: honua.gitops.v1.OutcomeRecord
+	(*RollbackRecord)(nil),            // 32: honua.gitops.v1.RollbackRecord
+	(*DeploymentRecord)(nil),          // 33: honua.gitops.v1.DeploymentRecord
+	(*SignatureRecord)(nil),           // 34: honua.gitops.v1.SignatureRecord
+	(*CrossingRecord)(nil),            // 35: honua.gitops.v1.CrossingRecord
+	(*BaseRecord)(nil),                // 36: honua.gitops.v1.BaseRecord
+	(*ManifestRecord)(nil),            // 37: honua.gitops.v1.ManifestRecord
+	(*ComponentRecord)(nil),           // 38: honua.gitops.v1.ComponentRecord
+	(*TrialRecord)(nil),               // 39: honua.gitops.v1.TrialRecord
+	(*PeriodRecord)(nil),              // 40: honua.gitops.v1.PeriodRecord
+	(*EvidenceRecord)(nil),            // 41: honua.gitops.v1.EvidenceRecord
+	(*ReplacementRecord)(nil),         // 42: honua.gitops.v1.ReplacementRecord
+	(*ContributorRecord)(nil),         // 43: honua.gitops.v1.ContributorRecord
+	(*TransitionRecord)(nil),          // 44: honua.gitops.v1.TransitionRecord
+	(*ApprovalRecord)(nil),            // 45: honua.gitops.v1.ApprovalRecord
+	(*ActivationRecord)(nil),          // 46: honua.gitops.v1.ActivationRecord
+	(*BundleRecord)(nil),              // 47: honua.gitops.v1.BundleRecord
+	(*DataFileRecord)(nil),            // 48: honua.gitops.v1.DataFileRecord
+	(*BundleKey)(nil),                 // 49: honua.gitops.v1.BundleKey
+	(*UploadRecord)(nil),              // 50: honua.gitops.v1.UploadRecord
+	(*UploadKey)(nil),                 // 51: honua.gitops.v1.UploadKey
+	(*NodeRecord)(nil),                // 52: honua.gitops.v1.NodeRecord
+	(*SettingsFileRecord)(nil),        // 53: honua.gitops.v1.SettingsFileRecord
+	(*ServedRecord)(nil),              // 54: honua.gitops.v1.ServedRecord
+	(*HoldRecord)(nil),                // 55: honua.gitops.v1.HoldRecord
+	(*RequestRecord)(nil),             // 56: honua.gitops.v1.RequestRecord
+	(*ResultRecord)(nil),              // 57: honua.gitops.v1.ResultRecord
+	(*RefusalRecord)(nil),             // 58: honua.gitops.v1.RefusalRecord
+	(*AuditEntryRecord)(nil),          // 59: honua.gitops.v1.AuditEntryRecord
+	(*EventRecord)(nil),               // 60: honua.gitops.v1.EventRecord
+	(*CapturedTableRecord)(nil),       // 61: honua.gitops.v1.CapturedTableRecord
+	(*ErasureRecord)(nil),             // 62: honua.gitops.v1.ErasureRecord
+	(*TableUseRecord)(nil),            // 63: honua.gitops.v1.TableUseRecord
+	(*CaptureRecord)(nil),             // 64: honua.gitops.v1.CaptureRecord
+	(*CaptureComparisonRecord)(nil),   // 65: honua.gitops.v1.CaptureComparisonRecord
+	(*OutageRecord)(nil),              // 66: honua.gitops.v1.OutageRecord
+	(*DeliveryRecord)(nil),            // 67: honua.gitops.v1.DeliveryRecord
+	(*ClaimRecord)(nil),               // 68: honua.gitops.v1.ClaimRecord
+	(*SetAsideRecord)(nil),            // 69: honua.gitops.v1.SetAsideRecord
+	(*PostedRecord)(nil),              // 70: honua.gitops.v1.PostedRecord
+	(*SessionRecord)(nil),             // 71: honua.gitops.v1.SessionRecord
+	(*TokenRecord)(nil),               // 72: honua.gitops.v1.TokenRecord
+	(*GrantRecord)(nil),               // 73: honua.gitops.v1.GrantRecord
+	(*RestrictionsRecord)(nil),        // 74: honua.gitops.v1.RestrictionsRecord
+	(*LayerTimesRecord)(nil),          // 75: honua.gitops.v1.LayerTimesRecord
+	(*LayerTimeRecord)(nil),           // 76: honua.gitops.v1.LayerTimeRecord
+	(*DataCopyRecord)(nil),            // 77: honua.gitops.v1.DataCopyRecord
+	(*ReservationRecord)(nil),         // 78: honua.gitops.v1.ReservationRecord
+	(*DataReferenceRecord)(nil),       // 79: honua.gitops.v1.DataReferenceRecord
+	(*ProgressRecord)(nil),            // 80: honua.gitops.v1.ProgressRecord
+	(*BackupDataPart)(nil),            // 81: honua.gitops.v1.BackupDataPart
+	(*ServingFaultRecord)(nil),        // 82: honua.gitops.v1.ServingFaultRecord
+	(*LayerOutageRecord)(nil),         // 83: honua.gitops.v1.LayerOutageRecord
+	(*LayerRowsRecord)(nil),           // 84: honua.gitops.v1.LayerRowsRecord
+	(*RowFindingRecord)(nil),          // 85: honua.gitops.v1.RowFindingRecord
+	(*RemovedNodeRecord)(nil),         // 86: honua.gitops.v1.RemovedNodeRecord
+	nil,                               // 87: honua.gitops.v1.SettingsRecord.IdentitiesEntry
+	nil,                               // 88: honua.gitops.v1.SettingsFileRecord.ChangesEntry
 }
 var file_honua_gitops_v1_snapshot_proto_depIdxs = []int32{
 	13, // 0: honua.gitops.v1.MetaRecord.settings:type_name -> honua.gitops.v1.SettingsRecord
-	26, // 1: honua.gitops.v1.MetaRecord.freeze:type_name -> honua.gitops.v1.PauseRecord
+	28, // 1: honua.gitops.v1.MetaRecord.freeze:type_name -> honua.gitops.v1.PauseRecord
 	15, // 2: honua.gitops.v1.SettingsRecord.environments:type_name -> honua.gitops.v1.EnvironmentSettingsRecord
-	85, // 3: honua.gitops.v1.SettingsRecord.identities:type_name -> honua.gitops.v1.SettingsRecord.IdentitiesEntry
+	87, // 3: honua.gitops.v1.SettingsRecord.identities:type_name -> honua.gitops.v1.SettingsRecord.IdentitiesEntry
 	14, // 4: honua.gitops.v1.SettingsRecord.notifications:type_name -> honua.gitops.v1.NotificationRecord
 	17, // 5: honua.gitops.v1.EnvironmentSettingsRecord.policy:type_name -> honua.gitops.v1.PolicyRecord
 	16, // 6: honua.gitops.v1.EnvironmentSettingsRecord.verification:type_name -> honua.gitops.v1.VerificationRecord
 	4,  // 7: honua.gitops.v1.PolicyRecord.minimum_risk:type_name -> honua.gitops.v1.RecordedRisk
 	18, // 8: honua.gitops.v1.PolicyRecord.after:type_name -> honua.gitops.v1.GateRecord
-	24, // 9: honua.gitops.v1.EnvironmentRecord.active:type_name -> honua.gitops.v1.ActiveRecord
-	26, // 10: honua.gitops.v1.EnvironmentRecord.pause:type_name -> honua.gitops.v1.PauseRecord
-	27, // 11: honua.gitops.v1.EnvironmentRecord.operation:type_name -> honua.gitops.v1.OperationRecord
-	29, // 12: honua.gitops.v1.EnvironmentRecord.last_outcome:type_name -> honua.gitops.v1.OutcomeRecord
+	26, // 9: honua.gitops.v1.EnvironmentRecord.active:type_name -> honua.gitops.v1.ActiveRecord
+	28, // 10: honua.gitops.v1.EnvironmentRecord.pause:type_name -> honua.gitops.v1.PauseRecord
+	29, // 11: honua.gitops.v1.EnvironmentRecord.operation:type_name -> honua.gitops.v1.OperationRecord
+	31, // 12: honua.gitops.v1.EnvironmentRecord.last_outcome:type_name -> honua.gitops.v1.OutcomeRecord
 	3,  // 13: honua.gitops.v1.EnvironmentRecord.health:type_name -> honua.gitops.v1.RecordedHealth
-	22, // 14: honua.gitops.v1.EnvironmentRecord.counters:type_name -> honua.gitops.v1.CountersRecord
-	21, // 15: honua.gitops.v1.EnvironmentRecord.faults:type_name -> honua.gitops.v1.FaultRecord
-	20, // 16: honua.gitops.v1.EnvironmentRecord.planning:type_name -> honua.gitops.v1.PlanningRecord
-	81, // 17: honua.gitops.v1.EnvironmentRecord.layer_outages:type_name -> honua.gitops.v1.LayerOutageRecord
-	23, // 18: honua.gitops.v1.CountersRecord.succeeded:type_name -> honua.gitops.v1.HistogramRecord
-	23, // 19: honua.gitops.v1.CountersRecord.failed:type_name -> honua.gitops.v1.HistogramRecord
-	5,  // 20: honua.gitops.v1.ActiveRecord.kind:type_name -> honua.gitops.v1.RecordedKind
-	17, // 21: honua.gitops.v1.ActiveRecord.policy:type_name -> honua.gitops.v1.PolicyRecord
-	25, // 22: honua.gitops.v1.ActiveRecord.previous_policy:type_name -> honua.gitops.v1.PreviousPolicyRecord
-	17, // 23: honua.gitops.v1.PreviousPolicyRecord.policy:type_name -> honua.gitops.v1.PolicyRecord
-	5,  // 24: honua.gitops.v1.OperationRecord.kind:type_name -> honua.gitops.v1.RecordedKind
-	2,  // 25: honua.gitops.v1.OperationRecord.phase:type_name -> honua.gitops.v1.RecordedPhase
-	43, // 26: honua.gitops.v1.OperationRecord.approvals:type_name -> honua.gitops.v1.ApprovalRecord
-	28, // 27: honua.gitops.v1.OperationRecord.participants:type_name -> honua.gitops.v1.ParticipantRecord
-	78, // 28: honua.gitops.v1.OperationRecord.progress:type_name -> honua.gitops.v1.ProgressRecord
-	6,  // 29: honua.gitops.v1.ParticipantRecord.staged:type_name -> honua.gitops.v1.RecordedAnswer
-	6,  // 30: honua.gitops.v1.ParticipantRecord.verified:type_name -> honua.gitops.v1.RecordedAnswer
-	5,  // 31: honua.gitops.v1.OutcomeRecord.kind:type_name -> honua.gitops.v1.RecordedKind
-	29, // 32: honua.gitops.v1.RollbackRecord.outcome:type_name -> honua.gitops.v1.OutcomeRecord
-	41, // 33: honua.gitops.v1.DeploymentRecord.contributors:type_name -> honua.gitops.v1.ContributorRecord
-	4,  // 34: honua.gitops.v1.DeploymentRecord.risk:type_name -> honua.gitops.v1.RecordedRisk
-	1,  // 35: honua.gitops.v1.DeploymentRecord.state:type_name -> honua.gitops.v1.RecordedState
-	2,  // 36: honua.gitops.v1.DeploymentRecord.phase:type_name -> honua.gitops.v1.RecordedPhase
-	3,  // 37: honua.gitops.v1.DeploymentRecord.health:type_name -> honua.gitops.v1.RecordedHealth
-	42, // 38: honua.gitops.v1.DeploymentRecord.history:type_name -> honua.gitops.v1.TransitionRecord
-	17, // 39: honua.gitops.v1.DeploymentRecord.policy:type_name -> honua.gitops.v1.PolicyRecord
-	17, // 40: honua.gitops.v1.DeploymentRecord.next_policy:type_name -> honua.gitops.v1.PolicyRecord
-	43, // 41: honua.gitops.v1.DeploymentRecord.approvals:type_name -> honua.gitops.v1.ApprovalRecord
-	32, // 42: honua.gitops.v1.DeploymentRecord.signature:type_name -> honua.gitops.v1.SignatureRecord
-	28, // 43: honua.gitops.v1.DeploymentRecord.participants:type_name -> honua.gitops.v1.ParticipantRecord
-	33, // 44: honua.gitops.v1.DeploymentRecord.crossing:type_name -> honua.gitops.v1.CrossingRecord
-	34, // 45: honua.gitops.v1.DeploymentRecord.base:type_name -> honua.gitops.v1.BaseRecord
-	39, // 46: honua.gitops.v1.DeploymentRecord.evidence:type_name -> honua.gitops.v1.EvidenceRecord
-	4,  // 47: honua.gitops.v1.DeploymentRecord.decided_risk:type_name -> honua.gitops.v1.RecordedRisk
-	36, // 48: honua.gitops.v1.ManifestRecord.components:type_name -> honua.gitops.v1.ComponentRecord
-	38, // 49: honua.gitops.v1.TrialRecord.periods:type_name -> honua.gitops.v1.PeriodRecord
-	40, // 50: honua.gitops.v1.EvidenceRecord.replaced:type_name -> honua.gitops.v1.ReplacementRecord
-	1,  // 51: honua.gitops.v1.TransitionRecord.from:type_name -> honua.gitops.v1.RecordedState
-	1,  // 52: honua.gitops.v1.TransitionRecord.to:type_name -> honua.gitops.v1.RecordedState
-	2,  // 53: honua.gitops.v1.TransitionRecord.phase:type_name -> honua.gitops.v1.RecordedPhase
-	5,  // 54: honua.gitops.v1.ActivationRecord.kind:type_name -> honua.gitops.v1.RecordedKind
-	75, // 55: honua.gitops.v1.DataFileRecord.copies:type_name -> honua.gitops.v1.DataCopyRecord
-	52, // 56: honua.gitops.v1.NodeRecord.serves:type_name -> honua.gitops.v1.ServedRecord
-	80, // 57: honua.gitops.v1.NodeRecord.faults:type_name -> honua.gitops.v1.ServingFaultRecord
-	86, // 58: honua.gitops.v1.SettingsFileRecord.changes:type_name -> honua.gitops.v1.SettingsFileRecord.ChangesEntry
-	55, // 59: honua.gitops.v1.RequestRecord.result:type_name -> honua.gitops.v1.ResultRecord
-	56, // 60: honua.gitops.v1.ResultRecord.refusal:type_name -> honua.gitops.v1.RefusalRecord
-	7,  // 61: honua.gitops.v1.EventRecord.kind:type_name -> honua.gitops.v1.RecordedEvent
-	4,  // 62: honua.gitops.v1.EventRecord.risk:type_name -> honua.gitops.v1.RecordedRisk
-	61, // 63: honua.gitops.v1.CapturedTableRecord.use:type_name -> honua.gitops.v1.TableUseRecord
-	61, // 64: honua.gitops.v1.CapturedTableRecord.previous:type_name -> honua.gitops.v1.TableUseRecord
-	8,  // 65: honua.gitops.v1.CaptureRecord.state:type_name -> honua.gitops.v1.RecordedCaptureState
-	63, // 66: honua.gitops.v1.CaptureRecord.comparison:type_name -> honua.gitops.v1.CaptureComparisonRecord
-	43, // 67: honua.gitops.v1.CaptureRecord.approvals:type_name -> honua.gitops.v1.ApprovalRecord
-	4,  // 68: honua.gitops.v1.CaptureComparisonRecord.risk:type_name -> honua.gitops.v1.RecordedRisk
-	66, // 69: honua.gitops.v1.DeliveryRecord.claim:type_name -> honua.gitops.v1.ClaimRecord
-	58, // 70: honua.gitops.v1.DeliveryRecord.again:type_name -> honua.gitops.v1.EventRecord
-	67, // 71: honua.gitops.v1.DeliveryRecord.set_aside:type_name -> honua.gitops.v1.SetAsideRecord
-	68, // 72: honua.gitops.v1.DeliveryRecord.posted:type_name -> honua.gitops.v1.PostedRecord
-	58, // 73: honua.gitops.v1.SetAsideRecord.event:type_name -> honua.gitops.v1.EventRecord
-	71, // 74: honua.gitops.v1.TokenRecord.grants:type_name -> honua.gitops.v1.GrantRecord
-	9,  // 75: honua.gitops.v1.GrantRecord.role:type_name -> honua.gitops.v1.RecordedRole
-	74, // 76: honua.gitops.v1.LayerTimesRecord.layers:type_name -> honua.gitops.v1.LayerTimeRecord
-	77, // 77: honua.gitops.v1.ReservationRecord.files:type_name -> honua.gitops.v1.DataReferenceRecord
-	78, // 78: honua.gitops.v1.ReservationRecord.progress:type_name -> honua.gitops.v1.ProgressRecord
-	83, // 79: honua.gitops.v1.LayerRowsRecord.findings:type_name -> honua.gitops.v1.RowFindingRecord
-	80, // [80:80] is the sub-list for method output_type
-	80, // [80:80] is the sub-list for method input_type
-	80, // [80:80] is the sub-list for extension type_name
-	80, // [80:80] is the sub-list for extension extendee
-	0,  // [0:80] is the sub-list for field type_name
+	24, // 14: honua.gitops.v1.EnvironmentRecord.counters:type_name -> honua.gitops.v1.CountersRecord
+	23, // 15: honua.gitops.v1.EnvironmentRecord.faults:type_name -> honua.gitops.v1.FaultRecord
+	22, // 16: honua.gitops.v1.EnvironmentRecord.planning:type_name -> honua.gitops.v1.PlanningRecord
+	83, // 17: honua.gitops.v1.EnvironmentRecord.layer_outages:type_name -> honua.gitops.v1.LayerOutageRecord
+	21, // 18: honua.gitops.v1.CommitGraphRecord.branch:type_name -> honua.gitops.v1.CommitRecord
+	21, // 19: honua.gitops.v1.CommitGraphRecord.detached:type_name -> honua.gitops.v1.CommitRecord
+	25, // 20: honua.gitops.v1.CountersRecord.succeeded:type_name -> honua.gitops.v1.HistogramRecord
+	25, // 21: honua.gitops.v1.CountersRecord.failed:type_name -> honua.gitops.v1.HistogramRecord
+	5,  // 22: honua.gitops.v1.ActiveRecord.kind:type_name -> honua.gitops.v1.RecordedKind
+	17, // 23: honua.gitops.v1.ActiveRecord.policy:type_name -> honua.gitops.v1.PolicyRecord
+	27, // 24: honua.gitops.v1.ActiveRecord.previous_policy:type_name -> honua.gitops.v1.PreviousPolicyRecord
+	17, // 25: honua.gitops.v1.PreviousPolicyRecord.policy:type_name -> honua.gitops.v1.PolicyRecord
+	5,  // 26: honua.gitops.v1.OperationRecord.kind:type_name -> honua.gitops.v1.RecordedKind
+	2,  // 27: honua.gitops.v1.OperationRecord.phase:type_name -> honua.gitops.v1.RecordedPhase
+	45, // 28: honua.gitops.v1.OperationRecord.approvals:type_name -> honua.gitops.v1.ApprovalRecord
+	30, // 29: honua.gitops.v1.OperationRecord.participants:type_name -> honua.gitops.v1.ParticipantRecord
+	80, // 30: honua.gitops.v1.OperationRecord.progress:type_name -> honua.gitops.v1.ProgressRecord
+	6,  // 31: honua.gitops.v1.ParticipantRecord.staged:type_name -> honua.gitops.v1.RecordedAnswer
+	6,  // 32: honua.gitops.v1.ParticipantRecord.verified:type_name -> honua.gitops.v1.RecordedAnswer
+	5,  // 33: honua.gitops.v1.OutcomeRecord.kind:type_name -> honua.gitops.v1.RecordedKind
+	31, // 34: honua.gitops.v1.RollbackRecord.outcome:type_name -> honua.gitops.v1.OutcomeRecord
+	43, // 35: honua.gitops.v1.DeploymentRecord.contributors:type_name -> honua.gitops.v1.ContributorRecord
+	4,  // 36: honua.gitops.v1.DeploymentRecord.risk:type_name -> honua.gitops.v1.RecordedRisk
+	1,  // 37: honua.gitops.v1.DeploymentRecord.state:type_name -> honua.gitops.v1.RecordedState
+	2,  // 38: honua.gitops.v1.DeploymentRecord.phase:type_name -> honua.gitops.v1.RecordedPhase
+	3,  // 39: honua.gitops.v1.DeploymentRecord.health:type_name -> honua.gitops.v1.RecordedHealth
+	44, // 40: honua.gitops.v1.DeploymentRecord.history:type_name -> honua.gitops.v1.TransitionRecord
+	17, // 41: honua.gitops.v1.DeploymentRecord.policy:type_name -> honua.gitops.v1.PolicyRecord
+	17, // 42: honua.gitops.v1.DeploymentRecord.next_policy:type_name -> honua.gitops.v1.PolicyRecord
+	45, // 43: honua.gitops.v1.DeploymentRecord.approvals:type_name -> honua.gitops.v1.ApprovalRecord
+	34, // 44: honua.gitops.v1.DeploymentRecord.signature:type_name -> honua.gitops.v1.SignatureRecord
+	30, // 45: honua.gitops.v1.DeploymentRecord.participants:type_name -> honua.gitops.v1.ParticipantRecord
+	35, // 46: honua.gitops.v1.DeploymentRecord.crossing:type_name -> honua.gitops.v1.CrossingRecord
+	36, // 47: honua.gitops.v1.DeploymentRecord.base:type_name -> honua.gitops.v1.BaseRecord
+	41, // 48: honua.gitops.v1.DeploymentRecord.evidence:type_name -> honua.gitops.v1.EvidenceRecord
+	4,  // 49: honua.gitops.v1.DeploymentRecord.decided_risk:type_name -> honua.gitops.v1.RecordedRisk
+	38, // 50: honua.gitops.v1.ManifestRecord.components:type_name -> honua.gitops.v1.ComponentRecord
+	40, // 51: honua.gitops.v1.TrialRecord.periods:type_name -> honua.gitops.v1.PeriodRecord
+	42, // 52: honua.gitops.v1.EvidenceRecord.replaced:type_name -> honua.gitops.v1.ReplacementRecord
+	1,  // 53: honua.gitops.v1.TransitionRecord.from:type_name -> honua.gitops.v1.RecordedState
+	1,  // 54: honua.gitops.v1.TransitionRecord.to:type_name -> honua.gitops.v1.RecordedState
+	2,  // 55: honua.gitops.v1.TransitionRecord.phase:type_name -> honua.gitops.v1.RecordedPhase
+	5,  // 56: honua.gitops.v1.ActivationRecord.kind:type_name -> honua.gitops.v1.RecordedKind
+	77, // 57: honua.gitops.v1.DataFileRecord.copies:type_name -> honua.gitops.v1.DataCopyRecord
+	54, // 58: honua.gitops.v1.NodeRecord.serves:type_name -> honua.gitops.v1.ServedRecord
+	82, // 59: honua.gitops.v1.NodeRecord.faults:type_name -> honua.gitops.v1.ServingFaultRecord
+	88, // 60: honua.gitops.v1.SettingsFileRecord.changes:type_name -> honua.gitops.v1.SettingsFileRecord.ChangesEntry
+	57, // 61: honua.gitops.v1.RequestRecord.result:type_name -> honua.gitops.v1.ResultRecord
+	58, // 62: honua.gitops.v1.ResultRecord.refusal:type_name -> honua.gitops.v1.RefusalRecord
+	7,  // 63: honua.gitops.v1.EventRecord.kind:type_name -> honua.gitops.v1.RecordedEvent
+	4,  // 64: honua.gitops.v1.EventRecord.risk:type_name -> honua.gitops.v1.RecordedRisk
+	63, // 65: honua.gitops.v1.CapturedTableRecord.use:type_name -> honua.gitops.v1.TableUseRecord
+	63, // 66: honua.gitops.v1.CapturedTableRecord.previous:type_name -> honua.gitops.v1.TableUseRecord
+	8,  // 67: honua.gitops.v1.CaptureRecord.state:type_name -> honua.gitops.v1.RecordedCaptureState
+	65, // 68: honua.gitops.v1.CaptureRecord.comparison:type_name -> honua.gitops.v1.CaptureComparisonRecord
+	45, // 69: honua.gitops.v1.CaptureRecord.approvals:type_name -> honua.gitops.v1.ApprovalRecord
+	4,  // 70: honua.gitops.v1.CaptureComparisonRecord.risk:type_name -> honua.gitops.v1.RecordedRisk
+	68, // 71: honua.gitops.v1.DeliveryRecord.claim:type_name -> honua.gitops.v1.ClaimRecord
+	60, // 72: honua.gitops.v1.DeliveryRecord.again:type_name -> honua.gitops.v1.EventRecord
+	69, // 73: honua.gitops.v1.DeliveryRecord.set_aside:type_name -> honua.gitops.v1.SetAsideRecord
+	70, // 74: honua.gitops.v1.DeliveryRecord.posted:type_name -> honua.gitops.v1.PostedRecord
+	60, // 75: honua.gitops.v1.SetAsideRecord.event:type_name -> honua.gitops.v1.EventRecord
+	73, // 76: honua.gitops.v1.TokenRecord.grants:type_name -> honua.gitops.v1.GrantRecord
+	9,  // 77: honua.gitops.v1.GrantRecord.role:type_name -> honua.gitops.v1.RecordedRole
+	76, // 78: honua.gitops.v1.LayerTimesRecord.layers:type_name -> honua.gitops.v1.LayerTimeRecord
+	79, // 79: honua.gitops.v1.ReservationRecord.files:type_name -> honua.gitops.v1.DataReferenceRecord
+	80, // 80: honua.gitops.v1.ReservationRecord.progress:type_name -> honua.gitops.v1.ProgressRecord
+	85, // 81: honua.gitops.v1.LayerRowsRecord.findings:type_name -> honua.gitops.v1.RowFindingRecord
+	82, // [82:82] is the sub-list for method output_type
+	82, // [82:82] is the sub-list for method input_type
+	82, // [82:82] is the sub-list for extension type_name
+	82, // [82:82] is the sub-list for extension extendee
+	0,  // [0:82] is the sub-list for field type_name
 }
 
 func init() { file_honua_gitops_v1_snapshot_proto_init() }
@@ -9694,7 +9848,7 @@ func file_honua_gitops_v1_snapshot_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_honua_gitops_v1_snapshot_proto_rawDesc), len(file_honua_gitops_v1_snapshot_proto_rawDesc)),
 			NumEnums:      10,
-			NumMessages:   77,
+			NumMessages:   79,
 			NumExtensions: 0,
 			NumServices:   0,
 		},
