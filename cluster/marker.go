@@ -12,6 +12,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/cluster/internal/gossip"
 	"github.com/honua-io/honua-gitops/cluster/internal/identity"
+	"github.com/honua-io/honua-gitops/cluster/internal/storage"
 	"github.com/honua-io/honua-gitops/internal/platform/durable"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
@@ -27,7 +28,8 @@ const markerDelay = gossip.RejoinInterval + 2*time.Second
 // AllowBootstrap lets the node of a data directory create a new cluster once, unless it finds an existing one. The node
 // may be running. AllowBootstrap does nothing if the directory already belongs to a cluster.
 func AllowBootstrap(dataDirectory string) error {
-	if who, err := identity.Read(dataDirectory); err == nil && who.Directory().Started {
+	_, noLog := os.Stat(filepath.Join(dataDirectory, storage.LogFile))
+	if who, err := identity.Read(dataDirectory); err == nil && who.Directory().Started && !errors.Is(noLog, fs.ErrNotExist) {
 		return nil
 	}
 	return durable.WriteFile(filepath.Join(dataDirectory, bootstrapMarker), nil)

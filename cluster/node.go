@@ -53,8 +53,18 @@ type Node struct {
 	votes     voteLatency
 	// writes tells that a write to the log or the votes has ended.
 	writes signal
-	// holdDown keeps leadership from returning to this node soon after its disk made it yield.
+	// holdDown keeps leadership from returning to this node soon after it has yielded.
 	holdDown holdDown
+	// taskStuck means that the leader's task of an earlier term has not ended.
+	taskStuck atomic.Bool
+	// lostLog means that this node has had a log, and found none when it was opened.
+	lostLog         bool
+	lostIncarnation string
+	// replacesLostCluster means that this node or a peer had lost its log when it looked for a cluster. A new cluster then
+	// begins paused.
+	replacesLostCluster atomic.Bool
+	// logRewritten is when the log was last written again after a deletion, in Unix nanoseconds.
+	logRewritten atomic.Int64
 	// time is the time that entries get while this node leads.
 	time leaderTime
 	// leading is the established term: its barrier is done. Nil if none is.
@@ -116,7 +126,7 @@ func Open(cfg Config) (*Node, error) {
 			"reason", strings.TrimSpace(reason), "directory", cfg.DataDirectory)
 	}
 	failed := make(chan error, 1)
-	disk, err := storage.Open(cfg.DataDirectory, cfg.Logger, cfg.diskEnds(failed))
+	disk, err := openDisk(cfg, cfg.diskEnds(failed))
 	if err != nil {
 		return nil, err
 	}
@@ -150,6 +160,9 @@ func newNode(cfg Config, disk *storage.Disk) (*Node, error) {
 		contacts: newContacts(), proposals: newProposals(), membershipLock: make(chan struct{}, 1),
 	}
 	n.fenced.Store(n.hasRemovalMarker())
+	if !disk.HasState {
+		n.lostIncarnation, n.lostLog = identity.LogLost(cfg.DataDirectory)
+	}
 	disk.AfterWrite(n.afterWrite)
 	disk.Leads = func() bool {
 		r := n.raft.Load()

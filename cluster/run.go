@@ -5,10 +5,10 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/hashicorp/raft"
-	"golang.org/x/sync/errgroup"
 
 	"github.com/honua-io/honua-gitops/cluster/internal/identity"
 	"github.com/honua-io/honua-gitops/cluster/internal/raftlog"
@@ -36,7 +36,7 @@ func (n *Node) Run(ctx context.Context) error {
 	// Background tasks continue after ctx ended, until the leadership was given away.
 	work, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	defer cancel()
-	background, work := errgroup.WithContext(work)
+	background, work := newBackgroundTasks(work)
 
 	err := n.start(ctx, work, background)
 	if err == nil {
@@ -57,11 +57,11 @@ func (n *Node) Run(ctx context.Context) error {
 	return errors.Join(err, n.stop(cancel, background, leaves))
 }
 
-func (n *Node) start(ctx, work context.Context, background *errgroup.Group) error {
+func (n *Node) start(ctx, work context.Context, background *backgroundTasks) error {
 	if err := n.gossip.Start(ctx); err != nil {
 		return err
 	}
-	background.Go(func() error { return n.gossip.Rejoin(work) })
+	background.start(work, "gossip", n.gossip.Rejoin)
 	if err := n.enter(ctx); err != nil {
 		return err
 	}
@@ -69,13 +69,31 @@ func (n *Node) start(ctx, work context.Context, background *errgroup.Group) erro
 		return err
 	}
 	if !n.transport.stream.diskChecked.Load() {
-		background.Go(func() error { return n.checkStaleDisk(work, n.resumed) })
+		background.start(work, "check of the disk", func(ctx context.Context) error { return n.checkStaleDisk(ctx, n.resumed) })
 	}
-	for _, task := range []func(context.Context) error{
-		n.runTerms, n.observe, n.watchdog, n.announce, n.catchUp, n.rememberCluster, n.compareStates, n.rememberPeers, n.rememberReplaced, n.watchHistories, n.compact, n.eraseRemoved,
-		n.failover.Run, departures{n}.run, n.monitorDisk, n.yieldWhenSlow,
+	for _, task := range []struct {
+		name string
+		run  func(context.Context) error
+	}{
+		{"leader's task", n.runTerms},
+		{"observer", n.observe},
+		{"watchdog", n.watchdog},
+		{"announcement", n.announce},
+		{"catch-up", n.catchUp},
+		{"record of the cluster", n.rememberCluster},
+		{"comparison of states", n.compareStates},
+		{"record of peers", n.rememberPeers},
+		{"record of replaced nodes", n.rememberReplaced},
+		{"comparison of histories", n.watchHistories},
+		{"compaction", n.compact},
+		{"erasure", n.eraseRemoved},
+		{"failover", n.failover.Run},
+		{"departures", departures{n}.run},
+		{"disk monitor", n.monitorDisk},
+		{"log file monitor", n.watchLogFile},
+		{"handover from a slow disk", n.yieldWhenSlow},
 	} {
-		background.Go(func() error { return task(work) })
+		background.start(work, task.name, task.run)
 	}
 	return nil
 }
@@ -181,22 +199,26 @@ func (n *Node) rememberCluster(ctx context.Context) error {
 	}
 	id := state.Meta().ClusterID
 	n.gossip.BelongTo(id, n.mayBeOurs)
-	if n.identity.Directory().ClusterID == id {
-		return nil
+	if n.identity.Directory().ClusterID != id {
+		if err := n.identity.Update(func(c *identity.Directory) { c.ClusterID = id }); err != nil {
+			return err
+		}
 	}
-	return n.identity.Update(func(c *identity.Directory) { c.ClusterID = id })
+	return identity.ClearLogLost(n.cfg.DataDirectory)
 }
 
 // stop leaves in order. Each step is bounded, so that a stuck one delays the
 // end and does not prevent it.
-func (n *Node) stop(cancel context.CancelFunc, background *errgroup.Group, leaves bool) error {
+func (n *Node) stop(cancel context.CancelFunc, background *backgroundTasks, leaves bool) error {
 	n.stopping.Store(true)
 	n.leaders.notify()
 	n.giveAway()
 	cancel()
 	var problems []error
-	if !within(workTimeout, func() { _ = background.Wait() }) {
-		problems = append(problems, errors.New("a task of this node does not end"))
+	// A task may be in a call that knows no context, such as an fsync or an exchange of gossip. That is no failure if the
+	// call returns while the rest is closed.
+	if !within(workTimeout, background.wait) {
+		n.log.Warn("tasks of this node are slow to end", "tasks", background.unfinished())
 	}
 	if leaves {
 		n.leave()
@@ -211,6 +233,9 @@ func (n *Node) stop(cancel context.CancelFunc, background *errgroup.Group, leave
 	}
 	if !ended && !within(lastTimeout, n.tasks.close) {
 		problems = append(problems, errors.New("a call does not end"))
+	}
+	if !within(workTimeout, background.wait) {
+		problems = append(problems, fmt.Errorf("a task of this node does not end: %s", strings.Join(background.unfinished(), ", ")))
 	}
 	if n.disk.Failure() == nil { // nothing is written to a disk that failed
 		problems = append(problems, n.progress.Save())

@@ -2,15 +2,12 @@ package cluster
 
 import (
 	"context"
-	"slices"
-	"sync"
 	"time"
 
 	"github.com/hashicorp/raft"
 
 	"github.com/honua-io/honua-gitops/cluster/internal/storage"
 	"github.com/honua-io/honua-gitops/internal/platform/clock"
-	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
 // A command commits only once it is on the leader's disk, so that disk delays every command, where a majority
@@ -25,9 +22,6 @@ const (
 	maxVoterWrite = maxElectionTimeout / (2 * writesPerVote)
 	// surveyPause is the time between two surveys of a slow leader, each of which may cost every voter a write.
 	surveyPause = 5 * time.Second
-	// A node that has yielded is held down for minHoldDown, and twice as long each further time, up to maxHoldDown.
-	minHoldDown = 30 * time.Second
-	maxHoldDown = 30 * time.Minute
 )
 
 // yieldWhenSlow hands over the leadership whenever this node's disk has been slow for a while, and another is much faster.
@@ -67,10 +61,10 @@ func fasterVoter(survey diskSurvey, own time.Duration) (successor voterDisk, fou
 	if write, found := survey.quorumWrite(own); !found || write > maxVoterWrite {
 		return voterDisk{}, false
 	}
-	survey.answers = slices.DeleteFunc(slices.Clone(survey.answers), func(v voterDisk) bool {
-		return !v.measured || v.heldDown || fasterBy*v.write >= own
-	})
-	return survey.best()
+	// A slow leader is also better than one that cannot deploy.
+	return survey.only(func(v voterDisk) bool {
+		return v.measured && !v.heldDown && !v.impaired && fasterBy*v.write < own
+	}).best()
 }
 
 // yield hands over the leadership because this node cannot commit, or only slowly.
@@ -79,39 +73,7 @@ func (n *Node) yield(ctx context.Context, r *raft.Raft, successor voterDisk, sur
 	own := max(latency.Last, latency.Pending)
 	n.log.Warn("this leader's writes are slow or stalled: it hands over", "successor", string(successor.server.ID),
 		"write", own.Round(time.Millisecond), "successor_write", successor.write.Round(time.Millisecond))
-	ctx, cancel := context.WithTimeout(ctx, n.stallLimit())
-	defer cancel()
-	if write, _ := survey.quorumWrite(own); write >= storage.SlowWrite {
-		n.askDisk(ctx, successor.server, &pb.DiskSurvey{VoterWriteUs: write.Microseconds()})
-	}
-	n.holdDown.begin(time.Now())
-	if err := n.transferTo(ctx, r, successor.server, survey.isQuorum(len(survey.answers))); err != nil {
+	if err := n.yieldTo(ctx, r, successor, survey); err != nil {
 		n.log.Warn("leadership not transferred", "error", err)
 	}
-}
-
-// holdDown is the time in which a node that has yielded is no successor for another slow leader. A disk may be slow only
-// under the load of leading. The leadership would then circle for ever, so the time doubles with each turn.
-type holdDown struct {
-	mu     sync.Mutex
-	length time.Duration
-	until  time.Time
-}
-
-func (h *holdDown) begin(now time.Time) {
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	switch {
-	case now.Sub(h.until) > maxHoldDown:
-		h.length = minHoldDown
-	case now.After(h.until): // otherwise it is another attempt at the same handover
-		h.length = min(2*h.length, maxHoldDown)
-	}
-	h.until = now.Add(h.length)
-}
-
-func (h *holdDown) active(now time.Time) bool {
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	return now.Before(h.until)
 }

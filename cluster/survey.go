@@ -31,13 +31,15 @@ type voterDisk struct {
 	measured bool
 	// current means that it has every entry that was committed when the survey began.
 	current bool
-	// heldDown means that it recently yielded because of its disk.
+	// heldDown means that it has recently yielded.
 	heldDown bool
+	// impaired means that it could not deploy as the leader, for example because it cannot read the repository.
+	impaired bool
 }
 
 // ideal reports whether no other voter could be a notably better leader.
 func (v voterDisk) ideal() bool {
-	return v.current && v.measured && v.write < storage.SlowWrite && !v.heldDown
+	return v.current && v.measured && v.write < storage.SlowWrite && !v.heldDown && !v.impaired
 }
 
 // cost orders voters by their disks. One that is in doubt comes after the fast ones, and before the slow ones.
@@ -48,13 +50,22 @@ func (v voterDisk) cost() time.Duration {
 	return v.write
 }
 
-// best returns the current voter with the best disk.
+// best returns the current voter with the best disk. An impaired one is the last choice.
 func (s diskSurvey) best() (successor voterDisk, found bool) {
-	current := slices.DeleteFunc(slices.Clone(s.answers), func(v voterDisk) bool { return !v.current })
-	if len(current) == 0 {
+	choice := s.only(func(v voterDisk) bool { return v.current && !v.impaired }).answers
+	if len(choice) == 0 {
+		choice = s.only(func(v voterDisk) bool { return v.current }).answers
+	}
+	if len(choice) == 0 {
 		return voterDisk{}, false
 	}
-	return slices.MinFunc(current, func(a, b voterDisk) int { return cmp.Compare(a.cost(), b.cost()) }), true
+	return slices.MinFunc(choice, func(a, b voterDisk) int { return cmp.Compare(a.cost(), b.cost()) }), true
+}
+
+// only returns the survey with some of its answers.
+func (s diskSurvey) only(keep func(voterDisk) bool) diskSurvey {
+	s.answers = slices.DeleteFunc(slices.Clone(s.answers), func(v voterDisk) bool { return !keep(v) })
+	return s
 }
 
 func (s diskSurvey) isQuorum(voters int) bool { return voters > s.voters/2 }
@@ -121,7 +132,7 @@ func (n *Node) askDisk(ctx context.Context, server raft.Server, survey *pb.DiskS
 	disk := reply.GetDisk()
 	return voterDisk{
 		server: server, write: time.Duration(disk.GetWriteUs()) * time.Microsecond, measured: disk != nil,
-		heldDown: disk.GetRecentlyYielded(),
+		heldDown: disk.GetRecentlyYielded(), impaired: disk.GetImpaired(),
 	}, true
 }
 
@@ -140,5 +151,6 @@ func (n *Node) reportDisk(ctx context.Context, survey *pb.DiskSurvey) (*pb.DiskR
 	if err != nil {
 		return nil, err
 	}
-	return &pb.DiskReport{WriteUs: write.Microseconds(), RecentlyYielded: n.holdDown.active(time.Now())}, nil
+	heldDown := n.holdDown.active(time.Now()) || n.taskStuck.Load() // a node whose task is stuck cannot begin a term
+	return &pb.DiskReport{WriteUs: write.Microseconds(), RecentlyYielded: heldDown, Impaired: n.impaired()}, nil
 }

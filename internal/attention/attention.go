@@ -40,7 +40,7 @@ func newEntry(f health.Finding, subject string) *pb.AttentionEntry {
 // Entries returns what needs attention, the most urgent first.
 func Entries(c Cluster) []*pb.AttentionEntry {
 	c.Nodes = slices.SortedFunc(slices.Values(c.Nodes), func(a, b Node) int { return strings.Compare(a.GetId(), b.GetId()) })
-	return slices.Concat(
+	return nameLeader(c, slices.Concat(
 		leadership(c),
 		unstableLeadership(c),
 		nodeEntries(c),
@@ -51,7 +51,7 @@ func Entries(c Cluster) []*pb.AttentionEntry {
 		retiredEntries(c),
 		notificationEntries(c),
 		twoVoters(c),
-	)
+	))
 }
 
 // FromResponses builds the input for a node before 0.5.0, which computes no entries. The API of such a node has no codes

@@ -133,7 +133,7 @@ func TestOneEntryForEachCause(t *testing.T) {
 // The code selects the remedy, whatever the message says.
 func TestPollErrorRemedies(t *testing.T) {
 	for code, want := range map[string]string{
-		gitsync.Code(gitsync.ErrStorage):      `poll_failed|.*transfer-leader`,
+		gitsync.Code(gitsync.ErrStorage):      `poll_failed|.*free space`,
 		gitsync.Code(gitsync.ErrTimeout):      `poll_failed|.*raise the limit`,
 		gitsync.Code(gitsync.ErrMemory):       `poll_failed|.*raise the limit`,
 		gitsync.Code(gitsync.ErrTransferSize): `poll_failed|.*raise the limit`,

@@ -20,13 +20,15 @@ type Node struct {
 	// Faults are what is wrong with the active versions that it serves.
 	Faults []Fault
 	Disk   health.Disk
+	// RepositoryError is why its last attempt to read the repository failed, or "".
+	RepositoryError string
 }
 
 type nodeRule func(Cluster, Node) []health.Finding
 
 // nodeRules returns the rules for nodes, the most urgent first.
 func nodeRules() []nodeRule {
-	return []nodeRule{down, disk, ownProblems, behind, warnings, backup, overruledSettings}
+	return []nodeRule{down, disk, ownProblems, behind, gitAccess, warnings, backup, overruledSettings}
 }
 
 // nodeEntries applies nodeRules. Nodes with the same finding share an entry.

@@ -41,10 +41,12 @@ func PollFailure(code, cause string) Finding {
 	switch code {
 	case "mirror_storage":
 		f.Message = "the leader cannot store the commit: " + cause
-		f.Remedy = "free space on its disk, or run honua cluster transfer-leader"
+		f.Remedy = "free space on its disk"
 	case "import_failed":
 		f.Message = "the leader cannot import the commit, and keeps trying: " + cause
 		f.Remedy = "check its memory and disk space"
+	case "worker_failed":
+		f.Remedy = "check that the leader can start child processes: its memory, and its limit on tasks"
 	case "fetch_timeout", "fetch_memory", "transfer_too_large":
 		f.Remedy = "if the Git server is healthy, raise the limit in GitOps.Limits"
 	case "invalid_config", "tag_not_found":

@@ -149,9 +149,11 @@ func (t *tenure) watch(ctx context.Context, members []string) {
 }
 
 func (t *tenure) watchNode(ctx context.Context, id string) {
+	var git recheck
 	for {
 		if status, err := t.status(ctx, id); err == nil {
 			t.post(ctx, func() { t.planner.Heard(id, status, t.Now().UnixMilli()) })
+			t.recheckGit(ctx, id, status, &git)
 		}
 		if !clock.Tick(ctx, statusInterval) {
 			return

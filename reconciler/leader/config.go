@@ -71,7 +71,12 @@ type Config struct {
 	Comparer *compare.Comparer
 	// Tracer makes the spans of what is done for a commit; nil makes none.
 	Tracer trace.Tracer
-	// Transfer makes another voter the leader. If it is nil, a leader stays although it cannot store a commit.
+	// Yield hands the leadership over to one of some voters, because this node cannot do the job. If it is nil, Transfer is
+	// called with the first of them. Without both, a leader always stays.
+	Yield func(ctx context.Context, reason string, candidates []string) error
+	// Repositories reaches another node's Leader.CheckRepository. If it is nil, a leader without access to Git stays.
+	Repositories func(nodeID string) (pb.RepositoryServiceClient, error)
+	// Transfer makes another voter the leader.
 	Transfer func(ctx context.Context, nodeID string) error
 	// CheckRows runs the checks of the database layers that an environment's operation changes, and returns the failures
 	// that prevent its activation. If it is nil, they are checked only with WatchRows.
@@ -107,6 +112,8 @@ type Leader struct {
 	config Config
 	// transferred has, by branch, the commit for which this node last gave up the leadership.
 	transferred sync.Map
+	access      gitAccess
+	steps       stepWatch
 	// jobs admits the downloads.
 	jobs *scheduler.Scheduler
 	// rows is nil without Config.WatchRows.
@@ -125,6 +132,14 @@ func New(config Config) (*Leader, error) {
 	}
 	if config.Comparer == nil {
 		config.Comparer = new(compare.Comparer)
+	}
+	if transfer := config.Transfer; config.Yield == nil && transfer != nil {
+		config.Yield = func(ctx context.Context, _ string, candidates []string) error {
+			if len(candidates) == 0 {
+				return errors.New("there is no other voter")
+			}
+			return transfer(ctx, candidates[0])
+		}
 	}
 	jobs := scheduler.New(scheduler.Config{})
 	if indexes := config.Comparer.Indexes; indexes != nil {

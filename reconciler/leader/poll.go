@@ -4,6 +4,7 @@ import (
 	"context"
 	"io"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/honua-io/honua-gitops/fsm"
@@ -55,11 +56,15 @@ type poller struct {
 	begun, answered time.Time
 	// announceAt is when a poll is next logged at the default level.
 	announceAt time.Time
+	// fault is that of the newest poll that had one. stopSearch ends the search for a successor, and is nil without one.
+	fault      atomic.Pointer[gitFault]
+	stopSearch context.CancelFunc
 }
 
 func (t *tenure) newPoller(ctx context.Context, settings *fsm.Settings, branch string) *poller {
 	p := &poller{tenure: t, watcher: NewBranchWatcher(settings, branch), stopped: ctx.Done(), kicked: make(chan struct{}, 1), results: make(chan func())}
 	p.watcher.versions = t.Versions
+	p.watcher.graphSteps = map[string]graphStep{}
 	p.watcher.withoutAuth = t.WithoutAuth
 	p.watcher.Compare = func(before, after *model.Model, open func(sha256 string) io.WriterTo) []catalog.LayerData {
 		return t.compare(ctx, before, after, open, func(string) {})
@@ -97,6 +102,7 @@ func (p *poller) run(ctx context.Context) {
 			poll.Code, poll.Err = gitsync.Code(err), errorText(err)
 			p.Logger.WarnContext(ctx, msgPollFailed, "branch", poll.Branch, "code", poll.Code, "error", err)
 		}
+		p.notePoll(ctx, poll, err)
 		next := p.Now().Add(backoff.Next(p.watcher.Failures(poll, candidates), p.Random()))
 		poll.NextPoll = next.UnixMilli()
 		pinned := p.pipelines.Pinned()
@@ -172,20 +178,9 @@ func (p *poller) serveWaiting(ctx context.Context) {
 
 // poll asks for the head, and moves the environments to it. expected means that a new commit is likely.
 func (p *poller) poll(ctx context.Context, poll *Poll, expected bool) ([]*Candidate, error) {
-	if p.repository == nil { // it is tried at each poll: a full disk or an unreachable place may recover
-		opened, err := p.Open(p.watcher.settings, p.watcher.branch)
-		if err != nil {
-			return nil, err
-		}
-		p.repository = opened
-	}
-	if r, ok := p.repository.(preparer); ok && expected {
-		r.Prepare()
-	}
-	p.announcePoll(ctx)
-	p.begun = time.Now()
-	head, tag, err := resolve(ctx, p.repository)
-	p.answered = time.Now()
+	var head, tag string
+	var err error
+	p.steps.do("the lookup of the branch", func() { head, tag, err = p.lookUpHead(ctx, expected) })
 	if err != nil {
 		return nil, err
 	}
@@ -200,6 +195,24 @@ func (p *poller) poll(ctx context.Context, poll *Poll, expected bool) ([]*Candid
 	p.early = &handover{poller: p}
 	defer p.endHandover()
 	return p.pipelines.Advance(ctx, poll), nil
+}
+
+func (p *poller) lookUpHead(ctx context.Context, expected bool) (head, tag string, err error) {
+	if p.repository == nil { // it is tried at each poll: a full disk or an unreachable place may recover
+		opened, err := p.Open(p.watcher.settings, p.watcher.branch)
+		if err != nil {
+			return "", "", err
+		}
+		p.repository = opened
+	}
+	if r, ok := p.repository.(preparer); ok && expected {
+		r.Prepare()
+	}
+	p.announcePoll(ctx)
+	p.begun = time.Now()
+	head, tag, err = resolve(ctx, p.repository)
+	p.answered = time.Now()
+	return head, tag, err
 }
 
 // sight tells the planner of a head before its files are read, which can take long.

@@ -51,10 +51,13 @@ func (p *poller) Found(ctx context.Context, c *Candidate) {
 	p.tell(ctx, func() { p.planner.Found([]*Candidate{c}) })
 }
 
-// judged logs and traces the result of a read.
+// judged logs and traces the result of a read, and has its commits recorded.
 func (p *poller) judged(ctx context.Context, found Finding, begun, ended time.Time) {
 	if ctx.Err() == nil {
 		p.announceFinding(ctx, found)
+	}
+	if graph := graphValue(found); graph != nil {
+		p.graphs.add(graph)
 	}
 	p.traceReading(ctx, begun, ended, found)
 }

@@ -128,6 +128,7 @@ func (w *BranchWatcher) descends(state *fsm.State, environment, head, commit str
 func (w *BranchWatcher) fork() *BranchWatcher {
 	forked := *w
 	forked.models, forked.known = map[string]*baseline{}, map[string]*Candidate{}
+	forked.graphSteps = nil
 	return &forked
 }
 

@@ -47,6 +47,9 @@ func (l *Leader) Lead(ctx context.Context, term uint64) error {
 		begun:       l.config.Now(),
 		planner:     NewPlanner(),
 		transferred: &l.transferred,
+		access:      &l.access,
+		steps:       &l.steps,
+		graphs:      newGraphQueue(),
 		jobs:        l.jobs,
 		events:      make(chan func()),
 		pollers:     map[string]*poller{},
@@ -73,6 +76,8 @@ func (l *Leader) Lead(ctx context.Context, term uint64) error {
 		t.captures = l.captures
 		t.workers.Go(func() { l.captures.Lead(ctx, term) })
 	}
+	t.workers.Go(func() { t.yieldWhenStuck(ctx) })
+	t.workers.Go(func() { t.recordGraphs(ctx) })
 	t.run(ctx)
 	return nil
 }
@@ -97,8 +102,11 @@ type tenure struct {
 	asked map[string]*semaphore.Weighted
 	// uploadSlot is held while data files are uploaded.
 	uploadSlot chan struct{}
-	// transferred is that of the Leader, which outlasts terms.
+	// transferred, access and steps are those of the Leader, which outlasts terms.
 	transferred *sync.Map
+	access      *gitAccess
+	steps       *stepWatch
+	graphs      *graphQueue
 	jobs        *scheduler.Scheduler
 	// captures may be nil.
 	captures *captureloop.Controller
@@ -107,7 +115,8 @@ type tenure struct {
 func (t *tenure) run(ctx context.Context) {
 	for ctx.Err() == nil {
 		changed, begun := t.Store.Changed(), t.Now()
-		wake := t.look(ctx)
+		var wake time.Duration
+		t.steps.do("planning", func() { wake = t.look(ctx) })
 		if !clock.Sleep(ctx, min(max(planInterval, 2*t.Now().Sub(begun)), planIntervalMax)) {
 			return
 		}
@@ -116,7 +125,7 @@ func (t *tenure) run(ctx context.Context) {
 		case <-ctx.Done():
 		case <-changed:
 		case event := <-t.events:
-			event()
+			t.steps.do("taking results", event)
 			t.drain()
 		case <-timer.C:
 		}
@@ -129,7 +138,7 @@ func (t *tenure) drain() {
 	for {
 		select {
 		case event := <-t.events:
-			event()
+			t.steps.do("taking results", event)
 		default:
 			return
 		}

@@ -1,7 +1,9 @@
 package leader
 
 import (
+	"cmp"
 	"context"
+	"slices"
 	"time"
 
 	"github.com/honua-io/honua-gitops/gitsync"
@@ -13,6 +15,8 @@ const (
 	ampleRoom = 1 << 30
 	// transferPause is the pause after a transfer that failed.
 	transferPause = 5 * time.Second
+
+	msgNoHandover = "the leadership could not be handed over"
 )
 
 // transferIfUnable gives up the leadership if this node cannot store or import a commit. It does so once for each commit,
@@ -21,11 +25,11 @@ func (t *tenure) transferIfUnable(ctx context.Context) {
 	code := gitsync.Code(gitsync.ErrStorage)
 	for _, c := range t.planner.candidates {
 		unable := c.Code == code || c.Code == codeImportFailed
-		if !unable || t.Transfer == nil {
+		if !unable || t.Yield == nil {
 			continue
 		}
-		to := successor(t.NodeID, t.Group.Voters(), t.planner.peers)
-		if to == "" {
+		to := successors(t.NodeID, t.Group.Voters(), t.planner.peers)
+		if len(to) == 0 {
 			return
 		}
 		if last, _ := t.transferred.Swap(c.Branch, c.Commit); last == c.Commit {
@@ -33,8 +37,8 @@ func (t *tenure) transferIfUnable(ctx context.Context) {
 		}
 		t.Logger.WarnContext(ctx, "this node cannot store the commit, and hands the leadership over", "commit", c.Commit, "to", to, "error", c.Err)
 		t.workers.Go(func() {
-			if err := t.Transfer(ctx, to); err != nil && clock.Sleep(ctx, transferPause) { // the term goes on
-				t.Logger.WarnContext(ctx, "the leadership could not be handed over", "to", to, "error", err)
+			if err := t.Yield(ctx, "it cannot store commit "+c.Commit, to); err != nil && clock.Sleep(ctx, transferPause) { // the term goes on
+				t.Logger.WarnContext(ctx, msgNoHandover, "to", to, "error", err)
 				t.transferred.CompareAndDelete(c.Branch, c.Commit)
 			}
 		})
@@ -42,16 +46,18 @@ func (t *tenure) transferIfUnable(ctx context.Context) {
 	}
 }
 
-// successor returns the voter that answers and has the most free space, or "" if none has more room than the leader.
-func successor(self string, voters []string, peers map[string]Peer) (best string) {
+// successors returns the voters that answer and have more room than the leader, those with the most first.
+func successors(self string, voters []string, peers map[string]Peer) (found []string) {
 	if peers[self].Status == nil {
-		return ""
+		return nil
 	}
-	room := min(peers[self].Status.GetFreeBytes(), ampleRoom)
+	free := func(id string) int64 { return peers[id].Status.GetFreeBytes() }
 	for _, id := range voters {
-		if peer := peers[id]; id != self && peer.SilentMs < statusInterval.Milliseconds() && peer.Status.GetFreeBytes() > room {
-			best, room = id, peer.Status.GetFreeBytes()
+		answers := peers[id].SilentMs < statusInterval.Milliseconds()
+		if id != self && answers && free(id) > min(free(self), ampleRoom) {
+			found = append(found, id)
 		}
 	}
-	return best
+	slices.SortStableFunc(found, func(a, b string) int { return cmp.Compare(free(b), free(a)) })
+	return found
 }

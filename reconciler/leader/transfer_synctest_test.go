@@ -55,7 +55,7 @@ func TestLeaderWithoutRoomHandsOverOnceForEachCommit(t *testing.T) {
 	})
 }
 
-func TestSuccessor(t *testing.T) {
+func TestSuccessorsHaveMoreRoom(t *testing.T) {
 	free := func(bytes, silentMs int64) Peer {
 		return Peer{Status: &pb.GetNodeStatusResponse{FreeBytes: bytes}, SilentMs: silentMs}
 	}
@@ -63,13 +63,13 @@ func TestSuccessor(t *testing.T) {
 		peers map[string]Peer
 		want  string
 	}{
-		"most room":     {map[string]Peer{"a": free(1, 0), "b": free(3, 0), "c": free(2, 0), "learner": free(9, 0)}, "b"},
+		"most room":     {map[string]Peer{"a": free(1, 0), "b": free(3, 0), "c": free(2, 0), "learner": free(9, 0)}, "b c"},
 		"silent":        {map[string]Peer{"a": free(1, 0), "b": free(3, 5000), "c": free(2, 0)}, "c"},
 		"all are full":  {map[string]Peer{"a": free(2, 0), "b": free(2, 0), "c": free(1, 0)}, ""},
 		"another fault": {map[string]Peer{"a": free(9<<30, 0), "b": free(2<<30, 0)}, "b"},
 		"not known yet": {map[string]Peer{"b": free(1, 0)}, ""},
 	} {
-		if got := successor("a", []string{"a", "b", "c"}, c.peers); got != c.want {
+		if got := strings.Join(successors("a", []string{"a", "b", "c"}, c.peers), " "); got != c.want {
 			t.Errorf("%s: %q", name, got)
 		}
 	}

@@ -39,6 +39,8 @@ type Config struct {
 	Version string
 	// Incarnation identifies the data directory.
 	Incarnation string
+	// LostIncarnation is the earlier one, if its log was lost. What that served is served until this one has a cluster.
+	LostIncarnation string
 	// DataDirectory holds the bundles and the journal.
 	DataDirectory string
 	// LayerDirectory has the files that layers read and that did not come with a commit; optional.
@@ -81,6 +83,8 @@ type Config struct {
 	Backup func() *pb.BackupStatus
 	// Warnings returns what else people have to know of this node, each with the remedy; optional.
 	Warnings func() []string
+	// RepositoryError returns why this node last failed to read the repository, or ""; optional.
+	RepositoryError func() string
 	// RemovedData returns where this node still has data files that were removed; optional.
 	RemovedData func() []string
 	// ScrubIndexes verifies the indexes of the files that include selects, and reports whether one was damaged and will be

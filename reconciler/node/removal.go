@@ -41,3 +41,22 @@ func (n *Node) stopServing(last Entry) error {
 	delete(n.shortages, last.Environment)
 	return nil
 }
+
+// stopLostIncarnation stops serving what was activated before the log was lost, as soon as there is a log again. That may
+// be the log of a new cluster, whose activation indexes begin anew.
+func (n *Node) stopLostIncarnation(state *fsm.State) {
+	if n.config.LostIncarnation == "" || state.Index() == 0 {
+		return
+	}
+	n.activating.Lock()
+	defer n.activating.Unlock()
+	for _, s := range n.Serves() {
+		if known, _, _ := n.served(s.Environment); known.Incarnation != n.config.LostIncarnation {
+			continue
+		}
+		n.config.Registry.Swap(s.Environment, nil)
+		n.mu.Lock()
+		delete(n.serves, s.Environment)
+		n.mu.Unlock()
+	}
+}

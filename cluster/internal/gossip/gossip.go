@@ -27,8 +27,7 @@ var errNotStarted = errors.New("gossip has not started")
 const (
 	// reclaimTime lets a node come back under another address.
 	reclaimTime = 10 * time.Second
-	// gossipTimeout bounds one exchange with a peer, and so how long a node
-	// that stops may have to wait for one.
+	// gossipTimeout bounds one exchange with a peer.
 	gossipTimeout = 1500 * time.Millisecond
 	leaveTimeout  = 500 * time.Millisecond
 	// RejoinInterval is how often missing peers are contacted, because memberlist forgets those that were away for long.
@@ -187,17 +186,31 @@ func (t *trouble) begins(err error) bool {
 	return bool(*t && !before)
 }
 
-// contact tries seeds one after the other, because a try cannot be
-// interrupted. It fails if all do.
+// join exchanges the lists of members with a seed. memberlist cannot interrupt that, and takes up to twice gossipTimeout for
+// each IP address of a seed that is stopping or starting. A node that stops does not wait for it.
+func (g *Members) join(ctx context.Context, seed string) error {
+	done := make(chan error, 1)
+	go func() {
+		_, err := g.list.Load().Join([]string{seed})
+		done <- err
+	}()
+	select {
+	case err := <-done:
+		g.recordKeyMismatch(seed, err)
+		return err
+	case <-ctx.Done():
+		return nil
+	}
+}
+
+// contact tries seeds one after the other. It fails if all do.
 func (g *Members) contact(ctx context.Context, seeds []string) error {
 	var problems []error
 	for _, seed := range seeds {
 		if ctx.Err() != nil {
 			return nil //nolint:nilerr // not reached; the next round tries again
 		}
-		_, err := g.list.Load().Join([]string{seed})
-		g.recordKeyMismatch(seed, err)
-		if err != nil {
+		if err := g.join(ctx, seed); err != nil {
 			problems = append(problems, err)
 		}
 	}

@@ -27,6 +27,8 @@ type logFile struct {
 	// mu is locked while the file is replaced.
 	mu    sync.RWMutex
 	store *raftboltdb.BoltStore
+	// opened identifies the file of the store.
+	opened fs.FileInfo
 }
 
 func openLogFile(path string) (*logFile, error) {
@@ -40,7 +42,11 @@ func openLogFile(path string) (*logFile, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", failure.ErrDataDirectory, err)
 	}
-	return &logFile{path: path, store: store}, nil
+	opened, err := os.Stat(path)
+	if err != nil {
+		return nil, fmt.Errorf("%w: %w", failure.ErrDataDirectory, errors.Join(err, store.Close()))
+	}
+	return &logFile{path: path, store: store, opened: opened}, nil
 }
 
 // nextFile returns the name of the file that will take the place of another one.
@@ -73,6 +79,10 @@ func (f *logFile) replace() (damaged bool, err error) {
 	if err == nil {
 		err = copyVotes(next, f.store)
 	}
+	var opened fs.FileInfo
+	if err == nil {
+		opened, err = os.Stat(nextFile(f.path))
+	}
 	if err == nil {
 		err = os.Rename(nextFile(f.path), f.path)
 	}
@@ -81,6 +91,7 @@ func (f *logFile) replace() (damaged bool, err error) {
 	}
 	before := f.store
 	f.store = next
+	f.opened = opened
 	if err := errors.Join(durable.SyncDirectory(filepath.Dir(f.path)), before.Close()); err != nil {
 		return true, err
 	}

@@ -81,13 +81,15 @@ func (p *Process) End() error {
 // State says how the process ended. It is nil before End has returned.
 func (p *Process) State() *os.ProcessState { return p.cmd.ProcessState }
 
-// Dismiss closes the input of a process that has no job, and waits for its exit.
+// Dismiss ends a process that has no job, and waits for its exit. It kills the process, because one that is still starting
+// or is stopped would not notice that its input was closed.
 func (p *Process) Dismiss() {
 	in, _, err := p.Pipes()
 	if err != nil {
 		return
 	}
 	_ = in.Close()
+	p.cancel()
 	_ = p.End() // State tells more
 }
 

@@ -1,0 +1,51 @@
+package storage
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+
+	"github.com/honua-io/honua-gitops/cluster/internal/failure"
+)
+
+var errOtherFile = errors.New("another file has taken its place")
+
+// KeepLogFile makes sure that a restart would find the log that is being written. If the file was deleted, it is still
+// open, and is written again under its name, provided that the rest of the directory is intact. In any other case the disk
+// counts as failed.
+func (d *Disk) KeepLogFile(intact func() bool) (rewritten bool, err error) {
+	if d.file == nil || d.Failure() != nil {
+		return false, nil
+	}
+	err = d.file.inPlace()
+	if errors.Is(err, fs.ErrNotExist) && intact() && d.hasNewestSnapshot() {
+		err = d.Rewrite()
+		if err == nil {
+			return true, nil
+		}
+	} else if !errors.Is(err, fs.ErrNotExist) && !errors.Is(err, errOtherFile) {
+		return false, nil // it is in place, or the next write reports what is wrong with the disk
+	}
+	return false, d.checked.failStop.fail(fmt.Errorf("%w: %s was deleted or replaced: %w", failure.ErrDiskFailed, LogFile, err))
+}
+
+// hasNewestSnapshot reports whether the snapshot on which the log builds is still there, if there is one.
+func (d *Disk) hasNewestSnapshot() bool {
+	if end := d.snapshots.ended.Load(); end == nil || end.index == 0 {
+		return true
+	}
+	snapshots, err := d.Snapshots.List()
+	return err == nil && len(snapshots) > 0
+}
+
+// inPlace returns an error unless the path leads to the open file.
+func (f *logFile) inPlace() error {
+	f.mu.RLock()
+	defer f.mu.RUnlock()
+	found, err := os.Stat(f.path)
+	if err == nil && !os.SameFile(found, f.opened) {
+		return errOtherFile
+	}
+	return err
+}

@@ -1,0 +1,111 @@
+package cluster
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"github.com/honua-io/honua-gitops/cluster/internal/identity"
+	"github.com/honua-io/honua-gitops/cluster/internal/storage"
+	"github.com/honua-io/honua-gitops/internal/health"
+	"github.com/honua-io/honua-gitops/internal/platform/clock"
+	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
+)
+
+// A node without a log looks like a new one. If it founded a cluster, it would forget every rollback, rejection and pause,
+// and deploy the head of the branch. So a node that has had a log only joins, unless an operator tells it to start anew.
+
+// logRewriteNotice is how long status reports that the log was deleted and written again.
+const logRewriteNotice = 24 * time.Hour
+
+// openDisk opens the log and the snapshots, and marks the data directory if it has lost its log.
+func openDisk(cfg Config, end func(error)) (*storage.Disk, error) {
+	disk, err := storage.Open(cfg.DataDirectory, cfg.Logger, end)
+	if err != nil {
+		return nil, err
+	}
+	who, err := identity.Read(cfg.DataDirectory)
+	if err != nil || who.Directory().ClusterID == "" {
+		return disk, nil //nolint:nilerr // it has never been in a cluster, or newNode reports the damage
+	}
+	term, _, err := disk.Position()
+	if err == nil && term == 0 {
+		err = identity.MarkLogLost(cfg.DataDirectory, who.Directory().Incarnation)
+	}
+	if err != nil {
+		return nil, errors.Join(err, disk.Close())
+	}
+	if term > 0 || !disk.HasState {
+		return disk, nil
+	}
+	// Only snapshots are left. Raft would resume from one, without the decisions that came after it.
+	if err := disk.Close(); err != nil {
+		return nil, fmt.Errorf("%w: %w", ErrDataDirectory, err)
+	}
+	aside, err := identity.SetAside(cfg.DataDirectory)
+	if err != nil {
+		return nil, err
+	}
+	cfg.Logger.Warn("the log of this node is lost, so its snapshots were set aside", "component", "cluster", "directory", aside)
+	return storage.Open(cfg.DataDirectory, cfg.Logger, end)
+}
+
+// LostIncarnation returns the earlier incarnation of this data directory if its log was lost, and otherwise "".
+func (n *Node) LostIncarnation() string { return n.lostIncarnation }
+
+// explainLostLog says why no cluster is founded if this node or a peer has lost its log, and otherwise returns "".
+func (n *Node) explainLostLog(replies map[string]*pb.GetPeerStateResponse) string {
+	if !n.lostLog {
+		for _, id := range slices.Sorted(maps.Keys(replies)) {
+			if replies[id].GetLostLog() {
+				return id + " has lost its Raft log, so no new cluster begins automatically: its status says what to do"
+			}
+		}
+		return ""
+	}
+	backup := "a backup"
+	if n.cfg.BackupDirectory != "" {
+		backup = "the newest backup in " + n.cfg.BackupDirectory
+	}
+	first, where := slices.Min(append(n.founders(), n.cfg.NodeID)), ""
+	if first != n.cfg.NodeID {
+		where = " on " + first
+	}
+	return fmt.Sprintf("this node has lost its Raft log (%s), and found no cluster to join, so it only serves what it has. "+
+		"Start the other nodes, if there are any. To start a new, paused cluster instead, create the empty file %s%s "+
+		"(as honua node install --new-cluster does), then restore %s with honua cluster snapshot restore",
+		storage.LogFile, filepath.Join(n.cfg.DataDirectory, bootstrapMarker), where, backup)
+}
+
+// watchLogFile notices if the log is deleted while it is open. Writes would go on succeeding, and be gone after a restart.
+func (n *Node) watchLogFile(ctx context.Context) error {
+	for clock.Tick(ctx, diskCheckInterval) {
+		rewritten, err := n.disk.KeepLogFile(func() bool {
+			_, err := identity.Read(n.cfg.DataDirectory)
+			return err == nil
+		})
+		switch {
+		case err != nil:
+			n.log.Error("the Raft log was deleted or replaced", "error", err)
+		case rewritten:
+			n.logRewritten.Store(time.Now().UnixNano())
+			n.log.Error("the Raft log was deleted, and has been written again", "directory", n.cfg.DataDirectory)
+		}
+	}
+	return nil
+}
+
+// Warnings returns what operators should know about this node's part in the cluster, each with its remedy.
+func (n *Node) Warnings() (warnings []string) {
+	if n.taskStuck.Load() {
+		warnings = append(warnings, health.LoopStuck.With().String())
+	}
+	if at := n.logRewritten.Load(); at != 0 && time.Since(time.Unix(0, at)) < logRewriteNotice {
+		warnings = append(warnings, health.LogDeleted.With(health.UTC(time.Unix(0, at))).String())
+	}
+	return warnings
+}

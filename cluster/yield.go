@@ -1,0 +1,126 @@
+package cluster
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/hashicorp/raft"
+
+	"github.com/honua-io/honua-gitops/cluster/internal/storage"
+	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
+)
+
+// A leader that cannot do its job yields to another voter (I32). Whatever the cause, it is then held down: other leaders
+// do not yield to it for a while. A fault that follows the leadership would otherwise make it circle for ever.
+
+const (
+	// A node that has yielded is held down for minHoldDown, and twice as long each further time, up to maxHoldDown.
+	minHoldDown = 30 * time.Second
+	maxHoldDown = 30 * time.Minute
+	// taskEndLimit is how long the leader's task may take to end after its term.
+	taskEndLimit = 10 * time.Second
+)
+
+var errNoSuccessor = errors.New("no voter can take over now: each is unreachable, lags, or has recently handed over itself")
+
+// Yield hands the leadership over to the best of some voters, because this node cannot do the leader's job. It skips those
+// that have recently yielded themselves, and fails if none is left.
+func (n *Node) Yield(ctx context.Context, reason string, candidates []string) error {
+	lead, err := n.established()
+	if err != nil {
+		return err
+	}
+	survey := n.surveyDisks(ctx, lead.raft, nil)
+	successor, found := survey.only(func(v voterDisk) bool {
+		return !v.heldDown && slices.Contains(candidates, string(v.server.ID))
+	}).best()
+	if !found {
+		return errNoSuccessor
+	}
+	n.log.Warn("this leader hands over", "reason", reason, "successor", string(successor.server.ID))
+	return n.yieldTo(ctx, lead.raft, successor, survey)
+}
+
+// yieldTo holds this node down, and transfers the leadership.
+func (n *Node) yieldTo(ctx context.Context, r *raft.Raft, successor voterDisk, survey diskSurvey) error {
+	ctx, cancel := context.WithTimeout(ctx, n.stallLimit())
+	defer cancel()
+	latency := n.disk.Latency()
+	if write, _ := survey.quorumWrite(max(latency.Last, latency.Pending)); write >= storage.SlowWrite {
+		n.askDisk(ctx, successor.server, &pb.DiskSurvey{VoterWriteUs: write.Microseconds()})
+	}
+	n.holdDown.begin(time.Now())
+	return n.transferTo(ctx, r, successor.server, survey.isQuorum(len(survey.answers)))
+}
+
+// impaired reports whether this node knows that it could not deploy as the leader.
+func (n *Node) impaired() bool {
+	return n.taskStuck.Load() || (n.cfg.Impaired != nil && n.cfg.Impaired())
+}
+
+// awaitTaskEnd waits until the work of a term has ended. A task that is stuck never does, and no other can begin. The node
+// then passes on each leadership that it wins, so that the cluster does not wait for it.
+func (n *Node) awaitTaskEnd(ctx context.Context, r *raft.Raft, t *tenure) {
+	defer n.taskStuck.Store(false)
+	timer := time.NewTimer(taskEndLimit)
+	defer timer.Stop()
+	for {
+		select {
+		case <-t.done:
+			return
+		case <-ctx.Done():
+			<-t.done
+			return
+		case <-timer.C:
+		}
+		if !n.taskStuck.Swap(true) {
+			n.log.Error("the leader's task does not end: this node cannot lead until it is restarted", "term", t.number)
+		}
+		if r.State() == raft.Leader {
+			n.passOn(ctx, r)
+		}
+		timer.Reset(taskPause)
+	}
+}
+
+// passOn gives away a leadership that this node cannot use at all, so a voter that is only held down will do. If all
+// others are stuck too, it stays.
+func (n *Node) passOn(ctx context.Context, r *raft.Raft) {
+	survey := n.surveyDisks(ctx, r, nil)
+	successor, found := survey.only(func(v voterDisk) bool { return !v.impaired || !v.heldDown }).best()
+	if !found {
+		return
+	}
+	n.log.Warn("this leader hands over", "reason", "its task of an earlier term is stuck", "successor", string(successor.server.ID))
+	if err := n.yieldTo(ctx, r, successor, survey); err != nil {
+		n.log.Warn("leadership not transferred", "error", err)
+	}
+}
+
+// holdDown is the time in which a node that has yielded is no successor for another leader that yields.
+type holdDown struct {
+	mu     sync.Mutex
+	length time.Duration
+	until  time.Time
+}
+
+func (h *holdDown) begin(now time.Time) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	switch {
+	case now.Sub(h.until) > maxHoldDown:
+		h.length = minHoldDown
+	case now.After(h.until): // otherwise it is another attempt at the same handover
+		h.length = min(2*h.length, maxHoldDown)
+	}
+	h.until = now.Add(h.length)
+}
+
+func (h *holdDown) active(now time.Time) bool {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	return now.Before(h.until)
+}

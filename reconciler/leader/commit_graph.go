@@ -1,0 +1,107 @@
+package leader
+
+import (
+	"context"
+	"sync"
+
+	"google.golang.org/protobuf/proto"
+
+	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/gitsync"
+	"github.com/honua-io/honua-gitops/internal/format"
+	"github.com/honua-io/honua-gitops/internal/platform/clock"
+	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
+)
+
+// graphStep is a move of an environment's commit graph from one head to another.
+type graphStep struct{ from, to string }
+
+// graphRequest returns what a read of a head has to add to the commit graph of an environment.
+func (w *BranchWatcher) graphRequest(state *fsm.State, environment, head string) gitsync.GraphRequest {
+	if w.graphSteps == nil || !state.FormatEnabled(format.CommitGraphs) {
+		return gitsync.GraphRequest{}
+	}
+	known := state.CommitGraph(environment).Head()
+	return gitsync.GraphRequest{Wanted: known != head, Known: known}
+}
+
+// needsGraph reports whether a head that is settled has to be read again, only for its history. That happens after an
+// upgrade, or if the previous leader did not live to record it. Each step is tried once, because a read may yield no graph.
+func (w *BranchWatcher) needsGraph(state *fsm.State, environment, head string) bool {
+	request := w.graphRequest(state, environment, head)
+	if !request.Wanted {
+		delete(w.graphSteps, environment) // a restore can take the graph back to where that step began
+		return false
+	}
+	return w.graphSteps[environment] != graphStep{request.Known, head}
+}
+
+// graphValue returns the graph of a finding as a part of a command, or nil if it has none.
+func graphValue(found Finding) *pb.CommitGraphValue {
+	if found.Reading == nil || found.Reading.Graph == nil || len(found.Reading.Graph.Commits) == 0 {
+		return nil
+	}
+	value := &pb.CommitGraphValue{Environment: found.Candidate.Environment, Partial: found.Reading.Graph.Partial}
+	for _, c := range found.Reading.Graph.Commits {
+		value.Commits = append(value.Commits, &pb.CommitValue{Id: c.SHA, Parents: c.Parents, Files: c.Files})
+	}
+	value.Commits[0].Digest = found.Candidate.Digest
+	return value
+}
+
+// graphQueue has the graphs that wait to be recorded, in the order of their reads. No decision depends on them, so they do
+// not go through the planner.
+type graphQueue struct {
+	mu      sync.Mutex
+	waiting []*pb.CommitGraphValue
+	added   chan struct{}
+}
+
+func newGraphQueue() *graphQueue { return &graphQueue{added: make(chan struct{}, 1)} }
+
+func (q *graphQueue) add(graph *pb.CommitGraphValue) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	q.waiting = append(q.waiting, graph)
+	select {
+	case q.added <- struct{}{}:
+	default:
+	}
+}
+
+// take returns as many graphs as fit into one command.
+func (q *graphQueue) take() []*pb.CommitGraphValue {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	count := 0
+	for size := 0; count < len(q.waiting); count++ {
+		size += proto.Size(q.waiting[count])
+		if size > fsm.MaxChunk && count > 0 {
+			break
+		}
+	}
+	taken := q.waiting[:count:count]
+	q.waiting = append([]*pb.CommitGraphValue(nil), q.waiting[count:]...)
+	return taken
+}
+
+// recordGraphs proposes the graphs of the queue until the term ends.
+func (t *tenure) recordGraphs(ctx context.Context) {
+	for ctx.Err() == nil {
+		graphs := t.graphs.take()
+		if len(graphs) == 0 {
+			select {
+			case <-ctx.Done():
+			case <-t.graphs.added:
+			}
+			continue
+		}
+		command := &pb.Payload{Command: &pb.Payload_RecordCommits{RecordCommits: &pb.RecordCommits{Graphs: graphs}}}
+		for {
+			_, err := t.Proposer.Propose(ctx, t.term, command)
+			if err == nil || !clock.Sleep(ctx, retryPause) {
+				break
+			}
+		}
+	}
+}

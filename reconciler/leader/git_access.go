@@ -1,0 +1,166 @@
+package leader
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/gitsync"
+	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
+)
+
+// checkTimeout bounds one attempt to read the repository. It is half of what a poll may take, so that a server which is
+// slow for everybody does not look faster from another node.
+const checkTimeout = 10 * time.Second
+
+// gitFault is a failure to read a branch that may be this node's alone.
+type gitFault struct {
+	branch string
+	// fetch means that the head was found, and could not be read.
+	fetch bool
+	text  string
+}
+
+// mayBeLocal reports whether another node, with its own credentials, network and processes, could avoid an error. A branch
+// that does not exist or a commit that is too large fails everywhere.
+func mayBeLocal(code string) bool {
+	local := []error{
+		gitsync.ErrAuth, gitsync.ErrHostKey, gitsync.ErrConfig, gitsync.ErrKeys, gitsync.ErrWorker, gitsync.ErrStorage,
+		gitsync.ErrUnavailable, gitsync.ErrTimeout, gitsync.ErrRedirect, gitsync.ErrGarbage,
+	}
+	return slices.ContainsFunc(local, func(err error) bool { return gitsync.Code(err) == code })
+}
+
+// asksForPause reports whether the server has said when it wants to be asked again. It is reachable then, and is obeyed.
+func asksForPause(err error) bool {
+	var pause interface{ RetryAt() time.Time }
+	return errors.As(err, &pause)
+}
+
+// gitAccess has the branches that this node failed to read at its last attempt. It outlives terms.
+type gitAccess struct {
+	mu     sync.Mutex
+	faults map[string]gitFault
+}
+
+// record notes the result of an attempt. fault is nil if nothing is wrong with this node.
+func (a *gitAccess) record(branch string, fault *gitFault) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	if fault == nil {
+		delete(a.faults, branch)
+		return
+	}
+	if a.faults == nil {
+		a.faults = map[string]gitFault{}
+	}
+	a.faults[branch] = *fault
+}
+
+// current returns the faults on the branches of some settings, sorted by branch.
+func (a *gitAccess) current(settings *fsm.Settings) (faults []gitFault) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	for _, branch := range slices.Sorted(maps.Keys(a.faults)) {
+		if follower(settings, branch) != "" {
+			faults = append(faults, a.faults[branch])
+		}
+	}
+	return faults
+}
+
+// follower returns an environment that follows a branch, or "".
+func follower(settings *fsm.Settings, branch string) string {
+	if settings == nil {
+		return ""
+	}
+	for _, e := range settings.Environments {
+		if e.Branch == branch {
+			return e.Name
+		}
+	}
+	return ""
+}
+
+// RepositoryError returns why this node's last attempt to read the repository failed. It is empty if that succeeded, or if
+// there was none.
+func (l *Leader) RepositoryError() string {
+	if faults := l.access.current(l.config.Store.State().Settings()); len(faults) > 0 {
+		return faults[0].text
+	}
+	return ""
+}
+
+// CheckRepository makes one attempt to read the repository, for a leader that looks for a successor.
+func (l *Leader) CheckRepository(ctx context.Context, r *pb.CheckRepositoryRequest) (*pb.CheckRepositoryResponse, error) {
+	attempts := []gitFault{{branch: r.GetBranch(), fetch: r.GetFetch()}}
+	if r.GetBranch() == "" {
+		attempts = l.access.current(l.config.Store.State().Settings())
+	}
+	answer := &pb.CheckRepositoryResponse{}
+	for _, attempt := range attempts {
+		fetched, err := l.config.tryRepository(ctx, attempt.branch, attempt.fetch)
+		if ctx.Err() != nil {
+			return nil, ctx.Err()
+		}
+		var fault *gitFault
+		if err != nil {
+			answer.Error = errorText(err)
+			fault = faultOf(attempt.branch, fetched, gitsync.Code(err), answer.GetError())
+		}
+		l.access.record(attempt.branch, fault)
+	}
+	return answer, nil
+}
+
+// faultOf returns the fault that an error stands for, or nil if it says nothing about this node. That includes a fetch that
+// took too long, because a first clone may.
+func faultOf(branch string, fetch bool, code, text string) *gitFault {
+	slowFetch := fetch && code == gitsync.Code(gitsync.ErrTimeout)
+	if !mayBeLocal(code) || slowFetch {
+		return nil
+	}
+	return &gitFault{branch: branch, fetch: fetch, text: text}
+}
+
+var errUnknownBranch = errors.New("no environment follows this branch")
+
+// tryRepository looks up the head of a branch, and reads it if fetch is set. fetched says whether it came to that.
+func (c Config) tryRepository(ctx context.Context, branch string, fetch bool) (fetched bool, err error) {
+	settings := c.Store.State().Settings()
+	environment := follower(settings, branch)
+	if environment == "" {
+		return false, errUnknownBranch
+	}
+	repository, err := c.Open(settings, branch)
+	if err != nil {
+		return false, err
+	}
+	defer repository.Close()
+	ctx, cancel := context.WithTimeout(ctx, checkTimeout)
+	defer cancel()
+	head, _, err := resolve(ctx, repository)
+	if err == nil && fetch {
+		fetched = true
+		_, err = readOne(ctx, repository, gitsync.Request{
+			Commit: head, Deployed: head, Environment: environment, Selector: noDataFiles{},
+			Verification: verification(settings, environment),
+		})
+	}
+	switch {
+	case err == nil, gitsync.KindOf(err) == gitsync.Content: // a commit that is refused has been read
+		return fetched, nil
+	case ctx.Err() != nil:
+		return fetched, gitsync.ErrTimeout
+	}
+	return fetched, err
+}
+
+// noDataFiles keeps a read from downloading anything but the configuration.
+type noDataFiles struct{}
+
+func (noDataFiles) Select(string, []gitsync.File) gitsync.Selection { return gitsync.Selection{} }
