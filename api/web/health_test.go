@@ -137,7 +137,7 @@ func TestReadiness(t *testing.T) {
 func TestHiddenPollErrorGetsGeneralAdvice(t *testing.T) {
 	failed := environmentView{name: "development", pollError: "no space", pollErrorCode: "mirror_storage"}
 	v := view{contact: leading(), environments: []environmentView{failed}}
-	if got := v.stale(failed, admintest.Epoch); len(got) != 1 || !strings.Contains(got[0].Remedy, "transfer-leader") {
+	if got := v.stale(failed, admintest.Epoch); len(got) != 1 || !strings.Contains(got[0].Remedy, "free space") {
 		t.Errorf("with reasons: %v", got)
 	}
 	v.hideReasons()

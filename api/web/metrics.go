@@ -29,6 +29,7 @@ type MetricsConfig struct {
 // counted in replicated state, so that every node exports the same values and a
 // leader change neither loses nor doubles one.
 type Metrics struct {
+	node     Node
 	registry *prometheus.Registry
 	requests *requestMetrics
 	git      *gitMetrics
@@ -44,7 +45,7 @@ func NewMetrics(cfg MetricsConfig) (*Metrics, error) {
 	if cfg.Now == nil {
 		cfg.Now = time.Now
 	}
-	m := &Metrics{registry: prometheus.NewRegistry(), requests: newRequestMetrics(), git: newGitMetrics(), denied: newDenied(), webhooks: newWebhooks()}
+	m := &Metrics{node: cfg.Node, registry: prometheus.NewRegistry(), requests: newRequestMetrics(), git: newGitMetrics(), denied: newDenied(), webhooks: newWebhooks()}
 	parts := []prometheus.Collector{
 		collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}),
 		newDeploymentCollector(cfg.Node, cfg.Now), newCaptureCollector(cfg.Node, cfg.Now),
@@ -73,7 +74,7 @@ func (m *Metrics) Register(c prometheus.Collector) error {
 // Handler answers scrapes, at most four at once. It never speaks OpenMetrics,
 // which would add _total to counters that alert rules name without it.
 func (m *Metrics) Handler() http.Handler {
-	scrape := promhttp.HandlerFor(m.registry, promhttp.HandlerOpts{
+	scrape := promhttp.HandlerFor(prometheus.GathererFunc(m.gather), promhttp.HandlerOpts{
 		MaxRequestsInFlight: 4,
 		Timeout:             10 * time.Second,
 		ErrorHandling:       promhttp.ContinueOnError,

@@ -60,3 +60,10 @@ func (c *machineCollector) Collect(out chan<- prometheus.Metric) {
 		gauge(out, c.expiry, float64(at.Unix()), file)
 	}
 }
+
+// NewLogCollector makes the metric of the log messages that a node could not write.
+func NewLogCollector(dropped func() uint64) prometheus.Collector {
+	return prometheus.NewCounterFunc(prometheus.CounterOpts{
+		Name: "honua_log_dropped_messages_total", Help: "Log messages that were lost because the log output blocked or failed.",
+	}, func() float64 { return float64(dropped()) })
+}

@@ -25,6 +25,7 @@ func mainWithSignals() int {
 	if worker := node.Worker(os.Args[1:]); worker != nil {
 		return worker(context.Background(), os.Stdin, os.Stdout)
 	}
+	node.CatchSignals(os.Args[1:])
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
 	context.AfterFunc(ctx, stop)

@@ -15,6 +15,11 @@ func (srv *Server) measure() error {
 	if err := srv.metrics.Register(web.NewColumnCollector(columns)); err != nil {
 		return err
 	}
+	if output := srv.process.Output; output != nil {
+		if err := srv.metrics.Register(web.NewLogCollector(func() uint64 { return output.Status().Dropped })); err != nil {
+			return err
+		}
+	}
 	if srv.backups != nil {
 		if err := srv.metrics.Register(web.NewBackupCollector(srv.webBackups)); err != nil {
 			return err

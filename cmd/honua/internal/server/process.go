@@ -6,7 +6,9 @@ import (
 	"io"
 	"log/slog"
 	"os"
+	"os/signal"
 	"sync"
+	"syscall"
 	"time"
 
 	"github.com/honua-io/honua-gitops/internal/buildinfo"
@@ -17,6 +19,8 @@ import (
 // Process has what a server gets from the process in which it runs.
 type Process struct {
 	Logger *slog.Logger
+	// Output is where the logger writes. It may be nil.
+	Output *logging.Buffer
 	// File is the node's appsettings.json, and Recent holds the newest lines of the
 	// log: both are for support bundles.
 	File    string
@@ -33,10 +37,15 @@ type Process struct {
 // recentBytes is how much of the log is kept in memory.
 const recentBytes = 1 << 20
 
-// Serve is what `honua server` does: it runs the node that a configuration file
-// describes until the context ends, logs to a writer, reports to systemd and reads
-// the log levels again on SIGHUP.
-func Serve(ctx context.Context, file string, log io.Writer) error {
+// LastWords is how long a process that exits waits for its log output.
+const LastWords = time.Second
+
+// Serve is what `honua server` does: it runs the node that a configuration file describes until the context ends, logs to a
+// buffer, reports to systemd and reads the log levels again on SIGHUP. The caller flushes the buffer.
+func Serve(ctx context.Context, file string, log *logging.Buffer) error {
+	hangups := make(chan os.Signal, 1) // one that arrives during the start waits here
+	signal.Notify(hangups, syscall.SIGHUP)
+	defer signal.Stop(hangups)
 	limitMemory()
 	defer reserveHeap()()
 	settings, err := config.Load(file, os.Environ())
@@ -47,7 +56,7 @@ func Serve(ctx context.Context, file string, log io.Writer) error {
 	if err != nil {
 		return err
 	}
-	process := Process{File: file, Recent: logging.NewRecent(recentBytes), Started: time.Now()}
+	process := Process{Output: log, File: file, Recent: logging.NewRecent(recentBytes), Started: time.Now()}
 	process.Executable, err = ownProgram()
 	if err != nil {
 		return err
@@ -59,11 +68,15 @@ func Serve(ctx context.Context, file string, log io.Writer) error {
 		return err
 	}
 	process.Logger = logger
+	log.OnDrop(func(lines uint64) {
+		logger.Warn("log messages were dropped, because the log output did not take them", "dropped", lines)
+	})
 	process.Exit = func(err error) {
 		logger.Error("this node ends its process; the others go on", "error", err)
+		log.Flush(LastWords)
 		os.Exit(1)
 	}
-	hangups := newReloading(file, levels, logger)
+	reloads := &reloading{file: file, levels: levels, logger: logger, hangups: hangups}
 	build := buildinfo.Get()
 	logger.InfoContext(ctx, "Honua GitOps starting", "version", build.Version, "commit", build.Commit, "node", settings.Cluster.NodeID)
 	for _, warning := range settings.Warnings {
@@ -73,7 +86,7 @@ func Serve(ctx context.Context, file string, log io.Writer) error {
 	if err := servers.begin(ctx); err != nil {
 		return fmt.Errorf("start node %s: %w", settings.Cluster.NodeID, err)
 	}
-	if err := supervised(ctx, servers, hangups); err != nil {
+	if err := supervised(ctx, servers, reloads); err != nil {
 		logger.ErrorContext(ctx, "the node stopped", "error", err)
 		return err
 	}

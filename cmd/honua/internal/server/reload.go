@@ -4,8 +4,6 @@ import (
 	"context"
 	"log/slog"
 	"os"
-	"os/signal"
-	"syscall"
 
 	"github.com/honua-io/honua-gitops/internal/config"
 	"github.com/honua-io/honua-gitops/internal/platform/logging"
@@ -21,16 +19,8 @@ type reloading struct {
 	hangups chan os.Signal
 }
 
-// newReloading catches SIGHUP from now on. Without it, the signal would end the process.
-func newReloading(file string, levels *logging.Levels, logger *slog.Logger) *reloading {
-	r := &reloading{file: file, levels: levels, logger: logger, hangups: make(chan os.Signal, 1)}
-	signal.Notify(r.hangups, syscall.SIGHUP)
-	return r
-}
-
 // run handles signals until the context ends.
 func (r *reloading) run(ctx context.Context, around func(ctx context.Context, work func())) {
-	defer signal.Stop(r.hangups)
 	for {
 		select {
 		case <-ctx.Done():

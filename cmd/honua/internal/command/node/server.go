@@ -1,10 +1,19 @@
 package node
 
 import (
+	"context"
+	"errors"
+	"os"
+	"os/signal"
+	"slices"
+	"strings"
+	"syscall"
+
 	"github.com/spf13/cobra"
 
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/cli"
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/server"
+	"github.com/honua-io/honua-gitops/internal/platform/logging"
 )
 
 const serverLong = `Runs one node: it takes part in its cluster, serves the layers of the active
@@ -24,10 +33,31 @@ func NewServerCommand(s *cli.Session) *cobra.Command {
 			if err := cli.CheckRunsNodes(cmd.CommandPath()); err != nil {
 				return err
 			}
-			return server.Serve(cmd.Context(), file, s.Err)
+			return serve(cmd.Context(), s, file)
 		},
 	}
 	command.Flags().StringVar(&file, "config", "", "the node's appsettings.json")
 	_ = command.MarkFlagRequired("config") // the flag was defined one line before
 	return command
+}
+
+// serve runs a node. Its last error goes through the buffer too, so that a blocked stderr cannot keep the process alive.
+func serve(ctx context.Context, s *cli.Session, file string) error {
+	log := logging.NewBuffer(s.Err)
+	defer log.Flush(server.LastWords)
+	s.Err = log
+	err := server.Serve(ctx, file, log)
+	if err == nil {
+		return nil
+	}
+	s.Report(err)
+	return errors.Join(err, cli.ErrReported)
+}
+
+// CatchSignals keeps SIGHUP and SIGPIPE from ending the process, from now until its exit, if the arguments start a node. It
+// does not ignore them, because child processes would inherit that.
+func CatchSignals(args []string) {
+	if slices.Contains(args, "server") && slices.ContainsFunc(args, func(arg string) bool { return strings.HasPrefix(arg, "--config") }) {
+		signal.Notify(make(chan os.Signal, 1), syscall.SIGHUP, syscall.SIGPIPE)
+	}
 }

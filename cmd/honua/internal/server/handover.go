@@ -1,0 +1,50 @@
+package server
+
+import (
+	"context"
+	"slices"
+
+	"github.com/honua-io/honua-gitops/internal/health"
+	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
+	"github.com/honua-io/honua-gitops/reconciler/leader"
+)
+
+// repositoryService lets the leader ask this node whether it can read the repository.
+type repositoryService struct {
+	pb.UnimplementedRepositoryServiceServer
+	leader *leader.Leader
+}
+
+func (s repositoryService) CheckRepository(ctx context.Context, r *pb.CheckRepositoryRequest) (*pb.CheckRepositoryResponse, error) {
+	return s.leader.CheckRepository(ctx, r)
+}
+
+// repositoryClient connects to the repositoryService of another node.
+func (srv *Server) repositoryClient(id string) (pb.RepositoryServiceClient, error) {
+	conn, err := srv.cluster.Conn(id)
+	if err != nil {
+		return nil, err
+	}
+	return pb.NewRepositoryServiceClient(conn), nil
+}
+
+// repositoryError lets the node half and the cluster ask the leader half, which is created after them.
+func (srv *Server) repositoryError() string { return srv.leader.RepositoryError() }
+
+// dutyWarnings returns what keeps this node from leading or from logging, each with its remedy.
+func (srv *Server) dutyWarnings() []string {
+	found := srv.cluster.Warnings()
+	if stuck := health.LoopStuck.With().String(); srv.leader.Stuck() && !slices.Contains(found, stuck) {
+		found = append(found, stuck)
+	}
+	if srv.process.Output == nil {
+		return found
+	}
+	switch output := srv.process.Output.Status(); {
+	case output.Blocked:
+		found = append(found, health.LogOutputBlocked.With().String())
+	case output.Err != nil:
+		found = append(found, health.LogOutputFailed.With(output.Err).String())
+	}
+	return found
+}
