@@ -20,6 +20,9 @@ type audits struct {
 func (s *audits) ListAuditRecords(ctx context.Context, r *pb.ListAuditRecordsRequest) (*pb.ListAuditRecordsResponse, error) {
 	var c check
 	c.optionalName("environment", r.GetEnvironment())
+	if r.GetAfterSequence() != 0 && !r.GetAscending() {
+		c.add("after_sequence", "needs ascending")
+	}
 	if err := c.err(); err != nil {
 		return nil, err
 	}
@@ -28,7 +31,7 @@ func (s *audits) ListAuditRecords(ctx context.Context, r *pb.ListAuditRecordsReq
 		return nil, err
 	}
 	list := []string{"audit", r.GetEnvironment(), fmt.Sprint(r.GetAscending())}
-	after, err := position(r.GetPageToken(), 0, list...)
+	after, err := position(r.GetPageToken(), r.GetAfterSequence(), list...)
 	if err != nil {
 		return nil, err
 	}
@@ -42,6 +45,9 @@ func (s *audits) ListAuditRecords(ctx context.Context, r *pb.ListAuditRecordsReq
 	}
 	messages, last, more := page(visibleOnly(auditOf(records, r.GetEnvironment()), func(r *fsm.AuditRecord) string { return r.Environment }, visible), pageSize(r.GetPageSize()), auditMessage)
 	answer := &pb.ListAuditRecordsResponse{Records: messages, AppliedIndex: state.Index()}
+	if r.GetAscending() && len(messages) > 0 {
+		answer.PreviousHash = hashBefore(state, messages[0].GetSequence())
+	}
 	if more {
 		answer.NextPageToken = pageToken(last.Sequence, list...)
 	}
@@ -60,10 +66,27 @@ func auditFrom(state *fsm.State, after uint64, ascending bool) (iter.Seq[*fsm.Au
 	if first := state.FirstAudit(); after > 0 && after+1 < first {
 		return nil, &problem{
 			failure: OutOfRange, reason: "audit_cut",
-			message: fmt.Sprintf("the records %d to %d are not kept any more: begin without a token", after+1, first-1),
+			message: fmt.Sprintf("the records %d to %d are not kept any more: begin with the oldest one", after+1, first-1),
+		}
+	}
+	if last := state.Meta().AuditSequence; after > last {
+		return nil, &problem{
+			failure: OutOfRange, reason: "audit_ahead",
+			message: fmt.Sprintf("the audit log ends with record %d, before record %d: begin with the oldest one", last, after),
 		}
 	}
 	return state.Audit(after + 1), nil
+}
+
+// hashBefore returns the hash of the record before a retained one, or "" before the very first.
+func hashBefore(state *fsm.State, sequence uint64) string {
+	if sequence == 1 {
+		return ""
+	}
+	for r := range state.AuditBack(sequence - 1) {
+		return hash(r.Hash)
+	}
+	return hash(state.Meta().AuditAnchor)
 }
 
 func auditOf(records iter.Seq[*fsm.AuditRecord], environment string) iter.Seq[*fsm.AuditRecord] {

@@ -135,3 +135,25 @@ func TestAuditWithoutATokenBeginsAtWhatIsKept(t *testing.T) {
 		t.Error(err)
 	}
 }
+
+func TestAuditContinuesAfterASequence(t *testing.T) {
+	a := serve(t)
+	a.node.Deploy("roads")
+	all := must(a.audits.ListAuditRecords(t.Context(), &pb.ListAuditRecordsRequest{Ascending: true}))(t).GetRecords()
+	last := uint64(len(all))
+	got := readAudit(t, a, &pb.ListAuditRecordsRequest{Ascending: true, AfterSequence: last - 3, PageSize: 2})
+	if !slices.Equal(got, []uint64{last - 2, last - 1, last}) {
+		t.Errorf("the last three of %d records are %v", last, got)
+	}
+	page := must(a.audits.ListAuditRecords(t.Context(), &pb.ListAuditRecordsRequest{Ascending: true, AfterSequence: 2}))(t)
+	if page.GetPreviousHash() != all[1].GetHash() {
+		t.Errorf("the hash before record 3 is %q", page.GetPreviousHash())
+	}
+	if got := readAudit(t, a, &pb.ListAuditRecordsRequest{Ascending: true, AfterSequence: last}); len(got) > 0 {
+		t.Errorf("after the last record come %v", got)
+	}
+	_, err := a.audits.ListAuditRecords(t.Context(), &pb.ListAuditRecordsRequest{Ascending: true, AfterSequence: last + 1})
+	wantCode(t, err, codes.OutOfRange, "AUDIT_AHEAD")
+	_, err = a.audits.ListAuditRecords(t.Context(), &pb.ListAuditRecordsRequest{AfterSequence: 1})
+	wantCode(t, err, codes.InvalidArgument, "INVALID_REQUEST")
+}

@@ -58,13 +58,18 @@ func auditTable(s *cli.Session, w io.Writer, records []view.AuditRecord) error {
 
 func newAuditVerifyCommand(s *cli.Session) *cobra.Command {
 	return &cobra.Command{
-		Use:     "verify",
-		Short:   "Verify that no audit record was changed, removed or inserted",
-		Example: "  honua audit verify",
-		Args:    cobra.NoArgs,
-		RunE: func(cmd *cobra.Command, _ []string) error {
+		Use:   "verify [FILE]",
+		Short: "Verify that no audit record was changed, removed or inserted",
+		Long: `Verify the hash chain of the cluster's audit log. With FILE, verify an export instead, which needs no cluster.
+Records that were removed from the end of a file cannot be detected.`,
+		Example: "  honua audit verify\n  honua audit verify audit.jsonl",
+		Args:    cobra.MaximumNArgs(1),
+		RunE: func(cmd *cobra.Command, args []string) error {
 			if err := s.CheckFormat(); err != nil {
 				return err
+			}
+			if len(args) == 1 {
+				return verifyAuditFile(s, args[0])
 			}
 			var answer *pb.VerifyAuditChainResponse
 			err := s.Call(cmd.Context(), func(ctx context.Context, c *client.Client) (err error) {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"iter"
 
 	"github.com/spf13/cobra"
 
@@ -15,76 +16,133 @@ import (
 
 func newAuditExportCommand(s *cli.Session) *cobra.Command {
 	var read cli.ReadFlags
-	var environment string
+	var environment, archive string
 	var after uint64
 	command := &cobra.Command{
 		Use:   "export",
 		Short: "Export the audit log as JSON Lines, oldest first",
-		Long: `Export the audit log as JSON Lines, oldest first. To continue an earlier export, pass the sequence number of its last
-line as --after. The command fails if the records in between are no longer retained.`,
-		Example: "  honua audit export > audit.jsonl\n  honua audit export --after 4711 >> audit.jsonl",
+		Long: `Export the audit log as JSON Lines, oldest first.
+
+To keep a complete archive, run the command with --append every hour. It adds the records that follow the file's last
+one, and fails if the cluster's log does not continue from that record.`,
+		Example: "  honua audit export --append audit.jsonl\n  honua audit export -e production --after 4711",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if s.Flags.Output != cli.FormatTable && s.Flags.Output != cli.FormatJSON {
 				return errors.New("an export is always JSON lines")
 			}
+			if cmd.Flags().Changed("append") {
+				return appendAudit(cmd.Context(), s, archive, read.Consistency())
+			}
 			return exportAudit(cmd.Context(), s, &pb.ListAuditRecordsRequest{
-				Environment: environment, Consistency: read.Consistency(), Ascending: true, PageSize: cli.MaxPage,
-			}, after)
+				Environment: environment, Consistency: read.Consistency(), AfterSequence: after,
+			})
 		},
 	}
 	command.Flags().StringVarP(&environment, "environment", "e", "", "only what concerns this environment")
 	command.Flags().Uint64Var(&after, "after", 0, "only records after this sequence")
+	command.Flags().StringVar(&archive, "append", "", "add the new records to this file, which is created if it is missing")
+	command.MarkFlagsMutuallyExclusive("append", "environment")
+	command.MarkFlagsMutuallyExclusive("append", "after")
 	read.Register(command.Flags())
 	return command
 }
 
-// exportAudit writes the records page by page, so that they never have to fit
-// into memory.
-func exportAudit(ctx context.Context, s *cli.Session, request *pb.ListAuditRecordsRequest, after uint64) error {
-	if err := keptSince(ctx, s, after); err != nil {
+// exportedRecord is one line of an export.
+type exportedRecord struct {
+	view.AuditRecord
+	// PreviousHash makes the first record verifiable, if the export does not begin with the log.
+	PreviousHash string `json:"previousHash,omitempty"`
+}
+
+func exportAudit(ctx context.Context, s *cli.Session, request *pb.ListAuditRecordsRequest) error {
+	if err := checkAuditRange(ctx, s, request); err != nil {
 		return err
 	}
-	for first := true; first || request.GetPageToken() != ""; first = false {
-		var page *pb.ListAuditRecordsResponse
-		err := s.Call(ctx, func(ctx context.Context, c *client.Client) (err error) {
-			page, err = c.Audit().ListAuditRecords(ctx, request)
-			return err
-		})
+	for record, err := range auditRecords(ctx, s, request) {
+		if err == nil {
+			err = cli.WriteJSONLine(s.Out, record)
+		}
 		if err != nil {
 			return err
 		}
-		if err := exportPage(s, page.GetRecords(), after); err != nil {
-			return err
-		}
-		request.PageToken = page.GetNextPageToken()
 	}
 	return nil
 }
 
-func exportPage(s *cli.Session, records []*pb.AuditRecord, after uint64) error {
-	for _, r := range records {
-		if r.GetSequence() <= after {
-			continue
-		}
-		if err := cli.WriteJSONLine(s.Out, view.NewAuditRecord(r)); err != nil {
-			return err
+// auditRecords yields the records of a request, oldest first. It reads them page by page, so that they never have to fit
+// into memory.
+func auditRecords(ctx context.Context, s *cli.Session, request *pb.ListAuditRecordsRequest) iter.Seq2[exportedRecord, error] {
+	request.Ascending = true
+	request.PageSize = cli.MaxPage
+	return func(yield func(exportedRecord, error) bool) {
+		for first := true; first || request.GetPageToken() != ""; first = false {
+			page, err := listAudit(ctx, s, request)
+			if err != nil {
+				yield(exportedRecord{}, err)
+				return
+			}
+			for i, r := range page.GetRecords() {
+				record := exportedRecord{AuditRecord: view.NewAuditRecord(r)}
+				if first && i == 0 {
+					record.PreviousHash = page.GetPreviousHash()
+				}
+				// Nodes before 0.9.0 begin with their oldest record.
+				if r.GetSequence() > request.GetAfterSequence() && !yield(record, nil) {
+					return
+				}
+			}
+			request.PageToken = page.GetNextPageToken()
 		}
 	}
-	return nil
 }
 
-// keptSince returns an error if the cluster has already deleted some of the
-// records after a sequence number.
-func keptSince(ctx context.Context, s *cli.Session, after uint64) error {
+func listAudit(ctx context.Context, s *cli.Session, request *pb.ListAuditRecordsRequest) (page *pb.ListAuditRecordsResponse, err error) {
+	err = s.Call(ctx, func(ctx context.Context, c *client.Client) (err error) {
+		page, err = c.Audit().ListAuditRecords(ctx, request)
+		return err
+	})
+	return page, err
+}
+
+// retainedAudit returns the sequences of the oldest and the newest record of the cluster.
+func retainedAudit(ctx context.Context, s *cli.Session, consistency pb.Consistency) (first, last uint64, err error) {
+	// This read comes first, because the next one has only what its node has applied.
+	newest, err := listAudit(ctx, s, &pb.ListAuditRecordsRequest{PageSize: 1, Consistency: consistency})
+	if err != nil {
+		return 0, 0, err
+	}
+	var chain *pb.VerifyAuditChainResponse
+	err = s.Call(ctx, func(ctx context.Context, c *client.Client) (err error) {
+		chain, err = c.Audit().VerifyAuditChain(ctx, &pb.VerifyAuditChainRequest{})
+		return err
+	})
+	first = chain.GetFirstSequence()
+	if chain.GetRecords() > 0 {
+		last = first + chain.GetRecords() - 1
+	}
+	for _, r := range newest.GetRecords() {
+		last = max(last, r.GetSequence())
+	}
+	return first, last, err
+}
+
+// checkAuditRange returns an error unless the cluster's log continues from the sequence of a request. Nodes before 0.9.0 do
+// not check that themselves.
+func checkAuditRange(ctx context.Context, s *cli.Session, request *pb.ListAuditRecordsRequest) error {
+	after := request.GetAfterSequence()
 	if after == 0 {
 		return nil
 	}
-	return s.Call(ctx, func(ctx context.Context, c *client.Client) error {
-		chain, err := c.Audit().VerifyAuditChain(ctx, &pb.VerifyAuditChainRequest{})
-		if err == nil && chain.GetFirstSequence() > after+1 {
-			return fmt.Errorf("the records %d to %d are not kept any more: export without --after", after+1, chain.GetFirstSequence()-1)
-		}
+	first, last, err := retainedAudit(ctx, s, request.GetConsistency())
+	switch {
+	case err != nil:
 		return err
-	})
+	case first > after+1:
+		return fmt.Errorf("the records %d to %d are not kept any more: export without --after", after+1, first-1)
+	case after > last:
+		return fmt.Errorf("the audit log ends with record %d, before record %d: this is another cluster, or it was restored "+
+			"from a backup; export to a new file without --after", last, after)
+	}
+	return nil
 }

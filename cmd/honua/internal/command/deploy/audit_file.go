@@ -1,0 +1,144 @@
+package deploy
+
+import (
+	"bufio"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+
+	"github.com/honua-io/honua-gitops/cmd/honua/internal/cli"
+	"github.com/honua-io/honua-gitops/cmd/honua/view"
+	"github.com/honua-io/honua-gitops/internal/auditlog"
+	"github.com/honua-io/honua-gitops/internal/platform/filelock"
+	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
+)
+
+const keepAndStartAnew = "keep the file, and start a new one"
+
+// appendAudit adds to an archive the records that follow its last one. It writes only records that continue the file's
+// chain of hashes, so the file has every record, or the command fails.
+func appendAudit(ctx context.Context, s *cli.Session, path string, consistency pb.Consistency) (err error) {
+	file, err := os.OpenFile(path, os.O_RDWR|os.O_CREATE, 0o600)
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, file.Close()) }()
+	if err := filelock.TryLockFile(file); err != nil {
+		return fmt.Errorf("%s: another export is writing to it: %w", path, err)
+	}
+	info, err := file.Stat()
+	if err != nil {
+		return err
+	}
+	tail, err := auditlog.ReadTail(file, info.Size())
+	if err != nil {
+		return fmt.Errorf("%s cannot be continued: %w", path, err)
+	}
+	if err := file.Truncate(tail.End); err != nil {
+		return err
+	}
+	out := bufio.NewWriter(io.NewOffsetWriter(file, tail.End))
+	if tail.NeedsNewline {
+		fmt.Fprintln(out)
+	}
+	err = writeAuditAfter(ctx, s, out, tail.Last, consistency)
+	if err := errors.Join(err, out.Flush(), file.Sync()); err != nil {
+		return fmt.Errorf("%s: %w", path, err)
+	}
+	return nil
+}
+
+// writeAuditAfter writes the records that follow one, whose sequence is 0 for a new file.
+func writeAuditAfter(ctx context.Context, s *cli.Session, out io.Writer, known auditlog.Record, consistency pb.Consistency) error {
+	first, last, err := retainedAudit(ctx, s, consistency)
+	if err != nil {
+		return err
+	}
+	foreign := fmt.Errorf("the cluster's audit log does not have the file's last record, %d, because this is another cluster, "+
+		"or it was restored from an older backup: %s", known.Sequence, keepAndStartAnew)
+	request := &pb.ListAuditRecordsRequest{Consistency: consistency}
+	chain := auditlog.After(known)
+	switch {
+	case known.Sequence == 0:
+	case known.Sequence > last:
+		return foreign
+	case known.Sequence+1 < first:
+		return fmt.Errorf("the records %d to %d are not kept any more: %s", known.Sequence+1, first-1, keepAndStartAnew)
+	default: // the known record is read again, if it is still there, because no other may follow that would show its hash
+		request.AfterSequence = max(known.Sequence, first) - 1
+	}
+	listed := uint64(0)
+	for record, err := range auditRecords(ctx, s, request) {
+		if err != nil {
+			return err
+		}
+		listed++
+		if record.Sequence == known.Sequence {
+			if record.Hash != known.Hash {
+				return foreign
+			}
+			continue
+		}
+		if chain.Last != 0 {
+			record.PreviousHash = ""
+		}
+		switch err := chain.Add(record.forChain()); {
+		case errors.Is(err, auditlog.ErrSequence):
+			return errAuditHidden
+		case err != nil && chain.Last == known.Sequence:
+			return foreign
+		case err != nil:
+			return fmt.Errorf("the cluster's audit log is broken, or was replaced during the export: %w", err)
+		}
+		if err := cli.WriteJSONLine(out, record); err != nil {
+			return err
+		}
+	}
+	if chain.Last < last || (listed == 0 && last > 0) {
+		return errAuditHidden
+	}
+	return nil
+}
+
+var errAuditHidden = errors.New("some audit records are hidden from you: --append needs the role viewer in every environment")
+
+func (r exportedRecord) forChain() auditlog.Record {
+	record := auditlog.Record{
+		Sequence: r.Sequence, Index: r.Index, Actor: r.Actor, Authentication: r.Authentication, Source: r.Source,
+		Action: r.Action, Environment: r.Environment, Object: r.Object, Reason: r.Reason, Detail: r.Detail,
+		RequestID: r.RequestID, Hash: r.Hash, PreviousHash: r.PreviousHash,
+	}
+	if r.At != nil {
+		record.At = r.At.Time
+	}
+	return record
+}
+
+// verifyAuditFile verifies an export, without a cluster.
+func verifyAuditFile(s *cli.Session, path string) error {
+	file, err := os.Open(path)
+	if err != nil {
+		return err
+	}
+	defer file.Close() //nolint:errcheck // it is only read
+	chain, err := auditlog.Verify(file)
+	shown := view.AuditChain{
+		Intact: err == nil, Records: chain.Len(), FirstSequence: chain.First, HeadHash: chain.Head, AnchorHash: chain.Anchor,
+	}
+	broken, isBroken := errors.AsType[*auditlog.BrokenError](err)
+	switch {
+	case isBroken:
+		shown.BrokenAt = chain.Last + 1
+		printErr := s.Print(shown, func(io.Writer) error { return nil })
+		return errors.Join(fmt.Errorf("%s: the chain is broken at %w", path, broken), printErr)
+	case err != nil:
+		return fmt.Errorf("%s: %w", path, err)
+	case chain.Len() == 0:
+		return fmt.Errorf("%s has no audit records", path)
+	case chain.Anchor == "":
+		s.Warn([]string{fmt.Sprintf("the content of record %d cannot be verified, because the file lacks the hash before it", chain.First)})
+	}
+	return printChain(s, shown)
+}
