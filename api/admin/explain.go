@@ -58,8 +58,8 @@ func (c *core) recognise(err error) *problem {
 		message = s.Message()
 	}
 	if failure == NoQuorum {
-		message = "no quorum: " + strings.TrimPrefix(message, "no quorum: ") +
-			"; nothing was changed, reads with consistency STALE and serving go on"
+		// It must not say that nothing was changed: without a leader, no node can look up an earlier attempt (I3).
+		message = "no quorum: " + strings.TrimPrefix(message, "no quorum: ") + "; reads with consistency STALE and serving go on"
 	}
 	return c.hint(&problem{failure: failure, message: message})
 }

@@ -25,6 +25,8 @@ type call struct {
 	message   any
 	effect    effect
 	requestID string
+	// repeated means that the caller chose the request id, and may have sent it before.
+	repeated bool
 }
 
 const requestIDField = protoreflect.Name("request_id")
@@ -46,7 +48,8 @@ func newCall(method string, message any, newID func() string) call {
 	}
 	c.effect = keyed
 	c.requestID = m.ProtoReflect().Get(field).String()
-	if c.requestID == "" {
+	c.repeated = c.requestID != ""
+	if !c.repeated {
 		c.requestID = newID()
 		copied := proto.Clone(m)
 		copied.ProtoReflect().Set(field, protoreflect.ValueOfString(c.requestID))

@@ -125,7 +125,7 @@ func TestOutcomes(t *testing.T) {
 		{"refused on the way", []error{revoked}, ErrRefused, NotExecuted, "the token is revoked"},
 		{"refused on the way after unknown stays unknown", []error{unknown, revoked}, ErrRefused, Unknown, "the token is revoked"},
 		{"denied", []error{status.Error(codes.PermissionDenied, "needs admin")}, ErrRefused, NotExecuted, "needs admin"},
-		{"no quorum", []error{noLeader("")}, ErrNoLeader, NotExecuted, "no quorum"},
+		{"no quorum cannot rule out an earlier call", []error{noLeader("")}, ErrNoLeader, Unknown, "no quorum"},
 		{"no quorum after unknown stays unknown", []error{unknown, noLeader("")}, ErrTimeout, Unknown, "unknown"},
 		{"unknown", []error{unknown}, ErrTimeout, Unknown, "the outcome is unknown"},
 		{"broken", []error{status.Error(codes.Internal, "a bug")}, ErrFailed, Unknown, "a bug"},
@@ -235,6 +235,21 @@ func TestMessage(t *testing.T) {
 	} {
 		if got := Message(err); got != want {
 			t.Errorf("%v: %q, want %q", err, got, want)
+		}
+	}
+}
+
+// I3: an id that the client has generated cannot have been sent before.
+func TestOnlyANewRequestIsNotExecutedWithoutAQuorum(t *testing.T) {
+	released := answer(codes.Unavailable, "no_quorum", "no quorum; nothing was changed, reads go on", map[string]string{"outcome": "not_executed"})
+	node := startNode(t, &fakeNode{approve: func(context.Context, *pb.ApproveDeploymentRequest) (*pb.ApproveDeploymentResponse, error) {
+		return nil, released
+	}})
+	c := newTestClient(t, Config{Addresses: []string{node.address}})
+	for id, want := range map[string]Outcome{"": NotExecuted, "sent-before": Unknown} {
+		_, err := c.Deployments().ApproveDeployment(withDeadline(t, 300*time.Millisecond), &pb.ApproveDeploymentRequest{RequestId: id})
+		if OutcomeOf(err) != want || strings.Contains(err.Error(), "nothing was changed") != (want == NotExecuted) {
+			t.Errorf("with the id %q: %v: %v", id, OutcomeOf(err), err)
 		}
 	}
 }

@@ -224,7 +224,9 @@ func (a *attempts) unreachableFor(ctx context.Context) error {
 
 func (a *attempts) failure(reason error) error {
 	failure := &Error{Method: a.call.method, RequestID: a.call.requestID, Reason: reason, Cause: a.last}
-	if a.unknown {
+	// Without an answer of the cluster, nobody has looked up what became of an earlier call with the same id (I3).
+	unresolved := a.call.repeated && !errors.Is(reason, ErrRefused)
+	if a.unknown || unresolved {
 		failure.Outcome = Unknown
 	}
 	return failure

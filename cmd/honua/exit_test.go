@@ -32,9 +32,13 @@ func TestErrorsSayWhatToDo(t *testing.T) {
 		says   []string
 	}{
 		{"unknown outcome", unknown, cli.ExitUnknown, []string{"the outcome is unknown", "--request-id 0190"}},
-		{"no quorum", noQuorum, cli.ExitNoLeader, []string{"Error: no quorum: no leader is known", "A majority of the voters"}},
+		{"no quorum for a retry", noQuorum, cli.ExitUnknown, []string{"the outcome is unknown: no quorum", "A majority of the voters"}},
 		{"too old to tell", tooOld, cli.ExitUnknown, []string{"the outcome is unknown: request 0190-mine is older"}},
 		{"denied", denied, cli.ExitDenied, []string{"needs the role approver"}},
+	}
+	first := honua(t, "deployment", "approve", "d", "--timeout", "400ms", "--address", (&fakeAPI{approve: noQuorum}).serve(t))
+	if first.code != cli.ExitNoLeader || !strings.HasPrefix(first.err, "Error: no quorum: no leader is known") {
+		t.Errorf("a first attempt without a quorum exits with %d: %s", first.code, first.err)
 	}
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {

@@ -141,7 +141,8 @@ func hints(err error, address string) []string {
 	case errors.Is(err, client.ErrUnreachable):
 		lines = append(lines, fmt.Sprintf("Tried %s. Is a node running there? Name others with --address or %s; 'honua dev' starts a cluster here.",
 			address, connection.EnvAddress))
-	case errors.Is(err, client.ErrNoLeader):
+	}
+	if errors.Is(err, client.ErrNoLeader) {
 		lines = append(lines, "A majority of the voters has to run and reach each other; 'honua status --stale' shows what a node knows.")
 	}
 	return lines

@@ -7,7 +7,6 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"github.com/honua-io/honua-gitops/api/client"
 	"github.com/honua-io/honua-gitops/internal/network/connection"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
@@ -121,10 +120,6 @@ func (w *WriteFlags) RegisterApproval(flags *pflag.FlagSet, overrideEffect strin
 	w.RegisterWait(flags)
 }
 
-// ID returns the request id of this change.
-func (w *WriteFlags) ID() string {
-	if w.RequestID == "" {
-		w.RequestID = client.NewRequestID(time.Now())
-	}
-	return w.RequestID
-}
+// ID returns the request id of a change that is repeated. For a new change it is empty, and the client generates one. That
+// is how the client knows whether an earlier attempt may have been executed.
+func (w *WriteFlags) ID() string { return w.RequestID }

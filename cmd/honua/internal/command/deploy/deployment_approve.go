@@ -41,7 +41,7 @@ script cannot approve a commit that arrived a second ago.`,
 			} else if err := chooseApproval(cmd.Context(), s, choice, request); err != nil {
 				return err
 			}
-			request.RequestId = write.ID() // it has the time, and the question may have been open for long
+			request.RequestId = write.ID()
 			return decide(cmd.Context(), s, &write, func(ctx context.Context, c *client.Client) (decided, error) {
 				answer, err := c.Deployments().ApproveDeployment(ctx, request)
 				return decided{answer.GetDeployment(), answer.GetAppliedIndex()}, err
