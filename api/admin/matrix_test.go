@@ -12,6 +12,7 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/types/known/durationpb"
 	"google.golang.org/protobuf/types/known/emptypb"
 	"google.golang.org/protobuf/types/known/timestamppb"
 
@@ -88,6 +89,8 @@ func cells(id, capture string) map[string]cell {
 		pb.CaptureService_RejectCapture_FullMethodName:        {request: &pb.RejectCaptureRequest{Id: capture, Reason: "r"}},
 		pb.CaptureService_RollbackCapture_FullMethodName:      {request: &pb.RollbackCaptureRequest{Environment: env, Layer: "db:roads", Reason: "r"}},
 		pb.RetirementService_RemoveEnvironment_FullMethodName: {request: &pb.RemoveEnvironmentRequest{Environment: env}, scope: everywhere},
+
+		pb.CommitService_WaitForCommit_FullMethodName: {request: &pb.WaitForCommitRequest{Environment: env, Commit: "abcd", Timeout: &durationpb.Duration{}}},
 
 		pb.RollbackService_GetRollback_FullMethodName: {request: &pb.GetRollbackRequest{Environment: env, OperationId: 1}},
 

@@ -63,6 +63,8 @@ var methods = map[string]access{
 	pb.ClusterService_ChangeGossipKey_FullMethodName:    {least: Admin, everywhere: true},
 	pb.ClusterService_ListGossipKeys_FullMethodName:     {least: Admin, everywhere: true},
 
+	pb.CommitService_WaitForCommit_FullMethodName: {least: Viewer},
+
 	pb.RollbackService_GetRollback_FullMethodName: {least: Viewer},
 
 	pb.CaptureService_ListCapturedTables_FullMethodName: {least: Viewer},
@@ -110,6 +112,8 @@ var methods = map[string]access{
 
 	pb.FailoverService_ConfirmLeaderLoss_FullMethodName: {node: true},
 	pb.FailoverService_EndorseCandidate_FullMethodName:  {node: true},
+
+	pb.RepositoryService_CheckRepository_FullMethodName: {node: true},
 
 	pb.ReplicaService_Leave_FullMethodName: {node: true},
 

@@ -18,6 +18,7 @@ import (
 func nodeServices(r grpc.ServiceRegistrar) {
 	pb.RegisterPeerServiceServer(r, &pb.UnimplementedPeerServiceServer{})
 	pb.RegisterFailoverServiceServer(r, &pb.UnimplementedFailoverServiceServer{})
+	pb.RegisterRepositoryServiceServer(r, &pb.UnimplementedRepositoryServiceServer{})
 	pb.RegisterReplicaServiceServer(r, &pb.UnimplementedReplicaServiceServer{})
 	pb.RegisterNodeServiceServer(r, &pb.UnimplementedNodeServiceServer{})
 	pb.RegisterBlobServiceServer(r, &pb.UnimplementedBlobServiceServer{})

@@ -21,6 +21,7 @@ func TestThePageOfTheAPIIsComplete(t *testing.T) {
 	between := map[string]bool{
 		pb.PeerService_ServiceDesc.ServiceName: true, pb.NodeService_ServiceDesc.ServiceName: true, pb.SessionService_ServiceDesc.ServiceName: true,
 		pb.BlobService_ServiceDesc.ServiceName: true, pb.FailoverService_ServiceDesc.ServiceName: true, pb.ReplicaService_ServiceDesc.ServiceName: true,
+		pb.RepositoryService_ServiceDesc.ServiceName: true,
 	}
 	for method := range methods {
 		service, name, _ := strings.Cut(strings.TrimPrefix(method, "/"), "/")

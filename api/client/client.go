@@ -66,6 +66,9 @@ func (c *Client) Environments() pb.EnvironmentServiceClient {
 	return pb.NewEnvironmentServiceClient(c)
 }
 
+// Commits returns the service that says whether a commit is served. Nodes before 0.9.0 do not have it.
+func (c *Client) Commits() pb.CommitServiceClient { return pb.NewCommitServiceClient(c) }
+
 // Cluster returns the cluster service.
 func (c *Client) Cluster() pb.ClusterServiceClient { return pb.NewClusterServiceClient(c) }
 

@@ -65,6 +65,16 @@ func (h *Handler) call(w http.ResponseWriter, r *http.Request) {
 	h.send(w, response)
 }
 
+// refuseGet answers a GET of a method. It would otherwise get the console's page, which scripts take for a success.
+func refuseGet(w http.ResponseWriter, r *http.Request) {
+	if findMethod(r.PathValue("service"), r.PathValue("method")) == nil {
+		fail(w, http.StatusNotFound, "There is no such method.")
+		return
+	}
+	w.Header().Set("Allow", http.MethodPost)
+	fail(w, http.StatusMethodNotAllowed, "Call this method with POST, and send its request as JSON.")
+}
+
 // findMethod finds a method of the API that does not stream, or returns nil. It also finds methods that only nodes
 // call, but the server inside the process does not offer those.
 func findMethod(service, method string) protoreflect.MethodDescriptor {

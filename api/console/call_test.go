@@ -24,6 +24,8 @@ func TestRefusals(t *testing.T) {
 		says              string
 	}{
 		"a file that is not there":     {"GET", "/ui/static/none.js", "", http.StatusNotFound, "not found"},
+		"a GET of a method":            {"GET", "/ui/api/ClusterService/GetStatus", ada, http.StatusMethodNotAllowed, "with POST"},
+		"a GET of no method":           {"GET", "/ui/api/ClusterService/Nothing", ada, http.StatusNotFound, "There is no such method."},
 		"a method that takes a stream": {"POST", "/ui/api/ClusterService/RestoreSnapshot", ada, http.StatusNotFound, "There is no such method."},
 		"a method that sends a stream": {"POST", "/ui/api/ClusterService/SaveSnapshot", ada, http.StatusNotFound, "There is no such method."},
 		"events for somebody no role":  {"GET", "/ui/api/watch", "Bearer stranger-token", http.StatusForbidden, "sam has no role"},

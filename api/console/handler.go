@@ -40,6 +40,7 @@ func New(config Config) (*Handler, error) {
 	mux.HandleFunc("GET /ui/", h.page)
 	mux.Handle("GET /ui/static/", http.StripPrefix("/ui/static/", Assets()))
 	mux.HandleFunc("POST /ui/api/{service}/{method}", h.call)
+	mux.HandleFunc("GET /ui/api/{service}/{method}", refuseGet)
 	mux.HandleFunc("GET /ui/api/watch", h.watch)
 	mux.HandleFunc("GET /ui/api/layers", h.layers)
 	mux.HandleFunc("GET /ui/api/usage", h.serveClientExamples)

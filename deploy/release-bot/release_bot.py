@@ -17,12 +17,15 @@ import uuid
 from collections import deque
 from collections.abc import Callable
 from pathlib import Path
-from typing import TypeVar
+from typing import NamedTuple, TypeVar
 
 import grpc
+from google.protobuf.duration_pb2 import Duration
+from honua.gitops.v1 import commit_service_pb2 as commits
 from honua.gitops.v1 import deployment_service_pb2 as deployments
 from honua.gitops.v1 import rollback_service_pb2 as rollbacks
 from honua.gitops.v1 import types_pb2 as types
+from honua.gitops.v1.commit_service_pb2_grpc import CommitServiceStub
 from honua.gitops.v1.deployment_service_pb2_grpc import DeploymentServiceStub
 from honua.gitops.v1.rollback_service_pb2_grpc import RollbackServiceStub
 
@@ -32,6 +35,11 @@ RETRYABLE = {Code.UNAVAILABLE, Code.UNKNOWN, Code.DEADLINE_EXCEEDED, Code.CANCEL
 STOPPED = {types.DEPLOYMENT_STATE_FAILED, types.DEPLOYMENT_STATE_ROLLED_BACK, types.DEPLOYMENT_STATE_SUPERSEDED}
 CALL_SECONDS = 10  # also for watches, so that a frozen node cannot hold the bot
 STEP_SECONDS = 30 * 60
+
+
+class Served(NamedTuple):
+    deployment_id: str
+    own: bool  # it is the deployment of the commit itself
 
 
 def request_id() -> str:
@@ -48,7 +56,8 @@ class Bot:
         )
         self.nodes = deque(grpc.secure_channel(node, credentials) for node in os.environ["HONUA_ADDRESS"].split(","))
         self.environment = environment
-        self.index = 0  # where the watch resumes
+        self.index = 0  # of the newest state that the bot has seen
+        self.approved: set[str] = set()  # by plan id
 
     def retry(self, attempt: Callable[[grpc.Channel], T | None]) -> T:
         """Repeat an attempt until it has a result, moving to the next node after each error."""
@@ -66,14 +75,37 @@ class Bot:
             time.sleep(0.3)
         sys.exit("timed out")
 
-    def watch(self, node: grpc.Channel, commit: str) -> str | None:
-        """Approve the commit whenever it needs that, and return its deployment once it is served."""
+    def wait(self, node: grpc.Channel, commit: str) -> Served | None:
+        """Approve the commit whenever it needs that, and return once it is served."""
+        request = commits.WaitForCommitRequest(
+            environment=self.environment, commit=commit, after_index=self.index,
+            timeout=Duration(seconds=CALL_SECONDS // 2 if self.index else 0))
+        try:
+            answer: commits.WaitForCommitResponse = CommitServiceStub(node).WaitForCommit(request, timeout=CALL_SECONDS)
+        except grpc.RpcError as error:
+            if error.code() != Code.UNIMPLEMENTED:
+                raise
+            return self.watch(node, commit)
+        environment = answer.environment
+        if answer.state == commits.COMMIT_STATE_SERVED:
+            return Served(environment.active_deployment_id, own=environment.deployed_commit == answer.commit)
+        if answer.state == commits.COMMIT_STATE_FAILED:
+            sys.exit("; ".join(reason.message for reason in answer.reasons))
+        for deployment in environment.waiting:
+            # A later commit may bring this one along, but its other changes are not the bot's to approve.
+            if deployment.commit == answer.commit and deployment.state == types.DEPLOYMENT_STATE_AWAITING_APPROVAL:
+                self.approve(deployment)
+        self.index = answer.applied_index
+        return None
+
+    def watch(self, node: grpc.Channel, commit: str) -> Served | None:
+        """Do the same in a cluster before 0.9.0, which can only follow a deployment of exactly this commit."""
         request = deployments.WatchDeploymentsRequest(environment=self.environment, after_index=self.index, heartbeats=True)
         for message in DeploymentServiceStub(node).WatchDeployments(request, timeout=CALL_SECONDS):
             deployment: types.Deployment = message.deployment
             if not message.heartbeat and deployment.commit.startswith(commit):
                 if deployment.state == types.DEPLOYMENT_STATE_COMPLETED:
-                    return deployment.id
+                    return Served(deployment.id, own=True)
                 if deployment.state in STOPPED:
                     sys.exit(f"{deployment.id}: {types.DeploymentState.Name(deployment.state)} {deployment.error_message}")
                 if deployment.state == types.DEPLOYMENT_STATE_AWAITING_APPROVAL:
@@ -82,13 +114,16 @@ class Bot:
         return None
 
     def approve(self, deployment: types.Deployment) -> None:
+        if deployment.approvals and deployment.plan_id in self.approved:  # it waits for other approvers
+            return
         request = deployments.ApproveDeploymentRequest(
             request_id=request_id(), id=deployment.id, expected_plan_id=deployment.plan_id)
         try:
             self.retry(lambda node: DeploymentServiceStub(node).ApproveDeployment(request, timeout=CALL_SECONDS))
+            self.approved.add(deployment.plan_id)
             print("approved", deployment.id, flush=True)
         except grpc.RpcError as error:
-            if error.code() != Code.FAILED_PRECONDITION:  # else it has changed, and the watch reports how
+            if error.code() != Code.FAILED_PRECONDITION:  # else it has changed, and the next answer says how
                 raise
 
     def undo(self, deployment_id: str, reason: str) -> None:
@@ -123,10 +158,12 @@ def main(arguments: list[str]) -> None:
             if check and shutil.which(check[0]) is None:
                 sys.exit(f"nothing was approved, because the check {check[0]} is not an executable")
             bot = Bot(environment)
-            served = bot.retry(lambda node: bot.watch(node, commit))
-            print("serving", served, flush=True)
+            served = bot.retry(lambda node: bot.wait(node, commit))
+            print("serving", served.deployment_id, flush=True)
             if check and not passes(check):
-                bot.undo(served, "the release check failed")
+                if not served.own:
+                    sys.exit(f"the check failed; nothing was rolled back, because {served.deployment_id} deploys another commit")
+                bot.undo(served.deployment_id, "the release check failed")
                 sys.exit(1)
         case ["undo", environment, deployment_id] if deployment_id:
             Bot(environment).undo(deployment_id, "undone by the release bot")

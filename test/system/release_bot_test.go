@@ -96,8 +96,7 @@ func TestReleaseBot(t *testing.T) {
 	follower := c.Others(leader)[0]
 	leader.Kill()
 	follower.Kill()
-	// Several events can show a deployment awaiting approval, so the outage hits either another approval or the watch.
-	release.awaitOutput(t, "retrying: no quorum", "cannot confirm that the watch is current")
+	release.awaitOutput(t, "retrying: no quorum")
 	leader.Start()
 	follower.Start()
 	c.Leader()
@@ -106,6 +105,10 @@ func TestReleaseBot(t *testing.T) {
 		t.Fatal(read(t, release.log))
 	}
 	target := c.AwaitServed("production", good).GetActiveDeploymentId()
+
+	// A commit that changes nothing has no deployment, and a failed check must not undo that of another commit.
+	c.Repo.Write("README.md", "Towns.")
+	bot("release", "production", c.Repo.Commit("Describe it"), "false").awaitOutput(t, "nothing was rolled back, because "+target)
 
 	checked := bot("release", "production", c.Repo.SetTitle("production", "Broken"), "false")
 	checked.awaitOutput(t, "serving")

@@ -32,6 +32,8 @@ var readOnly = map[string]bool{
 	pb.ClusterService_SaveSnapshot_FullMethodName:       false,
 	pb.ClusterService_RestoreSnapshot_FullMethodName:    false,
 
+	pb.CommitService_WaitForCommit_FullMethodName: true,
+
 	pb.DataService_ListDataFiles_FullMethodName:  true,
 	pb.DataService_RemoveDataFile_FullMethodName: false,
 
@@ -63,6 +65,8 @@ var readOnly = map[string]bool{
 
 	pb.FailoverService_ConfirmLeaderLoss_FullMethodName: false,
 	pb.FailoverService_EndorseCandidate_FullMethodName:  false,
+
+	pb.RepositoryService_CheckRepository_FullMethodName: true,
 
 	pb.ReplicaService_Leave_FullMethodName: false,
 

@@ -27,7 +27,8 @@ func newEnvironmentWaitCommand(s *cli.Session) *cobra.Command {
 		Short: "Wait until an environment serves the files of a commit",
 		Long: `Block until a commit is live, for example in a CI job. The command exits with 0 once the environment serves that
 commit, a commit with the same files, or a later one that contains its change. It also waits for every node that
-is ready. It exits with 1 if the deployment fails or is rolled back, and with 3 after --timeout.`,
+is ready. It exits with 1 if the deployment fails or is rolled back, or if the commit will not be deployed at all.
+After --timeout, it says what the commit waits for, and exits with 3.`,
 		Example: "  honua environment wait production --commit $(git rev-parse HEAD) --timeout 2m",
 		Args:    cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -73,25 +74,45 @@ func followCommit(ctx context.Context, s *cli.Session, name, commit string) (*pb
 
 func waitFor(ctx context.Context, s *cli.Session, name, commit string) error {
 	last, err := followCommit(ctx, s, name, commit)
-	if d := view.NewDeployment(last.GetCurrentDeployment()); errors.Is(err, client.ErrDeploymentFailed) && d.Stopped {
-		return errors.New(d.ID + " " + terminal.Sanitize(d.Ending()))
+	if errors.Is(err, client.ErrDeploymentFailed) {
+		return commitFailure(last, err)
 	}
 	state := fmt.Sprintf("%s serves %s", name, orNothing(view.Short(last.GetDeployedCommit())))
 	if behind, ok := errors.AsType[*client.ReplicasBehindError](err); ok {
 		state += ", but these nodes are behind: " + strings.Join(slices.Concat(behind.Voters, behind.Replicas), ", ")
 	}
-	if err := cli.WatchError(ctx, s, err, state+waitingFor(last)); err != nil {
+	reasons := waitingFor(last)
+	if unserved, ok := errors.AsType[*client.CommitError](err); ok {
+		reasons = ""
+		for _, reason := range unserved.Reasons {
+			reasons += "; " + terminal.Sanitize(reason.GetMessage())
+		}
+	}
+	if err := cli.WatchError(ctx, s, err, state+reasons); err != nil {
 		return err
 	}
 	warnUnreviewed(ctx, s, last)
 	commit = strings.ToLower(commit)
 	if !strings.HasPrefix(last.GetDeployedCommit(), commit) && !strings.HasPrefix(last.GetSyncedCommit(), commit) {
-		state += ", a later commit that includes " + view.Short(commit)
+		state += ", which includes " + view.Short(commit)
 	}
 	return s.Print(view.NewEnvironment(last), func(w io.Writer) error {
 		_, err := fmt.Fprintln(w, state)
 		return err
 	})
+}
+
+// commitFailure says who stopped the deployment of a commit, if somebody did, and otherwise why it failed.
+func commitFailure(e *pb.Environment, err error) error {
+	d := view.NewDeployment(e.GetCurrentDeployment())
+	concerned := true
+	if failed, ok := errors.AsType[*client.CommitError](err); ok {
+		concerned = slices.ContainsFunc(failed.Reasons, func(r *pb.CommitReason) bool { return r.GetDeploymentId() == d.ID })
+	}
+	if concerned && d.Stopped {
+		return errors.New(d.ID + " " + terminal.Sanitize(d.Ending()))
+	}
+	return err
 }
 
 // waitingFor says why the deployments of an environment have not started, as the continuation of a sentence.

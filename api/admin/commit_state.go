@@ -1,0 +1,290 @@
+package admin
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/honua-io/honua-gitops/fsm"
+	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
+)
+
+// knownCommits returns the commits of an environment that begin with a prefix, sorted.
+func knownCommits(state *fsm.State, env *fsm.Environment, prefix string) []string {
+	found := map[string]bool{}
+	consider := func(ids ...string) {
+		for _, id := range ids {
+			if strings.HasPrefix(id, prefix) {
+				found[id] = true
+			}
+		}
+	}
+	graph := state.CommitGraph(env.Name)
+	for _, commit := range slices.Concat(graph.Branch, graph.Detached) {
+		consider(commit.ID)
+	}
+	consider(env.Head, env.LatestCommit, env.SyncedCommit)
+	for d := range state.Deployments(env.Name) {
+		consider(d.Commit, d.PreviousCommit)
+	}
+	// Before the graph exists, and beyond its end, the plans of the served deployments still name commits.
+	if len(found) == 0 {
+		if d := broughtBy(state, env, prefix); d != nil {
+			plan, _ := storedPlan(d)
+			for _, c := range plan.Commits {
+				consider(c.Commit)
+			}
+		}
+	}
+	return slices.Sorted(maps.Keys(found))
+}
+
+// commitCase is what the state knows about one commit in one environment.
+type commitCase struct {
+	state *fsm.State
+	env   *fsm.Environment
+	// visible is the environment as the caller may see it.
+	visible *pb.Environment
+	id      string
+	graph   fsm.CommitGraph
+	// known has the commits of the graph, and onBranch says whether the commit is among those that lead to its head.
+	known    map[string]fsm.Commit
+	onBranch bool
+}
+
+// commitRule returns the reasons why its state applies, or none.
+type commitRule struct {
+	state   pb.CommitState
+	reasons func(commitCase) []*pb.CommitReason
+}
+
+// judgeCommit says whether a commit is served, and why not. id is empty for a commit that the state does not know.
+func judgeCommit(state *fsm.State, env *fsm.Environment, visible *pb.Environment, id string) (pb.CommitState, []*pb.CommitReason) {
+	const waiting, failed, unknown = pb.CommitState_COMMIT_STATE_WAITING, pb.CommitState_COMMIT_STATE_FAILED, pb.CommitState_COMMIT_STATE_UNKNOWN
+	c := commitCase{state: state, env: env, visible: visible, id: id, graph: state.CommitGraph(env.Name), known: map[string]fsm.Commit{}}
+	if id == "" {
+		return unknown, c.unseen()
+	}
+	for _, commit := range slices.Concat(c.graph.Branch, c.graph.Detached) {
+		c.known[commit.ID] = commit
+	}
+	c.onBranch = slices.ContainsFunc(c.graph.Branch, func(commit fsm.Commit) bool { return commit.ID == id })
+
+	rules := []commitRule{
+		{waiting, commitCase.deploymentsOnTheWay}, // first, because a later commit can bring one that has failed
+		{failed, commitCase.dropped},
+		{waiting, commitCase.headNotPlanned},
+		{failed, commitCase.lastDeploymentFailed},
+		{unknown, commitCase.beyondTheGraph},
+		{failed, commitCase.nothingToDeploy},
+		{waiting, commitCase.planning},
+	}
+	otherwise := unknown
+	if c.active() {
+		rules = []commitRule{{waiting, commitCase.mayBeUndone}, {failed, commitCase.activeVersionFailed}}
+		otherwise = pb.CommitState_COMMIT_STATE_SERVED
+	}
+	for _, rule := range rules {
+		if reasons := rule.reasons(c); len(reasons) > 0 {
+			return rule.state, reasons
+		}
+	}
+	return otherwise, nil
+}
+
+func commitReason(code, deploymentID, format string, args ...any) []*pb.CommitReason {
+	return []*pb.CommitReason{{Code: code, DeploymentId: deploymentID, Message: fmt.Sprintf(format, args...)}}
+}
+
+// in reports whether a version has the commit: if the version's commit is it or its descendant, or has the same files.
+func (c commitCase) in(commit, digest string) bool {
+	if c.graph.Ancestors(commit)[c.id] {
+		return true
+	}
+	if digest == "" {
+		return false
+	}
+	isVersion := func(id string) bool {
+		return id == commit || c.known[id].Digest == digest || c.state.DeploymentByContent(c.env.Name, id, digest) != nil ||
+			(id == c.env.LatestCommit && digest == c.env.LatestDigest)
+	}
+	if isVersion(c.id) {
+		return true
+	}
+	files := c.known[c.id].Files
+	for id, other := range c.known {
+		if files != "" && other.Files == files && isVersion(id) {
+			return true
+		}
+	}
+	return false
+}
+
+// active reports whether the active version has the commit.
+func (c commitCase) active() bool {
+	a := c.env.Active
+	if a == nil {
+		return false
+	}
+	if c.id == c.env.SyncedCommit || c.in(a.Commit, a.Digest) {
+		return true
+	}
+	// The graph is exact where it has both commits. Elsewhere, the history of the deployments may know.
+	_, knowsActive := c.known[a.Commit]
+	return (!knowsActive || !c.onBranch) && !c.known[c.id].Dropped && broughtBy(c.state, c.env, c.id) != nil
+}
+
+// activeBefore reports whether the previous activation had the commit too.
+func (c commitCase) activeBefore() bool {
+	for before := range c.state.ActivationsBefore(c.env.Name, c.env.Active.Index) {
+		return c.in(before.Commit, before.Digest)
+	}
+	return false
+}
+
+// mayBeUndone applies while a verification can still fail, or a rollback is about to take the commit away.
+func (c commitCase) mayBeUndone() []*pb.CommitReason {
+	op := c.env.Operation
+	switch {
+	case op == nil:
+	case op.Phase == fsm.Verifying && !c.activeBefore():
+		return commitReason("applying", op.TargetID, "%s is being verified", op.TargetID)
+	case op.Kind == fsm.Rollback && !op.Gated && op.Phase != fsm.Verifying:
+		if target := c.state.Deployment(op.TargetID); target == nil || !c.in(target.Commit, target.Digest) {
+			return commitReason("rolling_back", op.DeploymentID, "%s is being rolled back", op.DeploymentID)
+		}
+	}
+	return nil
+}
+
+// activeVersionFailed applies to the commits that came with a version which stays active although it does not work.
+func (c commitCase) activeVersionFailed() []*pb.CommitReason {
+	d := c.state.Deployment(c.env.Active.DeploymentID)
+	if d == nil || d.State != fsm.Failed || c.activeBefore() {
+		return nil
+	}
+	return failureReason(d)
+}
+
+func failureReason(d *fsm.Deployment) []*pb.CommitReason {
+	if d.State == fsm.RolledBack {
+		return commitReason("rolled_back", d.ID, "%s failed and was rolled back: %s", d.ID, cmp.Or(d.Error, "somebody asked for it"))
+	}
+	return commitReason(cmp.Or(d.ReasonCode, "failed"), d.ID, "%s failed: %s", d.ID, d.Error)
+}
+
+// deploymentsOnTheWay returns what each deployment with the commit waits for.
+func (c commitCase) deploymentsOnTheWay() (reasons []*pb.CommitReason) {
+	if op := c.env.Operation; op != nil {
+		if d := c.state.Deployment(op.TargetID); d != nil && c.in(d.Commit, d.Digest) {
+			reasons = commitReason("applying", d.ID, "%s is being applied", d.ID)
+			if op.Gated {
+				reasons = commitReason("awaiting_approval", op.DeploymentID, "the rollback to %s awaits approval", d.ID)
+			}
+		}
+	}
+	for _, d := range c.visible.GetWaiting() {
+		if c.in(d.GetCommit(), d.GetDigest()) {
+			reasons = append(reasons, waitingReasons(d)...)
+		}
+	}
+	return reasons
+}
+
+func waitingReasons(d *pb.Deployment) (reasons []*pb.CommitReason) {
+	id := d.GetId()
+	if d.GetState() == pb.DeploymentState_DEPLOYMENT_STATE_AWAITING_APPROVAL {
+		reasons = commitReason("awaiting_approval", id, "%s awaits approval", id)
+	}
+	switch {
+	case d.GetWaitingFor() != "": // without a code, it is on hold
+		return append(reasons, commitReason(cmp.Or(d.GetWaitingCode(), "on_hold"), id, "%s: %s", id, d.GetWaitingFor())...)
+	case d.GetGate().GetWaitingFor() != "":
+		return append(reasons, commitReason(fsm.ReasonGate, id, "%s: %s", id, d.GetGate().GetWaitingFor())...)
+	case len(reasons) == 0:
+		return commitReason("applying", id, "%s is about to begin", id)
+	}
+	return reasons
+}
+
+func (c commitCase) dropped() []*pb.CommitReason {
+	if !c.known[c.id].Dropped || c.id == c.env.KnownHead() {
+		return nil
+	}
+	return commitReason("not_on_branch", "", "commit %.7s is no longer on %s", c.id, c.env.Branch)
+}
+
+// headNotPlanned applies while the leader works on a head that has the commit, and may still bring it.
+func (c commitCase) headNotPlanned() []*pb.CommitReason {
+	head := c.env.KnownHead()
+	if head == c.env.LatestCommit || (!c.onBranch && c.id != head) {
+		return nil
+	}
+	for d := range c.state.Deployments(c.env.Name) {
+		if d.Commit == head {
+			return nil
+		}
+	}
+	return c.planning()
+}
+
+func (c commitCase) planning() []*pb.CommitReason {
+	switch {
+	case c.env.PollError != "":
+		return commitReason("poll_failed", "", "the repository cannot be read: %s", c.env.PollError)
+	case c.visible.GetPlanning() != nil:
+		return commitReason("planning", "", "%s", c.visible.GetPlanning().GetDescription())
+	}
+	return commitReason("planning", "", "commit %.7s has no deployment yet", c.env.KnownHead())
+}
+
+// lastDeploymentFailed applies if the newest deployment with the commit has failed, was rejected or was rolled back.
+func (c commitCase) lastDeploymentFailed() []*pb.CommitReason {
+	for d := range c.state.Deployments(c.env.Name) {
+		if d.State == fsm.Superseded || !c.in(d.Commit, d.Digest) {
+			continue
+		}
+		if d.State == fsm.Failed || d.State == fsm.RolledBack {
+			return failureReason(d)
+		}
+		break
+	}
+	return nil
+}
+
+// beyondTheGraph applies to a commit whose relation to the branch cannot be told.
+func (c commitCase) beyondTheGraph() []*pb.CommitReason {
+	if c.onBranch || c.id == c.env.KnownHead() {
+		return nil
+	}
+	return c.unseen()
+}
+
+func (c commitCase) unseen() []*pb.CommitReason {
+	reasons := commitReason("unknown_commit", "", "the commit is not among the recent ones that polls have seen on %s", c.env.Branch)
+	if c.env.PollError != "" {
+		reasons = append(reasons, c.planning()...)
+	}
+	return reasons
+}
+
+// nothingToDeploy applies if the head of the branch leads to no deployment.
+func (c commitCase) nothingToDeploy() []*pb.CommitReason {
+	env := c.env
+	head := env.LatestCommit
+	if head != env.KnownHead() || head != c.graph.Head() || env.Operation != nil {
+		return nil
+	}
+	for _, key := range []string{env.LatestDigest, "commit:" + head} {
+		if hold := c.state.Hold(env.Name, key); hold != nil {
+			return commitReason("on_hold", hold.DeploymentID, "the newest commit %.7s is on hold (%s)", head, hold.Reason)
+		}
+	}
+	if env.Active == nil || env.Active.Digest != env.LatestDigest {
+		return nil
+	}
+	return commitReason("overtaken", "", "commit %.7s has other files than those that are served, and is not deployed, "+
+		"because the later commit %.7s has the served ones", c.id, head)
+}

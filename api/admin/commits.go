@@ -1,0 +1,140 @@
+package admin
+
+import (
+	"context"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/honua-io/honua-gitops/fsm"
+	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
+)
+
+const (
+	// defaultCommitWait and maxCommitWait stay below the timeouts of common proxies.
+	defaultCommitWait = 20 * time.Second
+	maxCommitWait     = 30 * time.Second
+	// commitAnswerTime is left before the caller's deadline, for the last read and the response.
+	commitAnswerTime = time.Second
+	// laggingPoll is how often nodes that lag are asked again. They report to the leader only once a second.
+	laggingPoll = 100 * time.Millisecond
+
+	minCommitDigits = 4
+	maxCommitDigits = 64
+)
+
+// commits is the CommitService.
+type commits struct {
+	pb.UnimplementedCommitServiceServer
+	*core
+}
+
+// WaitForCommit returns when a commit is served or has failed, or when the caller's time is over. It only reads the state.
+func (s *commits) WaitForCommit(ctx context.Context, r *pb.WaitForCommitRequest) (*pb.WaitForCommitResponse, error) {
+	if err := checkCommitRequest(r); err != nil {
+		return nil, err
+	}
+	if _, err := s.mayRead(ctx, r.GetEnvironment()); err != nil {
+		return nil, err
+	}
+	until := time.Now().Add(commitWait(ctx, r))
+	for {
+		// Every answer comes from a new read, so that a node which was cut off meanwhile does not say that nothing happened.
+		state, err := s.read(ctx, r.GetConsistency())
+		if err != nil {
+			return nil, err
+		}
+		env, err := findEnvironment(state, r.GetEnvironment())
+		if err != nil {
+			return nil, err
+		}
+		answer, err := s.commitAnswer(ctx, state, env, strings.ToLower(r.GetCommit()))
+		if err != nil {
+			return nil, err
+		}
+		settled := answer.GetState() == pb.CommitState_COMMIT_STATE_SERVED || answer.GetState() == pb.CommitState_COMMIT_STATE_FAILED
+		progressed := r.GetAfterIndex() != 0 && env.Changed > r.GetAfterIndex()
+		wait := time.Until(until)
+		if settled || progressed || wait <= 0 {
+			return answer, nil
+		}
+		if len(answer.GetVotersBehind())+len(answer.GetReplicasBehind()) > 0 {
+			wait = min(wait, laggingPoll)
+		}
+		if err := s.awaitEnvironment(ctx, env, wait); err != nil {
+			return nil, err
+		}
+	}
+}
+
+func checkCommitRequest(r *pb.WaitForCommitRequest) error {
+	var c check
+	c.name("environment", r.GetEnvironment())
+	id := strings.ToLower(r.GetCommit())
+	if len(id) < minCommitDigits || len(id) > maxCommitDigits || strings.Trim(id, "0123456789abcdef") != "" {
+		c.add("commit", "must be a commit id of %d to %d hexadecimal digits", minCommitDigits, maxCommitDigits)
+	}
+	if r.GetTimeout().AsDuration() < 0 {
+		c.add("timeout", "must not be negative")
+	}
+	return c.err()
+}
+
+// commitWait returns how long a call may wait.
+func commitWait(ctx context.Context, r *pb.WaitForCommitRequest) time.Duration {
+	wait := defaultCommitWait
+	if r.GetTimeout() != nil {
+		wait = min(r.GetTimeout().AsDuration(), maxCommitWait)
+	}
+	if deadline, ok := ctx.Deadline(); ok {
+		left := time.Until(deadline)
+		wait = min(wait, left-min(left/4, commitAnswerTime))
+	}
+	return wait
+}
+
+// awaitEnvironment waits until an environment has changed, or for a time.
+func (s *commits) awaitEnvironment(ctx context.Context, known *fsm.Environment, wait time.Duration) error {
+	timer := time.NewTimer(wait)
+	defer timer.Stop()
+	for {
+		changed := s.Store.Changed()
+		if env := s.Store.State().Environment(known.Name); env == nil || env.Changed != known.Changed {
+			return nil
+		}
+		select {
+		case <-changed:
+		case <-timer.C:
+			return nil
+		case <-s.draining:
+			return s.hint(&problem{failure: Draining, message: "this node is stopping: ask another one"})
+		case <-ctx.Done():
+			return s.readFailed(ctx.Err())
+		}
+	}
+}
+
+func (s *commits) commitAnswer(ctx context.Context, state *fsm.State, env *fsm.Environment, prefix string) (*pb.WaitForCommitResponse, error) {
+	// The reasons quote this message, so it must already lack what the caller may not see.
+	visible := s.withoutOtherEnvironments(identityOf(ctx), environmentStatus(state, env)).(*pb.Environment)
+	answer := &pb.WaitForCommitResponse{Environment: visible, AppliedIndex: state.Index()}
+	matches := knownCommits(state, env, prefix)
+	if len(matches) > 1 {
+		var c check
+		c.add("commit", "is ambiguous: it begins %s", strings.Join(matches, " and "))
+		return nil, c.err()
+	}
+	if len(matches) == 1 {
+		answer.Commit = matches[0]
+	}
+	answer.State, answer.Reasons = judgeCommit(state, env, visible, answer.GetCommit())
+	if answer.GetState() != pb.CommitState_COMMIT_STATE_SERVED {
+		return answer, nil
+	}
+	answer.VotersBehind, answer.ReplicasBehind = s.nodesBehind(ctx, state, env, env.Active.Index)
+	if behind := slices.Concat(answer.GetVotersBehind(), answer.GetReplicasBehind()); len(behind) > 0 {
+		answer.State = pb.CommitState_COMMIT_STATE_WAITING
+		answer.Reasons = commitReason("nodes_behind", "", "these nodes do not serve it yet: %s", strings.Join(behind, ", "))
+	}
+	return answer, nil
+}
