@@ -30,6 +30,8 @@ type Fault struct {
 	Calls string
 	// Path restricts it to calls on one file or directory; empty means all.
 	Path string
+	// MorePaths count like Path. Those that are gone are passed over.
+	MorePaths []string
 	// Effect is what happens, in the syntax of strace's inject: error=EIO, delay_enter=60s; with :when=N+ from the
 	// Nth call on.
 	Effect string
@@ -79,6 +81,11 @@ func Inject(pid int, fault Fault, directory string) (*Injection, error) {
 			return nil, err
 		}
 		args = append(args, "-P", path)
+	}
+	for _, path := range fault.MorePaths {
+		if path, err := filepath.EvalSymlinks(path); err == nil {
+			args = append(args, "-P", path)
+		}
 	}
 	i := &Injection{command: exec.Command("strace", args...), trace: file.Name(), ended: make(chan struct{})}
 	// strace gets its own group, so that Ctrl-C in the terminal reaches only the tests.

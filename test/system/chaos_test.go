@@ -55,9 +55,18 @@ func TestChaosLeadersOnDegradedDisks(t *testing.T) {
 	chaos(t, "--minutes", "0.1", "--faults", "degrade")
 }
 
-// Degraded disks take minutes, and have their own test among the runs in bulk.
+func TestChaosLeadersThatCannotWorkGiveWay(t *testing.T) {
+	chaos(t, "--minutes", "0.1", "--faults", "blockedlog,closedlog,hungdisk,nogit")
+}
+
+func TestChaosLeadersStayWithoutGit(t *testing.T) {
+	chaos(t, "--minutes", "0.1", "--faults", "outage")
+}
+
+// The faults that take minutes have their own tests among the runs in bulk.
 func TestChaosEverything(t *testing.T) {
-	kinds := slices.DeleteFunc(plan.Kinds(), func(k plan.Kind) bool { return k == plan.Degrade })
+	long := []plan.Kind{plan.Degrade, plan.BlockedLog, plan.ClosedLog, plan.HungDisk, plan.NoGit, plan.Outage}
+	kinds := slices.DeleteFunc(plan.Kinds(), func(k plan.Kind) bool { return slices.Contains(long, k) })
 	chaos(t, "--minutes", "0.6", "--faults", plan.Join(kinds), "--least", "child=1,throttle=1,lag=1,remove=1")
 }
 

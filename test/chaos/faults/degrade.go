@@ -93,6 +93,14 @@ func (d *Doer) deployAndSettle(ctx context.Context, slow []*harness.Node) error 
 	if err := d.deployTo(ctx, d.Cluster.Nodes); err != nil {
 		return err
 	}
+	if len(slow) == len(d.Cluster.Nodes) {
+		slow = nil
+	}
+	return d.awaitLastingTerm(ctx, slow)
+}
+
+// awaitLastingTerm waits for a term that lasts, and whose leader is none of the unfit nodes.
+func (d *Doer) awaitLastingTerm(ctx context.Context, unfit []*harness.Node) error {
 	var observed uint64
 	var since time.Time
 	return harness.Await(ctx, progressWithin, func() error {
@@ -102,8 +110,8 @@ func (d *Doer) deployAndSettle(ctx context.Context, slow []*harness.Node) error 
 			since = time.Now()
 			return errors.New("the leadership does not settle")
 		}
-		if n := d.Cluster.Nodes[leader]; len(slow) < len(d.Cluster.Nodes) && slices.Contains(slow, n) {
-			return fmt.Errorf("%s leads with a slow disk", n.ID)
+		if n := d.Cluster.Nodes[leader]; slices.Contains(unfit, n) {
+			return fmt.Errorf("%s leads despite its fault", n.ID)
 		}
 		if time.Since(since) < settledFor {
 			return errors.New("the leadership does not settle")

@@ -151,6 +151,10 @@ func (d *Doer) do(ctx context.Context, a *history.Applied) error {
 		return d.slowDisks(ctx, a)
 	case plan.Degrade:
 		return d.degrade(ctx, a)
+	case plan.BlockedLog, plan.ClosedLog, plan.HungDisk, plan.NoGit:
+		return d.disableLeader(ctx, a)
+	case plan.Outage:
+		return d.outage(ctx, a)
 	case plan.Webhook:
 		return d.storm(ctx, a)
 	default:

@@ -57,21 +57,35 @@ const (
 	SlowDisks Kind = "slowdisks"
 	// Degrade slows the disks of the leader, a follower, two and all nodes, and expects the leadership to settle.
 	Degrade Kind = "degrade"
+	// BlockedLog blocks the leader's log output, and ClosedLog fails it like a pipe without a reader.
+	BlockedLog Kind = "blockedlog"
+	ClosedLog  Kind = "closedlog"
+	// HungDisk hangs every write to the leader's disk, which also has its log output.
+	HungDisk Kind = "hungdisk"
+	// NoGit makes the Git server refuse the leader alone.
+	NoGit Kind = "nogit"
+	// Outage makes the Git server refuse all nodes for five minutes. It is done only if it is named.
+	Outage Kind = "outage"
 )
 
 // ChecksProgress reports whether a kind of fault expects deployments to complete. Other faults and the clients' pauses
 // would excuse a standstill, so it is done once in each round, after the schedule.
-func (k Kind) ChecksProgress() bool { return k == Lag || k == Remove || k == SlowDisks || k == Degrade }
+func (k Kind) ChecksProgress() bool {
+	return slices.Contains([]Kind{Lag, Remove, BlockedLog, ClosedLog, HungDisk, NoGit, SlowDisks, Degrade, Outage}, k)
+}
 
 // Kinds are all kinds, in the order in which they are shown.
 func Kinds() []Kind {
-	return []Kind{Kill, Leader, Pause, Partition, Loss, Delay, Disk, Power, Clock, Git, Restart, Webhook, Window, Transfer, Replica, Child, Throttle, Lag, Remove, SlowDisks, Degrade}
+	return []Kind{
+		Kill, Leader, Pause, Partition, Loss, Delay, Disk, Power, Clock, Git, Restart, Webhook, Window, Transfer, Replica, Child,
+		Throttle, Lag, Remove, BlockedLog, ClosedLog, HungDisk, NoGit, SlowDisks, Degrade, Outage,
+	}
 }
 
-// ParseKinds reads a comma-separated list; "all" is all of them.
+// ParseKinds reads a comma-separated list; "all" is all of them but Outage.
 func ParseKinds(list string) ([]Kind, error) {
 	if list == "all" {
-		return Kinds(), nil
+		return slices.DeleteFunc(Kinds(), func(k Kind) bool { return k == Outage }), nil
 	}
 	var kinds []Kind
 	for name := range strings.SplitSeq(list, ",") {
