@@ -75,6 +75,7 @@ func fieldChanges(b *bench) map[string]fieldChange {
 		"Layer.Properties, reordered":  {changesFeatures, func(l *layer, _ *source) { slices.Reverse(l.Properties) }},
 		"Layer.Properties.Name":        {changesFeatures, func(l *layer, _ *source) { l.Properties[0].Name = "east" }},
 		"Layer.Properties.Type":        {changesFeatures, func(l *layer, _ *source) { l.Properties[1].Type = "string" }},
+		"Layer.Properties.Epoch":       {changesFeatures, func(l *layer, _ *source) { l.Properties[5].Epoch = model.EpochSeconds }},
 		"Layer.Properties.Extra":       {keepsEdition, func(l *layer, _ *source) { l.Properties[0].Extra = extra }},
 		"Layer.Properties.Description": {keepsEdition, func(l *layer, _ *source) { l.Properties[0].Description = "Other" }},
 
@@ -109,13 +110,13 @@ func fieldChanges(b *bench) map[string]fieldChange {
 
 // aspectFiles have the same towns in each format whose options differ.
 var aspectFiles = map[string]string{
-	model.TypeCSV: "name,size,opened,closed,lon,lat,east,shape\n" +
-		"Aalst,1,2001-01-01,2005-01-01,4,50,5,POINT (6 52)\nLi\xe8ge,2,2005-01-01,2009-01-01,5,51,6,POINT (7 53)\n",
+	model.TypeCSV: "name,size,opened,closed,lon,lat,east,shape,seen\n" +
+		"Aalst,1,2001-01-01,2005-01-01,4,50,5,POINT (6 52),31536000000\nLi\xe8ge,2,2005-01-01,2009-01-01,5,51,6,POINT (7 53),\n",
 	model.TypeGeoJSON: `{"type":"FeatureCollection","features":[
-		{"type":"Feature","geometry":{"type":"Point","coordinates":[4,50]},"properties":{"name":"Aalst","size":1,"opened":"2001-01-01","closed":"2005-01-01"}},
+		{"type":"Feature","geometry":{"type":"Point","coordinates":[4,50]},"properties":{"name":"Aalst","seen":31536000000,"size":1,"opened":"2001-01-01","closed":"2005-01-01"}},
 		{"type":"Feature","geometry":{"type":"Point","coordinates":[5,51]},"properties":{"name":"Liège","size":2,"opened":"2005-01-01","closed":"2009-01-01"}}]}`,
-	fileformat.JSON: `{"towns":[{"name":"Aalst","size":1,"opened":"2001-01-01","closed":"2005-01-01","lon":4,"lat":50,"east":5}],
-		"former":[{"name":"Liège","size":2,"opened":"2005-01-01","closed":"2009-01-01","lon":5,"lat":51,"east":6}]}`,
+	fileformat.JSON: `{"towns":[{"name":"Aalst","seen":31536000000,"size":1,"opened":"2001-01-01","closed":"2005-01-01","lon":4,"lat":50,"east":5}],
+		"former":[{"name":"Liège","seen":null,"size":2,"opened":"2005-01-01","closed":"2009-01-01","lon":5,"lat":51,"east":6}]}`,
 }
 
 // readAspects publishes a changed layer on a kind of file, and returns its edition and all that readers get of it.
@@ -133,7 +134,7 @@ func readAspects(b *bench, kind string, change func(*model.Layer, *model.DataSou
 	}
 	layer := model.Layer{ID: "towns", DataSource: "towns", Service: "s", GeometryType: "Point", SRID: 4326, Properties: []model.Property{
 		{Name: "name", Type: "string"}, {Name: "size", Type: "integer"}, {Name: "opened", Type: "date"},
-		{Name: "closed", Type: "date"}, {Name: "file", Type: "string"},
+		{Name: "closed", Type: "date"}, {Name: "file", Type: "string"}, {Name: "seen", Type: "date", Epoch: model.EpochMilliseconds},
 	}}
 	change(&layer, &source)
 	b.activate("digest", &model.Model{

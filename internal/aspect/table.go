@@ -34,6 +34,7 @@ var tables = map[string][]field{
 			{name: "Type", aspect: Columns},
 			{name: "Extra", aspect: Listing},
 			{name: "Description", aspect: Labels},
+			{name: "Epoch", aspect: Columns},
 		}},
 		{name: "IDColumn", aspect: Shape},
 		{name: "Filter", aspect: Filter},

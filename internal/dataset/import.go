@@ -114,7 +114,7 @@ func (j *job) run(ctx context.Context, to destination) (err error) {
 	w := index.NewWriter(to, index.Options{
 		Dialect: j.Spec.Dialect, SRID: j.Spec.SRID, IDColumn: j.Spec.IDColumn, FileColumn: j.Spec.FileColumn, Several: len(groups) > 1,
 		Schemaless: j.Spec.Type == fileformat.GeoJSON || j.Spec.Type == fileformat.JSON,
-		Remainder:  rest,
+		Remainder:  rest, Epochs: j.Spec.Epochs,
 	})
 	if j.Spec.View != nil {
 		read = func(_ context.Context, in reader.Input, out reader.Sink) error {

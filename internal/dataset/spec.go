@@ -53,6 +53,23 @@ type Spec struct {
 // SpecOf returns how a layer reads a source with files of the repository. It leaves out what does not matter for the format,
 // so that layers share an index where they can.
 func SpecOf(source model.DataSource, layer *model.Layer) Spec {
+	spec := specWithoutEpochs(source, layer)
+	for _, p := range layer.Properties {
+		if p.Epoch == "" {
+			continue
+		}
+		if spec.Epochs == nil {
+			spec.Epochs = map[string]reader.Epoch{}
+		}
+		spec.Epochs[p.Name] = reader.Epoch{Unit: p.Epoch, Type: p.Type}
+		if spec.Types != nil {
+			spec.Types[p.Name] = "string" // it holds both a number and a date as they are written
+		}
+	}
+	return spec
+}
+
+func specWithoutEpochs(source model.DataSource, layer *model.Layer) Spec {
 	spec := Spec{Type: source.Type, Files: FilesOf(&source), FileColumn: source.Options.FileColumn, IDColumn: layer.IDColumn}
 	if source.Type == fileformat.Capture {
 		return Spec{Options: reader.Options{Dialect: source.Dialect}, Type: spec.Type, Files: spec.Files, View: capturefile.ViewOf(layer)}

@@ -52,7 +52,18 @@ type Property struct {
 	Extra      map[string]json.RawMessage
 	// Description explains the column to readers.
 	Description string `json:",omitempty"`
+	// Epoch is the unit in which a file counts the time of a date or datetime column since 1970, or "".
+	Epoch string `json:",omitempty"`
 }
+
+// The values of Property.Epoch.
+const (
+	EpochSeconds      = "seconds"
+	EpochMilliseconds = "milliseconds"
+)
+
+// EpochUnits returns the values of Property.Epoch.
+func EpochUnits() []string { return []string{EpochSeconds, EpochMilliseconds} }
 
 // MaxSRID is the largest code that PostGIS stores.
 const MaxSRID = 998_999

@@ -65,7 +65,7 @@ func (p *parser) readPath(v value, s *model.DataSource) {
 	if p.naming {
 		p.addNamed(name)
 	}
-	matches, exact := p.find(v, name, s.Type)
+	matches, exact := p.find(v, name, s)
 	isPattern := !exact && glob.IsPattern(name)
 	if p.problems.dialect >= format.DialectPatterns && (!strings.HasPrefix(name, dataFolder) || isPattern) {
 		v.needDialect(format.DialectPatterns, "a pattern, or a data file outside the folders for data")
@@ -150,13 +150,13 @@ func (p *parser) admitPattern(v value, name string) bool {
 }
 
 // find returns the files that a path names, in the order of their names, and reports if there are none.
-func (p *parser) find(v value, name, sourceType string) (matches []model.DataFile, exact bool) {
+func (p *parser) find(v value, name string, s *model.DataSource) (matches []model.DataFile, exact bool) {
 	places := p.candidatePaths(name)
 	matches = p.existing(places)
 	exact = len(matches) > 0
 	pattern := !exact && p.problems.dialect >= format.DialectPatterns && glob.IsPattern(name)
 	if pattern {
-		matches = p.match(places, sourceType)
+		matches = p.match(places, s.Type)
 	}
 	key := p.shortName
 	if path.IsAbs(name) {
@@ -169,8 +169,11 @@ func (p *parser) find(v value, name, sourceType string) (matches []model.DataFil
 			return nil, false
 		}
 	}
+	if len(matches) > 0 || p.naming || p.problems.full(model.Error) {
+		return matches, exact
+	}
+	p.noteMissingFile(s.ID, name)
 	switch {
-	case len(matches) > 0 || p.naming || p.problems.full(model.Error):
 	case pattern:
 		v.fail(model.CodeDangling, "no file matches %s", strings.Join(places, " or "))
 	case path.IsAbs(name):

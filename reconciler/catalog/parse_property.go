@@ -20,6 +20,8 @@ type columnRules struct {
 	// geometry is the layer's geometry column if the list may have it, like the fields of Honua.Server.
 	geometry string
 	fields   bool
+	// inRepository means that the layer reads files of the repository.
+	inRepository bool
 }
 
 // properties reads a layer's properties.
@@ -63,7 +65,7 @@ func (p *parser) property(v value, rules columnRules) model.Property {
 	if !v.lenient() || !v.has("dataType") {
 		v.require("type")
 	}
-	var kind, dataType value
+	var kind, dataType, epoch value
 	for name, member := range v.fields(p.known.property) {
 		switch {
 		case name == "name" && rules.freeNames:
@@ -76,6 +78,8 @@ func (p *parser) property(v value, rules columnRules) model.Property {
 			dataType = member
 		case p.describesDatasets() && member.name() == "alias":
 			property.Extra = keepLabel(member, property.Extra, kindString)
+		case p.isEpoch(member):
+			epoch = member
 		case p.readsKey(member, "description"):
 			describeProperty(&property, member)
 		default:
@@ -92,6 +96,7 @@ func (p *parser) property(v value, rules columnRules) model.Property {
 		dataType.need("dataType")
 		property.Type = p.propertyType(dataType, rules.fields)
 	}
+	property.Epoch = p.epoch(epoch, property, rules)
 	return property
 }
 

@@ -35,7 +35,9 @@ func object(names []string, types Schema, required ...string) Schema {
 // MetadataSchema describes metadata.json.
 func MetadataSchema() Schema {
 	n := namesOf(model.NewestDialect)
-	property := object(append(n.property, "alias", "description"), Schema{"type": suggested(model.PropertyTypes()), "dataType": suggested(model.PropertyTypes())}, "name")
+	property := object(append(n.property, "alias", "description", epochKey), Schema{
+		"type": suggested(model.PropertyTypes()), "dataType": suggested(model.PropertyTypes()), epochKey: suggested(model.EpochUnits()),
+	}, "name")
 	license := Schema{"type": []string{"string", "object"}}
 	about := withInfo(object([]string{"title", "description", "license", "attribution", "language"}, Schema{"license": license}), "title", "description")
 	zoom := Schema{"type": "integer", "minimum": 0, "maximum": model.LastZoom}

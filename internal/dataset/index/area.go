@@ -117,8 +117,8 @@ func (x *Index) areaOf(b *geo.BBox) (*area, error) {
 	if parts, upright := projection.Boxes(*b, geo.WGS84); upright {
 		return &area{parts: boxesOf(x.around(parts))}, nil
 	}
-	there, known := x.meta.rules().Between(geo.WGS84, b.EPSG())
-	back, _ := x.meta.rules().Between(b.EPSG(), geo.WGS84)
+	there, known := x.servingRules().Between(geo.WGS84, b.EPSG())
+	back, _ := x.servingRules().Between(b.EPSG(), geo.WGS84)
 	if !known {
 		return nil, fmt.Errorf("%w: EPSG:%d", geo.ErrCRS, b.EPSG())
 	}

@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/honua-io/honua-gitops/internal/datasetinfo"
 	"github.com/honua-io/honua-gitops/internal/geo/cql"
 	"github.com/honua-io/honua-gitops/internal/model"
 
@@ -31,6 +32,7 @@ func (x *Index) check(layer *model.Layer) []geo.Finding {
 	findings = append(findings, x.checkGeometryType(layer.GeometryType)...)
 	findings = append(findings, x.checkIDs(layer.IDColumn)...)
 	findings = append(findings, x.Warnings()...)
+	findings = append(findings, x.checkAdditionalCRS(layer)...)
 	for i := range layer.Properties {
 		findings = append(findings, x.checkProperty(layer, i)...)
 	}
@@ -150,9 +152,25 @@ func (x *Index) checkProperty(layer *model.Layer, index int) []geo.Finding {
 		values.Seen[kindNumber] = values.Fraction
 	}
 	if k := values.misfit(p.Type); k != kindNull {
-		return finding("type", fmt.Sprintf("property %q: found %s in %s; expected %s", p.Name, k, x.describeFeature(values.Seen[k]-1), p.Type))
+		message := fmt.Sprintf("property %q: found %s in %s; expected %s", p.Name, k, x.describeFeature(values.Seen[k]-1), p.Type)
+		return finding("type", message+x.epochHint(p))
+	}
+	if p.Epoch == model.EpochMilliseconds && x.isNear1970(p.Name) {
+		return finding("epoch", fmt.Sprintf("property %q: all its dates would be within a month of 1 January 1970, so its numbers are not milliseconds", p.Name))
 	}
 	return nil
+}
+
+// epochHint proposes an epoch for a column of dates that has such numbers, or returns "".
+func (x *Index) epochHint(p model.Property) string {
+	if !datasetinfo.IsTimeType(p.Type) || p.Epoch != "" {
+		return ""
+	}
+	epoch, ok := x.LikelyEpoch(p.Name)
+	if !ok {
+		return ""
+	}
+	return fmt.Sprintf("; its numbers look like %s since 1970, which epoch: %[1]s reads as dates", epoch.Unit)
 }
 
 // caseHint names a column that differs from a missing one only in case, or returns "".

@@ -35,7 +35,7 @@ func (x *Index) view(layer *model.Layer, crs geo.CRS) (view, error) {
 		return v, nil
 	}
 	var err error
-	v.crs, err = geojson.RewriteTo(crs, x.meta.rules())
+	v.crs, err = geojson.RewriteTo(crs, x.servingRules())
 	return v, err
 }
 

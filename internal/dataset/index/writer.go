@@ -31,6 +31,8 @@ type Options struct {
 	Several bool
 	// Schemaless means that the format declares no columns, so that one disappears with its last value.
 	Schemaless bool
+	// Epochs is as in reader.Options.
+	Epochs map[string]reader.Epoch
 	// Remainder gets the values of features that the index leaves out. It may be nil.
 	Remainder *remainder.Set
 }
@@ -69,7 +71,7 @@ type Writer struct {
 	systems    map[reader.System]*system
 	used       []*system // the same, in the order of the files
 
-	tidy, converted, distinct, joined []byte // reused for each feature
+	tidy, converted, distinct, joined, dated []byte // reused for each feature
 }
 
 // NewWriter begins an index.
@@ -102,7 +104,7 @@ func (w *Writer) SetKeyColumn(name string) { w.meta.KeyColumn = name }
 
 // Begin implements reader.Sink.
 func (w *Writer) Begin(schema reader.Schema) error {
-	w.meta.Summary.declare(schema.Columns)
+	w.meta.Summary.declare(w.withEpochTypes(schema.Columns))
 	w.keepsEmptyMembers = schema.Traits == nil
 	if schema.Traits != nil {
 		w.meta.Traits = *schema.Traits
@@ -192,7 +194,7 @@ func (w *Writer) Add(f *reader.Feature) error {
 	if wellFormed && (len(f.Flaws) == 0 || repaired) {
 		w.usable++
 	}
-	properties, err := w.properties(f.Properties)
+	properties, err := w.properties(w.convertEpochs(f.Properties))
 	if err != nil {
 		return err
 	}

@@ -78,11 +78,19 @@ type Options struct {
 	SRID int
 	// Types are the types that the layer lists, by column. They win over detected ones, if the values fit.
 	Types map[string]string
+	// Epochs has the columns that the importer converts to dates. A reader passes their values on as they are written.
+	Epochs map[string]Epoch `json:",omitempty"`
 	// Records is the path of the records in a JSON file.
 	Records string `json:",omitempty"`
 	// ForReview accepts what can be compared, although it could not be served: a table without geometries, and one with
 	// several that are equally likely, of which the first is read.
 	ForReview bool `json:",omitempty"`
+}
+
+// Epoch describes a column whose numbers count the time since 1970.
+type Epoch struct {
+	// Unit is as in model.Property.Epoch, and Type is date or datetime.
+	Unit, Type string
 }
 
 // StrictImport reports whether the rules of format.DialectStrictImport apply. They refuse, or read differently, some files that earlier

@@ -31,7 +31,22 @@ func (s *System) shiftToWGS84(lon, lat float64) (float64, float64) {
 			}
 		}
 	}
+	if nearest := s.nearestShift(degrees(lon), degrees(lat)); nearest != nil {
+		return wgs84().geodetic(nearest.apply(x, y, z))
+	}
 	return math.NaN(), math.NaN()
+}
+
+// nearestShift returns the shift whose area is about nearest to a position in degrees. It returns nil unless the rules extrapolate.
+func (s *System) nearestShift(lon, lat float64) *shift {
+	for margin := 2 * borderMargin; s.rules.extrapolates && margin < 2*360; margin *= 2 {
+		for i := range s.shifts {
+			if s.shifts[i].covers(lon, lat, margin) {
+				return &s.shifts[i]
+			}
+		}
+	}
+	return nil
 }
 
 // Datum returns the name of the datum in the registry, or "".

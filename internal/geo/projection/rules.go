@@ -15,6 +15,22 @@ type Rules struct {
 	strict bool
 	// spellings accepts further names of the datum of WGS 84.
 	spellings bool
+	// extrapolates uses a datum's nearest shift outside the areas of all its shifts.
+	extrapolates bool
+}
+
+// Extrapolating returns the rules for answering requests. With them, a position outside the area of a datum is converted
+// less accurately, as PROJ does it, and is not lost. An import must not use them: there, such a position shows a wrong CRS.
+func (r Rules) Extrapolating() Rules {
+	r.extrapolates = true
+	return r
+}
+
+// Extrapolating returns the system with Rules.Extrapolating.
+func (s *System) Extrapolating() *System {
+	extrapolating := *s
+	extrapolating.rules = s.rules.Extrapolating()
+	return &extrapolating
 }
 
 // RulesOf returns the rules for the files of a dialect.

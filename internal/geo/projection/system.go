@@ -145,7 +145,7 @@ func (s *System) fromWGS84(lon, lat float64) (x, y float64) {
 
 func wgs84() ellipsoid { return newEllipsoid(radius, 298.257223563) }
 
-// shiftAt returns the most accurate shift for a place, or nil if there is none. The areas of the shifts are slightly
+// shiftAt returns the most accurate shift for a place, or nil if there is none that the rules allow. The areas of the shifts are slightly
 // enlarged if necessary, because data often extend beyond a border.
 func (s *System) shiftAt(lon, lat float64) *shift {
 	lon, lat = degrees(lon), degrees(lat)
@@ -156,7 +156,7 @@ func (s *System) shiftAt(lon, lat float64) *shift {
 			}
 		}
 	}
-	return nil
+	return s.nearestShift(lon, lat)
 }
 
 func (t *area) covers(lon, lat, margin float64) bool {

@@ -97,7 +97,7 @@ func (t *table) transform(to int) (projection.Function, error) {
 	if err != nil || t.system == nil {
 		return nil, fmt.Errorf("%w: EPSG:%d", geo.ErrCRS, to)
 	}
-	return t.system.To(target), nil
+	return t.system.To(target.Extrapolating()), nil
 }
 
 // wraps returns how many world widths the table's geometries can be away from the map.

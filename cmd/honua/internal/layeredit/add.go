@@ -214,6 +214,10 @@ func (e *Editor) complete(ctx context.Context, d *draft, source model.DataSource
 			return found, err
 		}
 	}
+	found.warnOfNumberedIDs()
+	if len(d.Columns) == 0 {
+		found.leaveOutRowNumbers()
+	}
 	d.Table, d.GeometryColumn, d.IDColumn, d.SRID = layer.Table, layer.GeometryColumn, layer.IDColumn, layer.SRID
 	d.geometryType, d.properties, d.detected = layer.GeometryType, layer.Properties, found.options
 	if !strings.Contains(source.Path, "*") {

@@ -29,6 +29,12 @@ func (e *Editor) read(ctx context.Context, environments []string) configuration 
 		}
 		parsed := version.Parse()
 		if parsed.Model == nil {
+			version.Data = slices.Concat(version.Data, placeholders(version))
+			if withPlaceholders := version.Parse(); withPlaceholders.Model != nil {
+				parsed = withPlaceholders
+			}
+		}
+		if parsed.Model == nil {
 			c.failures[environment] = firstError(parsed.Problems)
 			continue
 		}

@@ -38,7 +38,7 @@ func TestAddWarnsOfContactDetailsInAnyRow(t *testing.T) {
 func TestHiddenColumnWarnsOnceAnUpdatePublishesIt(t *testing.T) {
 	r := newRepository(t)
 	wantContactWarnings(t, r.add("wells.csv", contactsCSV(), Options{Columns: []string{"id", "name"}}))
-	results, err := r.open().Update(t.Context(), "wells", Settings{}, []string{"owner"})
+	results, err := r.open().Update(t.Context(), "wells", Settings{}, Columns{Add: []string{"owner"}})
 	r.must(err)
 	wantContactWarnings(t, results[0], ownerWarning)
 }

@@ -1,12 +1,16 @@
 package layeredit
 
 import (
+	"fmt"
 	"slices"
 
 	"github.com/honua-io/honua-gitops/internal/dataset/index"
+	"github.com/honua-io/honua-gitops/internal/dataset/reader"
 	"github.com/honua-io/honua-gitops/internal/fileformat"
+	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/geo/rawjson"
 	"github.com/honua-io/honua-gitops/internal/model"
+	"github.com/honua-io/honua-gitops/internal/syntax/lazyregexp"
 )
 
 // minDates is how many values prove that a column has dates, if most features have no value in it.
@@ -43,5 +47,31 @@ func (i *inspection) forListing(column model.Property) model.Property {
 	if slices.Contains(i.doubtfulDates, column.Name) {
 		column.Type = "string"
 	}
+	if epoch, found := i.epochs[column.Name]; found && timeName().MatchString(wordsOf(column.Name)) {
+		column.Type = epoch.Type
+		column.Epoch = epoch.Unit
+		i.Findings = append(i.Findings, geo.Finding{
+			Field: "properties", Warning: true,
+			Message: fmt.Sprintf("%q is published as a %s, because its numbers look like %s since 1970", column.Name, epoch.Type, epoch.Unit),
+		})
+	}
 	return column
+}
+
+// timeName matches the names of columns, as words in lower case, that say that their numbers are times.
+var timeName = lazyregexp.New(`date|datum|time|created|updated|edited|modified|\bat$`)
+
+// likelyEpochs returns the columns whose values look like seconds or milliseconds since 1970.
+func likelyEpochs(x *index.Index) map[string]reader.Epoch {
+	const maxColumns = 500 // each takes a pass over the features
+	epochs := map[string]reader.Epoch{}
+	for _, column := range x.Columns()[:min(len(x.Columns()), maxColumns)] {
+		if !slices.Contains([]string{"integer", "number", "string", "json"}, column.Type) {
+			continue
+		}
+		if epoch, ok := x.LikelyEpoch(column.Name); ok {
+			epochs[column.Name] = epoch
+		}
+	}
+	return epochs
 }

@@ -15,6 +15,10 @@ import (
 type document interface {
 	include(pattern string) ([]byte, error)
 	editColumns(layer string, edit columnEdit) ([]byte, error)
+	// renameColumn changes the places of columnReferences. If to is empty, it removes those that go with their column.
+	renameColumn(layer, from, to string) ([]byte, error)
+	// setInColumn gives a key of a listed column a value, or with "" removes the key.
+	setInColumn(layer, column, key, value string) ([]byte, error)
 	// set gives a key of the entry with an id in a list a value of Settings.
 	set(list, id, key, value string) ([]byte, error)
 	move(layer, service string) ([]byte, error)

@@ -38,7 +38,11 @@ func (d *jsonDocument) editColumns(id string, edit columnEdit) ([]byte, error) {
 	}
 	list := jsonList(&layers.Elements[at], "properties", "fields")
 	for _, p := range edit.added {
-		appendElement(list, hujson.Literal(`{ "name": `+string(hujson.String(p.Name))+`, "type": "`+p.Type+`" }`))
+		epoch := ""
+		if p.Epoch != "" {
+			epoch = `, "epoch": "` + p.Epoch + `"`
+		}
+		appendElement(list, hujson.Literal(`{ "name": `+string(hujson.String(p.Name))+`, "type": "`+p.Type+`"`+epoch+` }`))
 	}
 	for i, v := range slices.Backward(list.Elements) {
 		name := jsonText(jsonMember(&v, "name"))

@@ -27,15 +27,19 @@ func (d *jsonDocument) set(list, id, key, value string) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	object := elements.Elements[at].Value.(*hujson.Object)
+	return d.setMember(elements.Elements[at].Value.(*hujson.Object), key, value), nil
+}
+
+// setMember returns nil if the object needs no change.
+func (d *jsonDocument) setMember(object *hujson.Object, key, value string) []byte {
 	literal := hujson.String(value)
 	if key == "srid" {
 		literal = hujson.Literal(value)
 	}
-	at = slices.IndexFunc(object.Members, func(m hujson.ObjectMember) bool { return strings.EqualFold(jsonText(&m.Name), key) })
+	at := slices.IndexFunc(object.Members, func(m hujson.ObjectMember) bool { return strings.EqualFold(jsonText(&m.Name), key) })
 	switch {
 	case value == "" && at < 0:
-		return nil, nil
+		return nil
 	case value == "":
 		removeMember(object, at)
 	case at >= 0:
@@ -46,7 +50,7 @@ func (d *jsonDocument) set(list, id, key, value string) ([]byte, error) {
 		object.Members[last].Name.BeforeExtra = indentOf(name.BeforeExtra)
 		object.Members = slices.Insert(object.Members, last, hujson.ObjectMember{Name: name, Value: hujson.Value{BeforeExtra: hujson.Extra(" "), Value: literal}})
 	}
-	return d.root.Pack(), nil
+	return d.root.Pack()
 }
 
 // removeMember keeps the comments before a member, which may belong to the previous one.

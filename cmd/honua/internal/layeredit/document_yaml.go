@@ -6,7 +6,6 @@ import (
 	"reflect"
 	"slices"
 	"strings"
-	"unicode/utf8"
 
 	"go.yaml.in/yaml/v3"
 )
@@ -54,11 +53,7 @@ func (d *yamlDocument) editColumns(id string, edit columnEdit) ([]byte, error) {
 	list.Content = slices.DeleteFunc(list.Content, func(item *yaml.Node) bool {
 		name := yamlMember(item, "name").Value
 		if kind, node := edit.retyped[name], yamlMember(item, "type", "dataType"); kind != "" {
-			d.change(node.Line, func(line string) string {
-				before := string([]rune(line)[:min(node.Column-1, utf8.RuneCountInString(line))])
-				return before + strings.Replace(line[len(before):], node.Value, kind, 1)
-			})
-			node.Value = kind
+			d.replaceScalar(node, kind)
 		}
 		for number := item.Line; edit.removed[name] && number <= lastLine(item); number++ {
 			d.change(number, func(line string) string { return line[strings.IndexByte(line, '\n')+1:] })

@@ -60,8 +60,7 @@ func (d *yamlDocument) setMember(mapping *yaml.Node, key, value string) ([]byte,
 		mapping.Content = slices.Delete(mapping.Content, at-1, at+1)
 	case at >= 0:
 		d.change(old.Line, func(line string) string {
-			before := string([]rune(line)[:min(old.Column-1, len([]rune(line)))])
-			return before + strings.TrimRight(text+" "+old.LineComment, " ") + "\n"
+			return textBefore(line, old) + strings.TrimRight(text+" "+old.LineComment, " ") + "\n"
 		})
 		parsed.Content[0].LineComment = old.LineComment
 		mapping.Content[at] = parsed.Content[0]

@@ -77,6 +77,9 @@ func (d *draft) yaml() []byte {
 
 func yamlProperty(p model.Property) string {
 	members := "name: " + scalar(p.Name) + ", type: " + p.Type
+	if p.Epoch != "" {
+		members += ", epoch: " + p.Epoch
+	}
 	if p.Description != "" {
 		members += ", description: " + scalar(p.Description)
 	}

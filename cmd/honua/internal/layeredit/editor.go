@@ -157,6 +157,7 @@ func (e *Editor) apply(ctx context.Context, files map[string][]byte, results []R
 		}
 		first := &results[0]
 		first.Warnings = append(first.Warnings, tx.unverified()...)
+		first.Warnings = append(first.Warnings, after.missingWarnings()...)
 		first.SideEffects = e.sideEffects(after, func(c layerChange) bool {
 			if !slices.Contains(e.environments, c.environment) {
 				return false

@@ -109,7 +109,7 @@ func (c *randomEdit) run(r *repository) (err error) {
 	case "add":
 		results, err = e.Add(r.Context(), []string{"z.csv"}, Options{ID: c.id})
 	case "update":
-		results, err = e.Update(r.Context(), c.id, c.given, nil)
+		results, err = e.Update(r.Context(), c.id, c.given, Columns{})
 	default:
 		removal, err := e.Remove(r.Context(), c.id)
 		c.effects = removal.SideEffects

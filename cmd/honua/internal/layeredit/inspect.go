@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/honua-io/honua-gitops/internal/dataset"
+	"github.com/honua-io/honua-gitops/internal/dataset/reader"
 	"github.com/honua-io/honua-gitops/internal/fileformat"
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/model"
@@ -26,6 +27,9 @@ type inspection struct {
 	geometryType string
 	// doubtfulDates are the columns that look like dates on too little evidence.
 	doubtfulDates []string
+	// epochs has the columns whose values look like times since 1970, if the layer lists none.
+	epochs     map[string]reader.Epoch
+	rowNumbers rowNumbers
 }
 
 // inspect reads the data of a layer, and completes its definition.
@@ -42,7 +46,12 @@ func (e *Editor) inspect(ctx context.Context, source model.DataSource, layer mod
 		if err == nil && choosesID && found.refusal() == nil {
 			found.keys, err = findTableKeys(ctx, bound, &found.Discovery)
 		}
+		if len(found.keys) > 0 { // the table's own key looks like a row number
+			found.rowNumbers.columns = []string{found.Layer.IDColumn}
+		}
 		return found, err
+	case isMissing(source):
+		return inspection{}, missingError(layer.ID, source)
 	case source.Data.Path == "":
 		return inspection{}, fmt.Errorf("the data source %q is a file on the nodes; only files of the repository and tables of PostgreSQL can be read from here", source.ID)
 	}
@@ -66,6 +75,10 @@ func (e *Editor) inspect(ctx context.Context, source model.DataSource, layer mod
 	}
 	if len(layer.Properties) == 0 && guessesTypes(source) {
 		found.doubtfulDates = doubtfulDates(x)
+	}
+	if len(layer.Properties) == 0 {
+		found.epochs = likelyEpochs(x)
+		found.rowNumbers = findRowNumbers(x, layer.ID, layer.Table, nameOf(source.Path))
 	}
 	if layer.IDColumn == "" && len(layer.Properties) == 0 {
 		found.keys = findKeys(x, layer.ID, layer.Table, nameOf(source.Path))

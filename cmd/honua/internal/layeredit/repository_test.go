@@ -62,7 +62,7 @@ func (r *repository) add(name, content string, o Options) Result {
 
 func (r *repository) update(id string, given Settings) Result {
 	r.Helper()
-	results, err := r.open().Update(r.Context(), id, given, nil)
+	results, err := r.open().Update(r.Context(), id, given, Columns{})
 	r.must(err)
 	return results[0]
 }

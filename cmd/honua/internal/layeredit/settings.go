@@ -81,6 +81,9 @@ func (e *Editor) subjectOf(ctx context.Context, environment string, layer model.
 	if i := slices.IndexFunc(sourceKeys(), given.has); i >= 0 && source.Path == "" {
 		return nil, nil, fmt.Errorf("%s: the data source %q is no file of the repository", sourceKeys()[i], source.ID)
 	}
+	if isMissing(source) && !given.has("path") {
+		return nil, nil, missingError(layer.ID, source)
+	}
 	if given.has("path") {
 		if err := e.replaceData(ctx, s); err != nil {
 			return nil, nil, about(given["path"], err)
@@ -112,6 +115,7 @@ func (e *Editor) replaceData(ctx context.Context, s *subject) (err error) {
 func (e *Editor) inspectWith(ctx context.Context, s *subject, settings Settings) (model.DataSource, inspection, error) {
 	layer, source := s.layer, s.source
 	layer.Properties, layer.DataSource = nil, source.ID
+	layer.Time = nil // its columns may have other names and types now
 	layer.Table, layer.GeometryColumn, layer.GeometryType, layer.IDColumn = settings["table"], settings["geometryColumn"], settings["geometryType"], settings["idColumn"]
 	layer.SRID, _ = strconv.Atoi(settings["srid"]) // 0 if it is left out
 	if source.Path != "" {

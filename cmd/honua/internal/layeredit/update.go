@@ -5,26 +5,32 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
 	"github.com/honua-io/honua-gitops/internal/dataset"
+	"github.com/honua-io/honua-gitops/internal/datasetinfo"
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 // columnEdit is a change of a layer's list of columns.
 type columnEdit struct {
-	removed   map[string]bool
-	retyped   map[string]string
+	// renamed has the new names by the old ones. The other maps are by the new names.
+	renamed map[string]string
+	removed map[string]bool
+	retyped map[string]string
+	// epochs has the columns whose epoch changes; "" removes it.
+	epochs    map[string]string
 	added     []model.Property
 	sentences []string
 }
 
 // Update makes a layer fit its data and the given settings, in each file that defines it. Settings that an earlier export
-// led to are detected again if they no longer work. It removes columns that are gone, changes types that no longer fit,
-// and adds only the given columns. A layer without a list gets one with what it publishes.
-func (e *Editor) Update(ctx context.Context, id string, given Settings, columns []string) ([]Result, error) {
+// led to are detected again if they no longer work. It follows renamed columns, removes those that are gone, changes
+// types that no longer fit, and adds only the given columns. A layer without a list gets one with what it publishes.
+func (e *Editor) Update(ctx context.Context, id string, given Settings, columns Columns) ([]Result, error) {
 	files := map[string][]byte{}
 	var results []Result
 	var updates []*update
@@ -84,7 +90,7 @@ type update struct {
 	found     inspection
 }
 
-func (e *Editor) planUpdate(ctx context.Context, environment string, layer model.Layer, given Settings, columns []string) (*update, error) {
+func (e *Editor) planUpdate(ctx context.Context, environment string, layer model.Layer, given Settings, columns Columns) (*update, error) {
 	s, wanted, err := e.subjectOf(ctx, environment, layer, given)
 	if err != nil {
 		return nil, err
@@ -93,17 +99,28 @@ func (e *Editor) planUpdate(ctx context.Context, environment string, layer model
 	if err != nil {
 		return nil, err
 	}
-	u, keys := &update{subject: s}, found.keys
-	found, u.columns, err = e.compare(ctx, source, found, layer.Properties, columns)
+	renames, err := e.findRenames(ctx, s, source, &found, columns)
+	if err != nil {
+		return nil, err
+	}
+	if renamed := renames[wanted["idColumn"]]; renamed != "" && !given.has("idColumn") {
+		found.Layer.IDColumn = renamed
+		settings["idColumn"] = renamed
+		wanted["idColumn"] = renamed
+	}
+	u, unlisted := &update{subject: s}, found
+	found, u.columns, err = e.compare(ctx, source, found, layer.Properties, columns.Add, renames)
 	if err != nil {
 		return nil, err
 	}
 	found.Layer.ID = settings["id"]
+	found.keys = unlisted.keys
+	found.rowNumbers = unlisted.rowNumbers
 	if settings["idColumn"] != wanted["idColumn"] { // the column is gone
-		found.keys = keys
 		found.chooseID()
 		settings["idColumn"] = found.Layer.IDColumn
 	}
+	found.warnOfNumberedIDs()
 	if given.has("access") { // the layer states it, whatever its service and its environment say
 		s.before["access"] = ""
 	}
@@ -112,12 +129,24 @@ func (e *Editor) planUpdate(ctx context.Context, environment string, layer model
 	u.changes, u.result = changesOf(s.before, settings), found.result(layer.Pos.File)
 	for _, c := range u.changes {
 		u.result.Changes = append(u.result.Changes, c.String())
-		if c.key == "id" || c.key == "idColumn" {
+		keepsIDs := c.to != "" && renames[c.from] == c.to
+		if c.key == "id" || (c.key == "idColumn" && !keepsIDs) {
 			u.result.Warnings = append(u.result.Warnings, "with another "+c.key+", links to the features break")
 		}
 	}
 	u.result.Changes = append(u.result.Changes, u.columns.sentences...)
+	u.result.Warnings = append(u.result.Warnings, lostTextWarnings(layer, u.columns, u.result.Listable)...)
+	u.result.Warnings = append(u.result.Warnings, unfollowedWarnings(layer, e.serviceInfo(environment, layer), renames)...)
 	return u, nil
+}
+
+func (e *Editor) serviceInfo(environment string, layer model.Layer) datasetinfo.Info {
+	services := e.models[environment].Services
+	at := slices.IndexFunc(services, func(s model.Service) bool { return s.ID == layer.Service })
+	if at < 0 {
+		return datasetinfo.Info{}
+	}
+	return services[at].Info
 }
 
 // writeSource makes the changes of the data source. Making them twice changes nothing.
@@ -134,10 +163,7 @@ func (e *Editor) writeSource(files map[string][]byte, u *update) error {
 }
 
 func (e *Editor) writeLayer(files map[string][]byte, u *update) error {
-	var edits []func(document) ([]byte, error)
-	if len(u.columns.sentences) > 0 {
-		edits = append(edits, func(d document) ([]byte, error) { return d.editColumns(u.layer.ID, u.columns) })
-	}
+	edits := u.columns.edits(u.layer.ID)
 	for _, c := range u.changes {
 		switch {
 		case c.key == "service":
@@ -154,24 +180,64 @@ func (e *Editor) writeLayer(files map[string][]byte, u *update) error {
 	return nil
 }
 
+// edits returns the changes of a layer's document, in their order.
+func (c columnEdit) edits(layer string) (edits []func(document) ([]byte, error)) {
+	for _, from := range slices.Sorted(maps.Keys(c.renamed)) {
+		edits = append(edits, func(d document) ([]byte, error) { return d.renameColumn(layer, from, c.renamed[from]) })
+	}
+	for _, name := range slices.Sorted(maps.Keys(c.removed)) {
+		edits = append(edits, func(d document) ([]byte, error) { return d.renameColumn(layer, name, "") })
+	}
+	if len(c.sentences) > 0 {
+		edits = append(edits, func(d document) ([]byte, error) { return d.editColumns(layer, c) })
+	}
+	for _, name := range slices.Sorted(maps.Keys(c.epochs)) {
+		edits = append(edits, func(d document) ([]byte, error) { return d.setInColumn(layer, name, "epoch", c.epochs[name]) })
+	}
+	return edits
+}
+
+// record notes how a listed column changes. now has no type if the column is gone.
+func (c *columnEdit) record(listed, now model.Property) {
+	say := func(format string, args ...any) { c.sentences = append(c.sentences, fmt.Sprintf(format, args...)) }
+	if now.Type == "" {
+		c.removed[listed.Name] = true
+		say("%s is removed", listed.Name)
+		return
+	}
+	if now.Name != listed.Name {
+		say("%s is renamed to %s", listed.Name, now.Name)
+	}
+	if now.Type != listed.Type {
+		c.retyped[now.Name] = now.Type
+		say("%s changes from %s to %s", now.Name, listed.Type, now.Type)
+	}
+	if now.Epoch != listed.Epoch {
+		c.epochs[now.Name] = now.Epoch
+	}
+	if now.Epoch != listed.Epoch && now.Epoch != "" {
+		say("%s is read from %s since 1970", now.Name, now.Epoch)
+	}
+}
+
 // compare returns the edit that a list of columns needs, and the layer after it. found is the layer without the list.
-func (e *Editor) compare(ctx context.Context, source model.DataSource, found inspection, listed []model.Property, wanted []string) (inspection, columnEdit, error) {
-	edit := columnEdit{removed: map[string]bool{}, retyped: map[string]string{}}
+func (e *Editor) compare(
+	ctx context.Context, source model.DataSource, found inspection, listed []model.Property, wanted []string, renames map[string]string,
+) (inspection, columnEdit, error) {
+	edit := columnEdit{renamed: renames, removed: map[string]bool{}, retyped: map[string]string{}, epochs: map[string]string{}}
 	layer := found.Layer
 	layer.Properties = nil
 	for _, p := range listed {
-		now, err := e.typeNow(ctx, source, layer, &found, p)
-		switch {
-		case err != nil:
+		renamed := p
+		renamed.Name = cmp.Or(renames[p.Name], p.Name)
+		now, err := e.fitColumn(ctx, source, layer, &found, renamed)
+		if err != nil {
 			return found, edit, err
-		case now == "":
-			edit.removed[p.Name], edit.sentences = true, append(edit.sentences, p.Name+" is removed")
-			continue
-		case now != p.Type:
-			edit.sentences = append(edit.sentences, fmt.Sprintf("%s changes from %s to %s", p.Name, p.Type, now))
-			edit.retyped[p.Name], p.Type = now, now
 		}
-		layer.Properties = append(layer.Properties, p)
+		edit.record(p, now)
+		if now.Type != "" {
+			layer.Properties = append(layer.Properties, now)
+		}
 	}
 	if len(listed) == 0 {
 		wanted = append(names(found.listable()), wanted...)
@@ -199,17 +265,30 @@ func (e *Editor) compare(ctx context.Context, source model.DataSource, found ins
 	return found, edit, cmp.Or(err, found.refusal())
 }
 
-// typeNow returns the listed type of a column while its values fit it, otherwise the detected one, or "" if the column is gone.
-func (e *Editor) typeNow(ctx context.Context, source model.DataSource, layer model.Layer, found *inspection, listed model.Property) (string, error) {
+// fitColumn returns a listed column as it is while its values fit, and otherwise with the type that they have. It has no
+// type if the column is gone.
+func (e *Editor) fitColumn(ctx context.Context, source model.DataSource, layer model.Layer, found *inspection, listed model.Property) (model.Property, error) {
 	detected, _ := found.column(listed.Name)
-	goneFromFile := detected.Type == "" && source.Type != model.TypePostgreSQL && found.Count > 0
-	if detected.Type == listed.Type || goneFromFile {
-		return detected.Type, nil
+	now := listed
+	epoch, looksLikeEpoch := found.epochs[listed.Name]
+	switch {
+	case detected.Type == "" && source.Type != model.TypePostgreSQL && found.Count > 0:
+		return detected, nil
+	case detected.Type == listed.Type:
+		return listed, nil
+	case looksLikeEpoch && datasetinfo.IsTimeType(listed.Type): // dates stay dates
+		now.Epoch = epoch.Unit
+		if listed.Epoch == "" && listed.Type == "date" {
+			now.Type = epoch.Type
+		}
 	}
-	layer.Properties = []model.Property{listed}
+	layer.Properties = []model.Property{now}
 	tried, err := e.inspect(ctx, source, layer)
 	if errors.Is(err, dataset.ErrInvalid) || slices.ContainsFunc(tried.Findings, func(f geo.Finding) bool { return !f.Warning }) {
-		return found.forListing(detected).Type, nil
+		fitting := found.forListing(detected)
+		now.Type = fitting.Type
+		now.Epoch = fitting.Epoch
+		return now, nil
 	}
-	return listed.Type, err
+	return now, err
 }

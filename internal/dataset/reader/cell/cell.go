@@ -73,7 +73,7 @@ func Convert(out []byte, kind string, text []byte, verbatim bool) ([]byte, bool)
 func Misfit(place, column, kind string) error {
 	hint := ""
 	if strings.HasPrefix(kind, "date") {
-		hint = " (write dates like 2030-12-31)"
+		hint = " (write dates like 2030-12-31; for seconds or milliseconds since 1970, the column needs an epoch)"
 	}
 	return fmt.Errorf("%s: the value of column %q does not fit the listed type %s; correct it%s, or change the type with %s", place, column, kind, hint, reader.UpdateCommand)
 }

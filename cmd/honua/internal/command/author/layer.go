@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -29,7 +30,7 @@ type layerAddFlags struct {
 	layeredit.Options
 
 	dir, environment, update string
-	tables                   []string
+	tables, renames          []string
 }
 
 // NewLayerCommand returns `honua layer`.
@@ -50,14 +51,16 @@ With --datasource, --table can be repeated, and * in it matches any characters. 
 are skipped, and so are matches that cannot be published, each with the reason.
 
 The layer lists its columns, so that a new one is not published automatically. When the data have changed,
---update removes columns that are gone, corrects types, and adds those that you name with --column. It
+--update follows renamed columns with their texts, removes those that are gone, corrects types, and adds
+the columns that you name with --column. Dates that have become numbers since 1970 stay dates. It
 detects the delimiter, coordinates, encoding and srid again if the old ones no longer work. Any other flag
 changes that setting, an empty value removes it, and a FILE replaces the layer's data. If other layers or
 environments would change too, the command names them or refuses.`,
 		Example: `  honua layer add data/stations.csv wards.zip 'trails/**/*.geojson'
   honua layer add --datasource gis --table public.roads
   honua layer add --datasource gis --table 'public.*' --table 'water.pipes_*'
-  honua layer add --update stations --column platforms`,
+  honua layer add --update stations --column platforms
+  honua layer add --update stations data/stations_2027.csv --rename tracks=platforms`,
 		Args: cobra.ArbitraryArgs,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(o.tables) > 0 {
@@ -81,6 +84,7 @@ environments would change too, the command names them or refuses.`,
 	flags.StringVarP(&o.environment, "environment", "e", "", "only for this environment, in its folder")
 	flags.StringVar(&o.update, "update", "", "bring the layer with this `ID` up to date")
 	flags.StringArrayVar(&o.Columns, "column", nil, "publish only this column, or with --update also this one; can be repeated")
+	flags.StringArrayVar(&o.renames, "rename", nil, "with --update, a renamed column that is not detected, as `OLD=NEW`; can be repeated")
 	flags.StringVar(&o.ID, "id", "", "the id of the layer, instead of the name of its file or table")
 	flags.StringVar(&o.Title, "title", "", "the title of the layer")
 	flags.StringVar(&o.Service, "service", "", `the id of its service (default "data")`)
@@ -118,6 +122,10 @@ func (o layerAddFlags) check(args []string) error {
 		return errors.New("--id and --title name one layer; add that table alone")
 	case len(args) > 0 && o.DataSource != "":
 		return errors.New("--datasource takes no files")
+	case len(o.renames) > 0 && o.update == "":
+		return errors.New("--rename needs --update")
+	case slices.ContainsFunc(o.renames, func(rename string) bool { return !strings.Contains(rename, "=") }):
+		return errors.New("--rename takes the old and the new name of a column, as in --rename tracks=platforms")
 	case o.update != "" && len(args) > 1:
 		return errors.New("--update takes one file or pattern; put a pattern into quotes")
 	case o.update != "":
@@ -160,6 +168,16 @@ func (o layerAddFlags) settings(flags *pflag.FlagSet, args []string) layeredit.S
 	return given
 }
 
+// columns returns what the flags of an update say about the columns.
+func (o layerAddFlags) columns() layeredit.Columns {
+	columns := layeredit.Columns{Add: o.Columns, Rename: map[string]string{}}
+	for _, rename := range o.renames {
+		from, to, _ := strings.Cut(rename, "=")
+		columns.Rename[from] = to
+	}
+	return columns
+}
+
 // withEditor calls a function with the configuration in a folder.
 func withEditor(ctx context.Context, dir, environment string, use func(*layeredit.Editor) error) error {
 	tree, err := openCheckout(dir)
@@ -179,7 +197,7 @@ func editLayers(ctx context.Context, o layerAddFlags, given layeredit.Settings, 
 	err = withEditor(ctx, o.dir, o.environment, func(editor *layeredit.Editor) error {
 		switch {
 		case o.update != "":
-			answer.Layers, err = editor.Update(ctx, o.update, given, o.Columns)
+			answer.Layers, err = editor.Update(ctx, o.update, given, o.columns())
 		case o.DataSource != "":
 			answer.Layers, answer.Skipped, err = editor.AddTables(ctx, o.tables, o.Options)
 			if len(answer.Layers) > 0 && editor.IsLive(o.DataSource) {

@@ -1,0 +1,175 @@
+package layeredit
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/honua-io/honua-gitops/gitsync"
+	"github.com/honua-io/honua-gitops/internal/dataset"
+	"github.com/honua-io/honua-gitops/internal/dataset/index"
+	"github.com/honua-io/honua-gitops/internal/datasetinfo"
+	"github.com/honua-io/honua-gitops/internal/geo/cql"
+	"github.com/honua-io/honua-gitops/internal/model"
+	"github.com/honua-io/honua-gitops/reconciler/registry/compare"
+)
+
+// This file finds the columns that an export has renamed, so that their texts and the keys that name them can follow.
+
+// maxEarlierCommits limits the search for the data before a rename. The commit that failed because of it is one of them.
+const maxEarlierCommits = 10
+
+// Columns say what an update does to the list of columns, apart from what the data require.
+type Columns struct {
+	// Add are further columns to publish.
+	Add []string
+	// Rename has the new names of some columns, by their old ones. Other renames are detected.
+	Rename map[string]string
+}
+
+// findRenames returns the new names of the layer's columns that the data no longer have.
+func (e *Editor) findRenames(ctx context.Context, s *subject, source model.DataSource, found *inspection, given Columns) (map[string]string, error) {
+	used := append(names(s.layer.Properties), s.layer.IDColumn)
+	present := names(found.Columns)
+	gone := slices.DeleteFunc(slices.Clone(used), func(name string) bool { return name == "" || slices.Contains(present, name) })
+	unused := slices.DeleteFunc(slices.Clone(present), func(name string) bool { return slices.Contains(used, name) })
+	renames := map[string]string{}
+	adopt := func(from, to string) {
+		if slices.Contains(gone, from) && slices.Contains(unused, to) {
+			renames[from] = to
+			gone = slices.DeleteFunc(gone, func(name string) bool { return name == from })
+			unused = slices.DeleteFunc(unused, func(name string) bool { return name == to })
+		}
+	}
+	for _, from := range slices.Sorted(maps.Keys(given.Rename)) {
+		to := given.Rename[from]
+		switch {
+		case !slices.Contains(gone, from):
+			return nil, fmt.Errorf("--rename: %q is no column of the layer that the data have lost", from)
+		case !slices.Contains(unused, to):
+			return nil, fmt.Errorf("--rename: %q is no column of the data that the layer does not list yet", to)
+		}
+		adopt(from, to)
+	}
+	if len(gone) == 0 || len(unused) == 0 {
+		return renames, nil
+	}
+	byValues, isKnown := e.renamesByValues(ctx, s, source, found.Layer, gone)
+	for from, to := range byValues {
+		adopt(from, to)
+	}
+	for _, from := range slices.Clone(gone) { // such as install_date and InstallDate, whose values may have changed too
+		if at := slices.IndexFunc(unused, func(to string) bool { return lettersOf(to) == lettersOf(from) }); at >= 0 {
+			adopt(from, unused[at])
+		}
+	}
+	if !isKnown && len(gone) == 1 && len(given.Add) == 1 { // nothing contradicts the obvious
+		adopt(gone[0], given.Add[0])
+	}
+	return renames, nil
+}
+
+func lettersOf(name string) string { return strings.ReplaceAll(wordsOf(name), " ", "") }
+
+// renamesByValues compares the data with their last committed version that had one of the lost columns, as `honua diff`
+// would. isKnown is false if there is no such version.
+func (e *Editor) renamesByValues(ctx context.Context, s *subject, source model.DataSource, layer model.Layer, gone []string) (renames map[string]string, isKnown bool) {
+	if source.Path == "" {
+		return nil, false
+	}
+	before := e.earlierData(ctx, s, gone)
+	if before == nil {
+		return nil, false
+	}
+	defer before.Close()
+	after, err := e.indexes.Open(ctx, dataset.SpecOf(source, withAllColumns(layer)))
+	if err != nil {
+		return nil, false
+	}
+	defer after.Close()
+	renames = map[string]string{}
+	sides := [2]compare.ReviewSide{{Index: before, Layer: &model.Layer{}}, {Index: after, Layer: &model.Layer{}}}
+	err = compare.WithReview(ctx, sides[0], sides[1], func(review *compare.Review) error {
+		for _, r := range review.Change.Columns.Renamed {
+			renames[r.From] = r.To
+		}
+		return nil
+	})
+	return renames, err == nil
+}
+
+// earlierData returns the newest committed data of a layer that have one of some columns, or nil. The caller closes them.
+func (e *Editor) earlierData(ctx context.Context, s *subject, columns []string) *index.Index {
+	for back := range maxEarlierCommits {
+		commit, err := gitsync.ResolveRevision(ctx, e.dir, fmt.Sprint("HEAD~", back))
+		if err != nil {
+			return nil // the history begins here, or there is none
+		}
+		version, err := e.tree.Read(ctx, commit, s.environment)
+		if err != nil {
+			continue
+		}
+		earlier := model.OrEmpty(version.Parse().Model)
+		layer, _ := earlier.Layer(s.layer.ID)
+		source, _ := earlier.DataSource(layer.DataSource)
+		if source.Path == "" {
+			continue
+		}
+		x, err := e.indexes.Open(ctx, dataset.SpecOf(source, withAllColumns(layer)))
+		if err != nil {
+			continue
+		}
+		if slices.ContainsFunc(x.Columns(), func(c model.Property) bool { return slices.Contains(columns, c.Name) }) {
+			return x
+		}
+		x.Close()
+	}
+	return nil
+}
+
+// withAllColumns returns a layer that reads the same data, and demands nothing of their columns.
+func withAllColumns(layer model.Layer) *model.Layer {
+	return &model.Layer{Table: layer.Table, GeometryColumn: layer.GeometryColumn, SRID: layer.SRID}
+}
+
+// lostTextWarnings names the removed columns whose texts would be lost, if a rename may be the reason.
+func lostTextWarnings(layer model.Layer, edit columnEdit, unlisted []string) (warnings []string) {
+	for _, p := range layer.Properties {
+		if edit.removed[p.Name] && len(unlisted) > 0 && hasTexts(layer, p) {
+			warnings = append(warnings, fmt.Sprintf("the texts of %q are removed with it; if it was renamed, undo this update with Git, "+
+				"and repeat it with --rename %s=NEW_NAME", p.Name, p.Name))
+		}
+	}
+	return warnings
+}
+
+func hasTexts(layer model.Layer, p model.Property) bool {
+	if p.Description != "" || p.Extra["alias"] != nil {
+		return true
+	}
+	for _, t := range layer.Info.Translations {
+		if t.Column(p.Name).Name != "" {
+			return true
+		}
+	}
+	return false
+}
+
+// unfollowedWarnings names the places that still have the old name of a column, because they are not rewritten.
+func unfollowedWarnings(layer model.Layer, service datasetinfo.Info, renames map[string]string) (warnings []string) {
+	conditions := cql.PropertyNames(layer.Filter)
+	for _, check := range layer.Checks {
+		conditions = append(conditions, cql.PropertyNames(check.Every)...)
+	}
+	for _, from := range slices.Sorted(maps.Keys(renames)) {
+		if slices.Contains(conditions, from) {
+			warnings = append(warnings, fmt.Sprintf("the filter or a check still names %q; change that to %q, or the layer is refused", from, renames[from]))
+		}
+		if slices.ContainsFunc(service.Translations, func(t datasetinfo.Translation) bool { return t.Column(from).Name != "" }) {
+			warnings = append(warnings, fmt.Sprintf("the service translates %q for all its layers; add its texts there for %q", from, renames[from]))
+		}
+	}
+	return warnings
+}

@@ -1,0 +1,121 @@
+package layeredit
+
+import (
+	"bytes"
+	"fmt"
+	"slices"
+
+	"github.com/honua-io/honua-gitops/internal/dataset/index"
+	"github.com/honua-io/honua-gitops/internal/geo"
+	"github.com/honua-io/honua-gitops/internal/model"
+	"github.com/honua-io/honua-gitops/internal/syntax/lazyregexp"
+	"github.com/honua-io/honua-gitops/internal/syntax/quantity"
+	"github.com/honua-io/honua-gitops/internal/syntax/shell"
+)
+
+// This file deals with ids and columns that only number the rows. The next export assigns them anew.
+
+// positionName matches the names under which programs write a row number, but people also write a real one. A column of
+// such a name numbers the rows only if it counts up with them.
+var positionName = lazyregexp.New(`^(id|gid|index|row|row (no|nr|num|number)|unnamed 0|field ?1)$`)
+
+// rowNumbers is what a file says about the numbering of its rows.
+type rowNumbers struct {
+	// columns only number the rows.
+	columns []string
+	// idColumn has the same values as the features' own ids, as the primary key of a GeoPackage has.
+	idColumn string
+	// idsCountUp means that the features' own ids number the rows.
+	idsCountUp bool
+	// almostKey is a column that would be a key, but for some missing or repeated values. gaps counts those.
+	almostKey string
+	gaps      int
+}
+
+func findRowNumbers(x *index.Index, subjects ...string) (found rowNumbers) {
+	const minRows = 2
+	if x.Len() < minRows {
+		return found
+	}
+	found.idsCountUp = surveyValues(x, "").countsUp
+	last := x.Len() - 1
+	for _, column := range x.Columns() {
+		name := wordsOf(column.Name)
+		isPosition := column.Type == "integer" && positionName().MatchString(name) && surveyValues(x, column.Name).countsUp
+		if !isPosition && !isCounter(column) {
+			continue
+		}
+		found.columns = append(found.columns, column.Name)
+		if bytes.Equal(x.GivenID(column.Name, 0), x.GivenID("", 0)) && bytes.Equal(x.GivenID(column.Name, last), x.GivenID("", last)) {
+			found.idColumn = column.Name
+		}
+	}
+	if found.idsCountUp {
+		found.almostKey, found.gaps = almostKey(x, subjects)
+	}
+	return found
+}
+
+// isCounter reports whether GIS programs number a column anew with each export.
+func isCounter(column model.Property) bool {
+	return column.Type == "integer" && IsCounterName(column.Name)
+}
+
+// almostKey returns the column that is named like an id and has the fewest gaps, if those are at most a tenth of the rows.
+func almostKey(x *index.Index, subjects []string) (name string, gaps int) {
+	gaps = x.Len()/10 + 1
+	for _, column := range keyCandidates(x, subjects) {
+		if rankKey(wordsOf(column.Name), valueSurvey{}, subjects) > someID {
+			continue
+		}
+		distinct := map[string]bool{}
+		for row := range x.Len() {
+			if id := x.GivenID(column.Name, row); len(id) > 0 {
+				distinct[string(id)] = true
+			}
+		}
+		if own := x.Len() - len(distinct); own > 0 && own < gaps {
+			name, gaps = column.Name, own
+		}
+	}
+	return name, gaps
+}
+
+// warnOfNumberedIDs adds a warning if the layer's ids are the features' own, and only number the rows.
+func (i *inspection) warnOfNumberedIDs() {
+	if !i.rowNumbers.idsCountUp || i.Layer.IDColumn != "" {
+		return
+	}
+	command := func(column string) string {
+		return fmt.Sprintf("`honua layer add --update %s --id-column %s`", i.Layer.ID, column)
+	}
+	advice := "If a column is unique and the same in every export, run " + command("NAME")
+	if better, found := chooseKey(i.keys, names(i.Layer.Properties)); found {
+		advice = fmt.Sprintf("%q looks stable: run %s", better.name, command(shell.QuoteIfNeeded(better.name)))
+	} else if name := i.rowNumbers.almostKey; name != "" {
+		advice = fmt.Sprintf("%q looks stable: fix its %s, and run %s", name,
+			quantity.Count(i.rowNumbers.gaps, "missing or repeated value", "missing or repeated values"), command(shell.QuoteIfNeeded(name)))
+	}
+	i.Findings = append(i.Findings, geo.Finding{
+		Field: "idColumn", Warning: true,
+		Message: "the feature ids are row numbers, which the next export may assign anew; links would then lead to other features. " + advice,
+	})
+}
+
+// leaveOutRowNumbers removes the columns that only number the rows from a new layer, unless they are its ids. As published
+// values, they would make each reload of the same rows look like a change.
+func (i *inspection) leaveOutRowNumbers() {
+	layer := &i.Layer
+	for _, column := range slices.Clone(layer.Properties) {
+		isID := column.Name == layer.IDColumn || (layer.IDColumn == "" && column.Name == i.rowNumbers.idColumn)
+		numbersRows := isCounter(column) || slices.Contains(i.rowNumbers.columns, column.Name)
+		if isID || !numbersRows || len(layer.Properties) == 1 { // an empty list would publish all
+			continue
+		}
+		layer.Properties = slices.DeleteFunc(layer.Properties, func(p model.Property) bool { return p.Name == column.Name })
+		i.Findings = append(i.Findings, geo.Finding{
+			Field: "properties", Warning: true,
+			Message: fmt.Sprintf("%q is not published, because it only numbers the rows, and would change with each export", column.Name),
+		})
+	}
+}

@@ -1,0 +1,61 @@
+package dataset
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/honua-io/honua-gitops/internal/fileformat"
+	"github.com/honua-io/honua-gitops/internal/geo"
+	"github.com/honua-io/honua-gitops/internal/geo/rawjson"
+	"github.com/honua-io/honua-gitops/internal/model"
+)
+
+func errorsOf(findings []geo.Finding) (messages string) {
+	for _, f := range findings {
+		if !f.Warning {
+			messages += f.Message
+		}
+	}
+	return messages
+}
+
+func TestEpochIsObeyedAndNeverGuessed(t *testing.T) {
+	for _, test := range []struct {
+		value, kind, epoch string
+		want, refusal      string
+	}{
+		{value: "1767225600000", kind: "date", epoch: model.EpochMilliseconds, want: `"2026-01-01"`},
+		{value: "-3029443200000", kind: "date", epoch: model.EpochMilliseconds, want: `"1874-01-01"`},
+		{value: "1767229261500", kind: "datetime", epoch: model.EpochMilliseconds, want: `"2026-01-01T01:01:01.5Z"`},
+		{value: `"1767229261"`, kind: "datetime", epoch: model.EpochSeconds, want: `"2026-01-01T01:01:01Z"`},
+		{value: `"2026-01-01"`, kind: "date", epoch: model.EpochSeconds, want: `"2026-01-01"`},
+		{value: "null", kind: "date", epoch: model.EpochSeconds, want: "null"},
+		{value: "1767225600000", kind: "date", epoch: model.EpochSeconds, refusal: "expected date"},
+		{value: "1767225600", kind: "date", epoch: model.EpochMilliseconds, refusal: "January 1970"},
+		{value: `"spring"`, kind: "date", epoch: model.EpochSeconds, refusal: "expected date"},
+		{value: "1767225600000", kind: "date", refusal: "epoch"},
+	} {
+		for sourceType, content := range map[string]string{
+			fileformat.GeoJSON: `{"type":"Feature","id":1,"properties":{"at":` + test.value + `},"geometry":null}`,
+			fileformat.JSON:    `[{"lon":4.1,"lat":52.1,"at":` + test.value + `}]`,
+			fileformat.CSV:     "lon,lat,at\n4.1,52.1," + test.value + "\n",
+		} {
+			l := newLab(t)
+			layer := &model.Layer{Properties: []model.Property{{Name: "at", Type: test.kind, Epoch: test.epoch}}}
+			source := model.DataSource{Type: sourceType, Dialect: model.NewestDialect, Files: l.commit(content).Files}
+			source.Files[0].Path = "data/0." + strings.ToLower(sourceType)
+			x, err := l.start(Config{}).Open(t.Context(), SpecOf(source, layer))
+			var got, refusal string
+			if err != nil {
+				refusal = err.Error()
+			} else {
+				got = string(rawjson.Member(x.Properties(0), "at"))
+				refusal = errorsOf(x.Check(layer))
+				x.Close()
+			}
+			if (refusal == "") != (test.refusal == "") || !strings.Contains(refusal, test.refusal) || (refusal == "" && got != test.want) {
+				t.Errorf("%s, %+v: got %s, and the refusal %q", sourceType, test, got, refusal)
+			}
+		}
+	}
+}

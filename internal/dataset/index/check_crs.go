@@ -1,0 +1,56 @@
+package index
+
+import (
+	"fmt"
+	"math"
+
+	"github.com/paulmach/orb"
+
+	"github.com/honua-io/honua-gitops/internal/geo"
+	"github.com/honua-io/honua-gitops/internal/geo/projection"
+	"github.com/honua-io/honua-gitops/internal/model"
+)
+
+// checkAdditionalCRS warns of each CRS in a layer's list whose projection does not reach all features. Readers who ask for
+// it get those without a geometry.
+func (x *Index) checkAdditionalCRS(layer *model.Layer) (findings []geo.Finding) {
+	extent := x.Extent()
+	for _, code := range layer.CRS {
+		transform, known := x.servingRules().Between(geo.WGS84, code)
+		if !known || extent == nil || x.isStorageCRS(code) {
+			continue
+		}
+		// Most layers are far from the edge of their projections, and need no look at each feature.
+		if reachesBox(transform, orb.Bound{Min: orb.Point{extent.MinX, extent.MinY}, Max: orb.Point{extent.MaxX, extent.MaxY}}, 32) {
+			continue
+		}
+		for row := range x.Len() {
+			if box := x.Bound(row); !box.IsEmpty() && !reachesBox(transform, box, 1) {
+				findings = append(findings, geo.Finding{
+					Field: "crs", Code: geo.CodeSRID, Warning: true, Topic: fmt.Sprint("crs reach ", code),
+					Message: fmt.Sprintf("the projection of EPSG:%d does not reach all features, such as %s; in that CRS they have no geometry",
+						code, x.describeFeature(row)),
+				})
+				break
+			}
+		}
+	}
+	return findings
+}
+
+// reachesBox reports whether a transformation converts a grid of positions, with some steps along each side of a box.
+func reachesBox(transform projection.Function, box orb.Bound, steps int) bool {
+	for i := range steps + 1 {
+		for j := range steps + 1 {
+			lon := box.Min[0] + (box.Max[0]-box.Min[0])*float64(i)/float64(steps)
+			lat := box.Min[1] + (box.Max[1]-box.Min[1])*float64(j)/float64(steps)
+			if east, north := transform(lon, lat); math.IsNaN(east+north) || math.IsInf(east+north, 0) {
+				return false
+			}
+		}
+	}
+	return true
+}
+
+// servingRules are those by which requests in another CRS are answered.
+func (x *Index) servingRules() projection.Rules { return x.meta.rules().Extrapolating() }

@@ -1,0 +1,121 @@
+package index
+
+import (
+	"bytes"
+	"math"
+	"slices"
+	"strconv"
+	"time"
+
+	"github.com/honua-io/honua-gitops/internal/dataset/reader"
+	"github.com/honua-io/honua-gitops/internal/dataset/reader/cell"
+	"github.com/honua-io/honua-gitops/internal/geo/rawjson"
+	"github.com/honua-io/honua-gitops/internal/model"
+)
+
+// This file reads dates that are written as seconds or milliseconds since 1970, as in the exports of ArcGIS. The importer
+// converts them, so that filters, sorting and downloads see ordinary dates in every format.
+
+// withEpochTypes returns the columns of a reader, with the types that those with an epoch have after their conversion.
+func (w *Writer) withEpochTypes(columns []model.Property) []model.Property {
+	columns = slices.Clone(columns)
+	for i, c := range columns {
+		if epoch, found := w.options.Epochs[c.Name]; found {
+			columns[i].Type = epoch.Type
+		}
+	}
+	return columns
+}
+
+// convertEpochs returns some properties with dates in the columns that have an epoch.
+func (w *Writer) convertEpochs(object []byte) []byte {
+	if len(w.options.Epochs) == 0 || len(object) == 0 {
+		return object
+	}
+	out := append(w.dated[:0], '{')
+	for name, value := range rawjson.Members(object) {
+		if len(out) > 1 {
+			out = append(out, ',')
+		}
+		out = append(cell.AppendString(out, name), ':')
+		if epoch, found := w.options.Epochs[string(name)]; found {
+			out = appendDate(out, value, epoch)
+		} else {
+			out = append(out, value...)
+		}
+	}
+	w.dated = append(out, '}')
+	return w.dated
+}
+
+// appendDate also accepts a date in words, because the next export may have those again. Any other value is added as it
+// is, so that the check of the layer names its feature.
+func appendDate(out, value []byte, epoch reader.Epoch) []byte {
+	if !rawjson.IsString(value) && !rawjson.IsNumber(value) {
+		return append(out, value...)
+	}
+	text := bytes.TrimSpace(rawjson.Plain(value))
+	if at, ok := cell.EpochTime(text, epoch.Unit); ok {
+		layout := time.RFC3339Nano
+		if epoch.Type == "date" {
+			layout = time.DateOnly
+		}
+		return append(at.AppendFormat(append(out, '"'), layout), '"')
+	}
+	if converted, ok := cell.Append(out, epoch.Type, text, '.'); ok {
+		return converted
+	}
+	return append(out, value...)
+}
+
+// isNear1970 reports whether all dates of a column are in the month before or after the beginning of 1970, which is where
+// seconds end up if they are read as milliseconds. That day itself proves nothing: many exports write 0 for no date.
+func (x *Index) isNear1970(column string) bool {
+	found := false
+	for row := range x.Len() {
+		value := rawjson.Member(x.Properties(row), column)
+		if rawjson.IsNull(value) {
+			continue
+		}
+		if !bytes.HasPrefix(value, []byte(`"1970-01`)) && !bytes.HasPrefix(value, []byte(`"1969-12`)) {
+			return false
+		}
+		found = found || !bytes.HasPrefix(value, []byte(`"1970-01-01`))
+	}
+	return found
+}
+
+// LikelyEpoch reports whether the values of a column look like times since 1970, and in which unit. The type is date if all
+// are at midnight in UTC: otherwise their days depend on the time zone. The result is for advice, never for serving.
+func (x *Index) LikelyEpoch(column string) (epoch reader.Epoch, ok bool) {
+	// Seconds from 1973 to 2200. Smaller numbers are more often years, or dates such as 20301231.
+	const leastSeconds, mostSeconds, secondsPerDay = 1e8, 7.3e9, 24 * 60 * 60
+	var largest float64
+	wholeDays := map[string]bool{model.EpochSeconds: true, model.EpochMilliseconds: true}
+	for row := range x.Len() {
+		text := bytes.TrimSpace(rawjson.Plain(rawjson.Member(x.Properties(row), column)))
+		if _, isDate := cell.DateTime(text); cell.IsMissing(text) || (isDate && len(text) >= len(time.DateOnly)) {
+			continue
+		}
+		number, err := strconv.ParseFloat(string(text), 64)
+		if err != nil {
+			return epoch, false
+		}
+		largest = max(largest, math.Abs(number))
+		wholeDays[model.EpochSeconds] = wholeDays[model.EpochSeconds] && math.Mod(number, secondsPerDay) == 0
+		wholeDays[model.EpochMilliseconds] = wholeDays[model.EpochMilliseconds] && math.Mod(number, 1000*secondsPerDay) == 0
+	}
+	switch {
+	case largest >= leastSeconds && largest <= mostSeconds:
+		epoch.Unit = model.EpochSeconds
+	case largest >= 1000*leastSeconds && largest <= 1000*mostSeconds:
+		epoch.Unit = model.EpochMilliseconds
+	default:
+		return epoch, false
+	}
+	epoch.Type = "datetime"
+	if wholeDays[epoch.Unit] {
+		epoch.Type = "date"
+	}
+	return epoch, true
+}
