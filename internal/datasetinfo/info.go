@@ -4,6 +4,9 @@ package datasetinfo
 
 import (
 	"cmp"
+	"crypto/sha256"
+	"encoding/hex"
+	"encoding/json"
 	"slices"
 )
 
@@ -37,6 +40,33 @@ type Translation struct {
 	Language, Title, Description string
 	Keywords                     []string
 	Columns                      []ColumnText
+	// Shared has the column texts of a layer's service. They apply to the columns that have none in Columns.
+	Shared SharedColumns `json:",omitzero"`
+}
+
+// SharedColumns are column texts to which many layers refer. A copy for each layer would take memory in proportion to the
+// product of layers and columns, and so would their JSON. That has only the digest, which changes with the texts.
+type SharedColumns struct {
+	Digest  string
+	Columns []ColumnText `json:"-"`
+}
+
+// Defaults is what the layers of a service inherit from it.
+type Defaults struct {
+	service Info
+	// columns has an entry for each of its translations.
+	columns []SharedColumns
+}
+
+// Defaults returns those of a service's description.
+func (i Info) Defaults() Defaults {
+	d := Defaults{service: i}
+	for _, t := range i.Translations {
+		digest := sha256.New()
+		_ = json.NewEncoder(digest).Encode(t.Columns) // strings always have JSON
+		d.columns = append(d.columns, SharedColumns{Digest: hex.EncodeToString(digest.Sum(nil)), Columns: t.Columns})
+	}
+	return d
 }
 
 // ColumnText has the translated texts of one column.
@@ -70,7 +100,8 @@ func (i Info) Or(other Info) Info {
 }
 
 // Inherit returns a layer's description with the contact, the links and the column texts of its service.
-func (i Info) Inherit(service Info) Info {
+func (i Info) Inherit(defaults Defaults) Info {
+	service := defaults.service
 	i.Contact = cmp.Or(i.Contact, service.Contact)
 	if len(service.Links) > 0 {
 		i.Links = slices.Concat(i.Links, service.Links)
@@ -79,13 +110,12 @@ func (i Info) Inherit(service Info) Info {
 		return i
 	}
 	i.Translations = slices.Clone(i.Translations)
-	for _, shared := range service.Translations {
+	for n, shared := range service.Translations {
 		at, found := i.search(shared.Language)
 		if !found {
 			i.Translations = slices.Insert(i.Translations, at, Translation{Language: shared.Language})
 		}
-		own := &i.Translations[at]
-		own.Columns = slices.Concat(own.Columns, shared.Columns) // Column finds the layer's own text first
+		i.Translations[at].Shared = defaults.columns[n]
 	}
 	return i
 }
@@ -115,8 +145,10 @@ func (i Info) Languages() []string {
 
 // Column returns the texts of a column, or the zero value.
 func (t Translation) Column(name string) ColumnText {
-	if at := slices.IndexFunc(t.Columns, func(c ColumnText) bool { return c.Name == name }); at >= 0 {
-		return t.Columns[at]
+	for _, texts := range [][]ColumnText{t.Columns, t.Shared.Columns} {
+		if at := slices.IndexFunc(texts, func(c ColumnText) bool { return c.Name == name }); at >= 0 {
+			return texts[at]
+		}
 	}
 	return ColumnText{}
 }

@@ -12,6 +12,8 @@ package planning
 
 import (
 	"bytes"
+	"encoding/json"
+	"maps"
 
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/internal/format"
@@ -65,7 +67,7 @@ func FallbackPolicy(state *fsm.State, environment string) []byte {
 // and the duration.
 func Make(r Request) (catalog.Plan, []model.Problem) {
 	changes := r.compare()
-	plan := catalog.DiffWithData(r.Before.Model, r.After.Model, changes)
+	plan := r.diff(changes)
 	plan.Environment = r.Environment
 	switch {
 	case bytes.Equal(r.Before.Policy, r.After.Policy):
@@ -79,6 +81,37 @@ func Make(r Request) (catalog.Plan, []model.Problem) {
 	r.announceDefaultLimits(&plan)
 	plan, errs := r.complete(plan, changes)
 	return plan, append(errs, catalog.IntroducedErrors(r.Before.Model, r.After.Model)...)
+}
+
+// diff compares the configurations. A first deployment lists its settings and the description of its catalog without a
+// risk: no reader depends on earlier ones, and most settings are those that `honua init` wrote.
+func (r Request) diff(changes []catalog.LayerData) catalog.Plan {
+	// As in adoptsPolicy, a leader of an earlier build must find no new risk.
+	isEnabled := r.ClusterDialect == 0 || r.ClusterDialect >= format.DialectFirstSettings
+	if r.Before.Model != nil || r.After.Model == nil || !isEnabled {
+		return catalog.DiffWithData(r.Before.Model, r.After.Model, changes)
+	}
+	rated, unrated := splitSettings(r.After.Model)
+	plan := catalog.DiffWithData(nil, rated, changes)
+	listed := catalog.Diff(nil, unrated)
+	plan.Added = append(plan.Added, listed.Added...)
+	plan.Modified = append(plan.Modified, listed.Modified...)
+	return plan
+}
+
+// splitSettings separates the settings and the description of the catalog from the rest of a model.
+func splitSettings(m *model.Model) (rest, settings *model.Model) {
+	rest = new(*m)
+	rest.Settings.Sources = nil
+	rest.Extra = maps.Clone(m.Extra)
+	settings = &model.Model{Environment: m.Environment, Settings: m.Settings, Extra: map[string]map[string]json.RawMessage{}}
+	for path, properties := range m.Extra {
+		if len(properties) == 1 && properties["catalog"] != nil { // any other property may be a misspelled one
+			settings.Extra[path] = properties
+			delete(rest.Extra, path)
+		}
+	}
+	return rest, settings
 }
 
 // replacesRules reports whether the values of a policy change that somebody chose: that of the active version, or one in

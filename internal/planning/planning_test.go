@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/honua-io/honua-gitops/internal/datachange"
+	"github.com/honua-io/honua-gitops/internal/format"
 	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/content"
@@ -192,6 +193,42 @@ func TestAdoptingThePolicyInEffectRaisesNoRisk(t *testing.T) {
 		}
 		if len(plan.Modified) != 1 || len(plan.Warnings) != test.warnings {
 			t.Errorf("%s: changes %+v, warnings %q", name, plan.Modified, plan.Warnings)
+		}
+	}
+}
+
+func TestSettingsOfAFirstDeploymentAreNoReason(t *testing.T) {
+	const layer = `"table": "parcels"`
+	const caching = `"ResponseCaching": {"Enabled": true}`
+	for name, test := range map[string]struct {
+		request Request
+		want    model.Risk
+	}{
+		"the first deployment":           {Request{After: version(t, layer, caching)}, model.RiskLow},
+		"a later one":                    {Request{Before: version(t, layer, ""), After: version(t, layer, caching)}, model.RiskMedium},
+		"before the upgrade is finished": {Request{After: version(t, layer, caching), ClusterDialect: format.DialectFirstSettings - 1}, model.RiskMedium},
+	} {
+		plan, _ := Make(test.request)
+		isListed := slices.ContainsFunc(plan.Added, func(item catalog.Item) bool { return item.ID == "ResponseCaching.Enabled" })
+		if plan.Risk != test.want || !isListed {
+			t.Errorf("%s: got the risk %s for %+v", name, plan.Risk, plan.Added)
+		}
+	}
+}
+
+func TestCatalogOfAFirstDeploymentIsNoReason(t *testing.T) {
+	for members, want := range map[string]model.Risk{
+		`"catalog": {"title": "Open data"}`:               model.RiskLow,
+		`"catalog": {"title": "Open data"}, "servces": 1`: model.RiskMedium,
+	} {
+		first, err := NewVersions(nil).Parse("production", content.Bundle{Dialect: model.NewestDialect, Files: []catalog.File{
+			{Path: catalog.MetadataPath("production"), Content: []byte(`{"services": [], ` + members + "}")},
+		}})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if plan, _ := Make(Request{After: first}); plan.Risk != want || len(plan.Modified) != 1 {
+			t.Errorf("%s: got the risk %s for %+v", members, plan.Risk, plan.Modified)
 		}
 	}
 }

@@ -1,6 +1,7 @@
 package catalog
 
 import (
+	"cmp"
 	"fmt"
 	"reflect"
 	"slices"
@@ -49,15 +50,43 @@ func timeText(l *model.Layer) string {
 
 // infoValues adds the values of contact, links and translations to those of an object's fields.
 func infoValues(fields map[string]string, info datasetinfo.Info) {
-	if info.Contact != nil {
-		fields["contact"] = valueText(info.Contact)
+	if c := info.Contact; c != nil {
+		fields["contact"] = joinStated(", ", c.Name, c.Organization, c.Email, c.Phone, c.URL)
 	}
-	if info.Links != nil {
-		fields["links"] = valueText(info.Links)
+	var links, translations []string
+	for _, l := range info.Links {
+		links = append(links, joinStated(" ", l.Title, l.Href, "("+joinStated(", ", l.Rel, l.Type, l.Hreflang)+")"))
 	}
-	if info.Translations != nil {
-		fields["translations"] = valueText(info.Translations)
+	for _, t := range info.Translations {
+		translations = append(translations, t.Language+": "+translationText(t))
 	}
+	if links != nil {
+		fields["links"] = strings.Join(links, "; ")
+	}
+	if translations != nil {
+		fields["translations"] = strings.Join(translations, "; ")
+	}
+}
+
+// translationText leaves out the texts that a layer has from its service. The service has a line of its own.
+func translationText(t datasetinfo.Translation) string {
+	texts := []string{t.Title, t.Description, strings.Join(t.Keywords, ", ")}
+	for _, c := range t.Columns {
+		texts = append(texts, c.Name+": "+joinStated(", ", c.Alias, c.Description))
+	}
+	return cmp.Or(joinStated(" / ", texts...), "as in the service")
+}
+
+func joinStated(separator string, texts ...string) string {
+	return strings.Join(slices.DeleteFunc(texts, func(text string) bool { return text == "" }), separator)
+}
+
+func crsText(codes []int) string {
+	var names []string
+	for _, code := range codes {
+		names = append(names, fmt.Sprint("EPSG:", code))
+	}
+	return strings.Join(names, ", ")
 }
 
 // withoutSuperseded leaves out the change of an unknown property if the list also has the change of its effect. That happens

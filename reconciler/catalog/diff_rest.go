@@ -122,7 +122,7 @@ func (d *differ) files(before, after *model.Model) {
 	for _, path := range slices.Sorted(maps.Keys(paths)) {
 		var fields fieldList
 		fields.extras(before.Extra[path], after.Extra[path])
-		if i := slices.IndexFunc(fields, func(c fieldChange) bool { return c.field == "catalog" }); i >= 0 && path == MetadataPath(d.plan.Environment) {
+		if i := slices.IndexFunc(fields, func(c fieldChange) bool { return c.field == "catalog" }); i >= 0 && isMetadataFile(d.plan.Environment, path) {
 			fields = slices.Replace(fields, i, i+1, catalogChanges(before.Extra[path]["catalog"], after.Extra[path]["catalog"])...)
 		}
 		// A new dialect reads keys of the catalog that the active version ignores.
@@ -132,6 +132,12 @@ func (d *differ) files(before, after *model.Model) {
 		}
 		d.modified(subject{kind: KindFile, id: path, at: model.Position{File: path}}, fields)
 	}
+}
+
+// isMetadataFile reports whether a path is that of an environment's metadata, in JSON or in YAML.
+func isMetadataFile(environment, path string) bool {
+	extension, found := strings.CutPrefix(path, strings.TrimSuffix(MetadataPath(environment), ".json"))
+	return found && slices.Contains([]string{".json", ".yaml", ".yml"}, extension)
 }
 
 // catalogChanges describes a change of the property catalog, which has the risk of any other at the top of a file. Only what

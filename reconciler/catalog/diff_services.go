@@ -166,12 +166,12 @@ func (l *fieldList) terms(old, next model.Terms) {
 }
 
 func sameProperty(a, b model.Property) bool {
-	return a.Name == b.Name && a.Type == b.Type && a.Description == b.Description && len(changedNames(a.Extra, b.Extra)) == 0
+	return sameButLabels(a, b) && a.Description == b.Description && len(changedNames(a.Extra, b.Extra)) == 0
 }
 
 // sameButLabels is sameProperty without keywords, aliases and descriptions.
 func sameButLabels(a, b model.Property) bool {
-	return a.Name == b.Name && a.Type == b.Type && len(slices.DeleteFunc(changedNames(a.Extra, b.Extra), isLabel)) == 0
+	return a.Name == b.Name && a.Type == b.Type && a.Epoch == b.Epoch && len(slices.DeleteFunc(changedNames(a.Extra, b.Extra), isLabel)) == 0
 }
 
 func serviceID(s *model.Service) string { return s.ID }

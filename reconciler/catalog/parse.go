@@ -4,6 +4,7 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"encoding/json"
+	"slices"
 	"strings"
 
 	"github.com/honua-io/honua-gitops/internal/format"
@@ -62,6 +63,7 @@ func (p *parser) parse(files []File, data []model.DataFile) Parsed {
 	p.checkNames()
 	p.openMetadata()
 	p.openIncludes()
+	p.checkCommonMetadata()
 	p.readDataSources()
 	p.leaveOutData()
 	p.readSettings()
@@ -122,6 +124,9 @@ type parser struct {
 	named             []string // the paths and patterns of data files, from the root of the configuration
 	unread            []string // files that exist, and were not read
 	patterns, matches int      // the numbers of paths with wildcards, and of their files
+
+	// missingFiles has the data sources without their files, by folded id.
+	missingFiles map[string]missingFile
 
 	disabled []model.Layer
 
@@ -205,6 +210,18 @@ func (p *parser) written(path string) string {
 		}
 	}
 	return ""
+}
+
+// checkCommonMetadata warns of a file that looks like the metadata of all environments, and is not read.
+func (p *parser) checkCommonMetadata() {
+	name := p.written(model.CommonFolder + "metadata.json")
+	if name == "" || slices.ContainsFunc(p.commonIncludes, func(root value) bool { return root.doc.file == name }) {
+		return
+	}
+	p.problems.add(model.Problem{
+		Position: model.Position{File: name}, Severity: model.Warning, Code: model.CodeNoEffect,
+		Message: "is not read, because each environment has its own metadata; move catalog there, and include shared layers from there",
+	})
 }
 
 // checkNames reports files that are there under two names, and those that nobody would read because of their names.

@@ -13,6 +13,7 @@ import (
 	"github.com/honua-io/honua-gitops/internal/format"
 	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/internal/syntax/excerpt"
+	"github.com/honua-io/honua-gitops/internal/syntax/lazyregexp"
 )
 
 // The keys in this file are not in the lists of names.go. Earlier dialects keep them with any value, even null, and a
@@ -106,8 +107,9 @@ func (p *parser) readCatalogInfo() {
 	for s := range p.model.Services {
 		service := &p.model.Services[s]
 		service.Info.Contact = cmp.Or(service.Info.Contact, info.Contact)
+		defaults := service.Info.Defaults()
 		for i := range service.Layers {
-			service.Layers[i].Info = service.Layers[i].Info.Inherit(service.Info)
+			service.Layers[i].Info = service.Layers[i].Info.Inherit(defaults)
 		}
 	}
 }
@@ -152,7 +154,21 @@ func (p *parser) contact(v value) *datasetinfo.Contact {
 		return nil
 	}
 	v.needDialect(format.DialectDatasetInfo, "contact")
+	checkContact(v, c)
 	return &c
+}
+
+// internationalPhone matches a phone number as the schema of OGC API - Records requires it.
+var internationalPhone = lazyregexp.New(`^\+[1-9]\d{3,14}$`)
+
+// checkContact warns of a contact that is served as written, but that strict clients may refuse.
+func checkContact(v value, c datasetinfo.Contact) {
+	if c.Name == "" && c.Organization == "" {
+		v.warn(model.CodeMissing, "needs a name or an organization to be valid in OGC API - Records")
+	}
+	if c.Phone != "" && !internationalPhone().MatchString(c.Phone) {
+		v.get("phone").warn(model.CodeInvalid, "is not valid in OGC API - Records; write a plus, the country code and the digits, like +41446681800")
+	}
 }
 
 // isEmailAddress reports whether a text is a bare address that means the same in a mailto URL.

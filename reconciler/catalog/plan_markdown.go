@@ -26,6 +26,12 @@ func WriteMarkdown(w io.Writer, p Plan) error {
 		fmt.Fprintf(out, "## Deployment Plan for %s\n\n", code(p.Environment))
 		fmt.Fprintf(out, "**Commit:** %s → %s  \n", code(shortCommit(p.FromCommit)), code(p.target()))
 	}
+	if p.isUnknown() {
+		fmt.Fprintf(out, "**Risk Level:** %s\n", unknownRisk)
+		markdownList(out, "Warnings", p.Warnings, code)
+		_, err := w.Write(out.Bytes())
+		return err
+	}
 	markdownVerdict(out, p.LimitReasons(maxTextReasons))
 	if p.Empty() {
 		fmt.Fprint(out, "\nNothing changes.\n")
@@ -51,7 +57,7 @@ func WriteMarkdown(w io.Writer, p Plan) error {
 }
 
 func markdownVerdict(w *bytes.Buffer, p Plan) {
-	fmt.Fprintf(w, "**Risk Level:** %s\n", p.Risk)
+	fmt.Fprintf(w, "**Risk Level:** %s\n", p.riskText())
 	if len(p.Reasons) > 0 {
 		fmt.Fprintln(w)
 	}

@@ -46,6 +46,12 @@ func (f TextFormat) Write(w io.Writer, p Plan) error {
 		fmt.Fprintf(out, "Deployment Plan for %s\n", printable(p.Environment))
 		fmt.Fprintf(out, "Commit: %s -> %s\n", shortCommit(p.FromCommit), p.target())
 	}
+	if p.isUnknown() {
+		fmt.Fprintf(out, "Risk Level: %s\n", unknownRisk)
+		warningSection(out, "Warnings", p.Warnings)
+		_, err := w.Write(out.Bytes())
+		return err
+	}
 	writeVerdict(out, p)
 	if f.OmitEmpty && p.Empty() {
 		fmt.Fprint(out, "\nNo changes.\n")
@@ -65,7 +71,7 @@ func (f TextFormat) Write(w io.Writer, p Plan) error {
 }
 
 func writeVerdict(w *bytes.Buffer, p Plan) {
-	fmt.Fprintf(w, "Risk Level: %s\n", p.Risk)
+	fmt.Fprintf(w, "Risk Level: %s\n", p.riskText())
 	for _, r := range p.Reasons {
 		fmt.Fprintf(w, "  - %s%s\n", printable(r.String()), p.reasonNote(r))
 		if r.Rows != "" {

@@ -1,8 +1,10 @@
 package catalog
 
 import (
+	"bytes"
 	"encoding/json"
 	"fmt"
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -19,7 +21,7 @@ type Value struct {
 	Kind          Kind
 	ID            string
 	Field         string
-	Before, After string // as text; of an unknown property, its JSON. They can contain secrets.
+	Before, After string // as text. They can contain secrets.
 	// Layers are the ids of the layers that use a changed data source. Their features change though their own entries do
 	// not.
 	Layers []string
@@ -92,7 +94,7 @@ func (x modelIndex) fieldsOf(item Item) map[string]string {
 	fields := map[string]string{}
 	extras := func(extra map[string]json.RawMessage) {
 		for name, value := range extra {
-			fields[name] = string(value)
+			fields[name] = plainText(value)
 		}
 	}
 	switch item.Kind {
@@ -110,7 +112,7 @@ func (x modelIndex) fieldsOf(item Item) map[string]string {
 			fields["time"] = l.Time.String()
 		}
 		if l.CRS != nil {
-			fields["crs"] = valueText(l.CRS)
+			fields["crs"] = crsText(l.CRS)
 		}
 		for name, value := range map[string]string{
 			"id": l.ID, "service": l.Service, "title": l.Title, "description": l.Description, "datasource": l.DataSource, "table": l.Table,
@@ -143,6 +145,49 @@ func (x modelIndex) fieldsOf(item Item) map[string]string {
 	return fields
 }
 
+// plainText writes an object or a list for people, such as "title: Open data, contact: (name: GIS office)". Any other value
+// stays JSON, so that 1 and "1" differ.
+func plainText(value json.RawMessage) string {
+	decoder := json.NewDecoder(bytes.NewReader(value))
+	decoder.UseNumber()
+	var decoded any
+	_ = decoder.Decode(&decoded) // the parser has checked it
+	var text strings.Builder
+	if !writeMembers(&text, decoded) {
+		return string(value)
+	}
+	return text.String()
+}
+
+// writeMembers returns false unless a value is an object or a list with something in it.
+func writeMembers(text *strings.Builder, value any) bool {
+	object, _ := value.(map[string]any)
+	members, _ := value.([]any)
+	names := slices.Sorted(maps.Keys(object))
+	for _, name := range names {
+		members = append(members, object[name])
+	}
+	for i, member := range members {
+		if i > 0 {
+			text.WriteString(", ")
+		}
+		if object != nil {
+			text.WriteString(names[i] + ": ")
+		}
+		switch member.(type) {
+		case map[string]any, []any:
+			text.WriteByte('(')
+			writeMembers(text, member)
+			text.WriteByte(')')
+		case nil:
+			text.WriteString("none")
+		default:
+			fmt.Fprint(text, member)
+		}
+	}
+	return len(members) > 0
+}
+
 // valueText writes the value of a setting as JSON; "" if there is none.
 func valueText(value any) string {
 	if value == nil {
@@ -161,10 +206,17 @@ func changedProperties(before, after []model.Property) (old, next string) {
 		var names []string
 		for _, p := range list {
 			if !slices.ContainsFunc(other, func(q model.Property) bool { return sameProperty(p, q) }) {
-				names = append(names, p.Name+" ("+p.Type+")")
+				names = append(names, p.Name+" ("+typeText(p)+")")
 			}
 		}
 		return strings.Join(quantity.Truncate(names, maxListed), ", ")
 	}
 	return only(before, after), only(after, before)
+}
+
+func typeText(p model.Property) string {
+	if p.Epoch == "" {
+		return p.Type
+	}
+	return p.Type + " from " + p.Epoch
 }

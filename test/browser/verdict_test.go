@@ -166,3 +166,56 @@ func TestNewLayerListsEveryColumn(t *testing.T) {
 	p.await("every column", `[...document.querySelectorAll('.published tr')].filter((row) => /^column_\d+\s+1 of 1\s+1\s+value \d+$/.test(row.innerText)).length === 120`)
 	p.await("the plan's line, uncut", "document.querySelector('.changes').innerText.includes('column_090')")
 }
+
+// In a first review the layers come first, and in a review of a few values those values.
+func TestReviewStartsWithWhatMatters(t *testing.T) {
+	c := startApproved(t, 1)
+	c.Repo.Write("environments/production/appsettings.json", `{"ResponseCaching": {"Enabled": true}}`)
+	first := commitHydrants(c, hydrants(0, "500"))
+	p := openBrowser(t)
+	p.open(address(c.Nodes[0]) + "/ui/deployments/" + waiting(t, c))
+	p.await("the layer as the first change, and no reason", `document.querySelector('.changes li')?.innerText.includes('layer hydrants')
+		&& !document.querySelector('.review-reasons')`)
+	c.CLI("deployment", "approve", waiting(t, c)).Expect(t, 0)
+	c.AwaitServed("production", first)
+
+	commitHydrants(c, hydrants(0, "750"))
+	for _, width := range []int64{390, 1400} {
+		p.do(chromedp.EmulateViewport(width, 844))
+		p.open(address(c.Nodes[0]) + "/ui/deployments/" + waiting(t, c))
+		p.await("the new value above the decision bar", `document.querySelector('table.changed ins')?.getBoundingClientRect().bottom
+			< document.querySelector('.decision-bar')?.getBoundingClientRect().top`)
+	}
+}
+
+func TestConfirmationGroupsReasonsAndNamesUnopenedLayers(t *testing.T) {
+	c := startApproved(t, 1)
+	commit := func(kind, title string) string {
+		commitHydrants(c, hydrants(0, "500"))
+		c.Repo.Write("environments/production/metadata.json", fmt.Sprintf(`{"services":[{"id":"gis-service","title":"GIS","layers":[
+			{"id":"hydrants","title":"Hydrants","datasource":"csv",
+			 "properties":[{"name":"flow","type":%q},{"name":"lat","type":%[1]q},{"name":"lon","type":%[1]q}]},
+			{"id":"valves","title":%q,"datasource":"csv"}]}]}`, kind, title))
+		commit := c.Repo.Commit("Describe the layers")
+		c.CLI("environment", "sync", "production")
+		return commit
+	}
+	first := commit("number", "Valves")
+	c.CLI("deployment", "approve", waiting(t, c)).Expect(t, 0)
+	c.AwaitServed("production", first)
+	commit("string", "All valves")
+
+	p := openBrowser(t)
+	p.open(address(c.Nodes[0]) + "/ui/deployments/" + waiting(t, c))
+	p.shows("All valves")
+	p.press("Approve")
+	p.await("one line for three types, and the other layer", `(() => {
+		const text = document.querySelector('dialog')?.innerText ?? '';
+		return text.split('from number to string').length === 2 && text.includes('and 2 similar') && text.includes('not opened 1 changed layer: valves');
+	})()`)
+	p.press("Back")
+	p.press("All valves")
+	p.await("the other layer", `document.querySelector('.layer-list [aria-current]')?.innerText.includes('All valves')`)
+	p.press("Approve")
+	p.await("no unopened layer", `document.querySelector('dialog')?.innerText.includes('not opened') === false`)
+}

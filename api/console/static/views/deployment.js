@@ -62,14 +62,14 @@ export function page([id], redraw) {
       const activations = served && readActivations(active.activationIndex, () => call('EnvironmentService', 'ListActivations', { environment: now.environment, pageSize: 50 }), redraw);
       const undo = served && !activations.loading && rollBack(active, activations.value?.activations || [], live.deployments, { label: 'Roll back' });
       const plan = now.risk && first.value?.plan;
-      const decision = progress({ ...now, planId: first.value?.deployment?.planId }, plan, undo); // an approval names the plan that is shown
+      const decision = progress({ ...now, planId: first.value?.deployment?.planId, unopened: () => maps.unopened(id, first.value) }, plan, undo); // an approval names the plan that is shown
       const warnings = warningsOf([first.value]);
       deciding ||= ['AwaitingApproval', 'Pending'].includes(stateOf(now));
       return [
         head(now, first.value),
         (!plan || !deciding) && decision,
         plan ? whatChanges(first.value, {
-          active: active && first.value.replaces?.digest === active.activeDigest, map, decision: deciding && decision, others: [warnings, promotions(now)],
+          active: active && first.value.replaces?.digest === active.activeDigest, map, decision: deciding && decision, warnings, others: promotions(now),
           reasons: riskReasons(plan, maps.shown && !maps.held ? maps.showRows.bind(maps) : undefined),
         }) : [warnings, map],
         before.length > 0 && section(before.some(stopped) ? 'Pending before this one' : 'Starts automatically before this one', before.map(entry)),
@@ -197,7 +197,7 @@ function buttons(d, asked, plan, undo) {
   const next = nextDecision(d.id);
   const shown = { ...plan, risk: isSerious(d.risk) && !isSerious(plan?.risk) ? d.risk : plan?.risk || d.risk }; // the plan may be missing, or out of date
   const approve = asked && action({
-    confirmed: () => (gated(d) ? confirmRollback(live.environments.get(d.environment)) : confirmApproval([{ name: d.environment, plan: shown }])),
+    confirmed: () => (gated(d) ? confirmRollback(live.environments.get(d.environment)) : confirmApproval([{ name: d.environment, plan: shown, unopened: d.unopened() }])),
     ...common, label: 'Approve', role: 'approver', kind: isSerious(shown.risk) ? '' : 'primary', method: 'ApproveDeployment', request: () => ({ ...seen(d), ...remarked() }),
     done: (answer) => approved(d, answer.deployment),
   });

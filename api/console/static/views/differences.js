@@ -172,7 +172,9 @@ export class Differences {
       this.rows += 100;
       options.redraw();
     };
-    return h('div.differences', { 'data-key': `differences ${options.key}`, tabindex: '-1' },
+    // If no geometry changes, the map only says where the features are, and the values come first.
+    const onlyValues = Boolean(page?.all?.changed) && kinds.every((kind) => kind === 'changed' || !page?.all?.[kind]);
+    return h('div.differences', { 'data-key': `differences ${options.key}`, tabindex: '-1', class: onlyValues && 'values-first' },
       h('div.legend', { role: 'group', 'aria-label': 'What the map shows' }, page ? this.legend(page, unchanged) : h('span.soft', 'Comparing the features …')),
       h('div', { hidden: Boolean(nothing || unlocated) }, h('div.map.large', { id: 'map-changes', 'data-own': '', 'data-key': `map ${this.column} ${this.code}` })),
       shown.length > 0 && !unlocated && this.key(shown),

@@ -29,6 +29,13 @@ export class Maps {
     this.made = new Set(); // the places of the maps that are open
     this.incomparable = new Map(); // why the features of a layer cannot be compared, by its id
     this.asked = new Set(); // layers that are compared because somebody pressed the button
+    this.visited = new Set(); // the layers that were open, each after the id of its deployment
+  }
+
+  // unopened returns the ids of the changed layers that nobody has looked at on this page. Without previews, there is nothing to open.
+  unopened(id, answer) {
+    const changed = live.session?.preview ? changedLayers(changesOf(answer || {}), answer?.plan?.reasons) : [];
+    return changed.map((layer) => layer.id).filter((layer) => !this.visited.has(`${id} ${layer}`));
   }
 
   // against is the deployment to compare with. Without it, one that waits is compared with what is served, and any other with
@@ -163,6 +170,7 @@ export class Maps {
   choose(d, chosen, layers) {
     const key = `${chosen.id} ${this.version} ${this.compared(chosen)}`;
     const base = `/ui/preview/${d.id}`;
+    this.visited.add(`${d.id} ${chosen.id}`);
     if (this.gainedOf !== `${chosen.id} ${this.version}`) { // values that were read stay when the features are compared
       this.gained?.close();
       this.gainedOf = `${chosen.id} ${this.version}`;

@@ -19,7 +19,8 @@ export function changesOf({ plan, values = [] }) {
     .flatMap(([what, list]) => (list || []).map((c) => ({ ...c, what, values: valuesOf(c, values) })));
   const ranks = new Map((plan?.reasons || []).map(({ subject }, i) => [subject, i]).reverse());
   const rank = (c) => ranks.get(c.id) ?? Number.MAX_SAFE_INTEGER;
-  return lines.sort((a, b) => weight(a) - weight(b) || rank(a) - rank(b));
+  const later = (c) => Number(!plan.fromCommit && c.kind !== 'Layer'); // a first deployment opens with its layers
+  return lines.sort((a, b) => later(a) - later(b) || weight(a) - weight(b) || rank(a) - rank(b));
 }
 
 // valuesOf returns the values that the plan has for a line, and those that were read from the files for its other fields. The
@@ -76,8 +77,8 @@ export function changeList(lines) {
   ];
 }
 
-// whatChanges shows the review of a plan. reasons, map and decision are elements, and others follow the list of changes.
-export function whatChanges(answer, { heading = 'Plan', active, reasons, map, others, decision } = {}) {
+// whatChanges shows the review of a plan. reasons, map and decision are elements. warnings precede the list of changes, and others follow it.
+export function whatChanges(answer, { heading = 'Plan', active, reasons, map, warnings, others, decision } = {}) {
   const lines = changesOf(answer);
   const { plan, replaces, files = [] } = answer;
   const from = replaces?.commit || plan?.fromCommit;
@@ -87,6 +88,7 @@ export function whatChanges(answer, { heading = 'Plan', active, reasons, map, ot
     reasons, map, decision, files: files.length > 0 && section('Files', filesOf(files)),
     summary: section(heading,
       h('p.soft', from ? ['Compared with ', commit(from), replaces?.at && [active ? ', which has been served since ' : ', served since ', stamp(replaces.at)], `: ${count(lines.length, 'change')}.`] : 'The first deployment of this environment.'),
+      warnings,
       commits(answer.commits),
       changeList(lines),
       (plan?.migrations || []).length > 0 && h('div', { 'data-key': 'migrations' }, h('h3', 'Migrations'), h('ul', plan.migrations.slice(0, most).map((m) => h('li', m)))),

@@ -39,7 +39,7 @@ export function riskReasons(plan, showRows) {
 }
 
 /**
- * Lists every reason that makes a plan High or Critical, with nothing folded.
+ * Lists every kind of reason that makes a plan High or Critical, for each subject. Only the similar ones of a subject are folded.
  * @param {Plan} plan
  */
 export function seriousReasons(plan) {
@@ -47,8 +47,11 @@ export function seriousReasons(plan) {
   const reasons = plan.reasons ?? [];
   const serious = reasons.filter((reason) => isSerious(reason.risk));
   const omitted = serious.length === reasons.length ? Number(plan.omittedReasons ?? 0) : 0;
+  const text = (/** @type {Reason} */ reason) => [reasonText(reason, plan, signs), rowsLink(reason)];
+  const groups = groupByCode(serious, (reason) => reason.subject).map(([first, ...similar]) => h('li', text(first),
+    similar.length > 0 && h('details', h('summary', `and ${number(similar.length)} similar`), h('ul', similar.map((reason) => h('li', text(reason)))))));
   return h('div.reasons', h('p', riskBadge(riskOf(plan.risk)), serious.length > 0 && ' because'),
-    h('ul', serious.map((reason) => h('li', reasonText(reason, plan, signs), rowsLink(reason))), omitted > 0 && h('li.soft', `and ${count(omitted, 'more reason')}`)));
+    h('ul', groups, omitted > 0 && h('li.soft', `and ${count(omitted, 'more reason')}`)));
 }
 
 /** @param {string} [risk] as the API names it */
@@ -73,12 +76,13 @@ export function expectedChangesHint(plan) {
  * Groups reasons by code and risk, so that many similar ones do not push a different one out of sight. Reasons from earlier
  * releases have no code of their own, and stay apart.
  * @param {Reason[]} reasons
+ * @param {(reason: Reason) => string | undefined} [apart] reasons for which it returns different texts stay apart too
  */
-function groupByCode(reasons) {
+function groupByCode(reasons, apart) {
   /** @type {Map<unknown, Reason[]>} */
   const groups = new Map();
   for (const reason of reasons) {
-    const key = reason.code === 'unclassified' ? reason : `${reason.code} ${reason.risk}`;
+    const key = reason.code === 'unclassified' ? reason : `${reason.code} ${reason.risk} ${apart?.(reason)}`;
     groups.set(key, [...groups.get(key) ?? [], reason]);
   }
   return [...groups.values()];

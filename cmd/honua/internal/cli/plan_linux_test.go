@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"github.com/honua-io/honua-gitops/internal/model"
 	"fmt"
 	"io"
 	"os"
@@ -44,7 +45,7 @@ func TestPlanOmitsEmptySectionsOnlyAtATerminal(t *testing.T) {
 		plan             catalog.Plan
 		terminal, script string
 	}{
-		{catalog.Plan{}, "No changes.\n\n", "Added" + none + "Modified" + none + "Removed" + none + "Migrations" + none},
+		{catalog.Plan{Risk: model.RiskLow}, "No changes.\n\n", "Added" + none + "Modified" + none + "Removed" + none + "Migrations" + none},
 		{
 			catalog.Plan{Removed: []catalog.Item{{Kind: catalog.KindFile, ID: "notes.txt", File: "notes.txt"}}},
 			removed, "Added" + none + "Modified" + none + removed + "Migrations" + none,
