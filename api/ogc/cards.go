@@ -31,6 +31,8 @@ type card struct {
 	Count string
 	// Updated is zero unless the layer's data are files of the repository.
 	Updated time.Time
+	// Period is the temporal extent for people, or empty.
+	Period string
 	// Box is the extent as west, south, east and north, or nil.
 	Box []float64
 
@@ -50,6 +52,7 @@ func (x *exchange) collectCards(ctx context.Context, layers ...*registry.Layer) 
 		c := card{
 			ID: d.ID, Title: titleOf(d), Description: d.Description, Keywords: d.Keywords(), Private: private,
 			Geometry: geometryLabel(summary.GeometryType), Updated: updatedOf(layer), translation: d.Info.In(x.locale.tag),
+			Period: periodText(intervalsOf(layer)),
 		}
 		if summary.Count >= 0 {
 			c.Count = countText(summary.Count, "feature")

@@ -148,7 +148,7 @@ func (x *exchange) collectionDocument(served *registry.Layer) collection {
 		{Href: at + "/sortables", Rel: relSortables, Type: typeSchema, Title: "Sortables"},
 		{Href: at + "/schema", Rel: relSchema, Type: typeSchema, Title: "Schema"},
 		{Href: at + "/schema/feature", Rel: relDescribedBy, Type: typeSchema, Title: "Schema of a feature in GeoJSON"},
-	}, licenseLinks(layer.Terms.License), publisherLinks(layer.Links()))
+	}, licenseLinks(layer.Terms.License), publisherLinks(x.withCatalogTerms(layer.Links())))
 	return document
 }
 

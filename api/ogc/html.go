@@ -7,6 +7,7 @@ import (
 	"embed"
 	"errors"
 	"fmt"
+	"github.com/honua-io/honua-gitops/api/ogc/internal/prose"
 	"html/template"
 	"maps"
 	"net/http"
@@ -63,7 +64,7 @@ var htmlFiles embed.FS
 var pageTemplates = sync.OnceValue(func() *template.Template {
 	return template.Must(template.New("").Funcs(template.FuncMap{
 		"text": cellText, "link": linkOf, "path": localPath, "segment": url.PathEscape, "number": groupDigits, "property": propertyText,
-		"crs": crsLabel,
+		"paragraphs": prose.Paragraphs, "spans": prose.Spans,
 	}).ParseFS(htmlFiles, "html/*.html"))
 })
 
@@ -458,6 +459,7 @@ func (h *Handler) aboutLayer(r *http.Request) (facts layerFacts) {
 		facts.properties = definition.Properties
 		facts.terms = definition.Terms
 		facts.info = definition.Info
+		facts.info.Links = x.withCatalogTerms(definition.Info.Links)
 		if x.at.route != routeCollection && x.at.route != routeItems && x.at.route != routeItem {
 			return
 		}

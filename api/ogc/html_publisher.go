@@ -3,6 +3,7 @@ package ogc
 import (
 	"cmp"
 	"fmt"
+	"github.com/honua-io/honua-gitops/api/ogc/internal/languagename"
 	"net/url"
 	"slices"
 	"strings"
@@ -24,8 +25,9 @@ type pageLanguage struct {
 }
 
 type languageChoice struct {
-	Tag, Path string
-	Current   bool
+	// Name is in the language itself.
+	Tag, Name, Path string
+	Current         bool
 }
 
 // pageLanguage returns the languages of a page whose document this exchange has made.
@@ -36,6 +38,7 @@ func (x *exchange) pageLanguage(query url.Values, properties []model.Property) p
 	}
 	l.noteTranslation(x.documents.languages.about.In(l.tag))
 	for _, c := range x.cards {
+		c.translation.Shared = datasetinfo.SharedColumns{} // cards show no columns, and many layers may share thousands
 		l.noteTranslation(c.translation)
 	}
 	if layer := x.view.layer; layer != nil {
@@ -54,14 +57,14 @@ func (x *exchange) pageLanguage(query url.Values, properties []model.Property) p
 	}
 	for _, tag := range l.offered {
 		query.Set(languageParameter, tag)
-		l.Choices = append(l.Choices, languageChoice{Tag: tag, Path: "?" + query.Encode(), Current: tag == l.tag})
+		l.Choices = append(l.Choices, languageChoice{Tag: tag, Name: languagename.Of(tag), Path: "?" + query.Encode(), Current: tag == l.tag})
 	}
 	return l
 }
 
 func (l *pageLanguage) noteTranslation(t datasetinfo.Translation) {
 	texts := slices.Concat([]string{t.Title, t.Description}, t.Keywords)
-	for _, column := range t.Columns {
+	for _, column := range slices.Concat(t.Columns, t.Shared.Columns) {
 		texts = append(texts, column.Alias, column.Description)
 	}
 	for _, text := range texts {
@@ -75,6 +78,16 @@ func (l pageLanguage) Of(text string) string {
 		return l.tag
 	}
 	return l.original
+}
+
+// Current returns the choice that the page is in. It has no tag if the page is in a language that is not stated.
+func (l pageLanguage) Current() languageChoice {
+	for _, choice := range l.Choices {
+		if choice.Current {
+			return choice
+		}
+	}
+	return languageChoice{Name: "Language"}
 }
 
 // Parameter returns the value of the parameter lang for forms, or "".

@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strings"
 
+	"golang.org/x/text/language"
+
 	"github.com/honua-io/honua-gitops/internal/datasetinfo"
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/model"
@@ -124,27 +126,57 @@ func (x *exchange) translatedLanguages() []string {
 	return tags
 }
 
-// lookUpLanguage returns the offered language that fits a value of Accept-Language best, or "". Each range matches its own tag,
-// then shorter ones (RFC 4647, 3.4), and then another region of its language, the original one first.
+// lookUpLanguage returns the offered language that fits a value of Accept-Language best, or "".
 func lookUpLanguage(header, original string, offered []string) string {
 	for _, wanted := range languageRanges(header) {
 		if wanted == "*" {
 			return ""
 		}
-		subtags := strings.Split(wanted, "-")
-		for n := len(subtags); n > 0; n-- {
-			prefix := strings.Join(subtags[:n], "-")
-			if at := slices.IndexFunc(offered, func(tag string) bool { return strings.EqualFold(tag, prefix) }); at >= 0 {
-				return offered[at]
-			}
-		}
-		for _, tag := range slices.Concat([]string{original}, offered) {
-			if strings.HasPrefix(tag, subtags[0]+"-") {
-				return tag
-			}
+		if tag := bestVariant(wanted, original, offered); tag != "" {
+			return tag
 		}
 	}
 	return ""
+}
+
+// bestVariant returns the offered variant of a wanted language, or "". Those in the reader's script come first, because
+// zh-TW means zh-Hant. Among them, the wanted tag itself is best, then a shorter one (RFC 4647, 3.4), then the original one.
+func bestVariant(wanted, original string, offered []string) string {
+	variants := slices.DeleteFunc(slices.Clone(offered), func(tag string) bool {
+		return !strings.EqualFold(primarySubtag(tag), primarySubtag(wanted))
+	})
+	if len(variants) == 0 {
+		return ""
+	}
+	if len(variants) == 1 { // as for most requests, which then need no parsing
+		return variants[0]
+	}
+	script := scriptOf(wanted)
+	inOtherScript := func(tag string) bool { return scriptOf(tag) != script }
+	if readable := slices.DeleteFunc(slices.Clone(variants), inOtherScript); len(readable) > 0 {
+		variants = readable
+	}
+	rank := func(tag string) int {
+		switch {
+		case strings.HasPrefix(wanted+"-", strings.ToLower(tag)+"-"):
+			return len(tag)
+		case tag == original:
+			return 1
+		}
+		return 0
+	}
+	return slices.MaxFunc(variants, func(a, b string) int { return cmp.Compare(rank(a), rank(b)) })
+}
+
+func primarySubtag(tag string) string {
+	primary, _, _ := strings.Cut(tag, "-")
+	return primary
+}
+
+// scriptOf returns the script that a tag states, or else the most likely one.
+func scriptOf(tag string) language.Script {
+	script, _ := language.Make(tag).Script()
+	return script
 }
 
 // languageRanges returns the acceptable ranges of Accept-Language in lower case, the preferred ones first.

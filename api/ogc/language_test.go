@@ -85,6 +85,24 @@ func TestLanguageLookup(t *testing.T) {
 	}
 }
 
+func TestLanguageLookupPrefersTheReadersScript(t *testing.T) {
+	for _, test := range []struct{ header, original, offered, want string }{
+		{"zh-TW", "en", "en zh-Hans zh-Hant", "zh-Hant"},
+		{"zh-HK, en", "zh", "en zh zh-Hant", "zh-Hant"},
+		{"zh-CN", "zh-Hant", "zh-Hans zh-Hant", "zh-Hans"},
+		{"zh-Hant", "en", "en zh-CN zh-TW", "zh-TW"},
+		{"zh-TW", "en", "en zh-Hans", "zh-Hans"},
+		{"sr-Latn-RS", "sr", "sr sr-Latn", "sr-Latn"},
+		{"de-AT", "de-CH", "de de-CH", "de"},
+		{"de-AT", "de-DE", "de-CH de-DE", "de-DE"},
+		{"de-CH", "de", "de de-CH", "de-CH"},
+	} {
+		if got := lookUpLanguage(test.header, test.original, strings.Fields(test.offered)); got != test.want {
+			t.Errorf("%+v: got %q", test, got)
+		}
+	}
+}
+
 func TestNoCacheServesOneLanguageForAnother(t *testing.T) {
 	b := agencyBench(t, model.NewestDialect, agency)
 	const at = "/collections/permits"
@@ -281,9 +299,10 @@ func TestEarlierDialectIgnoresDescriptions(t *testing.T) {
 func TestDocumentedDescriptionHasNoProblems(t *testing.T) {
 	parsed := catalog.ParseIn(model.NewestDialect, "production", []catalog.File{
 		{Path: "data/permits.geojson", Content: []byte(permits)},
-		{Path: "environments/production/metadata.yaml", Content: []byte(pages.One(t, "yaml description").Text)},
+		{Path: "environments/production/metadata.json", Content: []byte(pages.One(t, "json description").Text)},
+		{Path: "environments/common/layers/permits.yaml", Content: []byte(pages.One(t, "yaml description").Text)},
 	})
-	if len(parsed.Problems) > 0 || len(registry.CheckFilters(parsed.Model)) > 0 {
+	if _, served := model.OrEmpty(parsed.Model).Layer("permits"); !served || len(parsed.Problems) > 0 || len(registry.CheckFilters(parsed.Model)) > 0 {
 		t.Errorf("%v", parsed.Problems)
 	}
 }

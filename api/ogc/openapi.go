@@ -61,7 +61,7 @@ func (x *exchange) apiDocument() any {
 		setText(named, "url", license.URL)
 		info["license"] = named
 	}
-	addPublisher(info, x.documents.languages.about)
+	addPublisher(info, x.documents.languages.about, x.locale.tag)
 	parameters := apiParameters(settings, layers)
 	if x.documents.languages.stated() {
 		parameters[languageParameter] = query(languageParameter,

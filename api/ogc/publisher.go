@@ -45,8 +45,8 @@ func publisherLinks(written []datasetinfo.Link) (links []link) {
 	return links
 }
 
-// addPublisher adds the contact and the terms of service to the object info of an OpenAPI document.
-func addPublisher(info object, about datasetinfo.Info) {
+// addPublisher adds the contact and the terms of service to the object info of an OpenAPI document in a language.
+func addPublisher(info object, about datasetinfo.Info, tag string) {
 	if c := about.Contact; c != nil {
 		shown := object{}
 		setText(shown, "name", cmp.Or(c.Name, c.Organization))
@@ -54,7 +54,32 @@ func addPublisher(info object, about datasetinfo.Info) {
 		setText(shown, "url", c.URL)
 		info["contact"] = shown
 	}
-	if at := slices.IndexFunc(about.Links, func(l datasetinfo.Link) bool { return l.Rel == "terms-of-service" }); at >= 0 {
-		info["termsOfService"] = about.Links[at].Href
+	if terms := termsIn(about.Links); len(terms) > 0 {
+		info["termsOfService"] = bestLink(terms, tag, about.Language).Href
 	}
+}
+
+func isTermsLink(l datasetinfo.Link) bool { return l.Rel == "terms-of-service" }
+
+func termsIn(links []datasetinfo.Link) []datasetinfo.Link {
+	return slices.DeleteFunc(slices.Clone(links), func(l datasetinfo.Link) bool { return !isTermsLink(l) })
+}
+
+// withCatalogTerms returns the links of a layer with the catalog's terms of service, unless it has its own.
+func (x *exchange) withCatalogTerms(links []datasetinfo.Link) []datasetinfo.Link {
+	if slices.ContainsFunc(links, isTermsLink) {
+		return links
+	}
+	return slices.Concat(links, termsIn(x.documents.languages.about.Links))
+}
+
+// bestLink returns the one of some links that is in the wanted language, otherwise in the original one, otherwise the first.
+// A link without hreflang counts as one in the original language.
+func bestLink(links []datasetinfo.Link, wanted, original string) datasetinfo.Link {
+	languages := make([]string, len(links))
+	for i, l := range links {
+		languages[i] = cmp.Or(l.Hreflang, original)
+	}
+	best := lookUpLanguage(wanted+","+original, "", languages)
+	return links[max(slices.Index(languages, best), 0)]
 }

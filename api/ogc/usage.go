@@ -14,7 +14,9 @@ import (
 // Usage is a way to use a layer in a program.
 type Usage struct {
 	Program string `json:"program"`
-	Text    string `json:"text"` // to copy
+	// Steps say where Text goes, if that is not obvious.
+	Steps string `json:"steps,omitempty"`
+	Text  string `json:"text"` // to copy
 	// Web means that Text is a whole HTML page, which can belong to another site.
 	Web bool `json:"web,omitempty"`
 }
@@ -44,12 +46,12 @@ func PrivateUsages(base, layer string) []Usage { return usages(base, layer, true
 
 func usages(base, layer string, private bool) []Usage {
 	at := collectionURL(base, layer)
-	qgis := "Layer, Add Layer, Add WFS / OGC API - Features Layer, New, URL:\n" + base
+	qgis := "Choose Layer, Add Layer, Add WFS / OGC API - Features Layer, and make a new connection to this URL."
 	curl := "curl " + shell.Quote(at+"/items?f=json&limit=100")
 	gdal := "ogr2ogr " + shell.Quote(fileName(layer)+".gpkg") + " " + shell.Quote("OAPIF:"+base) + " " + shell.Quote(layer)
 	imports, headers := "io, urllib.request", ""
 	if private {
-		qgis += "\nAuthentication, Basic: any user name, and your token as the password"
+		qgis += " Under Authentication, Basic, enter any user name, and your token as the password."
 		curl += ` -H "Authorization: Bearer $HONUA_TOKEN"`
 		gdal = `GDAL_HTTP_USERPWD="reader:$HONUA_TOKEN" ` + gdal
 		imports, headers = "io, os, urllib.request", pythonAuthorization
@@ -62,7 +64,7 @@ func usages(base, layer string, private bool) []Usage {
 		Prefix: base + "/", TileJSON: at + "/tiles/" + webMercatorQuad + "?f=tilejson", Items: at + "/items?f=json&limit=1000", Private: private,
 	}
 	return []Usage{
-		{Program: "QGIS", Text: qgis},
+		{Program: "QGIS", Steps: qgis, Text: base},
 		{Program: "curl", Text: curl},
 		{Program: "GDAL", Text: gdal},
 		{Program: "Python", Text: python},

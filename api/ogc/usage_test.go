@@ -6,9 +6,10 @@ import (
 )
 
 func TestEveryUsageOfAPrivateLayerSendsAToken(t *testing.T) {
+	namesToken := func(u Usage) bool { return strings.Contains(strings.ToLower(u.Steps+u.Text), "token") }
 	public := Usages("https://gis.example.org/ogc", "roads")
 	for i, private := range PrivateUsages("https://gis.example.org/ogc", "roads") {
-		if strings.Contains(strings.ToLower(public[i].Text), "token") || !strings.Contains(strings.ToLower(private.Text), "token") || !strings.Contains(private.Text, "https://gis.example.org/ogc") {
+		if namesToken(public[i]) || !namesToken(private) || !strings.Contains(private.Text, "https://gis.example.org/ogc") {
 			t.Errorf("%s: %s", private.Program, private.Text)
 		}
 	}

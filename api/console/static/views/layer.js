@@ -104,7 +104,7 @@ function use({ usages, webClosed, private: needsToken }) {
   return h('details.diff.use', { 'data-key': 'use' }, h('summary', 'Use this layer'),
     needsToken && h('p.soft', 'This layer is private. An administrator creates a token for it with ', h('code', 'honua token create --role reader@ENVIRONMENT'), '.'),
     webClosed && h('p.soft', 'The web pages below need CORS. To let every site read this environment, add ', h('code', '"Cors": { "Enabled": true, "AllowedOrigins": ["*"] }'), ' to its appsettings.json.'),
-    h('dl', usages.map(({ program, text }) => [h('dt', program), h('dd', h('pre', text))])));
+    h('dl', usages.map(({ program, steps, text }) => [h('dt', program), h('dd', steps && h('p.soft', steps), h('pre', text))])));
 }
 
 // local returns the path and query of a link, because its host may be that of a proxy.

@@ -1,0 +1,59 @@
+package ogc
+
+import (
+	"slices"
+	"time"
+
+	"github.com/honua-io/honua-gitops/internal/datasetinfo"
+)
+
+// This file has the facts about a layer or a catalog that its page shows in a card.
+
+// TermsLinks returns the publisher's links to the terms of use.
+func (d pageData) TermsLinks() []datasetinfo.Link { return termsIn(d.Info.Links) }
+
+// OtherLinks returns the publisher's remaining links.
+func (d pageData) OtherLinks() []datasetinfo.Link {
+	return slices.DeleteFunc(slices.Clone(d.Info.Links), isTermsLink)
+}
+
+// Systems returns the names of the CRSs in which a layer can be read, beginning with the one in which it is stored.
+func (d pageData) Systems() []string {
+	var names []string
+	offered, _ := d.Document["crs"].([]any)
+	for _, uri := range slices.Concat([]any{d.Document["storageCrs"]}, offered) {
+		if name := crsLabel(cellText(uri)); name != "" && !slices.Contains(names, name) {
+			names = append(names, name)
+		}
+	}
+	return names
+}
+
+// periodText describes the first of a layer's intervals, which covers all others. It is empty if both ends are open.
+func periodText(intervals [][]*string) string {
+	if len(intervals) == 0 {
+		return ""
+	}
+	from, to := dayText(intervals[0][0]), dayText(intervals[0][1])
+	switch {
+	case from == to:
+		return from
+	case to == "":
+		return "Since " + from
+	case from == "":
+		return "Until " + to
+	}
+	return from + " to " + to
+}
+
+// dayText returns the day of a time in RFC 3339, or "" for nil.
+func dayText(timestamp *string) string {
+	if timestamp == nil {
+		return ""
+	}
+	at, err := time.Parse(time.RFC3339, *timestamp)
+	if err != nil {
+		return *timestamp
+	}
+	return at.Format("2 Jan 2006")
+}

@@ -1,0 +1,41 @@
+// Package languagename names languages in their own words.
+//
+// The names are those of the Unicode CLDR. A test copies them from golang.org/x/text/language/display, whose initialization
+// would slow down every command and child process.
+package languagename
+
+import (
+	_ "embed"
+	"strings"
+	"sync"
+)
+
+// table has a line for each language: its tag, a space, and its name.
+//
+//go:embed names.txt
+var table string
+
+var names = sync.OnceValue(func() map[string]string {
+	byTag := map[string]string{}
+	for line := range strings.Lines(table) {
+		tag, name, _ := strings.Cut(strings.TrimSpace(line), " ")
+		byTag[tag] = name
+	}
+	return byTag
+})
+
+// Of returns the name for a canonical BCP 47 tag, such as "Deutsch (CH)" for de-CH. An unknown language is named by its tag.
+func Of(tag string) string {
+	subtags := strings.Split(tag, "-")
+	for n := len(subtags); n > 0; n-- {
+		name, known := names()[strings.Join(subtags[:n], "-")]
+		if !known {
+			continue
+		}
+		if n < len(subtags) {
+			name += " (" + strings.Join(subtags[n:], ", ") + ")"
+		}
+		return name
+	}
+	return tag
+}

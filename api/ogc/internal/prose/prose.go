@@ -1,0 +1,65 @@
+// Package prose finds the paragraphs and the web addresses in plain text. It knows no markup, so a text stays text.
+package prose
+
+import (
+	"net/url"
+	"strings"
+
+	"github.com/honua-io/honua-gitops/internal/syntax/lazyregexp"
+)
+
+var (
+	blankLines = lazyregexp.New(`\n\s*\n`)
+	// webAddress ends at white space, at quotation marks, and at the punctuation of scripts that use no spaces.
+	webAddress = lazyregexp.New(`\b(?i:https?)://[^\s\pZ\pC\p{Pi}\p{Pf}<>"„\x60\x{3001}-\x{303F}（），；！？]+`)
+)
+
+// Span is a piece of a text.
+type Span struct {
+	Text string
+	// IsLink means that Text is an http or https URL.
+	IsLink bool
+}
+
+// Paragraphs splits a text at its blank lines.
+func Paragraphs(text string) (paragraphs []string) {
+	for _, part := range blankLines().Split(text, -1) {
+		if part = strings.TrimSpace(part); part != "" {
+			paragraphs = append(paragraphs, part)
+		}
+	}
+	return paragraphs
+}
+
+// Spans splits a text into its web addresses and what is between them.
+func Spans(text string) (spans []Span) {
+	done := 0
+	for _, at := range webAddress().FindAllStringIndex(text, -1) {
+		address := withoutPunctuation(text[at[0]:at[1]])
+		if parsed, err := url.Parse(address); err != nil || parsed.Hostname() == "" {
+			continue
+		}
+		spans = append(spans, Span{Text: text[done:at[0]]}, Span{Text: address, IsLink: true})
+		done = at[0] + len(address)
+	}
+	return append(spans, Span{Text: text[done:]})
+}
+
+// withoutPunctuation removes what belongs to the sentence around an address: all from a bracket that it has not opened, and
+// the marks at its end.
+func withoutPunctuation(address string) string {
+	depth := 0
+	for at, character := range address {
+		switch character {
+		case '(', '[':
+			depth++
+		case ')', ']':
+			depth--
+		}
+		if depth < 0 {
+			address = address[:at]
+			break
+		}
+	}
+	return strings.TrimRight(address, ".,;:!?'*")
+}
