@@ -517,15 +517,32 @@ run operator 'systemd reinstall' '/^ssh/d'
 for name in "${nodes[@]}"; do eventually "$name serves $next" serves "$name" "$next"; done
 eventually 'all is well' well
 
-say 'one node grows to three'
+say 'one server, as in docs/operations/one-server.md, grows to three'
 as git git "mv ~/$repository ~/your-org/honua-config.git"
 repository=your-org/honua-config.git
 machines "${nodes[@]}"
-run operator 'systemd single' '1!d'
+run operator 'systemd single'
+shown 'systemd single'
 add_deploy_key
-run operator 'systemd single' '1d'
-operator 'honua context use small'
-eventually "node1 serves $next" approved "$next" node1
+run operator 'systemd single-node'
+# What the reader has: a DNS name, and a certificate for it.
+root operator "echo '${ip[node1]} maps.example.org' >>/etc/hosts"
+root node1 'mkdir /etc/nginx/tls; cd /etc/nginx/tls
+  openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes -keyout maps.key -out maps.crt \
+    -subj /CN=maps.example.org -addext subjectAltName=DNS:maps.example.org 2>/dev/null
+  cat maps.crt' | operator 'cat >>~/gis.crt'
+sed -n '/^```text one-server$/,/^```$/{/^```/!p}' docs/operations/one-server.md | operator 'cat >honua.conf'
+run operator 'systemd single-https'
+run operator 'systemd single-publish' "$confirm"
+shown 'systemd single-publish'
+grep -q '"https://maps.example.org/ogc/collections/cities' "$work/said" || fail "the layers are not public: $(<"$work/said")"
+run operator 'systemd single-token'
+token=$(grep -Em 1 '^[[:graph:]]{32,}$' "$work/said")
+operator "curl -fsS -d '{\"token\":\"$token\"}' https://maps.example.org/ui/api/session" | jq -e '.name == "alice"' >/dev/null
+operator '! curl -fsS https://maps.example.org/metrics' 2>/dev/null || fail 'the metrics are public'
+run operator 'systemd single-backup'
+operator 'honua cluster snapshot inspect honua.snap' >/dev/null
+eventually 'node1 has a backup of its own' root node1 'honua cluster snapshot inspect /var/honua/backups/*.snap'
 run operator 'systemd grow'
 run operator 'systemd nodes' '/node1/d; s/prod/small/'
 eventually 'all is well' well
