@@ -27,6 +27,7 @@ func typists() map[string]typist {
 		"notifications": {"test/acceptance/docs_notifications_test.go", "TestDocumentedNotifications"},
 		"export":        {"test/acceptance/docs_plans_test.go", "TestDocumentedBrokenExport"},
 		"diff":          {"test/acceptance/docs_plans_test.go", "TestDocumentedDiff"},
+		"recipes":       {"test/acceptance/docs_recipes_test.go", "TestDocumentedRecipes"},
 		"private":       {"test/acceptance/docs_plans_test.go", "TestDocumentedPrivateLayer"},
 
 		"recover": {"test/recovery/recover_test.go", "TestRecoverALostMajority"},

@@ -45,7 +45,7 @@ func TestConformanceTable(t *testing.T) {
 	}
 	want += "\n"
 
-	const page, begin, end = "../../docs/guides/ogc.md", "<!-- conformance -->\n", "<!-- end of conformance -->"
+	const page, begin, end = "../../docs/reference/ogc.md", "<!-- conformance -->\n", "<!-- end of conformance -->"
 	content, err := os.ReadFile(page)
 	if err != nil {
 		t.Fatal(err)

@@ -12,33 +12,31 @@ import (
 	"github.com/honua-io/honua-gitops/reconciler/policy"
 )
 
-const reference = "../../docs/guides/approvals-and-policies.md"
-
 // The tables in the documentation match the code. UPDATE_GOLDEN=1 rewrites
 // them.
 func TestReferenceTables(t *testing.T) {
-	content, err := os.ReadFile(reference)
+	checkTable(t, "../../docs/reference/plans.md", "risks", riskTable())
+	checkTable(t, "../../docs/reference/policies.md", "defaults", defaultsTable())
+}
+
+func checkTable(t *testing.T, page, name, table string) {
+	t.Helper()
+	content, err := os.ReadFile(page)
 	if err != nil {
 		t.Fatal(err)
 	}
-	text := string(content)
-	for name, table := range map[string]string{"risks": riskTable(), "defaults": defaultsTable()} {
-		begin, end := "<!-- "+name+" -->\n", "<!-- end of "+name+" -->"
-		before, rest, found := strings.Cut(text, begin)
-		shown, after, closed := strings.Cut(rest, end)
-		switch {
-		case !found || !closed:
-			t.Errorf("%s has no table %q", reference, name)
-		case os.Getenv("UPDATE_GOLDEN") != "":
-			text = before + begin + table + end + after
-		case shown != table:
-			t.Errorf("the table %q is not what the code says (UPDATE_GOLDEN=1 rewrites it):\n%s", name, table)
-		}
-	}
-	if text != string(content) {
-		if err := os.WriteFile(reference, []byte(text), 0o644); err != nil {
+	begin, end := "<!-- "+name+" -->\n", "<!-- end of "+name+" -->"
+	before, rest, found := strings.Cut(string(content), begin)
+	shown, after, closed := strings.Cut(rest, end)
+	switch {
+	case !found || !closed:
+		t.Errorf("%s has no table %q", page, name)
+	case os.Getenv("UPDATE_GOLDEN") != "":
+		if err := os.WriteFile(page, []byte(before+begin+table+end+after), 0o644); err != nil {
 			t.Fatal(err)
 		}
+	case shown != table:
+		t.Errorf("the table %q is not what the code says (UPDATE_GOLDEN=1 rewrites it):\n%s", name, table)
 	}
 }
 
