@@ -72,7 +72,8 @@ func All() []Defect {
 			},
 		},
 		{
-			Name: "ignore the edition of a page", Breaks: []string{"I31"}, Faults: crashes,
+			// It needs publications in the middle of copies, and crashes leave few of them.
+			Name: "ignore the edition of a page", Breaks: []string{"I31"}, Faults: []plan.Kind{plan.Delay},
 			Edits: []Edit{{"api/ogc/pinning.go", `case asked == edition && edition != "":`, `case isVersion(asked):`}},
 		},
 		{
