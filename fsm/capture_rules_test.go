@@ -49,7 +49,7 @@ func TestI27ReasonsForTheApprovalOfACapture(t *testing.T) {
 	}
 }
 
-// I27. Each capture has the risk High, and its version sets approval: always.
+// I27. In every case of this test, the capture has the risk High, and its version sets approval: always.
 func TestGuardsComeBeforeExemptions(t *testing.T) {
 	all := guards{rejection: true, rollback: true, removal: true, approveAlways: true}
 	for effect, want := range map[pb.CaptureEffect]struct{ guarded, unguarded string }{
@@ -141,7 +141,7 @@ func TestReasonsToKeepACapture(t *testing.T) {
 	}
 }
 
-// I27: otherwise, renaming a data source would publish the rows that somebody has just refused.
+// I27: a renamed data source keeps the guards of its tables, or it would publish rows that somebody has just refused.
 func TestTableInheritsTheProtectionOfItsPredecessors(t *testing.T) {
 	rolledBack := CapturedTable{AfterRollback: true}
 	rejected := CapturedTable{Rejected: "theirs", RejectedAt: 1}

@@ -8,7 +8,7 @@ import (
 
 func ofDay(limit Limit) Limits { return Limits{Columns: map[string]Limit{"day": limit}} }
 
-// I29: a raise needs approval, so each way to allow more has to count as one, and nothing else.
+// I29: raising a limit needs approval, so every edit that allows more changes must count as a raise, and no other edit may.
 func TestRaisesNamesEachLimitThatAllowsMore(t *testing.T) {
 	added := func(limit Limit) Limits { return Limits{Added: limit} }
 	replaces := Limits{Expects: Expectations{MostReplaced: true}}

@@ -9,8 +9,8 @@ import (
 	"github.com/honua-io/honua-gitops/internal/platform/clock"
 )
 
-// The pause between two checks of a condition is four times as long as the last check, within these bounds. A check that
-// runs the CLI would otherwise take the CPU time from the nodes for which it waits.
+// After each check of a condition, Await pauses for four times as long as that check took, within these bounds. Otherwise
+// a check that runs the CLI would use the CPU time that the nodes need.
 const (
 	shortestPause = 25 * time.Millisecond
 	longestPause  = 250 * time.Millisecond
