@@ -56,6 +56,9 @@ func (c *change) guardsOf(t *CapturedTable, capture *Capture) guards {
 	if capture.DeploymentID == "" {
 		return g // a table in use has its own copy of each guard: see spreadGuard
 	}
+	if !c.hasGuards(t.Environment) { // the leader asks for each table at each step of a deployment
+		return g
+	}
 	relatives := c.relativesOf(t)
 	for _, other := range relatives.Records() {
 		g = g.with(other.guardsAgainst(capture))
@@ -68,6 +71,16 @@ func (c *change) guardsOf(t *CapturedTable, capture *Capture) guards {
 		g = g.with(guards{rejection: shared.rejection, rollback: shared.rollback})
 	}
 	return g
+}
+
+// hasGuards reports whether any table of an environment has a guard.
+func (t *tables) hasGuards(environment string) bool {
+	for record := range t.capturedTables.all(environment + "\x00") {
+		if record.guards() != (guards{}) {
+			return true
+		}
+	}
+	return false
 }
 
 // withProtection returns a table with the rollbacks and rejections of the tables whose layers it takes over. Otherwise,

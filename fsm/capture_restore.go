@@ -55,11 +55,19 @@ func (c *change) useRestoredTables(before *State, environment string, command *p
 		c.endCapture(&t, CaptureSuperseded, "a backup was restored")
 		t.answer(t.Requested, "", "a backup was restored")
 		t = c.succeed(next, t)
-		if use != nil && command.GetWithoutCaptures() {
+		if use != nil && (command.GetWithoutCaptures() || c.wasForgotten(before, &t)) {
 			c.requestRead(&t)
 		}
 		c.useTable(&t, use)
 	}
+}
+
+// wasForgotten reports whether a restore brings back a table of which a running environment has no record any more. Nobody
+// has read it meanwhile, so its capture may have rows that were deleted (I30).
+func (c *change) wasForgotten(before *State, t *CapturedTable) bool {
+	env := before.Environment(t.Environment)
+	running := env != nil && env.Active != nil
+	return c.meta.Format >= format.TableIdentities && running && before.CapturedTable(t.Environment, t.Name) == nil
 }
 
 // keepGuardsOfBackup reconciles a restored record with the other of the two states.

@@ -162,7 +162,7 @@ func (s *captures) findSubject(state *fsm.State, environment, layer string) (*ca
 // findCaptured is findSubject for a layer that has to have been captured.
 func (s *captures) findCaptured(state *fsm.State, environment, layer string) (*capture.Subject, error) {
 	subject, err := s.findSubject(state, environment, layer)
-	if err == nil && len(subject.Records) == 0 {
+	if err == nil && !subject.WasCaptured() {
 		return nil, s.notCaptured(state, environment, layer)
 	}
 	return subject, err

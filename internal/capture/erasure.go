@@ -78,7 +78,7 @@ func (s *Subject) sources(versions *planning.Versions, state *fsm.State) (origin
 // lacksBaseTables reports whether the subject was captured, but not since format 9. It may be a view of any table then.
 func (s *Subject) lacksBaseTables() bool {
 	hasThem := func(record *fsm.CapturedTable) bool { return len(record.BaseTables) > 0 }
-	return len(s.own) > 0 && !slices.ContainsFunc(s.Records, hasThem)
+	return s.WasCaptured() && !slices.ContainsFunc(s.Records, hasThem)
 }
 
 // ownOrigins returns the origins of a record without those that it has inherited from other tables.

@@ -129,8 +129,9 @@ type Subject struct {
 	// Records are those of its present and former tables, each under all of its names.
 	Records []*fsm.CapturedTable
 
-	// own are the records under which the layer itself was captured, and spellings its tables in the configuration.
-	own       []*fsm.CapturedTable
+	// own are the records under which the layer itself was captured, and latest those of them that no other has succeeded.
+	own, latest []*fsm.CapturedTable
+	// spellings are its tables in the configuration.
 	spellings []spelling
 }
 
@@ -159,6 +160,7 @@ func Find(versions *planning.Versions, state *fsm.State, env *fsm.Environment, w
 	for _, name := range sortedSet(names) {
 		for _, record := range state.TableHistory(env.Name, name, id).Records() {
 			if record.Name == name || slices.Contains(record.Layers, layer) {
+				s.latest = appendNew(s.latest, record)
 				s.addOwn(state, record)
 			}
 			s.Records = appendNew(s.Records, record)
@@ -179,10 +181,13 @@ func (s *Subject) addOwn(state *fsm.State, record *fsm.CapturedTable) {
 	}
 }
 
+// WasCaptured reports whether the layer has ever been read for a capture, as far as the environment remembers.
+func (s *Subject) WasCaptured() bool { return len(s.own) > 0 }
+
 // Captures returns the history of the subject, the newest capture first.
 func (s *Subject) Captures(state *fsm.State) (all []*fsm.Capture) {
 	for _, record := range s.Records {
-		ofOtherLayers := s.Active != nil && record.Use != nil && record.Name != s.Active.Name
+		ofOtherLayers := record.Use != nil && !slices.Contains(s.latest, record)
 		if !ofOtherLayers {
 			all = slices.AppendSeq(all, state.Captures(record.Environment, record.Name))
 		}

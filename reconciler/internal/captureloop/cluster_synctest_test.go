@@ -75,7 +75,7 @@ type version struct {
 	disabled, removed, aliased bool
 	// shared adds the layer c, which reads the table of a. withView adds the layer v, which reads a view of the table a.
 	shared, withView bool
-	// role is the database role of the data source, or "".
+	// role gives the data source a database role that no other environment has.
 	role string
 }
 
@@ -144,7 +144,7 @@ func (v version) files(environment string) []catalog.File {
 	}
 	connection := "Host=db;Database=gis"
 	if v.role != "" {
-		connection += ";Username=" + v.role
+		connection += ";Username=" + v.role + "_" + environment
 	}
 	return []catalog.File{
 		{Path: "environments/" + environment + "/datasources.json", Content: fmt.Appendf(nil,

@@ -176,6 +176,19 @@ func TestRollbackOfAnEarlierReleaseOutlivesItsLayer(t *testing.T) {
 	})
 }
 
+// I30: the earlier format has dropped the record of the table.
+func TestRestoreOfAForgottenTableReadsItAgain(t *testing.T) {
+	upgradeFrom(t, func(c *cluster, upgrade func()) {
+		backup := c.backup()
+		c.deployAll(version{removed: true}, version{removed: true})
+		upgrade()
+		c.db.load("a", withoutPerson())
+		c.must(c.restore(backup).Err())
+		c.settle()
+		c.want("a", 99, -1)
+	})
+}
+
 // I30: nothing says of which table the older capture is a view.
 func TestErasureCoversTheOlderCapturesOfItsDatabase(t *testing.T) {
 	upgradeFrom(t, func(c *cluster, upgrade func()) {

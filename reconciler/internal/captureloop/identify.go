@@ -25,7 +25,8 @@ func (t *tenure) identifyTables(ctx context.Context, state *fsm.State, env *fsm.
 	if t.identifying[env.Name] == nil {
 		t.identifying[env.Name] = &tracked{}
 	}
-	switch work := t.identifying[env.Name]; {
+	work := t.identifying[env.Name]
+	switch {
 	case work.deciding:
 	case t.config.Now().Before(work.decideAfter):
 		t.wakeAt(work.decideAfter)

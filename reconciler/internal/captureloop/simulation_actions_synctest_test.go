@@ -37,8 +37,8 @@ func actions() []action {
 		{weight: 1, name: "load none or half of the rows", load: truncateRows},
 		{weight: 3, name: "load the initial rows", load: func(*simulation, []row) []row { return places(initialRows) }},
 
-		{weight: 7, name: "toggle the filter", commit: func(_ *simulation, v *version) { v.filtered = !v.filtered }},
-		{weight: 4, name: "rename the data source", commit: func(_ *simulation, v *version) { v.renamed = !v.renamed }},
+		{weight: 7, name: "toggle the filter", commit: toggleFilter},
+		{weight: 4, name: "rename the data source", commit: renameSource},
 		{weight: 3, name: "swap the table", commit: swapTable},
 		{weight: 4, name: "change the capture settings", commit: changeCaptureSettings},
 		{weight: 3, name: "change the limits", commit: changeLimits},
@@ -48,11 +48,16 @@ func actions() []action {
 		{weight: 3, name: "remove or add the layer", commit: toggleRemoved},
 		{weight: 3, name: "rename the layer", commit: renameLayer},
 		{weight: 2, name: "toggle a second layer of the table", commit: func(s *simulation, v *version) { v.shared = !v.shared && s.random.IntN(2) == 0 }},
-		{weight: 2, name: "toggle the layer of the view", commit: func(_ *simulation, v *version) { v.withView = !v.withView }},
-		{weight: 2, name: "change the role", commit: func(s *simulation, v *version) { v.role = seed.Pick(s.random, "", "web", "staff") }},
+		{weight: 2, name: "toggle the layer of the view", commit: toggleView},
+		{weight: 2, name: "change the role", commit: changeRole},
 		{weight: 1, name: "rename the source, and change its settings", commit: renameAndChangeSettings},
-		{weight: 2, name: "change only the titles", commit: func(*simulation, *version) {}},
-		{weight: 6, name: "take the layer away for a while", do: takeLayerAway},
+		{weight: 2, name: "change only the titles", commit: changeTitles},
+
+		{weight: 5, name: "take the layer away for a while", do: takeLayerAway},
+		{weight: 3, name: "remove the layer, and roll that back", do: rollBackRemoval},
+		{weight: 6, name: "refuse a load, and take a detour", do: refuseAndTakeDetour},
+		{weight: 2, name: "reject secret rows, hide them, and show them", do: hideRejectedRows},
+		{weight: 1, name: "restore the backups from both sides of a rename", do: restoreAcrossRename},
 
 		{weight: 4, name: "request a capture", do: (*simulation).requestCapture},
 		{weight: 8, name: "decide about captures", do: (*simulation).decideCaptures},
@@ -226,46 +231,6 @@ func renameLayer(s *simulation, v *version) {
 func renameAndChangeSettings(s *simulation, v *version) {
 	v.renamed = !v.renamed
 	changeCaptureSettings(s, v)
-}
-
-// takeLayerAway removes the layer a and brings it back, with loads and commits in between. Single actions rarely do that
-// before an approval has ended the guards.
-func takeLayerAway(s *simulation, at layerKey) {
-	at.id = "a"
-	commit := func(change func(*version)) {
-		v := s.activeVersion(at.env)
-		v.check = ""
-		change(&v)
-		s.in(at.env).commit(s.newVersion(at.env, v), false)
-		s.settleAll()
-	}
-	load := func(next func(*simulation, []row) []row) {
-		table := s.activeVersion(at.env).table(at.id)
-		s.load(table, next(s, s.db.rows(table)))
-	}
-	if s.random.IntN(2) == 0 {
-		load(func(s *simulation, rows []row) []row { return s.withNewRows(rows, len(rows)/2) })
-		s.requestCapture(at)
-		s.settleAll()
-		if waiting := s.in(at.env).waiting(at.id); waiting != nil {
-			s.rejectCapture(waiting)
-		}
-	}
-	commit(func(v *version) { v.removed = true })
-	for range s.random.IntN(3) {
-		commit(func(*version) {})
-	}
-	if s.random.IntN(4) > 0 {
-		load(seed.Pick(s.random, addFewRows, deleteTwoRows, deleteShare))
-	}
-	if s.random.IntN(3) == 0 {
-		rollBackDeployment(s, at)
-	} else {
-		commit(func(v *version) { *v = v.withLayer() })
-	}
-	if s.random.IntN(2) == 0 {
-		s.rest()
-	}
 }
 
 func (v version) withLayer() version {

@@ -37,7 +37,10 @@ func TestCapturesAgainstModel(t *testing.T) {
 			s := newSimulation(c, random)
 			defer s.printTraceOfFailure()
 			for _, env := range environments() {
-				c.in(env).deploy(s.newVersion(env, version{capture: `{}`, filtered: random.IntN(2) == 0}))
+				c.in(env).deploy(s.newVersion(env, version{capture: `{}`, filtered: random.IntN(2) == 0, role: seed.Pick(random, "", "web")}))
+			}
+			if !s.upgraded() && random.IntN(2) == 0 { // format 9 has to cope with what this leaves behind
+				restoreAcrossRename(s, layerKey{env: production})
 			}
 			for step := 0; step < simulationSteps && !t.Failed(); step++ {
 				if step == upgradeAt && !s.upgraded() {

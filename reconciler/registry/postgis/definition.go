@@ -106,13 +106,14 @@ func printDefinition(ctx context.Context, conn *pgxpool.Conn, t *table, skipLock
 	}
 	var parts []string
 	digest := ""
-	switch err := conn.QueryRow(ctx, selectSQL, t.quoted).Scan(&parts); {
+	err := conn.QueryRow(ctx, selectSQL, t.quoted).Scan(&parts)
+	switch {
 	case err == nil:
 		digest = digestOf(parts)
 	case !skipLocked || !hasCode(err, codeLocked):
 		return "", err
 	}
-	_, err := conn.Exec(ctx, "ROLLBACK TO SAVEPOINT definition")
+	_, err = conn.Exec(ctx, "ROLLBACK TO SAVEPOINT definition")
 	return digest, err
 }
 

@@ -47,8 +47,10 @@ func TestErasureFollowsTheRowsIntoViews(t *testing.T) {
 		t.Errorf("the name is still in %q", left)
 	}
 
+	m.Honua(0, "", "environment", "pause", "--all", "--reason", "or the newest commit would disable the layer again")
 	m.Honua(0, "gis:owners has no capture", "cluster", "snapshot", "restore", old, "--without-captures", "--yes", "--reason", "a drill")
-	m.Honua(0, "", "capture", "approve", m.awaitTable("gis:owners", awaitsApproval).Waiting.ID, "--approver", "ann")
+	read := m.awaitTable("gis:owners", awaitsApproval).Waiting
+	m.Honua(0, "", "capture", "approve", read.ID, "--approver", "ann", "--override", "--reason", "a drill")
 	m.serves("owners", 99, "place 18")
 }
 
@@ -120,4 +122,27 @@ func TestPlanThatTurnsCaptureOnWarnsOfForeignKeys(t *testing.T) {
 	if strings.Count(plan, "foreign key") != 1 || !strings.Contains(plan, "its table has a foreign key to that of lots") {
 		t.Errorf("the plan is:\n%s", plan)
 	}
+}
+
+// I30.
+func TestPlanOfARollbackCountsTheRowsThatReturn(t *testing.T) {
+	t.Parallel()
+	m := newScenario(t, harness.Options{Nodes: 1})
+	m.SQL("CALL fill('places', 100); CALL fill('shops', 40)")
+	const open = `, filter: "status = 'open'"`
+	m.Define("places", "gis:places", "properties: [{name: name, type: string}, {name: owner, type: string}]"+open)
+	m.Define("shops", "gis:shops", named)
+	m.Start()
+	m.Define("places", "gis:places", named+open)
+	m.Define("shops", "gis:shops", named+", enabled: false")
+	m.Deploy("Hide the owners and the shops")
+	m.SQL("UPDATE places SET status = 'confidential' WHERE id < 3; DELETE FROM shops WHERE id = 1")
+	m.take("places", "Published")
+
+	rollback := []string{"deployment", "rollback", "-e", production, "--reason", "a mistake"}
+	m.Honua(0, "layer places gets back 2 features", append(rollback, "--dry-run")...)
+	m.Honua(0, "layer shops gets back 40 features", append(rollback, "--dry-run")...)
+	m.Honua(0, "", rollback...)
+	m.awaitServes("places", 98, "owner-")
+	m.awaitServes("shops", 39, "place 2")
 }

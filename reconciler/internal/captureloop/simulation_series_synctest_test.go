@@ -1,0 +1,135 @@
+package captureloop_test
+
+import (
+	"github.com/honua-io/honua-gitops/test/seed"
+)
+
+// These actions are series of others, all about the layer a. Picked one by one, they would rarely follow each other before
+// an approval has ended the guards.
+
+// series performs steps in one environment, and lets the cluster settle after each.
+type series struct {
+	*simulation
+
+	at layerKey
+}
+
+func (s *simulation) seriesIn(at layerKey) series { return series{s, layerKey{at.env, "a"}} }
+
+func (s series) commitChange(change func(*simulation, *version)) {
+	v := s.activeVersion(s.at.env)
+	v.check = ""
+	change(s.simulation, &v)
+	s.in(s.at.env).commit(s.newVersion(s.at.env, v), false)
+	s.settleAll()
+}
+
+func (s series) loadChange(change func(*simulation, []row) []row) {
+	table := s.activeVersion(s.at.env).table(s.at.id)
+	s.load(table, change(s.simulation, s.db.rows(table)))
+}
+
+func (s series) takeAndSettle() {
+	s.requestCapture(s.at)
+	s.settleAll()
+}
+
+func (s series) takeAndReject() {
+	s.takeAndSettle()
+	if waiting := s.in(s.at.env).waiting(s.at.id); waiting != nil {
+		s.rejectCapture(waiting)
+	}
+}
+
+// refuseLoad leaves the table with values that were rejected or rolled back, if nothing else is in the way.
+func (s series) refuseLoad() {
+	if s.random.IntN(2) == 0 {
+		s.loadChange(addFewRows)
+		s.takeAndSettle()
+		if waiting := s.in(s.at.env).waiting(s.at.id); waiting != nil {
+			s.approveCapture(waiting)
+			s.settleAll()
+		}
+		rollBackCapture(s.simulation, s.at)
+		s.settleAll()
+		return
+	}
+	s.loadChange(func(s *simulation, rows []row) []row { return s.withNewRows(rows, 5+len(rows)/4) })
+	s.takeAndReject()
+	if s.random.IntN(3) > 0 {
+		s.shrinkLoad(s.at)
+	}
+}
+
+func removeLayer(_ *simulation, v *version)  { v.removed = true }
+func addLayer(_ *simulation, v *version)     { *v = v.withLayer() }
+func changeTitles(*simulation, *version)     {}
+func renameSource(_ *simulation, v *version) { v.renamed = !v.renamed }
+func toggleFilter(_ *simulation, v *version) { v.filtered = !v.filtered }
+func toggleView(_ *simulation, v *version)   { v.withView = !v.withView }
+
+func changeRole(s *simulation, v *version) { v.role = seed.Pick(s.random, "", "web", "staff") }
+
+func takeLayerAway(sim *simulation, at layerKey) {
+	s := sim.seriesIn(at)
+	if s.random.IntN(2) == 0 {
+		s.refuseLoad()
+	}
+	s.commitChange(removeLayer)
+	for range s.random.IntN(3) {
+		s.commitChange(seed.Pick(s.random, changeTitles, changeTitles, renameSource, changeRole, changeCaptureSettings))
+	}
+	if s.random.IntN(4) > 0 {
+		s.loadChange(seed.Pick(s.random, addFewRows, deleteTwoRows, deleteShare))
+	}
+	s.commitChange(addLayer)
+	if s.random.IntN(2) == 0 {
+		s.rest()
+	}
+}
+
+func rollBackRemoval(sim *simulation, at layerKey) {
+	s := sim.seriesIn(at)
+	s.commitChange(removeLayer)
+	s.loadChange(deleteTwoRows)
+	rollBackDeployment(sim, at)
+	s.rest()
+}
+
+func refuseAndTakeDetour(sim *simulation, at layerKey) {
+	s := sim.seriesIn(at)
+	s.refuseLoad()
+	for range 1 + s.random.IntN(2) {
+		s.commitChange(seed.Pick(s.random, renameSource, renameSource, renameLayer, changeRole, toggleFilter, toggleView))
+		s.takeAndSettle()
+	}
+}
+
+func hideRejectedRows(sim *simulation, at layerKey) {
+	s := sim.seriesIn(at)
+	s.commitChange(func(_ *simulation, v *version) { v.filtered = false })
+	s.loadChange(func(s *simulation, rows []row) []row {
+		for range 5 + len(rows)/4 {
+			s.lastID++
+			rows = append(rows, row{id: s.lastID, secret: true})
+		}
+		return rows
+	})
+	s.takeAndReject()
+	for range 2 {
+		s.commitChange(toggleFilter)
+		s.takeAndSettle()
+	}
+}
+
+func restoreAcrossRename(sim *simulation, at layerKey) {
+	s := sim.seriesIn(at)
+	before := s.backup()
+	s.commitChange(renameSource)
+	s.commitChange(changeTitles)
+	s.backups = append(s.backups, before, s.backup())
+	for _, backup := range s.backups[len(s.backups)-2:] {
+		s.restore(backup)
+		s.settleAll()
+	}
+}
