@@ -10,16 +10,30 @@ import (
 	"github.com/honua-io/honua-gitops/internal/export"
 )
 
-// CSV and the types below are those of internal/export.
+// CSV is [export.CSV].
 //
 // Deprecated: kept for programs written against 0.8.0 or earlier.
-type (
-	CSV        = export.CSV
-	GeoPackage = export.GeoPackage
-	Layer      = export.Layer
-	Misfit     = export.Misfit
-	Writer     = export.Writer
-)
+type CSV = export.CSV
+
+// GeoPackage is [export.GeoPackage].
+//
+// Deprecated: kept for programs written against 0.8.0 or earlier.
+type GeoPackage = export.GeoPackage
+
+// Layer is [export.Layer].
+//
+// Deprecated: kept for programs written against 0.8.0 or earlier.
+type Layer = export.Layer
+
+// Misfit is [export.Misfit].
+//
+// Deprecated: kept for programs written against 0.8.0 or earlier.
+type Misfit = export.Misfit
+
+// Writer is [export.Writer].
+//
+// Deprecated: kept for programs written against 0.8.0 or earlier.
+type Writer = export.Writer
 
 // The errors of internal/export.
 //
