@@ -153,7 +153,7 @@ func (c commitCase) mayBeUndone() []*pb.CommitReason {
 		return commitReason("applying", op.TargetID, "%s is being verified", op.TargetID)
 	case op.Kind == fsm.Rollback && !op.Gated && op.Phase != fsm.Verifying:
 		if target := c.state.Deployment(op.TargetID); target == nil || !c.in(target.Commit, target.Digest) {
-			return commitReason("rolling_back", op.DeploymentID, "%s is being rolled back", op.DeploymentID)
+			return append(commitReason("rolling_back", op.DeploymentID, "%s is being rolled back", op.DeploymentID), c.operationWaits()...)
 		}
 	}
 	return nil
@@ -179,7 +179,7 @@ func failureReason(d *fsm.Deployment) []*pb.CommitReason {
 func (c commitCase) deploymentsOnTheWay() (reasons []*pb.CommitReason) {
 	if op := c.env.Operation; op != nil {
 		if d := c.state.Deployment(op.TargetID); d != nil && c.in(d.Commit, d.Digest) {
-			reasons = commitReason("applying", d.ID, "%s is being applied", d.ID)
+			reasons = append(commitReason("applying", d.ID, "%s is being applied", d.ID), c.operationWaits()...)
 			if op.Gated {
 				reasons = commitReason("awaiting_approval", op.DeploymentID, "the rollback to %s awaits approval", d.ID)
 			}
@@ -191,6 +191,18 @@ func (c commitCase) deploymentsOnTheWay() (reasons []*pb.CommitReason) {
 		}
 	}
 	return reasons
+}
+
+// operationWaits returns the captures without which the present operation cannot begin.
+func (c commitCase) operationWaits() []*pb.CommitReason {
+	d := c.state.Deployment(c.env.Operation.DeploymentID)
+	if d == nil {
+		return nil
+	}
+	if w := waitOfOperation(c.state, c.env, d); w.words != "" {
+		return commitReason("capture", d.ID, "%s: %s", d.ID, w.words)
+	}
+	return nil
 }
 
 func waitingReasons(d *pb.Deployment) (reasons []*pb.CommitReason) {
