@@ -39,7 +39,9 @@ func startRandomHistory(t *testing.T) *randomHistory {
 		Idle: true, PollSeconds: 3600,
 		Policies: map[string]harness.Section{historyEnvironment: {"RequiresApproval": true, "MinimumRiskLevelForApproval": "Low"}},
 		RepositoryOf: func(dir string) string {
-			h.server = gitserver.New(t, filepath.Dir(dir))
+			if h.server == nil { // all nodes share it, so that it counts the requests of any leader
+				h.server = gitserver.New(t, filepath.Dir(dir))
+			}
 			return h.server.URL + "/" + filepath.Base(dir)
 		},
 	})

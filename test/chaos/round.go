@@ -149,7 +149,9 @@ func (r *round) start(ctx context.Context) (err error) {
 		Nodes: r.Nodes, Environments: names, Policies: policies, Program: r.Program, Idle: true,
 		Host: cell.Host, Launch: r.launch,
 		RepositoryOf: func(dir string) string {
-			r.git = gitserver.NewOn(r.t, filepath.Dir(dir), listener)
+			if r.git == nil { // this is called for each node, and faults reach only one server
+				r.git = gitserver.NewOn(r.t, filepath.Dir(dir), listener)
+			}
 			return r.git.URL + "/" + filepath.Base(dir)
 		},
 		Adjust: r.adjust,

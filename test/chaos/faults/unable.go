@@ -166,11 +166,18 @@ func (d *Doer) outage(ctx context.Context, a *history.Applied) error {
 	_, term := d.Leader()
 	d.refuseGit(d.Cluster.Nodes...)
 	harness.Pause(ctx, outageLasts)
+	during, err := d.Cluster.Environment(d.Environment)
 	d.Git.Reset()
+	if err != nil {
+		return err
+	}
+	if during.GetPollError() == "" {
+		return errors.New("the leader's polls did not fail")
+	}
 	if _, now := d.Leader(); now != term {
 		return fmt.Errorf("I32: without Git on any node, the term went from %d to %d", term, now)
 	}
 	// The next poll is minutes away by now.
-	_, err := d.Cluster.Client().Environments().SyncEnvironment(ctx, &pb.SyncEnvironmentRequest{Environment: d.Environment, Actor: "gina"})
+	_, err = d.Cluster.Client().Environments().SyncEnvironment(ctx, &pb.SyncEnvironmentRequest{Environment: d.Environment, Actor: "gina"})
 	return err
 }
