@@ -20,7 +20,6 @@ from pathlib import Path
 from typing import NamedTuple, TypeVar
 
 import grpc
-from google.protobuf.duration_pb2 import Duration
 from honua.gitops.v1 import commit_service_pb2 as commits
 from honua.gitops.v1 import deployment_service_pb2 as deployments
 from honua.gitops.v1 import rollback_service_pb2 as rollbacks
@@ -79,7 +78,7 @@ class Bot:
         """Approve the commit whenever it needs that, and return once it is served."""
         request = commits.WaitForCommitRequest(
             environment=self.environment, commit=commit, after_index=self.index,
-            timeout=Duration(seconds=CALL_SECONDS // 2 if self.index else 0))
+            timeout={"seconds": CALL_SECONDS // 2 if self.index else 0})
         try:
             answer: commits.WaitForCommitResponse = CommitServiceStub(node).WaitForCommit(request, timeout=CALL_SECONDS)
         except grpc.RpcError as error:
@@ -162,7 +161,8 @@ def main(arguments: list[str]) -> None:
             print("serving", served.deployment_id, flush=True)
             if check and not passes(check):
                 if not served.own:
-                    sys.exit(f"the check failed; nothing was rolled back, because {served.deployment_id} deploys another commit")
+                    sys.exit("the check failed; nothing was rolled back, "
+                             f"because {served.deployment_id} deploys another commit")
                 bot.undo(served.deployment_id, "the release check failed")
                 sys.exit(1)
         case ["undo", environment, deployment_id] if deployment_id:
