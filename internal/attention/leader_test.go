@@ -35,4 +35,8 @@ func TestWorkOfTheLeaderNamesItAndTheHandover(t *testing.T) {
 	c := withThreeVoters(running())
 	c.Notifications = []*pb.Notification{{Name: "chat", Problem: "no route to host"}}
 	wantEntries(t, c, `notification_failed|chat|`+advice)
+
+	held := []*pb.CapturedTable{{Name: "places", Failure: "connection refused"}}
+	c = running(Environment{Environment: &pb.Environment{Name: "prod", HeldTables: held}})
+	wantEntries(t, withThreeVoters(c), `capture_failed|prod|`+advice)
 }

@@ -2,10 +2,12 @@ package gossip
 
 import (
 	"bytes"
+	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"log/slog"
+	"net"
 	"strings"
 	"testing"
 
@@ -100,6 +102,35 @@ func TestContactWithSeeds(t *testing.T) {
 	}
 	if err := g.contact(t.Context(), []string{free, own}); err != nil {
 		t.Error(err)
+	}
+}
+
+// A seed that is stopping or starting accepts a connection and says nothing.
+func TestStopDoesNotWaitForASilentSeed(t *testing.T) {
+	own := testports.Address(t)
+	g := newMembers(t, func(c *Config) { c.Bind, c.Self.Gossip = own, own })
+	if err := g.Start(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	defer g.Stop()
+	seed, err := new(net.ListenConfig).Listen(t.Context(), "tcp", testports.Address(t))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer seed.Close()
+
+	ctx, stop := context.WithCancel(t.Context())
+	defer stop()
+	result := make(chan error, 1)
+	go func() { result <- g.contact(ctx, []string{seed.Addr().String()}) }()
+	conn, err := seed.Accept()
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer conn.Close()
+	stop()
+	if err := <-result; err != nil {
+		t.Errorf("it waited for the exchange to fail: %v", err)
 	}
 }
 

@@ -6,10 +6,12 @@ import (
 	"os"
 	"strings"
 	"testing"
+	"time"
 )
 
 const (
 	scoreCommand = "print-oom-score"
+	deafCommand  = "ignore-input"
 	scoreFile    = "/proc/self/oom_score_adj"
 )
 
@@ -20,7 +22,23 @@ func TestMain(m *testing.M) {
 		_, _ = os.Stdout.Write(score)
 		return
 	}
+	if len(os.Args) == 2 && os.Args[1] == deafCommand {
+		<-time.After(time.Minute)
+		return
+	}
 	m.Run()
+}
+
+func TestDismissEndsAChildThatDoesNotReadItsInput(t *testing.T) {
+	self, err := os.Executable()
+	if err != nil {
+		t.Fatal(err)
+	}
+	p := Start(self, deafCommand, nil)
+	p.Dismiss()
+	if p.State() == nil || p.State().Exited() {
+		t.Errorf("it was not killed: %v", p.State())
+	}
 }
 
 func TestChildIsTheFirstVictimOfTheOOMKiller(t *testing.T) {

@@ -40,7 +40,8 @@ func (srv *Server) dutyWarnings() []string {
 	if srv.process.Output == nil {
 		return found
 	}
-	switch output := srv.process.Output.Status(); {
+	output := srv.process.Output.Status()
+	switch {
 	case output.Blocked:
 		found = append(found, health.LogOutputBlocked.With().String())
 	case output.Err != nil:

@@ -84,7 +84,8 @@ func writeAuditAfter(ctx context.Context, s *cli.Session, out io.Writer, known a
 		if chain.Last != 0 {
 			record.PreviousHash = ""
 		}
-		switch err := chain.Add(record.forChain()); {
+		err = chain.Add(record.forChain())
+		switch {
 		case errors.Is(err, auditlog.ErrSequence):
 			return errAuditHidden
 		case err != nil && chain.Last == known.Sequence:
