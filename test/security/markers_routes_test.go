@@ -27,6 +27,7 @@ func httpRoutes() map[string][]string {
 		"/ui/static/": {"GET /ui/static/page.js"}, "GET /ui/static/": {"GET /ui/static/page.js"},
 
 		"POST /ui/api/{service}/{method}": nil, // with each gRPC method
+		"GET /ui/api/{service}/{method}":  {"GET /ui/api/EnvironmentService/GetEnvironment?name={env}"},
 		"GET /ui/api/watch":               {"GET /ui/api/watch"},
 		"GET /ui/api/layers":              {"GET /ui/api/layers", "GET /ui/api/layers?environment={env}"},
 		"GET /ui/api/usage":               {"GET /ui/api/usage?environment={env}&layer={layer}"},
@@ -69,12 +70,12 @@ const (
 	readingMethods = `ListDeployments GetDeployment WatchDeployments PlanDeployment ListEnvironments GetEnvironment ListActivations CheckDrift
 		WatchEnvironments GetStatus ListMembers SaveSnapshot ListGossipKeys ListAuditRecords VerifyAuditChain ListDataFiles ListTokens GetSettings
 		CollectDebug ListNotifications GetLoginConfig GetIdentity GetRollback
-		ListCapturedTables ListCaptures GetCapture`
+		ListCapturedTables ListCaptures GetCapture WaitForCommit`
 	changingMethods = `CancelDeployment RetryDeployment ApproveDeployment RejectDeployment RollbackDeployment OpenDataSource SyncEnvironment
 		PauseEnvironment ResumeEnvironment ImportEnvironment AddServer RemoveServer RestoreSnapshot TransferLeadership FinishUpgrade ChangeGossipKey
 		RemoveDataFile CreateToken RevokeToken ApplySettings TestNotification RetryNotification SkipNotification RenewSession EndSession Join
 		GetPeerState Propose GetReadIndex Remove GetStateHash Transfer RaiseFormat ChangeKeyring Stage Verify GetNodeStatus InspectDrift FetchBlob
-		ConfirmLeaderLoss EndorseCandidate Leave
+		ConfirmLeaderLoss EndorseCandidate Leave CheckRepository
 		TakeCaptures ApproveCapture RejectCapture RollbackCapture EraseCaptures RemoveEnvironment`
 )
 

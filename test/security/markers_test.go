@@ -22,7 +22,9 @@ import (
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protoreflect"
 	"google.golang.org/protobuf/types/dynamicpb"
+	"google.golang.org/protobuf/types/known/durationpb"
 
+	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 	"github.com/honua-io/honua-gitops/test/harness"
 	"github.com/honua-io/honua-gitops/test/wait"
 )
@@ -69,6 +71,8 @@ type markedCluster struct {
 	conn *grpc.ClientConn
 	// active and draft are deployments, by environment.
 	active, draft map[string]string
+	// head is the commit that waits.
+	head string
 
 	mu       sync.Mutex
 	messages strings.Builder // about blue
@@ -81,6 +85,7 @@ func TestNoMarkerLeaks(t *testing.T) {
 	requests := everyRequest(t)
 	reading, changing := everyMethod(t)
 	m := startMarked(t)
+	m.head = strings.TrimSpace(m.Repo.Git("rev-parse", "HEAD"))
 	var callers []*caller
 	for _, grant := range []string{"admin@ENV", "approver@ENV", "deployer@ENV", "viewer@ENV", "reader@ENV", "reader@ENV/staff", "reader@ENV/open"} {
 		for _, environment := range m.Environments {
@@ -249,6 +254,10 @@ func (m *markedCluster) askAll(callers []*caller, templates []string, methods []
 // messagesFor returns requests for a method that ask for as much as possible.
 func (m *markedCluster) messagesFor(method protoreflect.MethodDescriptor) (requests []proto.Message) {
 	for here, there := range map[string]string{"blue": "green", "green": "blue"} {
+		if method.Name() == "WaitForCommit" {
+			requests = append(requests, &pb.WaitForCommitRequest{Environment: here, Commit: m.head, Timeout: durationpb.New(0)})
+			continue
+		}
 		for _, values := range []map[string]string{
 			{}, {"environment": here, "name": here}, {"id": m.draft[here]}, {"id": m.active[here]}, {"id": m.draft[here], "data_source": "db"},
 			{"id": m.draft[here], "against": m.active[here]}, {"id": m.draft[here], "against": m.active[there]}, {"id": m.draft[here], "configuration_of": there},

@@ -25,7 +25,7 @@ func reads(t *testing.T) (found []protoreflect.MethodDescriptor) {
 	protoregistry.GlobalFiles.RangeFilesByPackage("honua.gitops.v1", func(file protoreflect.FileDescriptor) bool {
 		for i := range file.Services().Len() {
 			service := file.Services().Get(i)
-			if name := service.Name(); name == "PeerService" || name == "NodeService" || name == "BlobService" {
+			if name := service.Name(); name == "PeerService" || name == "NodeService" || name == "BlobService" || name == "RepositoryService" {
 				continue // only nodes may call them
 			}
 			for j := range service.Methods().Len() {
