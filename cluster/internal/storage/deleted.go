@@ -16,7 +16,7 @@ var errOtherFile = errors.New("another file has taken its place")
 // counts as failed.
 func (d *Disk) KeepLogFile(intact func() bool) (rewritten bool, err error) {
 	if d.file == nil || d.Failure() != nil {
-		return false, nil
+		return false, nil //nolint:nilerr // the failure is known already
 	}
 	err = d.file.inPlace()
 	if errors.Is(err, fs.ErrNotExist) && intact() && d.hasNewestSnapshot() {
