@@ -24,7 +24,8 @@ type Span struct {
 // Paragraphs splits a text at its blank lines.
 func Paragraphs(text string) (paragraphs []string) {
 	for _, part := range blankLines().Split(text, -1) {
-		if part = strings.TrimSpace(part); part != "" {
+		part = strings.TrimSpace(part)
+		if part != "" {
 			paragraphs = append(paragraphs, part)
 		}
 	}

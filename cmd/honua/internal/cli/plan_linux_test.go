@@ -1,8 +1,8 @@
 package cli
 
 import (
-	"github.com/honua-io/honua-gitops/internal/model"
 	"fmt"
+	"github.com/honua-io/honua-gitops/internal/model"
 	"io"
 	"os"
 	"strings"
