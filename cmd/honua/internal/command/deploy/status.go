@@ -108,24 +108,7 @@ func getOverview(ctx context.Context, s *cli.Session, read cli.ReadFlags) (overv
 	o.Environments, o.Freeze = list.Environments, list.Freeze
 	o.RetiredEnvironments = list.RetiredEnvironments
 	for _, e := range o.Environments {
-		for _, t := range e.HeldTables {
-			if t.Waiting != nil && t.Waiting.State == "AwaitingApproval" {
-				o.CapturesAwaitingApproval = append(o.CapturesAwaitingApproval, t.Waiting)
-			}
-		}
-		for _, d := range e.Waiting {
-			switch {
-			case d.State == "AwaitingApproval":
-				o.AwaitingApproval = append(o.AwaitingApproval, d)
-			case d.BeginsByItself():
-				o.BeginsByItself = append(o.BeginsByItself, d)
-			case d.WaitingCode == "" && d.WaitingFor != "":
-				o.Waiting = append(o.Waiting, d)
-			}
-		}
-		if d := e.CurrentDeployment; d != nil && d.State != "Pending" && d.WaitingFor != "" { // its rollback lacks a capture
-			o.Waiting = append(o.Waiting, *d)
-		}
+		o.addWaiting(e)
 	}
 	o.AttentionEntries, err = cli.AttentionEntries(ctx, s, status)
 	if err != nil {
@@ -140,6 +123,28 @@ func getOverview(ctx context.Context, s *cli.Session, read cli.ReadFlags) (overv
 	}
 	o.Attention = cli.AttentionLines(o.AttentionEntries, false)
 	return o, nil
+}
+
+// addWaiting sorts what waits in an environment into the lists of the overview.
+func (o *overview) addWaiting(e view.Environment) {
+	for _, t := range e.HeldTables {
+		if t.Waiting != nil && t.Waiting.State == "AwaitingApproval" {
+			o.CapturesAwaitingApproval = append(o.CapturesAwaitingApproval, t.Waiting)
+		}
+	}
+	for _, d := range e.Waiting {
+		switch {
+		case d.State == "AwaitingApproval":
+			o.AwaitingApproval = append(o.AwaitingApproval, d)
+		case d.BeginsByItself():
+			o.BeginsByItself = append(o.BeginsByItself, d)
+		case d.WaitingCode == "" && d.WaitingFor != "":
+			o.Waiting = append(o.Waiting, d)
+		}
+	}
+	if d := e.CurrentDeployment; d != nil && d.State != "Pending" && d.WaitingFor != "" { // its rollback lacks a capture
+		o.Waiting = append(o.Waiting, *d)
+	}
 }
 
 func printOverview(s *cli.Session, w io.Writer, o overview, why explanations) error {

@@ -2,6 +2,7 @@ package deploy
 
 import (
 	"bytes"
+	"github.com/honua-io/honua-gitops/cmd/honua/internal/cli"
 	"strings"
 	"testing"
 
@@ -33,6 +34,24 @@ func TestStatusOfANodeThatIsBehind(t *testing.T) {
 	for node, want := range map[string]string{"n1": "production@2222222", "n2": "production@1111111 (behind)", "n3": "production (behind)"} {
 		if got := serves(view.Server{ID: node}, []view.Environment{e}); got != want {
 			t.Errorf("%s: %q, want %q", node, got, want)
+		}
+	}
+}
+
+func TestStatusNamesWaitsWithoutACode(t *testing.T) {
+	var o overview
+	o.addWaiting(view.Environment{
+		Waiting:           []view.Deployment{{ID: "production-2", State: "Pending", WaitingFor: "its files are on hold; also: paused"}},
+		CurrentDeployment: &view.Deployment{ID: "production-1", State: "Completed", WaitingFor: "table gis:wells is locked"},
+	})
+	var shown bytes.Buffer
+	if err := printOverview(&cli.Session{Out: &shown}, &shown, o, nil); err != nil {
+		t.Fatal(err)
+	}
+	_, waiting, _ := strings.Cut(shown.String(), "\nWaiting:\n")
+	for _, want := range []string{"production-2", "on hold; also: paused", "production-1", "is locked"} {
+		if !strings.Contains(waiting, want) {
+			t.Errorf("want %q under Waiting:\n%s", want, shown.String())
 		}
 	}
 }
