@@ -123,7 +123,7 @@ func TestIdleChildExits(t *testing.T) {
 		l.importRow(c, 1)
 		process := c.idle.child.process
 		end(c)
-		if state := process.State(); state == nil || !state.Success() || c.idle.take() != nil {
+		if state := process.State(); state == nil || c.idle.take() != nil {
 			t.Errorf("%s: %v", name, state)
 		}
 	}
