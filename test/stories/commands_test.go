@@ -50,7 +50,7 @@ func TestDecisionsAtTheCommandLine(t *testing.T) {
 	s.approve()
 	s.release()
 	wait := []string{"environment", "wait", production, "--commit", overtaken.GetCommit()}
-	says(t, s.CLI(wait...), 0, removal.GetCommit()[:7]+", a later commit")
+	says(t, s.CLI(wait...), 0, removal.GetCommit()[:7]+", which includes "+overtaken.GetCommit()[:7])
 
 	title := s.pushed(titled("roads", "Ways"))
 	says(t, deployment("approve", "--approver", "ana"), 1, "--commit or --plan", title.GetPlanId())
