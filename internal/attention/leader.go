@@ -3,6 +3,7 @@ package attention
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/honua-io/honua-gitops/internal/health"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
@@ -13,9 +14,24 @@ func (c Cluster) hasOtherVoters() bool {
 	return slices.ContainsFunc(c.Nodes, func(n Node) bool { return n.GetVoter() && n.GetId() != c.Status.GetLeaderId() })
 }
 
-// gitAccess names a node that cannot read the repository. In a cluster of one, the failed poll says it all.
+// lacksGit reports whether a node is one of several voters, and cannot read the repository.
+func (c Cluster) lacksGit(n Node) bool {
+	return n.RepositoryError != "" && n.GetVoter() && c.hasOtherVoters()
+}
+
+// pollsLike returns the environments whose polls fail with the same error as a node's attempt.
+func (c Cluster) pollsLike(n Node) (environments []string) {
+	for _, e := range c.Environments {
+		if e.GetPollError() == n.RepositoryError {
+			environments = append(environments, e.GetName())
+		}
+	}
+	return environments
+}
+
+// gitAccess names a node that cannot read the repository, unless the entry of a failed poll has the same cause.
 func gitAccess(c Cluster, n Node) []health.Finding {
-	if n.RepositoryError == "" || !n.GetVoter() || !c.hasOtherVoters() {
+	if !c.lacksGit(n) || len(c.pollsLike(n)) > 0 {
 		return nil
 	}
 	return []health.Finding{health.NoGitAccess.With(n.RepositoryError)}
@@ -30,9 +46,25 @@ func nameLeader(c Cluster, entries []*pb.AttentionEntry) []*pb.AttentionEntry {
 	}
 	leaderOnly := []string{health.PollFailed.Code, health.CaptureFailed.Code, health.NotificationFailed.Code}
 	for _, entry := range entries {
+		if entry.GetCode() == health.PollFailed.Code {
+			nameNodesWithoutGit(c, entry)
+		}
 		if slices.Contains(leaderOnly, entry.GetCode()) {
 			entry.Remedy += fmt.Sprintf("; if only the leader, %s, has this problem: honua cluster transfer-leader", leader)
 		}
 	}
 	return entries
+}
+
+// nameNodesWithoutGit adds to the entry of a failed poll the nodes that have its error.
+func nameNodesWithoutGit(c Cluster, entry *pb.AttentionEntry) {
+	isConcerned := func(environment string) bool { return slices.Contains(entry.GetEnvironments(), environment) }
+	for _, n := range c.Nodes {
+		if c.lacksGit(n) && slices.ContainsFunc(c.pollsLike(n), isConcerned) {
+			entry.Nodes = append(entry.Nodes, n.GetId())
+		}
+	}
+	if len(entry.GetNodes()) > 0 {
+		entry.Message += "; it has failed on " + strings.Join(entry.GetNodes(), ", ")
+	}
 }

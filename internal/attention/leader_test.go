@@ -22,6 +22,14 @@ func TestNodesWithoutGitAreNamed(t *testing.T) {
 	wantEntries(t, c, `no_git_access|n2, n3|cannot read the repository.*refused|.*honua config check --git`)
 }
 
+func TestFailedPollNamesTheNodesWithItsError(t *testing.T) {
+	c := withThreeVoters(running(Environment{Environment: &pb.Environment{Name: "prod", PollError: "down"}, PollErrorCode: "unavailable"}))
+	c.Nodes[0].RepositoryError = "down"
+	c.Nodes[1].RepositoryError = "down"
+	c.Nodes[2].RepositoryError = "refused"
+	wantEntries(t, c, `no_git_access|n3|.*refused|.*`, `poll_failed|prod|.*down.*failed on n1, n2|.*`)
+}
+
 func TestWorkOfTheLeaderNamesItAndTheHandover(t *testing.T) {
 	const advice = `.*if only the leader, n1, has this problem: honua cluster transfer-leader$`
 	for _, code := range []string{"worker_failed", "mirror_storage", "import_failed", "authentication_failed"} {
