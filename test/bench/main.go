@@ -59,7 +59,7 @@ func measurements() []measurement {
 		{"isolation", "a rollback and a small commit while another environment deploys 400 MB, beside the same on the idle cluster", 2, isolation},
 		{"compare", "the differences of 1,000,000 features without ids, also on one point", 3, comparison},
 		{"diff", "honua diff -o html for 100,000 and 1,000,000 parcels, in turns with ogr2ogr; GDAL needed", 3, fileDiffs},
-		{"diff-scaling", "honua diff for JSON records, beside 0.7.0, and for ten times the columns, vertices, tables and files; GDAL needed", 5, diffScaling},
+		{"diff-scaling", "honua diff for JSON records, beside 0.8.0, and for ten times the columns, vertices, tables and files; GDAL needed", 5, diffScaling},
 		{"nightly", "a new leader's first deployment after 1,000 versions of 15 MB, beside one version, from a server with filters", 3, nightly},
 		{"history", "snapshot, restore and restart with 1,000 and 100,000 deployments", 5, history},
 		{"restart", "stop of everything, and of one node, to ready", 10, restart},
