@@ -169,9 +169,11 @@ func TestNewLayerListsEveryColumn(t *testing.T) {
 
 // In a first review the layers come first, and in a review of a few values those values.
 func TestReviewStartsWithWhatMatters(t *testing.T) {
-	c := startApproved(t, 1)
+	c := harness.Start(t, harness.Options{Nodes: 1, Environments: []string{"production"}, Policies: approved, Idle: true})
 	c.Repo.Write("environments/production/appsettings.json", `{"ResponseCaching": {"Enabled": true}}`)
 	first := commitHydrants(c, hydrants(0, "500"))
+	c.Nodes[0].Start()
+	c.Leader()
 	p := openBrowser(t)
 	p.open(address(c.Nodes[0]) + "/ui/deployments/" + waiting(t, c))
 	p.await("the layer as the first change, and no reason", `document.querySelector('.changes li')?.innerText.includes('layer hydrants')
@@ -207,7 +209,7 @@ func TestConfirmationGroupsReasonsAndNamesUnopenedLayers(t *testing.T) {
 
 	p := openBrowser(t)
 	p.open(address(c.Nodes[0]) + "/ui/deployments/" + waiting(t, c))
-	p.shows("All valves")
+	p.shows("No feature of this layer changes.") // the first layer is open
 	p.press("Approve")
 	p.await("one line for three types, and the other layer", `(() => {
 		const text = document.querySelector('dialog')?.innerText ?? '';
