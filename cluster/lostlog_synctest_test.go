@@ -1,7 +1,6 @@
 package cluster
 
 import (
-	"context"
 	"errors"
 	"os"
 	"path/filepath"
@@ -27,7 +26,7 @@ func TestNodeThatLostItsLogFoundsNoCluster(t *testing.T) {
 		"deleted":          func(m *machine) { m.kill(); m.removeLog() },
 		"deleted, running": func(m *machine) { m.removeLog(); m.kill() },
 		"a snapshot is left": func(m *machine) {
-			if err := m.node.snapshot(context.Background(), 0); err != nil {
+			if err := m.node.snapshot(m.lab.t.Context(), 0); err != nil {
 				m.lab.t.Fatal(err)
 			}
 			m.mustPropose("after the snapshot")

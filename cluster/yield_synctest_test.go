@@ -12,7 +12,7 @@ import (
 )
 
 func (m *machine) yieldToAny() error {
-	return m.node.Yield(context.Background(), "a test", []string{"a", "b", "c"})
+	return m.node.Yield(m.lab.t.Context(), "a test", []string{"a", "b", "c"})
 }
 
 func (l *lab) awaitOtherLeader(than *machine) *machine {
@@ -38,7 +38,7 @@ func TestYieldGoesToACandidate(t *testing.T) {
 	bubble(t, func(l *lab) {
 		l.three()
 		leader, chosen := l.awaitLeader(), l.followers()[1]
-		if err := leader.node.Yield(context.Background(), "a test", []string{chosen.cfg.NodeID}); err != nil {
+		if err := leader.node.Yield(l.t.Context(), "a test", []string{chosen.cfg.NodeID}); err != nil {
 			l.t.Fatal(err)
 		}
 		if next := l.awaitOtherLeader(leader); next != chosen {
@@ -73,7 +73,7 @@ func TestYieldsShareAGrowingPause(t *testing.T) {
 func TestHandoversAvoidAnImpairedVoter(t *testing.T) {
 	for name, handOver := range map[string]func(*lab, *machine) error{
 		"yield":    func(_ *lab, m *machine) error { return m.yieldToAny() },
-		"transfer": func(_ *lab, m *machine) error { return m.node.Transfer(context.Background(), nil, "") },
+		"transfer": func(_ *lab, m *machine) error { return m.node.Transfer(m.lab.t.Context(), nil, "") },
 		"stop":     func(_ *lab, m *machine) error { return m.stop() },
 	} {
 		for impaired := range 2 {
@@ -143,10 +143,10 @@ func TestNodeWithAStuckTaskPassesTheLeadershipOn(t *testing.T) {
 		if warnings := stuck.node.Warnings(); len(warnings) != 1 || !strings.Contains(warnings[0], "stuck") {
 			l.t.Errorf("the warnings are %q", warnings)
 		}
-		if err := next.node.Yield(context.Background(), "a test", []string{stuck.cfg.NodeID}); !errors.Is(err, errNoSuccessor) {
+		if err := next.node.Yield(l.t.Context(), "a test", []string{stuck.cfg.NodeID}); !errors.Is(err, errNoSuccessor) {
 			l.t.Errorf("a yield to the stuck node: %v", err)
 		}
-		if err := next.node.Transfer(context.Background(), nil, stuck.cfg.NodeID); err != nil {
+		if err := next.node.Transfer(l.t.Context(), nil, stuck.cfg.NodeID); err != nil {
 			l.t.Fatal(err)
 		}
 		l.commitsWithin(5*time.Second, next, "after the stuck node was elected")

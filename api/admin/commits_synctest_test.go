@@ -152,3 +152,14 @@ func TestWaitForCommitIsALongPoll(t *testing.T) {
 		})
 	}
 }
+
+func TestUnknownCommitNamesAFailedPoll(t *testing.T) {
+	state := admintest.New(t).Store().State()
+	env := *state.Environment("development")
+	env.PollError = "connection refused"
+	answer := &pb.WaitForCommitResponse{}
+	answer.State, answer.Reasons = judgeCommit(state, &env, &pb.Environment{}, "")
+	if got := commitSummary(answer); got != "UNKNOWN unknown_commit poll_failed" {
+		t.Errorf("got %s", got)
+	}
+}

@@ -59,3 +59,15 @@ func TestEpochIsObeyedAndNeverGuessed(t *testing.T) {
 		}
 	}
 }
+
+func TestLikelyEpochSkipsOnlyMissingValuesAndWrittenDates(t *testing.T) {
+	for other, want := range map[string]bool{"null": true, `"2026-01-02"`: true, `"spring"`: false} {
+		l := newLab(t)
+		const feature = `{"type":"Feature","geometry":null,"properties":{"at":`
+		spec := l.commit(`{"type":"FeatureCollection","features":[` + feature + "1767225600000}}," + feature + other + "}}]}")
+		epoch, found := l.open(l.start(Config{}), spec).LikelyEpoch("at")
+		if found != want || (found && epoch.Unit != model.EpochMilliseconds) {
+			t.Errorf("beside %s: got %+v, %t", other, epoch, found)
+		}
+	}
+}

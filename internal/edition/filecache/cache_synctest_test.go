@@ -244,3 +244,16 @@ func TestLostFilesAreBuiltAgain(t *testing.T) {
 		l.expectOnDisk("a")
 	})
 }
+
+func TestStoppedCacheStartsNoBuild(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		cache := New(Config{Directory: t.TempDir()})
+		ended, cancel := context.WithCancel(t.Context())
+		cancel()
+		_ = cache.Run(ended)
+		a := &source{letter: "a"}
+		if _, err := cache.Stat(t.Context(), a.file()); !errors.Is(err, ErrStopped) || a.builds.Load() != 0 {
+			t.Errorf("got %v after %d builds", err, a.builds.Load())
+		}
+	})
+}
