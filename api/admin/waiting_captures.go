@@ -68,7 +68,7 @@ func waitsOfTables(state *fsm.State, d *fsm.Deployment, missing func() []*captur
 	return waits
 }
 
-// waitOfTable says what would hold a deployment back if it needed a capture of a table, and what ends that.
+// waitOfTable returns why a table cannot be captured for a deployment now, with the remedy. The wait is empty if it can.
 func waitOfTable(state *fsm.State, d *fsm.Deployment, t *fsm.CapturedTable) wait {
 	held := func(template string, args ...any) wait {
 		return wait{code: waitCapture, words: fmt.Sprintf(template, args...)}

@@ -138,7 +138,7 @@ func TestLayerSurvivesAYearOfExports(t *testing.T) {
 
 const hydrantsLayer = "environments/common/layers/hydrants.yaml"
 
-// describeHydrants adds texts, and keys that name columns, as a publisher would.
+// describeHydrants edits the layer as a publisher would: it adds descriptions, and settings that refer to columns.
 func describeHydrants(t *testing.T) {
 	t.Helper()
 	layer := strings.NewReplacer(

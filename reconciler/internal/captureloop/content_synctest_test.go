@@ -103,7 +103,7 @@ func (c *cluster) removeFirstCapture() {
 	c.must(c.ask("ann", &pb.RemoveData{Sha256: removed, Reason: "personal data"}).Err())
 }
 
-// upgradeFrom runs a test for each format with captures. upgrade also changes the compression, as a release may.
+// upgradeFrom runs a test once for each earlier format that has captures. Its upgrade also changes the compression level.
 func upgradeFrom(t *testing.T, test func(c *cluster, upgrade func())) {
 	t.Helper()
 	for _, earlier := range []uint32{format.Captures, format.Erasures} {

@@ -240,7 +240,7 @@ func checkOwedReads(m *oracle, state *fsm.State) error {
 	return nil
 }
 
-// checkWaitsHaveReasons asks for a code, because the cluster has had time for all that ends by itself.
+// checkWaitsHaveReasons requires a waiting code, because the brief waits, which have none, are over by now.
 func checkWaitsHaveReasons(_ *oracle, state *fsm.State) error {
 	for env := range state.Environments() {
 		for _, id := range env.Waiting {

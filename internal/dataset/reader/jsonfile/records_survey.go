@@ -15,13 +15,13 @@ import (
 type Survey struct {
 	// pools has the samples of the lists that every file so far has, by their paths. It is nil before the first file.
 	pools map[string]*pool
-	// innerList names a list inside an object that may be a record itself.
+	// innerList is the path of a list with coordinates, in an object that could also be read as one record.
 	innerList string
 
 	// agreed is set by the first call of Read, and first describes that file.
 	agreed *reading
 	first  string
-	// firstPath is the name of that file. hasWarned means that another one was found to be read differently.
+	// firstPath is the path of the first file. hasWarned is set once a later file has been reported as read differently.
 	firstPath string
 	hasWarned bool
 }
