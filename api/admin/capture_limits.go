@@ -7,35 +7,34 @@ import (
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/internal/capture"
 	"github.com/honua-io/honua-gitops/internal/changelimit"
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/internal/planning"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
+	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
 // limitedLayer is a captured layer with its change limits. It has at least one set of them: if none is in effect yet, the
 // defaults that the next deployment brings.
 type limitedLayer struct {
-	id       string
+	*model.Layer
+
 	limits   changelimit.Set
 	inEffect bool
 }
 
 // limitedLayers returns the layer of a table that has an id, or all of them if name is that of the table.
 // active may be nil.
-func limitedLayers(state *fsm.State, environment string, active *capture.Table, name string) (layers []limitedLayer) {
+func limitedLayers(active *capture.Table, name string) (layers []limitedLayer) {
 	if active == nil {
 		return nil
 	}
-	rules := planning.SignRulesOf(state, environment)
 	for _, layer := range active.Layers {
 		if name != active.Name && !strings.EqualFold(name, layer.ID) {
 			continue
 		}
-		found := limitedLayer{id: layer.ID, limits: layer.Limits(), inEffect: len(layer.Limits()) > 0}
+		found := limitedLayer{Layer: layer, limits: layer.Limits(), inEffect: len(layer.Limits()) > 0}
 		if !found.inEffect {
 			found.limits = changelimit.Set{layer.DefaultLimits()}
-		}
-		if rules.IsFeed(layer.ID) {
-			found.limits = found.limits.ForFeed()
 		}
 		layers = append(layers, found)
 	}
@@ -45,23 +44,40 @@ func limitedLayers(state *fsm.State, environment string, active *capture.Table, 
 func (l limitedLayer) messages() (list []*pb.LayerLimits) {
 	for _, limits := range l.limits {
 		m := &pb.LayerLimits{
-			Layer: l.id, InEffect: l.inEffect, Columns: map[string]string{},
+			Layer: l.ID, InEffect: l.inEffect, Columns: map[string]string{},
 			Removed: string(limits.Of(changelimit.Removed)), Added: string(limits.Of(changelimit.Added)),
 			Moved: string(limits.Of(changelimit.Moved)), Changed: string(limits.Of(changelimit.Changed)),
 		}
 		for name, limit := range limits.Columns {
 			m.Columns[name] = string(limit)
 		}
+		if b := limits.Bounds; b != nil {
+			m.Bounds = &pb.LayerBounds{Min: uint64(b.Min), Max: uint64(b.Max), Bbox: b.Box[:]}
+		}
 		list = append(list, m)
 	}
 	return list
+}
+
+// suggestionMessages returns the configuration that fits the published ones among the captures of some layers.
+func suggestionMessages(state *fsm.State, environment string, layers []limitedLayer, captures []*fsm.Capture) []*pb.PlanSuggestion {
+	var suggestions []catalog.Suggestion
+	for _, layer := range layers {
+		record := state.CapturedTable(environment, capture.Name(layer.Layer))
+		if record == nil {
+			continue
+		}
+		header := capture.ScopeOf(state.Capture(record.Published())).Header
+		suggestions = append(suggestions, planning.Advice(state, environment, layer.Layer, capture.History(captures, layer.Layer, &header))...)
+	}
+	return planning.SuggestionMessages(suggestions)
 }
 
 // changeMessages returns what a capture changes in those of the layers for which it was compared.
 func changeMessages(c *fsm.Capture, layers []limitedLayer) (list []*pb.LayerChanges) {
 	byLayer := capture.CountsOf(c)
 	for _, layer := range layers {
-		if counts, found := byLayer[strings.ToLower(layer.id)]; found {
+		if counts, found := byLayer[strings.ToLower(layer.ID)]; found {
 			list = append(list, layer.changes(counts))
 		}
 	}
@@ -69,7 +85,10 @@ func changeMessages(c *fsm.Capture, layers []limitedLayer) (list []*pb.LayerChan
 }
 
 func (l limitedLayer) changes(counts changelimit.Counts) *pb.LayerChanges {
-	m := &pb.LayerChanges{Layer: l.id, Features: uint64(counts.Before), Compared: counts.Compared}
+	m := &pb.LayerChanges{Layer: l.ID, Features: uint64(counts.Before), FeaturesAfter: uint64(counts.After), Compared: counts.Compared}
+	if counts.To != nil {
+		m.Located = new(uint64(counts.To.Located))
+	}
 	for _, u := range l.limits[0].Usages(counts) {
 		count := uint64(u.Count)
 		switch u.Measure {
@@ -84,6 +103,7 @@ func (l limitedLayer) changes(counts changelimit.Counts) *pb.LayerChanges {
 				m.Changed = count
 				m.ChangedColumn = u.Column
 			}
+		case changelimit.BelowMin, changelimit.AboveMax, changelimit.OutsideBox: // they have no figure of their own
 		}
 	}
 	for _, u := range l.limits.Exceeded(counts) {

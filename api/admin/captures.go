@@ -203,11 +203,13 @@ func (s *captures) ListCaptures(ctx context.Context, r *pb.ListCapturesRequest) 
 		return nil, err
 	}
 	answer := &pb.ListCapturesResponse{AppliedIndex: state.Index()}
-	layers := limitedLayers(state, r.GetEnvironment(), subject.Active, r.GetLayer())
+	layers := limitedLayers(subject.Active, r.GetLayer())
 	for _, layer := range layers {
 		answer.Limits = append(answer.Limits, layer.messages()...)
 	}
-	for _, one := range subject.Captures(state) {
+	history := subject.Captures(state)
+	answer.Suggestions = suggestionMessages(state, r.GetEnvironment(), layers, history)
+	for _, one := range history {
 		m := captureMessage(state, one)
 		m.Changes = changeMessages(one, layers)
 		answer.Captures = append(answer.Captures, m)
@@ -240,6 +242,19 @@ func (s *captures) GetCapture(ctx context.Context, r *pb.GetCaptureRequest) (*pb
 			return nil, s.readFailed(err)
 		}
 		answer.Plan = planning.Message(plan)
+		s.renewAdvice(state, found, answer.GetPlan())
 	}
 	return answer, nil
+}
+
+// renewAdvice replaces the suggestions in the plan of the capture that is served. They were made before its approval, so their
+// bounds leave it out.
+func (s *captures) renewAdvice(state *fsm.State, c *fsm.Capture, plan *pb.Plan) {
+	record := state.CapturedTable(c.Environment, c.Table)
+	if record == nil || record.Published() != c.ID || len(c.Comparison.Signs) == 0 {
+		return
+	}
+	table := capture.Named(s.activeTables(state, state.Environment(c.Environment)), c.Table)
+	layers := limitedLayers(table, c.Table)
+	plan.Suggestions = suggestionMessages(state, c.Environment, layers, slices.Collect(state.Captures(c.Environment, c.Table)))
 }

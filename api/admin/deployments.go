@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/internal/planning"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -123,10 +124,12 @@ func (s *deployments) PlanDeployment(ctx context.Context, r *pb.PlanDeploymentRe
 	if err != nil {
 		return nil, s.readFailed(err)
 	}
-	plan.Warnings = slices.Concat(s.notices(ctx, state).Texts(d), planWarnings(state, d), plan.Warnings)
+	notices := s.notices(ctx, state).Of(d)
+	plan.Warnings = slices.Concat(planning.NoticeTexts(notices), planWarnings(state, d), plan.Warnings)
 	answer := &pb.PlanDeploymentResponse{
 		Plan: planMessage(d, plan), Deployment: deploymentMessage(state, d), AppliedIndex: state.Index(), Commits: commitMessages(state, d, plan),
 	}
+	answer.Deployment.Notices = noticeMessages(notices)
 	switch {
 	case r.GetConfigurationOf() != "":
 		if _, err := s.mayRead(ctx, r.GetConfigurationOf()); err != nil {

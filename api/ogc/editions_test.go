@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/honua-io/honua-gitops/internal/changelimit"
 	"github.com/honua-io/honua-gitops/internal/edition"
 	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/test/wait"
@@ -152,6 +153,11 @@ func TestConsistentPagingExemptsTablesThatChangeOften(t *testing.T) {
 		if got := pinnedLayers(m)["towns"]; got != want {
 			t.Errorf("every %v: pinned is %t", every, got)
 		}
+	}
+	m.DataSources[0].Capture = nil
+	m.Services[0].Layers[0].ChangeLimits = &changelimit.Limits{Bounds: &changelimit.Bounds{Max: 100}}
+	if pinnedLayers(m)["towns"] {
+		t.Error("a layer with bounds is pinned")
 	}
 	b := newBench(t, nil)
 	b.publish(towns(30, "a"), consistentPaging, func(m *model.Model) { m.DataSources[0].Capture = &model.Capture{Every: time.Minute} })

@@ -48,8 +48,9 @@ func pinnedLayers(m *model.Model) map[string]bool {
 
 // exemptFromConsistentPaging reports whether a layer changes so often that a slow reader could never finish an edition.
 // capture is nil unless its table is captured.
-func exemptFromConsistentPaging(_ *model.Layer, capture *model.Capture) bool {
-	return capture != nil && capture.Every > 0 && capture.Every < time.Hour
+func exemptFromConsistentPaging(layer *model.Layer, capture *model.Capture) bool {
+	hasBounds := layer.ChangeLimits != nil && layer.ChangeLimits.Bounds != nil
+	return hasBounds || (capture != nil && capture.Every > 0 && capture.Every < time.Hour)
 }
 
 // choosePinning reads the parameter page-version. If this node cannot serve that version, it answers and returns false.

@@ -10,6 +10,7 @@ import (
 	"github.com/honua-io/honua-gitops/internal/changelimit"
 	"github.com/honua-io/honua-gitops/internal/datachange"
 	"github.com/honua-io/honua-gitops/internal/dataset/reader/capturefile"
+	"github.com/honua-io/honua-gitops/internal/format"
 	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/content"
@@ -36,18 +37,23 @@ func (t *Table) UnknownLimitColumns(header *capturefile.Header) (messages []stri
 	return messages
 }
 
-// EncodeCounts returns the counts of some changes, as the comparison of a capture stores them.
-func EncodeCounts(changes []catalog.LayerData) []byte {
+// EncodeCounts returns the counts of some changes, as the comparison of a capture stores them in a format of the state.
+func EncodeCounts(changes []catalog.LayerData, stateFormat uint32) []byte {
 	byLayer := map[string]changelimit.Counts{}
 	for _, c := range changes {
-		if c.Counts != nil {
-			byLayer[strings.ToLower(c.Layer.ID)] = c.Counts.Trimmed(maxCountedColumns)
+		if c.Counts == nil {
+			continue
 		}
+		counts := *c.Counts
+		if stateFormat < format.LoadExtents {
+			counts = counts.InFormat8()
+		}
+		byLayer[strings.ToLower(c.Layer.ID)] = counts.Trimmed(maxCountedColumns)
 	}
 	if len(byLayer) == 0 {
 		return nil
 	}
-	encoded, _ := json.Marshal(byLayer) // strings and integers always have JSON
+	encoded, _ := json.Marshal(byLayer) // the numbers are finite
 	return encoded
 }
 
@@ -89,18 +95,4 @@ func estimateCounts(data *datachange.Summary, header *capturefile.Header) change
 		counts.Columns = append(counts.Columns, column)
 	}
 	return counts
-}
-
-// LastCounts is CountsOf for the newest capture of each table of an environment. It skips rollbacks and failed captures.
-func LastCounts(state *fsm.State, environment string) map[string]changelimit.Counts {
-	byLayer := map[string]changelimit.Counts{}
-	for t := range state.CapturedTables(environment) {
-		for c := range state.Captures(environment, t.Name) {
-			if t.Use != nil && c.RollbackTo == "" && c.State != fsm.CaptureFailed {
-				maps.Copy(byLayer, CountsOf(c))
-				break
-			}
-		}
-	}
-	return byLayer
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/honua-io/honua-gitops/internal/changelimit"
 	"github.com/honua-io/honua-gitops/internal/datachange"
 	"github.com/honua-io/honua-gitops/internal/dataset/reader/capturefile"
+	"github.com/honua-io/honua-gitops/internal/format"
 	"github.com/honua-io/honua-gitops/internal/model"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
@@ -49,12 +50,12 @@ func TestStoredCountsHaveTheTenColumnsThatChangeMost(t *testing.T) {
 	}
 	uncounted := catalog.LayerData{Layer: &model.Layer{ID: "new"}}
 	counted := catalog.LayerData{Layer: &model.Layer{ID: "Homes"}, Counts: &changelimit.Counts{Added: 3, Columns: columns}}
-	stored := &fsm.Capture{Comparison: fsm.CaptureComparison{Counts: EncodeCounts([]catalog.LayerData{uncounted, counted})}}
+	stored := &fsm.Capture{Comparison: fsm.CaptureComparison{Counts: EncodeCounts([]catalog.LayerData{uncounted, counted}, format.Newest)}}
 	want := map[string]changelimit.Counts{"homes": {Added: 3, Columns: columns[:10]}}
 	if diff := cmp.Diff(want, CountsOf(stored)); diff != "" {
 		t.Error(diff)
 	}
-	if encoded := EncodeCounts([]catalog.LayerData{uncounted}); encoded != nil {
+	if encoded := EncodeCounts([]catalog.LayerData{uncounted}, format.Newest); encoded != nil {
 		t.Errorf("a capture without counts stores %s", encoded)
 	}
 }
@@ -122,7 +123,7 @@ func (l *lab) readAdding(features int, problems ...string) string {
 	return l.readWith(tableOf(l.t, version{}), "", comparison)
 }
 
-func TestLastCountsAreThoseOfTheNewestRead(t *testing.T) {
+func TestLastChangesAreThoseOfTheNewestRead(t *testing.T) {
 	for name, test := range map[string]struct {
 		then      func(l *lab, first string)
 		wantAdded int
@@ -137,7 +138,7 @@ func TestLastCountsAreThoseOfTheNewestRead(t *testing.T) {
 		first := l.published()
 		l.publish(l.readAdding(1))
 		test.then(l, first)
-		if got := LastCounts(l.state(), environment)["homes"].Added; got != test.wantAdded {
+		if got := LastChanges(l.state(), environment, nil)["homes"].Counts.Added; got != test.wantAdded {
 			t.Errorf("after %s, the last capture adds %d features, want %d", name, got, test.wantAdded)
 		}
 	}

@@ -22,13 +22,35 @@ func TestParseAcceptsPercentagesCountsAndAny(t *testing.T) {
 	}
 }
 
-func TestPercentageAllowsFourFeaturesAndCountIsExact(t *testing.T) {
+func TestPercentageAllowsAFewFeaturesAndCountIsExact(t *testing.T) {
 	for _, test := range []struct {
-		limit          Limit
-		features, want int
-	}{{"5%", 100, 5}, {"5%", 119, 5}, {"5%", 10, 4}, {"5%", 0, 4}, {"0%", 1000, 4}, {"0.07%", 10_000, 7}, {"0", 100, 0}, {"2", 0, 2}} {
-		if got := test.limit.allowed(test.features); got != test.want {
-			t.Errorf("%s of %d features allows %d, want %d", test.limit, test.features, got, test.want)
+		limit                    Limit
+		features, want, released int
+	}{
+		{"5%", 100, 5, 5}, {"5%", 119, 5, 5}, {"5%", 20, 4, 4}, {"5%", 19, 3, 4}, {"5%", 12, 2, 4}, {"5%", 4, 1, 4}, {"5%", 0, 1, 4},
+		{"0%", 1000, 4, 4}, {"0.07%", 10_000, 7, 7}, {"0", 100, 0, 0}, {"2", 0, 2, 2},
+	} {
+		for dialect, want := range map[int]int{NewestRules: test.want, 0: test.released} {
+			limits := Set{{Added: test.limit, Dialect: dialect}}
+			adding := func(count int) Counts {
+				return Counts{Before: test.features, After: test.features + count, Added: count, Compared: true}
+			}
+			if len(limits.Exceeded(adding(want))) > 0 || len(limits.Exceeded(adding(want+1))) == 0 {
+				t.Errorf("in dialect %d, %s of %d features does not allow exactly %d", dialect, test.limit, test.features, want)
+			}
+		}
+	}
+}
+
+func TestNoPercentageBelowAllLetsALayerLoseItsOnlyFeature(t *testing.T) {
+	limits := Set{{Removed: "90%", Dialect: NewestRules}}
+	for counts, want := range map[*Counts]int{
+		{Before: 1, After: 0, Removed: 1, Compared: true}:                  1,
+		{Before: 1, After: 1, Removed: 1, LostGeometry: 1, Compared: true}: 1,
+		{Before: 1, After: 1, Removed: 1, Added: 1, Compared: true}:        0,
+	} {
+		if got := limits.Exceeded(*counts); len(got) != want {
+			t.Errorf("%+v exceeds %q", *counts, got)
 		}
 	}
 }
@@ -51,6 +73,7 @@ func TestViolations(t *testing.T) {
 	renumbered := Limits{Columns: map[string]Limit{"id": Any}}
 	replaces := Limits{Expects: Expectations{MostReplaced: true}}
 	totalsOnly := Limits{Expects: Expectations{NotCompared: true}}
+	future := load(Counts{Columns: []ColumnCount{{Name: "loaded", Changed: 1000, Routine: 999, Future: 200}}})
 	for name, test := range map[string]struct {
 		limits Limits
 		counts Counts
@@ -65,6 +88,8 @@ func TestViolations(t *testing.T) {
 		"a count of zero":            {Limits{Removed: "0"}, load(Counts{Removed: 1}), "the layer loses 1 of 1,000 features; the limit is 0"},
 		"later dates":                {Limits{}, column("loaded", 1000, 800), ""},
 		"later dates with own limit": {Limits{Columns: map[string]Limit{"loaded": "50%"}}, column("loaded", 501, 501), "loaded changes in 501 of 1,000 features; the limit is 50 %"},
+		"dates in the future":        {Limits{Dialect: NewestRules}, future, "loaded changes in 201 of 1,000 features; the limit is 20 %"},
+		"the same in 0.8.0":          {Limits{}, future, ""},
 		"a column without a limit":   {Limits{Columns: map[string]Limit{"status": Any}}, column("status", 1000, 0), ""},
 		"renumbered ids":             {renumbered, load(Counts{IDs: 1000, Removed: 50, Added: 50}), ""},
 
@@ -110,11 +135,15 @@ func randomLimits(random *rand.Rand) Limits {
 	if limit := pick(); limit != "" {
 		l.Columns = map[string]Limit{"day": limit}
 	}
+	l.Dialect = seed.Pick(random, 0, NewestRules, NewestRules)
+	if rarely() {
+		l.Bounds = &Bounds{Min: seed.Pick(random, 0, 10), Max: seed.Pick(random, 100, 9000), Box: seed.Pick(random, Box{0, 0, 10, 10}, Box{170, 0, 20, 10})}
+	}
 	return l
 }
 
 func randomCounts(random *rand.Rand) Counts {
-	c := Counts{Before: seed.Pick(random, 0, 10, 100, 5000), Compared: true, StableIDs: random.IntN(3) > 0}
+	c := Counts{Before: seed.Pick(random, 0, 1, 10, 100, 5000), Compared: true, StableIDs: random.IntN(3) > 0}
 	some := func(of int) int { return seed.Pick(random, 0, 0, random.IntN(of/20+1), random.IntN(of+1)) }
 	c.Removed = some(c.Before)
 	c.Added = some(2*c.Before + 10)
@@ -123,6 +152,8 @@ func randomCounts(random *rand.Rand) Counts {
 	c.Unrecognized = some(c.Moved)
 	days := some(c.Before - c.Removed)
 	c.Columns = []ColumnCount{{Name: "name", Changed: some(c.Before - c.Removed)}, {Name: "day", Changed: days, Routine: some(days)}}
+	c.Columns[1].Future = some(c.Columns[1].Routine)
+	c.To = &Load{Features: c.After, Located: c.After, Extent: seed.Pick(random, &Box{1, 1, 2, 2}, &Box{1, 1, 15, 2})}
 	return c
 }
 
@@ -146,36 +177,11 @@ func TestLimitsThatAreNotRaisedHoldAsMuch(t *testing.T) {
 	})
 }
 
-func TestSuggestedLimitsAllowTheChange(t *testing.T) {
-	seed.Run(t, 10, func(t *testing.T, random *rand.Rand) {
-		for range 2000 {
-			limits := randomLimits(random)
-			c := randomCounts(random)
-			suggested, raised := limits.Suggest(c)
-			if left := (Set{suggested}).Violations(c); len(left) > 0 || raised != (len(Set{limits}.Violations(c)) > 0) {
-				t.Fatalf("for %+v, %+v becomes %+v (%t), which leaves %q", c, limits, suggested, raised, left)
-			}
-		}
-	})
-}
-
-func TestSuggestionAllowsTheReturnAndKeepsWhatIsStated(t *testing.T) {
-	limits := Limits{Moved: "0", Columns: map[string]Limit{"no": Any, "last name": "1.5%"}}
-	suggested, _ := limits.Suggest(Counts{Before: 300, After: 100, Removed: 200, Compared: true})
-	for syntax, want := range map[Syntax]string{
-		YAML: `{ removed: 75%, added: 220%, moved: 0, columns: { "last name": 1.5%, "no": any } }`,
-		JSON: `{ "removed": "75%", "added": "220%", "moved": 0, "columns": { "last name": "1.5%", "no": "any" } }`,
-	} {
-		if got := suggested.Format(syntax); got != want {
-			t.Errorf("got %s, want %s", got, want)
-		}
-	}
-}
-
 func TestEntriesKeepEveryField(t *testing.T) {
-	full := Limits{"1", "2", "3", "4", map[string]Limit{"two\nlines": Any}, Expectations{true, true, true, true, true}}
+	full := Limits{"1", "2", "3", "4", map[string]Limit{"two\nlines": Any}, &Bounds{1, 2, Box{3, 4, 5, 6.5}}, Expectations{true, true, true, true, true}, 9}
 	const stored = `roads {"removed":"1","added":"2","moved":"3","changed":"4","columns":{"two\nlines":"any"},` +
-		`"expects":{"countDropped":true,"duplicates":true,"mostMoved":true,"mostReplaced":true,"notCompared":true}}`
+		`"bounds":{"min":1,"max":2,"bbox":[3,4,5,6.5]},` +
+		`"expects":{"countDropped":true,"duplicates":true,"mostMoved":true,"mostReplaced":true,"notCompared":true},"dialect":9}`
 	if got := Entry("Roads", full); got != stored {
 		t.Errorf("the entry is %s", got)
 	}
@@ -201,7 +207,7 @@ func FuzzParse(f *testing.F) {
 			return
 		}
 		again, _ := Parse(string(limit))
-		if again != limit || limit.allowed(2_500_000) < 0 || !json.Valid([]byte(Limits{Removed: limit}.Format(JSON))) {
+		if again != limit || limit.allowed(2_500_000, 0) < 0 || !json.Valid([]byte(Limits{Removed: limit}.Format(JSON))) {
 			t.Errorf("%q is read as %q, and that as %q", text, limit, again)
 		}
 	})

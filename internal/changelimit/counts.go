@@ -30,6 +30,11 @@ type Counts struct {
 	IDColumn string `json:"idColumn,omitempty"`
 	// Columns are the published columns in which a value changes.
 	Columns []ColumnCount `json:"columns,omitempty"`
+	// From and To are the earlier and the new load. Captures of 0.8.0 have neither.
+	From *Load `json:"from,omitempty"`
+	To   *Load `json:"to,omitempty"`
+	// First means that there is no earlier load, so that only bounds apply.
+	First bool `json:"first,omitempty"`
 }
 
 // ColumnCount counts the features that get another value in a column.
@@ -38,6 +43,8 @@ type ColumnCount struct {
 	Changed int    `json:"changed"`
 	// Routine are those of Changed in which a date moves forward, or a coordinate follows its geometry.
 	Routine int `json:"routine,omitempty"`
+	// Future are those of Routine in which the new date is more than a day after the read or the commit.
+	Future int `json:"future,omitempty"`
 }
 
 func (c ColumnCount) unusual() int { return c.Changed - c.Routine }
@@ -55,9 +62,22 @@ func (c Counts) Size() int {
 
 // Trimmed returns the counts with at most limit columns, which are those that change most.
 func (c Counts) Trimmed(limit int) Counts {
-	byChanges := func(a, b ColumnCount) int { return cmp.Or(b.unusual()-a.unusual(), b.Changed-a.Changed) }
+	byChanges := func(a, b ColumnCount) int {
+		return cmp.Or((b.unusual()+b.Future)-(a.unusual()+a.Future), b.Changed-a.Changed)
+	}
 	c.Columns = slices.SortedStableFunc(slices.Values(c.Columns), byChanges)
 	c.Columns = c.Columns[:min(limit, len(c.Columns))]
+	return c
+}
+
+// InFormat8 returns the counts without the fields that 0.8.0 lacks.
+func (c Counts) InFormat8() Counts {
+	c.From = nil
+	c.To = nil
+	c.Columns = slices.Clone(c.Columns)
+	for i := range c.Columns {
+		c.Columns[i].Future = 0
+	}
 	return c
 }
 
@@ -69,4 +89,11 @@ func (c Counts) reversed() Counts {
 		Removed: replaced + max(0, c.After-c.Before),
 		Added:   replaced + max(0, c.Before-c.After),
 	}
+}
+
+// Record is what is known of a layer's load afterwards.
+type Record struct {
+	Counts Counts
+	// Reasons are the codes of the reasons of its plan.
+	Reasons []string
 }

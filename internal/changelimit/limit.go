@@ -18,8 +18,12 @@ type Limit string
 // Any allows every change.
 const Any Limit = "any"
 
-// minAllowed is how many features a percentage always allows, so that a small layer can be edited at all.
-const minAllowed = 4
+// So that a small layer can be edited at all, a percentage allows a few features: a fifth of the layer, within these limits.
+// In the dialect of 0.8.0, it always allows mostAllowance.
+const (
+	leastAllowance = 1
+	mostAllowance  = 4
+)
 
 var limitSyntax = regexp.MustCompile(`^(?:(\d{1,9})|(\d{1,6}(?:\.\d{1,4})?)\p{Zs}?%)$`)
 
@@ -48,27 +52,31 @@ func percent(value float64) Limit { return Limit(strconv.FormatFloat(value, 'f',
 func (l Limit) isPercent() bool { return strings.HasSuffix(string(l), "%") }
 func (l Limit) isCount() bool   { return l != "" && l != Any && !l.isPercent() }
 
+// allowsAll reports whether the limit lets every feature change, in a layer of any size.
+func (l Limit) allowsAll() bool { return l == Any || (l.isPercent() && l.number() >= 100) }
+
 // number returns the count or the percentage. A limit that cannot be read allows nothing.
 func (l Limit) number() float64 {
 	number, _ := strconv.ParseFloat(strings.TrimSuffix(string(l), "%"), 64)
 	return number
 }
 
-// allowed returns how many features may change in a layer of a size.
-func (l Limit) allowed(features int) int {
+// allowed returns how many features may change in a layer of a size. A percentage allows at least the allowance.
+func (l Limit) allowed(features, allowance int) int {
 	const perPercent = 10_000 // a percentage has up to four decimals, and integers are exact
 	switch {
 	case l == Any:
 		return math.MaxInt
 	case l.isPercent():
 		parts := int64(math.Round(l.number() * perPercent))
-		return max(minAllowed, int(parts*int64(features)/(100*perPercent)))
+		return max(allowance, int(parts*int64(features)/(100*perPercent)))
 	}
 	return int(l.number())
 }
 
-// above reports whether l allows more than other does, for a layer of any one size.
-func (l Limit) above(other Limit) bool {
+// above reports whether l allows more than other does, for a layer of any one size. allowance is the fewest features that
+// other allows if it is a percentage.
+func (l Limit) above(other Limit, allowance int) bool {
 	switch {
 	case other == Any:
 		return false
@@ -77,9 +85,9 @@ func (l Limit) above(other Limit) bool {
 	case l.isPercent() == other.isPercent():
 		return l.number() > other.number()
 	case l.isPercent():
-		return l.number() > 0 || other.number() < minAllowed
+		return l.number() > 0 || other.number() < mostAllowance
 	}
-	return l.number() > minAllowed
+	return l.number() > float64(allowance)
 }
 
 // String returns the limit as a sentence has it.

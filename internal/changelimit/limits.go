@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"maps"
 	"slices"
+
+	"github.com/honua-io/honua-gitops/internal/format"
 )
 
 // The default limits.
@@ -12,8 +14,8 @@ const (
 	defaultOther   Limit = "20%"
 )
 
-// Limits are the change limits of one version of a layer. The zero value has the defaults. The replicated state stores
-// Limits as JSON, so the names of the fields never change.
+// Limits are the change limits of one version of a layer. The zero value has the defaults of 0.8.0. The replicated state
+// stores Limits as JSON, so the names of the fields never change.
 type Limits struct {
 	// These are empty unless the layer states them.
 	Removed Limit `json:"removed,omitempty"`
@@ -22,9 +24,16 @@ type Limits struct {
 	Changed Limit `json:"changed,omitempty"`
 	// Columns replace Changed for single columns.
 	Columns map[string]Limit `json:"columns,omitempty"`
+	// Bounds lift all defaults.
+	Bounds *Bounds `json:"bounds,omitempty"`
 
 	Expects Expectations `json:"expects,omitzero"`
+	// Dialect selects the rules by which the limits are applied: NewestRules, or 0 for those of 0.8.0.
+	Dialect int `json:"dialect,omitempty"`
 }
+
+// NewestRules is the last dialect that changed how limits are applied.
+const NewestRules = format.DialectTighterLimits
 
 // Expectations are the entries of expectedChanges that affect limits. They lift defaults, and never a stated limit.
 type Expectations struct {
@@ -46,32 +55,64 @@ const (
 	Changed Measure = "changed"
 	// NetLoss is how much a layer shrinks. It matters if most-replaced has lifted the default of Removed.
 	NetLoss Measure = "net loss"
+	// These count the features that are missing for the minimum of Bounds, exceed its maximum, and miss its box.
+	BelowMin   Measure = "min"
+	AboveMax   Measure = "max"
+	OutsideBox Measure = "bbox"
 )
+
+// stated returns the limit that the layer states for a measure, or "".
+func (l Limits) stated(measure Measure) Limit {
+	switch measure {
+	case Removed, NetLoss:
+		return l.Removed
+	case Added:
+		return l.Added
+	case Moved:
+		return l.Moved
+	default:
+		return l.Changed
+	}
+}
 
 // Of returns the limit that applies to a measure.
 func (l Limits) Of(measure Measure) Limit {
-	or := func(stated, fallback Limit, lifted bool) Limit {
-		if lifted {
-			fallback = Any
-		}
-		return cmp.Or(stated, fallback)
+	switch {
+	case l.stated(measure) != "":
+		return l.stated(measure)
+	case l.Bounds != nil || l.Expects.lift(measure):
+		return Any
+	case measure == Removed || measure == NetLoss:
+		return defaultRemoved
 	}
-	expects := l.Expects
+	return defaultOther
+}
+
+// lift reports whether the expectations lift the default of a measure.
+func (e Expectations) lift(measure Measure) bool {
 	switch measure {
 	case Removed:
-		return or(l.Removed, defaultRemoved, expects.CountDropped || expects.MostReplaced)
+		return e.CountDropped || e.MostReplaced
 	case NetLoss:
-		return or(l.Removed, defaultRemoved, expects.CountDropped)
+		return e.CountDropped
 	case Added:
-		return or(l.Added, defaultOther, expects.Duplicates || expects.MostReplaced)
+		return e.Duplicates || e.MostReplaced
 	case Moved:
-		return or(l.Moved, defaultOther, expects.MostMoved || expects.MostReplaced)
+		return e.MostMoved || e.MostReplaced
 	default:
-		return or(l.Changed, defaultOther, expects.MostReplaced)
+		return e.MostReplaced
 	}
 }
 
 func (l Limits) ofColumn(name string) Limit { return cmp.Or(l.Columns[name], l.Of(Changed)) }
+
+// allowance returns how many features a percentage allows at least, in a layer of a size.
+func (l Limits) allowance(features int) int {
+	if l.Dialect < format.DialectTighterLimits {
+		return mostAllowance
+	}
+	return min(max(features/5, leastAllowance), mostAllowance)
+}
 
 // ColumnNames returns the columns that have their own limit, sorted.
 func (l Limits) ColumnNames() []string { return slices.Sorted(maps.Keys(l.Columns)) }
@@ -85,8 +126,7 @@ func (l Limits) ForFeed() Limits {
 
 // Equal reports whether two values state and expect the same.
 func (l Limits) Equal(other Limits) bool {
-	return l.Removed == other.Removed && l.Added == other.Added && l.Moved == other.Moved && l.Changed == other.Changed &&
-		l.Expects == other.Expects && maps.Equal(l.Columns, other.Columns)
+	return l.Format(JSON) == other.Format(JSON) && l.Expects == other.Expects && l.Dialect == other.Dialect
 }
 
 // Raises says in words what next allows that l does not. It is empty if next is at least as strict.
@@ -94,12 +134,15 @@ func (l Limits) Raises(next Limits) (raised []string) {
 	note := func(name string, was, is Limit) {
 		raised = append(raised, name+" from "+was.String()+" to "+is.String())
 	}
+	raised = l.Bounds.raises(next.Bounds)
+	allowance := l.allowance(0)
 	for _, measure := range []Measure{Removed, Added, Moved, Changed} {
-		if next.Of(measure).above(l.Of(measure)) {
+		liftedByBounds := next.Bounds != nil && l.stated(measure) == "" && next.stated(measure) == "" // as named above
+		if next.Of(measure).above(l.Of(measure), allowance) && !liftedByBounds {
 			note(string(measure), l.Of(measure), next.Of(measure))
 		}
 	}
-	if l.Of(Removed) == Any && next.Of(NetLoss).above(l.Of(NetLoss)) {
+	if l.Of(Removed) == Any && next.Of(NetLoss).above(l.Of(NetLoss), allowance) {
 		note(string(NetLoss), l.Of(NetLoss), next.Of(NetLoss))
 	}
 	names := slices.Concat(l.ColumnNames(), next.ColumnNames())
@@ -109,12 +152,15 @@ func (l Limits) Raises(next Limits) (raised []string) {
 		is := next.ofColumn(name)
 		// Without its own limit, a column's later dates and coordinates no longer count.
 		countsLess := next.Columns[name] == "" && was != Any
-		if is.above(was) || countsLess {
+		if is.above(was, allowance) || countsLess {
 			note("column "+name, was, is)
 		}
 	}
 	if next.Expects.NotCompared && !l.Expects.NotCompared {
 		raised = append(raised, "only the totals of a layer that is too large to compare")
+	}
+	if next.Dialect < l.Dialect {
+		raised = append(raised, "small layers and dates in the future are judged as in 0.8.0")
 	}
 	return raised
 }

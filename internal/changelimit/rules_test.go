@@ -34,6 +34,10 @@ func TestRaisesNamesEachLimitThatAllowsMore(t *testing.T) {
 		"four after 0 %":  {added("0%"), added("4"), ""},
 		"five after 90 %": {added("90%"), added("5"), "added from 90 % to 5"},
 
+		"two of a small layer": {Limits{Dialect: NewestRules}, Limits{Added: "2", Dialect: NewestRules}, "added from 20 % to 2"},
+		"the newest rules":     {Limits{}, Limits{Dialect: NewestRules}, ""},
+		"the rules of 0.8.0":   {Limits{Dialect: NewestRules}, Limits{}, "small layers and dates in the future are judged as in 0.8.0"},
+
 		"the net loss":       {replaces, shrinks, "net loss from 5 % to any"},
 		"the same net loss":  {replaces, replaces, ""},
 		"only totals":        {Limits{}, totalsOnly, "only the totals of a layer that is too large to compare"},
@@ -124,7 +128,7 @@ func TestFeedKeepsEveryElementOfASet(t *testing.T) {
 
 func TestUnreadableEntryHasTheDefaultLimits(t *testing.T) {
 	got := ByLayer(`roads {"removed": "any", "added": 7}`)["roads"]
-	if !slices.EqualFunc(got, Set{{}}, Limits.Equal) {
+	if !slices.EqualFunc(got, Set{{Dialect: NewestRules}}, Limits.Equal) {
 		t.Errorf("the entry is read as %+v", got)
 	}
 }

@@ -4,6 +4,8 @@ import (
 	"encoding/json"
 	"slices"
 	"strings"
+
+	"github.com/honua-io/honua-gitops/internal/format"
 )
 
 // Set has the limits that apply to a layer at the same time. An empty Set limits nothing.
@@ -29,14 +31,39 @@ func (s Set) ForFeed() (feed Set) {
 	return feed
 }
 
-// StatesRemoved reports whether there are limits, and all of them state removed.
+// all reports whether there are limits, and all of them meet a condition.
+func (s Set) all(meets func(Limits) bool) bool {
+	return len(s) > 0 && !slices.ContainsFunc(s, func(l Limits) bool { return !meets(l) })
+}
+
+// StatesRemoved reports whether there are limits, and all of them state removed or bounds.
 func (s Set) StatesRemoved() bool {
-	return len(s) > 0 && !slices.ContainsFunc(s, func(l Limits) bool { return l.Removed == "" })
+	return s.all(func(l Limits) bool { return l.Removed != "" || l.Bounds != nil })
 }
 
 // StatesMoved is StatesRemoved for moved.
 func (s Set) StatesMoved() bool {
-	return len(s) > 0 && !slices.ContainsFunc(s, func(l Limits) bool { return l.Moved == "" })
+	return s.all(func(l Limits) bool { return l.Moved != "" || l.Bounds != nil })
+}
+
+// StatesBounds reports whether there are limits, and all of them state bounds.
+func (s Set) StatesBounds() bool {
+	return s.all(func(l Limits) bool { return l.Bounds != nil })
+}
+
+// ReplacesLossRule reports whether the limits take the place of the policy's default rule for removed features.
+func (s Set) ReplacesLossRule() bool {
+	return s.StatesRemoved() && s.all(func(l Limits) bool { return l.Dialect >= format.DialectOneLossRule })
+}
+
+// Boxes returns the box of each of the bounds.
+func (s Set) Boxes() (boxes []Box) {
+	for _, limits := range s {
+		if limits.Bounds != nil && !slices.Contains(boxes, limits.Bounds.Box) {
+			boxes = append(boxes, limits.Bounds.Box)
+		}
+	}
+	return boxes
 }
 
 // Raises says in words what next allows that s does not. Both have at least one element.
@@ -58,7 +85,7 @@ func (s Set) Raises(next Set) (raised []string) {
 // Entry returns the line with which the replicated state records the limits of a layer. The state machine treats it as
 // opaque.
 func Entry(layerID string, limits Limits) string {
-	text, _ := json.Marshal(limits) // strings and booleans always have JSON
+	text, _ := json.Marshal(limits) // the parser refuses numbers that JSON lacks
 	return strings.ToLower(layerID) + " " + string(text)
 }
 
@@ -69,7 +96,7 @@ func ByLayer(entries string) map[string]Set {
 		id, text, _ := strings.Cut(line, " ")
 		var limits Limits
 		if json.Unmarshal([]byte(text), &limits) != nil {
-			limits = Limits{} // fail closed, with the defaults
+			limits = Limits{Dialect: NewestRules} // fail closed, with the defaults
 		}
 		found[id] = found[id].With(limits)
 	}

@@ -2,8 +2,12 @@ package changelimit
 
 import (
 	"encoding/json"
+	"fmt"
 	"regexp"
+	"slices"
 	"strings"
+
+	"github.com/honua-io/honua-gitops/internal/syntax/quantity"
 )
 
 // Syntax is that of the file into which a text is pasted.
@@ -38,12 +42,13 @@ func (l Limits) Format(syntax Syntax) string {
 		return syntax.Quote(key) + ": " + syntax.Quote(string(limit))
 	}
 	var members, columns []string
-	for _, stated := range []struct {
-		key   Measure
-		limit Limit
-	}{{Removed, l.Removed}, {Added, l.Added}, {Moved, l.Moved}, {Changed, l.Changed}} {
-		if stated.limit != "" {
-			members = append(members, member(string(stated.key), stated.limit))
+	if b := l.Bounds; b != nil {
+		quote := syntax.Quote
+		members = append(members, fmt.Sprintf("%s: { %s: %d, %s: %d, %s: %s }", quote("bounds"), quote("min"), b.Min, quote("max"), b.Max, quote("bbox"), b.Box))
+	}
+	for _, measure := range []Measure{Removed, Added, Moved, Changed} {
+		if limit := l.stated(measure); limit != "" {
+			members = append(members, member(string(measure), limit))
 		}
 	}
 	for _, name := range l.ColumnNames() {
@@ -60,4 +65,22 @@ func braces(members []string) string {
 		return "{}"
 	}
 	return "{ " + strings.Join(members, ", ") + " }"
+}
+
+// Consequence says in one sentence what the limits let a load do to a layer of a size, without review.
+func (l Limits) Consequence(features int) string {
+	removable := min(features, l.Of(Removed).allowed(features, l.allowance(features)))
+	share := quantity.Number(removable) + " of " + quantity.Count(features, "feature", "features")
+	if l.Bounds != nil {
+		return fmt.Sprintf("Without review, one load could then replace %s with others anywhere in the box, and leave as few as %s.", share, quantity.Number(l.Bounds.Min))
+	}
+	loss := "Without review, one load could then remove " + share
+	unlimited := slices.DeleteFunc(l.ColumnNames(), func(name string) bool { return !l.Columns[name].allowsAll() })
+	switch {
+	case l.Of(Changed).allowsAll():
+		return loss + ", and change every value."
+	case len(unlimited) > 0:
+		return loss + ", and change every value of " + quantity.List(unlimited, maxSuggestedColumns) + "."
+	}
+	return loss + "."
 }

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/honua-io/honua-gitops/internal/format"
 	"github.com/honua-io/honua-gitops/internal/syntax/quantity"
 )
 
@@ -14,15 +15,19 @@ type Usage struct {
 	// Column is set for Changed. IDs means that it has the feature ids.
 	Column string
 	IDs    bool
-	// Count is what the limit counts, and Features is the size of the layer before the change.
+	// Count is what the limit counts, and Features is the size of the layer before the change. For a bound, Features
+	// is the count of the new load.
 	Count, Features int
 	// Doubtful is the part of Count that stable ids might have shown to be another kind of change.
 	Doubtful int
 	Limit    Limit
+
+	// allowed is the highest Count that needs no approval.
+	allowed int
 }
 
 // Exceeded reports whether the change needs approval because of this limit.
-func (u Usage) Exceeded() bool { return u.Count > u.Limit.allowed(u.Features) }
+func (u Usage) Exceeded() bool { return u.Count > u.allowed }
 
 // String describes the change and the limit.
 func (u Usage) String() string {
@@ -30,6 +35,12 @@ func (u Usage) String() string {
 	features := quantity.Count(u.Features, "feature", "features")
 	var text string
 	switch {
+	case u.Measure == BelowMin:
+		return fmt.Sprintf("the layer has %s with a geometry; bounds.min is %s", features, u.Limit)
+	case u.Measure == AboveMax:
+		return fmt.Sprintf("the layer has %s; bounds.max is %s", features, u.Limit)
+	case u.Measure == OutsideBox:
+		return fmt.Sprintf("the geometry is outside bounds.bbox in %s of %s", count, features)
 	case u.Measure == Removed:
 		text = fmt.Sprintf("the layer loses %s of %s", count, features)
 	case u.Measure == NetLoss:
@@ -49,8 +60,31 @@ func (u Usage) String() string {
 	return text + "; the limit is " + u.Limit.String()
 }
 
-// Usages returns what a change uses of each limit. If the features were not compared, that is only what the totals show.
+// Usages returns what a change uses of each limit and bound.
 func (l Limits) Usages(c Counts) []Usage {
+	var usages []Usage
+	if !c.First {
+		usages = l.differences(c)
+	}
+	for i, u := range usages {
+		usages[i].allowed = l.allowed(u, c)
+	}
+	return append(l.Bounds.usages(c.To), usages...)
+}
+
+// allowed returns the highest count that the limit of a usage lets pass.
+func (l Limits) allowed(u Usage, c Counts) int {
+	allowance := l.allowance(c.Before)
+	isLoss := u.Measure == Removed || u.Measure == NetLoss
+	leavesNothing := c.After == c.LostGeometry
+	if isLoss && leavesNothing && l.Dialect >= format.DialectTighterLimits {
+		allowance = 0 // or it would cover the only feature of a layer
+	}
+	return u.Limit.allowed(c.Before, allowance)
+}
+
+// differences returns what the limits count. If the features were not compared, that is only what the totals show.
+func (l Limits) differences(c Counts) []Usage {
 	usage := func(measure Measure, count int) Usage {
 		return Usage{Measure: measure, Count: count, Features: c.Before, Limit: l.Of(measure)}
 	}
@@ -95,8 +129,11 @@ func (l Limits) columnUsages(c Counts) []Usage {
 	usages := []Usage{{Measure: Changed, Column: name, IDs: true, Count: c.IDs, Features: c.Before, Limit: l.ofColumn(name)}}
 	for _, column := range c.Columns {
 		count := column.unusual()
-		if l.Columns[column.Name] != "" {
+		switch {
+		case l.Columns[column.Name] != "":
 			count = column.Changed
+		case l.Dialect >= format.DialectTighterLimits:
+			count += column.Future
 		}
 		if column.Name == name { // the id column is also published
 			usages[0].Count = max(usages[0].Count, count)
@@ -113,7 +150,7 @@ func (l Limits) idName(c Counts) string { return cmp.Or(c.IDColumn, DefaultIDNam
 // can give a new row the number of a deleted one.
 func (l Limits) trustsIDs(c Counts) bool {
 	own := l.Columns[l.idName(c)]
-	return c.StableIDs && (own == "" || !own.above(defaultOther))
+	return c.StableIDs && (own == "" || !own.above(defaultOther, mostAllowance))
 }
 
 // Exceeded returns the limits that a change exceeds, each measure and column once.

@@ -16,6 +16,26 @@ type Sign struct {
 	Status string `json:"status,omitempty"`
 	// Rows names the first affected rows, as in catalog.Reason.
 	Rows string `json:"rows,omitempty"`
+	// Column is set for contact-details, of which each column has its own sign.
+	Column string `json:"column,omitempty"`
+}
+
+// Entry returns the entry of expectedChanges that accepts the sign.
+func (s Sign) Entry() string {
+	if s.IsContactDetails() {
+		return model.ContactEntry(s.Column)
+	}
+	return s.Code
+}
+
+// IsContactDetails reports whether the sign is contact-details.
+func (s Sign) IsContactDetails() bool { return s.Code == model.SignContactDetails }
+
+// ContactDetails returns the sign contact-details for a column. Its message is the same whatever was found, because
+// everybody who gets a notification can read it.
+func ContactDetails(column string) Sign {
+	message := "readers gain values that look like phone numbers or email addresses, in the column " + column
+	return Sign{Code: model.SignContactDetails, Message: message, Column: column}
 }
 
 // The values of Sign.Status.

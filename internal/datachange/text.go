@@ -181,7 +181,7 @@ func (c Summary) signClauses() (list []string) {
 	}
 	for _, sign := range c.Signs {
 		if sign.Status == SignExpected {
-			list = append(list, sign.Code)
+			list = append(list, sign.Entry())
 		}
 	}
 	if len(list) == 0 {

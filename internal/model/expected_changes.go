@@ -28,6 +28,9 @@ const (
 	SignCellsEmptied     = "cells-emptied"      // a column loses values, but too few for SignColumnEmptied
 	// SignDefinitionChanged means that the SQL which decides the rows of a captured table has changed.
 	SignDefinitionChanged = "definition-changed"
+	// SignContactDetails means that readers newly get email addresses or phone numbers in a column. A layer expects it for
+	// one column at a time: see ContactEntry.
+	SignContactDetails = "contact-details"
 )
 
 // knownSign is the code of a sign, and the first dialect in which expectedChanges can list it.
@@ -54,6 +57,21 @@ var knownSigns = []knownSign{
 	{SignFormChanged, format.DialectValueSigns},
 	{SignCellsEmptied, format.DialectValueSigns},
 	{SignDefinitionChanged, format.DialectChangeLimits},
+	{SignContactDetails, format.DialectContactDetails},
+}
+
+// GuardsPrivateData reports whether a sign means that readers may get something private. No advice offers to expect these.
+func GuardsPrivateData(code string) bool {
+	return slices.Contains([]string{SignHiddenRowsAppear, SignDefinitionChanged, SignColumnsShifted, SignContactDetails}, code)
+}
+
+// ContactEntry returns the entry of expectedChanges that accepts contact details in a column.
+func ContactEntry(column string) string { return SignContactDetails + ":" + column }
+
+// ContactColumn returns the column that an entry of expectedChanges names. ok is false if the entry is about another sign.
+func ContactColumn(entry string) (column string, ok bool) {
+	code, column, _ := strings.Cut(entry, ":")
+	return strings.TrimSpace(column), strings.EqualFold(code, SignContactDetails)
 }
 
 // SignCodes returns the codes of all signs of a broken export.
@@ -88,7 +106,8 @@ func ExpectsSign(expected []string, code string) bool {
 // ExpectedChangesKey is the property in which a layer lists the signs that it expects.
 const ExpectedChangesKey = "expectedChanges"
 
-// ExpectedChanges returns the signs of a broken export that are normal for the layer, as sorted codes of SignCodes.
+// ExpectedChanges returns the signs of a broken export that are normal for the layer, sorted. Each is a code of
+// SignCodes or a ContactEntry.
 //
 // The key stays in Extra in every dialect, as in the releases that do not know it. So it takes effect before format 5 is
 // enabled, and changes no digest that a gate compares.
@@ -101,7 +120,12 @@ func (l *Layer) ExpectedChanges() (codes []string) {
 		_ = json.Unmarshal(raw, &listed) // a version of an earlier dialect may have anything here
 		for _, item := range listed {
 			text, _ := item.(string)
-			if code := Spelled(text, SignCodes()); code != "" {
+			column, isContact := ContactColumn(text)
+			code := Spelled(text, SignCodes())
+			switch {
+			case isContact && column != "":
+				codes = append(codes, ContactEntry(column))
+			case !isContact && code != "":
 				codes = append(codes, code)
 			}
 		}

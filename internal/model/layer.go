@@ -99,3 +99,19 @@ func (l *Layer) ZoomRange() (first, last int) {
 	}
 	return l.MinZoom, *l.MaxZoom
 }
+
+// ReadersInclude reports whether everybody who may read another layer may also read this one.
+func (l *Layer) ReadersInclude(other *Layer) bool {
+	return !l.Private || (other.Private && fold(l.Service) == fold(other.Service))
+}
+
+// HasNewReaders reports whether a layer that both models have gets readers who could not read it. Either may be nil.
+func HasNewReaders(before, after *Model) bool {
+	earlier := LayersByID(OrEmpty(before))
+	for layer := range OrEmpty(after).Layers() {
+		if old := earlier[fold(layer.ID)]; old != nil && !old.ReadersInclude(layer) {
+			return true
+		}
+	}
+	return false
+}

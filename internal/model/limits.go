@@ -10,10 +10,10 @@ import (
 	"github.com/honua-io/honua-gitops/internal/syntax/levenshtein"
 )
 
-// DefaultLimits returns the change limits of a captured layer that states none.
+// DefaultLimits returns the change limits of a captured layer that states none, in the newest dialect.
 func (l *Layer) DefaultLimits() changelimit.Limits {
 	expected := l.ExpectedChanges()
-	return changelimit.Limits{Expects: changelimit.Expectations{
+	return changelimit.Limits{Dialect: changelimit.NewestRules, Expects: changelimit.Expectations{
 		CountDropped: slices.Contains(expected, SignCountDropped),
 		Duplicates:   slices.Contains(expected, SignDuplicates),
 		MostMoved:    slices.Contains(expected, SignMostMoved),

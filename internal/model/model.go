@@ -5,6 +5,7 @@ import (
 	"iter"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/honua-io/honua-gitops/internal/datasetinfo"
 )
@@ -25,6 +26,8 @@ type Model struct {
 	KeptFor map[string]string `json:",omitempty"`
 	// Ineffective are the warnings with CodeIneffective.
 	Ineffective []Problem `json:",omitempty"`
+	// AsOf is when the data were committed or read. Only a comparison needs it, and takes zero for the present.
+	AsOf time.Time `json:",omitzero"`
 }
 
 // Service is a named group of layers.

@@ -2,24 +2,29 @@ package planning
 
 import (
 	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/internal/format"
 	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
-	"github.com/honua-io/honua-gitops/reconciler/policy"
 )
 
 // Capture returns the plan of a capture that changes the features of some layers, judged by the policy in effect. It also
 // returns the errors that keep the capture from being published.
 func Capture(state *fsm.State, environment string, changes []catalog.LayerData) (catalog.Plan, []model.Problem) {
-	r := Request{Environment: environment, Before: Version{Policy: fsm.PolicyInForce(state, environment).Canonical}}
+	r := captureRequest(state, environment)
 	plan := catalog.Plan{Environment: environment, Risk: model.RiskLow}
-	policy.LossIn(r.policyOf(r.Before)).JudgeAll(changes)
-	r.applySignRules(changes)
-	plan.AddData(changes)
-	r.suggestLossRule(&plan, changes)
+	r.addData(&plan, changes)
 	warnOfDefaultLimits(&plan, changes)
 	var errs []model.Problem
 	for _, change := range changes {
 		errs = append(errs, addDataWarnings(&plan, change)...)
 	}
 	return plan, errs
+}
+
+func captureRequest(state *fsm.State, environment string) Request {
+	r := Request{Environment: environment, Before: Version{Policy: fsm.PolicyInForce(state, environment).Canonical}, capturing: true}
+	if !state.FormatEnabled(format.DialectBounds) {
+		r.ClusterDialect = format.DialectChangeLimits
+	}
+	return r
 }

@@ -8,7 +8,6 @@ import (
 	"github.com/honua-io/honua-gitops/internal/changelimit"
 	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
-	"github.com/honua-io/honua-gitops/reconciler/policy"
 )
 
 // RetainedLimits returns the entries of the change limits in effect, for model.Model.WithLimits. After a deployment it
@@ -20,27 +19,6 @@ func RetainedLimits(env *fsm.Environment) string {
 	return env.Active.ChangeLimits
 }
 
-// suggestLossRule completes the suggestions of a plan if the policy's rule for removed features would still hold a change.
-func (r Request) suggestLossRule(plan *catalog.Plan, changes []catalog.LayerData) {
-	rule := policy.LossIn(r.policyOf(r.Before))
-	share := rule.Share
-	for _, c := range changes {
-		held := c.Change.Risk > model.RiskLow
-		if c.Counts == nil || len(c.Limits()) == 0 || (!held && len(c.Limits().Exceeded(*c.Counts)) == 0) {
-			continue
-		}
-		if exact, suggested := c.Counts.LossShare(); exact > rule.Share {
-			share = max(share, suggested)
-		}
-	}
-	if share > rule.Share && rule.Risk > model.RiskLow {
-		plan.Suggestions = append(plan.Suggestions, catalog.Suggestion{
-			Place: "the policy of " + r.Environment + ", which applies to all its layers",
-			Lines: []string{fmt.Sprintf("removedFeaturesRisk: { share: %g, risk: %s }", share, rule.Risk)},
-		})
-	}
-}
-
 // warnOfDefaultLimits adds a warning for each default limit that the capture of a layer without limits exceeds.
 func warnOfDefaultLimits(plan *catalog.Plan, changes []catalog.LayerData) {
 	for _, c := range changes {
@@ -48,9 +26,6 @@ func warnOfDefaultLimits(plan *catalog.Plan, changes []catalog.LayerData) {
 			continue
 		}
 		defaults := changelimit.Set{c.Layer.DefaultLimits()}
-		if c.Feed {
-			defaults = defaults.ForFeed()
-		}
 		for _, violation := range defaults.Violations(*c.Counts) {
 			plan.Warnings = append(plan.Warnings, c.Layer.ID+": "+violation+
 				". Such a capture needs approval from the first deployment after the upgrade on, unless the layer's changeLimits allow it")
@@ -64,27 +39,69 @@ func (r Request) announceDefaultLimits(plan *catalog.Plan) {
 	if len(layers) == 0 {
 		return
 	}
-	var last map[string]changelimit.Counts
-	if r.Signs.LastCaptures != nil {
-		last = r.Signs.LastCaptures()
+	var defaults changelimit.Limits
+	plan.Warnings = append(plan.Warnings, fmt.Sprintf("from this deployment on, captured layers have change limits. By default, a capture needs approval "+
+		"if it removes more than %s of a layer's features, or adds, moves or changes more than %s%s",
+		defaults.Of(changelimit.Removed), defaults.Of(changelimit.Added), r.lastCapturesNote(layers, false)))
+}
+
+// announceNewestRules warns in the plan with which the limits of 0.8.0 get the rules of dialect 9.
+func (r Request) announceNewestRules(plan *catalog.Plan) {
+	layers := gainingNewestRules(r.Before.Model, r.After.Model)
+	if len(layers) == 0 {
+		return
 	}
+	plan.Warnings = append(plan.Warnings, "from this deployment on, change limits are tighter. In a layer with fewer than 20 features, "+
+		"a percentage no longer always allows four. A date counts as changed if it moves to more than a day in the future. "+
+		"The first contact details in a column need approval"+r.lastCapturesNote(layers, true))
+}
+
+// lastCapturesNote returns a sentence that names the layers whose last capture would have waited under their new limits, or "".
+// With hadLimits, it leaves out those whose capture exceeded the old ones too.
+func (r Request) lastCapturesNote(layers []*model.Layer, hadLimits bool) string {
+	if r.Signs.LastCaptures == nil {
+		return ""
+	}
+	last := r.Signs.LastCaptures(r.Compare)
+	earlier := model.LayersByID(r.Before.Model)
 	var wouldWait []string
 	for _, layer := range layers {
-		limits := layer.Limits()
-		if r.Signs.IsFeed(layer.ID) {
-			limits = limits.ForFeed()
-		}
-		if counts, found := last[strings.ToLower(layer.ID)]; found && len(limits.Violations(counts)) > 0 {
+		id := strings.ToLower(layer.ID)
+		capture, found := last[id]
+		exceeds := func(limits changelimit.Set) bool { return len(limits.Violations(capture.Counts)) > 0 }
+		waited := hadLimits && exceeds(earlier[id].Limits())
+		if found && !waited && (exceeds(layer.Limits()) || capture.ContactDetails) {
 			wouldWait = append(wouldWait, layer.ID)
 		}
 	}
-	var defaults changelimit.Limits
-	text := fmt.Sprintf("from this deployment on, captured layers have change limits. By default, a capture needs approval if it removes more than %s "+
-		"of a layer's features, or adds, moves or changes more than %s", defaults.Of(changelimit.Removed), defaults.Of(changelimit.Added))
-	if len(wouldWait) > 0 {
-		text += ". The last capture of " + ListNames(wouldWait) + " would have waited: see honua capture list LAYER, and set changeLimits"
+	if len(wouldWait) == 0 {
+		return ""
 	}
-	plan.Warnings = append(plan.Warnings, text)
+	return ". The last capture of " + ListNames(wouldWait) + " would have waited: see honua capture list LAYER, and set changeLimits"
+}
+
+// ReviewsLastCaptures reports whether the plan between two models compares the last captures again, which can take long.
+func ReviewsLastCaptures(before, after *model.Model) bool {
+	return len(newlyLimited(before, after))+len(gainingNewestRules(before, after)) > 0
+}
+
+// gainingNewestRules returns the layers of after whose own limits have the rules of 0.8.0 in before, and the newest in after.
+func gainingNewestRules(before, after *model.Model) (layers []*model.Layer) {
+	hasOldRules := map[string]bool{}
+	for layer := range model.OrEmpty(before).Layers() {
+		if layer.ChangeLimits != nil && layer.ChangeLimits.Dialect == 0 {
+			hasOldRules[strings.ToLower(layer.ID)] = true
+		}
+	}
+	if len(hasOldRules) == 0 {
+		return nil
+	}
+	for layer := range model.OrEmpty(after).Layers() {
+		if hasOldRules[strings.ToLower(layer.ID)] && layer.ChangeLimits != nil && layer.ChangeLimits.Dialect != 0 {
+			layers = append(layers, layer)
+		}
+	}
+	return layers
 }
 
 // newlyLimited returns the layers of after that are captured in both models, and have limits only in after.

@@ -24,9 +24,7 @@ func Message(plan catalog.Plan) *pb.Plan {
 	for _, r := range plan.Reasons {
 		m.Reasons = append(m.Reasons, &pb.PlanReason{Code: r.Code, Risk: pb.RiskLevel(r.Risk), Subject: r.Subject, Message: r.Message, Rows: r.Rows})
 	}
-	for _, s := range plan.Suggestions {
-		m.Suggestions = append(m.Suggestions, &pb.PlanSuggestion{Place: s.Place, Lines: s.Lines})
-	}
+	m.Suggestions = SuggestionMessages(plan.Suggestions)
 	reasons := map[string][]string{}
 	for _, b := range plan.Breaking {
 		m.Breaking = append(m.Breaking, fmt.Sprintf("%s %s: %s", b.Kind, b.ID, b.Reason))
@@ -83,9 +81,17 @@ func dataMessage(c *datachange.Summary) *pb.DataChange {
 	}
 }
 
+// SuggestionMessages returns suggestions as the API sends them.
+func SuggestionMessages(suggestions []catalog.Suggestion) (list []*pb.PlanSuggestion) {
+	for _, s := range suggestions {
+		list = append(list, &pb.PlanSuggestion{Place: s.Place, Lines: s.Lines, Notes: s.Notes})
+	}
+	return list
+}
+
 func signMessages(signs []datachange.Sign) (list []*pb.ExportSign) {
 	for _, s := range signs {
-		list = append(list, &pb.ExportSign{Code: s.Code, Message: s.Message, Status: s.Status, Rows: s.Rows})
+		list = append(list, &pb.ExportSign{Code: s.Code, Message: s.Message, Status: s.Status, Rows: s.Rows, Column: s.Column})
 	}
 	return list
 }

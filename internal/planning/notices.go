@@ -2,11 +2,13 @@ package planning
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/internal/datachange"
 	"github.com/honua-io/honua-gitops/internal/exposure"
 	"github.com/honua-io/honua-gitops/internal/health"
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/reconciler/content"
 )
 
@@ -25,8 +27,8 @@ func NewNotices(state *fsm.State, versions *Versions, visible func(environment s
 	return &Notices{state: state, versions: versions, visible: visible}
 }
 
-// Of returns the notices of a deployment: whether its data are public already, or stay public while it waits, and whether
-// a rollback would serve its files now. None of them lifts an approval.
+// Of returns the notices of a deployment: whether its data are public already, or stay public while it waits, whether
+// they were searched for contact details, and whether a rollback would serve its files now. None of them lifts an approval.
 func (n *Notices) Of(d *fsm.Deployment) (found []health.Finding) {
 	env := n.state.Environment(d.Environment)
 	if env == nil || !d.State.Waiting() {
@@ -47,6 +49,9 @@ func (n *Notices) Of(d *fsm.Deployment) (found []health.Finding) {
 		if layers := withdrawnLayers(active, waiting, d, target != nil); len(layers) > 0 {
 			found = append(found, health.StillPublic.With(d.ID, ListNames(layers)))
 		}
+		if layers := unsearchedLayers(version.Model, change); len(layers) > 0 {
+			found = append(found, health.ContactsUnchecked.With(d.ID, ListNames(layers)))
+		}
 	}
 	if target != nil && len(change.Gains()) == 0 {
 		found = append(found, health.RollbackAvailable.With(d.Commit[:min(7, len(d.Commit))], target.ID, env.Name))
@@ -57,9 +62,9 @@ func (n *Notices) Of(d *fsm.Deployment) (found []health.Finding) {
 	return found
 }
 
-// Texts returns the notices of a deployment as the warnings of its plan.
-func (n *Notices) Texts(d *fsm.Deployment) (texts []string) {
-	for _, f := range n.Of(d) {
+// NoticeTexts returns the notices of a deployment as the warnings of its plan.
+func NoticeTexts(notices []health.Finding) (texts []string) {
+	for _, f := range notices {
 		texts = append(texts, f.String())
 	}
 	return texts
@@ -138,6 +143,20 @@ func withdrawnLayers(active, waiting []exposure.Grant, d *fsm.Deployment, isReve
 		isPublic := func(g exposure.Grant) bool { return g.Layer == change.ID && g.IsPublic() }
 		if losesData(change.Data) && slices.ContainsFunc(active, isPublic) {
 			layers = append(layers, change.ID)
+		}
+	}
+	return sortedSet(layers)
+}
+
+// unsearchedLayers returns the layers whose readers gain columns of data that no plan reads: a live table, or a file on the nodes.
+func unsearchedLayers(m *model.Model, change *exposure.Change) (layers []string) {
+	byID := model.LayersByID(m)
+	sources := model.SourcesByID(m)
+	for _, gain := range change.Gains() {
+		source := sources[strings.ToLower(byID[strings.ToLower(gain.Layer)].DataSource)]
+		gainsValues := len(gain.Gained.Named()) > 0 || gain.Gained.Contains(exposure.OtherColumns)
+		if gainsValues && source != nil && source.Capture == nil && source.Path == "" {
+			layers = append(layers, gain.Layer)
 		}
 	}
 	return sortedSet(layers)

@@ -14,6 +14,7 @@ import (
 	"bytes"
 	"encoding/json"
 	"maps"
+	"time"
 
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/internal/format"
@@ -26,7 +27,9 @@ import (
 // Version is one side of a plan. The zero value is an environment that serves nothing.
 type Version struct {
 	Commit string
-	Model  *model.Model
+	// Time is that of the commit, or zero for the present.
+	Time  time.Time
+	Model *model.Model
 	// Policy is the normalised policy; nil if the repository has none for the environment.
 	Policy []byte
 	// PolicyFile is the policy file of the commit, with the entries of all environments. It is nil if it is not known.
@@ -52,8 +55,14 @@ type Request struct {
 	// Signs say how the cluster judges the signs of a broken export.
 	Signs SignRules
 	// Compare checks and compares the data, which can take long. If it is nil, only the configurations are compared.
-	Compare func(before, after *model.Model) []catalog.LayerData
+	Compare Compare
+
+	// capturing means that the plan is that of a capture.
+	capturing bool
 }
+
+// Compare checks and compares the data of two models.
+type Compare = func(before, after *model.Model) []catalog.LayerData
 
 // FallbackPolicy returns the normalised policy that the settings of a cluster give to an environment, or nil.
 func FallbackPolicy(state *fsm.State, environment string) []byte {
@@ -66,6 +75,7 @@ func FallbackPolicy(state *fsm.State, environment string) []byte {
 // Make returns the plan, and the errors that keep the new version from being deployed. The caller sets the list of commits
 // and the duration.
 func Make(r Request) (catalog.Plan, []model.Problem) {
+	r.After.Policy = r.withoutNewDefaultLossRule()
 	changes := r.compare()
 	plan := r.diff(changes)
 	plan.Environment = r.Environment
@@ -79,6 +89,7 @@ func Make(r Request) (catalog.Plan, []model.Problem) {
 		plan.AddPolicy(r.Environment, policy.File, r.policyChanges())
 	}
 	r.announceDefaultLimits(&plan)
+	r.announceNewestRules(&plan)
 	plan, errs := r.complete(plan, changes)
 	return plan, append(errs, catalog.IntroducedErrors(r.Before.Model, r.After.Model)...)
 }
@@ -89,7 +100,7 @@ func (r Request) diff(changes []catalog.LayerData) catalog.Plan {
 	// As in adoptsPolicy, a leader of an earlier build must find no new risk.
 	isEnabled := r.ClusterDialect == 0 || r.ClusterDialect >= format.DialectFirstSettings
 	if r.Before.Model != nil || r.After.Model == nil || !isEnabled {
-		return catalog.DiffWithData(r.Before.Model, r.After.Model, changes)
+		return catalog.DiffWithData(r.earlierModel(), r.After.Model, changes)
 	}
 	rated, unrated := splitSettings(r.After.Model)
 	plan := catalog.DiffWithData(nil, rated, changes)
@@ -151,7 +162,12 @@ func (r Request) compare() []catalog.LayerData {
 	if r.Compare == nil {
 		return nil
 	}
-	return r.Compare(r.Before.Model, r.After.Model)
+	after := r.After.Model
+	if after != nil {
+		after = new(*after) // it is shared
+		after.AsOf = r.After.Time
+	}
+	return r.Compare(r.Before.Model, after)
 }
 
 // Promotion is Make for two environments: After is the one whose configuration Before gets. Policies are not compared.
@@ -167,10 +183,7 @@ func (r Request) complete(plan catalog.Plan, changes []catalog.LayerData) (catal
 	addWarnings(&plan, r.After.Warnings, r.Before.Warnings)
 	plan.Migrations = catalog.MigrationsWithData(r.Before.Model, r.After.Model, cql.PropertyNames, changes)
 	if r.Compare != nil {
-		policy.LossIn(r.policyOf(r.Before)).JudgeAll(changes) // a commit cannot relax the policy for itself
-		r.applySignRules(changes)
-		plan.AddData(changes)
-		r.suggestLossRule(&plan, changes)
+		r.addData(&plan, changes)
 	}
 	var errs []model.Problem
 	for _, change := range changes {
@@ -178,6 +191,17 @@ func (r Request) complete(plan catalog.Plan, changes []catalog.LayerData) (catal
 	}
 	plan.Warnings = append(plan.NewWarnings(), plan.ExistingWarnings...) // truncation should not drop the new ones
 	return plan, errs
+}
+
+// addData judges the changes of the data, and adds them to a plan.
+func (r Request) addData(plan *catalog.Plan, changes []catalog.LayerData) {
+	for i := range changes {
+		changes[i].Unlimited = r.Signs.IgnoreLimits
+	}
+	r.judgeLosses(changes)
+	r.applySignRules(changes)
+	plan.AddData(changes)
+	r.addAdvice(plan, changes)
 }
 
 // policyChanges returns the fields that differ. If there are none, a file has come or gone that repeats the fallback. That

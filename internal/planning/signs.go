@@ -25,7 +25,14 @@ type SignRules struct {
 	// IgnoreLimits means that change limits do not judge the data, as in a rollback.
 	IgnoreLimits bool
 	// LastCaptures returns what the last capture of each layer changed, by the layer's id in lower case. It may be nil.
-	LastCaptures func() map[string]changelimit.Counts
+	LastCaptures func(Compare) map[string]LastCapture
+}
+
+// LastCapture is what the newest capture of a layer changed.
+type LastCapture struct {
+	Counts changelimit.Counts
+	// ContactDetails means that a column got its first ones.
+	ContactDetails bool
 }
 
 // SignRulesOf returns the rules of an environment.
@@ -52,7 +59,6 @@ func (r Request) applySignRules(changes []catalog.LayerData) {
 	for i := range changes {
 		c := &changes[i]
 		c.Feed, c.WarnOnly = rules.IsFeed(c.Layer.ID), rules.WarnOnly
-		c.Unlimited = rules.IgnoreLimits
 		if c.Table != nil {
 			c.WarnOnly = rules.TablesWarnOnly
 			if c.Table.Replaced && !c.WarnOnly {
@@ -63,16 +69,4 @@ func (r Request) applySignRules(changes []catalog.LayerData) {
 			c.Change.Signs = slices.DeleteFunc(slices.Clone(c.Change.Signs), func(s datachange.Sign) bool { return s.Code == model.SignCountDropped })
 		}
 	}
-}
-
-// hasOwnLossRule reports whether the policy states removedFeaturesRisk, which then replaces the sign count-dropped.
-//
-// A normalised policy omits a value that equals the default, so that one is looked up in the policy file of the new commit.
-// Stating it is no change that anybody could approve, and the default rule still applies.
-func (r Request) hasOwnLossRule() bool {
-	if !policy.LossIn(r.policyOf(r.Before)).IsDefault() {
-		return true
-	}
-	entry := r.After.PolicyFile.For(r.Environment)
-	return entry != nil && entry.RemovedFeaturesRisk != nil && entry.RemovedFeaturesRisk.IsDefault()
 }

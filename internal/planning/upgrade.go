@@ -101,7 +101,7 @@ func warnedSigns(line catalog.Change, countsDrops bool) (codes []string) {
 		return nil
 	}
 	for _, sign := range c.Signs {
-		if sign.Status == datachange.SignWarning {
+		if sign.Status == datachange.SignWarning && !sign.IsContactDetails() { // that sign is younger than format 5
 			codes = append(codes, sign.Code)
 		}
 	}

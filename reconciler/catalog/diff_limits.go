@@ -29,12 +29,7 @@ func (l *fieldList) changeLimits(p DataPair) {
 			effects = append(effects, "the change limits rise: "+enumerate(raised))
 		}
 	}
-	if after.StatesRemoved() && !before.StatesRemoved() {
-		effects = append(effects, "the limit removed replaces the sign "+model.SignCountDropped)
-	}
-	if after.StatesMoved() && !before.StatesMoved() {
-		effects = append(effects, "the limit moved replaces the sign "+model.SignMostMoved)
-	}
+	effects = append(effects, replacedGuards(before, after)...)
 	change.detail = strings.Join(effects, "; ")
 	switch {
 	case len(effects) > 0:
@@ -46,6 +41,27 @@ func (l *fieldList) changeLimits(p DataPair) {
 		change.rule = changeLimitLowered
 	}
 	*l = append(*l, change)
+}
+
+// replacedGuards says which signs and rules the new limits replace, and the old ones do not.
+func replacedGuards(before, after changelimit.Set) (effects []string) {
+	if after.StatesBounds() {
+		if !before.StatesBounds() {
+			effects = append(effects, "bounds replace the signs "+strings.Join(boundedSigns(), ", "))
+		}
+	} else {
+		if after.StatesRemoved() && !before.StatesRemoved() {
+			effects = append(effects, "the limit removed replaces the sign "+model.SignCountDropped)
+		}
+		if after.StatesMoved() && !before.StatesMoved() {
+			effects = append(effects, "the limit moved replaces the sign "+model.SignMostMoved)
+		}
+	}
+	// A layer that states removed for the first time has a reason already, whose wording must not change.
+	if after.ReplacesLossRule() && !before.ReplacesLossRule() && before.StatesRemoved() {
+		effects = append(effects, "from now on the limit removed also replaces the policy's default rule, which holds the loss of more than half of the features")
+	}
+	return effects
 }
 
 const defaultLimitsText = "the defaults"

@@ -81,8 +81,12 @@ func TestRiskOfChangeLimits(t *testing.T) {
 	}{
 		{`{}`, `{"added": "21%"}`, model.RiskHigh},
 		{`{}`, `{"added": "19%"}`, model.RiskLow},
-		{`{}`, `{"added": 4}`, model.RiskLow},
-		{`{}`, `{"added": 5}`, model.RiskHigh},      // more than 20 % of a small layer
+		{`{}`, someBounds, model.RiskHigh},
+		{someBounds, `{}`, model.RiskHigh},
+		{someBounds, strings.Replace(someBounds, "150", "151", 1), model.RiskHigh},
+		{someBounds, strings.Replace(someBounds, "150", "149", 1), model.RiskLow},
+		{`{}`, `{"added": 1}`, model.RiskLow},
+		{`{}`, `{"added": 2}`, model.RiskHigh},      // more than 20 % of a small layer
 		{`{}`, `{"removed": "1%"}`, model.RiskHigh}, // it replaces a sign
 		{`{}`, `{"moved": 0}`, model.RiskHigh},
 		{`{"removed": 9}`, `{"removed": 8}`, model.RiskLow},
@@ -107,5 +111,51 @@ func TestLiftingRetainedLimitsIsHigh(t *testing.T) {
 	}
 	if plan := Diff(lax.WithLimits(entries), limitedModel(t, "")); plan.Risk != model.RiskLow {
 		t.Errorf("the return to the limits in effect has the reasons %+v", plan.Reasons)
+	}
+}
+
+const someBounds = `{"bounds": {"min": 1, "max": 150, "bbox": [170, -20, -170, 20]}}`
+
+func TestBoundsAreObeyedOrRefused(t *testing.T) {
+	files := limitedFiles(`{}`, `"changeLimits": `+someBounds)
+	if parsed := ParseIn(model.NewestDialect, "production", files); parsed.Dialect != format.DialectBounds || !parsed.Must {
+		t.Errorf("a cluster with an earlier format would ignore the key: dialect %d", parsed.Dialect)
+	}
+	if parsed := ParseIn(format.DialectChangeLimits, "production", files); parsed.Model != nil {
+		t.Error("the dialect of 0.8.0 accepts bounds")
+	}
+	for bounds, want := range map[string]string{
+		`5`:                                  "must be an object",
+		`{"max": 9, "bbox": [0, 0, 1, 1]}`:   "min: is required",
+		`{"min": 0, "bbox": [0, 0, 1, 1]}`:   "max: is required",
+		`{"min": 0, "max": 9, "bbox": null}`: "bbox: is required",
+
+		`{"min": -1, "max": 9, "bbox": [0, 0, 1, 1]}`:             "must be an integer from 0",
+		`{"min": 10, "max": 9, "bbox": [0, 0, 1, 1]}`:             "more than max",
+		`{"min": 0, "max": 9, "bbox": [0, 0, 0, 1, 1, 1]}`:        "four numbers",
+		`{"min": 0, "max": 9, "bbox": "0, 0, 1, 1"}`:              "must be a list",
+		`{"min": 0, "max": 9, "bbox": [0, 2, 1, 1]}`:              "more than north",
+		`{"min": 0, "max": 9, "bbox": [32, -125, 42, -114]}`:      "in degrees",
+		`{"min": 0, "max": 9, "bbox": [500000, 0, 510000, 1]}`:    "in degrees",
+		`{"min": 0, "max": 9, "bbox": [0, 0, 1, 1], "crs": 4326}`: "crs",
+	} {
+		m, problems := Parse("production", limitedFiles(`{}`, `"changeLimits": {"bounds": `+bounds+`}`))
+		if m != nil || !strings.Contains(problems[0].Error(), want) {
+			t.Errorf("%s: %v", bounds, problems)
+		}
+	}
+}
+
+func TestContactDetailsAreExpectedForOneColumn(t *testing.T) {
+	parsed := ParseIn(model.NewestDialect, "production", limitedFiles(`{}`, `"expectedChanges": ["Contact-Details: Tel:1", "outliers"]`))
+	layer, _ := parsed.Model.Layer("roads")
+	if got := strings.Join(layer.ExpectedChanges(), ", "); got != "contact-details:Tel:1, outliers" || parsed.Dialect != format.DialectContactDetails {
+		t.Errorf("the layer expects %s, in dialect %d", got, parsed.Dialect)
+	}
+	for _, entry := range []string{"contact-details", "contact-details:"} {
+		m, problems := Parse("production", limitedFiles(`{}`, `"expectedChanges": ["`+entry+`"]`))
+		if m != nil || !strings.Contains(problems[0].Message, "must name the column") {
+			t.Errorf("%s: %v", entry, problems)
+		}
 	}
 }

@@ -1,6 +1,8 @@
 package catalog
 
 import (
+	"slices"
+
 	"github.com/honua-io/honua-gitops/internal/format"
 	"github.com/honua-io/honua-gitops/internal/model"
 )
@@ -13,9 +15,33 @@ func (p *parser) expectedChanges(v value, l *model.Layer) {
 	}
 	known := model.SignCodesIn(p.problems.dialect)
 	for element := range v.elements() {
+		if p.problems.dialect >= format.DialectContactDetails && expectsContactDetails(element) {
+			continue
+		}
 		code := p.word(element, "sign", known)
 		if since := model.SignDialect(code); since > format.DialectChecks { // the first dialect that reads the key refuses later codes
 			element.needDialect(since, "the sign "+code)
 		}
 	}
+}
+
+// expectsContactDetails reports whether an element of the list is about the sign contact-details, and validates it if so.
+func expectsContactDetails(v value) bool {
+	if v.kind() != kindString {
+		return false
+	}
+	column, isContact := model.ContactColumn(v.text())
+	if !isContact {
+		return false
+	}
+	if column == "" {
+		v.fail(model.CodeInvalid, "must name the column that may have contact details, as in %q", model.ContactEntry("phone"))
+	}
+	v.needDialect(format.DialectContactDetails, "the sign "+model.SignContactDetails)
+	return true
+}
+
+func expectedChangesSchema() Schema {
+	codes := slices.DeleteFunc(model.SignCodes(), func(code string) bool { return code == model.SignContactDetails })
+	return listOf(Schema{"anyOf": []any{Schema{"enum": codes}, Schema{"type": "string", "pattern": "^" + model.ContactEntry(".")}}})
 }

@@ -2,6 +2,7 @@ package catalog
 
 import (
 	"cmp"
+	"math"
 	"slices"
 
 	"github.com/honua-io/honua-gitops/internal/changelimit"
@@ -15,7 +16,15 @@ const changeLimitsKey = "changeLimits"
 // maxLimitedColumns is how many columns of a layer can have their own limit.
 const maxLimitedColumns = 100
 
-func changeLimitKeys() []string { return []string{"removed", "added", "moved", "changed", "columns"} }
+func changeLimitKeys(dialect model.Dialect) []string {
+	keys := []string{"removed", "added", "moved", "changed", "columns"}
+	if dialect >= format.DialectBounds {
+		keys = append(keys, "bounds")
+	}
+	return keys
+}
+
+func boundsKeys() []string { return []string{"min", "max", "bbox"} }
 
 // changeLimits gives a layer its limits, once its data source and its columns are known. v is zero if it lacks the key.
 func (p *parser) changeLimits(v value, l *model.Layer) {
@@ -25,6 +34,9 @@ func (p *parser) changeLimits(v value, l *model.Layer) {
 	}
 	source := &p.model.DataSources[i]
 	limits := l.DefaultLimits()
+	if p.problems.dialect < changelimit.NewestRules {
+		limits.Dialect = 0
+	}
 	if v.doc == nil {
 		if source.Capture != nil {
 			l.ChangeLimits = &limits
@@ -32,7 +44,8 @@ func (p *parser) changeLimits(v value, l *model.Layer) {
 		return
 	}
 	v.needDialect(format.DialectChangeLimits, changeLimitsKey)
-	for name, member := range v.fields(changeLimitKeys()) {
+	keys := changeLimitKeys(p.problems.dialect)
+	for name, member := range v.fields(keys) {
 		switch name {
 		case "removed":
 			limits.Removed = changeLimit(member)
@@ -44,8 +57,15 @@ func (p *parser) changeLimits(v value, l *model.Layer) {
 			limits.Changed = changeLimit(member)
 		case "columns":
 			limits.Columns = columnLimits(member, l, source)
+		case "bounds":
+			if p.problems.dialect < format.DialectBounds {
+				member.refuseUnknown(keys)
+				continue
+			}
+			member.needDialect(format.DialectBounds, "bounds")
+			limits.Bounds = bounds(member)
 		default:
-			member.refuseUnknown(changeLimitKeys())
+			member.refuseUnknown(keys)
 		}
 	}
 	if source.Capture == nil && source.Path == "" { // no error, because environments often share the file of a layer
@@ -67,6 +87,50 @@ func changeLimit(v value) changelimit.Limit {
 		v.fail(model.CodeInvalid, `must be a percentage such as "30%%", a number of features such as 12, or "any", not %s`, excerpt.Quote(text))
 	}
 	return limit
+}
+
+// bounds reads the bounds of a layer. All their keys are required, because they lift every default.
+func bounds(v value) *changelimit.Bounds {
+	const maxFeatures = 999_999_999
+	if !v.expectKind(kindObject) {
+		return nil
+	}
+	v.require(boundsKeys()...)
+	var b changelimit.Bounds
+	hasMax := false
+	for name, member := range v.fields(boundsKeys()) {
+		switch name {
+		case "min":
+			b.Min, _ = member.integer(0, maxFeatures)
+		case "max":
+			b.Max, hasMax = member.integer(0, maxFeatures)
+		case "bbox":
+			b.Box = boundsBox(member)
+		default:
+			member.refuseUnknown(boundsKeys())
+		}
+	}
+	if hasMax && b.Min > b.Max {
+		v.fail(model.CodeOutOfRange, "min is %d, which is more than max", b.Min)
+	}
+	return &b
+}
+
+func boundsBox(v value) changelimit.Box {
+	box, valid := numbers(v)
+	within := func(limit, a, b float64) bool { return math.Abs(a) <= limit && math.Abs(b) <= limit }
+	switch {
+	case !valid: // it is reported
+	case len(box) != len(changelimit.Box{}):
+		v.fail(model.CodeInvalid, "must have four numbers: west, south, east and north")
+	case !within(180, box[0], box[2]) || !within(90, box[1], box[3]):
+		v.fail(model.CodeOutOfRange, "must be west, south, east and north in degrees of WGS 84, whatever the CRS of the layer")
+	case box[1] > box[3]:
+		v.fail(model.CodeOutOfRange, "south is %g, which is more than north", box[1])
+	default:
+		return changelimit.Box(box)
+	}
+	return changelimit.Box{}
 }
 
 // columnLimits reads the limits of single columns. It checks their names if the configuration tells all of them. Otherwise
@@ -95,7 +159,12 @@ func changeLimitsSchema() Schema {
 		Schema{"enum": []string{string(changelimit.Any)}},
 		Schema{"type": "string", "pattern": `^[0-9]+((\.[0-9]+)? ?%)?$`},
 	}}
-	s := object(changeLimitKeys(), Schema{
+	count := Schema{"type": "integer", "minimum": 0}
+	box := Schema{"type": "array", "items": typed("number"), "minItems": 4, "maxItems": 4}
+	bounds := object(boundsKeys(), Schema{"min": count, "max": count, "bbox": box}, boundsKeys()...)
+	bounds["additionalProperties"] = false
+	s := object(changeLimitKeys(model.NewestDialect), Schema{
+		"bounds":  bounds,
 		"removed": limit, "added": limit, "moved": limit, "changed": limit,
 		"columns": Schema{"type": "object", "additionalProperties": limit},
 	})

@@ -3,10 +3,8 @@ package catalog
 import (
 	"cmp"
 	"slices"
-	"strings"
 
 	"github.com/honua-io/honua-gitops/internal/changelimit"
-	"github.com/honua-io/honua-gitops/internal/datachange"
 	"github.com/honua-io/honua-gitops/internal/model"
 )
 
@@ -21,11 +19,14 @@ type Suggestion struct {
 	// Place says where it belongs, such as "layer roads in layers/roads.yaml".
 	Place string   `json:"place"`
 	Lines []string `json:"lines"`
+	// Notes are sentences about what the lines allow, and what they do not. They are not for pasting.
+	Notes []string `json:"notes,omitempty"`
 }
 
-// Limits returns the change limits that the change has to stay within (I29). A first version of the data has none.
+// Limits returns the change limits that the change has to stay within (I29). A first version of the data has none, unless
+// they include bounds.
 func (l *LayerData) Limits() changelimit.Set {
-	if !l.Replaced || l.Unlimited {
+	if l.Unlimited || (!l.Replaced && !l.counts().First) {
 		return nil
 	}
 	limits := l.LimitsBefore.With(l.Layer.Limits()...)
@@ -36,65 +37,38 @@ func (l *LayerData) Limits() changelimit.Set {
 }
 
 // counts returns Counts. If nothing was counted, they say that the features were not compared.
-func (l *LayerData) counts() changelimit.Counts { return *cmp.Or(l.Counts, &changelimit.Counts{}) }
+func (l *LayerData) counts() changelimit.Counts {
+	counts := *cmp.Or(l.Counts, &changelimit.Counts{})
+	if l.Change.Invisible() && !counts.First && counts.To != nil && counts.To.Features == counts.Before {
+		counts.To = nil // readers have this load already, whatever the bounds say
+	}
+	return counts
+}
+
+// boundedSigns returns the codes of the signs that bounds replace.
+func boundedSigns() []string {
+	return []string{model.SignCountDropped, model.SignMostMoved, model.SignMostReplaced, model.SignOutliers}
+}
 
 // limitReplaces reports whether a limit that is stated both before and after takes the place of a sign.
 func (l *LayerData) limitReplaces(code string) bool {
+	limits := l.Limits()
+	if limits.StatesBounds() && (len(l.LimitsBefore) > 0 || l.counts().First) {
+		return slices.Contains(boundedSigns(), code)
+	}
 	switch code {
 	case model.SignCountDropped:
-		return l.LimitsBefore.StatesRemoved() && l.Limits().StatesRemoved()
+		return l.LimitsBefore.StatesRemoved() && limits.StatesRemoved()
 	case model.SignMostMoved:
 		// The totals do not show moves, so without a comparison the limit cannot stand in for the sign.
-		return l.LimitsBefore.StatesMoved() && l.Limits().StatesMoved() && l.counts().Compared
+		return l.LimitsBefore.StatesMoved() && limits.StatesMoved() && l.counts().Compared
 	}
 	return false
 }
 
-// limits adds a reason for each limit that a change exceeds, and the configuration with which it would pass.
+// limits adds a reason for each limit that a change exceeds.
 func (d *differ) limits(s subject, c *LayerData) {
-	limits := c.Limits()
-	if len(limits) == 0 {
-		return
-	}
-	for _, violation := range limits.Violations(c.counts()) {
+	for _, violation := range c.Limits().Violations(c.counts()) {
 		d.raise(s, reasonChangeLimit, model.RiskHigh, violation)
 	}
-	if lines := c.suggestedLines(); len(lines) > 0 {
-		d.plan.Suggestions = append(d.plan.Suggestions, Suggestion{Place: "layer " + c.Layer.ID + " in " + c.Layer.Pos.File, Lines: lines})
-	}
-}
-
-// suggestedLines returns the keys with which the layer would let the change pass, in the syntax of its file. They replace
-// the keys that it has.
-func (l *LayerData) suggestedLines() (lines []string) {
-	syntax := changelimit.JSON
-	separator := ","
-	if isYAML(fold(l.Layer.Pos.File)) {
-		syntax = changelimit.YAML
-		separator = ""
-	}
-	own := *cmp.Or(l.Layer.ChangeLimits, new(l.Layer.DefaultLimits()))
-	if l.Feed {
-		own = own.ForFeed()
-	}
-	limits, raised := own.Suggest(l.counts())
-	if raised {
-		lines = append(lines, syntax.Quote(changeLimitsKey)+": "+limits.Format(syntax)+separator)
-	}
-
-	expected := l.Layer.ExpectedChanges()
-	listed := len(expected)
-	for _, sign := range l.Change.Signs {
-		replaced := (sign.Code == model.SignCountDropped && limits.Removed != "") || (sign.Code == model.SignMostMoved && limits.Moved != "")
-		if sign.Status == datachange.SignRaised && !replaced && !slices.Contains(expected, sign.Code) {
-			expected = append(expected, sign.Code)
-		}
-	}
-	if len(expected) == listed {
-		return lines
-	}
-	for i, code := range expected {
-		expected[i] = syntax.Quote(code)
-	}
-	return append(lines, syntax.Quote(model.ExpectedChangesKey)+": ["+strings.Join(expected, ", ")+"]"+separator)
 }

@@ -75,12 +75,12 @@ func markdownVerdict(w *bytes.Buffer, p Plan) {
 	if omitted > 0 {
 		fmt.Fprintf(w, "- … and %s more\n", quantity.Number(omitted))
 	}
-	if slices.ContainsFunc(p.Reasons, isSign) {
-		fmt.Fprintf(w, "\n%s\n", expectedChangesHint)
+	for _, hint := range p.signHints() {
+		fmt.Fprintf(w, "\n%s\n", hint)
 	}
 	markdownList(w, strings.TrimSuffix(suggestionsTitle, ":"), p.Suggestions, func(s Suggestion) string {
 		text := code(s.Place)
-		for _, line := range s.Lines {
+		for _, line := range slices.Concat(s.Lines, s.Notes) {
 			text += "\n  - " + code(line)
 		}
 		return text

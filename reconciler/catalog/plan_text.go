@@ -5,7 +5,6 @@ import (
 	"cmp"
 	"fmt"
 	"io"
-	"slices"
 	"strconv"
 	"strings"
 	"unicode"
@@ -81,8 +80,8 @@ func writeVerdict(w *bytes.Buffer, p Plan) {
 	if p.OmittedReasons > 0 {
 		fmt.Fprintf(w, "  - and %s more\n", quantity.Number(p.OmittedReasons))
 	}
-	if slices.ContainsFunc(p.Reasons, isSign) {
-		fmt.Fprintf(w, "  %s\n", expectedChangesHint)
+	for _, hint := range p.signHints() {
+		fmt.Fprintf(w, "  %s\n", hint)
 	}
 	w.WriteString(p.SuggestionsText())
 }
@@ -98,6 +97,9 @@ func (p Plan) SuggestionsText() string {
 		fmt.Fprintf(&text, "  %s:\n", printable(s.Place))
 		for _, line := range s.Lines {
 			fmt.Fprintf(&text, "    %s\n", printable(line))
+		}
+		for _, note := range s.Notes {
+			fmt.Fprintf(&text, "  %s\n", printable(note))
 		}
 	}
 	return text.String()

@@ -46,7 +46,7 @@ func MetadataSchema() Schema {
 		"geometryType": suggested(model.GeometryTypes()), "srid": Schema{"type": "integer", "minimum": 0, "maximum": model.MaxSRID},
 		"properties": listOf(property), "fields": listOf(property), "bbox": listOf(typed("number")), "enabled": typed("boolean"),
 		"storage": typed("object"), "extent": typed("object"), "query": typed("object"), "sqlView": typed("object"), "license": license,
-		"access": suggested(accessValues()), "checks": listOf(checkSchema()), model.ExpectedChangesKey: listOf(Schema{"enum": model.SignCodes()}),
+		"access": suggested(accessValues()), "checks": listOf(checkSchema()), model.ExpectedChangesKey: expectedChangesSchema(),
 		"minZoom": zoom, "maxZoom": zoom, changeLimitsKey: changeLimitsSchema(),
 		"time": object(timeKeys(), nil), "crs": listOf(Schema{"type": []string{"integer", "string"}}),
 	}, "id")

@@ -100,16 +100,30 @@ func shortened(plan catalog.Plan, keep int) catalog.Plan {
 	plan.Migrations, plan.Warnings = firstOf(plan.Migrations, keep), firstOf(plan.Warnings, keep)
 	plan.ExistingWarnings = firstOf(plan.ExistingWarnings, keep)
 	plan.Suggestions = plan.Suggestions[:min(keep, len(plan.Suggestions))]
+	plan.Added = slices.Clone(plan.Added)
+	for i := range plan.Added {
+		plan.Added[i].Data = shortenedData(plan.Added[i].Data, keep)
+	}
 	plan.Modified = slices.Clone(plan.Modified)
 	for i := range plan.Modified {
 		line := &plan.Modified[i]
 		line.Fields, line.Values = firstOf(line.Fields, keep), line.Values[:min(keep, len(line.Values))]
-		if line.Data != nil && line.Data.Columns != nil {
-			data := *line.Data
-			data.Columns, line.Data = shortenedColumns(*data.Columns, keep), &data
-		}
+		line.Data = shortenedData(line.Data, keep)
 	}
 	return plan
+}
+
+// shortenedData returns a copy with shorter lists of columns and signs, or nil for nil.
+func shortenedData(data *datachange.Summary, keep int) *datachange.Summary {
+	if data == nil {
+		return nil
+	}
+	short := *data
+	short.Signs = short.Signs[:min(keep, len(short.Signs))] // each column can have the sign contact-details
+	if short.Columns != nil {
+		short.Columns = shortenedColumns(*short.Columns, keep)
+	}
+	return &short
 }
 
 // shortenedColumns is for files with thousands of columns.

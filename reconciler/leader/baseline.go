@@ -10,7 +10,6 @@ import (
 
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/internal/capture"
-	"github.com/honua-io/honua-gitops/internal/changelimit"
 	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/internal/planning"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
@@ -46,7 +45,9 @@ func (w *BranchWatcher) baseline(state *fsm.State, env *fsm.Environment) (*basel
 	b.stored, b.refuses, b.compare = w.storedData(state), state.RefusesData, w.Compare
 	b.fallback = planning.FallbackPolicy(state, env.Name)
 	b.dialect, b.signs = dialect, planning.SignRulesOf(state, env.Name)
-	b.signs.LastCaptures = func() map[string]changelimit.Counts { return capture.LastCounts(state, env.Name) }
+	b.signs.LastCaptures = func(compare planning.Compare) map[string]planning.LastCapture {
+		return capture.LastChanges(state, env.Name, compare)
+	}
 	b.commit = env.SyncedCommit
 	if b.commit == "" {
 		b.commit = env.Active.Commit

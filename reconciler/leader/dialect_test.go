@@ -7,6 +7,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/gitsync"
 	"github.com/honua-io/honua-gitops/internal/checkout"
+	"github.com/honua-io/honua-gitops/internal/format"
 	"github.com/honua-io/honua-gitops/internal/model"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
@@ -191,5 +192,23 @@ func TestWarningsAreBounded(t *testing.T) {
 	c.needs = model.DialectV3
 	if c.waits(newRig(t).store.State()) {
 		t.Error("a commit that was read waits for a format")
+	}
+}
+
+// Dialect 9 stores a rule for removed features that equals the default. An upgrade alone must not change the digest for that.
+func TestStatedDefaultLossRuleIsStoredFromTheNextChangeOn(t *testing.T) {
+	commit := func(trees int) *gitsync.Reading {
+		reading := treesOf("c1", trees)
+		reading.Policy = []byte("environments: {prod: {removedFeaturesRisk: {share: 0.5, risk: High}}}")
+		return reading
+	}
+	released := prepare("prod", "main", baseline{dialect: format.DialectChangeLimits}, commit(10))
+	upgraded := baseline{dialect: format.DialectOneLossRule, digest: released.Digest}
+	for trees, wantStored := range map[int]bool{10: false, 11: true} {
+		c := prepare("prod", "main", upgraded, commit(trees))
+		stored := strings.Contains(string(c.next.GetCanonical()), "removedFeaturesRisk")
+		if _, err := policy.FromNormalised(c.next.GetCanonical()); err != nil || stored != wantStored || (c.Digest == released.Digest) == wantStored {
+			t.Errorf("with %d trees, the digest is %s after %s, and the policy %s (%v)", trees, c.Digest, released.Digest, c.next.GetCanonical(), err)
+		}
 	}
 }

@@ -26,7 +26,7 @@ func planOf(state *fsm.State, e *fsm.Event) catalog.Plan {
 		return catalog.Plan{} // the message says what matters without it
 	}
 	notices := planning.NewNotices(state, nil, func(string) bool { return false }) // a target may be for one environment only
-	plan.Warnings = slices.Concat(notices.Texts(d), gateWarnings(d), plan.Warnings)
+	plan.Warnings = slices.Concat(planning.NoticeTexts(notices.Of(d)), gateWarnings(d), plan.Warnings)
 	return plan.WithoutFilters()
 }
 

@@ -221,3 +221,38 @@ func TestConfirmationGroupsReasonsAndNamesUnopenedLayers(t *testing.T) {
 	p.press("Approve")
 	p.await("no unopened layer", `document.querySelector('dialog')?.innerText.includes('not opened') === false`)
 }
+
+// The layer with the phone number is not the one that is open, and another reason has a higher risk.
+func TestContactDetailsOfEveryLayerAreAboveTheMapAndInTheConfirmation(t *testing.T) {
+	c := startApproved(t, 1)
+	commit := func(valves string) string {
+		c.Repo.Write("environments/production/datasources.json",
+			`{"datasources":[{"id":"csv","type":"CSV","path":"hydrants.csv"},{"id":"more","type":"CSV","path":"valves.csv"}]}`)
+		c.Repo.Write("environments/production/metadata.json", `{"services":[{"id":"gis-service","title":"GIS","layers":[
+			{"id":"hydrants","title":"Hydrants","datasource":"csv"},{"id":"valves","title":"Valves","datasource":"more"}]}]}`)
+		c.Repo.Write("environments/production/valves.csv", valves)
+		commit := c.Repo.Commit("Export the network")
+		c.CLI("environment", "sync", "production")
+		return commit
+	}
+	c.Repo.Write("environments/production/hydrants.csv", hydrants(0, "500"))
+	first := commit(hydrants(0, "500"))
+	c.CLI("deployment", "approve", waiting(t, c)).Expect(t, 0)
+	c.AwaitServed("production", first)
+	c.Repo.Write("environments/production/hydrants.csv", hydrants(0.002, "500"))
+	c.Repo.Write(".gitops/deployment-policy.yaml", "environments: {production: {minimumApprovers: 2}}")
+	commit(strings.Replace(hydrants(0, "750"), "Hydrant 99,", "Key: 617-555-0142,", 1))
+
+	const reason = "valves: readers gain values that look like phone numbers or email addresses, in the column name"
+	p := openBrowser(t)
+	p.open(address(c.Nodes[0]) + "/ui/deployments/" + waiting(t, c) + "?layer=hydrants")
+	p.await("the sign above the map", fmt.Sprintf(`document.querySelector('.review-reasons')?.innerText.includes(%q)`, reason))
+	p.press("Approve")
+	p.await("the sign in the confirmation", fmt.Sprintf(`document.querySelector('dialog')?.innerText.includes(%q)`, reason))
+	p.press("Back")
+	p.press("show the values")
+	p.await("only the row with the number", `(() => {
+		const rows = [...document.querySelectorAll('table.changed tbody tr')];
+		return rows.length === 1 && rows[0].innerText.includes('617-555-0142');
+	})()`)
+}

@@ -1,5 +1,9 @@
 package view
 
+import (
+	"github.com/honua-io/honua-gitops/internal/changelimit"
+)
+
 import pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 
 // CapturedTable is a database table whose layers are served from captures.
@@ -71,10 +75,13 @@ type LayerChanges struct {
 	Layer string `json:"layer"`
 	// Features is the size of the layer before the capture.
 	Features uint64 `json:"features"`
-	Compared bool   `json:"compared"`
-	Removed  uint64 `json:"removed"`
-	Added    uint64 `json:"added"`
-	Moved    uint64 `json:"moved"`
+	// FeaturesAfter is its size afterwards, and Located counts those with a geometry, if that is known.
+	FeaturesAfter uint64  `json:"featuresAfter"`
+	Located       *uint64 `json:"located,omitempty"`
+	Compared      bool    `json:"compared"`
+	Removed       uint64  `json:"removed"`
+	Added         uint64  `json:"added"`
+	Moved         uint64  `json:"moved"`
 	// Changed is the number of values that change in ChangedColumn.
 	Changed       uint64   `json:"changed"`
 	ChangedColumn string   `json:"changedColumn"`
@@ -83,12 +90,13 @@ type LayerChanges struct {
 
 // LayerLimits are change limits of one layer.
 type LayerLimits struct {
-	Layer   string            `json:"layer"`
-	Removed string            `json:"removed"`
-	Added   string            `json:"added"`
-	Moved   string            `json:"moved"`
-	Changed string            `json:"changed"`
-	Columns map[string]string `json:"columns,omitempty"`
+	Layer   string              `json:"layer"`
+	Removed string              `json:"removed"`
+	Added   string              `json:"added"`
+	Moved   string              `json:"moved"`
+	Changed string              `json:"changed"`
+	Columns map[string]string   `json:"columns,omitempty"`
+	Bounds  *changelimit.Bounds `json:"bounds,omitempty"`
 	// InEffect is false if they apply only from the next deployment on.
 	InEffect bool `json:"inEffect"`
 }
@@ -98,14 +106,23 @@ func NewLayerLimits(list []*pb.LayerLimits) []LayerLimits {
 	return each(list, func(l *pb.LayerLimits) LayerLimits {
 		return LayerLimits{
 			Layer: l.GetLayer(), Removed: l.GetRemoved(), Added: l.GetAdded(), Moved: l.GetMoved(), Changed: l.GetChanged(),
-			Columns: l.GetColumns(), InEffect: l.GetInEffect(),
+			Columns: l.GetColumns(), InEffect: l.GetInEffect(), Bounds: newBounds(l.GetBounds()),
 		}
 	})
 }
 
+func newBounds(m *pb.LayerBounds) *changelimit.Bounds {
+	if m == nil {
+		return nil
+	}
+	bounds := &changelimit.Bounds{Min: int(m.GetMin()), Max: int(m.GetMax())}
+	copy(bounds.Box[:], m.GetBbox())
+	return bounds
+}
+
 func newLayerChanges(c *pb.LayerChanges) LayerChanges {
 	return LayerChanges{
-		Layer: c.GetLayer(), Features: c.GetFeatures(), Compared: c.GetCompared(),
+		Layer: c.GetLayer(), Features: c.GetFeatures(), FeaturesAfter: c.GetFeaturesAfter(), Located: c.Located, Compared: c.GetCompared(),
 		Removed: c.GetRemoved(), Added: c.GetAdded(), Moved: c.GetMoved(),
 		Changed: c.GetChanged(), ChangedColumn: c.GetChangedColumn(), Exceeded: texts(c.GetExceeded()),
 	}

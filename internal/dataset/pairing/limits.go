@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"math"
+	"time"
 
 	"github.com/honua-io/honua-gitops/internal/changelimit"
 	"github.com/honua-io/honua-gitops/internal/datachange"
@@ -14,11 +15,11 @@ import (
 const maxStrayIDs = 4
 
 // LimitCounts returns what change limits count (I29). srid is the CRS of the layer's source, in which its coordinate
-// columns may be. It fails only if the context ends.
+// columns may be. asOf is when the new side was read or committed. It fails only if the context ends.
 //
 // A plan shows the explanation with the fewest differences, which a limit must not rely on: if a table loses 15 % of its
 // rows and gains as many with the same values, they look like moves. So features with stable ids are always counted by id.
-func (r *Result) LimitCounts(ctx context.Context, srid int) (changelimit.Counts, error) {
+func (r *Result) LimitCounts(ctx context.Context, srid int, asOf time.Time) (changelimit.Counts, error) {
 	counted := r
 	stable := r.matcher.by == datachange.MatchedByID
 	renumbered := r.Change.Renumbered
@@ -39,7 +40,7 @@ func (r *Result) LimitCounts(ctx context.Context, srid int) (changelimit.Counts,
 		Removed: c.Removed + c.LostGeometry, LostGeometry: c.LostGeometry, Added: c.Added, Moved: c.Moved - c.LostGeometry,
 		Unrecognized: counted.unrecognized(), StableIDs: stable,
 		IDs: renumbered, IDColumn: r.matcher.next.IDColumn,
-		Columns: counted.columnCounts(srid),
+		Columns: counted.columnCounts(srid, asOf),
 	}, ctx.Err()
 }
 
@@ -120,11 +121,12 @@ func (m *matcher) keepsKey(i, j int32, keys []int) bool {
 }
 
 // columnCounts returns the columns in which a value changes.
-func (r *Result) columnCounts(srid int) (counts []changelimit.ColumnCount) {
-	routine := r.routineChanges(srid)
+func (r *Result) columnCounts(srid int, asOf time.Time) (counts []changelimit.ColumnCount) {
+	routine, future := r.routineChanges(srid, asOf)
 	for column, count := range r.tally.columns {
 		if count.changed > 0 {
-			counts = append(counts, changelimit.ColumnCount{Name: r.matcher.columns[column].Name, Changed: count.changed, Routine: routine[column]})
+			name := r.matcher.columns[column].Name
+			counts = append(counts, changelimit.ColumnCount{Name: name, Changed: count.changed, Routine: routine[column], Future: future[column]})
 		}
 	}
 	return counts

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/google/go-cmp/cmp"
 
@@ -13,7 +14,7 @@ import (
 
 func limitCounts(t *testing.T, before, after Side, srid int) changelimit.Counts {
 	t.Helper()
-	counts, err := mustCompare(t, before, after).LimitCounts(t.Context(), srid)
+	counts, err := mustCompare(t, before, after).LimitCounts(t.Context(), srid, time.Date(2030, 1, 1, 0, 0, 0, 0, time.UTC))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"math"
 	"strconv"
+	"time"
 
 	"github.com/paulmach/orb"
 
@@ -19,11 +20,15 @@ const (
 	projectedSlack = 10 // in the unit of the CRS
 )
 
+// clockSlack is how far a date may lie after its load, because of time zones and wrong clocks.
+const clockSlack = 24 * time.Hour
+
 // routineChanges counts, for each column, the changes that every good load has: a date that moves forward, and a
-// coordinate that follows its geometry.
-func (r *Result) routineChanges(srid int) []int {
+// coordinate that follows its geometry. future counts those of the dates that lie too far after asOf.
+func (r *Result) routineChanges(srid int, asOf time.Time) (routine, future []int) {
 	m := r.matcher
-	routine := make([]int, len(m.columns))
+	routine = make([]int, len(m.columns))
+	future = make([]int, len(m.columns))
 	hasDates := false
 	for column, count := range r.tally.columns {
 		hasDates = hasDates || (count.changed > 0 && m.isDate(column))
@@ -43,12 +48,15 @@ func (r *Result) routineChanges(srid int) []int {
 			switch {
 			case m.isDate(column) && dates.movesForward(was, is):
 				routine[column]++
+				if dates.later.After(asOf.Add(clockSlack)) {
+					future[column]++
+				}
 			case moved && coordinates.axesOf(was, m.old.geometry(i))&coordinates.axesOf(is, m.next.geometry(j)) != 0:
 				routine[column]++
 			}
 		}
 	}
-	return routine
+	return routine, future
 }
 
 func (m *matcher) isDate(column int) bool {
@@ -59,6 +67,7 @@ func (m *matcher) isDate(column int) bool {
 type dateTest struct {
 	was, is []byte
 	forward bool
+	later   time.Time // is, parsed
 }
 
 func (t *dateTest) movesForward(was, is []byte) bool {
@@ -70,7 +79,7 @@ func (t *dateTest) movesForward(was, is []byte) bool {
 	}
 	earlier, _, wasDate := instant.Parse(string(rawjson.Text(was)))
 	later, _, isDate := instant.Parse(string(rawjson.Text(is)))
-	*t = dateTest{was: was, is: is, forward: wasDate && isDate && later.After(earlier)}
+	*t = dateTest{was: was, is: is, forward: wasDate && isDate && later.After(earlier), later: later}
 	return t.forward
 }
 

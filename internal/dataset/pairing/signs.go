@@ -20,6 +20,8 @@ type Evidence struct {
 	Since model.Dialect
 	// Rows yields the affected rows of the new table in ascending order. It may read both tables.
 	Rows iter.Seq[int]
+	// Columns are set for contact-details instead of Message, because each of them gets its own sign.
+	Columns []string
 }
 
 // findSigns looks for the signs of a broken export that need pairs. Most detectors decide from the tally that they need

@@ -11,6 +11,8 @@ const (
 	maxPhoneDigits = 17 // the 15 of E.164, after the prefix 00
 	maxGroups      = 8
 	maxGapRunes    = 3 // between two groups of digits, as in ") -"
+
+	fullWidthLead = 0xef // the first byte of a full-width character in UTF-8
 )
 
 // phoneLabels are the endings of words that announce a phone number.
@@ -31,7 +33,6 @@ var groupings = []struct {
 
 // indexPhone returns the byte offset of the first phone number in text, or -1.
 func indexPhone(text string) int {
-	const fullWidthLead = 0xef // the first byte of such a character in UTF-8
 	if strings.IndexByte(text, fullWidthLead) < 0 {
 		return indexNarrowPhone(text)
 	}
@@ -124,8 +125,10 @@ func startsWithPhone(text, before string) bool {
 func endsToken(after string) bool {
 	next := byteAt(after, 0)
 	switch next {
-	case '.', ':', '-', '/', '_':
+	case '.', ':', '/':
 		return !isDigit(byteAt(after, 1))
+	case '-', '_': // as in a UUID
+		return !isAlphanumeric(byteAt(after, 1))
 	case 'x': // an extension
 		return true
 	}

@@ -2,12 +2,16 @@ package profile
 
 import (
 	"encoding/json"
+	"fmt"
+	"math/rand/v2"
 	"reflect"
 	"slices"
 	"strconv"
 	"strings"
 	"testing"
 	"unicode/utf8"
+
+	"github.com/honua-io/honua-gitops/test/seed"
 )
 
 // add passes a value on as a database does if it is a string, and otherwise as a file does.
@@ -45,8 +49,22 @@ func TestPhoneNumbersAreFoundAloneAndInRemarks(t *testing.T) {
 		"030 1234567 / 030 7654321", "since 2019 030 1234567", "０７３－４４１－２０００", "07357-2-0000",
 	} {
 		for _, text := range []string{number, "Key with Ms Example, " + number + ". Ring twice"} {
-			if summarize(text).Phones.Count != 1 {
+			encoded, _ := json.Marshal(text) // a string always has JSON
+			if summarize(text).Phones.Count != 1 || !HasContactDetails(encoded) {
 				t.Errorf("no phone number is found in %q", text)
+			}
+		}
+	}
+}
+
+func TestGeneratedIdsAreNoContactDetails(t *testing.T) {
+	random := rand.New(rand.NewPCG(seed.Get(t), 0))
+	for range 100_000 {
+		hex := fmt.Sprintf("%016X%016X", random.Uint64()>>random.IntN(16), random.Uint64())
+		uuid := strings.Join([]string{hex[:8], hex[8:12], hex[12:16], hex[16:20], hex[20:]}, "-")
+		for _, id := range []string{hex, uuid, "{" + uuid + "}", "urn:uuid:" + strings.ToLower(uuid)} {
+			if HasContactDetails([]byte(strconv.Quote(id))) {
+				t.Fatalf("%s counts as a contact detail", id)
 			}
 		}
 	}

@@ -59,6 +59,12 @@ type version struct {
 	// limits is the value of changeLimits, or "". legacy gives the version the dialect of 0.7.0, which has no limits.
 	limits string
 	legacy bool
+	// ownLimits is the value of changeLimits for the layer a alone, or "".
+	ownLimits string
+	// released gives it the dialect of 0.8.0.
+	released bool
+	// private restricts the layers to the readers of their service.
+	private bool
 	// renamed gives the data source another id.
 	renamed bool
 	// swapped makes the layer a read the table a2.
@@ -121,6 +127,9 @@ func (v version) files(environment string) []catalog.File {
 	if v.filtered {
 		keys += `, "filter": "secret = false"`
 	}
+	if v.private {
+		keys += `, "access": "private"`
+	}
 	if v.limits != "" {
 		keys += `, "changeLimits": ` + v.limits
 	}
@@ -136,6 +145,10 @@ func (v version) files(environment string) []catalog.File {
 	}
 	var layers []string
 	for _, layer := range layerIDs() {
+		keys := keys
+		if layer == "a" && v.ownLimits != "" {
+			keys += `, "changeLimits": ` + v.ownLimits
+		}
 		if v.has(layer) || (layer == "a" && !v.removed) {
 			layers = append(layers, fmt.Sprintf(`{"id": %q, "title": "%d", "datasource": %q, "table": %q, "enabled": %t,
 				"geometryColumn": "geom", "geometryType": "Point", "srid": %d%s}`,
@@ -424,6 +437,9 @@ func (c *cluster) commit(v version, critical bool) string {
 	files := content.Bundle{Dialect: model.Dialect(c.store.State().Meta().Format), Files: v.files(c.env)}
 	if v.legacy {
 		files.Dialect = format.DialectCaptures
+	}
+	if v.released {
+		files.Dialect = format.DialectChangeLimits
 	}
 	encoded, digest, err := content.Encode(files)
 	c.must(err)

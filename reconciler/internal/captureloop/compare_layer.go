@@ -39,6 +39,9 @@ func (c *tableComparison) compareLayer(ctx context.Context, layer *model.Layer) 
 	l.nameIDColumn()
 	l.keepExpectedChanges()
 	l.addSigns()
+	if len(l.change.Limits()) > 0 {
+		l.change.History = capture.History(slices.Collect(c.state.Captures(c.on.environment, c.on.Name)), layer, &c.rows.Header)
+	}
 	return l
 }
 
@@ -81,11 +84,14 @@ func (l *layerComparison) compareFeatures(ctx context.Context) {
 		return l.oldTable.Model(l.on.environment, capture.FileOf(l.base), layer)
 	}
 	after := func(file capture.File, layer *model.Layer) *model.Model {
-		return l.on.Model(l.on.environment, file, layer)
+		m := l.on.Model(l.on.environment, file, layer)
+		m.AsOf = l.rows.taken
+		return m
 	}
 	switch {
 	case l.base == nil:
 		l.change = l.models(ctx, nil, after(l.rows.file, l.layer))
+		l.takeContactSigns(ctx, l.change)
 	case l.repeatsServedRows():
 		// No pairing is needed, so the layer cannot be too large for one.
 		l.change = l.models(ctx, before(l.old), after(capture.FileOf(l.base), l.layer))
@@ -97,7 +103,11 @@ func (l *layerComparison) compareFeatures(ctx context.Context) {
 		baseHeader := capture.ScopeOf(l.base).Header
 		was, is := alignLayers(l.old, l.layer, &baseHeader, &l.rows.Header)
 		l.change = l.models(ctx, before(was), after(l.rows.file, is))
-		takeChecks(&l.change, l.models(ctx, nil, after(l.rows.file, l.layer)))
+		whole := *l.layer
+		whole.RetainedLimits = whole.RetainedLimits.With(l.old.Limits()...) // so that their bounds are measured too
+		checked := l.models(ctx, nil, after(l.rows.file, &whole))
+		takeChecks(&l.change, checked)
+		l.takeContactSigns(ctx, checked)
 		shownHeader := capture.ScopeOf(cmp.Or(l.served, l.base)).Header
 		addUnlistedColumns(&l.change, l.layer, &shownHeader, &l.rows.Header)
 	}
@@ -126,7 +136,7 @@ func (l *layerComparison) addSigns() {
 	signs := l.change.Change.Signs
 	earlier := l.base
 	if earlier == nil {
-		signs = firstSigns(l.change.Change, l.servedBy != nil)
+		signs = slices.Concat(firstSigns(l.change.Change, l.servedBy != nil), signs)
 		// Another layer may show other columns of the table.
 		earlier = cmp.Or(l.state.Capture(l.on.record(l.state).Published()), l.last)
 	}
@@ -140,10 +150,19 @@ func sharesColumns(layer *model.Layer, earlier *fsm.Capture, rows rowSet) bool {
 	return header.Has(was)
 }
 
-// takeChecks replaces the results of a comparison's checks, which ran on an aligned layer, by those of the real one.
+// takeChecks replaces the results of a comparison's checks and bounds, which judged an aligned layer, by those of the real one.
 func takeChecks(change *catalog.LayerData, checked catalog.LayerData) {
 	change.Problems = checked.Problems
 	change.FailedChecks = checked.FailedChecks
+	change.Failure = cmp.Or(change.Failure, checked.Failure)
+	switch {
+	case checked.Counts == nil: // the layer has no bounds
+	case change.Counts == nil: // the files are equal, but the real layer may show more of them
+		change.Counts = checked.Counts
+		change.LimitsBefore = checked.Layer.Limits()
+	default:
+		change.Counts.To = checked.Counts.To
+	}
 	if checked.ImportError != nil {
 		change.ImportError = checked.ImportError
 	}

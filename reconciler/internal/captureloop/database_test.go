@@ -27,6 +27,8 @@ type row struct {
 	secret bool
 	// moves and edits count how often its geometry and its name have changed.
 	moves, edits int
+	// phone puts a phone number into its name.
+	phone bool
 }
 
 // places returns rows with the ids 1 to count, of which every tenth is secret.
@@ -252,6 +254,9 @@ func writeRows(to io.Writer, header capturefile.Header, request capturefile.Requ
 			point(x, y),
 			fmt.Appendf(nil, `"%s %d%s"`, request.Layers[0].Table[:1], r.id, strings.Repeat("a", r.edits)),
 			[]byte(strconv.FormatBool(r.secret)),
+		}
+		if r.phone {
+			cells[2] = fmt.Appendf(nil, `"call 617-555-%04d"`, r.id)
 		}
 		if hasOwner {
 			cells = append(cells, fmt.Appendf(nil, `"owner %d"`, r.id))

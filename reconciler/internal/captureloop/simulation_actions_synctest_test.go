@@ -251,7 +251,10 @@ func changeCaptureSettings(s *simulation, v *version) {
 	v.capture = seed.Pick(s.random, everyHour, everyHour, onRequest, onRequest, onRequest, alwaysApproved, notCaptured)
 }
 
-func changeLimits(s *simulation, v *version) { v.limits = seed.Pick(s.random, limitChoices()...).text }
+func changeLimits(s *simulation, v *version) {
+	choices := slices.DeleteFunc(limitChoices(), func(choice limitChoice) bool { return choice.bounded && !s.upgraded() })
+	v.limits = seed.Pick(s.random, choices...).text
+}
 
 func changeEverything(s *simulation, v *version) {
 	v.filtered = s.random.IntN(2) == 0

@@ -18,15 +18,26 @@ func exactly(count int) allowance { return func(int) int { return count } }
 type limitChoice struct {
 	text                           string
 	removed, added, moved, changed allowance
+	// bounded means that the text has simulatedBounds.
+	bounded bool
+}
+
+// simulatedBounds is left by a row at the eastern edge of the table that moves twice.
+const simulatedBounds = `"bounds": {"min": 60, "max": 115, "bbox": [9, 49, 10.12015, 51]}`
+
+func exceedsBounds(rows []row) bool {
+	return len(rows) < 60 || len(rows) > 115 || slices.ContainsFunc(rows, func(r row) bool { return r.id%13 == 12 && r.moves > 1 })
 }
 
 func limitChoices() []limitChoice {
 	unlimited := exactly(math.MaxInt)
 	return []limitChoice{
-		{"", percent(5), percent(20), percent(20), percent(20)},
-		{`{"removed": "40%", "added": "any", "moved": "45%", "changed": "any"}`, percent(40), unlimited, percent(45), unlimited},
-		{`{"removed": "40%", "added": "60%", "columns": {"name": "40%"}}`, percent(40), percent(60), percent(20), percent(40)},
-		{`{"removed": 0, "added": 3, "moved": 1, "changed": "5%"}`, exactly(0), exactly(3), exactly(1), percent(5)},
+		{"", percent(5), percent(20), percent(20), percent(20), false},
+		{`{"removed": "40%", "added": "any", "moved": "45%", "changed": "any"}`, percent(40), unlimited, percent(45), unlimited, false},
+		{`{"removed": "40%", "added": "60%", "columns": {"name": "40%"}}`, percent(40), percent(60), percent(20), percent(40), false},
+		{`{"removed": 0, "added": 3, "moved": 1, "changed": "5%"}`, exactly(0), exactly(3), exactly(1), percent(5), false},
+		{"{" + simulatedBounds + "}", unlimited, unlimited, unlimited, unlimited, true},
+		{"{" + simulatedBounds + `, "moved": "10%"}`, unlimited, unlimited, percent(10), unlimited, true},
 	}
 }
 
@@ -76,6 +87,9 @@ func (l *limitModel) exceeded(old, next []row) string {
 	added := len(next) - len(old) + removed
 	for _, c := range l.inEffect {
 		size := len(old)
+		if c.bounded && !slices.Equal(old, next) && exceedsBounds(next) {
+			return fmt.Sprintf("%d rows are outside the bounds of %q", len(next), c.text)
+		}
 		if removed > c.removed(size) || added > c.added(size) || moved > c.moved(size) || changed > c.changed(size) {
 			return fmt.Sprintf("%d rows: %d removed, %d added, %d moved, %d changed; the limits are %q", size, removed, added, moved, changed, c.text)
 		}

@@ -7,6 +7,7 @@ import (
 	"io"
 	"os"
 	"path"
+	"time"
 
 	"github.com/honua-io/honua-gitops/internal/dataset"
 	"github.com/honua-io/honua-gitops/internal/fileformat"
@@ -37,6 +38,8 @@ type files struct {
 	temporary []string
 	// ownIndexes means that the indexes are closed with the files.
 	ownIndexes bool
+	// asOf is when the new data were committed or read.
+	asOf time.Time
 }
 
 // files returns the data files of one call. The caller closes them.
@@ -62,6 +65,7 @@ func (f *files) view(ctx context.Context, source *model.DataSource, layer *model
 		return nil, err
 	}
 	v.indexKey = spec.Key()
+	v.asOf = f.asOf
 	v.fileName = path.Base(spec.Files[0].Path)
 	if source.Type == fileformat.Capture {
 		v.kind = captureView

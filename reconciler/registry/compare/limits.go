@@ -2,6 +2,7 @@ package compare
 
 import (
 	"context"
+	"time"
 
 	"github.com/honua-io/honua-gitops/internal/changelimit"
 	"github.com/honua-io/honua-gitops/internal/geo"
@@ -49,4 +50,14 @@ func unknownLimitColumns(model *model.Model, v *view) (problems []model.Problem)
 		problems = append(problems, finding.Problem(model, v.layer))
 	}
 	return problems
+}
+
+// asOf returns when the data of a model were committed or read. m may be nil. An author can give a commit any time, so a
+// time in the future counts as the present.
+func asOf(m *model.Model) time.Time {
+	now := time.Now()
+	if m == nil || m.AsOf.IsZero() || m.AsOf.After(now) {
+		return now
+	}
+	return m.AsOf
 }

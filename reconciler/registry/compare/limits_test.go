@@ -41,6 +41,11 @@ func edited(count int, change func(*well)) []well {
 // wellVersion parses a layer on a CSV file, with some more lines of YAML.
 func (s store) wellVersion(t *testing.T, rows []well, lines ...string) planning.Version {
 	t.Helper()
+	return s.wellVersionIn(t, format.DialectNewest, rows, lines...)
+}
+
+func (s store) wellVersionIn(t *testing.T, dialect model.Dialect, rows []well, lines ...string) planning.Version {
+	t.Helper()
 	var text strings.Builder
 	text.WriteString("id,east,north,kind,status,checked\n")
 	for _, r := range rows {
@@ -62,7 +67,7 @@ services:
         idColumn: id
         ` + strings.Join(lines, "\n        ")
 	files := []catalog.File{{Path: "environments/production/metadata.yaml", Content: []byte(metadata)}}
-	parsed := catalog.ParseWith(format.DialectNewest, "production", files, []model.DataFile{data})
+	parsed := catalog.ParseWith(dialect, "production", files, []model.DataFile{data})
 	if parsed.Model == nil {
 		t.Fatal(parsed.Problems)
 	}

@@ -103,6 +103,13 @@ func (r *Review) compare(ctx context.Context) (err error) {
 		change.Signs = signsOf(r.signs, r.old, r.next)
 	} else {
 		change.Columns = &datachange.ColumnChanges{}
+		columns, err := pairing.ContactColumns(ctx, r.next.shown())
+		if err != nil {
+			return err
+		}
+		for _, column := range columns {
+			change.Signs = append(change.Signs, datachange.ContactDetails(column))
+		}
 	}
 	change.Incomplete = r.next != nil && r.next.index.Incomplete()
 	r.Change = withCountSigns(change)
@@ -120,6 +127,11 @@ func withCountSigns(change datachange.Summary) datachange.Summary {
 	var plan catalog.Plan
 	plan.AddData([]catalog.LayerData{{Layer: &model.Layer{}, Change: judged}})
 	change.Signs = plan.Modified[0].Data.Signs
+	for i, sign := range change.Signs {
+		if sign.IsContactDetails() { // a review does not know who reads the file
+			change.Signs[i].Status = datachange.SignWarning
+		}
+	}
 	return change
 }
 

@@ -28,6 +28,9 @@ func findSigns(ctx context.Context, old, next *view, result *pairing.Result) ([]
 		return slices.Concat(countDropped(old, next), hidden, newDefects(old, next, nil)), nil
 	}
 	found := slices.Concat(newDefects(old, next, result), result.Assess(), countDropped(old, next))
+	if contacts := result.FirstContacts(ctx); contacts.Code != "" {
+		found = append(found, contacts)
+	}
 	if next.kind == reviewView {
 		// A review must say nothing about hidden rows. It also has no policy, which in a plan rates lost geometries and columns.
 		return withTotalLoss(found, old, next, result.Change), nil
@@ -55,6 +58,12 @@ func countDropped(old, next *view) (found []pairing.Evidence) {
 // signsOf returns the signs as a plan stores them.
 func signsOf(found []pairing.Evidence, old, next *view) (signs []datachange.Sign) {
 	for _, e := range found {
+		for _, column := range e.Columns { // without rows, whose number a plan must not reveal
+			signs = append(signs, datachange.ContactDetails(column))
+		}
+		if len(e.Columns) > 0 {
+			continue
+		}
 		sign := datachange.Sign{Code: e.Code, Message: e.Message, Rows: firstRows(e, old, next)}
 		if next.index.Dialect() < e.Since {
 			sign.Status = datachange.SignWarning
@@ -99,7 +108,7 @@ func completeSigns(ctx context.Context, data *catalog.LayerData, p catalog.DataP
 	}
 	sameFile := p.Old.SHA256 == p.New.SHA256
 	if sameFile && p.Before.Filter != p.After.Filter { // the filter explains what comes and goes, and has a risk of its own
-		change.Signs = nil
+		change.Signs = slices.DeleteFunc(slices.Clone(change.Signs), func(sign datachange.Sign) bool { return !sign.IsContactDetails() })
 		return
 	}
 	if err == nil {
@@ -121,10 +130,17 @@ func completeSigns(ctx context.Context, data *catalog.LayerData, p catalog.DataP
 	}
 }
 
-// expectedSigns returns the codes that a layer lists both before and after a change: a commit cannot excuse itself.
+// expectedSigns returns the entries that a layer lists both before and after a change: a commit cannot excuse itself. Only a
+// new layer can, for contact details, or no layer with a phone number could be added in one step.
 func expectedSigns(p catalog.DataPair) []string {
-	if p.Before == nil || p.After == nil {
+	switch {
+	case p.After == nil:
 		return nil
+	case p.Before == nil:
+		return slices.DeleteFunc(p.After.ExpectedChanges(), func(entry string) bool {
+			_, isContact := model.ContactColumn(entry)
+			return !isContact
+		})
 	}
 	before := p.Before.ExpectedChanges()
 	return slices.DeleteFunc(p.After.ExpectedChanges(), func(code string) bool { return !slices.Contains(before, code) })

@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/json"
 	"slices"
+	"time"
 
 	"github.com/honua-io/honua-gitops/internal/changelimit"
 	"github.com/honua-io/honua-gitops/internal/datachange"
@@ -25,6 +26,8 @@ type view struct {
 	kind     viewKind
 	// limited means that change limits apply to the change that leads to this view.
 	limited bool
+	// asOf is when the data were committed or read.
+	asOf time.Time
 	// coordinateColumns are the columns of a CSV file from which its geometry is read. Only a review sets them.
 	coordinateColumns []string
 }
@@ -117,6 +120,18 @@ func (v *view) key() string {
 	return string(text)
 }
 
+// dateKey is the part of a comparison's key that depends on time. It is empty for most layers, so that they share results.
+func (v *view) dateKey() string {
+	isDate := func(p model.Property) bool { return p.Type == "date" || p.Type == "datetime" }
+	if !v.isCounted() || !slices.ContainsFunc(v.side.Columns, isDate) {
+		return ""
+	}
+	return v.asOf.UTC().Format(time.RFC3339)
+}
+
+// isCounted reports whether the change that leads to the view gets Counts. A capture without limits warns of the defaults.
+func (v *view) isCounted() bool { return v.limited || v.kind == captureView }
+
 // extent returns the box around the features, or nil if it is not known.
 func (v *view) extent() (box []float64) {
 	_ = v.guard(func() error {
@@ -137,6 +152,9 @@ type outcome struct {
 	Change datachange.Summary
 	// Counts is nil unless the new view is limited, or a capture.
 	Counts *changelimit.Counts
+
+	// contactColumns is the only field of the outcome of a contactSearch.
+	contactColumns []string
 }
 
 // unchanged is the outcome for a layer that shows the same features as before.
@@ -153,8 +171,8 @@ func compareViews(ctx context.Context, old, next *view) (found outcome, err erro
 		if err != nil {
 			return err
 		}
-		if next.limited || next.kind == captureView { // a capture without limits warns of the defaults
-			counts, err := result.LimitCounts(ctx, cmp.Or(next.layer.SRID, next.index.SRID()))
+		if next.isCounted() {
+			counts, err := result.LimitCounts(ctx, cmp.Or(next.layer.SRID, next.index.SRID()), next.asOf)
 			if err != nil {
 				return err
 			}
@@ -163,7 +181,7 @@ func compareViews(ctx context.Context, old, next *view) (found outcome, err erro
 		signs, err := findSigns(ctx, old, next, result)
 		found.Change = result.Change
 		found.Change.Signs = signsOf(signs, old, next)
-		return err
+		return cmp.Or(err, ctx.Err())
 	})
 	return found, err
 }

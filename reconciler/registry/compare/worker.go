@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io"
 	"runtime/debug"
+	"time"
 
 	"github.com/honua-io/honua-gitops/internal/dataset/index"
 	"github.com/honua-io/honua-gitops/internal/model"
@@ -31,11 +32,12 @@ type jobSide struct {
 	Kind                              viewKind
 	SRID                              int
 	Limited                           bool
+	AsOf                              time.Time
 }
 
 func (v *view) jobSide() jobSide {
 	return jobSide{
-		Index: v.index.Path(), FileName: v.fileName, Kind: v.kind, Limited: v.limited, SRID: v.layer.SRID,
+		Index: v.index.Path(), FileName: v.fileName, Kind: v.kind, Limited: v.limited, SRID: v.layer.SRID, AsOf: v.asOf,
 		IDColumn: v.layer.IDColumn, Filter: v.layer.Filter, Properties: v.layer.Properties,
 	}
 }
@@ -52,6 +54,7 @@ func (s jobSide) open(ctx context.Context) (*view, error) {
 	v.fileName = s.FileName
 	v.kind = s.Kind
 	v.limited = s.Limited
+	v.asOf = s.AsOf
 	return v, nil
 }
 

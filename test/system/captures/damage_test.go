@@ -42,8 +42,16 @@ type damagedTable struct {
 	columns              []string
 	// limits has removed, added, moved and changed, as the layer states them or by default.
 	limits map[string]string
+	// bounds is nil unless the layer states them.
+	bounds *tableBounds
 	// damage is what the last load did.
 	damage []string
+}
+
+// tableBounds are close to the first load of a table, so that some damage leaves them.
+type tableBounds struct {
+	least, most              int
+	west, south, east, north float64
 }
 
 // damageRun loads damaged rows into tables, and compares the verdicts with what its own SQL finds.
@@ -66,8 +74,12 @@ func TestRandomDamage(t *testing.T) {
 	r.Must(err)
 	defer r.db.Close(t.Context())
 	for source := range r.loadSources() {
-		for variant := range 6 {
-			r.addTable(source, &damagedTable{name: fmt.Sprintf("t%d_%d", source, variant), renumbered: variant >= 4, filtered: variant%2 == 1})
+		for variant := range 8 {
+			table := &damagedTable{name: fmt.Sprintf("t%d_%d", source, variant), renumbered: variant >= 4 && variant < 7, filtered: variant%2 == 1}
+			if variant >= 6 {
+				table.bounds = &tableBounds{}
+			}
+			r.addTable(source, table)
 		}
 	}
 	r.Start()
@@ -122,10 +134,19 @@ func (r *damageRun) addTable(source int, table *damagedTable) {
 	table.limits = map[string]string{"removed": "5%", "added": "20%", "moved": "20%", "changed": "20%"}
 	var stated []string
 	for _, key := range slices.Sorted(maps.Keys(table.limits)) {
+		if table.bounds != nil {
+			table.limits[key] = "any"
+		}
 		if r.random.IntN(3) == 0 {
 			table.limits[key] = seed.Pick(r.random, "10%", "30%", "25", "any")
 			stated = append(stated, key+": "+table.limits[key])
 		}
+	}
+	if b := table.bounds; b != nil {
+		r.Must(r.db.QueryRow(r.T.Context(), `SELECT count(geom) * 3 / 4, count(*) * 5 / 4, greatest(min(ST_XMin(geom)) - 0.03, -180),
+			greatest(min(ST_YMin(geom)) - 0.03, -90), least(max(ST_XMax(geom)) + 0.03, 180), least(max(ST_YMax(geom)) + 0.03, 90)
+			FROM `+table.name+` WHERE NOT (secret AND $1)`, table.filtered).Scan(&b.least, &b.most, &b.west, &b.south, &b.east, &b.north))
+		stated = append(stated, fmt.Sprintf("bounds: {min: %d, max: %d, bbox: [%v, %v, %v, %v]}", b.least, b.most, b.west, b.south, b.east, b.north))
 	}
 	if table.renumbered {
 		stated = append(stated, "columns: {id: any}")
@@ -198,6 +219,14 @@ func (r *damageRun) exceeded(table *damagedTable) (found []string) {
 			found = append(found, fmt.Sprintf("%s %d of %d, limit %s", key, count, features, table.limits[key]))
 		}
 	}
+	if b := table.bounds; b != nil {
+		var located, all, outside int
+		r.Must(r.db.QueryRow(r.T.Context(), `SELECT count(geom), count(*), count(*) FILTER (WHERE NOT ST_Intersects(geom, ST_MakeEnvelope($2, $3, $4, $5, 4326)))
+			FROM `+table.name+` WHERE NOT (secret AND $1)`, table.filtered, b.west, b.south, b.east, b.north).Scan(&located, &all, &outside))
+		if located < b.least || all > b.most || outside > 0 {
+			found = append(found, fmt.Sprintf("%d features, %d with a geometry and %d outside, bounds %+v", all, located, outside, *b))
+		}
+	}
 	return found
 }
 
@@ -209,7 +238,7 @@ func allowed(limit string, features int) int {
 	case err != nil:
 		return math.MaxInt
 	case isPercent:
-		return max(4, features*value/100)
+		return max(min(max(features/5, 1), 4), features*value/100)
 	}
 	return value
 }
@@ -233,7 +262,9 @@ func (r *damageRun) round() {
 
 func (r *damageRun) judge(table *damagedTable, c view.Capture) {
 	exceeded := r.exceeded(table)
-	atLimit := slices.ContainsFunc(c.Reasons, func(reason string) bool { return strings.Contains(reason, "; the limit is ") })
+	atLimit := slices.ContainsFunc(c.Reasons, func(reason string) bool {
+		return strings.Contains(reason, "; the limit is ") || strings.Contains(reason, " bounds.")
+	})
 	published := c.State == "Published"
 	verdict := "shows a sign"
 	switch {

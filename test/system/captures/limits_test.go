@@ -29,10 +29,6 @@ func (m *scenario) wantReason(layer, reason string) *view.Capture {
 func TestPrintedConfigurationLetsATableFluctuate(t *testing.T) {
 	t.Parallel()
 	m := newScenario(t, harness.Options{Nodes: 1})
-	policy := func(rule string) {
-		m.Repo.Write(".gitops/deployment-policy.yaml", "environments:\n  production:\n    requiresApproval: false\n"+
-			"    minimumRiskLevelForApproval: Critical\n    "+rule+"\n")
-	}
 	m.SQL("CALL fill('works', 300)")
 	m.Define("works", "gis:works", named)
 	m.Start()
@@ -41,7 +37,6 @@ func TestPrintedConfigurationLetsATableFluctuate(t *testing.T) {
 	review := m.CLI("capture", "show", m.wantReason("works", "the layer loses 200 of 300 features; the limit is 5 %").ID).Expect(t, 0).Out
 	printed := func(key string) string { return regexp.MustCompile(key + `: .*`).FindString(review) }
 	m.Define("works", "gis:works", named+", "+printed("changeLimits"))
-	policy(printed("removedFeaturesRisk"))
 	commit := m.Repo.Commit("Let the roadworks fluctuate")
 	m.Honua(0, "", "environment", "sync", production)
 	m.Honua(0, "the change limits rise: removed from 5 % to 75 %", "deployment", "plan", "-e", production)
@@ -55,7 +50,39 @@ func TestPrintedConfigurationLetsATableFluctuate(t *testing.T) {
 	m.SQL("DELETE FROM works WHERE id > 10")
 	m.wantReason("works", "the limit is 75 %")
 	history := m.CLI("capture", "list", "works", "-e", production).Expect(t, 0).Out
-	for _, line := range []string{`limits +75% +220% +20% +20%`, ` 95 \(90.5%\) ! +0 +0 +0`, ` 0 +190 \(190.0%\) +0 +0`} {
+	for _, line := range []string{`limits +75% +220 +20% +20%`, ` 95 \(90.5%\) ! +0 +0 +0`, ` 0 +190 \(190.0%\) +0 +0`} {
+		if !regexp.MustCompile(line).MatchString(history) {
+			t.Errorf("no line %q in\n%s", line, history)
+		}
+	}
+}
+
+// I29: the bounds that capture list prints fit a feed, and hold its damage.
+func TestListedBoundsFitAFeed(t *testing.T) {
+	t.Parallel()
+	m := newScenario(t, harness.Options{Nodes: 1})
+	m.SQL("CALL fill('outages', 40)")
+	m.Define("outages", "gis:outages", named)
+	m.Start()
+	list := func() string { return m.CLI("capture", "list", "outages", "-e", production).Expect(t, 0).Out }
+
+	m.SQL("TRUNCATE outages; CALL fill('outages', 130); DELETE FROM outages WHERE id <= 30")
+	held := m.wantReason("outages", "the layer loses 30 of 40 features")
+	m.Honua(0, "", "capture", "approve", held.ID, "--approver", "ann")
+	m.awaitServes("outages", 100, "place 31")
+	m.Honua(0, `max: 200`, "capture", "show", held.ID, "-o", "json")
+	m.Define("outages", "gis:outages", named+", "+regexp.MustCompile(`changeLimits: .*`).FindString(list()))
+	commit := m.Repo.Commit("Let the outages come and go")
+	m.Honua(0, "", "environment", "sync", production)
+	m.Honua(0, "bounds replace the default limits", "deployment", "plan", "-e", production)
+	m.Honua(0, "", "deployment", "approve", "-e", production, "--commit", commit, "--approver", "ann")
+
+	m.SQL("TRUNCATE outages; CALL fill('outages', 20)")
+	m.take("outages", "Published")
+	m.SQL("UPDATE outages SET geom = NULL WHERE id = 1")
+	m.wantReason("outages", "the layer has 19 features with a geometry; bounds.min is 20")
+	history := list()
+	for _, line := range []string{`limits +any +any +any +any +20 to 200 in \[`, `20 \(19 with a geometry\) ! min`} {
 		if !regexp.MustCompile(line).MatchString(history) {
 			t.Errorf("no line %q in\n%s", line, history)
 		}

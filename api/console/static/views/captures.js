@@ -7,6 +7,7 @@ import { badge, riskBadge } from '../badges.js';
 import { live } from '../live.js';
 import { loaded, section, table, when } from '../parts.js';
 import { count, number, riskOf, word } from '../text.js';
+import { expectedChangesHint } from './verdict.js';
 
 /**
  * @typedef {object} Capture
@@ -116,27 +117,44 @@ export function capturedTables(redraw) {
 }
 
 /**
- * Returns a function that reads the captures of a layer, the newest first. A layer that is not captured has none.
+ * @typedef {{ min?: string, max?: string, bbox: number[] }} Bounds
+ * @typedef {{ removed: string, added: string, moved: string, changed: string, columns?: Record<string, string>, bounds?: Bounds, inEffect?: boolean }} Limits
+ * @typedef {{ captures: Capture[], limits?: Limits[], suggestions?: import('./verdict.js').Suggestion[] }} History
+ */
+
+/**
+ * Returns a function that reads the captures of a layer, the newest first, and its limits. A layer that is not captured has none.
  * The result is undefined until the node has answered.
  * @param {string} layer
  * @param {() => void} redraw
- * @returns {(environment?: Environment) => Capture[] | undefined}
+ * @returns {(environment?: Environment) => History | undefined}
  */
 export function layerCaptures(layer, redraw) {
   /** @type {Loader} */
   const read = loaded();
   return (e) => {
-    if (!e?.capturedTables) return [];
+    if (!e?.capturedTables) return { captures: [] };
     const answer = read(revisionOf(e), () => call('CaptureService', 'ListCaptures', { environment: e.name, layer }), redraw);
     if (!answer.value && !answer.error) return undefined;
-    return answer.error && answer.error.status < 500 ? [] : answer.value?.captures ?? [];
+    return answer.error && answer.error.status < 500 ? { captures: [] } : { captures: [], ...answer.value };
   };
 }
 
-/** @param {Capture[]} captures */
-export function captureHistory(captures) {
+/** @param {History} history */
+export function captureHistory({ captures, limits = [], suggestions }) {
   const rows = captures.map((c) => [link(c), captureBadge(c), when(c.takenAt), number(c.rows), c.message || c.summary]);
-  return rows.length > 0 && section('Captures', table(['Capture', 'State', 'Taken', 'Rows', 'Changes'], rows, ''));
+  return rows.length > 0 && section('Captures',
+    limits.filter(({ inEffect }) => inEffect).map((one) => h('p.soft', limitsText(one))),
+    table(['Capture', 'State', 'Taken', 'Rows', 'Changes'], rows, ''),
+    expectedChangesHint({ suggestions }));
+}
+
+/** @param {Limits} limits */
+function limitsText({ removed, added, moved, changed, columns, bounds }) {
+  const counted = Object.entries({ removed, added, moved, changed }).filter(([, limit]) => !bounds || limit !== 'any');
+  const parts = [...counted, ...Object.entries(columns ?? {})].map(([name, limit]) => `${name} ${limit}`);
+  if (bounds) parts.unshift(`${number(bounds.min ?? 0)} to ${count(bounds.max ?? 0, 'feature')} in the box ${bounds.bbox.join(', ')}`);
+  return `Change limits: ${parts.join('; ')}.`;
 }
 
 /** @param {Capture[]} captures those that await approval */

@@ -72,7 +72,7 @@ export function page([id], redraw) {
   };
 
   async function approveAll(button, list) {
-    if (button.busy || !await confirmApproval(list.map((d) => ({ name: d.environment, plan: d.plan, unopened: maps.unopened(d.id, d.answer) })))) return;
+    if (button.busy || !await confirmApproval(list.map((d) => ({ name: d.environment, plan: d.plan, unopened: maps.unopened(d.id, d.answer), notices: d.answer?.deployment?.notices })))) return;
     const note = remarked();
     await decideAll(button, list, (d) => change('ApproveDeployment', { ...seen(d), ...note }).then((answer) => approved(d, answer.deployment)));
   }

@@ -11,6 +11,7 @@ import { isSerious, seriousReasons } from './verdict.js';
  * @property {string} name says where the change goes, such as production
  * @property {import('./verdict.js').Plan} plan
  * @property {string[]} [unopened] the changed layers that the approver has not looked at
+ * @property {{code: string, message: string}[]} [notices] those of the deployment
  */
 
 const LISTED = 10; // unopened layers
@@ -22,8 +23,9 @@ const LISTED = 10; // unopened layers
 export async function confirmApproval(approvals) {
   const serious = approvals.filter(({ plan }) => isSerious(plan.risk));
   if (!serious.length) return true;
-  const evidence = serious.map(({ name, plan, unopened }) => h('div.confirmed',
-    approvals.length > 1 && h('h3', name), seriousReasons(plan), unopenedLayers(unopened)));
+  const evidence = serious.map(({ name, plan, unopened, notices = [] }) => h('div.confirmed',
+    approvals.length > 1 && h('h3', name), seriousReasons(plan), unopenedLayers(unopened),
+    notices.filter(({ code }) => code === 'contacts_unchecked').map(({ message }) => h('p.notice.tone-wait', message))));
   const label = `Approve for ${approvals.map(({ name }) => name).join(', ')}?`;
   return Boolean(await ask({ label, evidence, submit: 'Approve anyway' }));
 }

@@ -62,7 +62,7 @@ export function page([id], redraw) {
       const activations = served && readActivations(active.activationIndex, () => call('EnvironmentService', 'ListActivations', { environment: now.environment, pageSize: 50 }), redraw);
       const undo = served && !activations.loading && rollBack(active, activations.value?.activations || [], live.deployments, { label: 'Roll back' });
       const plan = now.risk && first.value?.plan;
-      const decision = progress({ ...now, planId: first.value?.deployment?.planId, unopened: () => maps.unopened(id, first.value) }, plan, undo); // an approval names the plan that is shown
+      const decision = progress({ ...now, planId: first.value?.deployment?.planId, notices: first.value?.deployment?.notices, unopened: () => maps.unopened(id, first.value) }, plan, undo); // an approval names the plan that is shown
       const warnings = warningsOf([first.value]);
       deciding ||= ['AwaitingApproval', 'Pending'].includes(stateOf(now));
       return [
@@ -197,7 +197,7 @@ function buttons(d, asked, plan, undo) {
   const next = nextDecision(d.id);
   const shown = { ...plan, risk: isSerious(d.risk) && !isSerious(plan?.risk) ? d.risk : plan?.risk || d.risk }; // the plan may be missing, or out of date
   const approve = asked && action({
-    confirmed: () => (gated(d) ? confirmRollback(live.environments.get(d.environment)) : confirmApproval([{ name: d.environment, plan: shown, unopened: d.unopened() }])),
+    confirmed: () => (gated(d) ? confirmRollback(live.environments.get(d.environment)) : confirmApproval([{ name: d.environment, plan: shown, unopened: d.unopened(), notices: d.notices }])),
     ...common, label: 'Approve', role: 'approver', kind: isSerious(shown.risk) ? '' : 'primary', method: 'ApproveDeployment', request: () => ({ ...seen(d), ...remarked() }),
     done: (answer) => approved(d, answer.deployment),
   });

@@ -29,7 +29,8 @@ export function page([environment, layer], redraw) {
     close: () => map?.destroy(),
     draw() {
       const e = live.environments.get(environment);
-      const captures = readCaptures(e);
+      const captured = readCaptures(e);
+      const captures = captured?.captures;
       if (!live.ready || !captures) return [h('div.heading', h('h1', layer)), h('p.soft', 'Reading …')]; // or the page would start over
       const digest = `${e?.activeDigest} ${captures.find((capture) => capture.live)?.id}`;
       if (shown !== digest) { // nothing of another version stays on the page
@@ -78,7 +79,7 @@ export function page([environment, layer], redraw) {
         ways.value && use(ways.value),
         section('Features', page.error ? failed(page.error) : rows(page.value?.features || [], { ...view, pick, redraw, change: (more) => { Object.assign(view, more); redraw(); } }),
           (link('prev') || link('next')) && h('div.buttons', { 'data-key': 'pages' }, turn('prev', 'Previous'), turn('next', 'Next'))),
-        captureHistory(captures),
+        captureHistory(captured),
       ];
     },
   };

@@ -9,11 +9,18 @@ import { count, number, riskOf } from '../text.js';
  * @typedef {{code: string, risk: string, subject?: string, message: string, rows?: string}} Reason
  * @typedef {(layer: string, sign: string) => void} ShowRows shows the rows that raise a sign
  * @typedef {{risk?: string, reasons?: Reason[], omittedReasons?: string, added?: Change[], modified?: Change[],
- *   suggestions?: {place: string, lines: string[]}[]}} Plan
+ *   suggestions?: Suggestion[]}} Plan
+ * @typedef {{place: string, lines: string[], notes?: string[]}} Suggestion
  * @typedef {{data?: import('./features.js').DataChange}} Change
  */
 
 const KINDS = innerWidth > 640 ? 4 : 2; // kinds of reasons that are visible without a click
+const CONTACT_COLUMNS = 10; // columns with contact details that are visible without a click
+// Nobody is urged to expect these signs, because they guard private data.
+const guards = ['hidden-rows-appear', 'definition-changed', 'columns-shifted', 'contact-details'];
+
+/** @param {Reason} reason */
+const isContact = (reason) => reason.code === 'contact-details';
 
 /**
  * Shows the reasons for the risk of a plan, or nothing if the risk is Low.
@@ -24,7 +31,8 @@ export function riskReasons(plan, showRows) {
   if (!plan?.reasons?.length) return null;
   const signs = raisedSigns(plan);
   const deciding = plan.reasons.filter((reason) => reason.risk === plan.reasons?.[0].risk); // lower risks are folded
-  const byCode = groupByCode(deciding).slice(0, KINDS);
+  const contacts = plan.reasons.filter(isContact).slice(0, CONTACT_COLUMNS).map((reason) => [reason]); // whatever else the plan has
+  const byCode = [...contacts, ...groupByCode(deciding.filter((reason) => !isContact(reason))).slice(0, KINDS)];
   const shown = new Set(byCode.map(([first]) => first));
   const rest = plan.reasons.filter((reason) => !shown.has(reason));
   const omitted = Number(plan.omittedReasons ?? 0);
@@ -48,7 +56,8 @@ export function seriousReasons(plan) {
   const serious = reasons.filter((reason) => isSerious(reason.risk));
   const omitted = serious.length === reasons.length ? Number(plan.omittedReasons ?? 0) : 0;
   const text = (/** @type {Reason} */ reason) => [reasonText(reason, plan, signs), rowsLink(reason)];
-  const groups = groupByCode(serious, (reason) => reason.subject).map(([first, ...similar]) => h('li', text(first),
+  const apart = (/** @type {Reason} */ reason) => (isContact(reason) ? `${reason.subject} ${reason.message}` : reason.subject);
+  const groups = groupByCode(serious, apart).map(([first, ...similar]) => h('li', text(first),
     similar.length > 0 && h('details', h('summary', `and ${number(similar.length)} similar`), h('ul', similar.map((reason) => h('li', text(reason)))))));
   return h('div.reasons', h('p', riskBadge(riskOf(plan.risk)), serious.length > 0 && ' because'),
     h('ul', groups, omitted > 0 && h('li.soft', `and ${count(omitted, 'more reason')}`)));
@@ -65,9 +74,11 @@ export function expectedChangesHint(plan) {
   if (plan.suggestions?.length) {
     return h('div.suggestions', { 'data-key': 'suggestions' },
       h('p', 'If such changes are normal, this configuration lets them pass the limits and signs.'),
-      plan.suggestions.map(({ place, lines }) => [h('small', `In ${place}:`), h('pre', lines.join('\n'))]));
+      plan.suggestions.map(({ place, lines, notes = [] }) => [
+        h('small', `In ${place}:`), h('pre', lines.join('\n')), notes.map((note) => h('p.soft', note)),
+      ]));
   }
-  const codes = [...raisedSigns(plan)].map((code, i) => [i > 0 && ' or ', h('code', code)]);
+  const codes = [...raisedSigns(plan)].filter((code) => !guards.includes(code)).map((code, i) => [i > 0 && ' or ', h('code', code)]);
   return codes.length > 0 && h('small', { 'data-key': 'expected' },
     'If such changes are normal for a layer, add ', codes, ' to its ', h('code', 'expectedChanges'), '.');
 }
@@ -112,6 +123,9 @@ function reasonText({ code, risk, subject, message }, plan, signs) {
  * @param {ShowRows} [showRows]
  */
 function rowsLink({ code, subject = '', rows }, showRows) {
+  if (code === 'contact-details' && showRows) { // a plan does not name these rows
+    return [': ', h('button.rows', { type: 'button', onclick: () => showRows(subject, code) }, 'show the values')];
+  }
   if (!rows) return null;
   if (!showRows) return `: ${rows}`;
   return [': ', h('button.rows', { type: 'button', title: 'Show these rows', onclick: () => showRows(subject, code) }, rows)];

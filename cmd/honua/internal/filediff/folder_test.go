@@ -153,3 +153,15 @@ func TestUnrecognizedFileIsNamedAsNotExamined(t *testing.T) {
 		}
 	}
 }
+
+func TestContactDetailsAreOnlyAWarning(t *testing.T) {
+	changed := places(40)
+	changed[3].name = "ann@example.org"
+	report := diffTexts(t, "a.csv", asCSV(places(40)), asCSV(changed), Options{})
+	expect(t, report, "in the column name (contact-details, only a warning)")
+	if report.HasSigns() {
+		t.Errorf("the warning fails the command:\n%s", textOf(t, report))
+	}
+	report = diffTexts(t, "a.csv", asCSV(places(40)), asCSV(changed), Options{Expected: []string{"contact-details:name"}})
+	expect(t, report, "(contact-details, expected)")
+}

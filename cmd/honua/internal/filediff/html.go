@@ -59,7 +59,7 @@ func (r *Report) asPlan() catalog.Plan {
 		}
 		for _, sign := range f.signs() {
 			message := sign.Message + " (" + signCode(sign) + ")"
-			if sign.Status == datachange.SignExpected {
+			if !isRaised(sign) {
 				plan.Warnings = append(plan.Warnings, oneLine(f.label()+": "+message))
 				continue
 			}

@@ -56,7 +56,11 @@ func (f *File) markdown() string {
 	}
 	fmt.Fprintf(&out, "%s\n\n", codeSpan(f.Summary))
 	for _, sign := range f.signs() {
-		fmt.Fprintf(&out, "- **Sign of a broken export (%s):** %s\n", signCode(sign), codeSpan(sign.Message))
+		title := "Sign of a broken export"
+		if sign.IsContactDetails() {
+			title = "Contact details"
+		}
+		fmt.Fprintf(&out, "- **%s (%s):** %s\n", title, signCode(sign), codeSpan(sign.Message))
 		if sign.Rows != "" {
 			fmt.Fprintf(&out, "  - %s\n", codeSpan(sign.Rows))
 		}

@@ -12,6 +12,10 @@ import (
 // spellSigns checks the codes of Options.Expected, and returns them in lower case.
 func spellSigns(codes []string) (spelled []string, err error) {
 	for _, code := range codes {
+		if column, isContact := model.ContactColumn(code); isContact && column != "" {
+			spelled = append(spelled, model.ContactEntry(column))
+			continue
+		}
 		known := model.Spelled(strings.TrimSpace(code), model.SignCodes())
 		if known == "" {
 			return nil, fmt.Errorf("--expect: %q is no sign; the codes are %s", code, strings.Join(model.SignCodes(), ", "))
@@ -40,21 +44,28 @@ func (r *Report) allSigns() (signs []*datachange.Sign) {
 // accept marks the signs with some codes as expected.
 func (r *Report) accept(codes []string) {
 	for _, sign := range r.allSigns() {
-		if model.ExpectsSign(codes, sign.Code) {
+		if model.ExpectsSign(codes, sign.Code) || slices.Contains(codes, sign.Entry()) {
 			sign.Status = datachange.SignExpected
 		}
 	}
 }
 
-// HasSigns reports whether any file shows a sign of a broken export that is not expected.
+// HasSigns reports whether any file shows a sign of a broken export that is neither expected nor a warning.
 func (r *Report) HasSigns() bool {
-	return slices.ContainsFunc(r.allSigns(), func(sign *datachange.Sign) bool { return sign.Status != datachange.SignExpected })
+	return slices.ContainsFunc(r.allSigns(), func(sign *datachange.Sign) bool { return isRaised(*sign) })
+}
+
+func isRaised(sign datachange.Sign) bool {
+	return sign.Status != datachange.SignExpected && !sign.IsContactDetails()
 }
 
 // signCode returns the code of a sign for people.
 func signCode(sign datachange.Sign) string {
 	if sign.Status == datachange.SignExpected {
 		return sign.Code + ", expected"
+	}
+	if !isRaised(sign) {
+		return sign.Code + ", only a warning"
 	}
 	return sign.Code
 }

@@ -174,6 +174,9 @@ func judgeGroup(ctx context.Context, pattern string, group []smallFile) error {
 	}
 	return compare.WithReview(ctx, before, after, func(review *compare.Review) error {
 		for _, sign := range review.Change.Signs {
+			if sign.IsContactDetails() { // each file has its own
+				continue
+			}
 			file := group[0].file
 			for d := range review.Features(compare.Options{Sign: sign.Code}) {
 				_, name, _ := strings.Cut(string(rawjson.Plain(rawjson.Member(d.Feature, "id"))), " ")

@@ -51,8 +51,8 @@ func contactWarning(column, kind string, matches profile.Matches, isID bool) str
 	if isID {
 		remedy = "choose another id column, and remove this one from the layer's properties"
 	}
-	return fmt.Sprintf("%q is published, and seems to contain %s in %s, such as %q; if that is confidential, %s",
-		column, kind, quantity.Count(int(matches.Count), "row", "rows"), matches.Examples[0], remedy)
+	return fmt.Sprintf("%q is published, and seems to contain %s in %s, such as %q; if that is confidential, %s; otherwise list %q in its expectedChanges",
+		column, kind, quantity.Count(int(matches.Count), "row", "rows"), matches.Examples[0], remedy, model.ContactEntry(column))
 }
 
 // publishedTextColumns returns the columns that readers get, also as ids, and whose type can hold text.

@@ -211,7 +211,9 @@ type ListCapturesResponse struct {
 	AppliedIndex uint64                 `protobuf:"varint,2,opt,name=applied_index,json=appliedIndex,proto3" json:"applied_index,omitempty"`
 	// The limits of the layer, or of all layers if the request names a table. After a rollback or a restore, a layer can
 	// have several entries, which all apply.
-	Limits        []*LayerLimits `protobuf:"bytes,3,rep,name=limits,proto3" json:"limits,omitempty"`
+	Limits []*LayerLimits `protobuf:"bytes,3,rep,name=limits,proto3" json:"limits,omitempty"`
+	// The configuration that fits the recent published loads, for each of these layers whose own does not.
+	Suggestions   []*PlanSuggestion `protobuf:"bytes,4,rep,name=suggestions,proto3" json:"suggestions,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -263,6 +265,13 @@ func (x *ListCapturesResponse) GetAppliedIndex() uint64 {
 func (x *ListCapturesResponse) GetLimits() []*LayerLimits {
 	if x != nil {
 		return x.Limits
+	}
+	return nil
+}
+
+func (x *ListCapturesResponse) GetSuggestions() []*PlanSuggestion {
+	if x != nil {
+		return x.Suggestions
 	}
 	return nil
 }
@@ -941,11 +950,12 @@ const file_honua_gitops_v1_capture_service_proto_rawDesc = "" +
 	"\x13ListCapturesRequest\x12 \n" +
 	"\venvironment\x18\x01 \x01(\tR\venvironment\x12\x14\n" +
 	"\x05layer\x18\x02 \x01(\tR\x05layer\x12>\n" +
-	"\vconsistency\x18\x03 \x01(\x0e2\x1c.honua.gitops.v1.ConsistencyR\vconsistency\"\xa7\x01\n" +
+	"\vconsistency\x18\x03 \x01(\x0e2\x1c.honua.gitops.v1.ConsistencyR\vconsistency\"\xea\x01\n" +
 	"\x14ListCapturesResponse\x124\n" +
 	"\bcaptures\x18\x01 \x03(\v2\x18.honua.gitops.v1.CaptureR\bcaptures\x12#\n" +
 	"\rapplied_index\x18\x02 \x01(\x04R\fappliedIndex\x124\n" +
-	"\x06limits\x18\x03 \x03(\v2\x1c.honua.gitops.v1.LayerLimitsR\x06limits\"c\n" +
+	"\x06limits\x18\x03 \x03(\v2\x1c.honua.gitops.v1.LayerLimitsR\x06limits\x12A\n" +
+	"\vsuggestions\x18\x04 \x03(\v2\x1f.honua.gitops.v1.PlanSuggestionR\vsuggestions\"c\n" +
 	"\x11GetCaptureRequest\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12>\n" +
 	"\vconsistency\x18\x02 \x01(\x0e2\x1c.honua.gitops.v1.ConsistencyR\vconsistency\"\x98\x01\n" +
@@ -1038,7 +1048,8 @@ var file_honua_gitops_v1_capture_service_proto_goTypes = []any{
 	(*CapturedTable)(nil),              // 15: honua.gitops.v1.CapturedTable
 	(*Capture)(nil),                    // 16: honua.gitops.v1.Capture
 	(*LayerLimits)(nil),                // 17: honua.gitops.v1.LayerLimits
-	(*Plan)(nil),                       // 18: honua.gitops.v1.Plan
+	(*PlanSuggestion)(nil),             // 18: honua.gitops.v1.PlanSuggestion
+	(*Plan)(nil),                       // 19: honua.gitops.v1.Plan
 }
 var file_honua_gitops_v1_capture_service_proto_depIdxs = []int32{
 	14, // 0: honua.gitops.v1.ListCapturedTablesRequest.consistency:type_name -> honua.gitops.v1.Consistency
@@ -1046,31 +1057,32 @@ var file_honua_gitops_v1_capture_service_proto_depIdxs = []int32{
 	14, // 2: honua.gitops.v1.ListCapturesRequest.consistency:type_name -> honua.gitops.v1.Consistency
 	16, // 3: honua.gitops.v1.ListCapturesResponse.captures:type_name -> honua.gitops.v1.Capture
 	17, // 4: honua.gitops.v1.ListCapturesResponse.limits:type_name -> honua.gitops.v1.LayerLimits
-	14, // 5: honua.gitops.v1.GetCaptureRequest.consistency:type_name -> honua.gitops.v1.Consistency
-	16, // 6: honua.gitops.v1.GetCaptureResponse.capture:type_name -> honua.gitops.v1.Capture
-	18, // 7: honua.gitops.v1.GetCaptureResponse.plan:type_name -> honua.gitops.v1.Plan
-	16, // 8: honua.gitops.v1.ApproveCaptureResponse.capture:type_name -> honua.gitops.v1.Capture
-	16, // 9: honua.gitops.v1.RejectCaptureResponse.capture:type_name -> honua.gitops.v1.Capture
-	16, // 10: honua.gitops.v1.RollbackCaptureResponse.capture:type_name -> honua.gitops.v1.Capture
-	0,  // 11: honua.gitops.v1.CaptureService.ListCapturedTables:input_type -> honua.gitops.v1.ListCapturedTablesRequest
-	2,  // 12: honua.gitops.v1.CaptureService.ListCaptures:input_type -> honua.gitops.v1.ListCapturesRequest
-	4,  // 13: honua.gitops.v1.CaptureService.GetCapture:input_type -> honua.gitops.v1.GetCaptureRequest
-	6,  // 14: honua.gitops.v1.CaptureService.TakeCaptures:input_type -> honua.gitops.v1.TakeCapturesRequest
-	8,  // 15: honua.gitops.v1.CaptureService.ApproveCapture:input_type -> honua.gitops.v1.ApproveCaptureRequest
-	10, // 16: honua.gitops.v1.CaptureService.RejectCapture:input_type -> honua.gitops.v1.RejectCaptureRequest
-	12, // 17: honua.gitops.v1.CaptureService.RollbackCapture:input_type -> honua.gitops.v1.RollbackCaptureRequest
-	1,  // 18: honua.gitops.v1.CaptureService.ListCapturedTables:output_type -> honua.gitops.v1.ListCapturedTablesResponse
-	3,  // 19: honua.gitops.v1.CaptureService.ListCaptures:output_type -> honua.gitops.v1.ListCapturesResponse
-	5,  // 20: honua.gitops.v1.CaptureService.GetCapture:output_type -> honua.gitops.v1.GetCaptureResponse
-	7,  // 21: honua.gitops.v1.CaptureService.TakeCaptures:output_type -> honua.gitops.v1.TakeCapturesResponse
-	9,  // 22: honua.gitops.v1.CaptureService.ApproveCapture:output_type -> honua.gitops.v1.ApproveCaptureResponse
-	11, // 23: honua.gitops.v1.CaptureService.RejectCapture:output_type -> honua.gitops.v1.RejectCaptureResponse
-	13, // 24: honua.gitops.v1.CaptureService.RollbackCapture:output_type -> honua.gitops.v1.RollbackCaptureResponse
-	18, // [18:25] is the sub-list for method output_type
-	11, // [11:18] is the sub-list for method input_type
-	11, // [11:11] is the sub-list for extension type_name
-	11, // [11:11] is the sub-list for extension extendee
-	0,  // [0:11] is the sub-list for field type_name
+	18, // 5: honua.gitops.v1.ListCapturesResponse.suggestions:type_name -> honua.gitops.v1.PlanSuggestion
+	14, // 6: honua.gitops.v1.GetCaptureRequest.consistency:type_name -> honua.gitops.v1.Consistency
+	16, // 7: honua.gitops.v1.GetCaptureResponse.capture:type_name -> honua.gitops.v1.Capture
+	19, // 8: honua.gitops.v1.GetCaptureResponse.plan:type_name -> honua.gitops.v1.Plan
+	16, // 9: honua.gitops.v1.ApproveCaptureResponse.capture:type_name -> honua.gitops.v1.Capture
+	16, // 10: honua.gitops.v1.RejectCaptureResponse.capture:type_name -> honua.gitops.v1.Capture
+	16, // 11: honua.gitops.v1.RollbackCaptureResponse.capture:type_name -> honua.gitops.v1.Capture
+	0,  // 12: honua.gitops.v1.CaptureService.ListCapturedTables:input_type -> honua.gitops.v1.ListCapturedTablesRequest
+	2,  // 13: honua.gitops.v1.CaptureService.ListCaptures:input_type -> honua.gitops.v1.ListCapturesRequest
+	4,  // 14: honua.gitops.v1.CaptureService.GetCapture:input_type -> honua.gitops.v1.GetCaptureRequest
+	6,  // 15: honua.gitops.v1.CaptureService.TakeCaptures:input_type -> honua.gitops.v1.TakeCapturesRequest
+	8,  // 16: honua.gitops.v1.CaptureService.ApproveCapture:input_type -> honua.gitops.v1.ApproveCaptureRequest
+	10, // 17: honua.gitops.v1.CaptureService.RejectCapture:input_type -> honua.gitops.v1.RejectCaptureRequest
+	12, // 18: honua.gitops.v1.CaptureService.RollbackCapture:input_type -> honua.gitops.v1.RollbackCaptureRequest
+	1,  // 19: honua.gitops.v1.CaptureService.ListCapturedTables:output_type -> honua.gitops.v1.ListCapturedTablesResponse
+	3,  // 20: honua.gitops.v1.CaptureService.ListCaptures:output_type -> honua.gitops.v1.ListCapturesResponse
+	5,  // 21: honua.gitops.v1.CaptureService.GetCapture:output_type -> honua.gitops.v1.GetCaptureResponse
+	7,  // 22: honua.gitops.v1.CaptureService.TakeCaptures:output_type -> honua.gitops.v1.TakeCapturesResponse
+	9,  // 23: honua.gitops.v1.CaptureService.ApproveCapture:output_type -> honua.gitops.v1.ApproveCaptureResponse
+	11, // 24: honua.gitops.v1.CaptureService.RejectCapture:output_type -> honua.gitops.v1.RejectCaptureResponse
+	13, // 25: honua.gitops.v1.CaptureService.RollbackCapture:output_type -> honua.gitops.v1.RollbackCaptureResponse
+	19, // [19:26] is the sub-list for method output_type
+	12, // [12:19] is the sub-list for method input_type
+	12, // [12:12] is the sub-list for extension type_name
+	12, // [12:12] is the sub-list for extension extendee
+	0,  // [0:12] is the sub-list for field type_name
 }
 
 func init() { file_honua_gitops_v1_capture_service_proto_init() }

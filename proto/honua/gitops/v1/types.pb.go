@@ -3229,7 +3229,9 @@ type ExportSign struct {
 	// raised if it makes the risk High, expected if the layer expects it, or warning until the upgrade is finished.
 	Status string `protobuf:"bytes,3,opt,name=status,proto3" json:"status,omitempty"`
 	// The first affected rows, as in PlanReason.
-	Rows          string `protobuf:"bytes,4,opt,name=rows,proto3" json:"rows,omitempty"`
+	Rows string `protobuf:"bytes,4,opt,name=rows,proto3" json:"rows,omitempty"`
+	// The column of the sign contact-details.
+	Column        string `protobuf:"bytes,5,opt,name=column,proto3" json:"column,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3288,6 +3290,13 @@ func (x *ExportSign) GetStatus() string {
 func (x *ExportSign) GetRows() string {
 	if x != nil {
 		return x.Rows
+	}
+	return ""
+}
+
+func (x *ExportSign) GetColumn() string {
+	if x != nil {
+		return x.Column
 	}
 	return ""
 }
@@ -3467,8 +3476,10 @@ func (x *Plan) GetSuggestions() []*PlanSuggestion {
 type PlanSuggestion struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Where it belongs, such as "layer roads in layers/roads.yaml".
-	Place         string   `protobuf:"bytes,1,opt,name=place,proto3" json:"place,omitempty"`
-	Lines         []string `protobuf:"bytes,2,rep,name=lines,proto3" json:"lines,omitempty"`
+	Place string   `protobuf:"bytes,1,opt,name=place,proto3" json:"place,omitempty"`
+	Lines []string `protobuf:"bytes,2,rep,name=lines,proto3" json:"lines,omitempty"`
+	// Sentences about what the lines allow, and what they do not.
+	Notes         []string `protobuf:"bytes,3,rep,name=notes,proto3" json:"notes,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3513,6 +3524,13 @@ func (x *PlanSuggestion) GetPlace() string {
 func (x *PlanSuggestion) GetLines() []string {
 	if x != nil {
 		return x.Lines
+	}
+	return nil
+}
+
+func (x *PlanSuggestion) GetNotes() []string {
+	if x != nil {
+		return x.Notes
 	}
 	return nil
 }
@@ -4734,8 +4752,12 @@ type LayerChanges struct {
 	// The most values that change in one column, and that column. Columns with the limit any are left out.
 	Changed       uint64 `protobuf:"varint,7,opt,name=changed,proto3" json:"changed,omitempty"`
 	ChangedColumn string `protobuf:"bytes,8,opt,name=changed_column,json=changedColumn,proto3" json:"changed_column,omitempty"`
-	// The limits that it exceeds: removed, added, moved or changed.
-	Exceeded      []string `protobuf:"bytes,9,rep,name=exceeded,proto3" json:"exceeded,omitempty"`
+	// The limits that it exceeds: removed, added, moved or changed, and the bounds min, max or bbox.
+	Exceeded []string `protobuf:"bytes,9,rep,name=exceeded,proto3" json:"exceeded,omitempty"`
+	// The features of the layer after the capture, and how many of them have a geometry. The second is missing for the
+	// captures of earlier releases.
+	FeaturesAfter uint64  `protobuf:"varint,10,opt,name=features_after,json=featuresAfter,proto3" json:"features_after,omitempty"`
+	Located       *uint64 `protobuf:"varint,11,opt,name=located,proto3,oneof" json:"located,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4833,6 +4855,20 @@ func (x *LayerChanges) GetExceeded() []string {
 	return nil
 }
 
+func (x *LayerChanges) GetFeaturesAfter() uint64 {
+	if x != nil {
+		return x.FeaturesAfter
+	}
+	return 0
+}
+
+func (x *LayerChanges) GetLocated() uint64 {
+	if x != nil && x.Located != nil {
+		return *x.Located
+	}
+	return 0
+}
+
 // LayerLimits are change limits of one layer. Each is a percentage such as 5%, a count, or any.
 type LayerLimits struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
@@ -4843,7 +4879,9 @@ type LayerLimits struct {
 	Changed string                 `protobuf:"bytes,5,opt,name=changed,proto3" json:"changed,omitempty"`
 	Columns map[string]string      `protobuf:"bytes,6,rep,name=columns,proto3" json:"columns,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
 	// False for the defaults of a version that an earlier release deployed. They apply from the next deployment on.
-	InEffect      bool `protobuf:"varint,7,opt,name=in_effect,json=inEffect,proto3" json:"in_effect,omitempty"`
+	InEffect bool `protobuf:"varint,7,opt,name=in_effect,json=inEffect,proto3" json:"in_effect,omitempty"`
+	// Missing unless the layer states them.
+	Bounds        *LayerBounds `protobuf:"bytes,8,opt,name=bounds,proto3" json:"bounds,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4927,10 +4965,80 @@ func (x *LayerLimits) GetInEffect() bool {
 	return false
 }
 
+func (x *LayerLimits) GetBounds() *LayerBounds {
+	if x != nil {
+		return x.Bounds
+	}
+	return nil
+}
+
+// LayerBounds judge each load of a layer by itself.
+type LayerBounds struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The fewest features with a geometry, and the most features.
+	Min uint64 `protobuf:"varint,1,opt,name=min,proto3" json:"min,omitempty"`
+	Max uint64 `protobuf:"varint,2,opt,name=max,proto3" json:"max,omitempty"`
+	// West, south, east and north of the box that each geometry has to touch. It may cross the antimeridian.
+	Bbox          []float64 `protobuf:"fixed64,3,rep,packed,name=bbox,proto3" json:"bbox,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *LayerBounds) Reset() {
+	*x = LayerBounds{}
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[36]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *LayerBounds) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*LayerBounds) ProtoMessage() {}
+
+func (x *LayerBounds) ProtoReflect() protoreflect.Message {
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[36]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use LayerBounds.ProtoReflect.Descriptor instead.
+func (*LayerBounds) Descriptor() ([]byte, []int) {
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{36}
+}
+
+func (x *LayerBounds) GetMin() uint64 {
+	if x != nil {
+		return x.Min
+	}
+	return 0
+}
+
+func (x *LayerBounds) GetMax() uint64 {
+	if x != nil {
+		return x.Max
+	}
+	return 0
+}
+
+func (x *LayerBounds) GetBbox() []float64 {
+	if x != nil {
+		return x.Bbox
+	}
+	return nil
+}
+
 // DeploymentNotice is a fact about a waiting deployment that its plan does not show.
 type DeploymentNotice struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// already_public, still_public or rollback_available.
+	// already_public, still_public, contacts_unchecked or rollback_available.
 	Code string `protobuf:"bytes,1,opt,name=code,proto3" json:"code,omitempty"`
 	// The same in words, with the remedy.
 	Message       string `protobuf:"bytes,2,opt,name=message,proto3" json:"message,omitempty"`
@@ -4940,7 +5048,7 @@ type DeploymentNotice struct {
 
 func (x *DeploymentNotice) Reset() {
 	*x = DeploymentNotice{}
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[36]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4952,7 +5060,7 @@ func (x *DeploymentNotice) String() string {
 func (*DeploymentNotice) ProtoMessage() {}
 
 func (x *DeploymentNotice) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[36]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4965,7 +5073,7 @@ func (x *DeploymentNotice) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeploymentNotice.ProtoReflect.Descriptor instead.
 func (*DeploymentNotice) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{36}
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *DeploymentNotice) GetCode() string {
@@ -4993,7 +5101,7 @@ type ColumnChanges_Renamed struct {
 
 func (x *ColumnChanges_Renamed) Reset() {
 	*x = ColumnChanges_Renamed{}
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[37]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5005,7 +5113,7 @@ func (x *ColumnChanges_Renamed) String() string {
 func (*ColumnChanges_Renamed) ProtoMessage() {}
 
 func (x *ColumnChanges_Renamed) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[37]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5047,7 +5155,7 @@ type ColumnChanges_Retyped struct {
 
 func (x *ColumnChanges_Retyped) Reset() {
 	*x = ColumnChanges_Retyped{}
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[38]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5059,7 +5167,7 @@ func (x *ColumnChanges_Retyped) String() string {
 func (*ColumnChanges_Retyped) ProtoMessage() {}
 
 func (x *ColumnChanges_Retyped) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[38]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5407,13 +5515,14 @@ const file_honua_gitops_v1_types_proto_rawDesc = "" +
 	"\testimated\x18\x1f \x01(\bR\testimated\x12\x1a\n" +
 	"\breshaped\x182 \x01(\x04R\breshapedB\t\n" +
 	"\a_beforeB\b\n" +
-	"\x06_after\"f\n" +
+	"\x06_after\"~\n" +
 	"\n" +
 	"ExportSign\x12\x12\n" +
 	"\x04code\x18\x01 \x01(\tR\x04code\x12\x18\n" +
 	"\amessage\x18\x02 \x01(\tR\amessage\x12\x16\n" +
 	"\x06status\x18\x03 \x01(\tR\x06status\x12\x12\n" +
-	"\x04rows\x18\x04 \x01(\tR\x04rows\"\xc2\x05\n" +
+	"\x04rows\x18\x04 \x01(\tR\x04rows\x12\x16\n" +
+	"\x06column\x18\x05 \x01(\tR\x06column\"\xc2\x05\n" +
 	"\x04Plan\x12 \n" +
 	"\venvironment\x18\x01 \x01(\tR\venvironment\x12\x1f\n" +
 	"\vfrom_commit\x18\x02 \x01(\tR\n" +
@@ -5434,10 +5543,11 @@ const file_honua_gitops_v1_types_proto_rawDesc = "" +
 	"\areasons\x18\r \x03(\v2\x1b.honua.gitops.v1.PlanReasonR\areasons\x12'\n" +
 	"\x0fomitted_reasons\x18\x0e \x01(\x04R\x0eomittedReasons\x12+\n" +
 	"\x11existing_warnings\x18\x0f \x03(\tR\x10existingWarnings\x12A\n" +
-	"\vsuggestions\x18\x10 \x03(\v2\x1f.honua.gitops.v1.PlanSuggestionR\vsuggestions\"<\n" +
+	"\vsuggestions\x18\x10 \x03(\v2\x1f.honua.gitops.v1.PlanSuggestionR\vsuggestions\"R\n" +
 	"\x0ePlanSuggestion\x12\x14\n" +
 	"\x05place\x18\x01 \x01(\tR\x05place\x12\x14\n" +
-	"\x05lines\x18\x02 \x03(\tR\x05lines\"\x98\x01\n" +
+	"\x05lines\x18\x02 \x03(\tR\x05lines\x12\x14\n" +
+	"\x05notes\x18\x03 \x03(\tR\x05notes\"\x98\x01\n" +
 	"\n" +
 	"PlanReason\x12\x12\n" +
 	"\x04code\x18\x01 \x01(\tR\x04code\x12.\n" +
@@ -5561,7 +5671,7 @@ const file_honua_gitops_v1_types_proto_rawDesc = "" +
 	"overridden\x18\x1d \x01(\bR\n" +
 	"overridden\x12\x18\n" +
 	"\amessage\x18\x1e \x01(\tR\amessage\x127\n" +
-	"\achanges\x18\x1f \x03(\v2\x1d.honua.gitops.v1.LayerChangesR\achanges\"\xff\x01\n" +
+	"\achanges\x18\x1f \x03(\v2\x1d.honua.gitops.v1.LayerChangesR\achanges\"\xd1\x02\n" +
 	"\fLayerChanges\x12\x14\n" +
 	"\x05layer\x18\x01 \x01(\tR\x05layer\x12\x1a\n" +
 	"\bfeatures\x18\x02 \x01(\x04R\bfeatures\x12\x1a\n" +
@@ -5571,7 +5681,12 @@ const file_honua_gitops_v1_types_proto_rawDesc = "" +
 	"\x05moved\x18\x06 \x01(\x04R\x05moved\x12\x18\n" +
 	"\achanged\x18\a \x01(\x04R\achanged\x12%\n" +
 	"\x0echanged_column\x18\b \x01(\tR\rchangedColumn\x12\x1a\n" +
-	"\bexceeded\x18\t \x03(\tR\bexceeded\"\xa1\x02\n" +
+	"\bexceeded\x18\t \x03(\tR\bexceeded\x12%\n" +
+	"\x0efeatures_after\x18\n" +
+	" \x01(\x04R\rfeaturesAfter\x12\x1d\n" +
+	"\alocated\x18\v \x01(\x04H\x00R\alocated\x88\x01\x01B\n" +
+	"\n" +
+	"\b_located\"\xd7\x02\n" +
 	"\vLayerLimits\x12\x14\n" +
 	"\x05layer\x18\x01 \x01(\tR\x05layer\x12\x18\n" +
 	"\aremoved\x18\x02 \x01(\tR\aremoved\x12\x14\n" +
@@ -5579,10 +5694,15 @@ const file_honua_gitops_v1_types_proto_rawDesc = "" +
 	"\x05moved\x18\x04 \x01(\tR\x05moved\x12\x18\n" +
 	"\achanged\x18\x05 \x01(\tR\achanged\x12C\n" +
 	"\acolumns\x18\x06 \x03(\v2).honua.gitops.v1.LayerLimits.ColumnsEntryR\acolumns\x12\x1b\n" +
-	"\tin_effect\x18\a \x01(\bR\binEffect\x1a:\n" +
+	"\tin_effect\x18\a \x01(\bR\binEffect\x124\n" +
+	"\x06bounds\x18\b \x01(\v2\x1c.honua.gitops.v1.LayerBoundsR\x06bounds\x1a:\n" +
 	"\fColumnsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"@\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"E\n" +
+	"\vLayerBounds\x12\x10\n" +
+	"\x03min\x18\x01 \x01(\x04R\x03min\x12\x10\n" +
+	"\x03max\x18\x02 \x01(\x04R\x03max\x12\x12\n" +
+	"\x04bbox\x18\x03 \x03(\x01R\x04bbox\"@\n" +
 	"\x10DeploymentNotice\x12\x12\n" +
 	"\x04code\x18\x01 \x01(\tR\x04code\x12\x18\n" +
 	"\amessage\x18\x02 \x01(\tR\amessage*\x98\x02\n" +
@@ -5648,7 +5768,7 @@ func file_honua_gitops_v1_types_proto_rawDescGZIP() []byte {
 }
 
 var file_honua_gitops_v1_types_proto_enumTypes = make([]protoimpl.EnumInfo, 7)
-var file_honua_gitops_v1_types_proto_msgTypes = make([]protoimpl.MessageInfo, 41)
+var file_honua_gitops_v1_types_proto_msgTypes = make([]protoimpl.MessageInfo, 42)
 var file_honua_gitops_v1_types_proto_goTypes = []any{
 	(DeploymentState)(0),          // 0: honua.gitops.v1.DeploymentState
 	(DeploymentPhase)(0),          // 1: honua.gitops.v1.DeploymentPhase
@@ -5693,46 +5813,47 @@ var file_honua_gitops_v1_types_proto_goTypes = []any{
 	(*Capture)(nil),               // 40: honua.gitops.v1.Capture
 	(*LayerChanges)(nil),          // 41: honua.gitops.v1.LayerChanges
 	(*LayerLimits)(nil),           // 42: honua.gitops.v1.LayerLimits
-	(*DeploymentNotice)(nil),      // 43: honua.gitops.v1.DeploymentNotice
-	(*ColumnChanges_Renamed)(nil), // 44: honua.gitops.v1.ColumnChanges.Renamed
-	(*ColumnChanges_Retyped)(nil), // 45: honua.gitops.v1.ColumnChanges.Retyped
-	nil,                           // 46: honua.gitops.v1.ColumnChanges.ChangedEntry
-	nil,                           // 47: honua.gitops.v1.LayerLimits.ColumnsEntry
-	(*timestamppb.Timestamp)(nil), // 48: google.protobuf.Timestamp
+	(*LayerBounds)(nil),           // 43: honua.gitops.v1.LayerBounds
+	(*DeploymentNotice)(nil),      // 44: honua.gitops.v1.DeploymentNotice
+	(*ColumnChanges_Renamed)(nil), // 45: honua.gitops.v1.ColumnChanges.Renamed
+	(*ColumnChanges_Retyped)(nil), // 46: honua.gitops.v1.ColumnChanges.Retyped
+	nil,                           // 47: honua.gitops.v1.ColumnChanges.ChangedEntry
+	nil,                           // 48: honua.gitops.v1.LayerLimits.ColumnsEntry
+	(*timestamppb.Timestamp)(nil), // 49: google.protobuf.Timestamp
 }
 var file_honua_gitops_v1_types_proto_depIdxs = []int32{
 	0,  // 0: honua.gitops.v1.StateTransition.from:type_name -> honua.gitops.v1.DeploymentState
 	0,  // 1: honua.gitops.v1.StateTransition.to:type_name -> honua.gitops.v1.DeploymentState
-	48, // 2: honua.gitops.v1.StateTransition.at:type_name -> google.protobuf.Timestamp
+	49, // 2: honua.gitops.v1.StateTransition.at:type_name -> google.protobuf.Timestamp
 	1,  // 3: honua.gitops.v1.StateTransition.phase:type_name -> honua.gitops.v1.DeploymentPhase
-	48, // 4: honua.gitops.v1.Approval.at:type_name -> google.protobuf.Timestamp
+	49, // 4: honua.gitops.v1.Approval.at:type_name -> google.protobuf.Timestamp
 	34, // 5: honua.gitops.v1.NodeProgress.data:type_name -> honua.gitops.v1.DataProgress
 	0,  // 6: honua.gitops.v1.Deployment.state:type_name -> honua.gitops.v1.DeploymentState
 	1,  // 7: honua.gitops.v1.Deployment.phase:type_name -> honua.gitops.v1.DeploymentPhase
 	2,  // 8: honua.gitops.v1.Deployment.health:type_name -> honua.gitops.v1.Health
 	3,  // 9: honua.gitops.v1.Deployment.sync_status:type_name -> honua.gitops.v1.SyncStatus
-	48, // 10: honua.gitops.v1.Deployment.started_at:type_name -> google.protobuf.Timestamp
-	48, // 11: honua.gitops.v1.Deployment.updated_at:type_name -> google.protobuf.Timestamp
-	48, // 12: honua.gitops.v1.Deployment.completed_at:type_name -> google.protobuf.Timestamp
+	49, // 10: honua.gitops.v1.Deployment.started_at:type_name -> google.protobuf.Timestamp
+	49, // 11: honua.gitops.v1.Deployment.updated_at:type_name -> google.protobuf.Timestamp
+	49, // 12: honua.gitops.v1.Deployment.completed_at:type_name -> google.protobuf.Timestamp
 	7,  // 13: honua.gitops.v1.Deployment.state_history:type_name -> honua.gitops.v1.StateTransition
 	4,  // 14: honua.gitops.v1.Deployment.risk:type_name -> honua.gitops.v1.RiskLevel
 	8,  // 15: honua.gitops.v1.Deployment.approvals:type_name -> honua.gitops.v1.Approval
-	48, // 16: honua.gitops.v1.Deployment.approval_expires_at:type_name -> google.protobuf.Timestamp
+	49, // 16: honua.gitops.v1.Deployment.approval_expires_at:type_name -> google.protobuf.Timestamp
 	9,  // 17: honua.gitops.v1.Deployment.nodes:type_name -> honua.gitops.v1.NodeProgress
-	48, // 18: honua.gitops.v1.Deployment.may_begin_at:type_name -> google.protobuf.Timestamp
+	49, // 18: honua.gitops.v1.Deployment.may_begin_at:type_name -> google.protobuf.Timestamp
 	13, // 19: honua.gitops.v1.Deployment.signature:type_name -> honua.gitops.v1.CommitSignature
 	12, // 20: honua.gitops.v1.Deployment.contributions:type_name -> honua.gitops.v1.Contribution
 	11, // 21: honua.gitops.v1.Deployment.gate:type_name -> honua.gitops.v1.GateStatus
-	43, // 22: honua.gitops.v1.Deployment.notices:type_name -> honua.gitops.v1.DeploymentNotice
-	48, // 23: honua.gitops.v1.GateStatus.trial_ends_at:type_name -> google.protobuf.Timestamp
-	48, // 24: honua.gitops.v1.Activation.at:type_name -> google.protobuf.Timestamp
-	48, // 25: honua.gitops.v1.Hold.since:type_name -> google.protobuf.Timestamp
-	48, // 26: honua.gitops.v1.Pause.since:type_name -> google.protobuf.Timestamp
-	48, // 27: honua.gitops.v1.Pause.until:type_name -> google.protobuf.Timestamp
+	44, // 22: honua.gitops.v1.Deployment.notices:type_name -> honua.gitops.v1.DeploymentNotice
+	49, // 23: honua.gitops.v1.GateStatus.trial_ends_at:type_name -> google.protobuf.Timestamp
+	49, // 24: honua.gitops.v1.Activation.at:type_name -> google.protobuf.Timestamp
+	49, // 25: honua.gitops.v1.Hold.since:type_name -> google.protobuf.Timestamp
+	49, // 26: honua.gitops.v1.Pause.since:type_name -> google.protobuf.Timestamp
+	49, // 27: honua.gitops.v1.Pause.until:type_name -> google.protobuf.Timestamp
 	10, // 28: honua.gitops.v1.Environment.current_deployment:type_name -> honua.gitops.v1.Deployment
 	2,  // 29: honua.gitops.v1.Environment.health:type_name -> honua.gitops.v1.Health
 	3,  // 30: honua.gitops.v1.Environment.sync_status:type_name -> honua.gitops.v1.SyncStatus
-	48, // 31: honua.gitops.v1.Environment.last_updated:type_name -> google.protobuf.Timestamp
+	49, // 31: honua.gitops.v1.Environment.last_updated:type_name -> google.protobuf.Timestamp
 	16, // 32: honua.gitops.v1.Environment.pause:type_name -> honua.gitops.v1.Pause
 	15, // 33: honua.gitops.v1.Environment.holds:type_name -> honua.gitops.v1.Hold
 	22, // 34: honua.gitops.v1.Environment.served_by:type_name -> honua.gitops.v1.ServedBy
@@ -5745,21 +5866,21 @@ var file_honua_gitops_v1_types_proto_depIdxs = []int32{
 	36, // 41: honua.gitops.v1.Environment.faults:type_name -> honua.gitops.v1.ServingFault
 	37, // 42: honua.gitops.v1.Environment.row_findings:type_name -> honua.gitops.v1.RowFinding
 	39, // 43: honua.gitops.v1.Environment.held_tables:type_name -> honua.gitops.v1.CapturedTable
-	48, // 44: honua.gitops.v1.Planning.since:type_name -> google.protobuf.Timestamp
+	49, // 44: honua.gitops.v1.Planning.since:type_name -> google.protobuf.Timestamp
 	1,  // 45: honua.gitops.v1.Operation.phase:type_name -> honua.gitops.v1.DeploymentPhase
 	8,  // 46: honua.gitops.v1.Operation.approvals:type_name -> honua.gitops.v1.Approval
-	48, // 47: honua.gitops.v1.Operation.begun_at:type_name -> google.protobuf.Timestamp
-	48, // 48: honua.gitops.v1.Operation.deadline:type_name -> google.protobuf.Timestamp
-	48, // 49: honua.gitops.v1.Outcome.at:type_name -> google.protobuf.Timestamp
+	49, // 47: honua.gitops.v1.Operation.begun_at:type_name -> google.protobuf.Timestamp
+	49, // 48: honua.gitops.v1.Operation.deadline:type_name -> google.protobuf.Timestamp
+	49, // 49: honua.gitops.v1.Outcome.at:type_name -> google.protobuf.Timestamp
 	27, // 50: honua.gitops.v1.PlanChange.data:type_name -> honua.gitops.v1.DataChange
 	25, // 51: honua.gitops.v1.PlanChange.values:type_name -> honua.gitops.v1.FieldChange
-	44, // 52: honua.gitops.v1.ColumnChanges.renamed:type_name -> honua.gitops.v1.ColumnChanges.Renamed
-	45, // 53: honua.gitops.v1.ColumnChanges.retyped:type_name -> honua.gitops.v1.ColumnChanges.Retyped
-	46, // 54: honua.gitops.v1.ColumnChanges.changed:type_name -> honua.gitops.v1.ColumnChanges.ChangedEntry
+	45, // 52: honua.gitops.v1.ColumnChanges.renamed:type_name -> honua.gitops.v1.ColumnChanges.Renamed
+	46, // 53: honua.gitops.v1.ColumnChanges.retyped:type_name -> honua.gitops.v1.ColumnChanges.Retyped
+	47, // 54: honua.gitops.v1.ColumnChanges.changed:type_name -> honua.gitops.v1.ColumnChanges.ChangedEntry
 	4,  // 55: honua.gitops.v1.DataChange.risk:type_name -> honua.gitops.v1.RiskLevel
 	26, // 56: honua.gitops.v1.DataChange.columns:type_name -> honua.gitops.v1.ColumnChanges
 	28, // 57: honua.gitops.v1.DataChange.signs:type_name -> honua.gitops.v1.ExportSign
-	48, // 58: honua.gitops.v1.DataChange.profiled_at:type_name -> google.protobuf.Timestamp
+	49, // 58: honua.gitops.v1.DataChange.profiled_at:type_name -> google.protobuf.Timestamp
 	4,  // 59: honua.gitops.v1.Plan.risk:type_name -> honua.gitops.v1.RiskLevel
 	24, // 60: honua.gitops.v1.Plan.added:type_name -> honua.gitops.v1.PlanChange
 	24, // 61: honua.gitops.v1.Plan.modified:type_name -> honua.gitops.v1.PlanChange
@@ -5767,30 +5888,31 @@ var file_honua_gitops_v1_types_proto_depIdxs = []int32{
 	31, // 63: honua.gitops.v1.Plan.reasons:type_name -> honua.gitops.v1.PlanReason
 	30, // 64: honua.gitops.v1.Plan.suggestions:type_name -> honua.gitops.v1.PlanSuggestion
 	4,  // 65: honua.gitops.v1.PlanReason.risk:type_name -> honua.gitops.v1.RiskLevel
-	48, // 66: honua.gitops.v1.AuditRecord.at:type_name -> google.protobuf.Timestamp
+	49, // 66: honua.gitops.v1.AuditRecord.at:type_name -> google.protobuf.Timestamp
 	34, // 67: honua.gitops.v1.DataTransfer.nodes:type_name -> honua.gitops.v1.DataProgress
-	48, // 68: honua.gitops.v1.RowReport.checked_at:type_name -> google.protobuf.Timestamp
+	49, // 68: honua.gitops.v1.RowReport.checked_at:type_name -> google.protobuf.Timestamp
 	37, // 69: honua.gitops.v1.RowReport.findings:type_name -> honua.gitops.v1.RowFinding
 	40, // 70: honua.gitops.v1.CapturedTable.published:type_name -> honua.gitops.v1.Capture
 	40, // 71: honua.gitops.v1.CapturedTable.waiting:type_name -> honua.gitops.v1.Capture
 	40, // 72: honua.gitops.v1.CapturedTable.failed:type_name -> honua.gitops.v1.Capture
-	48, // 73: honua.gitops.v1.CapturedTable.failed_since:type_name -> google.protobuf.Timestamp
-	48, // 74: honua.gitops.v1.CapturedTable.last_read_at:type_name -> google.protobuf.Timestamp
+	49, // 73: honua.gitops.v1.CapturedTable.failed_since:type_name -> google.protobuf.Timestamp
+	49, // 74: honua.gitops.v1.CapturedTable.last_read_at:type_name -> google.protobuf.Timestamp
 	40, // 75: honua.gitops.v1.CapturedTable.answer:type_name -> honua.gitops.v1.Capture
-	48, // 76: honua.gitops.v1.CapturedTable.behind_since:type_name -> google.protobuf.Timestamp
+	49, // 76: honua.gitops.v1.CapturedTable.behind_since:type_name -> google.protobuf.Timestamp
 	6,  // 77: honua.gitops.v1.Capture.state:type_name -> honua.gitops.v1.CaptureState
-	48, // 78: honua.gitops.v1.Capture.taken_at:type_name -> google.protobuf.Timestamp
-	48, // 79: honua.gitops.v1.Capture.created_at:type_name -> google.protobuf.Timestamp
-	48, // 80: honua.gitops.v1.Capture.published_at:type_name -> google.protobuf.Timestamp
+	49, // 78: honua.gitops.v1.Capture.taken_at:type_name -> google.protobuf.Timestamp
+	49, // 79: honua.gitops.v1.Capture.created_at:type_name -> google.protobuf.Timestamp
+	49, // 80: honua.gitops.v1.Capture.published_at:type_name -> google.protobuf.Timestamp
 	4,  // 81: honua.gitops.v1.Capture.risk:type_name -> honua.gitops.v1.RiskLevel
 	8,  // 82: honua.gitops.v1.Capture.approvals:type_name -> honua.gitops.v1.Approval
 	41, // 83: honua.gitops.v1.Capture.changes:type_name -> honua.gitops.v1.LayerChanges
-	47, // 84: honua.gitops.v1.LayerLimits.columns:type_name -> honua.gitops.v1.LayerLimits.ColumnsEntry
-	85, // [85:85] is the sub-list for method output_type
-	85, // [85:85] is the sub-list for method input_type
-	85, // [85:85] is the sub-list for extension type_name
-	85, // [85:85] is the sub-list for extension extendee
-	0,  // [0:85] is the sub-list for field type_name
+	48, // 84: honua.gitops.v1.LayerLimits.columns:type_name -> honua.gitops.v1.LayerLimits.ColumnsEntry
+	43, // 85: honua.gitops.v1.LayerLimits.bounds:type_name -> honua.gitops.v1.LayerBounds
+	86, // [86:86] is the sub-list for method output_type
+	86, // [86:86] is the sub-list for method input_type
+	86, // [86:86] is the sub-list for extension type_name
+	86, // [86:86] is the sub-list for extension extendee
+	0,  // [0:86] is the sub-list for field type_name
 }
 
 func init() { file_honua_gitops_v1_types_proto_init() }
@@ -5799,13 +5921,14 @@ func file_honua_gitops_v1_types_proto_init() {
 		return
 	}
 	file_honua_gitops_v1_types_proto_msgTypes[20].OneofWrappers = []any{}
+	file_honua_gitops_v1_types_proto_msgTypes[34].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_honua_gitops_v1_types_proto_rawDesc), len(file_honua_gitops_v1_types_proto_rawDesc)),
 			NumEnums:      7,
-			NumMessages:   41,
+			NumMessages:   42,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

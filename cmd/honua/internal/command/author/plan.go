@@ -271,7 +271,7 @@ func readRevision(ctx context.Context, s *cli.Session, local *checkout.Checkout,
 		return planning.Version{}, err
 	}
 	reading := version.Reading
-	found := planning.Version{Commit: reading.Commit.SHA}
+	found := planning.Version{Commit: reading.Commit.SHA, Time: reading.Commit.Time}
 	if reading.NoEnvironment {
 		return found, nil
 	}
@@ -308,5 +308,5 @@ func normalisedPolicy(environment string, file []byte) ([]byte, []model.Problem)
 	if err != nil {
 		return nil, append(problems, model.Problem{Position: at, Message: err.Error(), Severity: model.Error})
 	}
-	return normalised, problems
+	return planning.WithStatedLossRule(normalised, document.For(environment)), problems
 }

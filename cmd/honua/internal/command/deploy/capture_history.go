@@ -13,13 +13,15 @@ import (
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/terminal"
 	"github.com/honua-io/honua-gitops/cmd/honua/view"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
+	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
 // captureHistoryView is the answer of `capture list LAYER`.
 type captureHistoryView struct {
-	Captures     []*view.Capture    `json:"captures"`
-	Limits       []view.LayerLimits `json:"limits"`
-	AppliedIndex uint64             `json:"appliedIndex"`
+	Captures     []*view.Capture      `json:"captures"`
+	Limits       []view.LayerLimits   `json:"limits"`
+	Suggestions  []catalog.Suggestion `json:"suggestions,omitempty"`
+	AppliedIndex uint64               `json:"appliedIndex"`
 }
 
 func listCaptures(ctx context.Context, s *cli.Session, request *pb.ListCapturesRequest) error {
@@ -32,6 +34,7 @@ func listCaptures(ctx context.Context, s *cli.Session, request *pb.ListCapturesR
 		return err
 	}
 	shown := captureHistoryView{Captures: []*view.Capture{}, Limits: view.NewLayerLimits(answer.GetLimits()), AppliedIndex: answer.GetAppliedIndex()}
+	shown.Suggestions = view.NewPlan(&pb.Plan{Suggestions: answer.GetSuggestions()}).Suggestions
 	for _, c := range answer.GetCaptures() {
 		shown.Captures = append(shown.Captures, view.NewCapture(c))
 	}
@@ -44,7 +47,8 @@ func listCaptures(ctx context.Context, s *cli.Session, request *pb.ListCapturesR
 				return err
 			}
 		}
-		return nil
+		_, err := fmt.Fprint(w, catalog.Plan{Suggestions: shown.Suggestions}.SuggestionsText())
+		return err
 	})
 }
 
@@ -66,20 +70,49 @@ func (h captureHistoryView) layers() (ids []string) {
 // printChanges prints the limits of one layer, and below them what each capture changed.
 func (h captureHistoryView) printChanges(w io.Writer, layer string) error {
 	fmt.Fprintf(w, "\nChanges of %s (! exceeds a limit):\n", terminal.Sanitize(layer))
-	out := cli.NewTable(w, "ID", "REMOVED", "ADDED", "MOVED", "CHANGED")
+	// The last column is left out for a layer without bounds.
+	columns := 5
+	if slices.ContainsFunc(h.Limits, func(l view.LayerLimits) bool { return l.Layer == layer && l.Bounds != nil }) {
+		columns++
+	}
+	out := cli.NewTable(w, []string{"ID", "REMOVED", "ADDED", "MOVED", "CHANGED", "FEATURES"}[:columns]...)
 	for _, limits := range h.Limits {
 		if limits.Layer == layer {
-			out.Row(limitsLabel(limits), limits.Removed, limits.Added, limits.Moved, changedLimits(limits))
+			cells := []string{limitsLabel(limits), limits.Removed, limits.Added, limits.Moved, changedLimits(limits), boundsCell(limits)}
+			out.Row(cells[:columns]...)
 		}
 	}
 	for _, c := range h.Captures {
 		for _, changes := range c.Changes {
 			if changes.Layer == layer {
-				out.Row(append([]string{c.ID}, changeCells(changes)...)...)
+				cells := slices.Concat([]string{c.ID}, changeCells(changes), []string{loadCell(changes)})
+				out.Row(cells[:columns]...)
 			}
 		}
 	}
 	return out.Flush()
+}
+
+func boundsCell(limits view.LayerLimits) string {
+	b := limits.Bounds
+	if b == nil {
+		return "any"
+	}
+	return fmt.Sprintf("%s to %s in %s", cli.Number(uint64(b.Min)), cli.Number(uint64(b.Max)), b.Box)
+}
+
+// loadCell returns what bounds judge of a capture, and those that it exceeds.
+func loadCell(c view.LayerChanges) string {
+	text := cli.Number(c.FeaturesAfter)
+	if c.Located != nil && *c.Located != c.FeaturesAfter {
+		text += " (" + cli.Number(*c.Located) + " with a geometry)"
+	}
+	for _, bound := range []string{"min", "max", "bbox"} {
+		if slices.Contains(c.Exceeded, bound) {
+			text += " ! " + bound
+		}
+	}
+	return text
 }
 
 func limitsLabel(limits view.LayerLimits) string {

@@ -1,0 +1,56 @@
+package capture
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/internal/changelimit"
+	"github.com/honua-io/honua-gitops/internal/dataset/reader/capturefile"
+	"github.com/honua-io/honua-gitops/internal/model"
+)
+
+// recentLoads is how many published loads advice fits.
+const recentLoads = 30
+
+// History returns the recent published loads of a layer, without those that a rollback has withdrawn. The captures and the
+// result are sorted from new to old. header is that of the table's present rows.
+func History(captures []*fsm.Capture, layer *model.Layer, header *capturefile.Header) (records []changelimit.Record) {
+	// A limit on any other column would fail the deployment.
+	columns := append(model.PropertyNames(header.Published(layer)), cmp.Or(layer.IDColumn, header.Key))
+	isGone := func(c changelimit.ColumnCount) bool { return !slices.Contains(columns, c.Name) }
+	returnsTo := "" // the target of a rollback, until the loop gets there
+	for _, c := range captures {
+		if c.PublishedAt == 0 || (returnsTo != "" && c.ID != returnsTo) {
+			continue
+		}
+		returnsTo = c.RollbackTo
+		if c.RollbackTo != "" || c.State != fsm.CapturePublished {
+			continue
+		}
+		counts, found := CountsOf(c)[strings.ToLower(layer.ID)]
+		if !found {
+			continue
+		}
+		counts.Columns = slices.DeleteFunc(counts.Columns, isGone)
+		if !slices.Contains(columns, counts.IDColumn) {
+			counts.IDs = 0
+		}
+		records = append(records, changelimit.Record{Counts: counts, Reasons: reasonCodes(c, layer.ID)})
+		if len(records) == recentLoads {
+			break
+		}
+	}
+	return records
+}
+
+// reasonCodes returns the codes of a capture's reasons about one layer. The state stores each as "layer code …".
+func reasonCodes(c *fsm.Capture, layerID string) (codes []string) {
+	for _, sign := range c.Comparison.Signs {
+		if words := strings.Fields(sign); len(words) > 1 && strings.EqualFold(words[0], layerID) {
+			codes = append(codes, words[1])
+		}
+	}
+	return codes
+}

@@ -1,0 +1,66 @@
+package capture
+
+import (
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/internal/datachange"
+	"github.com/honua-io/honua-gitops/internal/model"
+	"github.com/honua-io/honua-gitops/internal/planning"
+)
+
+// LastChanges returns what the newest capture of each active table changes, by the layer's id in lower case. It skips
+// rollbacks and failed captures.
+//
+// The record of an earlier release says nothing of contact details or of dates in the future. So a capture that changes
+// values is compared again, if its files are retained and compare is not nil.
+func LastChanges(state *fsm.State, environment string, compare planning.Compare) map[string]planning.LastCapture {
+	byLayer := map[string]planning.LastCapture{}
+	tables, _ := Active(nil, state, state.Environment(environment)) // a version that cannot be read has no plan either
+	for _, table := range tables {
+		c := newestRead(state, environment, table.Name)
+		if c == nil {
+			continue
+		}
+		recorded := CountsOf(c)
+		base := state.Capture(c.Base)
+		canCompare := compare != nil && c.Retained && base != nil && base.Retained
+		for _, layer := range table.Layers {
+			counts, found := recorded[strings.ToLower(layer.ID)]
+			if !found {
+				continue
+			}
+			last := planning.LastCapture{Counts: counts}
+			if canCompare && (counts.Added > 0 || len(counts.Columns) > 0) {
+				table.compareAgain(&last, layer, base, c, compare)
+			}
+			byLayer[strings.ToLower(layer.ID)] = last
+		}
+	}
+	return byLayer
+}
+
+func newestRead(state *fsm.State, environment, table string) *fsm.Capture {
+	for c := range state.Captures(environment, table) {
+		if c.RollbackTo == "" && c.State != fsm.CaptureFailed {
+			return c
+		}
+	}
+	return nil
+}
+
+// compareAgain completes what is recorded of a capture. It changes nothing if the comparison fails.
+func (t *Table) compareAgain(last *planning.LastCapture, layer *model.Layer, base, c *fsm.Capture, compare planning.Compare) {
+	unchecked := *layer
+	unchecked.Checks = nil
+	after := t.Model(c.Environment, FileOf(c), &unchecked)
+	after.AsOf = time.UnixMilli(c.Taken)
+	changes := compare(t.Model(c.Environment, FileOf(base), &unchecked), after)
+	if len(changes) == 0 || changes[0].Counts == nil || !changes[0].Counts.Compared {
+		return
+	}
+	last.Counts.Columns = changes[0].Counts.Columns
+	last.ContactDetails = slices.ContainsFunc(changes[0].Change.Signs, datachange.Sign.IsContactDetails)
+}

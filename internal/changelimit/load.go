@@ -1,0 +1,85 @@
+package changelimit
+
+import (
+	"math"
+	"slices"
+)
+
+// An extent is stored with so many steps for each degree. That of a few features is coarse: it would otherwise reveal their
+// positions, also after an erasure, and it says little about where the next ones will be.
+const (
+	fineSteps   = 100
+	coarseSteps = 1
+	fewFeatures = 10
+)
+
+// Load describes the features that a layer shows of one version of its data. It is stored as a part of Counts.
+type Load struct {
+	Features int `json:"features"`
+	// Located counts the features that have a geometry.
+	Located int `json:"located"`
+	// Extent is the narrowest box around them, rounded outwards. It is nil if there are none.
+	Extent *Box `json:"extent,omitempty"`
+	// Outside has an entry for the box of each of the layer's bounds.
+	Outside []Outside `json:"outside,omitempty"`
+}
+
+// Outside counts the geometries that do not touch a box.
+type Outside struct {
+	Box      Box `json:"box"`
+	Features int `json:"features"`
+}
+
+func (l *Load) steps() float64 {
+	if l.Located < fewFeatures {
+		return coarseSteps
+	}
+	return fineSteps
+}
+
+// outside returns how many geometries do not touch a box. For a load from before the layer had that box, only its extent is
+// known, so the result is 0 or 1.
+func (l *Load) outside(box Box) int {
+	if at := slices.IndexFunc(l.Outside, func(o Outside) bool { return o.Box == box }); at >= 0 {
+		return l.Outside[at].Features
+	}
+	rounding := 1 / l.steps()
+	if l.Extent == nil || box.padded(rounding, rounding).contains(*l.Extent) {
+		return 0
+	}
+	return 1
+}
+
+// Extent collects the boxes of geometries in constant memory. The zero value is ready to use.
+type Extent struct {
+	count int
+	// strips has, for each degree of longitude, the box around those that begin there.
+	strips [fullCircle + 1]*Box
+}
+
+// Add adds the box of one geometry, which must not cross the antimeridian.
+func (e *Extent) Add(b Box) {
+	e.count++
+	at := min(max(int(math.Floor(b[west]))+180, 0), fullCircle)
+	strip := e.strips[at]
+	if strip == nil {
+		e.strips[at] = new(b)
+		return
+	}
+	*strip = Box{min(strip[west], b[west]), min(strip[south], b[south]), max(strip[east], b[east]), max(strip[north], b[north])}
+}
+
+// Load describes a number of features, among which are the geometries that were added.
+func (e *Extent) Load(features int) *Load {
+	load := &Load{Features: features, Located: e.count}
+	var boxes []Box
+	for _, strip := range e.strips {
+		if strip != nil {
+			boxes = append(boxes, *strip)
+		}
+	}
+	if len(boxes) > 0 {
+		load.Extent = new(narrowest(boxes).rounded(load.steps()))
+	}
+	return load
+}

@@ -1,0 +1,59 @@
+package changelimit
+
+import "math"
+
+// maxSuggestedColumns is how many columns get a limit of their own. If more change, the suggestion raises changed.
+const maxSuggestedColumns = 5
+
+// allow raises the limits that a change exceeds.
+func (l *Limits) allow(exceeded []Usage, c Counts) {
+	unnamed := 0
+	for _, u := range exceeded {
+		if u.Measure == Changed && l.Columns[u.Column] == "" {
+			unnamed++
+		}
+	}
+	for _, u := range exceeded {
+		// An earlier usage may have raised the same limit far enough.
+		raise := func(current Limit) Limit {
+			u.Limit = current
+			if current != "" && u.Count <= l.allowed(u, c) {
+				return current
+			}
+			return u.raised(min(c.Before, c.After))
+		}
+		switch {
+		case u.Measure == Removed || u.Measure == NetLoss:
+			l.Removed = raise(l.Removed)
+		case u.Measure == Added:
+			l.Added = raise(l.Added)
+		case u.Measure == Moved:
+			l.Moved = raise(l.Moved)
+		case unnamed > maxSuggestedColumns && l.Columns[u.Column] == "":
+			l.Changed = raise(l.Changed)
+		default:
+			l.Columns[u.Column] = raise(l.Columns[u.Column])
+		}
+	}
+}
+
+func (u Usage) resizes() bool {
+	return u.Measure == Removed || u.Measure == NetLoss || u.Measure == Added
+}
+
+// raised returns a limit that allows the usage with a tenth to spare. It is a count if the present limit is one, unless that
+// count would be most of a layer that can be as small as smallest.
+func (u Usage) raised(smallest int) Limit {
+	const step = 5 // percent
+	count := u.Count + (u.Count+9)/10
+	share := step * math.Ceil(110*float64(u.Count)/float64(u.Features)/step) // infinite for an empty layer
+	switch {
+	case u.Measure == Added && (share > 100 || u.Limit.isCount()):
+		return Count(count)
+	case u.Limit.isCount() && 2*count <= smallest:
+		return Count(count)
+	case u.Measure != Added && share >= 100:
+		return Any
+	}
+	return percent(share)
+}

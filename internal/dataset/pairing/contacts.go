@@ -1,0 +1,151 @@
+package pairing
+
+import (
+	"context"
+	"slices"
+
+	"github.com/honua-io/honua-gitops/internal/changelimit"
+	"github.com/honua-io/honua-gitops/internal/dataset/profile"
+	"github.com/honua-io/honua-gitops/internal/geo/rawjson"
+	"github.com/honua-io/honua-gitops/internal/model"
+)
+
+// ContactColumns returns the columns in which readers of a side get contact details. The feature ids count as a column.
+func ContactColumns(ctx context.Context, s Side) ([]string, error) {
+	search := newContactSearch(s)
+	search.visit(ctx, s.Rows)
+	return search.found(), ctx.Err()
+}
+
+// FirstContacts returns the sign contact-details for the columns that have contact details, and had none before. It reads
+// only features that are added or changed, unless it finds something.
+func (r *Result) FirstContacts(ctx context.Context) Evidence {
+	m := r.matcher
+	columns := r.Change.Columns
+	search := newContactSearch(m.next.Side)
+	search.visit(ctx, m.next.rowsOf(m.next.unpaired))
+
+	// Of the features that stay, only some columns can have new values.
+	isNew := func(name string) bool {
+		return !m.old.publishesText(name) || (name == m.next.idName() && r.Change.Renumbered > 0)
+	}
+	if search.narrow(func(name string) bool { return isNew(name) || columns.Changed[name] > 0 }) {
+		search.visit(ctx, m.next.rowsOf(r.tally.revalued))
+	}
+	if search.narrow(isNew) {
+		search.visit(ctx, m.next.Rows)
+	}
+	found := search.found()
+	if len(found) == 0 {
+		return Evidence{}
+	}
+
+	oldNames := map[string]string{}
+	for _, renamed := range columns.Renamed {
+		oldNames[renamed.To] = renamed.From
+	}
+	had, _ := ContactColumns(ctx, m.old.Side) // the caller looks at the context
+	found = slices.DeleteFunc(found, func(name string) bool {
+		oldName, renamed := oldNames[name]
+		return slices.Contains(had, name) || (renamed && slices.Contains(had, oldName))
+	})
+	if len(found) == 0 {
+		return Evidence{}
+	}
+	return Evidence{Code: model.SignContactDetails, Columns: found, Rows: m.rowsWhere(func(_, j int32) bool {
+		return slices.ContainsFunc(found, func(name string) bool { return profile.HasContactDetails(m.next.published(j, name)) })
+	})}
+}
+
+// idName returns the name that stands for the feature ids.
+func (s Side) idName() string {
+	if s.IDColumn != "" {
+		return s.IDColumn
+	}
+	return changelimit.DefaultIDName
+}
+
+func holdsText(p model.Property) bool { return p.Type == "string" || p.Type == "json" }
+
+func (s Side) publishesText(name string) bool {
+	isText := func(p model.Property) bool { return p.Name == name && holdsText(p) }
+	return (s.HasIDs && name == s.idName()) || slices.ContainsFunc(s.Columns, isText)
+}
+
+// published returns a feature's value in a column, or else its id if the name stands for that.
+func (s *side) published(i int32, name string) []byte {
+	if value := rawjson.Member(s.properties(i), name); value != nil || name != s.idName() {
+		return value
+	}
+	return s.Table.ID(int(s.Rows[i]), nil)
+}
+
+// rowsOf returns the rows of some features in file order, in which they are read much faster.
+func (s *side) rowsOf(features []int32) []int32 {
+	rows := make([]int32, len(features))
+	for i, feature := range features {
+		rows[i] = s.Rows[feature]
+	}
+	slices.Sort(rows)
+	return rows
+}
+
+// contactSearch looks for the first contact detail of each column.
+type contactSearch struct {
+	side Side
+	// open are the properties that are still searched, and openIDs says the same of the ids.
+	open    map[string]bool
+	openIDs bool
+	hits    []string
+}
+
+func newContactSearch(s Side) *contactSearch {
+	search := &contactSearch{side: s, open: map[string]bool{}, openIDs: s.HasIDs}
+	for _, p := range s.Columns {
+		if holdsText(p) {
+			search.open[p.Name] = true
+		}
+	}
+	return search
+}
+
+// narrow ends the search in the columns that fail a condition, and reports whether any are left.
+func (s *contactSearch) narrow(keep func(name string) bool) bool {
+	for name := range s.open {
+		if !keep(name) {
+			delete(s.open, name)
+		}
+	}
+	s.openIDs = s.openIDs && keep(s.side.idName())
+	return s.openIDs || len(s.open) > 0
+}
+
+func (s *contactSearch) visit(ctx context.Context, rows []int32) {
+	const rowsPerCheck = 4096
+	var scratch [24]byte
+	for i, row := range rows {
+		if i%rowsPerCheck == 0 && ctx.Err() != nil {
+			return
+		}
+		if s.openIDs && profile.HasContactDetails(s.side.Table.ID(int(row), scratch[:0])) {
+			s.openIDs = false
+			s.hits = append(s.hits, s.side.idName())
+		}
+		if len(s.open) == 0 {
+			continue
+		}
+		for name, value := range rawjson.Members(s.side.Table.Properties(int(row))) {
+			if rawjson.IsNumber(value) || !s.open[string(name)] || !profile.HasContactDetails(value) {
+				continue
+			}
+			delete(s.open, string(name))
+			s.hits = append(s.hits, string(name))
+		}
+	}
+}
+
+// found returns the columns with contact details, sorted.
+func (s *contactSearch) found() []string {
+	slices.Sort(s.hits)
+	return slices.Compact(s.hits)
+}

@@ -1,0 +1,31 @@
+package profile
+
+import "bytes"
+
+// HasContactDetails reports whether a value, encoded as JSON, contains what Column counts as an email address or a phone
+// number. It rules out most values without copying them.
+func HasContactDetails(encoded []byte) bool {
+	isText := len(encoded) > 0 && (encoded[0] == '"' || encoded[0] == '{' || encoded[0] == '[')
+	if !isText || !mayHaveContactDetails(encoded) {
+		return false
+	}
+	text := string(encoded)
+	if text[0] == '"' {
+		text = unquote(text)
+	}
+	return indexEmail(text) >= 0 || indexPhone(text) >= 0
+}
+
+// mayHaveContactDetails looks for an @ or enough digits, and for the bytes with which other spellings of them begin.
+func mayHaveContactDetails(encoded []byte) bool {
+	digits := 0
+	for _, c := range encoded {
+		if c == '@' || c == fullWidthLead {
+			return true
+		}
+		if isDigit(c) {
+			digits++
+		}
+	}
+	return digits >= minPhoneDigits || bytes.Contains(encoded, []byte(`\u`))
+}

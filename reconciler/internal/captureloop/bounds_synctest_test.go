@@ -1,0 +1,123 @@
+package captureloop_test
+
+import (
+	"io"
+	"strings"
+	"testing"
+
+	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/internal/capture"
+	"github.com/honua-io/honua-gitops/internal/model"
+	"github.com/honua-io/honua-gitops/internal/planning"
+	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
+	"github.com/honua-io/honua-gitops/reconciler/catalog"
+)
+
+// boundedBy returns limits with bounds around the places of the tests.
+func boundedBy(counts string) string { return `{"bounds": {` + counts + `, "bbox": [9, 49, 11, 51]}}` }
+
+// I29.
+func TestRollbackAndRestoreWidenNoBound(t *testing.T) {
+	for _, restores := range []bool{false, true} {
+		inCluster(t, func(c *cluster) {
+			c.deploy(version{serial: 1, capture: `{}`, limits: boundedBy(`"min": 1, "max": 500`)})
+			backup := c.backup()
+			c.deploy(version{serial: 2, capture: `{}`, limits: boundedBy(`"min": 20, "max": 150`)})
+			if restores {
+				c.must(c.restore(backup).Err())
+			} else {
+				c.must(c.ask("ann", &pb.RollbackCommand{Environment: production, Reason: "wrong"}).Err())
+			}
+			c.settle()
+			c.loadAndTake("a", places(151))
+			c.want("a", 100, 151)
+			c.loadAndTake("a", places(20))
+			c.want("a", 20, -1)
+			c.loadAndTake("a", places(19))
+			c.want("a", 20, 19)
+		})
+	}
+}
+
+func TestBoundsJudgeTheCaptureOfADeployment(t *testing.T) {
+	for name, test := range map[string]struct {
+		before  *version
+		counts  string
+		rows    int
+		waiting bool
+	}{
+		"a first capture within":     {nil, `"min": 1, "max": 100`, 100, false},
+		"a first capture outside":    {nil, `"min": 1, "max": 99`, 100, true},
+		"an empty one that may be":   {nil, `"min": 0, "max": 99`, 0, false},
+		"rows that a commit reveals": {&version{serial: 1, capture: `{}`, filtered: true, limits: boundedBy(`"min": 1, "max": 99`)}, `"min": 1, "max": 100`, 100, true},
+	} {
+		inCluster(t, func(c *cluster) {
+			c.db.load("a", places(test.rows))
+			c.db.load("b", places(50))
+			if test.before != nil {
+				c.deploy(*test.before)
+			}
+			id := c.commit(version{serial: 2, capture: `{}`, limits: boundedBy(test.counts)}, false)
+			c.settle()
+			if got := c.store.State().Deployment(id).State; (got == fsm.Pending) != test.waiting {
+				t.Errorf("%s: the deployment is %s", name, got)
+			}
+		})
+	}
+}
+
+func TestVersionOfTheLastReleaseKeepsItsRulesUntilTheNextDeployment(t *testing.T) {
+	withPhone := places(12)
+	withPhone[0].phone = true
+	for name, test := range map[string]struct {
+		limits                  string
+		rows                    []row
+		heldBefore, heldAfterIt bool
+	}{
+		"a third of a small layer": {"", places(8), false, true},
+		"a sixth of it":            {"", places(10), false, false},
+		"a phone number":           {"", withPhone, false, true},
+		"a loss within the limit":  {`{"removed": "90%"}`, places(3), true, false},
+	} {
+		inCluster(t, func(c *cluster) {
+			c.db.load("a", places(12))
+			c.deploy(version{serial: 1, capture: `{}`, limits: test.limits, released: true})
+			c.loadAndTake("a", test.rows)
+			if held := c.waiting("a") != nil; held != test.heldBefore {
+				t.Errorf("%s: held is %t before the deployment", name, held)
+			}
+			next := version{serial: 2, capture: `{}`, limits: test.limits}
+			warnings := strings.Join(c.planFor(next).Warnings, " ")
+			if strings.Contains(warnings, "The last capture of a would have waited") != test.heldAfterIt {
+				t.Errorf("%s: the plan warns: %s", name, warnings)
+			}
+		})
+		inCluster(t, func(c *cluster) {
+			c.db.load("a", places(12))
+			c.deploy(version{serial: 1, capture: `{}`, limits: test.limits, released: true})
+			c.deploy(version{serial: 2, capture: `{}`, limits: test.limits})
+			c.loadAndTake("a", test.rows)
+			if held := c.waiting("a") != nil; held != test.heldAfterIt {
+				t.Errorf("%s: held is %t after the deployment", name, held)
+			}
+		})
+	}
+}
+
+// planFor returns the plan that the leader would make for a version.
+func (c *cluster) planFor(v version) catalog.Plan {
+	state := c.store.State()
+	active, err := c.versions.Stored(state, c.env, c.environment().Active.Digest)
+	c.must(err)
+	next, _ := catalog.Parse(c.env, v.files(c.env))
+	plan, _ := planning.Make(planning.Request{
+		Environment: c.env, Before: active, After: planning.Version{Model: next},
+		Signs: planning.SignRules{LastCaptures: func(compare planning.Compare) map[string]planning.LastCapture {
+			return capture.LastChanges(state, c.env, compare)
+		}},
+		Compare: func(before, after *model.Model) []catalog.LayerData {
+			return c.comparer.Models(c.t.Context(), before, after, func(hash string) io.WriterTo { return c.blobs.File(hash) })
+		},
+	})
+	return plan
+}

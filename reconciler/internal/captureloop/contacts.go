@@ -1,0 +1,75 @@
+package captureloop
+
+import (
+	"context"
+	"slices"
+	"strings"
+
+	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/internal/capture"
+	"github.com/honua-io/honua-gitops/internal/datachange"
+	"github.com/honua-io/honua-gitops/internal/model"
+	"github.com/honua-io/honua-gitops/reconciler/catalog"
+)
+
+// takeContactSigns sets the signs contact-details of a layer that was not compared with exactly what its readers get now.
+// alone is the result for the new rows by themselves, which has a sign for each column with contact details.
+func (l *layerComparison) takeContactSigns(ctx context.Context, alone catalog.LayerData) {
+	gained := contactSigns(alone)
+	if len(gained) > 0 {
+		known := l.knownContactColumns(ctx)
+		gained = slices.DeleteFunc(gained, func(sign datachange.Sign) bool { return slices.Contains(known, sign.Column) })
+	}
+	others := slices.DeleteFunc(slices.Clone(l.change.Change.Signs), datachange.Sign.IsContactDetails)
+	l.change.Change.Signs = append(others, gained...)
+}
+
+func contactSigns(data catalog.LayerData) []datachange.Sign {
+	return slices.DeleteFunc(slices.Clone(data.Change.Signs), func(sign datachange.Sign) bool { return !sign.IsContactDetails() })
+}
+
+// knownContactColumns returns the columns in which the layer's readers get contact details already.
+func (l *layerComparison) knownContactColumns(ctx context.Context) (columns []string) {
+	add := func(table *capture.Table, layer *model.Layer, from *fsm.Capture) {
+		if from == nil || !layer.ReadersInclude(l.layer) {
+			return
+		}
+		unchecked := *layer
+		unchecked.Checks = nil
+		for _, sign := range contactSigns(l.models(ctx, nil, table.Model(l.on.environment, capture.FileOf(from), &unchecked))) {
+			columns = append(columns, sign.Column)
+		}
+	}
+	if l.servedBy != nil {
+		add(l.servedBy, l.old, l.served)
+		if l.base != l.served { // readers had these rows until a rollback
+			add(l.servedBy, l.old, l.base)
+		}
+	}
+	if table := capture.Named(l.on.active, l.on.Name); table != nil {
+		for _, other := range table.Layers {
+			if other != l.old && (other.Filter == "" || other.Filter == l.layer.Filter) {
+				add(table, other, l.state.Capture(l.on.record(l.state).Published()))
+			}
+		}
+	}
+	return append(columns, l.liveColumns()...)
+}
+
+// liveColumns returns the columns that the layer's readers get from the same rows of the live table, before it is captured.
+func (l *layerComparison) liveColumns() []string {
+	active := l.state.Environment(l.on.environment).Active
+	if l.servedBy != nil || active == nil {
+		return nil
+	}
+	version, err := l.config.Versions.Stored(l.state, l.on.environment, active.Digest)
+	if err != nil {
+		return nil // so the sign stays
+	}
+	live, found := version.Model.Restricted(l.state.Restrictions(l.on.environment)).Layer(l.layer.ID)
+	sameRows := strings.EqualFold(live.Table, l.layer.Table) && (live.Filter == "" || live.Filter == l.layer.Filter)
+	if !found || !sameRows || !live.ReadersInclude(l.layer) {
+		return nil
+	}
+	return append(model.PropertyNames(l.rows.Header.Published(&live)), live.IDColumn)
+}

@@ -1,0 +1,157 @@
+package compare
+
+import (
+	"context"
+	"slices"
+	"strings"
+
+	"github.com/honua-io/honua-gitops/internal/datachange"
+	"github.com/honua-io/honua-gitops/internal/dataset/pairing"
+	"github.com/honua-io/honua-gitops/internal/fileformat"
+	"github.com/honua-io/honua-gitops/internal/format"
+	"github.com/honua-io/honua-gitops/internal/model"
+	"github.com/honua-io/honua-gitops/reconciler/catalog"
+)
+
+// addContactSigns gives each layer of the new model its signs contact-details. found has a result for each of the pairs.
+func (c *Comparer) addContactSigns(
+	ctx context.Context, from *files, before, after *model.Model, pairs []catalog.DataPair, found []catalog.LayerData,
+) []catalog.LayerData {
+	search := &contactSearch{Comparer: c, from: from, before: before}
+	for i, p := range pairs {
+		if p.New.SHA256 != "" {
+			search.complete(ctx, p, &found[i])
+		}
+	}
+	for _, p := range pairsWithNewReaders(before, after, pairs) {
+		data := catalog.LayerData{Layer: p.After, SameData: true, Change: datachange.Summary{Compared: true}, Expected: expectedSigns(p)}
+		search.complete(ctx, p, &data)
+		found = append(found, data)
+	}
+	return found
+}
+
+// pairsWithNewReaders returns the layers on files that keep their data, and get readers who could not read them.
+func pairsWithNewReaders(before, after *model.Model, changed []catalog.DataPair) (pairs []catalog.DataPair) {
+	private := map[string]*model.Layer{}
+	for layer := range model.OrEmpty(before).Layers() {
+		if layer.Private {
+			private[strings.ToLower(layer.ID)] = layer
+		}
+	}
+	for _, p := range changed {
+		delete(private, strings.ToLower(p.Layer().ID))
+	}
+	if len(private) == 0 {
+		return nil
+	}
+	for _, p := range catalog.DataPairs(nil, after) {
+		p.Before = private[strings.ToLower(p.After.ID)]
+		if p.Before != nil && !p.Before.ReadersInclude(p.After) {
+			pairs = append(pairs, p)
+		}
+	}
+	return pairs
+}
+
+// contactSearch finds the columns with contact details that readers gain between two models.
+type contactSearch struct {
+	*Comparer
+
+	from   *files
+	before *model.Model
+	// served has the layers of the earlier model by their originKey. It is nil until it is needed.
+	served map[string][]catalog.DataPair
+}
+
+func originKey(layer *model.Layer) string {
+	return strings.ToLower(layer.DataSource) + ":" + layer.Table
+}
+
+// complete sets the signs of one layer. The pairing has found them, unless the layer is new, too large, or has new readers.
+func (s *contactSearch) complete(ctx context.Context, p catalog.DataPair, data *catalog.LayerData) {
+	signs := slices.Clone(data.Change.Signs) // they are shared
+	paired := data.Replaced && data.Change.Compared && p.Before.ReadersInclude(p.After)
+	if !paired && !s.SkipChecks {
+		signs = slices.DeleteFunc(signs, datachange.Sign.IsContactDetails)
+		columns, err := s.gainedColumns(ctx, p)
+		if err != nil && data.ImportError == nil && !model.HasErrors(data.Problems) {
+			data.Failure = "the search for contact details failed: " + firstLine(err.Error())
+		}
+		for _, column := range columns {
+			signs = append(signs, datachange.ContactDetails(column))
+		}
+	}
+	for i, sign := range signs {
+		if sign.IsContactDetails() && dialectOf(p) < format.DialectContactDetails {
+			signs[i].Status = datachange.SignWarning
+		}
+	}
+	data.Change.Signs = signs
+}
+
+// dialectOf returns the dialect of the new layer's version, as far as signs depend on it. All captures are read in one
+// dialect, so only their limits tell.
+func dialectOf(p catalog.DataPair) model.Dialect {
+	if p.NewSource.Type != fileformat.Capture {
+		return p.NewSource.Dialect
+	}
+	var newest model.Dialect
+	for _, limits := range p.After.Limits() {
+		newest = max(newest, model.Dialect(limits.Dialect))
+	}
+	return newest
+}
+
+// gainedColumns returns the new layer's columns with contact details, without those in which its readers get some already.
+func (s *contactSearch) gainedColumns(ctx context.Context, p catalog.DataPair) ([]string, error) {
+	columns, err := s.contactColumns(ctx, p.NewSource, p.After)
+	if len(columns) == 0 {
+		return nil, err
+	}
+	without := func(source *model.DataSource, layer *model.Layer) {
+		if layer != nil && layer.ReadersInclude(p.After) {
+			known, _ := s.contactColumns(ctx, source, layer) // if the old data cannot be read, the sign stays
+			columns = slices.DeleteFunc(columns, func(column string) bool { return slices.Contains(known, column) })
+		}
+	}
+	without(p.OldSource, p.Before)
+	for _, other := range s.servedFrom(originKey(p.After)) {
+		if other.After.Filter == "" || other.After.Filter == p.After.Filter {
+			without(other.NewSource, other.After)
+		}
+	}
+	return columns, nil
+}
+
+func (s *contactSearch) servedFrom(key string) []catalog.DataPair {
+	if s.served == nil {
+		s.served = map[string][]catalog.DataPair{}
+		for _, p := range catalog.DataPairs(nil, s.before) {
+			s.served[originKey(p.After)] = append(s.served[originKey(p.After)], p)
+		}
+	}
+	return s.served[key]
+}
+
+// contactColumns reads all features of a layer, unless the result is known. A layer that reads no file has no such columns.
+func (s *contactSearch) contactColumns(ctx context.Context, source *model.DataSource, layer *model.Layer) (columns []string, err error) {
+	v, err := s.from.view(ctx, source, layer)
+	if v == nil {
+		return nil, err
+	}
+	defer v.close()
+	key := model.SignContactDetails + v.key()
+	if known, ok := s.known.Get(key); ok {
+		return slices.Clone(known.contactColumns), nil
+	}
+	err = v.guard(func() (err error) {
+		columns, err = pairing.ContactColumns(ctx, v.side)
+		return err
+	})
+	if err != nil {
+		return nil, err
+	}
+	s.known.Add(key, outcome{contactColumns: columns}, 2*len(key))
+	return slices.Clone(columns), nil
+}
