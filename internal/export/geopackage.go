@@ -31,8 +31,11 @@ var ErrTooLarge = errors.New("the file gets too large")
 var ErrColumns = errors.New("too many columns")
 
 const (
-	// pageBytes is the size of a page in the database.
-	pageBytes = 4096
+	// pageBytes is the size of a page in the database, and so of each write. Linux caches a file in pieces of the size in which
+	// it was written, and sends one with SQLite's default of 4 KiB a third more slowly. GDAL fetches ranges of this size.
+	pageBytes = 16 << 10
+	// minPages has room for the tables of a file without features.
+	minPages = 16
 	// maxColumns is the greatest number of columns in a table of SQLite.
 	maxColumns = 2000
 	// ownColumns counts the columns beside the properties: the key, the geometry and ids that are no integers.
@@ -82,7 +85,7 @@ INSERT INTO gpkg_spatial_ref_sys VALUES ('Undefined Cartesian', -1, 'NONE', -1, 
 // ended, the writer cannot continue.
 func NewGeoPackage(ctx context.Context, path string, layer Layer, limit int64) (*GeoPackage, error) {
 	name := url.URL{Scheme: "file", Path: filepath.ToSlash(path), RawQuery: url.Values{"_pragma": {
-		fmt.Sprintf("page_size(%d)", pageBytes), fmt.Sprintf("max_page_count(%d)", max(64, limit/pageBytes)),
+		fmt.Sprintf("page_size(%d)", pageBytes), fmt.Sprintf("max_page_count(%d)", max(minPages, limit/pageBytes)),
 		// If the file is not completed, it is useless, so nothing protects it against a crash.
 		"journal_mode(OFF)", "synchronous(OFF)", "cache_size(-4096)",
 	}}.Encode()}
