@@ -90,7 +90,7 @@ func (r *tableRun) compareWithRelease(ctx context.Context) error {
 		return milliseconds(took.cpu), err
 	})
 	if err == nil {
-		r.addRatio("captures/cpu", "ms", [2]string{thisBuild, "0.8.0"}, values, atMost(noWorse))
+		r.addRatio("captures/cpu", "ms", [2]string{thisBuild, eighthRelease}, values, atMost(noWorse))
 	}
 	return err
 }

@@ -20,6 +20,7 @@ const (
 	lastRelease    = "0.5.0"
 	sixthRelease   = "0.6.0"
 	seventhRelease = "0.7.0"
+	eighthRelease  = "0.8.0"
 )
 
 // noWorse is the goal of a ratio that should be 1 at most. It allows for the noise between two equal clusters.

@@ -70,14 +70,23 @@ func (b *bench) small(ctx context.Context, pollSeconds int) (*running, func(), e
 
 // smallRelease starts the same cluster as small, with the binary of a released commit.
 func (b *bench) smallRelease(ctx context.Context, commit string, pollSeconds int) (*running, func(), error) {
-	release, err := released.Prepare(commit)
+	earlier, err := b.withRelease(commit)
 	if err != nil {
 		return nil, nil, err
+	}
+	return earlier.small(ctx, pollSeconds)
+}
+
+// withRelease returns a bench that starts the binary of a released commit, in a folder of its own.
+func (b *bench) withRelease(commit string) (*bench, error) {
+	release, err := released.Prepare(commit)
+	if err != nil {
+		return nil, err
 	}
 	earlier := *b
 	earlier.program = filepath.Join(release, "honua")
 	earlier.scratch = filepath.Join(b.scratch, "release")
-	return earlier.small(ctx, pollSeconds)
+	return &earlier, nil
 }
 
 // smallOf does the same as small, with another example.

@@ -2,7 +2,9 @@ package main
 
 import (
 	"context"
+	"fmt"
 	"os/exec"
+	"path/filepath"
 	"syscall"
 	"time"
 
@@ -12,8 +14,11 @@ import (
 // idleSample is the length of one measurement of idle CPU time.
 const idleSample = 20 * time.Second
 
-// goodDisks checks that the care for slow disks costs nothing on good ones, in turns with 0.7.0 and etcd.
+// goodDisks checks that watching the leader and the disks costs nothing while they work, in turns with 0.8.0 and etcd.
 func goodDisks(ctx context.Context, b *bench) error {
+	if err := b.writesBesideRelease(ctx); err != nil {
+		return err
+	}
 	etcd, err := exec.LookPath(etcdProgram)
 	if err != nil {
 		return err
@@ -23,7 +28,7 @@ func goodDisks(ctx context.Context, b *bench) error {
 		return err
 	}
 	defer end()
-	old, endOld, err := b.smallRelease(ctx, released.Seventh, defaultPollSeconds)
+	old, endOld, err := b.smallRelease(ctx, released.Eighth, defaultPollSeconds)
 	if err != nil {
 		return err
 	}
@@ -49,12 +54,12 @@ func goodDisks(ctx context.Context, b *bench) error {
 			cpu[i] = append(cpu[i], 100*sum(spent[i]).Seconds()/idleSample.Seconds())
 		}
 	}
-	b.addRatio("gooddisks/idle-cpu", "%", [2]string{thisBuild, seventhRelease}, [2][]float64{cpu[0], cpu[1]}, atMost(1.2))
+	b.addRatio("gooddisks/idle-cpu", "%", [2]string{thisBuild, eighthRelease}, [2][]float64{cpu[0], cpu[1]}, atMost(noWorse))
 	b.add("gooddisks/idle-cpu/etcd", "%", goal{}, cpu[2]...)
 	return nil
 }
 
-// lossesOnGoodDisks replaces the leaders of this build, 0.7.0 and etcd.
+// lossesOnGoodDisks replaces the leaders of this build, 0.8.0 and etcd.
 func (b *bench) lossesOnGoodDisks(ctx context.Context, name string, signal syscall.Signal, clusters [2]*running, peer *etcdCluster) error {
 	var times [2][]float64
 	var others []float64
@@ -72,9 +77,47 @@ func (b *bench) lossesOnGoodDisks(ctx context.Context, name string, signal sysca
 		}
 		others = append(others, other)
 	}
-	before := median(times[1])
-	b.add(name+"/"+thisBuild, "ms", atMost(max(1.2*before, before+20)), times[0]...)
-	b.add(name+"/"+seventhRelease, "ms", goal{}, times[1]...)
+	b.addBesideRelease(name, times)
 	b.add(name+"/etcd", "ms", goal{}, others...)
 	return nil
+}
+
+// writesBesideRelease measures the median time of a write, from one client and from many.
+func (b *bench) writesBesideRelease(ctx context.Context) error {
+	earlier, err := b.withRelease(released.Eighth)
+	if err != nil {
+		return err
+	}
+	var clusters [2]*running
+	for side, build := range []*bench{b, earlier} {
+		own := *build
+		own.scratch = filepath.Join(build.scratch, "writes")
+		cluster, end, err := manyEnvironmentsCluster(ctx, &own)
+		if err != nil {
+			return err
+		}
+		defer end() //nolint:revive // both are used until the function ends
+		clusters[side] = cluster
+	}
+	for _, clients := range []int{1, manyClients} {
+		var times [2][]float64
+		for range min(b.rounds, 5) {
+			for side, cluster := range clusters {
+				_, latencies, err := hammer(ctx, cluster, 1, clients, func(worker int) int { return worker }, toggle)
+				if err != nil {
+					return err
+				}
+				times[side] = append(times[side], median(latencies))
+			}
+		}
+		b.addBesideRelease(fmt.Sprintf("gooddisks/write/%d-clients", clients), times)
+	}
+	return nil
+}
+
+// addBesideRelease records the milliseconds of this build and of 0.8.0. Differences of up to 20 ms count as noise.
+func (b *bench) addBesideRelease(name string, times [2][]float64) {
+	before := median(times[1])
+	b.add(name+"/"+thisBuild, "ms", atMost(max(noWorse*before, before+20)), times[0]...)
+	b.add(name+"/"+eighthRelease, "ms", goal{}, times[1]...)
 }

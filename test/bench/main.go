@@ -27,7 +27,7 @@ func measurements() []measurement {
 	return []measurement{
 		{"failover", "kill -9 of the leader to the next accepted write, against bare raft", 20, failover},
 		{"leaderloss", "killed and frozen leaders, in turns with 0.6.0 and etcd, if that is on the PATH", 50, leaderLoss},
-		{"gooddisks", "killed and frozen leaders, and idle CPU, in turns with 0.7.0 and etcd; etcd needed", 30, goodDisks},
+		{"gooddisks", "writes, killed and frozen leaders, and idle CPU, in turns with 0.8.0 and etcd; etcd needed", 30, goodDisks},
 		{"slowleader", "steady writes 15 s after the leader's disk became slow, in turns with 0.7.0 and etcd; etcd and strace needed", 3, slowLeader},
 		{"slowdisks", "a write, a deployment, a rollback and a killed leader at 50, 120 and 250 ms per fsync, in turns with 0.7.0 and etcd; etcd and strace needed", 5, slowDisks},
 		{"slowstable", "elections under steady writes at 50, 120 and 250 ms per fsync, beside 0.7.0 and etcd; a round is a minute; etcd and strace needed", 5, slowStable},
