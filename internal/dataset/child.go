@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"time"
 
 	"github.com/honua-io/honua-gitops/internal/platform/confined"
 	"github.com/honua-io/honua-gitops/internal/scheduler"
@@ -94,12 +93,8 @@ func (c *child) connect() error {
 	return nil
 }
 
-// stop ends the input of the process, and waits for its exit. One that hangs is killed.
-func (c *child) stop() {
-	const exitTimeout = 5 * time.Second
-	defer time.AfterFunc(exitTimeout, c.process.Cancel).Stop()
-	c.process.Dismiss()
-}
+// stop ends a process that has no job, and waits for its exit.
+func (c *child) stop() { c.process.Dismiss() }
 
 // run sends a job, passes on the index, and returns the last message.
 func (c *child) run(ctx context.Context, j *job, to destination, active func()) (message, error) {
