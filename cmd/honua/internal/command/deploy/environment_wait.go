@@ -88,7 +88,7 @@ func waitFor(ctx context.Context, s *cli.Session, name, commit string) error {
 			reasons += "; " + terminal.Sanitize(reason.GetMessage())
 		}
 	}
-	if err := cli.WatchError(ctx, s, err, state+reasons); err != nil {
+	if err := cli.WaitError(ctx, s, err, state+reasons); err != nil {
 		return err
 	}
 	warnUnreviewed(ctx, s, last)
