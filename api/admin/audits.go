@@ -78,7 +78,8 @@ func auditFrom(state *fsm.State, after uint64, ascending bool) (iter.Seq[*fsm.Au
 	return state.Audit(after + 1), nil
 }
 
-// hashBefore returns the hash of the record before a retained one, or "" before the very first.
+// hashBefore returns the hash of the audit record that precedes sequence, or "" if sequence is 1. If that record is no longer
+// retained, its hash is the anchor of the chain.
 func hashBefore(state *fsm.State, sequence uint64) string {
 	if sequence == 1 {
 		return ""

@@ -16,7 +16,8 @@ type erasures struct {
 	*captures
 }
 
-// EraseCaptures removes the captures of a layer's present and former tables, and of all that share their rows (I30).
+// EraseCaptures removes the captures of a layer's present and former tables, and the captures of every other table that shares
+// rows with them, such as a view (I30).
 func (s *erasures) EraseCaptures(ctx context.Context, r *pb.EraseCapturesRequest) (*pb.EraseCapturesResponse, error) {
 	var c check
 	c.requestID(r.GetRequestId())
@@ -70,7 +71,8 @@ func (s *erasures) EraseCaptures(ctx context.Context, r *pb.EraseCapturesRequest
 	return answer, nil
 }
 
-// describeErasure lists what an erasure covers, and the tables of the same database and layers of the same id that it does not.
+// describeErasure lists the tables that an erasure covers. It also lists what the operator might wrongly assume to be covered:
+// other tables of the same database, and other environments that have a layer with the same id.
 func describeErasure(state *fsm.State, r *pb.EraseCapturesRequest, erasure capture.Erasure) *pb.EraseCapturesResponse {
 	answer := &pb.EraseCapturesResponse{AppliedIndex: state.Index()}
 	covered := []string{r.GetEnvironment()}

@@ -20,7 +20,7 @@ import (
 	"github.com/honua-io/honua-gitops/reconciler/content"
 )
 
-// databaseLayer is a version with one layer. The zero value is the layer owners, which captures the table db:people.
+// databaseLayer describes a version with one database layer. The zero value is the layer "owners", which captures the table db:people.
 type databaseLayer struct {
 	id, source, connection, table string
 	live                          bool
@@ -43,7 +43,7 @@ func (l databaseLayer) bundle(environment string) content.Bundle {
 	}}
 }
 
-// erasureAPI is a server whose leader the test plays.
+// erasureAPI is an admin server for which the test proposes the leader's commands itself.
 type erasureAPI struct {
 	*api
 
@@ -57,7 +57,8 @@ func serveErasures(t *testing.T) erasureAPI {
 	return a
 }
 
-// deployLayer activates a version. Unless it is live, its new capture has a file that is named by a text.
+// deployLayer deploys and activates a version with the given layer. Unless the layer is live, it also records a capture, whose
+// file hash is derived from rows.
 func (a erasureAPI) deployLayer(environment string, layer databaseLayer, rows string) {
 	a.t.Helper()
 	encoded, digest, err := content.Encode(layer.bundle(environment))
@@ -115,7 +116,7 @@ func (a erasureAPI) read(environment string, table *capture.Table, owner, rows s
 		DeploymentId: owner, Sha256: hash, Size: 1, Voters: []string{"n1"}, Ordinal: a.state().Meta().Ordinal,
 		Scope: table.Scope(capture.Read{Header: header}), Comparison: &pb.CaptureComparison{Risk: uint32(fsm.Low)},
 	}
-	if a.state().FormatEnabled(format.BaseTables) { // the name of a view lists its tables, as in people_and_roads
+	if a.state().FormatEnabled(format.BaseTables) { // in these tests, a view's name lists its base tables, as in people_and_roads
 		name := table.Layers[0].Table
 		tables := append(strings.Split(name, "_and_"), name)
 		for i := range tables {
@@ -134,7 +135,7 @@ func (a erasureAPI) erase(request *pb.EraseCapturesRequest) (*pb.EraseCapturesRe
 	return pb.NewErasureServiceClient(a.conn).EraseCaptures(a.t.Context(), request)
 }
 
-// erasedTables describes each table of an answer, and says whether it is read again.
+// erasedTables returns "ENVIRONMENT TABLE" for each table in answer, followed by " reading" if the table is being captured again.
 func erasedTables(answer *pb.EraseCapturesResponse) (tables []string) {
 	for _, t := range answer.GetTables() {
 		text := t.GetEnvironment() + " " + t.GetName()
@@ -155,7 +156,8 @@ func TestErasureCoversItsTableInOtherEnvironments(t *testing.T) {
 	for name, test := range map[string]struct {
 		production  databaseLayer
 		wantCovered string
-		// wantNamed means that the answer names production as having such a layer, which is not covered.
+		// wantNamed means that the answer lists production in OtherEnvironments: it has a layer with the same id, which the
+		// erasure does not cover.
 		wantNamed bool
 	}{
 		"the same table":    {wantCovered: "db:people"},
@@ -190,7 +192,7 @@ func TestErasureCoversItsTableInOtherEnvironments(t *testing.T) {
 	}
 }
 
-// I30. Production reads the table with another role, which only the layer's data source can tell.
+// I30. Production reads the same table with another database role, so only the layer's data source shows that the tables match.
 func TestErasureFindsThePresentAndFormerTablesOfALayer(t *testing.T) {
 	const inProduction = "production db:people reading"
 	for name, test := range map[string]struct {
@@ -291,7 +293,7 @@ func TestErasureNeedsItsFormatAndADatabaseLayer(t *testing.T) {
 	a := erasureAPI{serve(t), t}
 	a.node.Raise(format.Captures)
 	request := eraseRequest("roads")
-	request.DryRun = true // so that the state machine refuses nothing
+	request.DryRun = true // so that the refusal must come from the API, not from the state machine
 	_, err := a.erase(request)
 	wantCode(t, err, codes.FailedPrecondition, "FORMAT_NOT_IN_FORCE")
 
@@ -308,7 +310,8 @@ func TestErasureNeedsItsFormatAndADatabaseLayer(t *testing.T) {
 	wantCode(t, err, codes.NotFound, "UNKNOWN_ENVIRONMENT")
 }
 
-// I30. Production retains the capture of its earlier layer.
+// I30. Production still retains a capture of db:roads from its previous version, which shares a view but no base table
+// with the erased layer.
 func TestErasureCoversSharedBaseTablesAndNamesTheOthers(t *testing.T) {
 	for name, test := range map[string]struct {
 		allTables           bool

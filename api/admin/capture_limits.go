@@ -22,8 +22,8 @@ type limitedLayer struct {
 	inEffect bool
 }
 
-// limitedLayers returns the layer of a table that has an id, or all of them if name is that of the table.
-// active may be nil.
+// limitedLayers returns the layer of the table active whose id is name, or all its layers if name is the table's own
+// name. active may be nil.
 func limitedLayers(active *capture.Table, name string) (layers []limitedLayer) {
 	if active == nil {
 		return nil
@@ -59,7 +59,8 @@ func (l limitedLayer) messages() (list []*pb.LayerLimits) {
 	return list
 }
 
-// suggestionMessages returns the configuration that fits the published ones among the captures of some layers.
+// suggestionMessages suggests changes to each layer's configuration, such as its change limits, that would fit the layer's
+// history of published captures.
 func suggestionMessages(state *fsm.State, environment string, layers []limitedLayer, captures []*fsm.Capture) []*pb.PlanSuggestion {
 	var suggestions []catalog.Suggestion
 	for _, layer := range layers {
@@ -103,7 +104,7 @@ func (l limitedLayer) changes(counts changelimit.Counts) *pb.LayerChanges {
 				m.Changed = count
 				m.ChangedColumn = u.Column
 			}
-		case changelimit.BelowMin, changelimit.AboveMax, changelimit.OutsideBox: // they have no figure of their own
+		case changelimit.BelowMin, changelimit.AboveMax, changelimit.OutsideBox: // bounds have no field of their own in m
 		}
 	}
 	for _, u := range l.limits.Exceeded(counts) {

@@ -115,8 +115,8 @@ func (s *captures) tableMessages(state *fsm.State, env *fsm.Environment) (list [
 	return list
 }
 
-// isOfInterest reports whether a table that no layer reads is listed: a capture of it is retained or was refused, and its
-// layers have not moved on to another name.
+// isOfInterest reports whether to list a table that no layer reads any more. It is listed if it has a retained capture, or a
+// rejection or rollback is still in effect, unless its layers now read it under another name.
 func isOfInterest(state *fsm.State, t *fsm.CapturedTable) bool {
 	retained := t.Previous != nil && state.Capture(t.Previous.CaptureID) != nil && state.Capture(t.Previous.CaptureID).Retained
 	return len(t.Layers) > 0 && (retained || t.Rejected != "" || t.AfterRollback)
@@ -150,7 +150,7 @@ func (s *captures) addNodeFacts(ctx context.Context, state *fsm.State, tables []
 	}
 }
 
-// findSubject returns what a command means by a layer. A table's own name is accepted too.
+// findSubject resolves the layer argument of a command to the layer's present and former tables. It also accepts a table's name.
 func (s *captures) findSubject(state *fsm.State, environment, layer string) (*capture.Subject, error) {
 	defer s.versions.Prune(state)
 	if subject := capture.Find(s.versions, state, state.Environment(environment), layer); subject != nil {
@@ -159,7 +159,7 @@ func (s *captures) findSubject(state *fsm.State, environment, layer string) (*ca
 	return nil, s.notCaptured(state, environment, layer)
 }
 
-// findCaptured is findSubject for a layer that has to have been captured.
+// findCaptured is like findSubject, but fails if the layer has never been captured.
 func (s *captures) findCaptured(state *fsm.State, environment, layer string) (*capture.Subject, error) {
 	subject, err := s.findSubject(state, environment, layer)
 	if err == nil && !subject.WasCaptured() {
@@ -180,7 +180,7 @@ func (s *captures) notCaptured(state *fsm.State, environment, layer string) erro
 	return p
 }
 
-// notServed refuses a command that needs a layer which the active version serves from captures.
+// notServed returns the error for a command that only works on a layer which the active version serves from captures.
 func notServed(layer, remedy string) error {
 	return &problem{failure: Precondition, reason: "not_captured",
 		message: fmt.Sprintf("layer %q is disabled, removed or no longer captured: %s", layer, remedy)}
@@ -247,8 +247,8 @@ func (s *captures) GetCapture(ctx context.Context, r *pb.GetCaptureRequest) (*pb
 	return answer, nil
 }
 
-// renewAdvice replaces the suggestions in the plan of the capture that is served. They were made before its approval, so their
-// bounds leave it out.
+// renewAdvice recomputes the suggestions in plan if c is the published capture. The stored suggestions date from before c was
+// approved, so the bounds that they suggest do not take c into account.
 func (s *captures) renewAdvice(state *fsm.State, c *fsm.Capture, plan *pb.Plan) {
 	record := state.CapturedTable(c.Environment, c.Table)
 	if record == nil || record.Published() != c.ID || len(c.Comparison.Signs) == 0 {

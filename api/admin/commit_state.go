@@ -11,7 +11,7 @@ import (
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
-// knownCommits returns the commits of an environment that begin with a prefix, sorted.
+// knownCommits returns the sorted ids of the environment's known commits that begin with prefix.
 func knownCommits(state *fsm.State, env *fsm.Environment, prefix string) []string {
 	found := map[string]bool{}
 	consider := func(ids ...string) {
@@ -29,7 +29,7 @@ func knownCommits(state *fsm.State, env *fsm.Environment, prefix string) []strin
 	for d := range state.Deployments(env.Name) {
 		consider(d.Commit, d.PreviousCommit)
 	}
-	// Before the graph exists, and beyond its end, the plans of the served deployments still name commits.
+	// If the commit graph is still empty, or the commit is too old to be in it, the plan of a served deployment may list the commit.
 	if len(found) == 0 {
 		if d := broughtBy(state, env, prefix); d != nil {
 			plan, _ := storedPlan(d)
@@ -45,22 +45,22 @@ func knownCommits(state *fsm.State, env *fsm.Environment, prefix string) []strin
 type commitCase struct {
 	state *fsm.State
 	env   *fsm.Environment
-	// visible is the environment as the caller may see it.
+	// visible is the environment's status without the details that the caller may not see.
 	visible *pb.Environment
 	id      string
 	graph   fsm.CommitGraph
-	// known has the commits of the graph, and onBranch says whether the commit is among those that lead to its head.
+	// known holds the commits of graph by id. onBranch reports whether the commit is the head of the branch or one of its ancestors.
 	known    map[string]fsm.Commit
 	onBranch bool
 }
 
-// commitRule returns the reasons why its state applies, or none.
+// commitRule puts a commit in the given state if its reasons function returns at least one reason.
 type commitRule struct {
 	state   pb.CommitState
 	reasons func(commitCase) []*pb.CommitReason
 }
 
-// judgeCommit says whether a commit is served, and why not. id is empty for a commit that the state does not know.
+// judgeCommit returns whether the commit id is served and, if it is not, the reasons. id is empty for an unknown commit.
 func judgeCommit(state *fsm.State, env *fsm.Environment, visible *pb.Environment, id string) (pb.CommitState, []*pb.CommitReason) {
 	const waiting, failed, unknown = pb.CommitState_COMMIT_STATE_WAITING, pb.CommitState_COMMIT_STATE_FAILED, pb.CommitState_COMMIT_STATE_UNKNOWN
 	c := commitCase{state: state, env: env, visible: visible, id: id, graph: state.CommitGraph(env.Name), known: map[string]fsm.Commit{}}
@@ -73,7 +73,7 @@ func judgeCommit(state *fsm.State, env *fsm.Environment, visible *pb.Environment
 	c.onBranch = slices.ContainsFunc(c.graph.Branch, func(commit fsm.Commit) bool { return commit.ID == id })
 
 	rules := []commitRule{
-		{waiting, commitCase.deploymentsOnTheWay}, // first, because a later commit can bring one that has failed
+		{waiting, commitCase.deploymentsOnTheWay}, // first, because deploying a later commit can deliver one that failed
 		{failed, commitCase.dropped},
 		{waiting, commitCase.headNotPlanned},
 		{failed, commitCase.lastDeploymentFailed},
@@ -98,7 +98,8 @@ func commitReason(code, deploymentID, format string, args ...any) []*pb.CommitRe
 	return []*pb.CommitReason{{Code: code, DeploymentId: deploymentID, Message: fmt.Sprintf(format, args...)}}
 }
 
-// in reports whether a version has the commit: if the version's commit is it or its descendant, or has the same files.
+// in reports whether the version identified by commit and digest contains c.id. It does if commit is c.id, descends from c.id,
+// or has the same files as c.id.
 func (c commitCase) in(commit, digest string) bool {
 	if c.graph.Ancestors(commit)[c.id] {
 		return true
@@ -122,7 +123,7 @@ func (c commitCase) in(commit, digest string) bool {
 	return false
 }
 
-// active reports whether the active version has the commit.
+// active reports whether the active version contains the commit.
 func (c commitCase) active() bool {
 	a := c.env.Active
 	if a == nil {
@@ -131,12 +132,12 @@ func (c commitCase) active() bool {
 	if c.id == c.env.SyncedCommit || c.in(a.Commit, a.Digest) {
 		return true
 	}
-	// The graph is exact where it has both commits. Elsewhere, the history of the deployments may know.
+	// The graph is conclusive if it holds both this commit and the active one. Otherwise, fall back on the deployment history.
 	_, knowsActive := c.known[a.Commit]
 	return (!knowsActive || !c.onBranch) && !c.known[c.id].Dropped && broughtBy(c.state, c.env, c.id) != nil
 }
 
-// activeBefore reports whether the previous activation had the commit too.
+// activeBefore reports whether the version of the previous activation already contained the commit.
 func (c commitCase) activeBefore() bool {
 	for before := range c.state.ActivationsBefore(c.env.Name, c.env.Active.Index) {
 		return c.in(before.Commit, before.Digest)
@@ -144,7 +145,8 @@ func (c commitCase) activeBefore() bool {
 	return false
 }
 
-// mayBeUndone applies while a verification can still fail, or a rollback is about to take the commit away.
+// mayBeUndone returns a reason to keep waiting although the commit is active: its verification can still fail, or a rollback
+// is about to remove it.
 func (c commitCase) mayBeUndone() []*pb.CommitReason {
 	op := c.env.Operation
 	switch {
@@ -159,7 +161,7 @@ func (c commitCase) mayBeUndone() []*pb.CommitReason {
 	return nil
 }
 
-// activeVersionFailed applies to the commits that came with a version which stays active although it does not work.
+// activeVersionFailed returns the failure if the deployment that introduced the commit failed, but its version is still active.
 func (c commitCase) activeVersionFailed() []*pb.CommitReason {
 	d := c.state.Deployment(c.env.Active.DeploymentID)
 	if d == nil || d.State != fsm.Failed || c.activeBefore() {
@@ -175,7 +177,7 @@ func failureReason(d *fsm.Deployment) []*pb.CommitReason {
 	return commitReason(cmp.Or(d.ReasonCode, "failed"), d.ID, "%s failed: %s", d.ID, d.Error)
 }
 
-// deploymentsOnTheWay returns what each deployment with the commit waits for.
+// deploymentsOnTheWay returns what each running or waiting deployment that contains the commit is waiting for.
 func (c commitCase) deploymentsOnTheWay() (reasons []*pb.CommitReason) {
 	if op := c.env.Operation; op != nil {
 		if d := c.state.Deployment(op.TargetID); d != nil && c.in(d.Commit, d.Digest) {
@@ -193,7 +195,7 @@ func (c commitCase) deploymentsOnTheWay() (reasons []*pb.CommitReason) {
 	return reasons
 }
 
-// operationWaits returns the captures without which the present operation cannot begin.
+// operationWaits returns a reason if the environment's current operation cannot begin because captures are missing.
 func (c commitCase) operationWaits() []*pb.CommitReason {
 	d := c.state.Deployment(c.env.Operation.DeploymentID)
 	if d == nil {
@@ -211,7 +213,7 @@ func waitingReasons(d *pb.Deployment) (reasons []*pb.CommitReason) {
 		reasons = commitReason("awaiting_approval", id, "%s awaits approval", id)
 	}
 	switch {
-	case d.GetWaitingFor() != "": // without a code, it is on hold
+	case d.GetWaitingFor() != "": // a deployment that waits without a code is on hold
 		return append(reasons, commitReason(cmp.Or(d.GetWaitingCode(), "on_hold"), id, "%s: %s", id, d.GetWaitingFor())...)
 	case d.GetGate().GetWaitingFor() != "":
 		return append(reasons, commitReason(fsm.ReasonGate, id, "%s: %s", id, d.GetGate().GetWaitingFor())...)
@@ -228,7 +230,8 @@ func (c commitCase) dropped() []*pb.CommitReason {
 	return commitReason("not_on_branch", "", "commit %.7s is no longer on %s", c.id, c.env.Branch)
 }
 
-// headNotPlanned applies while the leader works on a head that has the commit, and may still bring it.
+// headNotPlanned returns a reason to wait if the head of the branch contains the commit and the leader has not planned it yet,
+// because the head's deployment may still deliver the commit.
 func (c commitCase) headNotPlanned() []*pb.CommitReason {
 	head := c.env.KnownHead()
 	if head == c.env.LatestCommit || (!c.onBranch && c.id != head) {
@@ -252,7 +255,7 @@ func (c commitCase) planning() []*pb.CommitReason {
 	return commitReason("planning", "", "commit %.7s has no deployment yet", c.env.KnownHead())
 }
 
-// lastDeploymentFailed applies if the newest deployment with the commit has failed, was rejected or was rolled back.
+// lastDeploymentFailed returns the failure if the newest deployment that contains the commit failed, was rejected or was rolled back.
 func (c commitCase) lastDeploymentFailed() []*pb.CommitReason {
 	for d := range c.state.Deployments(c.env.Name) {
 		if d.State == fsm.Superseded || !c.in(d.Commit, d.Digest) {
@@ -266,7 +269,7 @@ func (c commitCase) lastDeploymentFailed() []*pb.CommitReason {
 	return nil
 }
 
-// beyondTheGraph applies to a commit whose relation to the branch cannot be told.
+// beyondTheGraph returns a reason if the commit graph does not show whether the commit is on the branch.
 func (c commitCase) beyondTheGraph() []*pb.CommitReason {
 	if c.onBranch || c.id == c.env.KnownHead() {
 		return nil
@@ -282,7 +285,8 @@ func (c commitCase) unseen() []*pb.CommitReason {
 	return reasons
 }
 
-// nothingToDeploy applies if the head of the branch leads to no deployment.
+// nothingToDeploy returns a reason if the head of the branch will not be deployed, because it is on hold or its
+// files are already served.
 func (c commitCase) nothingToDeploy() []*pb.CommitReason {
 	env := c.env
 	head := env.LatestCommit

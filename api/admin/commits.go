@@ -14,22 +14,22 @@ const (
 	// defaultCommitWait and maxCommitWait stay below the timeouts of common proxies.
 	defaultCommitWait = 20 * time.Second
 	maxCommitWait     = 30 * time.Second
-	// commitAnswerTime is left before the caller's deadline, for the last read and the response.
+	// commitAnswerTime is reserved before the caller's deadline, for the last read and for sending the response.
 	commitAnswerTime = time.Second
-	// laggingPoll is how often nodes that lag are asked again. They report to the leader only once a second.
+	// laggingPoll is how often lagging nodes are polled. Their own reports reach the leader only once a second.
 	laggingPoll = 100 * time.Millisecond
 
 	minCommitDigits = 4
 	maxCommitDigits = 64
 )
 
-// commits is the CommitService.
+// commits implements the CommitService.
 type commits struct {
 	pb.UnimplementedCommitServiceServer
 	*core
 }
 
-// WaitForCommit returns when a commit is served or has failed, or when the caller's time is over. It only reads the state.
+// WaitForCommit returns when a commit is served or has failed, or when the request's timeout expires. It only reads the state.
 func (s *commits) WaitForCommit(ctx context.Context, r *pb.WaitForCommitRequest) (*pb.WaitForCommitResponse, error) {
 	if err := checkCommitRequest(r); err != nil {
 		return nil, err
@@ -39,7 +39,7 @@ func (s *commits) WaitForCommit(ctx context.Context, r *pb.WaitForCommitRequest)
 	}
 	until := time.Now().Add(commitWait(ctx, r))
 	for {
-		// Every answer comes from a new read, so that a node which was cut off meanwhile does not say that nothing happened.
+		// Read the state again for every answer, so that a node that lost its leader while waiting returns an error, not stale state.
 		state, err := s.read(ctx, r.GetConsistency())
 		if err != nil {
 			return nil, err
@@ -93,7 +93,7 @@ func commitWait(ctx context.Context, r *pb.WaitForCommitRequest) time.Duration {
 	return wait
 }
 
-// awaitEnvironment waits until an environment has changed, or for a time.
+// awaitEnvironment blocks until the environment has changed since known was read, or until wait has elapsed.
 func (s *commits) awaitEnvironment(ctx context.Context, known *fsm.Environment, wait time.Duration) error {
 	timer := time.NewTimer(wait)
 	defer timer.Stop()
@@ -115,7 +115,7 @@ func (s *commits) awaitEnvironment(ctx context.Context, known *fsm.Environment, 
 }
 
 func (s *commits) commitAnswer(ctx context.Context, state *fsm.State, env *fsm.Environment, prefix string) (*pb.WaitForCommitResponse, error) {
-	// The reasons quote this message, so it must already lack what the caller may not see.
+	// The reasons quote from visible, so first remove everything that the caller may not see.
 	visible := s.withoutOtherEnvironments(identityOf(ctx), environmentStatus(state, env)).(*pb.Environment)
 	answer := &pb.WaitForCommitResponse{Environment: visible, AppliedIndex: state.Index()}
 	matches := knownCommits(state, env, prefix)

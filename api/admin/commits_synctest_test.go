@@ -16,7 +16,7 @@ import (
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
-// commitSummary writes an answer as its state, followed by the codes of its reasons.
+// commitSummary formats an answer as its state, followed by the codes of its reasons.
 func commitSummary(answer *pb.WaitForCommitResponse) string {
 	summary := strings.TrimPrefix(answer.GetState().String(), "COMMIT_STATE_")
 	for _, reason := range answer.GetReasons() {
@@ -34,7 +34,8 @@ func (a *api) wantCommit(t *testing.T, environment, word, want string) {
 	}
 }
 
-// recordBranch records a linear history of development, the head first. Commits whose words begin alike have the same files.
+// recordBranch records a linear history for development, with one commit for each word, the head first. Commits whose words have
+// the same first letter have the same files.
 func (a *api) recordBranch(words ...string) {
 	a.node.Raise(format.CommitGraphs)
 	graph := &pb.CommitGraphValue{Environment: "development"}

@@ -58,7 +58,8 @@ func (c *core) recognise(err error) *problem {
 		message = s.Message()
 	}
 	if failure == NoQuorum {
-		// It must not say that nothing was changed: without a leader, no node can look up an earlier attempt (I3).
+		// The message must not claim that nothing was changed: without a leader, no node can tell whether an earlier attempt
+		// with the same request id was executed (I3).
 		message = "no quorum: " + strings.TrimPrefix(message, "no quorum: ") + "; reads with consistency STALE and serving go on"
 	}
 	return c.hint(&problem{failure: failure, message: message})

@@ -12,17 +12,18 @@ import (
 )
 
 const (
-	// waitCapture is the code of a wait for a capture that people or the database hold back.
+	// waitCapture is the code for a deployment that waits for a capture, which needs a person's action or is
+	// blocked by a database lock.
 	waitCapture = "capture"
-	// namedTables is how many tables the reasons of one deployment name.
+	// namedTables is the maximum number of tables named in one deployment's waiting reasons.
 	namedTables = 5
-	// slowRead is the time after which a deployment says which tables are still being read. Finding that out parses its
-	// version, which is too much work for each step of a deployment that goes well.
+	// slowRead is how long a deployment must have waited before its status names the tables that are still being read. Finding
+	// those tables means parsing the version, which is too expensive to do at every step of a normal deployment.
 	slowRead = 30 * time.Second
 )
 
-// waitsForCaptures lists the tables that hold a deployment back. unblocked means that nothing else does, so that the leader
-// is reading its tables.
+// waitsForCaptures lists the tables that hold d back. unblocked means that d waits for nothing else, in which case the leader is
+// already reading its tables.
 func waitsForCaptures(state *fsm.State, d *fsm.Deployment, unblocked bool) []wait {
 	missing := sync.OnceValue(func() []*capture.Table {
 		choice, _ := capture.ForDeployment(nil, state, d) // a version that cannot be read fails at staging
@@ -35,8 +36,8 @@ func waitsForCaptures(state *fsm.State, d *fsm.Deployment, unblocked bool) []wai
 	return waits
 }
 
-// waitOfOperation says which captures the operation of a deployment lacks, such as its rollback. It has no code, because
-// codes are for Pending deployments.
+// waitOfOperation says which captures are missing for d's current operation, such as its rollback. The result has no code,
+// because only Pending deployments have waiting codes.
 func waitOfOperation(state *fsm.State, env *fsm.Environment, d *fsm.Deployment) wait {
 	op := env.Operation
 	if op == nil || op.DeploymentID != d.ID || op.Gated || op.Phase != fsm.PhaseNone || state.Deployment(op.TargetID) == nil {
@@ -89,19 +90,20 @@ func waitOfTable(state *fsm.State, d *fsm.Deployment, t *fsm.CapturedTable) wait
 		return held("table %s is locked in the database", t.Name)
 	case t.Failure != "":
 		return wait{code: fsm.ReasonCaptureFailed, words: fmt.Sprintf("table %s cannot be captured: %s", t.Name, t.Failure)}
-	case t.Requested > t.Answered: // it is being read again
+	case t.Requested > t.Answered: // the table is being read again
 	case wasRejected && newest.DeploymentID == d.ID:
 		return held("its capture of table %s was rejected: correct the table, and run %s", t.Name, take)
 	case t.RefusedFor == d.ID:
 		return held("it needs a capture of table %s, which still has rows that were rejected: correct the table, and run %s", t.Name, take)
-	case wasRejected && !state.FormatEnabled(format.TableIdentities): // nothing records whether the read has found them
+	case wasRejected && !state.FormatEnabled(format.TableIdentities):
+		// This format does not record whether the rejected rows are still there.
 		return wait{words: fmt.Sprintf("it needs a capture of table %s, whose last one was rejected: if the table still has "+
 			"those rows, correct it, and run %s", t.Name, take)}
 	}
 	return wait{}
 }
 
-// readsOf names the tables that are being read. It has no code, so that clients go on waiting.
+// readsOf returns a wait that names the tables being read. The wait has no code, so that clients keep waiting.
 func readsOf(tables []*capture.Table) []wait {
 	if len(tables) == 0 {
 		return nil

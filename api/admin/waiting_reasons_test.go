@@ -10,7 +10,8 @@ import (
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
-// atGateAndPaused returns a deployment that waits for a paused development, in a production that is paused for an hour.
+// atGateAndPaused creates a production deployment that waits at its gate for development, and returns its id. Development is
+// paused indefinitely, and production for an hour.
 func atGateAndPaused(t *testing.T) (gated, string) {
 	g := gated{admintest.New(t)}
 	g.Gate("main", 2*time.Hour)
@@ -36,12 +37,13 @@ func TestDeploymentNamesAllThatItWaitsFor(t *testing.T) {
 	}
 }
 
-// A code would tell clients that the deployment starts when the pause ends.
+// A deployment on hold must have no waiting code, because the code would tell clients that it starts when the pause ends.
 func TestHoldComesBeforeAPauseAndAGate(t *testing.T) {
 	g, id := atGateAndPaused(t)
 	state := g.Store().State()
 	d := *state.Deployment(id)
-	g.Call(&pb.Payload{Command: &pb.Payload_Cancel{Cancel: &pb.CancelCommand{DeploymentId: id, Reason: "no"}}}) // it puts the files on hold
+	// Cancelling puts the version on hold.
+	g.Call(&pb.Payload{Command: &pb.Payload_Cancel{Cancel: &pb.CancelCommand{DeploymentId: id, Reason: "no"}}})
 	code, words := WaitsFor(g.Store().State(), &d)
 	for _, want := range []string{"--lift-hold", "production is paused", "waits for development"} {
 		if code != "" || !strings.Contains(words, want) {

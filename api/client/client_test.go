@@ -239,7 +239,7 @@ func TestMessage(t *testing.T) {
 	}
 }
 
-// I3: an id that the client has generated cannot have been sent before.
+// I3: a request id that the client generated cannot have been sent before, so only such a request is certain to be NotExecuted.
 func TestOnlyANewRequestIsNotExecutedWithoutAQuorum(t *testing.T) {
 	released := answer(codes.Unavailable, "no_quorum", "no quorum; nothing was changed, reads go on", map[string]string{"outcome": "not_executed"})
 	node := startNode(t, &fakeNode{approve: func(context.Context, *pb.ApproveDeploymentRequest) (*pb.ApproveDeploymentResponse, error) {

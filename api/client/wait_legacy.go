@@ -9,10 +9,10 @@ import (
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
-// watchForCommit waits for the activation of a commit in a cluster before 0.9.0, which has no CommitService.
+// watchForCommit waits until commit is activated. It is the fallback for clusters older than 0.9.0, which have no CommitService.
 func (c *Client) watchForCommit(ctx context.Context, environment, commit string, progress func(*pb.Environment)) (*pb.Environment, error) {
 	var last *pb.Environment
-	var asked uint64 // the activation that is known not to have the commit
+	var asked uint64 // index of the last activation found not to contain the commit
 	for m, err := range c.WatchEnvironments(ctx, &pb.WatchEnvironmentsRequest{Name: environment}) {
 		if err != nil {
 			return last, err

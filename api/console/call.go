@@ -65,7 +65,8 @@ func (h *Handler) call(w http.ResponseWriter, r *http.Request) {
 	h.send(w, response)
 }
 
-// refuseGet answers a GET of a method. It would otherwise get the console's page, which scripts take for a success.
+// refuseGet answers a GET request for an API method with an error. The request would otherwise get the console's HTML page,
+// which scripts would mistake for success.
 func refuseGet(w http.ResponseWriter, r *http.Request) {
 	if findMethod(r.PathValue("service"), r.PathValue("method")) == nil {
 		fail(w, http.StatusNotFound, "There is no such method.")

@@ -31,7 +31,7 @@ type card struct {
 	Count string
 	// Updated is zero unless the layer's data are files of the repository.
 	Updated time.Time
-	// Period is the temporal extent for people, or empty.
+	// Period is the temporal extent in human-readable form, or empty.
 	Period string
 	// Box is the extent as west, south, east and north, or nil.
 	Box []float64

@@ -35,7 +35,8 @@ func (c *cors) allowAuthorization() {
 	}
 }
 
-// exposeEdition lets the page that may read a response read its edition too, and the headers of a file.
+// exposeEdition lets a cross-origin page read the Honua-Edition header of a response and, if file is set, the
+// headers that describe a file.
 func (c *cors) exposeEdition(header http.Header, file bool) {
 	if !c.settings.Enabled || header.Get("Access-Control-Allow-Origin") == "" {
 		return
@@ -47,7 +48,7 @@ func (c *cors) exposeEdition(header http.Header, file bool) {
 	header.Set("Access-Control-Expose-Headers", strings.TrimPrefix(c.exposed+", "+names, ", "))
 }
 
-// allowRanges adds the headers with which pages read parts of a file to a preflight that has succeeded.
+// allowRanges adds Range and If-Range to the allowed headers of a successful preflight, so that pages can read parts of a file.
 func allowRanges(header http.Header) {
 	const allowedHeaders = "Access-Control-Allow-Headers"
 	if header.Get("Access-Control-Allow-Methods") != "" {

@@ -20,7 +20,7 @@ const (
 	pageShare = 20
 )
 
-// varyByFormat begins the header Vary of every resource that has several representations.
+// varyByFormat is the start of the Vary header of every resource that has several representations.
 const varyByFormat = "Accept, Accept-Encoding"
 
 // documentCache holds the headers and rendered documents that are made once for a catalog.
@@ -31,7 +31,7 @@ type documentCache struct {
 	control   []string // Cache-Control of successful responses; nil for none
 	cors      cors
 	languages languages
-	pinned    map[string]bool // by the ids of layers: whether all their paging links name their edition
+	pinned    map[string]bool // by layer id: whether all the layer's paging links name its edition
 	pages     *lru.Cache[pageKey, *page]
 
 	privacy
@@ -46,7 +46,7 @@ type pageKey struct {
 	language                string
 	// forPage sets apart the documents of HTML pages, which may be offered in more languages.
 	forPage bool
-	// files means that it links to the files of editions.
+	// files means that the document links to the files of editions.
 	files bool
 }
 

@@ -160,7 +160,7 @@ func TestDownloadsKeepNothingInMemory(t *testing.T) {
 	}
 }
 
-// I31: a second query could read another state of the data.
+// I31: a download must be a single query, because the data could change between two queries.
 func TestDownloadIsOneQuery(t *testing.T) {
 	for _, file := range []bool{true, false} {
 		queries := 0
@@ -174,7 +174,7 @@ func TestDownloadIsOneQuery(t *testing.T) {
 	}
 }
 
-// I31: nothing remains of a read that lost its snapshot.
+// I31: when a read loses its snapshot and restarts, the file must keep no rows of the failed attempt.
 func TestDownloadStartsAgainAfterALostSnapshot(t *testing.T) {
 	h := townBench(t, nil).handler
 	for losses, wantErr := range map[int]error{maxRestarts: nil, maxRestarts + 1: geo.ErrRestart} {
@@ -209,7 +209,7 @@ func TestTextDownloadsAreCompressed(t *testing.T) {
 			t.Errorf("%s: %d bytes instead of %d, %v, %v", f, len(unzipped), len(plain.body), zipped.Header, err)
 		}
 	}
-	b = townBench(t, func(c *Config) { c.DownloadBytes = 5000 }) // it limits what the client saves
+	b = townBench(t, func(c *Config) { c.DownloadBytes = 5000 }) // the limit applies to the uncompressed size
 	got := b.get("/ogc/collections/towns/items?f=csv", "Accept-Encoding", "gzip")
 	if got.StatusCode != http.StatusBadRequest || got.Header.Get("Content-Encoding") != "" {
 		t.Errorf("%s %v", got.Status, got.Header)

@@ -14,12 +14,13 @@ const (
 	// catchUpTime is how long a request waits for this node to serve the edition that the cluster has published.
 	catchUpTime = time.Second
 	catchUpPoll = 10 * time.Millisecond
-	// maxAttempts limits the catalogs from which one request is tried, if its layer keeps changing.
+	// maxAttempts limits how often one request is tried, each time on the newest catalog, if its layer keeps changing.
 	maxAttempts = 3
 )
 
-// editionsEnabled reports whether every node of the cluster knows editions. The setting proves that, because it needs the
-// new dialect; a node that has just restarted may not have the state that says so yet.
+// editionsEnabled reports whether every node of the cluster supports editions. A version with Ogc.ConsistentPaging proves that
+// they do, because that setting needs the new configuration dialect. This helps a node that has just restarted, whose state may
+// not show the finished upgrade yet.
 func (x *exchange) editionsEnabled() bool {
 	if x.h.config.Upgrading() {
 		return false
@@ -27,7 +28,7 @@ func (x *exchange) editionsEnabled() bool {
 	return x.documents.catalog.Model().Settings.Ogc.ConsistentPaging || !x.h.config.BeforeEditions()
 }
 
-// stateEdition names the edition of a response with features, if the layer has one.
+// stateEdition sets the Honua-Edition header on a response with features, if the layer has an edition.
 func (x *exchange) stateEdition(layer *registry.Layer) {
 	if id := layer.Edition(); id != "" {
 		x.w.Header()[editionHeader] = []string{id}
@@ -45,17 +46,19 @@ func (h *Handler) servedLayer(environment, id string) (layer *registry.Layer, re
 	return layer, release
 }
 
-// servesOtherEdition reports whether the edition of the request's layer has ended on this node since the request began.
+// servesOtherEdition reports whether this node has replaced or removed the layer's edition since the request began.
 func (x *exchange) servesOtherEdition(layer *registry.Layer) bool {
 	now, release := x.h.servedLayer(x.at.environment, layer.Definition().ID)
 	defer release()
 	return now == nil || now.Edition() != layer.Edition()
 }
 
-// answeredByCatchingUp handles a request for another edition than the layer's, which a node that is ahead may have linked to.
-// wanted is empty if the request does not say which. It returns false if the request has to be refused.
+// answeredByCatchingUp handles a request for an edition that layer does not have. The link may come from a node that is ahead of
+// this one, so it waits briefly for this node to catch up. wanted is the requested edition, or empty if the request does not
+// name one. It returns false if the caller must refuse the request.
 //
-// Only a node that knows that it is behind answers 503. Otherwise an invented id would make a proxy avoid it.
+// It answers 503 only if this node knows that it is behind. Otherwise a made-up edition id could make a proxy treat
+// the node as unhealthy.
 func (x *exchange) answeredByCatchingUp(ctx context.Context, layer *registry.Layer, wanted string) bool {
 	published := x.h.config.PublishedEdition(ctx, x.at.environment, layer.Definition().ID)
 	isWanted := published != "" && (wanted == "" || wanted == published)
@@ -75,7 +78,7 @@ func (x *exchange) answeredByCatchingUp(ctx context.Context, layer *registry.Lay
 	return true
 }
 
-// answerAgain has the request answered from the catalog that is served now, which also checks its access again.
+// answerAgain makes the handler retry the request on the current catalog, which also repeats the access check.
 func (x *exchange) answerAgain() {
 	if x.attempt+1 == maxAttempts {
 		x.unavailable("The collection is changing. Try again in a moment.")

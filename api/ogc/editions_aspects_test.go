@@ -14,15 +14,15 @@ import (
 	"github.com/honua-io/honua-gitops/internal/model"
 )
 
-// effect is what a change of a field does to readers.
+// effect is the expected effect of changing a field on the edition and on the features that readers get.
 type effect int
 
 const (
 	// keepsEdition is for fields that cannot affect features, and so must not expire any link.
 	keepsEdition effect = iota
-	// changesFeatures is for changes that the test has to see in at least one kind of file, or it would prove nothing.
+	// changesFeatures is for changes that must alter the features of at least one file format, or the test would prove nothing.
 	changesFeatures
-	// eitherWay is for changes that matter only to other files than those of this test.
+	// eitherWay is for fields that can affect features, but need not do so for the files in this test.
 	eitherWay
 )
 
@@ -32,7 +32,7 @@ type fieldChange struct {
 	apply  func(l *model.Layer, s *model.DataSource)
 }
 
-// fieldChanges has a change for every field that the table of aspects classifies, by its path.
+// fieldChanges returns a change for every field of a layer and its data source, keyed by the field's path.
 func fieldChanges(b *bench) map[string]fieldChange {
 	type layer = model.Layer
 	type source = model.DataSource
@@ -87,7 +87,7 @@ func fieldChanges(b *bench) map[string]fieldChange {
 		"DataSource.Path":             {keepsEdition, func(_ *layer, s *source) { s.Path = "./" + s.Path }},
 		"DataSource.Files": {changesFeatures, func(_ *layer, s *source) {
 			s.Files = append(s.Files, b.commit(s.Type, "more/"+s.Path, edited(s)).Data)
-			s.Data.SHA256 = s.Files[1].SHA256 // the parser puts one hash of all files there
+			s.Data.SHA256 = s.Files[1].SHA256 // as in the parser, the hash changes with any of the files
 		}},
 		"DataSource.Dialect":     {eitherWay, func(_ *layer, s *source) { s.Dialect-- }},
 		"DataSource.Capture":     {keepsEdition, func(_ *layer, s *source) { s.Capture = &model.Capture{} }},
@@ -108,7 +108,7 @@ func fieldChanges(b *bench) map[string]fieldChange {
 	}
 }
 
-// aspectFiles have the same towns in each format whose options differ.
+// aspectFiles holds the same towns in each file format that has its own data source options.
 var aspectFiles = map[string]string{
 	model.TypeCSV: "name,size,opened,closed,lon,lat,east,shape,seen\n" +
 		"Aalst,1,2001-01-01,2005-01-01,4,50,5,POINT (6 52),31536000000\nLi\xe8ge,2,2005-01-01,2009-01-01,5,51,6,POINT (7 53),\n",
@@ -119,7 +119,8 @@ var aspectFiles = map[string]string{
 		"former":[{"name":"Liège","seen":null,"size":2,"opened":"2005-01-01","closed":"2009-01-01","lon":5,"lat":51,"east":6}]}`,
 }
 
-// readAspects publishes a changed layer on a kind of file, and returns its edition and all that readers get of it.
+// readAspects publishes a layer on a file of the given kind, after applying change. It returns the layer's edition, and the
+// responses that readers get from it.
 func readAspects(b *bench, kind string, change func(*model.Layer, *model.DataSource)) (edition, features string) {
 	source := b.commit(kind, "towns."+strings.ToLower(kind), aspectFiles[kind])
 	source.Options.FileColumn = "file"
@@ -151,7 +152,7 @@ func readAspects(b *bench, kind string, change func(*model.Layer, *model.DataSou
 	return served.Edition(), features
 }
 
-// I31: whichever field of a layer or its source changes, readers never get other features under the same edition.
+// I31: whichever field of a layer or its source changes, readers never get different features under the same edition id.
 func TestEditionChangesWheneverFeaturesDo(t *testing.T) {
 	b := newBench(t, func(c *Config) { c.Identify = identifyByService })
 	seen := map[string]bool{}

@@ -70,7 +70,8 @@ func (r response) expect(t *testing.T, status int, control string) response {
 
 const cacheable = "public, max-age=60"
 
-// I31: a series of pinned pages ends with an error once its edition has ended, and starting again gives a pinned series.
+// I31: the links of pinned pages return an error once their edition is replaced, and a reader who starts again
+// gets pinned pages again.
 func TestPinnedPagesExpireWithTheirEdition(t *testing.T) {
 	for name, test := range map[string]struct {
 		query   string
@@ -137,7 +138,7 @@ func TestFirstPageWithPinnedLinkIsRevalidated(t *testing.T) {
 	b.publish(towns(30, "a"), consistentPaging)
 	pinned := b.get(townItems, "If-None-Match", unpinned).expect(t, http.StatusOK, "no-cache").Header.Get("Etag")
 	b.get(townItems, "If-None-Match", pinned).expect(t, http.StatusNotModified, "no-cache")
-	for _, path := range []string{townItems + "?limit=50", townItems + "?f=csv"} { // they have no such link
+	for _, path := range []string{townItems + "?limit=50", townItems + "?f=csv"} { // these responses have no pinned link
 		whole := b.get(path).expect(t, http.StatusOK, cacheable).Header.Get("Etag")
 		b.get(path, "If-None-Match", whole).expect(t, http.StatusNotModified, cacheable)
 	}
@@ -179,7 +180,7 @@ func TestLayerWithoutEditionsRefusesAPin(t *testing.T) {
 	b.get(townItems+"?page-version=latest").expect(t, http.StatusBadRequest, "no-store").shows(t, "no editions")
 }
 
-// Nodes of 0.8.0 check page-version against their own hash, and have no files.
+// Nodes of 0.8.0 compare page-version with a hash of their own, not with the edition id, and do not serve the files of editions.
 func TestLinksDuringAnUpgradeHaveNoEditions(t *testing.T) {
 	var before atomic.Bool
 	before.Store(true)
@@ -227,10 +228,10 @@ func TestNodeThatIsBehindCatchesUp(t *testing.T) {
 	otherFile := "/ogc/collections/towns/files/" + strings.Repeat("0", 64) + "/towns.gpkg"
 
 	meanwhile = func() {}
-	published.Store("") // it does not know that it is behind
+	published.Store("") // the node does not know that it is behind
 	b.get(pinned).expect(t, http.StatusBadRequest, "no-store")
 	b.get(otherFile).expect(t, http.StatusGone, "no-store")
-	published.Store(b.get(townItems).Header.Get("Honua-Edition")) // it is behind for other layers
+	published.Store(b.get(townItems).Header.Get("Honua-Edition")) // the node is behind, but not for this layer
 	b.get(invented).expect(t, http.StatusBadRequest, "no-store")
 	b.get(otherFile).expect(t, http.StatusGone, "no-store")
 
@@ -253,7 +254,7 @@ func TestNodeThatIsBehindCatchesUp(t *testing.T) {
 	}
 }
 
-// The layer may become private with the edition that the request waits for.
+// The version that brings the awaited edition may also make the layer private.
 func TestAccessIsCheckedAgainAfterCatchingUp(t *testing.T) {
 	var activate func()
 	b := newBench(t, func(c *Config) {

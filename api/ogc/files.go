@@ -19,7 +19,7 @@ import (
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 )
 
-// fileHeaders describe the bytes of a file, and must not be part of an error.
+// fileHeaders describe the content of a file, so they must be removed from an error response.
 var fileHeaders = []string{"Content-Disposition", "Content-Location", "Last-Modified", "Repr-Digest"}
 
 // offersFiles reports whether documents link to the files of editions. Nodes of earlier releases would answer 404.
@@ -37,7 +37,7 @@ func (x *exchange) fileLinks(layer *registry.Layer) []link {
 	}
 }
 
-// fileURL returns the URL of a file: of the current one, or of that with a checksum.
+// fileURL returns the URL of the layer's file with the given checksum, or of its current file if checksum is empty.
 func fileURL(base, id, checksum, extension string) string {
 	if checksum != "" {
 		checksum += "/"
@@ -67,21 +67,21 @@ func (x *exchange) file(ctx context.Context, layer *registry.Layer) {
 		return
 	}
 	out := &transfer{ResponseWriter: x.w}
-	if x.r.Method == http.MethodHead { // the size is enough, so an evicted file is not built again
+	if x.r.Method == http.MethodHead { // HEAD needs only the size, so do not rebuild an evicted file
 		x.serveFile(out, chosen, io.NewSectionReader(strings.NewReader(""), 0, info.Size))
 		return
 	}
 	opened, err := x.h.config.Files.Open(ctx, file, out.abort)
 	if err == nil {
 		defer opened.Close()
-		info = opened.Info // it may have been built again, and nothing relies on getting the same bytes
+		info = opened.Info // Open may have rebuilt the file, possibly with different bytes
 	}
 	if x.describeFile(ctx, layer, chosen, info, err) {
 		x.serveFile(out, chosen, opened.File)
 	}
 }
 
-// varyOnlyByReader takes content negotiation out of the header Vary, so that a cache stores each file once.
+// varyOnlyByReader removes the content negotiation headers from Vary, so that a cache stores each file only once.
 func (x *exchange) varyOnlyByReader() {
 	header := x.w.Header()
 	rest := strings.TrimPrefix(header.Get("Vary"), varyByFormat)
@@ -112,8 +112,8 @@ func isChecksum(text string) bool {
 	return err == nil && len(decoded) == sha256.Size
 }
 
-// describeFile sets the headers of a file. If there is an error instead, or the URL asks for other bytes, it answers and
-// returns false.
+// describeFile sets the response headers for the file that info describes. If err is not nil, or the URL names a different
+// checksum, it handles the request itself and returns false.
 func (x *exchange) describeFile(ctx context.Context, layer *registry.Layer, chosen format, info filecache.Info, err error) bool {
 	header := x.w.Header()
 	for _, name := range fileHeaders {
@@ -141,13 +141,13 @@ func (x *exchange) describeFile(ctx context.Context, layer *registry.Layer, chos
 	if updated := updatedOf(layer); !updated.IsZero() {
 		header.Set("Last-Modified", updated.UTC().Format(http.TimeFormat))
 	}
-	x.revalidate = x.documents.control == nil // or caches would guess a lifetime from Last-Modified
+	x.revalidate = x.documents.control == nil // otherwise caches would guess a lifetime from Last-Modified
 	x.setCacheControl()
 	return true
 }
 
-// gone answers a request for other bytes than those of the current file. It links to that by its checksum, if that is known,
-// because a cache may still answer the other URL with the file that is gone.
+// gone answers 410 to a request for a checksum that the current file does not have. The response links to the current file by
+// its checksum, if known, because a cache may still serve the old file at the URL without a checksum.
 func (x *exchange) gone(layer *registry.Layer, chosen format, checksum string) {
 	current := fileURL(x.base, layer.Definition().ID, checksum, chosen.extension)
 	x.problemWith(http.StatusGone, "The current edition has no file with this checksum, and earlier editions are not kept. "+
@@ -158,7 +158,8 @@ func (x *exchange) gone(layer *registry.Layer, chosen format, checksum string) {
 func (x *exchange) serveFile(out *transfer, chosen format, content io.ReadSeeker) {
 	header := x.w.Header()
 	header["Content-Type"] = chosen.header
-	// Without a time, only the ETag validates: two editions can share a second, and a restore moves updated back.
+	// Pass no modification time, so that only the ETag validates conditional requests. The time is unreliable: two editions can
+	// be published in the same second, and a restore moves a layer's update time backwards.
 	http.ServeContent(out, x.r, "", time.Time{}, content)
 	x.status = out.status
 	x.aborted = out.incomplete
@@ -178,10 +179,11 @@ func (x *exchange) serveFile(out *transfer, chosen format, content io.ReadSeeker
 	}
 }
 
-// fileKey names a file of the layer's edition. It fails if the layer's data were removed.
+// fileKey returns the cache key for the layer's current edition in the chosen format. It fails if the layer's data were removed.
 func fileKey(ctx context.Context, environment string, layer *registry.Layer, chosen format) (filecache.Key, error) {
 	definition := layer.Definition()
-	variant, err := layer.Version(ctx) // it changes when a damaged index is rebuilt, whose files must not stay
+	// Rebuilding a damaged index changes the version, which discards the files built from that index.
+	variant, err := layer.Version(ctx)
 	if chosen.mediaType == typeGeoPackage {
 		variant += " " + strconv.FormatInt(lastChange(layer).UnixMilli(), 10) + " " + definition.Description
 	}
@@ -190,7 +192,8 @@ func fileKey(ctx context.Context, environment string, layer *registry.Layer, cho
 	}, err
 }
 
-// editionFile tells the cache how to make a file. That outlasts the request, so it holds no catalog, and looks the layer up.
+// editionFile tells the cache how to build the file for key. A build can outlast the request, so the callbacks look the layer up
+// again instead of holding on to the request's catalog.
 func (h *Handler) editionFile(key filecache.Key, chosen format) filecache.File {
 	withLayer := func(ctx context.Context, use func(*registry.Layer) error) error {
 		layer, release := h.servedLayer(key.Environment, key.Layer)

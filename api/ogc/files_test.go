@@ -63,7 +63,7 @@ func (b *bench) editionFiles() []string {
 	return paths
 }
 
-// countBuilds makes a bench count the builds of files, each of which measures the disk first.
+// countBuilds makes a bench count how often it builds a file. It counts calls of FreeBytes, which every build makes first.
 func countBuilds(builds *atomic.Int64) func(*Config) {
 	return func(c *Config) {
 		c.FreeBytes = func() int64 {
@@ -73,7 +73,7 @@ func countBuilds(builds *atomic.Int64) func(*Config) {
 	}
 }
 
-// readable returns all that a file holds, without compression.
+// readable returns content as searchable text. For a Parquet file, it appends the decompressed rows.
 func readable(t *testing.T, path string, content []byte) string {
 	t.Helper()
 	if !strings.HasSuffix(path, ".parquet") {
@@ -131,7 +131,7 @@ func TestFileOfAnEditionIsAnOrdinaryFile(t *testing.T) {
 	}
 }
 
-// I31: no range of another edition continues a download.
+// I31: a resumed download never gets a byte range from a different edition.
 func TestRangesDoNotMixEditions(t *testing.T) {
 	b := fileBench(t, nil)
 	for _, path := range bothFiles {
@@ -148,7 +148,7 @@ func TestRangesDoNotMixEditions(t *testing.T) {
 	}
 }
 
-// publishAt is publish for a layer that states when it was updated.
+// publishAt is like publish, but also sets the time at which the layer was last updated.
 func (b *bench) publishAt(content string, updated time.Time, changes ...func(*model.Model)) {
 	b.t.Helper()
 	m := b.committedTowns(content)
@@ -163,7 +163,8 @@ func (b *bench) publishAt(content string, updated time.Time, changes ...func(*mo
 	b.registry.Swap("production", built)
 }
 
-// One node has a file from before a change of the layer's texts, and the other is asked by a browser in another language.
+// Two nodes must serve identical files, even though the first cached its files before the layer's description changed, and the
+// second gets the request from a browser that prefers French.
 func TestNodesMakeTheSameBytes(t *testing.T) {
 	updated := time.Date(2026, 3, 4, 5, 6, 7, 0, time.UTC)
 	translated := func(m *model.Model) {
@@ -197,7 +198,7 @@ func TestFilesHaveNoHiddenRowOrColumn(t *testing.T) {
 	b.publish(towns(20, "classified"), func(m *model.Model) {
 		layer := &m.Services[0].Layers[0]
 		layer.Properties = layer.Properties[:1]
-		layer.Filter = "size <> 170" // by a column that is not published
+		layer.Filter = "size <> 170" // filters on a column that is not published
 	})
 	for _, path := range bothFiles {
 		text := readable(t, path, b.get(path).expect(t, http.StatusOK, cacheable).body)
@@ -216,7 +217,7 @@ func TestFilesOfAPrivateLayerReachNoStranger(t *testing.T) {
 	b := fileBench(t, func(c *Config) { c.Identify = identifyByService })
 	b.publish(towns(20, "a"))
 	public := b.get(bothFiles[0]).Header
-	b.publish(towns(20, "a"), func(m *model.Model) { m.Services[0].Layers[0].Private = true }) // the same edition
+	b.publish(towns(20, "a"), func(m *model.Model) { m.Services[0].Layers[0].Private = true }) // the edition stays the same
 	for _, path := range []string{bothFiles[0], strings.TrimPrefix(public.Get("Content-Location"), b.server.URL)} {
 		for _, method := range []string{http.MethodGet, http.MethodHead} {
 			b.do(method, path, "Authorization", "gis-service").expect(t, http.StatusOK, "private, no-store")
@@ -287,7 +288,7 @@ func TestFileAboveTheLimitIsRefusedOnce(t *testing.T) {
 }
 
 func TestFullDiskRefusesFilesAndServesPages(t *testing.T) {
-	for _, room := range []int64{0, 4000} { // no room to begin, and none to finish
+	for _, room := range []int64{0, 4000} { // too little space to begin a file, and too little to finish it
 		b := fileBench(t, func(c *Config) { c.FreeBytes = func() int64 { return diskReserve + room } })
 		b.publish(towns(3000, "a"))
 		for _, path := range bothFiles {
@@ -328,7 +329,7 @@ func TestErasureAbortsTheTransferOfAnEarlierEdition(t *testing.T) {
 		}
 	}
 	finished, stalled := begin(), begin()
-	erase() // of another layer
+	erase() // as if another layer were erased
 	b.publish(towns(3, "b"))
 	wait.Until(t, "the file is deleted", func() bool { return len(b.editionFiles()) == 0 })
 	if n, err := io.Copy(io.Discard, finished.Body); err != nil || n != finished.ContentLength {
@@ -389,7 +390,7 @@ func TestPagesOfOtherSitesMayReadRanges(t *testing.T) {
 	}
 }
 
-// The points are in random order, so in the order of the file each row group would cover the whole square.
+// The points are in random order, so without spatial sorting each row group would cover the whole square.
 func TestRowGroupsHaveNearbyFeatures(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 2))
 	features := make([]string, 80_000)

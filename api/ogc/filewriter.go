@@ -19,7 +19,7 @@ import (
 	"github.com/honua-io/honua-gitops/reconciler/registry/geojson"
 )
 
-// maxRestarts limits how often a file is begun again because its source has lost the snapshot.
+// maxRestarts limits how often writing a file is restarted because the data source lost its snapshot.
 const maxRestarts = 2
 
 var (
@@ -29,13 +29,13 @@ var (
 	errWriting = errors.New("the file cannot be written")
 )
 
-// fileJob says what a download, or a file of an edition, is made of.
+// fileJob describes the format and the content of a download, or of a file of an edition.
 type fileJob struct {
 	format  format
 	content export.Layer
-	// read passes all features to emit, from one state of the layer.
+	// read passes all features to emit, from one consistent snapshot of the layer.
 	read func(ctx context.Context, emit func(feature []byte) error) error
-	// columns are the properties that the features keep; nil for all.
+	// columns are the properties to include, or nil for all.
 	columns map[string]bool
 	// spreadsheet means that a CSV file begins with a byte order mark.
 	spreadsheet bool
@@ -43,7 +43,7 @@ type fileJob struct {
 	compressed bool
 }
 
-// newFileJob returns the job for the features that a query selects. definition has the texts for the file.
+// newFileJob returns the job that writes the features selected by q. definition supplies the file's title and description.
 func newFileJob(
 	ctx context.Context, layer *registry.Layer, definition *model.Layer, chosen format, q geo.Query, columns map[string]bool,
 ) (fileJob, error) {
@@ -71,15 +71,15 @@ func newFileJob(
 	job.read = func(ctx context.Context, emit func([]byte) error) error { return layer.ReadSnapshot(ctx, q, emit) }
 	if chosen.mediaType == typeParquet {
 		job.read = func(ctx context.Context, emit func([]byte) error) error { return readByLocation(ctx, layer, emit) }
-		if description.Key != "" && content.IDs != "" { // every feature has its id from there, so no second column is needed
+		if description.Key != "" && content.IDs != "" { // the id column holds every feature's id, so no separate column is needed
 			job.content.Key = content.IDs
 		}
 	}
 	return job, nil
 }
 
-// lastChange returns the time that a GeoPackage states. An edition never has the present time, or no two of its files would
-// have the same bytes.
+// lastChange returns the last_change time for a GeoPackage. For an edition without an update time, it returns the Unix epoch:
+// the writer would otherwise use the current time, and no two builds of the file would have the same bytes.
 func lastChange(layer *registry.Layer) time.Time {
 	updated := updatedOf(layer)
 	if updated.IsZero() && layer.Edition() != "" {
@@ -90,7 +90,7 @@ func lastChange(layer *registry.Layer) time.Time {
 
 // isIndexed reports whether a layer is served from an index, whose features the import has validated.
 func isIndexed(ctx context.Context, layer *registry.Layer) bool {
-	index, _ := geojson.IndexOf(ctx, layer) // the query meets the error again
+	index, _ := geojson.IndexOf(ctx, layer) // the error is ignored because the query will report it
 	if index != nil {
 		index.Close()
 	}
@@ -110,7 +110,7 @@ func readByLocation(ctx context.Context, layer *registry.Layer, emit func([]byte
 	return index.Guard(func() error { return index.ReadByLocation(ctx, layer.Definition(), emit) })
 }
 
-// writeFile creates the file of a job, within the limits of downloads and the room that the caller has for it.
+// writeFile writes the file of job to path. The file is limited by DownloadTime, by DownloadBytes, and to room bytes of disk space.
 func (h *Handler) writeFile(ctx context.Context, job fileJob, path string, room int64) error {
 	ctx, cancel := context.WithTimeoutCause(ctx, h.config.DownloadTime, errDownloadTime)
 	defer cancel()
@@ -119,7 +119,7 @@ func (h *Handler) writeFile(ctx context.Context, job fileJob, path string, room 
 	if err == nil {
 		return nil
 	}
-	// SQLite has one error for its own limit and for a full disk.
+	// SQLite returns the same error for reaching the size limit and for a full disk, so work out which one happened.
 	limitedByDisk := limit < h.config.DownloadBytes || h.spool.Available() <= 0
 	switch {
 	case errors.Is(context.Cause(ctx), errDownloadTime):
@@ -170,7 +170,7 @@ func (h *Handler) writeOnce(ctx context.Context, job fileJob, path string, limit
 		defer func() { err = errors.Join(err, zipper.Close()) }()
 		target = zipper
 	}
-	out := bufio.NewWriterSize(&limited{target, limit}, 64<<10) // it keeps its first error for Flush
+	out := bufio.NewWriterSize(&limited{target, limit}, 64<<10) // Flush reports the first write error
 	writer, err := job.newWriter(out)
 	if err != nil {
 		return err
@@ -178,7 +178,7 @@ func (h *Handler) writeOnce(ctx context.Context, job fileJob, path string, limit
 	return errors.Join(job.fill(ctx, writer), out.Flush())
 }
 
-// newWriter begins a file in a format that is written in order.
+// newWriter returns a writer for a format that is written sequentially, which is any format but GeoPackage.
 func (job fileJob) newWriter(out *bufio.Writer) (export.Writer, error) {
 	switch job.format.mediaType {
 	case typeParquet:
@@ -206,7 +206,7 @@ func (job fileJob) fill(ctx context.Context, writer export.Writer) error {
 	return nil
 }
 
-// limited accepts only a limited number of further bytes.
+// limited is a writer that fails once more than left bytes are written.
 type limited struct {
 	out  io.Writer
 	left int64

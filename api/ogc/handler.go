@@ -71,7 +71,8 @@ type exchange struct {
 	release        func() // frees the slot; nil without one
 	// revalidate means that no cache may use the response without asking this node.
 	revalidate bool
-	// again means that nothing was answered, because the layer has changed. attempt counts how often that has happened.
+	// again means that the request must be retried on the current catalog, because the layer changed before a response was
+	// written. attempt counts these retries.
 	again   bool
 	attempt int
 }

@@ -182,7 +182,8 @@ type pageData struct {
 	Language       pageLanguage
 }
 
-// Enclosures returns the downloads of a collection, one for each format. A file of an edition comes first, and so wins.
+// Enclosures returns the download links of a collection, one for each format. Links to an edition's files come first in the
+// document, so they take precedence over other downloads in the same format.
 func (d pageData) Enclosures() (found []crumb) {
 	links, _ := d.Document["links"].([]any)
 	seen := map[string]bool{}
@@ -426,9 +427,9 @@ func (d *pageData) complete(query url.Values, properties []model.Property) {
 // layerFacts is what a page says about a layer beside its document.
 type layerFacts struct {
 	properties  []model.Property // in the order of the layer
-	web         bool             // pages of any origin may read it, as a saved sample must
-	catalog     string           // the title of all services
-	description string           // of all services
+	web         bool             // pages of any origin may read the layer, which a saved HTML sample needs
+	catalog     string           // the title of the catalog
+	description string           // the description of the catalog
 	terms       model.Terms
 	info        datasetinfo.Info
 	idColumn    string

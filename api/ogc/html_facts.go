@@ -7,7 +7,7 @@ import (
 	"github.com/honua-io/honua-gitops/internal/datasetinfo"
 )
 
-// This file has the facts about a layer or a catalog that its page shows in a card.
+// This file provides the facts that the HTML page of a layer or catalog shows in a card.
 
 // TermsLinks returns the publisher's links to the terms of use.
 func (d pageData) TermsLinks() []datasetinfo.Link { return termsIn(d.Info.Links) }
@@ -29,7 +29,7 @@ func (d pageData) Systems() []string {
 	return names
 }
 
-// periodText describes the first of a layer's intervals, which covers all others. It is empty if both ends are open.
+// periodText formats the first of a layer's temporal intervals, which spans all the others. It returns "" if both ends are open.
 func periodText(intervals [][]*string) string {
 	if len(intervals) == 0 {
 		return ""
@@ -46,7 +46,7 @@ func periodText(intervals [][]*string) string {
 	return from + " to " + to
 }
 
-// dayText returns the day of a time in RFC 3339, or "" for nil.
+// dayText formats an RFC 3339 timestamp as a date such as "2 Jan 2006". It returns "" for nil.
 func dayText(timestamp *string) string {
 	if timestamp == nil {
 		return ""

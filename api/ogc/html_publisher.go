@@ -25,7 +25,7 @@ type pageLanguage struct {
 }
 
 type languageChoice struct {
-	// Name is in the language itself.
+	// Name is the language's own name for itself, such as "Deutsch".
 	Tag, Name, Path string
 	Current         bool
 }
@@ -80,7 +80,7 @@ func (l pageLanguage) Of(text string) string {
 	return l.original
 }
 
-// Current returns the choice that the page is in. It has no tag if the page is in a language that is not stated.
+// Current returns the choice for the page's own language. Its Tag is empty if the publisher did not declare that language.
 func (l pageLanguage) Current() languageChoice {
 	for _, choice := range l.Choices {
 		if choice.Current {

@@ -68,7 +68,7 @@ func (x *exchange) chooseLanguage(ctx context.Context) {
 	wanted, given := x.params.lookup(languageParameter)
 	x.locale.hasParameter = given && !x.hasLanguageProperty(ctx)
 	switch x.at.route {
-	case routeTile, routeFile, routeConformance, routeMatrixSets, routeMatrixSet: // they are the same in all languages
+	case routeTile, routeFile, routeConformance, routeMatrixSets, routeMatrixSet: // these resources are the same in all languages
 		return
 	}
 	if !x.locale.hasParameter {
@@ -139,8 +139,9 @@ func lookUpLanguage(header, original string, offered []string) string {
 	return ""
 }
 
-// bestVariant returns the offered variant of a wanted language, or "". Those in the reader's script come first, because
-// zh-TW means zh-Hant. Among them, the wanted tag itself is best, then a shorter one (RFC 4647, 3.4), then the original one.
+// bestVariant returns the offered tag that best matches the language wanted, or "". It prefers tags in the same
+// script as wanted, so that zh-TW matches zh-Hant. Among those, it prefers wanted itself, then a prefix of wanted
+// (RFC 4647, 3.4), then original.
 func bestVariant(wanted, original string, offered []string) string {
 	variants := slices.DeleteFunc(slices.Clone(offered), func(tag string) bool {
 		return !strings.EqualFold(primarySubtag(tag), primarySubtag(wanted))
@@ -148,7 +149,7 @@ func bestVariant(wanted, original string, offered []string) string {
 	if len(variants) == 0 {
 		return ""
 	}
-	if len(variants) == 1 { // as for most requests, which then need no parsing
+	if len(variants) == 1 { // the common case, which needs no parsing of tags
 		return variants[0]
 	}
 	script := scriptOf(wanted)

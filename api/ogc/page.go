@@ -213,7 +213,7 @@ func (x *exchange) unmodified(etag string) bool {
 	return true
 }
 
-// clientHas reports whether the header If-None-Match names an ETag.
+// clientHas reports whether the request's If-None-Match header matches etag.
 func (x *exchange) clientHas(etag string) bool {
 	for _, header := range x.r.Header["If-None-Match"] {
 		for known := range strings.SplitSeq(header, ",") {

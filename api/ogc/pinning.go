@@ -13,24 +13,24 @@ import (
 const (
 	// pageVersionParameter pins a request for items, and its paging links, to one edition (I31).
 	pageVersionParameter = "page-version"
-	// latestEdition is its value for whichever edition is current.
+	// latestEdition is the value of page-version that selects the current edition.
 	latestEdition = "latest"
 )
 
-// pinning says which version the paging links of a response name.
+// pinning says which page-version the paging links of a response carry.
 type pinning struct {
-	// all is the edition in every link, or empty. offsets is the version in links that count features from the start, which
-	// mean nothing in other data.
+	// all is the edition to put in every paging link, or empty. offsets is the version to put in links that page by offset,
+	// because an offset is meaningless once the data change.
 	all, offsets string
-	// optional means that the request has no version, and so starts a series of pinned pages if it has such a link.
+	// optional means that the request has no page-version. Its response starts a series of pinned pages if it has a pinned link.
 	optional bool
-	// linked means that the response has a link with a version.
+	// linked means that the response has a link with a page-version.
 	linked bool
-	// plainETag is the ETag for the case that an optional pin is in no link.
+	// plainETag is the ETag to restore if the response turns out to have no pinned link; see settlePinnedLinks.
 	plainETag string
 }
 
-// pinnedLayers returns the ids of the layers whose links Ogc.ConsistentPaging pins.
+// pinnedLayers reports, by layer id, whether the setting Ogc.ConsistentPaging pins the layer's paging links.
 func pinnedLayers(m *model.Model) map[string]bool {
 	if !m.Settings.Ogc.ConsistentPaging {
 		return nil
@@ -53,7 +53,8 @@ func exemptFromConsistentPaging(layer *model.Layer, capture *model.Capture) bool
 	return hasBounds || (capture != nil && capture.Every > 0 && capture.Every < time.Hour)
 }
 
-// choosePinning reads the parameter page-version. If this node cannot serve that version, it answers and returns false.
+// choosePinning sets x.pin from the page-version parameter. If this node cannot serve that version, it handles the request
+// itself and returns false.
 func (x *exchange) choosePinning(ctx context.Context, layer *registry.Layer) bool {
 	asked, given := x.params.lookup(pageVersionParameter)
 	edition := layer.Edition()
@@ -99,8 +100,8 @@ func (x *exchange) choosePinning(ctx context.Context, layer *registry.Layer) boo
 	return true
 }
 
-// fileVersion identifies the list of features in which offsets count, where no edition can: for a file in the nodes' data
-// directory, and while nodes of 0.8.0 check the links. It is empty unless the layer is an indexed file.
+// fileVersion returns the page-version for offset links when no edition id can be used: for a file in the nodes' data directory,
+// and while nodes of 0.8.0 may receive the links. It returns "" unless the layer is an indexed file.
 func fileVersion(ctx context.Context, layer *registry.Layer) (string, error) {
 	if !layer.InMemory() {
 		return "", nil
@@ -109,12 +110,13 @@ func fileVersion(ctx context.Context, layer *registry.Layer) (string, error) {
 	return versionOf(version, layer.Definition().Filter), err
 }
 
-// firstPageQuery returns the query with which a reader starts again. It asks for pinned pages if the reader had to.
+// firstPageQuery returns the query string with which a reader starts again from the first page. It adds page-version=latest if
+// the reader's pages were pinned, and would not be pinned without that parameter.
 func (x *exchange) firstPageQuery() string {
 	first := x.params.fromStart()
 	layer := x.view.layer
 	_, pinned := x.params.lookup(pageVersionParameter)
-	_, counts := x.params.lookup("offset") // such links are pinned anyway
+	_, counts := x.params.lookup("offset") // links with an offset are always pinned
 	needsParameter := pinned && !counts && !x.documents.pinned[layer.Definition().ID]
 	if needsParameter && layer.Edition() != "" && x.editionsEnabled() {
 		first = first.with(pageVersionParameter, latestEdition)
@@ -122,8 +124,8 @@ func (x *exchange) firstPageQuery() string {
 	return first.query()
 }
 
-// pinnedParams returns the parameters for a link to another page, without its position. counts means that the link has an
-// offset instead of a cursor.
+// pinnedParams returns the parameters for a link to another page, without the cursor or offset. counts means that
+// the link pages by offset.
 func (x *exchange) pinnedParams(counts bool) params {
 	p := x.params.fromStart()
 	version := x.pin.all
@@ -137,11 +139,11 @@ func (x *exchange) pinnedParams(counts bool) params {
 	return p.with(pageVersionParameter, version)
 }
 
-// expectPinnedLinks returns the ETag for a page that starts a series of pinned pages, and has caches revalidate it. A stale
-// copy would send a reader who starts again to the same expired link.
+// expectPinnedLinks returns the ETag for a page that may start a series of pinned pages, and makes caches revalidate that page.
+// A stale copy would send a reader who starts again to the same expired link.
 //
-// Whether a page has such a link is known only after its query. The two cases have different ETags, so a 304 can tell
-// them apart without the query.
+// Whether the page has a pinned link is known only after its query has run. Pages with and without one get different ETags, so
+// that a conditional request can be answered with 304 without running the query.
 func (x *exchange) expectPinnedLinks(etag string) string {
 	mayPin := x.pin.all != "" || x.pin.offsets != ""
 	if !x.pin.optional || !mayPin || x.clientHas(etag) {
@@ -152,7 +154,7 @@ func (x *exchange) expectPinnedLinks(etag string) string {
 	return strings.TrimSuffix(etag, `"`) + `-pinned"`
 }
 
-// settlePinnedLinks takes that back if the page has no pinned link after all.
+// settlePinnedLinks undoes expectPinnedLinks if the page has no pinned link after all.
 func (x *exchange) settlePinnedLinks() {
 	if x.pin.plainETag == "" || x.pin.linked {
 		return

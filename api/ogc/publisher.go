@@ -45,7 +45,7 @@ func publisherLinks(written []datasetinfo.Link) (links []link) {
 	return links
 }
 
-// addPublisher adds the contact and the terms of service to the object info of an OpenAPI document in a language.
+// addPublisher adds the contact and the terms of service to the info object of an OpenAPI document. tag is the document's language.
 func addPublisher(info object, about datasetinfo.Info, tag string) {
 	if c := about.Contact; c != nil {
 		shown := object{}
@@ -65,7 +65,7 @@ func termsIn(links []datasetinfo.Link) []datasetinfo.Link {
 	return slices.DeleteFunc(slices.Clone(links), func(l datasetinfo.Link) bool { return !isTermsLink(l) })
 }
 
-// withCatalogTerms returns the links of a layer with the catalog's terms of service, unless it has its own.
+// withCatalogTerms appends the catalog's terms of service to a layer's links, unless the layer has its own terms.
 func (x *exchange) withCatalogTerms(links []datasetinfo.Link) []datasetinfo.Link {
 	if slices.ContainsFunc(links, isTermsLink) {
 		return links
@@ -73,8 +73,8 @@ func (x *exchange) withCatalogTerms(links []datasetinfo.Link) []datasetinfo.Link
 	return slices.Concat(links, termsIn(x.documents.languages.about.Links))
 }
 
-// bestLink returns the one of some links that is in the wanted language, otherwise in the original one, otherwise the first.
-// A link without hreflang counts as one in the original language.
+// bestLink returns the link in the language wanted, or else the one in the language original, or else the first link. A link
+// without hreflang is taken to be in the original language.
 func bestLink(links []datasetinfo.Link, wanted, original string) datasetinfo.Link {
 	languages := make([]string, len(links))
 	for i, l := range links {

@@ -17,8 +17,8 @@ const (
 
 var errAborted = errors.New("the transfer was aborted")
 
-// transfer is the http.ResponseWriter through which a file is sent. It holds back errors, so that they can be answered as
-// all others are.
+// transfer is the http.ResponseWriter through which a file is sent. It suppresses the error responses of http.ServeContent, so
+// that the caller can send them in the API's usual problem format.
 type transfer struct {
 	http.ResponseWriter
 
@@ -26,7 +26,7 @@ type transfer struct {
 	// incomplete means that the client did not get the whole body.
 	incomplete bool
 
-	mu      sync.Mutex // orders the changes of the deadline
+	mu      sync.Mutex // serializes changes of the write deadline
 	aborted bool
 }
 
@@ -39,7 +39,7 @@ func (t *transfer) WriteHeader(status int) {
 	}
 }
 
-// Write discards the text of an error. Files arrive through ReadFrom.
+// Write discards the body of an error response. The content of a file is sent through ReadFrom instead.
 func (t *transfer) Write(part []byte) (int, error) {
 	if t.refused() {
 		return len(part), nil
@@ -58,7 +58,7 @@ func (t *transfer) ReadFrom(source io.Reader) (sent int64, err error) {
 			break
 		}
 		var piece int64
-		piece, err = io.CopyN(t.ResponseWriter, body.R, min(downloadPiece, body.N-sent)) // sendfile needs the bare file
+		piece, err = io.CopyN(t.ResponseWriter, body.R, min(downloadPiece, body.N-sent)) // sendfile works only on the unwrapped file
 		sent += piece
 	}
 	t.incomplete = err != nil
@@ -75,7 +75,7 @@ func (t *transfer) extendDeadline() error {
 	return nil
 }
 
-// abort ends the transfer, also if it waits for a client that does not read. Any goroutine may call it.
+// abort ends the transfer, even if it is blocked on a client that has stopped reading. Any goroutine may call it.
 func (t *transfer) abort() {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -84,6 +84,6 @@ func (t *transfer) abort() {
 }
 
 func (t *transfer) setDeadline(deadline time.Time) {
-	// This fails only where the server has no deadline that would have to be moved.
+	// This fails only if the ResponseWriter does not support deadlines, in which case there is none to extend.
 	_ = http.NewResponseController(t.ResponseWriter).SetWriteDeadline(deadline)
 }

@@ -14,9 +14,9 @@ import (
 // Usage is a way to use a layer in a program.
 type Usage struct {
 	Program string `json:"program"`
-	// Steps say where Text goes, if that is not obvious.
+	// Steps tell the user where to paste Text, if that is not obvious.
 	Steps string `json:"steps,omitempty"`
-	Text  string `json:"text"` // to copy
+	Text  string `json:"text"` // the snippet that the user copies
 	// Web means that Text is a whole HTML page, which can belong to another site.
 	Web bool `json:"web,omitempty"`
 }
@@ -28,7 +28,7 @@ var sampleTemplates = sync.OnceValue(func() *template.Template {
 	return template.Must(template.New("").Funcs(template.FuncMap{"string": quotedText}).ParseFS(sampleFiles, "samples/*"))
 })
 
-// pythonAuthorization is the argument with which a request in Python sends a token.
+// pythonAuthorization is the argument that adds a bearer token to a request in the Python samples.
 const pythonAuthorization = `, headers={"Authorization": "Bearer " + os.environ["HONUA_TOKEN"]}`
 
 // webSample is the input of the templates in samples.
@@ -74,7 +74,7 @@ func usages(base, layer string, private bool) []Usage {
 	}
 }
 
-// fileUsages returns how programs read the files of a layer's edition.
+// fileUsages returns samples that read the files of a layer's edition with GDAL, DuckDB and GeoPandas.
 func fileUsages(base, layer string, private bool) []Usage {
 	geoPackage, parquet := fileURL(base, layer, "", ".gpkg"), fileURL(base, layer, "", ".parquet")
 	gdal := "ogrinfo -ro -so -al " + shell.Quote("/vsicurl/"+geoPackage)
@@ -101,7 +101,7 @@ func firstWebUsage(all []Usage) int {
 	return slices.IndexFunc(all, func(u Usage) bool { return u.Web })
 }
 
-// sqlText writes a text as a string literal of SQL.
+// sqlText quotes text as an SQL string literal.
 func sqlText(text string) string { return "'" + strings.ReplaceAll(text, "'", "''") + "'" }
 
 // usage returns the page for a map library.

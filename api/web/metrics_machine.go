@@ -61,7 +61,7 @@ func (c *machineCollector) Collect(out chan<- prometheus.Metric) {
 	}
 }
 
-// NewLogCollector makes the metric of the log messages that a node could not write.
+// NewLogCollector returns the counter of log messages that a node dropped because it could not write them.
 func NewLogCollector(dropped func() uint64) prometheus.Collector {
 	return prometheus.NewCounterFunc(prometheus.CounterOpts{
 		Name: "honua_log_dropped_messages_total", Help: "Log messages that were lost because the log output blocked or failed.",

@@ -6,8 +6,8 @@ import (
 	dto "github.com/prometheus/client_model/go"
 )
 
-// gather returns all series but those of removed environments. Counters of this node, and the records of nodes that are
-// down, outlive an environment. Filtering here covers every collector, also those of other packages.
+// gather returns all series except those of removed environments. Such series remain in this node's counters, and in the last
+// reports of nodes that are down. Filtering them here covers every collector, including those of other packages.
 func (m *Metrics) gather() ([]*dto.MetricFamily, error) {
 	removed := map[string]bool{}
 	for env := range m.node.State().Environments() {

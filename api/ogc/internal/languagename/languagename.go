@@ -1,7 +1,7 @@
-// Package languagename names languages in their own words.
+// Package languagename returns the native name of a language, such as "Deutsch" for German.
 //
-// The names are those of the Unicode CLDR. A test copies them from golang.org/x/text/language/display, whose initialization
-// would slow down every command and child process.
+// The names come from the Unicode CLDR. A test copies them from golang.org/x/text/language/display, because importing that
+// package would slow down the start of every command and child process.
 package languagename
 
 import (

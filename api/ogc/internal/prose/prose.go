@@ -1,4 +1,4 @@
-// Package prose finds the paragraphs and the web addresses in plain text. It knows no markup, so a text stays text.
+// Package prose finds the paragraphs and the URLs in plain text. It does not interpret any markup.
 package prose
 
 import (
@@ -10,7 +10,7 @@ import (
 
 var (
 	blankLines = lazyregexp.New(`\n\s*\n`)
-	// webAddress ends at white space, at quotation marks, and at the punctuation of scripts that use no spaces.
+	// webAddress matches a URL, up to white space, a quotation mark, or the punctuation of scripts that use no spaces.
 	webAddress = lazyregexp.New(`\b(?i:https?)://[^\s\pZ\pC\p{Pi}\p{Pf}<>"„\x60\x{3001}-\x{303F}（），；！？]+`)
 )
 
@@ -32,7 +32,7 @@ func Paragraphs(text string) (paragraphs []string) {
 	return paragraphs
 }
 
-// Spans splits a text into its web addresses and what is between them.
+// Spans splits text into URLs and the plain text between them.
 func Spans(text string) (spans []Span) {
 	done := 0
 	for _, at := range webAddress().FindAllStringIndex(text, -1) {
@@ -46,8 +46,8 @@ func Spans(text string) (spans []Span) {
 	return append(spans, Span{Text: text[done:]})
 }
 
-// withoutPunctuation removes what belongs to the sentence around an address: all from a bracket that it has not opened, and
-// the marks at its end.
+// withoutPunctuation strips the surrounding sentence's punctuation from a URL: everything from the first unmatched closing
+// bracket on, and any trailing punctuation marks.
 func withoutPunctuation(address string) string {
 	depth := 0
 	for at, character := range address {
