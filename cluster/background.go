@@ -38,7 +38,7 @@ func (b *backgroundTasks) ended(name string) {
 	delete(b.running, name)
 }
 
-// wait ignores the error, which the context has carried to the node.
+// wait blocks until all tasks have ended. It ignores their error, because the node has already received it through the context.
 func (b *backgroundTasks) wait() { _ = b.group.Wait() }
 
 // unfinished returns the names of the tasks that still run, sorted.

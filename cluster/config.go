@@ -78,9 +78,9 @@ type Config struct {
 	// Refused says why other nodes refuse the connections of this one, such as an expired certificate; "" if they do not.
 	// It can be nil.
 	Refused func() string
-	// Impaired reports whether this node could not deploy as the leader, so that handovers avoid it. It can be nil.
+	// Impaired reports whether this node would be unable to deploy if it led, so that leadership transfers avoid it. It can be nil.
 	Impaired func() bool
-	// BackupDirectory is named to the operator of a node that has lost its log. It can be empty.
+	// BackupDirectory appears in the recovery advice of a node that has lost its Raft log. It can be empty.
 	BackupDirectory string
 	// Authorizer decides about what other nodes send on; nil lets everything in.
 	Authorizer Authorizer

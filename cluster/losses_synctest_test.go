@@ -21,7 +21,7 @@ var (
 // lossesPerRun is the number of leaders that one cluster loses.
 const lossesPerRun = 50
 
-// firstRoundStream keeps the random numbers of the rounds apart from those of the disks and the clients.
+// firstRoundStream is the random stream of the first round. It is high enough to differ from the streams of the disks and clients.
 const firstRoundStream = 1000
 
 // Clusters of three and five nodes lose one leader after the other: by crashes, network cuts, power cuts, failing or slow
@@ -129,7 +129,8 @@ func (r *lossRun) play(count int) {
 		if r.failed() {
 			break
 		}
-		// How many numbers a round draws depends on timing. With a generator of its own, it cannot shift later faults.
+		// Each round gets its own generator. How many numbers a round draws depends on timing, so a shared generator would make
+		// the faults of later rounds irreproducible.
 		r.random = rand.New(rand.NewPCG(r.seed, firstRoundStream+round))
 		r.changeWeather()
 		time.Sleep(time.Duration(50+r.random.IntN(300)) * time.Millisecond)

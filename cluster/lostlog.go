@@ -16,13 +16,14 @@ import (
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
-// A node without a log looks like a new one. If it founded a cluster, it would forget every rollback, rejection and pause,
-// and deploy the head of the branch. So a node that has had a log only joins, unless an operator tells it to start anew.
+// A node that has lost its Raft log looks like a new node. If it bootstrapped a cluster, it would forget every rollback,
+// rejection and pause, and deploy the head of the branch. So a node that once had a log only joins an existing cluster, unless
+// an operator tells it to start a new one.
 
 // logRewriteNotice is how long status reports that the log was deleted and written again.
 const logRewriteNotice = 24 * time.Hour
 
-// openDisk opens the log and the snapshots, and marks the data directory if it has lost its log.
+// openDisk opens the Raft log and the snapshots. If the data directory once had a log and has lost it, it writes the lost-log marker.
 func openDisk(cfg Config, end func(error)) (*storage.Disk, error) {
 	disk, err := storage.Open(cfg.DataDirectory, cfg.Logger, end)
 	if err != nil {
@@ -57,7 +58,8 @@ func openDisk(cfg Config, end func(error)) (*storage.Disk, error) {
 // LostIncarnation returns the earlier incarnation of this data directory if its log was lost, and otherwise "".
 func (n *Node) LostIncarnation() string { return n.lostIncarnation }
 
-// explainLostLog says why no cluster is founded if this node or a peer has lost its log, and otherwise returns "".
+// explainLostLog returns the message that says why no cluster is bootstrapped, if this node or a peer has lost its Raft log.
+// Otherwise it returns "".
 func (n *Node) explainLostLog(replies map[string]*pb.GetPeerStateResponse) string {
 	if !n.lostLog {
 		for _, id := range slices.Sorted(maps.Keys(replies)) {
@@ -81,7 +83,7 @@ func (n *Node) explainLostLog(replies map[string]*pb.GetPeerStateResponse) strin
 		storage.LogFile, filepath.Join(n.cfg.DataDirectory, bootstrapMarker), where, backup)
 }
 
-// watchLogFile notices if the log is deleted while it is open. Writes would go on succeeding, and be gone after a restart.
+// watchLogFile detects that the Raft log was deleted while open. Writes to it would still succeed, but be lost at the next restart.
 func (n *Node) watchLogFile(ctx context.Context) error {
 	for clock.Tick(ctx, diskCheckInterval) {
 		rewritten, err := n.disk.KeepLogFile(func() bool {

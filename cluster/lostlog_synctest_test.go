@@ -12,7 +12,7 @@ import (
 	"github.com/honua-io/honua-gitops/cluster/internal/storage"
 )
 
-// withoutPeers is a node that founds a cluster at its first start, without a marker.
+// withoutPeers configures a single node that bootstraps a cluster at its first start, without needing a marker file.
 func withoutPeers(c *Config) {
 	c.BootstrapExpect = 1
 	c.Join = nil
@@ -56,7 +56,7 @@ func TestNodeThatLostItsLogFoundsNoCluster(t *testing.T) {
 	}
 }
 
-// The first node by name founds a cluster, so the others have to tell it.
+// The node whose name sorts first bootstraps the cluster. After a wipe, only its peers can tell it that a log was lost.
 func TestWipedFounderWaitsForPeersThatLostTheirLogs(t *testing.T) {
 	bubble(t, func(l *lab) {
 		ms := l.three()

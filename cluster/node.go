@@ -53,11 +53,11 @@ type Node struct {
 	votes     voteLatency
 	// writes tells that a write to the log or the votes has ended.
 	writes signal
-	// holdDown keeps leadership from returning to this node soon after it has yielded.
+	// holdDown keeps leadership from returning to this node soon after it has handed leadership over; see yield.go.
 	holdDown holdDown
-	// taskStuck means that the leader's task of an earlier term has not ended.
+	// taskStuck means that the leader task that this node started in an earlier term has not returned.
 	taskStuck atomic.Bool
-	// lostLog means that this node has had a log, and found none when it was opened.
+	// lostLog means that this node once had a Raft log, but found none at startup.
 	lostLog         bool
 	lostIncarnation string
 	// replacesLostCluster means that this node or a peer had lost its log when it looked for a cluster. A new cluster then

@@ -215,8 +215,8 @@ func (n *Node) stop(cancel context.CancelFunc, background *backgroundTasks, leav
 	n.giveAway()
 	cancel()
 	var problems []error
-	// A task may be in a call that knows no context, such as an fsync or an exchange of gossip. That is no failure if the
-	// call returns while the rest is closed.
+	// A task may be blocked in a call that cannot be cancelled, such as an fsync or a gossip exchange. That is not a failure, as
+	// long as the call returns while the rest of the node shuts down.
 	if !within(workTimeout, background.wait) {
 		n.log.Warn("tasks of this node are slow to end", "tasks", background.unfinished())
 	}

@@ -31,9 +31,9 @@ type voterDisk struct {
 	measured bool
 	// current means that it has every entry that was committed when the survey began.
 	current bool
-	// heldDown means that it has recently yielded.
+	// heldDown means that the voter recently yielded the leadership; see holdDown.
 	heldDown bool
-	// impaired means that it could not deploy as the leader, for example because it cannot read the repository.
+	// impaired means that the voter would be unable to deploy if it led, for example because it cannot read the repository.
 	impaired bool
 }
 
@@ -50,7 +50,7 @@ func (v voterDisk) cost() time.Duration {
 	return v.write
 }
 
-// best returns the current voter with the best disk. An impaired one is the last choice.
+// best returns the up-to-date voter with the fastest disk. It chooses an impaired voter only if there is no other.
 func (s diskSurvey) best() (successor voterDisk, found bool) {
 	choice := s.only(func(v voterDisk) bool { return v.current && !v.impaired }).answers
 	if len(choice) == 0 {
@@ -62,7 +62,7 @@ func (s diskSurvey) best() (successor voterDisk, found bool) {
 	return slices.MinFunc(choice, func(a, b voterDisk) int { return cmp.Compare(a.cost(), b.cost()) }), true
 }
 
-// only returns the survey with some of its answers.
+// only returns a copy of the survey with just the answers for which keep returns true.
 func (s diskSurvey) only(keep func(voterDisk) bool) diskSurvey {
 	s.answers = slices.DeleteFunc(slices.Clone(s.answers), func(v voterDisk) bool { return !keep(v) })
 	return s

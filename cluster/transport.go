@@ -18,9 +18,9 @@ const (
 	rpcTimeout  = 5 * time.Second
 	pooledConns = 3
 	// oneAtATime turns pipelining off, and safety depends on that (I3). Raft's pipeline bypasses AppendEntries below, which
-	// holds a follower's answer back until the leader's own copy is durable. An entry could then be acknowledged while it
-	// is on one disk only. The pipeline also hangs for ever if an answer is lost while the next request is sent
-	// (https://github.com/hashicorp/raft/issues/612). Batches of entries make up for it.
+	// holds a follower's answer back until the leader's own copy is durable. An entry could then be acknowledged while it is on
+	// one disk only. The pipeline also hangs for ever if an answer is lost while the next request is sent
+	// (https://github.com/hashicorp/raft/issues/612). Batching entries makes up for the lost throughput.
 	oneAtATime = 1
 	// awaitPeerPoll is how often a waiting replication checks whether its peer has answered.
 	awaitPeerPoll = 50 * time.Millisecond

@@ -13,8 +13,9 @@ import (
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
-// A leader that cannot do its job yields to another voter (I32). Whatever the cause, it is then held down: other leaders
-// do not yield to it for a while. A fault that follows the leadership would otherwise make it circle for ever.
+// A leader that cannot do its job yields to another voter (I32). Whatever the cause, the former leader is then held down:
+// other leaders do not yield to it for a while. Without that, a fault that affects whichever node leads would pass the
+// leadership around for ever.
 
 const (
 	// A node that has yielded is held down for minHoldDown, and twice as long each further time, up to maxHoldDown.
@@ -26,8 +27,8 @@ const (
 
 var errNoSuccessor = errors.New("no voter can take over now: each is unreachable, lags, or has recently handed over itself")
 
-// Yield hands the leadership over to the best of some voters, because this node cannot do the leader's job. It skips those
-// that have recently yielded themselves, and fails if none is left.
+// Yield transfers the leadership to the best voter among candidates, because this node cannot do the leader's job. It skips
+// voters that recently yielded themselves, and fails if no candidate is left.
 func (n *Node) Yield(ctx context.Context, reason string, candidates []string) error {
 	lead, err := n.established()
 	if err != nil {
@@ -44,7 +45,7 @@ func (n *Node) Yield(ctx context.Context, reason string, candidates []string) er
 	return n.yieldTo(ctx, lead.raft, successor, survey)
 }
 
-// yieldTo holds this node down, and transfers the leadership.
+// yieldTo starts this node's hold-down period, and transfers the leadership to successor.
 func (n *Node) yieldTo(ctx context.Context, r *raft.Raft, successor voterDisk, survey diskSurvey) error {
 	ctx, cancel := context.WithTimeout(ctx, n.stallLimit())
 	defer cancel()
@@ -56,13 +57,13 @@ func (n *Node) yieldTo(ctx context.Context, r *raft.Raft, successor voterDisk, s
 	return n.transferTo(ctx, r, successor.server, survey.isQuorum(len(survey.answers)))
 }
 
-// impaired reports whether this node knows that it could not deploy as the leader.
+// impaired reports whether this node knows that it would be unable to deploy if it led.
 func (n *Node) impaired() bool {
 	return n.taskStuck.Load() || (n.cfg.Impaired != nil && n.cfg.Impaired())
 }
 
-// awaitTaskEnd waits until the work of a term has ended. A task that is stuck never does, and no other can begin. The node
-// then passes on each leadership that it wins, so that the cluster does not wait for it.
+// awaitTaskEnd waits until the leader task of tenure t has returned. While that task is stuck, no new one can start, so the node
+// hands over the leadership whenever it wins an election, rather than block the cluster.
 func (n *Node) awaitTaskEnd(ctx context.Context, r *raft.Raft, t *tenure) {
 	defer n.taskStuck.Store(false)
 	timer := time.NewTimer(taskEndLimit)
@@ -86,8 +87,8 @@ func (n *Node) awaitTaskEnd(ctx context.Context, r *raft.Raft, t *tenure) {
 	}
 }
 
-// passOn gives away a leadership that this node cannot use at all, so a voter that is only held down will do. If all
-// others are stuck too, it stays.
+// passOn hands over a leadership that this node cannot use at all. Unlike Yield, it therefore accepts a successor that is held
+// down. It keeps the leadership only if every other voter is both held down and impaired, as a stuck node is.
 func (n *Node) passOn(ctx context.Context, r *raft.Raft) {
 	survey := n.surveyDisks(ctx, r, nil)
 	successor, found := survey.only(func(v voterDisk) bool { return !v.impaired || !v.heldDown }).best()
@@ -100,7 +101,7 @@ func (n *Node) passOn(ctx context.Context, r *raft.Raft) {
 	}
 }
 
-// holdDown is the time in which a node that has yielded is no successor for another leader that yields.
+// holdDown tracks the period after a node has yielded, during which other leaders do not yield to it.
 type holdDown struct {
 	mu     sync.Mutex
 	length time.Duration
@@ -113,7 +114,7 @@ func (h *holdDown) begin(now time.Time) {
 	switch {
 	case now.Sub(h.until) > maxHoldDown:
 		h.length = minHoldDown
-	case now.After(h.until): // otherwise it is another attempt at the same handover
+	case now.After(h.until): // during the hold-down, this is only a retry of the same handover
 		h.length = min(2*h.length, maxHoldDown)
 	}
 	h.until = now.Add(h.length)

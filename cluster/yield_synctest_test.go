@@ -21,7 +21,7 @@ func (l *lab) awaitOtherLeader(than *machine) *machine {
 	return l.leader()
 }
 
-// threeWith is three with a change of each node's configuration.
+// threeWith is like three, but applies change to each node's configuration.
 func (l *lab) threeWith(change func(*Config)) (ms []*machine) {
 	l.t.Helper()
 	for _, id := range []string{"a", "b", "c"} {
@@ -47,7 +47,7 @@ func TestYieldGoesToACandidate(t *testing.T) {
 	})
 }
 
-// I32: a fault that follows the leadership moves it less and less often.
+// I32: if a fault affects whichever node leads, handovers become less and less frequent.
 func TestYieldsShareAGrowingPause(t *testing.T) {
 	bubble(t, func(l *lab) {
 		ms := l.three()
@@ -107,7 +107,7 @@ func TestSlowLeaderStaysIfTheFasterVotersAreImpaired(t *testing.T) {
 	})
 }
 
-// stubbornTask ignores the end of its term on one node, until it is released.
+// stubbornTask is a leader task that, on one node, keeps running after its term has ended, until release is closed.
 type stubbornTask struct {
 	id      string
 	on      *atomic.Value
@@ -131,7 +131,7 @@ func (l *lab) threeWithStubbornLeader() (leader *machine, release chan struct{})
 	return leader, release
 }
 
-// I32: the node can begin no term, so the cluster would have a leader that takes no commands.
+// I32: a node with a stuck task cannot start a new term's work. If it stayed leader, the cluster would accept no commands.
 func TestNodeWithAStuckTaskPassesTheLeadershipOn(t *testing.T) {
 	bubble(t, func(l *lab) {
 		stuck, release := l.threeWithStubbornLeader()

@@ -12,12 +12,12 @@ import (
 )
 
 const (
-	// maxGraph limits the commits of a Graph, and maxGraphEdges their parents.
+	// maxGraph limits the number of commits in a Graph, and maxGraphEdges the total number of their parent links.
 	maxGraph      = 300
 	maxGraphEdges = 4 * maxGraph
-	// maxGraphWalk is how many commits are read to put the newest ones in order.
+	// maxGraphWalk limits how many commits are read in order to sort the newest ones topologically.
 	maxGraphWalk = 4 * maxGraph
-	// fingerprintBytes is enough to tell a few hundred versions apart.
+	// fingerprintBytes is the length of a fingerprint, which only has to tell a few hundred versions apart.
 	fingerprintBytes = 10
 )
 
@@ -28,11 +28,11 @@ type GraphRequest struct {
 	Known string
 }
 
-// Graph has the newest commits that lead to the one that was read.
+// Graph holds the commit that was read and its most recent ancestors.
 type Graph struct {
-	// Commits begin with the one that was read. No commit comes before one of its descendants.
+	// Commits starts with the commit that was read, and lists every commit before its ancestors.
 	Commits []GraphCommit
-	// Partial means that more commits are new than these.
+	// Partial means that Commits was truncated, and lacks some of the new commits.
 	Partial bool
 }
 
@@ -40,25 +40,27 @@ type Graph struct {
 type GraphCommit struct {
 	SHA     string
 	Parents []string
-	// Files is equal for commits with the same files for the environment. It is empty if they cannot be compared.
+	// Files is a fingerprint, which is equal for commits that have the same files for the environment. It is empty if it
+	// could not be computed.
 	Files string
 }
 
-// graphOrder is a Graph without fingerprints, which all environments share.
+// graphOrder is a Graph without the fingerprints. Only the fingerprints depend on the environment, so all environments share it.
 type graphOrder struct {
 	commits []commit
 	partial bool
 }
 
-// graph returns the commits that are new to the caller. files has collected the files of head.
+// graph returns the commits that are new to the caller. files must already have collected the files of head.
 func (o *objects) graph(ctx context.Context, head commit, files *collector) (*Graph, error) {
 	request := files.task.Request
 	order, err := o.newCommits(ctx, request.Commit, request.Graph.Known)
 	if err != nil {
 		return nil, err
 	}
-	// Which data files a commit names is known only for two configurations: that of the head, and the deployed one.
-	headTrees, _ := o.treesOf(head, request.Environment) // they have just been read
+	// The patterns of the data files are known for only two configurations, the head's and the deployed one, so each commit is
+	// fingerprinted with one of those.
+	headTrees, _ := o.treesOf(head, request.Environment) // cannot fail, because these trees were just read
 	deployedTrees := headTrees
 	if deployed, err := o.commit(plumbing.NewHash(request.Deployed)); err == nil {
 		deployedTrees, _ = o.treesOf(deployed, request.Environment)
@@ -74,7 +76,7 @@ func (o *objects) graph(ctx context.Context, head commit, files *collector) (*Gr
 		}
 		folders, err := o.treesOf(c, request.Environment)
 		switch {
-		case err != nil: // a commit that cannot be compared equals no other
+		case err != nil: // leave Files empty, so that the commit matches no other
 		case folders == deployedTrees && folders != headTrees:
 			next.Files = o.fingerprint(ctx, c, folders, deployedData, files.limits)
 		default:
@@ -82,14 +84,14 @@ func (o *objects) graph(ctx context.Context, head commit, files *collector) (*Gr
 		}
 		graph.Commits = append(graph.Commits, next)
 	}
-	if err := ctx.Err(); err != nil { // it has cut comparisons short
+	if err := ctx.Err(); err != nil { // cancellation may have left fingerprints empty
 		return nil, err
 	}
 	return graph, nil
 }
 
-// newCommits returns the commits from a head back to a known one. If the head does not descend from that, it returns all of
-// its newest ancestors, because the caller may have forgotten those that are among the newest again.
+// newCommits returns the commits from head back to known. If head does not descend from known, as after a force push, it returns
+// all recent ancestors of head instead, because the caller may have pruned older commits that are now recent again.
 func (o *objects) newCommits(ctx context.Context, head, known string) (graphOrder, error) {
 	pair := [2]string{head, known}
 	if order, found := o.graphs[pair]; found {
@@ -131,8 +133,8 @@ func (o *objects) walkGraph(ctx context.Context, head, known string) (*history, 
 	return h, h.walk(ctx, maxGraphWalk)
 }
 
-// topological returns the head and the newest commits that only it leads to. Dates alone do not order them, because they
-// have whole seconds, and clocks can be wrong.
+// topological returns head and its newest ancestors that the known commit does not have, children before parents. Commit dates
+// alone cannot order them, because dates have a resolution of one second, and clocks can be wrong.
 func (h *history) topological(head plumbing.Hash) (commits []commit) {
 	children := map[plumbing.Hash]int{}
 	for _, n := range h.order {
@@ -158,9 +160,9 @@ func (h *history) topological(head plumbing.Hash) (commits []commit) {
 	return commits
 }
 
-// fingerprint identifies the files of an environment at a commit, given the patterns of its data files. It reads only
-// folders, which every mirror has. The patterns are part of the result, so a commit that names other files than these equals
-// no version that was read.
+// fingerprint identifies the files of an environment at commit c, given the patterns of its data files. It reads only tree
+// objects, which even a partial clone has. The patterns are hashed too, so a commit whose configuration names other data files
+// never matches a version that was read.
 func (o *objects) fingerprint(ctx context.Context, c commit, folders trees, patterns []string, limits Limits) string {
 	root, err := o.root(c.tree)
 	if err != nil {

@@ -186,8 +186,8 @@ func (t *trouble) begins(err error) bool {
 	return bool(*t && !before)
 }
 
-// join exchanges the lists of members with a seed. memberlist cannot interrupt that, and takes up to twice gossipTimeout for
-// each IP address of a seed that is stopping or starting. A node that stops does not wait for it.
+// join exchanges member lists with a seed. memberlist cannot cancel the exchange, which takes up to twice gossipTimeout for each
+// IP address of a seed that is stopping or starting. So join returns as soon as ctx is done, to avoid delaying a shutdown.
 func (g *Members) join(ctx context.Context, seed string) error {
 	done := make(chan error, 1)
 	go func() {
@@ -203,7 +203,7 @@ func (g *Members) join(ctx context.Context, seed string) error {
 	}
 }
 
-// contact tries seeds one after the other. It fails if all do.
+// contact joins each of seeds in turn. It returns an error only if every attempt fails.
 func (g *Members) contact(ctx context.Context, seeds []string) error {
 	var problems []error
 	for _, seed := range seeds {

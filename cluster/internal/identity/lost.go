@@ -11,11 +11,11 @@ import (
 	"github.com/honua-io/honua-gitops/internal/platform/durable"
 )
 
-// lostLogMarker outlives the incarnation that lost its log. It is a file of its own, because earlier releases take an
-// unknown field of the incarnation for damage.
+// lostLogMarker is the file that records the loss of the Raft log. It outlives the incarnation that lost the log. It is a
+// separate file because earlier releases treat an unknown field in the incarnation's file as corruption.
 const lostLogMarker = "lost-log"
 
-// MarkLogLost records that an incarnation has had a log, and has none now.
+// MarkLogLost records that the given incarnation once had a Raft log and has lost it.
 func MarkLogLost(directory, incarnation string) error {
 	if err := durable.WriteFile(filepath.Join(directory, lostLogMarker), []byte(incarnation)); err != nil {
 		return fmt.Errorf("%w: %w", failure.ErrDataDirectory, err)
@@ -23,13 +23,14 @@ func MarkLogLost(directory, incarnation string) error {
 	return nil
 }
 
-// LogLost reports whether a data directory has the mark, and which incarnation it names. A mark that cannot be read counts.
+// LogLost reports whether directory has the lost-log marker, and which incarnation the marker names. An unreadable
+// marker counts as present.
 func LogLost(directory string) (incarnation string, lost bool) {
 	content, err := os.ReadFile(filepath.Join(directory, lostLogMarker))
 	return string(content), !errors.Is(err, fs.ErrNotExist)
 }
 
-// ClearLogLost removes the mark, once the node belongs to a cluster again.
+// ClearLogLost removes the lost-log marker. It is called once the node belongs to a cluster again.
 func ClearLogLost(directory string) error {
 	err := os.Remove(filepath.Join(directory, lostLogMarker))
 	if errors.Is(err, fs.ErrNotExist) {

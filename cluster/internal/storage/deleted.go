@@ -11,9 +11,9 @@ import (
 
 var errOtherFile = errors.New("another file has taken its place")
 
-// KeepLogFile makes sure that a restart would find the log that is being written. If the file was deleted, it is still
-// open, and is written again under its name, provided that the rest of the directory is intact. In any other case the disk
-// counts as failed.
+// KeepLogFile makes sure that a restart would find the Raft log that is being written. If the open file was deleted, it is
+// recreated from the open handle, provided that intact returns true and the snapshots are still there. Otherwise, or if another
+// file has replaced it, the disk is marked as failed.
 func (d *Disk) KeepLogFile(intact func() bool) (rewritten bool, err error) {
 	if d.file == nil || d.Failure() != nil {
 		return false, nil //nolint:nilerr // the failure is known already
@@ -25,7 +25,7 @@ func (d *Disk) KeepLogFile(intact func() bool) (rewritten bool, err error) {
 			return true, nil
 		}
 	} else if !errors.Is(err, fs.ErrNotExist) && !errors.Is(err, errOtherFile) {
-		return false, nil // it is in place, or the next write reports what is wrong with the disk
+		return false, nil // the file is in place, or the next write will report the disk's fault
 	}
 	return false, d.checked.failStop.fail(fmt.Errorf("%w: %s was deleted or replaced: %w", failure.ErrDiskFailed, LogFile, err))
 }
@@ -39,7 +39,7 @@ func (d *Disk) hasNewestSnapshot() bool {
 	return err == nil && len(snapshots) > 0
 }
 
-// inPlace returns an error unless the path leads to the open file.
+// inPlace returns an error unless f.path still refers to the open file.
 func (f *logFile) inPlace() error {
 	f.mu.RLock()
 	defer f.mu.RUnlock()

@@ -27,7 +27,7 @@ type logFile struct {
 	// mu is locked while the file is replaced.
 	mu    sync.RWMutex
 	store *raftboltdb.BoltStore
-	// opened identifies the file of the store.
+	// opened identifies the file that store has open, so that inPlace can detect a replacement.
 	opened fs.FileInfo
 }
 
