@@ -13,11 +13,11 @@ import (
 
 // hydrantExport is one export of a city's hydrants.
 type hydrantExport struct {
-	// name is that of the file, without its extension.
+	// name is the file name without its extension.
 	name       string
 	dateColumn string
 	flowColumn string
-	// writeDate returns a JSON value.
+	// writeDate formats a date as a JSON value.
 	writeDate func(time.Time) string
 	reversed  bool
 }
@@ -28,7 +28,8 @@ func installedAt(hydrant int) time.Time {
 	return time.Date(1950+hydrant, 3, 1+hydrant%28, 0, 0, 0, 0, time.UTC)
 }
 
-// content numbers the rows from 1, in their ids and in a column.
+// content returns the export as CSV or GeoJSON, depending on extension. The row number, from 1, is in the OBJECTID column, and
+// is also the GeoJSON feature id.
 func (e hydrantExport) content(extension string) string {
 	var rows []string
 	for row := 1; row <= hydrantCount; row++ {
@@ -61,7 +62,8 @@ func runInShell(t *testing.T, script string) string {
 
 var updateAdvice = regexp.MustCompile("`honua (layer add --update [^`]*)`")
 
-// followAdvice validates, and types each command that an error or a warning prints, until there is none.
+// followAdvice runs honua validate, and then the command that its error or warning suggests, until validate suggests nothing
+// more. It returns the number of commands that it ran.
 func followAdvice(t *testing.T) (commands int) {
 	t.Helper()
 	for ; commands < 3; commands++ {
@@ -154,7 +156,8 @@ func describeHydrants(t *testing.T) {
 	})
 }
 
-// expectHydrants checks that the layer has all its texts under the present names, and that readers get the right dates.
+// expectHydrants checks that the layer kept its descriptions, aliases and settings under the export's current column names, and
+// that readers get the right dates.
 func expectHydrants(t *testing.T, export hydrantExport) {
 	t.Helper()
 	layer := runInShell(t, "cat "+hydrantsLayer)
@@ -167,7 +170,7 @@ func expectHydrants(t *testing.T, export hydrantExport) {
 			t.Fatalf("want %s in:\n%s", want, layer)
 		}
 	}
-	// A check sees the values as readers get them.
+	// Test the dates with a data check, because checks see values exactly as readers get them.
 	rule, _ := json.Marshal(fmt.Sprintf(`hydrant_id <> 'H7' OR "%s" = DATE('1951-03-02')`, export.dateColumn))
 	writeFiles(t, ".", map[string]string{hydrantsLayer: strings.Replace(layer, "checks: [", "checks: [{ every: "+string(rule)+" }, ", 1)})
 	if validated := honua(t, "validate", "-e", "production"); validated.code != 0 {

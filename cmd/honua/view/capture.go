@@ -29,9 +29,9 @@ type CapturedTable struct {
 	BehindSince  *Time  `json:"behindSince,omitempty"`
 	// ErasurePending means that the published capture was read before an erasure.
 	ErasurePending bool `json:"erasurePending,omitempty"`
-	// AwaitsRefresh means that this is because of a materialized view whose rows have not changed.
+	// AwaitsRefresh means that the erasure is pending because a materialized view still has the same rows.
 	AwaitsRefresh bool `json:"awaitsRefresh,omitempty"`
-	// Unused means that no active layer reads the table. Layers are then those that read it last.
+	// Unused means that no active layer reads the table. Layers then lists the layers that last read it.
 	Unused bool `json:"unused,omitempty"`
 }
 
@@ -75,7 +75,7 @@ type LayerChanges struct {
 	Layer string `json:"layer"`
 	// Features is the size of the layer before the capture.
 	Features uint64 `json:"features"`
-	// FeaturesAfter is its size afterwards, and Located counts those with a geometry, if that is known.
+	// FeaturesAfter is the size of the layer after the capture. Located counts how many of those features have a geometry, if known.
 	FeaturesAfter uint64  `json:"featuresAfter"`
 	Located       *uint64 `json:"located,omitempty"`
 	Compared      bool    `json:"compared"`

@@ -120,6 +120,6 @@ func (w *WriteFlags) RegisterApproval(flags *pflag.FlagSet, overrideEffect strin
 	w.RegisterWait(flags)
 }
 
-// ID returns the request id of a change that is repeated. For a new change it is empty, and the client generates one. That
-// is how the client knows whether an earlier attempt may have been executed.
+// ID returns the request id that the user passed to repeat a change. For a new change it returns "", and the client generates an
+// id. This lets the client tell whether an earlier attempt may have been executed.
 func (w *WriteFlags) ID() string { return w.RequestID }

@@ -80,8 +80,8 @@ func Role(server view.Server) string {
 // statusTimeout limits the time in which one node has to answer.
 const statusTimeout = 2 * time.Second
 
-// RequireFormat fails unless the cluster has enabled a format. Older nodes ignore the fields of a request that they do not
-// know, so a flag that makes a change safer has to ask first.
+// RequireFormat returns an error that names flag unless the cluster has enabled format. Older nodes silently ignore unknown
+// request fields, so a command must check this before it relies on a flag that makes a change safer.
 func RequireFormat(ctx context.Context, s *Session, format uint32, flag string) error {
 	status, err := GetStatus(ctx, s, ReadFlags{})
 	if err == nil && status.GetFormat() < format {

@@ -9,13 +9,13 @@ import (
 // ErrSettled ends a watch when the expected state is reached.
 var ErrSettled = errors.New("settled")
 
-// WatchError converts the end of a watch to the error that decides the exit code. state describes the last state of work
-// that goes on without the command, for the message.
+// WatchError converts the error that ended a watch to the error that decides the exit code. state is used in the message: it
+// describes the last known state of the work, which continues after the command exits.
 func WatchError(ctx context.Context, s *Session, err error, state string) error {
 	return WaitError(ctx, s, err, state+", and it continues")
 }
 
-// WaitError is WatchError for a wait during which there may be no work at all.
+// WaitError is like WatchError, but does not say that the work continues, because none may be in progress.
 func WaitError(ctx context.Context, s *Session, err error, state string) error {
 	switch {
 	case err == nil, errors.Is(err, ErrSettled):

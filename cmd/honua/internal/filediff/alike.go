@@ -12,8 +12,8 @@ import (
 	"github.com/honua-io/honua-gitops/internal/model"
 )
 
-// This file makes both versions take their geometry from the same members, in the same order. Detecting that for each
-// version would absorb a change, such as swapping every pair of coordinates.
+// This file makes the old and the new version of a file take their geometry from the same columns or members, in the same axis
+// order. Detecting those separately for each version could hide a change, such as swapping every pair of coordinates.
 
 // geometrySource names the columns or members that have the geometry: x and y, or wkt.
 type geometrySource struct{ x, y, wkt string }
@@ -27,7 +27,8 @@ func (g geometrySource) String() string {
 
 func (g geometrySource) swapped() geometrySource { return geometrySource{x: g.y, y: g.x} }
 
-// pairMember returns the name of the array whose elements are x and y, or "".
+// pairMember returns the name of the array whose elements are x and y, such as "location" for location.0 and location.1. It
+// returns "" if the coordinates are not in an array.
 func (g geometrySource) pairMember() string {
 	if !strings.HasSuffix(g.x, ".0") && !strings.HasSuffix(g.x, ".1") {
 		return ""
@@ -35,7 +36,8 @@ func (g geometrySource) pairMember() string {
 	return g.x[:len(g.x)-len(".0")]
 }
 
-// geometrySource returns the zero value for a side that was not read, and for a format that leaves no choice.
+// geometrySource returns the columns or members from which s read its geometry. It returns the zero value if s was not read, or
+// if its format has a fixed place for the geometry, as GeoJSON does.
 func (s *side) geometrySource() geometrySource {
 	if s.index == nil {
 		return geometrySource{}
@@ -44,7 +46,8 @@ func (s *side) geometrySource() geometrySource {
 	return geometrySource{cmp.Or(stated.X, detected["x"]), cmp.Or(stated.Y, detected["y"]), cmp.Or(stated.WKT, detected["wkt"])}
 }
 
-// readAlike reads the sides again if they were read differently, in the first way that fits both.
+// readAlike makes both versions use the same geometry source, and reads them again if necessary. It tries the source of the
+// other files in the folder, then the old version's, then the new version's, and warns if none fits both versions.
 func (c *comparison) readAlike(ctx context.Context) {
 	old, next := c.before.geometrySource(), c.after.geometrySource()
 	if inFolder := c.pairOrderInFolder(ctx, cmp.Or(next, old)); inFolder != (geometrySource{}) {
@@ -68,8 +71,8 @@ func (c *comparison) readAlike(ctx context.Context) {
 	}
 }
 
-// pairOrderInFolder returns the order of a pair in the files beside this one, or the zero value. A small file has too few
-// positions to tell it.
+// pairOrderInFolder returns the axis order that the other files in the folder use for their coordinate pairs, or the zero value.
+// A small file has too few positions to detect the order from its own content.
 func (c *comparison) pairOrderInFolder(ctx context.Context, own geometrySource) geometrySource {
 	isSmall := max(c.before.count(), c.after.count()) <= maxSmallFeatures
 	if !isSmall || c.hasSeveral || own.pairMember() == "" || c.options.X != "" {
@@ -83,8 +86,8 @@ func (c *comparison) pairOrderInFolder(ctx context.Context, own geometrySource) 
 	return inFolder
 }
 
-// readBothFrom reads the sides with one source of their geometry. If that would cost either of them a position, it
-// changes nothing and returns false.
+// readBothFrom reads both versions with their geometry taken from source. If either version would then have fewer features with
+// a geometry, it changes nothing and returns false.
 func (c *comparison) readBothFrom(ctx context.Context, source geometrySource) bool {
 	sides := slices.DeleteFunc([]*side{c.before, c.after}, func(s *side) bool {
 		own := s.geometrySource()
@@ -106,7 +109,7 @@ func (c *comparison) readBothFrom(ctx context.Context, source geometrySource) bo
 	return fits
 }
 
-// rereadFrom returns another side for the same table. The caller closes it.
+// rereadFrom reads the same table again, with its geometry taken from source, and returns it as a new side. The caller closes it.
 func (s *side) rereadFrom(ctx context.Context, source geometrySource) *side {
 	options := s.options
 	options.X = source.x

@@ -44,7 +44,7 @@ func TestSwappedAxesFailOnEveryContinent(t *testing.T) {
 func TestBothVersionsTakeTheGeometryFromTheSameMembers(t *testing.T) {
 	const axes = `{"name":%q,"lon":%.4f,"lat":%.4f}`
 	list := func(form string, all []place) string { return "[" + each(all, form, ",") + "]" }
-	// Alone, the new version would be read from its new member.
+	// On its own, the new version would take its geometry from the added member "geometry".
 	const withCentre = `{"name":%q,"lon":%.4f,"lat":%.4f,"geometry":"POINT (4 52)"}`
 	expect(t, diffTexts(t, "a.json", list(axes, places(12)), list(withCentre, places(12)), Options{}), ": adds 1 column: geometry\n", "!moved")
 	expect(t, diffTexts(t, "a.json", list(axes, places(12)), list(`{"name":%q,"x":%.4f,"y":%.4f}`, places(12)), Options{}),
@@ -70,7 +70,7 @@ func TestRecordWithAListOfPointsStaysARecord(t *testing.T) {
 	r.commit(files)
 	expect(t, r.change(map[string]string{"stations/0.json": station(place{"Central", 4.1, 16}, 2)}), "1 moved (4,000 km)", "(outliers)")
 
-	// The other version decides too.
+	// A file is also read as one record if its other version can only be read that way.
 	expect(t, diffTexts(t, "a.json", station(all[1], 0), station(all[1], 2), Options{}), ": 1 changed, of 1; changes in entrances")
 }
 

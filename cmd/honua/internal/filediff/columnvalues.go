@@ -12,17 +12,17 @@ import (
 // maxColumnValues limits File.ColumnValues.
 const maxColumnValues = 10
 
-// ColumnValues describes the values of a column that is added or removed. No feature counts as changed for them.
+// ColumnValues describes the values of a column that is added or removed. These values do not make a feature count as changed.
 type ColumnValues struct {
-	// Change is added or removed.
+	// Change is "added" or "removed".
 	Change string `json:"change"`
 	Column string `json:"column"`
-	// Features counts those with a value, and First is that of the first one.
+	// Features counts the features that have a value in the column, and First is the first such value.
 	Features int             `json:"features"`
 	First    json.RawMessage `json:"first"`
 }
 
-// columnValues describes the first of some columns.
+// columnValues describes the values in up to maxColumnValues of columns. It omits columns that have only null values.
 func (s *side) columnValues(change string, columns []string) []ColumnValues {
 	if len(columns) == 0 {
 		return nil

@@ -18,7 +18,7 @@ type Options struct {
 	layeredit.Options
 	// Tables are the only ones to compare in files that have several.
 	Tables []string
-	// Expected are the codes of the signs that are accepted. They are still reported.
+	// Expected lists the codes of the signs that the user accepts (--expect). Those signs are still reported.
 	Expected []string
 }
 
@@ -79,7 +79,7 @@ type run struct {
 	selection *Selection
 	report    *Report
 	options   Options
-	// seed is that of all remainders.
+	// seed is the hash seed of every remainder.Set in this run, because only sets with the same seed can be compared.
 	seed maphash.Seed
 	// alone means that there is only one pair, for which the options are certainly meant.
 	alone bool
@@ -90,7 +90,7 @@ type run struct {
 	// remaining counts the pairs and tables after the current one.
 	remaining int
 
-	// These are by patternOf.
+	// The following maps are keyed by file pattern (folder/*.ext); see patternOf.
 	small            smallFiles
 	unreadable       map[string][]unreadableFile
 	changedByPattern map[string][]version
@@ -175,7 +175,7 @@ func (r *run) comparePair(ctx context.Context, p pair) error {
 	return nil
 }
 
-// reportRest adds the changes beside the features to the first table that was compared.
+// reportRest reports the file's changes that belong to no feature, such as its metadata, under the first table that was compared.
 func (c *comparison) reportRest(old, next *staged, tables []*File) {
 	at := slices.IndexFunc(tables, func(f *File) bool { return f.Error == "" && f.Unreadable == "" })
 	if at < 0 || !old.exists() || !next.exists() || len(c.options.Columns) > 0 {

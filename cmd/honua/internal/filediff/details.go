@@ -12,7 +12,7 @@ import (
 	"github.com/honua-io/honua-gitops/reconciler/registry/compare"
 )
 
-// This file turns the changed values of a file into lines for people.
+// This file formats the changed values of a file as human-readable lines.
 
 // Unless an output is wide, it shows this many values of a feature, and this many characters of each.
 const (
@@ -77,8 +77,8 @@ func (f Feature) details(wide bool) string {
 	return strings.Join(clauses, "; ")
 }
 
-// innerChanges returns the members that change inside a long value, under names such as address.city. Otherwise the value
-// would be cut off around its first difference.
+// innerChanges splits the change of a long object or array into changes of its members, with names such as address.city. The
+// whole value would otherwise be truncated around its first difference, which hides any later ones.
 func (v Value) innerChanges(depth int) (changes []Value) {
 	const maxDepth = 8
 	before, after := children(v.Before), children(v.After)
@@ -86,7 +86,7 @@ func (v Value) innerChanges(depth int) (changes []Value) {
 	if !isLong || depth == maxDepth || len(before) == 0 || len(after) == 0 || v.Before[0] != v.After[0] {
 		return []Value{v}
 	}
-	if v.Before[0] == '[' && len(before) != len(after) { // the elements have moved
+	if v.Before[0] == '[' && len(before) != len(after) { // the indexes have shifted, so elements cannot be matched
 		return []Value{v}
 	}
 	was, is := map[string][]byte{}, map[string][]byte{}
@@ -109,7 +109,7 @@ func (v Value) innerChanges(depth int) (changes []Value) {
 	return changes
 }
 
-// child is a member of an object, or an element of an array under its position.
+// child is a member of an object, or an element of an array, whose name is then its index.
 type child struct {
 	name  string
 	value []byte
@@ -140,7 +140,7 @@ func changeText(before, after []byte, wide bool) string {
 	return string(was) + " -> " + string(is)
 }
 
-// readable returns a JSON value in whose strings only invisible characters are escaped.
+// readable returns a JSON value for display. Its strings are quoted again, so that only invisible characters are escaped.
 func readable(value []byte) string {
 	var out strings.Builder
 	for {

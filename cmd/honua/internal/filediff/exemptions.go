@@ -11,9 +11,10 @@ import (
 	"github.com/honua-io/honua-gitops/internal/syntax/lazyregexp"
 )
 
-// This file has the changes beside the features that do not count, because every export makes them. In doubt, a change counts.
+// This file recognizes the changes outside the features that are ignored because every export makes them: bounding boxes,
+// feature counts and export times. When in doubt, a change is reported.
 
-// isBoundingBox reports whether a difference is that of a bbox, which follows from the features.
+// isBoundingBox reports whether d is a change of a bbox member, which is derived from the features.
 func isBoundingBox(d remainder.Difference) bool {
 	if d.Name != "bbox" && !strings.HasSuffix(d.Name, ".bbox") {
 		return false
@@ -30,7 +31,7 @@ func isBoundingBox(d remainder.Difference) bool {
 	})
 }
 
-// isFeatureCount reports whether a value is the number of features in both versions.
+// isFeatureCount reports whether the old and the new value of d equal the number of features in the old and the new version.
 func (r *fileRemainder) isFeatureCount(d remainder.Difference) bool {
 	if len(d.Before) != 1 || len(d.After) != 1 {
 		return false
@@ -47,7 +48,7 @@ var (
 	// writtenTime matches dates with an optional time of day, and times of day alone.
 	writtenTime = lazyregexp.New(`(?i)(\d{4}[-/]\d\d[-/]\d\d|\d\d?[./]\d\d?[./]\d{4}|(\b[a-z]{3}, )?\d\d? ` + monthName + ` \d{4}|` +
 		monthName + ` \d\d?, \d{4})([T ,]+` + timeOfDay + `)?|` + timeOfDay)
-	// unixTime matches the seconds or milliseconds since 1970 of the years 2001 to 2096.
+	// unixTime matches a Unix time between the years 2001 and 2096, in seconds or milliseconds.
 	unixTime = lazyregexp.New(`^[1-3]\d{9}(\d{3})?(\.\d+)?$`)
 )
 
@@ -56,8 +57,8 @@ const (
 	timeOfDay = `\d\d?:\d\d(:\d\d(\.\d+)?)?( ?[ap]m)?(Z|[+-]\d\d:?\d\d)?`
 )
 
-// isExportTime reports whether only a time changes, in values that say when the file was written. An opening date is no
-// such value.
+// isExportTime reports whether d only changes a timestamp that says when the file was written. The value's name or text must say
+// so, so that a change of another date, such as an opening date, is still reported.
 func isExportTime(d remainder.Difference) bool {
 	return slices.EqualFunc(d.Before, d.After, func(before, after remainder.Part) bool {
 		was, is := rawjson.Plain(before.Value), rawjson.Plain(after.Value)

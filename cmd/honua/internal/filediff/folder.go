@@ -10,14 +10,15 @@ import (
 	"github.com/honua-io/honua-gitops/internal/syntax/quantity"
 )
 
-// Folder is the result for files that are judged together: the small files of one kind, or those that cannot be read.
+// Folder is the result for a group of files in one folder that are judged together: either small files with the same structure,
+// or files that cannot be read.
 type Folder struct {
 	// Path is a pattern such as stops/*.json.
 	Path string `json:"path"`
-	// Files are the paths of the changed ones. Each has its own entry in the Report too.
+	// Files are the paths of the group's changed files. Each also has its own entry in the Report.
 	Files   []string `json:"files"`
 	Summary string   `json:"summary"`
-	// Signs are those that no entry of a file has.
+	// Signs are the signs of the group as a whole, which appear in no single file's entry.
 	Signs []datachange.Sign `json:"signs,omitempty"`
 
 	// members are the compared files, and total is their sum.
@@ -25,7 +26,7 @@ type Folder struct {
 	total   *File
 }
 
-// newFolder adds up the results of some compared files.
+// newFolder sums up the comparison results of members.
 func newFolder(pattern string, members []*File) *Folder {
 	total := &File{Path: pattern, Status: statusModified}
 	sum := datachange.Summary{Compared: true, Before: new(0), After: new(0), Columns: &datachange.ColumnChanges{Changed: map[string]int{}}}
@@ -73,7 +74,7 @@ func addCounts(sum *datachange.Summary, change datachange.Summary) {
 	}
 }
 
-// appendNew adds the elements that a list lacks.
+// appendNew appends to list those of elements that it does not contain yet.
 func appendNew[T comparable](list, elements []T) []T {
 	if len(elements) == 0 {
 		return list
@@ -85,7 +86,8 @@ func appendNew[T comparable](list, elements []T) []T {
 	return append(list, slices.DeleteFunc(slices.Clone(elements), func(element T) bool { return listed[element] })...)
 }
 
-// largestChanges returns the features to list for some files, under the names of those files, and how many more change.
+// largestChanges returns up to maxFeatures changed features from files, each named after its file, and the number of changed
+// features that it left out. Files with signs come first, then those with the largest moves.
 func largestChanges(files []*File) (features []Feature, unlisted int) {
 	files = slices.Clone(files)
 	slices.SortStableFunc(files, func(a, b *File) int {
@@ -124,7 +126,7 @@ func mergeWarnings(files []*File) (warnings []string) {
 	return quantity.Truncate(warnings, maxWarnings)
 }
 
-// asFile returns the entry that stands for the folder in outputs for people.
+// asFile returns the entry that represents the folder in human-readable output.
 func (f *Folder) asFile() *File {
 	entry := File{Path: f.Path, Status: statusModified, Summary: f.Summary, Differs: true, folder: f}
 	if f.total != nil {
@@ -143,7 +145,7 @@ func (f *Folder) asFile() *File {
 	return &entry
 }
 
-// mergeSigns returns one sign for those that differ only in their rows.
+// mergeSigns merges signs that differ only in their Rows into one sign, which lists those rows.
 func mergeSigns(signs []datachange.Sign) (merged []datachange.Sign) {
 	const maxRows = 3
 	rows := map[datachange.Sign][]string{}
@@ -161,7 +163,7 @@ func mergeSigns(signs []datachange.Sign) (merged []datachange.Sign) {
 	return merged
 }
 
-// title counts the files, as in "stops/*.json (12 files, 2 new)".
+// title returns the folder's pattern with its file counts, as in "stops/*.json (12 files, 2 new)".
 func (f *Folder) title() string {
 	if f.members == nil {
 		return f.Path

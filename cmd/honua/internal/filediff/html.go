@@ -38,7 +38,8 @@ func (r *Report) asPlan() catalog.Plan {
 	if r.Warning != "" {
 		plan.Warnings = append(plan.Warnings, r.Warning)
 	}
-	// Each file of a folder has its own map, so the folder's entry is an addition, and leaves the signs and warnings to them.
+	// Each file of a folder has its own map, so the files keep their entries, with their own signs and warnings. The folder gets
+	// an additional entry for its summary and the signs of the whole group.
 	var entries []*File
 	for _, folder := range r.Folders {
 		entries = append(entries, &File{

@@ -18,7 +18,8 @@ func (o Options) recordOptions() reader.Options {
 	return reader.Options{Dialect: format.DialectNewest, Records: o.Records, X: o.X, Y: o.Y, WKT: o.WKT, SRID: o.SRID}
 }
 
-// lists returns none for another format, and for a damaged file: its reader then names the cause.
+// lists returns the lists of records in a JSON file. It finds no lists in other formats, or in a damaged file, whose error is
+// reported later, when the file is read.
 func (s *staged) lists(o Options) (lists jsonfile.Lists) {
 	if !s.isJSON(o) {
 		return lists
@@ -30,7 +31,7 @@ func (s *staged) lists(o Options) (lists jsonfile.Lists) {
 	return lists
 }
 
-// listRecords returns the tables of the versions that are JSON records.
+// listRecords returns one table for each list of records in the old and the new version of a JSON file.
 func (c *comparison) listRecords(ctx context.Context, old, next *staged) (oldTables, newTables []reader.Table) {
 	oldLists, newLists := old.lists(c.options), next.lists(c.options)
 	if c.isOneRecord(ctx, oldLists, newLists) {
@@ -47,8 +48,9 @@ func (c *comparison) listRecords(ctx context.Context, old, next *staged) (oldTab
 	return old.outline(c.options, oldLists.Paths, newLists.Paths), next.outline(c.options, newLists.Paths, oldLists.Paths)
 }
 
-// isOneRecord decides about an object that has both a geometry and a list of things with geometries, such as a station
-// with its entrances. It is a record if its other version, or the files beside it, can only be read that way.
+// isOneRecord reports whether to read an ambiguous file as a single record. Such a file is an object with both a geometry and a
+// list of objects with geometries, such as a station with its entrances. It is one record if its other version, or the other
+// files in its folder, can only be read that way.
 func (c *comparison) isOneRecord(ctx context.Context, versions ...jsonfile.Lists) bool {
 	isWhole := func(l jsonfile.Lists) bool { return slices.Equal(l.Paths, []string{jsonfile.WholeFile}) }
 	isAmbiguous := func(l jsonfile.Lists) bool { return l.MayBeRecord }
@@ -59,8 +61,8 @@ func (c *comparison) isOneRecord(ctx context.Context, versions ...jsonfile.Lists
 	return slices.ContainsFunc(versions, isWhole) || c.folderOptions(ctx, c.name()).Records == jsonfile.WholeFile
 }
 
-// outline returns the tables of a version with its own lists, and records what it has beside them. The lists of the other
-// version are left out of that too, because they may only be empty here.
+// outline returns a table for each list in own, and records the rest of the file in s.rest. others are the lists of the other
+// version. They are left out of s.rest too, because this version may have the same lists, only empty.
 func (s *staged) outline(o Options, own, others []string) (tables []reader.Table) {
 	for _, path := range own {
 		tables = append(tables, reader.Table{Name: path})
@@ -72,7 +74,7 @@ func (s *staged) outline(o Options, own, others []string) (tables []reader.Table
 	_ = s.withMain(func(file reader.File) error {
 		outline, err := jsonfile.NewOutline(reader.Input{File: file, Options: o.recordOptions(), Remainder: s.rest}, paths)
 		if err != nil {
-			tables = nil // the reader names the cause
+			tables = nil // the error is reported later, when the file is read
 			return err
 		}
 		s.workspace.outlines[file.DiskPath] = outline
@@ -84,7 +86,7 @@ func (s *staged) outline(o Options, own, others []string) (tables []reader.Table
 	return tables
 }
 
-// withoutAncestors returns the paths that lead to none of some others.
+// withoutAncestors returns paths without those that are an ancestor of a path in others, as "a" is of "a.b".
 func withoutAncestors(paths, others []string) []string {
 	ancestors := map[string]bool{jsonfile.WholeFile: true}
 	for _, path := range others {
@@ -95,8 +97,8 @@ func withoutAncestors(paths, others []string) []string {
 	return slices.DeleteFunc(slices.Clone(paths), func(path string) bool { return ancestors[path] })
 }
 
-// folderOptions returns the options that fit all small JSON files with the folder and extension of a file, as they would
-// be detected for one layer.
+// folderOptions returns the reader options that fit the small JSON files with the same folder and extension as name. They are
+// detected as if those files formed one layer.
 func (r *run) folderOptions(ctx context.Context, name string) reader.Options {
 	const maxFiles = 200
 	pattern := patternOf(name)
@@ -107,7 +109,7 @@ func (r *run) folderOptions(ctx context.Context, name string) reader.Options {
 	options := r.options.recordOptions()
 	for file := range r.sampleFiles(ctx, r.filesBeside(name), maxFiles) {
 		if file.size() <= smallBytes && file.isJSON(r.options) {
-			_ = file.withMain(func(main reader.File) error { // a file that cannot be opened has no say
+			_ = file.withMain(func(main reader.File) error { // a file that cannot be opened is left out of the survey
 				survey.Add(reader.Input{File: main, Options: options})
 				return nil
 			})

@@ -15,15 +15,15 @@ import (
 
 // OtherChange is a change outside the geometries and properties of the features.
 type OtherChange struct {
-	// Name is that of a member, a column or a table, or describes some lines.
+	// Name is the name of the changed member, column or table, or a description of the changed lines.
 	Name string `json:"name"`
-	// Features counts those to which the changed values belong. It is 0 for a value beside the features.
+	// Features counts the features that have this change. It is 0 for a value that belongs to no feature.
 	Features int `json:"features,omitempty"`
-	// Before and After are the first value that changes. Each is left out if there is none, or if it is long.
+	// Before and After are the old and the new form of the first value that changes. Each is omitted if it is absent or too long.
 	Before json.RawMessage `json:"before,omitempty"`
 	After  json.RawMessage `json:"after,omitempty"`
 
-	// isKnown means that no value was left out for its length.
+	// isKnown means that neither Before nor After was omitted for being too long.
 	isKnown bool
 }
 
@@ -40,7 +40,7 @@ func newOtherChange(d remainder.Difference) OtherChange {
 	return change
 }
 
-// otherChanges adds up changes by their names, in the order of their first occurrence.
+// otherChanges merges changes that have the same name, and keeps them in the order of their first occurrence.
 type otherChanges struct {
 	list      []OtherChange
 	positions map[string]int
@@ -58,7 +58,7 @@ func (o *otherChanges) add(change OtherChange) {
 	o.list = append(o.list, change)
 }
 
-// compareLeftovers compares the values of each pair of features that are not served, such as foreign members.
+// compareLeftovers compares, for each matched pair of features, the values that Honua does not serve, such as foreign members.
 func (c *comparison) compareLeftovers(review *compare.Review) []OtherChange {
 	if c.before.index == nil || c.after.index == nil || len(c.options.Columns) > 0 {
 		return nil
@@ -88,7 +88,8 @@ func (c *comparison) compareLeftovers(review *compare.Review) []OtherChange {
 	return changes.list
 }
 
-// diffCoordinates compares two geometries with the same positions and heights. GeoJSON can have more numbers in a position.
+// diffCoordinates compares the measures of two geometries that have the same positions and heights. A GeoJSON position can have
+// more than three numbers, and the comparison of features ignores the extra ones.
 func diffCoordinates(seed maphash.Seed, before, after []byte) []remainder.Difference {
 	partsOf := func(geometry []byte) []remainder.Part {
 		set := remainder.NewSet(seed)
@@ -98,7 +99,7 @@ func diffCoordinates(seed maphash.Seed, before, after []byte) []remainder.Differ
 	return remainder.Diff(partsOf(before), partsOf(after))
 }
 
-// furtherNumbers returns the numbers that follow the height in the positions of a geometry as a JSON array, or nil.
+// furtherNumbers returns a JSON array of the numbers after the third in each position of geometry, or nil if there are none.
 func furtherNumbers(geometry []byte) (array []byte) {
 	const axes = 3
 	axis := 0
@@ -124,10 +125,10 @@ func furtherNumbers(geometry []byte) (array []byte) {
 	return append(array, ']')
 }
 
-// fileRemainder collects what belongs to no feature in both versions of a file.
+// fileRemainder collects, for the old and the new version of a file, the content that belongs to no feature.
 type fileRemainder struct {
 	before, after []remainder.Part
-	// counts has the numbers of features of each table, and total their sums.
+	// counts holds the feature counts of each table, and total is their sum over all tables.
 	counts map[featureCounts]bool
 	total  featureCounts
 }
@@ -135,7 +136,7 @@ type fileRemainder struct {
 // featureCounts are the numbers of features in the old and the new version.
 type featureCounts struct{ before, after int }
 
-// addTable adds what the reader of a table has left out.
+// addTable records a table's feature counts, and the content that its reader did not turn into features.
 func (r *fileRemainder) addTable(before, after *side) {
 	counts := featureCounts{before.count(), after.count()}
 	if r.counts == nil {
@@ -154,7 +155,7 @@ func (r *fileRemainder) add(before, after *remainder.Set) {
 	r.after = append(r.after, after.OfFile()...)
 }
 
-// changes returns the differences that count.
+// changes returns the differences to report, which excludes those that every export causes; see exemptions.go.
 func (r *fileRemainder) changes() (changes []OtherChange) {
 	for _, d := range remainder.Diff(r.before, r.after) {
 		if !isBoundingBox(d) && !r.isFeatureCount(d) && !isExportTime(d) {

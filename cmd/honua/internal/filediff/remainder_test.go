@@ -27,7 +27,8 @@ type slot struct {
 	isExempt  bool
 }
 
-// fill returns the text with the slot at one position changed, and all slots. With -1, none is changed.
+// fill returns the template's text, and all its slots. The slot with the index changed gets its new value, and the others their
+// old one. Pass -1 to change no slot.
 func (t template) fill(changed int) (text string, slots []slot) {
 	var out strings.Builder
 	for rest := t.text; ; {
@@ -48,8 +49,8 @@ func (t template) fill(changed int) (text string, slots []slot) {
 	}
 }
 
-// oddTemplates have values in all the places that a reader does not turn into a geometry or a property. Some ordinary
-// features stand before the odd ones.
+// oddTemplates returns templates with a slot in every place that a reader does not turn into a geometry or a property. The
+// ordinary features come before the odd ones.
 func oddTemplates(ordinary []place) []template {
 	const ring = "[[4.1,52.1],[4.2,52.1],[4.2,52.2],[4.1,52.1]]"
 	feature := func(name, geometry, more string) string {
@@ -115,7 +116,7 @@ func checkSlots(t *testing.T, source template, toFile func(string) string) {
 
 func TestNoValueOfATextFileChangesInSilence(t *testing.T) {
 	seed.Run(t, 10, func(t *testing.T, random *rand.Rand) {
-		// Files are saved in several ways. Those of PowerShell have UTF-16.
+		// Test the encodings in which files are commonly saved. PowerShell, for example, writes UTF-16.
 		encodings := []func(string) string{
 			strings.Clone,
 			func(text string) string { return "\ufeff" + strings.ReplaceAll(text, "\n", "\r\n") },

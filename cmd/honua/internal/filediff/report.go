@@ -16,7 +16,7 @@ type Report struct {
 	Warning string    `json:"warning,omitempty"`
 	Files   []*File   `json:"files"`
 	Skipped []Skipped `json:"skipped"`
-	// OtherFiles counts the changed files in which nothing is recognized, and NotExamined has their paths.
+	// OtherFiles counts the changed files in which no features are recognized, and NotExamined lists their paths.
 	OtherFiles  int      `json:"otherFiles"`
 	NotExamined []string `json:"notExamined,omitempty"`
 	// Folders has one result for each group of files that are judged together.
@@ -84,9 +84,10 @@ type File struct {
 	CRS *Change `json:"crs,omitempty"`
 	// Features are those that raise a sign, and then the largest changes.
 	Features []Feature `json:"features,omitempty"`
-	// ColumnValues describes the first columns that are added or removed.
+	// ColumnValues describes the values of up to maxColumnValues added or removed columns.
 	ColumnValues []ColumnValues `json:"columnValues,omitempty"`
-	// AlsoChanged has the changes outside the geometries and properties. The first table gets those of the whole file.
+	// AlsoChanged lists the changes outside the geometries and properties. Changes that belong to the whole file are listed
+	// under its first table.
 	AlsoChanged []OtherChange `json:"alsoChanged,omitempty"`
 	Warnings    []string      `json:"warnings,omitempty"`
 	// Error says why the file was not compared. Unreadable is "old" or "new" if that side is at fault. If
@@ -94,11 +95,12 @@ type File struct {
 	Error      string `json:"error,omitempty"`
 	Unreadable string `json:"unreadable,omitempty"`
 
-	// The Summary is made of change, sizes, and the columns with row numbers.
+	// Summary is built from change, sizes and counters. counters are the columns that hold row numbers.
 	change   datachange.Summary
 	sizes    geometrySizes
 	counters []string
-	// readingSigns are those of Data.Signs that the features do not show, because the versions were read differently.
+	// readingSigns are the signs in Data.Signs that come from reading the two versions differently, such as with swapped axes.
+	// Comparing the features would not reveal them.
 	readingSigns []datachange.Sign
 	// folder is set for an entry that stands for several files.
 	folder *Folder
@@ -147,7 +149,7 @@ func (f *File) signs() []datachange.Sign {
 	return f.Data.Signs
 }
 
-// Differs reports whether anything in the files that were read differs, or may do so in what was skipped.
+// Differs reports whether any compared file differs. It also returns true if something was skipped, because that may differ too.
 func (r *Report) Differs() bool {
 	return len(r.Skipped) > 0 || slices.ContainsFunc(r.Files, func(f *File) bool { return f.Differs })
 }
@@ -162,8 +164,8 @@ func (r *Report) Errors() (lines []string) {
 	return lines
 }
 
-// Notices returns a printable line for everything that was skipped. The files of a folder share a line if they have the
-// same reason.
+// Notices returns a printable line for everything that was skipped. Files with the same folder and extension share a line if
+// they were skipped for the same reason.
 func (r *Report) Notices() (lines []string) {
 	const maxNames = 10
 	type cause struct{ pattern, reason string }
@@ -203,7 +205,7 @@ func (r *Report) unexamined() string {
 	return quantity.List(append(others, documents...), maxNames)
 }
 
-// forPeople returns the files, with one entry for each of the Folders in place of its files.
+// forPeople returns the entries for human-readable output, in which each of r.Folders replaces the entries of its files.
 func (r *Report) forPeople() (files []*File) {
 	inFolder := map[*File]bool{}
 	for _, folder := range r.Folders {
@@ -217,7 +219,7 @@ func (r *Report) forPeople() (files []*File) {
 	return files
 }
 
-// changedTables returns the files with one entry for all unchanged tables of each.
+// changedTables returns r.Files with the unchanged tables of each file merged into one entry.
 func (r *Report) changedTables() (files []*File) {
 	const maxNames = 20
 	unchanged := map[string][]string{}

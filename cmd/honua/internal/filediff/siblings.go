@@ -8,16 +8,16 @@ import (
 	"github.com/honua-io/honua-gitops/internal/fileformat"
 )
 
-// maxSampleBytes limits the total size of the files that are read only because they are beside a changed one.
+// maxSampleBytes limits the total size of the files that are read only because they share a folder with a changed file.
 const maxSampleBytes = 64 << 20
 
-// patternOf returns a pattern for the files that have the folder and the extension of a file.
+// patternOf returns the pattern folder/*.ext that matches the files with the same folder and extension as name.
 func patternOf(name string) string {
 	return path.Join(path.Dir(name), "*"+fileformat.Extension(name))
 }
 
-// filesBeside returns the files that match patternOf(name), changed or not. Of a changed one it returns the old version,
-// if there is one. Outside a repository it returns none.
+// filesBeside returns the files that match patternOf(name), whether they changed or not. For a changed file it returns the old
+// version, if there is one. Outside a Git repository it returns nil.
 func (r *run) filesBeside(name string) []version {
 	if r.selection.unchanged == nil {
 		return nil
@@ -37,8 +37,8 @@ func (r *run) filesBeside(name string) []version {
 	return append(r.selection.unchanged(name), r.changedByPattern[patternOf(name)]...)
 }
 
-// sampleFiles yields up to limit files from all over a list. Each is valid until the iteration ends. It leaves out those
-// that cannot be staged: they are not what is reviewed.
+// sampleFiles yields up to limit files, spread evenly over versions. Each is valid until the iteration ends. It silently skips
+// files that cannot be staged, because they are only context and not under review.
 func (r *run) sampleFiles(ctx context.Context, versions []version, limit int) iter.Seq[*staged] {
 	return func(yield func(*staged) bool) {
 		if len(versions) == 0 {
@@ -65,7 +65,8 @@ func (r *run) sampleFiles(ctx context.Context, versions []version, limit int) it
 	}
 }
 
-// readAlone reads a file that is not compared, as the changed files beside it were read. The caller calls release.
+// readAlone reads a file that is not being compared, with the options that were detected for its folder, if any. The
+// caller must call release.
 func (r *run) readAlone(ctx context.Context, file *staged) (s *side, release func()) {
 	s = &side{staged: file, indexes: file.workspace.newCache(file.size())}
 	if inFolder, found := r.optionsByPattern[patternOf(file.files[0].Path)]; found && file.isJSON(r.options) {

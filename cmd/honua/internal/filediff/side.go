@@ -31,7 +31,7 @@ type side struct {
 	// index is nil if the table does not exist, or if err says why it cannot be read.
 	index *index.Index
 	err   error
-	// remainder is what the index lacks of the table.
+	// remainder is the table's content that is not in the index, such as foreign members.
 	remainder *remainder.Set
 	// lacksCRS means that err is about coordinates that fit no known CRS.
 	lacksCRS bool

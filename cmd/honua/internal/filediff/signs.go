@@ -9,7 +9,7 @@ import (
 	"github.com/honua-io/honua-gitops/internal/model"
 )
 
-// spellSigns checks the codes of Options.Expected, and returns them in lower case.
+// spellSigns validates the sign codes from Options.Expected, and returns them in their canonical spelling.
 func spellSigns(codes []string) (spelled []string, err error) {
 	for _, code := range codes {
 		if column, isContact := model.ContactColumn(code); isContact && column != "" {
@@ -41,7 +41,7 @@ func (r *Report) allSigns() (signs []*datachange.Sign) {
 	return signs
 }
 
-// accept marks the signs with some codes as expected.
+// accept marks every sign whose code is in codes as expected.
 func (r *Report) accept(codes []string) {
 	for _, sign := range r.allSigns() {
 		if model.ExpectsSign(codes, sign.Code) || slices.Contains(codes, sign.Entry()) {
@@ -59,7 +59,7 @@ func isRaised(sign datachange.Sign) bool {
 	return sign.Status != datachange.SignExpected && !sign.IsContactDetails()
 }
 
-// signCode returns the code of a sign for people.
+// signCode returns the code of a sign for display, with a note if the sign is expected or only a warning.
 func signCode(sign datachange.Sign) string {
 	if sign.Status == datachange.SignExpected {
 		return sign.Code + ", expected"

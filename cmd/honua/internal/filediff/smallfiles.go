@@ -104,7 +104,8 @@ func featuresOf(name string, x *index.Index) (features []reader.Feature) {
 	return features
 }
 
-// judgeSmallFiles replaces the signs of the small files by those of their groups, and gives each group one summary.
+// judgeSmallFiles groups the small files by folder and structure, and replaces each file's signs with those found in its group.
+// A group with several changed files also gets one summary.
 func (r *run) judgeSmallFiles(ctx context.Context) error {
 	for _, pattern := range slices.Sorted(maps.Keys(r.small.byPattern)) {
 		changed := r.small.byPattern[pattern]
@@ -137,7 +138,7 @@ func changedFiles(group []smallFile) (files []*File) {
 	return files
 }
 
-// readNeighbours returns a sample of the unchanged small files beside some changed ones.
+// readNeighbours returns a sample of the unchanged small files in the same folder as the files in changed.
 func (r *run) readNeighbours(ctx context.Context, changed []smallFile) (small []smallFile) {
 	limit := max(minNeighbours, neighboursPerChange*len(changed))
 	for file := range r.sampleFiles(ctx, r.selection.unchanged(changed[0].path), limit) {
@@ -174,7 +175,7 @@ func judgeGroup(ctx context.Context, pattern string, group []smallFile) error {
 	}
 	return compare.WithReview(ctx, before, after, func(review *compare.Review) error {
 		for _, sign := range review.Change.Signs {
-			if sign.IsContactDetails() { // each file has its own
+			if sign.IsContactDetails() { // contact details are reported for each file, not for the group
 				continue
 			}
 			file := group[0].file

@@ -121,12 +121,13 @@ func (f *File) listFeatures(review *compare.Review) {
 	f.unlisted = total - len(f.Features)
 }
 
-// summarize sets the Summary. It is that of a plan, with more kinds of changed geometries, and in words that assume no server.
+// summarize sets f.Summary. The text is like a plan's summary, but distinguishes more kinds of geometry changes, and avoids
+// wording that only makes sense for a server.
 func (f *File) summarize() {
 	const maxNames = 10
 	change := f.change
 	counts := countsClause(change, f.sizes)
-	if counts != "" && *change.Before > 0 && f.folder == nil { // a folder also has features in unchanged files
+	if counts != "" && *change.Before > 0 && f.folder == nil { // a folder's total is unknown, as it includes unchanged files
 		counts += ", of " + quantity.Number(*change.Before)
 	}
 	clauses := []string{counts, columnClauses(change)}

@@ -15,8 +15,8 @@ import (
 	"github.com/honua-io/honua-gitops/internal/geo/rawjson"
 )
 
-// tables returns the datasets in a GeoPackage or an archive. It returns none for other formats, or if the file is damaged:
-// its reader then names the cause.
+// tables returns the datasets in a GeoPackage or an archive. It returns nil for other formats, and for a damaged file, whose
+// error is reported later, when the file is read.
 func (s *staged) tables(ctx context.Context, o Options) (tables []reader.Table) {
 	if !s.exists() {
 		return nil
@@ -188,7 +188,8 @@ func (c *comparison) listTables(ctx context.Context, old, next *staged) ([]table
 	return matchTables(oldNames, newNames), nil
 }
 
-// describe records what a GeoPackage or an archive has beside its own tables. others are the tables of the other version.
+// describe records in s.rest what a GeoPackage or an archive contains apart from its tables, such as metadata. own are the
+// tables of this version, and others those of the other version.
 func (s *staged) describe(ctx context.Context, o Options, own, others []reader.Table) error {
 	if len(own) == 0 || len(others) == 0 {
 		return nil
@@ -201,7 +202,7 @@ func (s *staged) describe(ctx context.Context, o Options, own, others []reader.T
 			}
 		}
 	case fileformat.GeoPackage:
-		inBoth := map[string]bool{} // a table that comes or goes is reported as such
+		inBoth := map[string]bool{} // an added or removed table is reported separately
 		for _, t := range others {
 			inBoth[t.Name] = true
 		}
@@ -210,8 +211,8 @@ func (s *staged) describe(ctx context.Context, o Options, own, others []reader.T
 	return nil
 }
 
-// renaming returns the change of the name of a file's only table, or nothing. The Shapefile in an archive is a file, and
-// may be renamed like any other.
+// renaming returns a change if the file's only table was renamed, and otherwise nil. Renaming the Shapefile in an archive is not
+// reported, because it is an ordinary file rename.
 func (c *comparison) renaming(table tablePair) []OtherChange {
 	kind := c.after.source.Type
 	isRenamed := table.hasOld && table.hasNext && table.old != table.next && kind == c.before.source.Type

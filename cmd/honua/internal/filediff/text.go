@@ -19,7 +19,7 @@ const maxUncompared = 50
 // WriteText writes the report for a terminal. It names what was not compared, and leaves the reasons to Errors and Notices.
 // wide shows all values in full.
 func (r *Report) WriteText(w io.Writer, wide bool) error {
-	if r.onlyFile != "" && r.OtherFiles > 0 && len(r.Folders) == 0 { // as for most files that git difftool passes
+	if r.onlyFile != "" && r.OtherFiles > 0 && len(r.Folders) == 0 { // the usual case when git difftool passes one file at a time
 		_, err := fmt.Fprintln(w, oneLine("Skipped "+r.onlyFile+": not examined, because no features are recognized in it"))
 		return err
 	}
@@ -78,7 +78,7 @@ func (f *File) text(wide bool) string {
 	return out.String()
 }
 
-// listNames joins some names, and counts those beyond a limit unless the output is wide.
+// listNames joins names. Unless wide is set, it shows at most limit names, followed by a count of the rest.
 func listNames(names []string, limit int, wide bool) string {
 	if wide {
 		limit = len(names)

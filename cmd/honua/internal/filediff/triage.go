@@ -14,8 +14,8 @@ import (
 	"github.com/honua-io/honua-gitops/internal/syntax/lazyregexp"
 )
 
-// This file decides about files that are not compared: those that look like map data are skipped with a reason, and the
-// others are named as not examined.
+// This file classifies the files that are not compared. A file that looks like map data is skipped with a reason, and any other
+// file is listed as not examined.
 
 // otherFormat is a kind of map data that has no reader here.
 type otherFormat struct {
@@ -102,11 +102,12 @@ func (s *staged) hint() (found hint) {
 	return found
 }
 
-// unknownFormatAdvice is for a file whose name and first bytes fit no format. It names --type only if that may help.
+// unknownFormatAdvice returns the message for a file whose name and first bytes match no format. The message suggests --type
+// only if the content looks like JSON or CSV.
 func (s *staged) unknownFormatAdvice() string {
 	const maxBytes = 32 << 10
 	var start []byte
-	_ = s.withMain(func(file reader.File) (err error) { // without content, there is no advice
+	_ = s.withMain(func(file reader.File) (err error) { // a file that cannot be read gets the general advice
 		start, err = io.ReadAll(io.LimitReader(file.Stream(), maxBytes))
 		return err
 	})

@@ -19,35 +19,35 @@ import (
 	"github.com/honua-io/honua-gitops/internal/syntax/quantity"
 )
 
-// This file finds the files that cannot be read although the files like them can. Alone, a station without a longitude
-// looks like any other JSON file. In a folder of stations it is a defect.
+// This file finds files that cannot be read although similar files in the same folder can. On its own, a station without a
+// longitude looks like any other JSON file. In a folder of stations, it is a defect.
 
 const (
-	// minReadableFiles is how many files like it show that a file is meant to be map data.
+	// minReadableFiles is how many similar files must be readable before an unreadable file counts as broken map data.
 	minReadableFiles = 2
-	// maxFilesCompared limits the files of a folder that are looked at for that.
+	// maxFilesCompared limits how many files of a folder are examined in the search for similar files.
 	maxFilesCompared = 200
 )
 
-// unreadableFile is the new version of a file that has no features which can be read.
+// unreadableFile is the new version of a file from which no features can be read.
 type unreadableFile struct {
 	path string
 	form form
-	// isDamaged means that it is no valid file of its format, such as an empty one.
+	// isDamaged means that the file is not valid in its format, for example because it is empty.
 	isDamaged bool
 }
 
-// form is what files of one kind have in common, as far as it can be seen without reading them.
+// form is the rough structure of a file, taken from its first bytes without importing it. Files of one kind have similar forms.
 type form struct {
-	// opening is the first character of JSON, or 0.
+	// opening is the first character of a JSON file, '{' or '[', or 0 for other files.
 	opening byte
-	// names are those of the members, or of the columns.
+	// names holds the JSON member names or the CSV column names, in lower case.
 	names map[string]bool
 }
 
 var memberName = lazyregexp.New(`"([^"\\]{1,64})"\s*:`)
 
-// form works on a damaged file too. It has no names for a binary one.
+// form returns the form of the file, even if the file is damaged. The form of a binary file has no names.
 func (s *staged) form() (f form) {
 	const maxBytes = 32 << 10
 	var start []byte
@@ -55,7 +55,7 @@ func (s *staged) form() (f form) {
 		start, err = io.ReadAll(io.LimitReader(file.Stream(), maxBytes))
 		return err
 	})
-	start = bytes.ReplaceAll(start, []byte{0}, nil) // UTF-16 has such bytes
+	start = bytes.ReplaceAll(start, []byte{0}, nil) // drop the NUL bytes of UTF-16 text
 	start = bytes.TrimLeft(start, "\ufeff\xff\xfe \t\r\n")
 	f.names = map[string]bool{}
 	switch {
@@ -73,7 +73,8 @@ func (s *staged) form() (f form) {
 	return f
 }
 
-// resembles reports whether two files share half of all their names. A list of the stations' names is not like a station.
+// resembles reports whether two files open with the same character and share at least half of their combined names. An index
+// file that only lists the stations' names therefore does not resemble a station.
 func (f form) resembles(other form) bool {
 	shared := 0
 	for name := range f.names {
@@ -97,7 +98,7 @@ func (c *comparison) noteUnreadable() {
 	c.unreadable[pattern] = append(c.unreadable[pattern], unreadableFile{path: c.file.Path, form: s.form(), isDamaged: isDamaged})
 }
 
-// judgeUnreadable raises the sign new-defects for each folder in which such files are like others that can be read.
+// judgeUnreadable raises the sign new-defects for each folder in which unreadable files resemble readable ones.
 func (r *run) judgeUnreadable(ctx context.Context) {
 	for _, pattern := range slices.Sorted(maps.Keys(r.unreadable)) {
 		files := r.unreadable[pattern]
@@ -122,7 +123,8 @@ func (r *run) judgeUnreadable(ctx context.Context) {
 	}
 }
 
-// readableForms returns the forms of the readable files beside some unreadable ones, and how many it has looked at.
+// readableForms samples the other files in the folder of the unreadable files. It returns the forms of those that may be similar
+// and have features, and the size of the sample.
 func (r *run) readableForms(ctx context.Context, unreadable []unreadableFile) (forms []form, total int) {
 	isUnreadable := map[string]bool{}
 	for _, file := range unreadable {
@@ -132,7 +134,8 @@ func (r *run) readableForms(ctx context.Context, unreadable []unreadableFile) (f
 	for file := range r.sampleFiles(ctx, others, maxFilesCompared) {
 		total++
 		own := file.form()
-		// Importing may take long, and most files beside a package.json are not like it.
+		// Import only similar files, because importing can be slow. Most files beside an unreadable package.json, for
+		// example, are not similar.
 		if !slices.ContainsFunc(unreadable, func(u unreadableFile) bool { return u.hasNoForm() || u.form.resembles(own) }) {
 			continue
 		}
@@ -147,7 +150,9 @@ func (r *run) readableForms(ctx context.Context, unreadable []unreadableFile) (f
 
 func (u unreadableFile) hasNoForm() bool { return u.isDamaged && len(u.form.names) == 0 }
 
-// isLike takes the forms of the readable files among a total. An empty file or a web page is like most files of its folder.
+// isLike reports whether u resembles enough readable files to count as broken map data. readable holds the forms of the
+// readable files in a sample of total files. A file without a form, such as an empty file or a web page, counts if most of
+// the sample is readable.
 func (u unreadableFile) isLike(readable []form, total int) bool {
 	if u.hasNoForm() {
 		return len(readable) >= minReadableFiles && 2*len(readable) > total

@@ -34,13 +34,13 @@ type workspace struct {
 	dir string
 	// paths has the location of each content, by its hash.
 	paths map[string]string
-	// These hold what all tables of a file share. outlines are by location.
+	// These fields cache what all tables of a file share, so that it is parsed once. outlines is keyed by the file's path on disk.
 	packages gpkg.Files
 	archives shapefile.Archives
 	outlines map[string]*jsonfile.Outline
 
 	seed maphash.Seed
-	// remainders has what each import has left out, by the key of its index.
+	// remainders holds the content that each import did not turn into features, keyed by the key of the import's index.
 	remainders map[string]*remainder.Set
 }
 

@@ -58,12 +58,12 @@ func (i *inspection) forListing(column model.Property) model.Property {
 	return column
 }
 
-// timeName matches the names of columns, as words in lower case, that say that their numbers are times.
+// timeName matches the name of a column whose numbers are probably times. The name must first be split into lower-case words.
 var timeName = lazyregexp.New(`date|datum|time|created|updated|edited|modified|\bat$`)
 
 // likelyEpochs returns the columns whose values look like seconds or milliseconds since 1970.
 func likelyEpochs(x *index.Index) map[string]reader.Epoch {
-	const maxColumns = 500 // each takes a pass over the features
+	const maxColumns = 500 // each column costs one pass over the features
 	epochs := map[string]reader.Epoch{}
 	for _, column := range x.Columns()[:min(len(x.Columns()), maxColumns)] {
 		if !slices.Contains([]string{"integer", "number", "string", "json"}, column.Type) {

@@ -15,9 +15,10 @@ import (
 type document interface {
 	include(pattern string) ([]byte, error)
 	editColumns(layer string, edit columnEdit) ([]byte, error)
-	// renameColumn changes the places of columnReferences. If to is empty, it removes those that go with their column.
+	// renameColumn renames a column in all the places that columnReferences lists. If to is empty, the column is being removed,
+	// and renameColumn deletes the optional references to it.
 	renameColumn(layer, from, to string) ([]byte, error)
-	// setInColumn gives a key of a listed column a value, or with "" removes the key.
+	// setInColumn sets key to value in the layer's entry for column. An empty value removes the key.
 	setInColumn(layer, column, key, value string) ([]byte, error)
 	// set gives a key of the entry with an id in a list a value of Settings.
 	set(list, id, key, value string) ([]byte, error)

@@ -8,18 +8,19 @@ import (
 	"go.yaml.in/yaml/v3"
 )
 
-// This file changes the places in a layer that name a column, and single keys of a column.
+// This file edits the places in a layer's definition that refer to a column, and individual keys of a column's entry.
 
 // columnReference is a place in a layer that names columns. In its path, * stands for every member or element.
 type columnReference struct {
 	path []string
-	// inKeys means that the names are the keys of the object at the path, and not the value there.
+	// inKeys means that the column names are the keys of the object at path, rather than the value at path.
 	inKeys bool
-	// isOptional means that the layer is valid without it, so that it goes with its column.
+	// isOptional means that the layer is valid without this reference, so it is deleted when its column is removed.
 	isOptional bool
 }
 
-// columnReferences leaves out filters and conditions, which are CQL2 text, and idColumn, which is one of the Settings.
+// columnReferences lists the places to update when a column is renamed. It omits filters and check conditions, which are CQL2
+// text, and idColumn, which is updated as one of the Settings.
 func columnReferences() []columnReference {
 	return []columnReference{
 		{path: []string{"properties", "*", "name"}},
@@ -116,7 +117,7 @@ func (d *yamlDocument) renameColumn(layer, from, to string) ([]byte, error) {
 			}
 		}
 	}
-	// From right to left, so that each replacement leaves the columns of the others in its line as they are.
+	// Replace from right to left, so that a replacement does not shift the positions of the remaining nodes on its line.
 	slices.SortFunc(renamed, func(a, b *yaml.Node) int { return b.Column - a.Column })
 	for _, node := range renamed {
 		d.replaceScalar(node, to)
@@ -174,7 +175,7 @@ func (d *yamlDocument) replaceScalar(node *yaml.Node, value string) {
 	node.Tag = "!!str"
 }
 
-// textBefore returns the part of a node's line before it.
+// textBefore returns the part of line that precedes node.
 func textBefore(line string, node *yaml.Node) string {
 	characters := []rune(line)
 	return string(characters[:min(node.Column-1, len(characters))])
@@ -196,7 +197,7 @@ func (d *yamlDocument) setInColumn(layer, column, key, value string) ([]byte, er
 	return d.setMember(items[at], key, value)
 }
 
-// setInFlow is setMember for a column such as { name: built, type: date }. A new key follows the type.
+// setInFlow is setMember for a column in YAML flow style, such as { name: built, type: date }. It inserts a new key after the type.
 func (d *yamlDocument) setInFlow(mapping *yaml.Node, key, value string) ([]byte, error) {
 	old, kind := yamlMember(mapping, key), yamlMember(mapping, "type", "dataType")
 	at := slices.Index(mapping.Content, old)

@@ -27,7 +27,7 @@ type inspection struct {
 	geometryType string
 	// doubtfulDates are the columns that look like dates on too little evidence.
 	doubtfulDates []string
-	// epochs has the columns whose values look like times since 1970, if the layer lists none.
+	// epochs holds the columns whose values look like Unix times. It is only set if the layer lists no properties.
 	epochs     map[string]reader.Epoch
 	rowNumbers rowNumbers
 }

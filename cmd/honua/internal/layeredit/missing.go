@@ -12,13 +12,13 @@ import (
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
-// This file lets the editor open a configuration whose data files were renamed or deleted, because its commands are the
-// way to repair that. A placeholder takes the place of each missing file.
+// This file lets the editor open a configuration whose data files were renamed or deleted, because the editor's commands are how
+// the user repairs such a configuration. A placeholder stands in for each missing file.
 
 // placeholderHash is the hash of every placeholder.
 const placeholderHash = "0000000000000000000000000000000000000000000000000000000000000000"
 
-// placeholders returns a file for each path or pattern of a version that names none.
+// placeholders returns a placeholder file for each data path or pattern in version that matches no file.
 func placeholders(version *checkout.Version) (files []model.DataFile) {
 	_, named := catalog.NamedFiles(version.Environment, version.Files)
 	exists := func(name string) bool {
@@ -27,7 +27,7 @@ func placeholders(version *checkout.Version) (files []model.DataFile) {
 	}
 	ownFolder := "environments/" + version.Environment + "/"
 	for _, name := range named {
-		// A relative path is named twice: in the environment's folder, and in the common one.
+		// named has two candidates for each relative path: one in the environment's folder, and one in the common folder.
 		twin := strings.Replace(name, ownFolder, model.CommonFolder, 1)
 		if isCommon(name) {
 			twin = strings.Replace(name, model.CommonFolder, ownFolder, 1)

@@ -16,20 +16,22 @@ import (
 	"github.com/honua-io/honua-gitops/reconciler/registry/compare"
 )
 
-// This file finds the columns that an export has renamed, so that their texts and the keys that name them can follow.
+// This file detects the columns that an export has renamed, so that their descriptions, translations and other references in the
+// layer can be renamed too.
 
-// maxEarlierCommits limits the search for the data before a rename. The commit that failed because of it is one of them.
+// maxEarlierCommits limits how far back to search for the data from before a rename. The rename itself may already be committed,
+// so looking at HEAD is not enough.
 const maxEarlierCommits = 10
 
-// Columns say what an update does to the list of columns, apart from what the data require.
+// Columns are the changes to a layer's column list that the user asks for, in addition to those that the data require.
 type Columns struct {
 	// Add are further columns to publish.
 	Add []string
-	// Rename has the new names of some columns, by their old ones. Other renames are detected.
+	// Rename maps old column names to new ones. Renames that are not listed here are detected from the data.
 	Rename map[string]string
 }
 
-// findRenames returns the new names of the layer's columns that the data no longer have.
+// findRenames maps each of the layer's columns that is missing from the data to its new name, if it finds one.
 func (e *Editor) findRenames(ctx context.Context, s *subject, source model.DataSource, found *inspection, given Columns) (map[string]string, error) {
 	used := append(names(s.layer.Properties), s.layer.IDColumn)
 	present := names(found.Columns)
@@ -60,12 +62,14 @@ func (e *Editor) findRenames(ctx context.Context, s *subject, source model.DataS
 	for from, to := range byValues {
 		adopt(from, to)
 	}
-	for _, from := range slices.Clone(gone) { // such as install_date and InstallDate, whose values may have changed too
+	// Match similar names, such as install_date and InstallDate, even if the values changed too.
+	for _, from := range slices.Clone(gone) {
 		if at := slices.IndexFunc(unused, func(to string) bool { return lettersOf(to) == lettersOf(from) }); at >= 0 {
 			adopt(from, unused[at])
 		}
 	}
-	if !isKnown && len(gone) == 1 && len(given.Add) == 1 { // nothing contradicts the obvious
+	if !isKnown && len(gone) == 1 && len(given.Add) == 1 {
+		// With no earlier data to compare, one lost and one added column are taken for a rename.
 		adopt(gone[0], given.Add[0])
 	}
 	return renames, nil
@@ -73,8 +77,8 @@ func (e *Editor) findRenames(ctx context.Context, s *subject, source model.DataS
 
 func lettersOf(name string) string { return strings.ReplaceAll(wordsOf(name), " ", "") }
 
-// renamesByValues compares the data with their last committed version that had one of the lost columns, as `honua diff`
-// would. isKnown is false if there is no such version.
+// renamesByValues detects renames by comparing values, as `honua diff` does. It compares the data with the last committed
+// version that had one of the columns in gone. isKnown is false if there is no such version, or it cannot be compared.
 func (e *Editor) renamesByValues(ctx context.Context, s *subject, source model.DataSource, layer model.Layer, gone []string) (renames map[string]string, isKnown bool) {
 	if source.Path == "" {
 		return nil, false
@@ -100,12 +104,12 @@ func (e *Editor) renamesByValues(ctx context.Context, s *subject, source model.D
 	return renames, err == nil
 }
 
-// earlierData returns the newest committed data of a layer that have one of some columns, or nil. The caller closes them.
+// earlierData returns the index of the layer's newest committed data that has any of columns, or nil. The caller closes the index.
 func (e *Editor) earlierData(ctx context.Context, s *subject, columns []string) *index.Index {
 	for back := range maxEarlierCommits {
 		commit, err := gitsync.ResolveRevision(ctx, e.dir, fmt.Sprint("HEAD~", back))
 		if err != nil {
-			return nil // the history begins here, or there is none
+			return nil // there are no older commits, or no repository
 		}
 		version, err := e.tree.Read(ctx, commit, s.environment)
 		if err != nil {
@@ -129,12 +133,13 @@ func (e *Editor) earlierData(ctx context.Context, s *subject, columns []string) 
 	return nil
 }
 
-// withAllColumns returns a layer that reads the same data, and demands nothing of their columns.
+// withAllColumns returns a layer that reads the same table as layer, but does not select or require any columns.
 func withAllColumns(layer model.Layer) *model.Layer {
 	return &model.Layer{Table: layer.Table, GeometryColumn: layer.GeometryColumn, SRID: layer.SRID}
 }
 
-// lostTextWarnings names the removed columns whose texts would be lost, if a rename may be the reason.
+// lostTextWarnings warns about each removed column that has a description, alias or translation. It warns only if the data have
+// unlisted columns, because one of those may be the same column under a new name.
 func lostTextWarnings(layer model.Layer, edit columnEdit, unlisted []string) (warnings []string) {
 	for _, p := range layer.Properties {
 		if edit.removed[p.Name] && len(unlisted) > 0 && hasTexts(layer, p) {
@@ -157,7 +162,8 @@ func hasTexts(layer model.Layer, p model.Property) bool {
 	return false
 }
 
-// unfollowedWarnings names the places that still have the old name of a column, because they are not rewritten.
+// unfollowedWarnings warns about references to a renamed column that the update does not rewrite: filters, check conditions and
+// the service's translations.
 func unfollowedWarnings(layer model.Layer, service datasetinfo.Info, renames map[string]string) (warnings []string) {
 	conditions := cql.PropertyNames(layer.Filter)
 	for _, check := range layer.Checks {

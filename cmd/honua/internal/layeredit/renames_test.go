@@ -9,12 +9,12 @@ import (
 	"testing"
 )
 
-// wellsCSV has a column of distinct depths under some name.
+// wellsCSV returns a CSV file of two wells. header names the id and depth columns, and the depths are depth and depth+1.
 func wellsCSV(header string, depth int) string {
 	return fmt.Sprintf("%s,lon,lat\nW7,%d,8.1,50.1\nW3,%d,8.2,50.2\n", header, depth, depth+1)
 }
 
-// describedWells has a layer in JSON, whose columns have texts, in a folder without a Git history.
+// describedWells returns a folder without Git history. It has a layer, defined in JSON, with a column description and a translation.
 func describedWells(t *testing.T) *repository {
 	r := newRepository(t)
 	r.write("environments/production/metadata.json", `{
@@ -95,7 +95,8 @@ func TestRenamedFilesAreRepairedOneAfterTheOther(t *testing.T) {
 	}
 }
 
-// numberedWells has the ids 1, 2, 3 and so on. properties formats the number of the row, and another one.
+// numberedWells returns 20 features with the ids 1, 2, 3 and so on. properties is a format string that gets the row
+// number and other(row).
 func numberedWells(properties string, other func(row int) int) string {
 	var features []string
 	for row := 1; row <= 20; row++ {
@@ -155,7 +156,7 @@ func TestNumbersSince1970BecomeDates(t *testing.T) {
 		t.Errorf("got %s, want %s: %v", got, want, err)
 	}
 
-	// Years are not times since 1970, and texts are no dates: both need another type, and then no epoch.
+	// Text such as "spring" is not a date, so the column must get another type and lose its epoch.
 	r.write("wells.csv", "code,install_date,edited,serial,lon,lat\nW7,spring,1767225600,1,8.1,50.1\n")
 	r.update("wells", nil)
 	if served, err := r.served("wells"); err != nil || served[0]["install_date"] != "spring" {

@@ -13,17 +13,17 @@ import (
 	"github.com/honua-io/honua-gitops/internal/syntax/shell"
 )
 
-// This file deals with ids and columns that only number the rows. The next export assigns them anew.
+// This file handles ids and columns that are merely row numbers. They are unstable, because the next export assigns them anew.
 
-// positionName matches the names under which programs write a row number, but people also write a real one. A column of
-// such a name numbers the rows only if it counts up with them.
+// positionName matches column names that tools use for row numbers, but that people also use for real ids. Such a column is
+// taken for a row number only if its values count up row by row.
 var positionName = lazyregexp.New(`^(id|gid|index|row|row (no|nr|num|number)|unnamed 0|field ?1)$`)
 
 // rowNumbers is what a file says about the numbering of its rows.
 type rowNumbers struct {
-	// columns only number the rows.
+	// columns are the columns that hold nothing but row numbers.
 	columns []string
-	// idColumn has the same values as the features' own ids, as the primary key of a GeoPackage has.
+	// idColumn is the column with the same values as the features' own ids, such as the primary key of a GeoPackage.
 	idColumn string
 	// idsCountUp means that the features' own ids number the rows.
 	idsCountUp bool
@@ -56,12 +56,13 @@ func findRowNumbers(x *index.Index, subjects ...string) (found rowNumbers) {
 	return found
 }
 
-// isCounter reports whether GIS programs number a column anew with each export.
+// isCounter reports whether column is one that GIS tools renumber with each export, such as OBJECTID.
 func isCounter(column model.Property) bool {
 	return column.Type == "integer" && IsCounterName(column.Name)
 }
 
-// almostKey returns the column that is named like an id and has the fewest gaps, if those are at most a tenth of the rows.
+// almostKey returns the id-like column with the fewest gaps, which are missing or repeated values. It returns no name if every
+// such column has gaps in more than a tenth of the rows. Columns without gaps are ignored.
 func almostKey(x *index.Index, subjects []string) (name string, gaps int) {
 	gaps = x.Len()/10 + 1
 	for _, column := range keyCandidates(x, subjects) {
@@ -102,14 +103,14 @@ func (i *inspection) warnOfNumberedIDs() {
 	})
 }
 
-// leaveOutRowNumbers removes the columns that only number the rows from a new layer, unless they are its ids. As published
-// values, they would make each reload of the same rows look like a change.
+// leaveOutRowNumbers removes row-number columns from a new layer's properties, unless they supply its ids. If they were
+// published, each reload of the same rows would look like a change.
 func (i *inspection) leaveOutRowNumbers() {
 	layer := &i.Layer
 	for _, column := range slices.Clone(layer.Properties) {
 		isID := column.Name == layer.IDColumn || (layer.IDColumn == "" && column.Name == i.rowNumbers.idColumn)
 		numbersRows := isCounter(column) || slices.Contains(i.rowNumbers.columns, column.Name)
-		if isID || !numbersRows || len(layer.Properties) == 1 { // an empty list would publish all
+		if isID || !numbersRows || len(layer.Properties) == 1 { // an empty list of properties would publish every column
 			continue
 		}
 		layer.Properties = slices.DeleteFunc(layer.Properties, func(p model.Property) bool { return p.Name == column.Name })

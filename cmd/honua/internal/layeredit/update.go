@@ -17,19 +17,20 @@ import (
 
 // columnEdit is a change of a layer's list of columns.
 type columnEdit struct {
-	// renamed has the new names by the old ones. The other maps are by the new names.
+	// renamed maps old column names to new ones. The other maps are keyed by the new names.
 	renamed map[string]string
 	removed map[string]bool
 	retyped map[string]string
-	// epochs has the columns whose epoch changes; "" removes it.
+	// epochs maps each column whose epoch changes to its new epoch. An empty value removes the epoch.
 	epochs    map[string]string
 	added     []model.Property
 	sentences []string
 }
 
-// Update makes a layer fit its data and the given settings, in each file that defines it. Settings that an earlier export
-// led to are detected again if they no longer work. It follows renamed columns, removes those that are gone, changes
-// types that no longer fit, and adds only the given columns. A layer without a list gets one with what it publishes.
+// Update makes a layer fit its data and the given settings, in each file that defines it. Settings that were detected from an
+// earlier export are detected again if they no longer work. Update follows renamed columns, removes columns that are gone,
+// changes types that no longer fit, and adds only the columns in columns.Add. A layer without a column list gets one that lists
+// the columns it publishes.
 func (e *Editor) Update(ctx context.Context, id string, given Settings, columns Columns) ([]Result, error) {
 	files := map[string][]byte{}
 	var results []Result
@@ -180,7 +181,7 @@ func (e *Editor) writeLayer(files map[string][]byte, u *update) error {
 	return nil
 }
 
-// edits returns the changes of a layer's document, in their order.
+// edits returns the edits to the layer's document, in the order in which they must be applied.
 func (c columnEdit) edits(layer string) (edits []func(document) ([]byte, error)) {
 	for _, from := range slices.Sorted(maps.Keys(c.renamed)) {
 		edits = append(edits, func(d document) ([]byte, error) { return d.renameColumn(layer, from, c.renamed[from]) })
@@ -197,7 +198,7 @@ func (c columnEdit) edits(layer string) (edits []func(document) ([]byte, error))
 	return edits
 }
 
-// record notes how a listed column changes. now has no type if the column is gone.
+// record notes the change of a column from listed to now. now.Type is empty if the column is gone.
 func (c *columnEdit) record(listed, now model.Property) {
 	say := func(format string, args ...any) { c.sentences = append(c.sentences, fmt.Sprintf(format, args...)) }
 	if now.Type == "" {
@@ -265,8 +266,8 @@ func (e *Editor) compare(
 	return found, edit, cmp.Or(err, found.refusal())
 }
 
-// fitColumn returns a listed column as it is while its values fit, and otherwise with the type that they have. It has no
-// type if the column is gone.
+// fitColumn returns listed unchanged if the column's values still fit its type, and otherwise with a type that fits them. The
+// result has no type if the column is gone.
 func (e *Editor) fitColumn(ctx context.Context, source model.DataSource, layer model.Layer, found *inspection, listed model.Property) (model.Property, error) {
 	detected, _ := found.column(listed.Name)
 	now := listed
@@ -276,7 +277,7 @@ func (e *Editor) fitColumn(ctx context.Context, source model.DataSource, layer m
 		return detected, nil
 	case detected.Type == listed.Type:
 		return listed, nil
-	case looksLikeEpoch && datasetinfo.IsTimeType(listed.Type): // dates stay dates
+	case looksLikeEpoch && datasetinfo.IsTimeType(listed.Type): // keep a date column a date, read from Unix times
 		now.Epoch = epoch.Unit
 		if listed.Epoch == "" && listed.Type == "date" {
 			now.Type = epoch.Type

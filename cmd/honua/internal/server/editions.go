@@ -15,9 +15,9 @@ import (
 const (
 	// editionFolder is the folder below Cluster.DataDirectory with the files of editions.
 	editionFolder = "editions"
-	// editionReserve is the room on the disk that these files leave to Raft.
+	// editionReserve is the free disk space that the files of editions must leave for Raft.
 	editionReserve = 128 << 20
-	// readIndexTimeout is how long a request for another edition waits for the leader.
+	// readIndexTimeout is how long a request for an edition that this node does not serve waits for the leader's read index.
 	readIndexTimeout = 500 * time.Millisecond
 )
 
@@ -28,8 +28,7 @@ func (srv *Server) newEditionFiles() *filecache.Cache {
 	})
 }
 
-// beforeEditions reports whether nodes of releases before 0.9.0 may be members. A node without a state yet assumes that
-// none are.
+// beforeEditions reports whether the cluster may have members older than 0.9.0. A node that has no state yet assumes that it does not.
 func (srv *Server) beforeEditions() bool {
 	state := srv.cluster.Store().State()
 	return state.Settings() != nil && !state.FormatEnabled(format.Editions)

@@ -28,10 +28,11 @@ func (srv *Server) repositoryClient(id string) (pb.RepositoryServiceClient, erro
 	return pb.NewRepositoryServiceClient(conn), nil
 }
 
-// repositoryError lets the node half and the cluster ask the leader half, which is created after them.
+// repositoryError returns srv.leader's last error in reading the repository. It is a method because srv.node and srv.cluster
+// need it as a callback, and are created before srv.leader.
 func (srv *Server) repositoryError() string { return srv.leader.RepositoryError() }
 
-// dutyWarnings returns what keeps this node from leading or from logging, each with its remedy.
+// dutyWarnings returns the problems that keep this node from leading or from logging, each with its remedy.
 func (srv *Server) dutyWarnings() []string {
 	found := srv.cluster.Warnings()
 	if stuck := health.LoopStuck.With().String(); srv.leader.Stuck() && !slices.Contains(found, stuck) {

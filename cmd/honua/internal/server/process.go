@@ -37,13 +37,13 @@ type Process struct {
 // recentBytes is how much of the log is kept in memory.
 const recentBytes = 1 << 20
 
-// LastWords is how long a process that exits waits for its log output.
+// LastWords is how long an exiting process waits for its buffered log messages to be written.
 const LastWords = time.Second
 
 // Serve is what `honua server` does: it runs the node that a configuration file describes until the context ends, logs to a
 // buffer, reports to systemd and reads the log levels again on SIGHUP. The caller flushes the buffer.
 func Serve(ctx context.Context, file string, log *logging.Buffer) error {
-	hangups := make(chan os.Signal, 1) // one that arrives during the start waits here
+	hangups := make(chan os.Signal, 1) // buffers a SIGHUP that arrives during startup
 	signal.Notify(hangups, syscall.SIGHUP)
 	defer signal.Stop(hangups)
 	limitMemory()

@@ -168,7 +168,7 @@ func (o layerAddFlags) settings(flags *pflag.FlagSet, args []string) layeredit.S
 	return given
 }
 
-// columns returns what the flags of an update say about the columns.
+// columns returns the columns that the flags ask to add and to rename.
 func (o layerAddFlags) columns() layeredit.Columns {
 	columns := layeredit.Columns{Add: o.Columns, Rename: map[string]string{}}
 	for _, rename := range o.renames {

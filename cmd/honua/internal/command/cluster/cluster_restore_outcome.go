@@ -9,16 +9,16 @@ import (
 	"github.com/honua-io/honua-gitops/api/client"
 )
 
-// sentError is the failure of a restore whose file may have arrived.
+// sentError marks an error that occurred when the cluster may already have received the snapshot file.
 type sentError struct{ error }
 
 func (e *sentError) Unwrap() error { return e.error }
 
-// restoreFailure marks the outcome of a restore as unknown, unless the error shows that no attempt was executed (I3). The
-// client does that only for calls that are no streams. repeated means that the user named the request id.
+// restoreFailure marks the outcome of a restore as unknown, unless err shows that no attempt was executed (I3). The client does
+// this for unary calls, but a restore is a stream. repeated means that the user supplied the request id.
 func restoreFailure(err error, requestID string, repeated bool) error {
 	code := status.Code(err)
-	hasReason := client.ReasonOf(err) != "" // a broken connection has none
+	hasReason := client.ReasonOf(err) != "" // the error of a broken connection has no reason
 	_, sent := errors.AsType[*sentError](err)
 	var unknown bool
 	switch code {

@@ -51,7 +51,7 @@ one, and fails if the cluster's log does not continue from that record.`,
 // exportedRecord is one line of an export.
 type exportedRecord struct {
 	view.AuditRecord
-	// PreviousHash makes the first record verifiable, if the export does not begin with the log.
+	// PreviousHash is set on the first record of an export that starts in the middle of the audit log, so that it can be verified.
 	PreviousHash string `json:"previousHash,omitempty"`
 }
 
@@ -70,8 +70,8 @@ func exportAudit(ctx context.Context, s *cli.Session, request *pb.ListAuditRecor
 	return nil
 }
 
-// auditRecords yields the records of a request, oldest first. It reads them page by page, so that they never have to fit
-// into memory.
+// auditRecords yields the records that request selects, oldest first. It reads them page by page, so that they need
+// not all fit into memory.
 func auditRecords(ctx context.Context, s *cli.Session, request *pb.ListAuditRecordsRequest) iter.Seq2[exportedRecord, error] {
 	request.Ascending = true
 	request.PageSize = cli.MaxPage
@@ -87,7 +87,7 @@ func auditRecords(ctx context.Context, s *cli.Session, request *pb.ListAuditReco
 				if first && i == 0 {
 					record.PreviousHash = page.GetPreviousHash()
 				}
-				// Nodes before 0.9.0 begin with their oldest record.
+				// Nodes before 0.9.0 ignore AfterSequence and start at their oldest record, so filter here too.
 				if r.GetSequence() > request.GetAfterSequence() && !yield(record, nil) {
 					return
 				}
@@ -105,9 +105,9 @@ func listAudit(ctx context.Context, s *cli.Session, request *pb.ListAuditRecords
 	return page, err
 }
 
-// retainedAudit returns the sequences of the oldest and the newest record of the cluster.
+// retainedAudit returns the sequence numbers of the oldest and the newest audit record that the cluster retains.
 func retainedAudit(ctx context.Context, s *cli.Session, consistency pb.Consistency) (first, last uint64, err error) {
-	// This read comes first, because the next one has only what its node has applied.
+	// List first, with the requested consistency: VerifyAuditChain only sees what the answering node has applied, which may be stale.
 	newest, err := listAudit(ctx, s, &pb.ListAuditRecordsRequest{PageSize: 1, Consistency: consistency})
 	if err != nil {
 		return 0, 0, err
@@ -127,8 +127,8 @@ func retainedAudit(ctx context.Context, s *cli.Session, consistency pb.Consisten
 	return first, last, err
 }
 
-// checkAuditRange returns an error unless the cluster's log continues from the sequence of a request. Nodes before 0.9.0 do
-// not check that themselves.
+// checkAuditRange returns an error unless the cluster's audit log continues from request.AfterSequence without a gap. Nodes
+// before 0.9.0 do not check this themselves.
 func checkAuditRange(ctx context.Context, s *cli.Session, request *pb.ListAuditRecordsRequest) error {
 	after := request.GetAfterSequence()
 	if after == 0 {

@@ -17,8 +17,8 @@ import (
 
 const keepAndStartAnew = "keep the file, and start a new one"
 
-// appendAudit adds to an archive the records that follow its last one. It writes only records that continue the file's
-// chain of hashes, so the file has every record, or the command fails.
+// appendAudit appends to the archive at path the audit records that follow its last record. It writes only records that continue
+// the file's hash chain, so either the file has no gaps or the command fails.
 func appendAudit(ctx context.Context, s *cli.Session, path string, consistency pb.Consistency) (err error) {
 	file, err := os.OpenFile(path, os.O_RDWR|os.O_CREATE, 0o600)
 	if err != nil {
@@ -50,7 +50,7 @@ func appendAudit(ctx context.Context, s *cli.Session, path string, consistency p
 	return nil
 }
 
-// writeAuditAfter writes the records that follow one, whose sequence is 0 for a new file.
+// writeAuditAfter writes the records that follow known, which is the file's last record. known.Sequence is 0 for a new file.
 func writeAuditAfter(ctx context.Context, s *cli.Session, out io.Writer, known auditlog.Record, consistency pb.Consistency) error {
 	first, last, err := retainedAudit(ctx, s, consistency)
 	if err != nil {
@@ -66,7 +66,8 @@ func writeAuditAfter(ctx context.Context, s *cli.Session, out io.Writer, known a
 		return foreign
 	case known.Sequence+1 < first:
 		return fmt.Errorf("the records %d to %d are not kept any more: %s", known.Sequence+1, first-1, keepAndStartAnew)
-	default: // the known record is read again, if it is still there, because no other may follow that would show its hash
+	default:
+		// Read the known record again if it is still retained, because there may be no newer record to verify its hash against.
 		request.AfterSequence = max(known.Sequence, first) - 1
 	}
 	listed := uint64(0)

@@ -53,7 +53,7 @@ type erasedTable struct {
 	Environment string `json:"environment"`
 	Table       string `json:"table"`
 	Message     string `json:"message"`
-	// AwaitsRefresh means that it is or reads a materialized view, which still has the same rows.
+	// AwaitsRefresh means that the table is, or reads from, a materialized view whose rows have not changed since the erasure.
 	AwaitsRefresh bool `json:"awaitsRefresh,omitempty"`
 }
 
@@ -178,7 +178,7 @@ func (v *erasureView) follow(ctx context.Context, s *cli.Session, erasure *pb.Er
 	return nil
 }
 
-// warning says what to do about the table's capture from before the erasure.
+// warning tells the user what to do about served, a capture from before the erasure that readers still get.
 func (t erasedTable) warning(served *pb.Capture) string {
 	if !t.AwaitsRefresh {
 		return cli.ServedAfterErasure(served)

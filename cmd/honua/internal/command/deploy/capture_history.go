@@ -101,7 +101,7 @@ func boundsCell(limits view.LayerLimits) string {
 	return fmt.Sprintf("%s to %s in %s", cli.Number(uint64(b.Min)), cli.Number(uint64(b.Max)), b.Box)
 }
 
-// loadCell returns what bounds judge of a capture, and those that it exceeds.
+// loadCell formats the FEATURES cell of a capture: its feature count, followed by each bound that it exceeds.
 func loadCell(c view.LayerChanges) string {
 	text := cli.Number(c.FeaturesAfter)
 	if c.Located != nil && *c.Located != c.FeaturesAfter {

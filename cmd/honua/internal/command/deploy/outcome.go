@@ -64,7 +64,7 @@ func syncOutcome(e *pb.Environment, polled, asked uint64) (syncResult, string) {
 	return syncRunning, fmt.Sprintf("%s: %s is on its way%s", e.GetName(), view.Short(latest), reasonsOf(current))
 }
 
-// reasonsOf says what a deployment waits for, as the continuation of a sentence. d may be nil.
+// reasonsOf returns what d waits for as a clause to append to a message, starting with "; ", or "" if there is nothing. d may be nil.
 func reasonsOf(d *pb.Deployment) string {
 	if d.GetWaitingFor() == "" {
 		return ""

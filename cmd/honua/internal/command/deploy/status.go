@@ -125,7 +125,7 @@ func getOverview(ctx context.Context, s *cli.Session, read cli.ReadFlags) (overv
 	return o, nil
 }
 
-// addWaiting sorts what waits in an environment into the lists of the overview.
+// addWaiting adds each waiting deployment and capture of e to the matching list of the overview.
 func (o *overview) addWaiting(e view.Environment) {
 	for _, t := range e.HeldTables {
 		if t.Waiting != nil && t.Waiting.State == "AwaitingApproval" {

@@ -93,7 +93,7 @@ type counted struct {
 	release func()
 }
 
-// ReadFrom lets net/http send files with sendfile, which embedding the interface would hide.
+// ReadFrom lets net/http send files with sendfile. Embedding net.Conn would otherwise hide the TCP connection's own ReadFrom.
 func (c *counted) ReadFrom(source io.Reader) (int64, error) { return io.Copy(c.Conn, source) }
 
 // Close closes the connection.
