@@ -19,7 +19,7 @@ func (c Cluster) lacksGit(n Node) bool {
 	return n.RepositoryError != "" && n.GetVoter() && c.hasOtherVoters()
 }
 
-// pollsLike returns the environments whose polls fail with the same error as a node's attempt.
+// pollsLike returns the environments whose polls fail with the same error that n got when it tried to read the repository.
 func (c Cluster) pollsLike(n Node) (environments []string) {
 	for _, e := range c.Environments {
 		if e.GetPollError() == n.RepositoryError {
@@ -29,7 +29,7 @@ func (c Cluster) pollsLike(n Node) (environments []string) {
 	return environments
 }
 
-// gitAccess names a node that cannot read the repository, unless the entry of a failed poll has the same cause.
+// gitAccess returns a finding for a node that cannot read the repository, unless a failed poll already reports the same error.
 func gitAccess(c Cluster, n Node) []health.Finding {
 	if !c.lacksGit(n) || len(c.pollsLike(n)) > 0 {
 		return nil
@@ -37,8 +37,8 @@ func gitAccess(c Cluster, n Node) []health.Finding {
 	return []health.Finding{health.NoGitAccess.With(n.RepositoryError)}
 }
 
-// nameLeader completes the entries about work that only the leader does. Its machine may be the cause, and nothing else
-// in these entries says which one that is.
+// nameLeader adds the leader's id to the entries about work that only the leader does. The leader's machine may be the cause,
+// and these entries would not otherwise say which node it is.
 func nameLeader(c Cluster, entries []*pb.AttentionEntry) []*pb.AttentionEntry {
 	leader := c.Status.GetLeaderId()
 	if leader == "" || !c.hasOtherVoters() {
@@ -56,7 +56,7 @@ func nameLeader(c Cluster, entries []*pb.AttentionEntry) []*pb.AttentionEntry {
 	return entries
 }
 
-// nameNodesWithoutGit adds to the entry of a failed poll the nodes that have its error.
+// nameNodesWithoutGit adds to the entry of a failed poll the nodes that got the same error.
 func nameNodesWithoutGit(c Cluster, entry *pb.AttentionEntry) {
 	isConcerned := func(environment string) bool { return slices.Contains(entry.GetEnvironments(), environment) }
 	for _, n := range c.Nodes {

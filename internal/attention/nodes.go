@@ -20,7 +20,7 @@ type Node struct {
 	// Faults are what is wrong with the active versions that it serves.
 	Faults []Fault
 	Disk   health.Disk
-	// RepositoryError is why its last attempt to read the repository failed, or "".
+	// RepositoryError is why the node's last attempt to read the repository failed, or "".
 	RepositoryError string
 }
 

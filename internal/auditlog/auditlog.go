@@ -1,7 +1,7 @@
 // Package auditlog reads and verifies exports of the audit log, without a cluster.
 //
-// An export has one JSON object on each line. The package computes the hash from its definition in the manual, and shares
-// no code with the state machine, whose results it checks.
+// An export has one JSON object on each line. The package implements the record hash as the manual defines it. It deliberately
+// shares no code with the state machine, so that it is an independent check.
 package auditlog
 
 import (
@@ -20,11 +20,11 @@ type Record struct {
 	Actor, Authentication, Source               string
 	Action, Environment, Object, Reason, Detail string
 	RequestID                                   string
-	// Hash is hexadecimal. PreviousHash is set only on the first line of an export that does not begin with the log.
+	// Hash is hexadecimal. PreviousHash is set only on the first line of an export that starts in the middle of the audit log.
 	Hash, PreviousHash string
 }
 
-// hashAfter returns the hash that the record must have if it follows a record with the previous hash.
+// hashAfter returns the hash that r must have if the record before it has the hash previous.
 func (r Record) hashAfter(previous string) string {
 	var at int64
 	if !r.At.IsZero() {
@@ -52,18 +52,18 @@ var (
 	ErrHash     = errors.New("its hash does not fit its content and the record before it")
 )
 
-// Chain follows the records of an export. Its zero value is an empty chain.
+// Chain verifies the hash chain of an export, one record at a time. Its zero value is an empty chain.
 type Chain struct {
-	// First and Last are sequences, and are 0 in an empty chain.
+	// First and Last are the sequence numbers of the first and the last record. They are 0 in an empty chain.
 	First, Last uint64
-	// Anchor is the hash before the first record. It is empty if the export does not say, so that the content of that record
-	// cannot be verified.
+	// Anchor is the hash of the record before the first. It is empty if the export omits that hash, in which case the content of
+	// the first record cannot be verified.
 	Anchor string
 	// Head is the hash of the last record.
 	Head string
 }
 
-// After returns a chain that ends with a record, which is taken on trust.
+// After returns a chain that ends with r, without verifying r.
 func After(r Record) Chain { return Chain{First: r.Sequence, Last: r.Sequence, Head: r.Hash} }
 
 // Len returns the number of records.

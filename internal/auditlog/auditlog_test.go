@@ -68,7 +68,7 @@ func TestVerifyFindsEveryChangeOfEveryRecord(t *testing.T) {
 	}
 }
 
-// tampered returns copies of an export in which one line is changed.
+// tampered returns copies of an export, keyed by the way in which line i was tampered with.
 func tampered(t *testing.T, lines []string, i int) map[string][]string {
 	replaced := func(line string) []string { return slices.Replace(slices.Clone(lines), i, i+1, line) }
 	copies := map[string][]string{

@@ -10,14 +10,14 @@ import (
 	"time"
 )
 
-// maxLine is more than a record can have whose texts are all escaped.
+// maxLine exceeds the length of the largest record, even if every character of its strings is escaped.
 const maxLine = 8 << 20
 
 // ErrSyntax means that a line is not a record of an export.
 var ErrSyntax = errors.New("not an audit record")
 
-// Parse reads one line. It refuses keys that are unknown or repeated, because other programs would show their values,
-// which no hash covers.
+// Parse parses one line of an export. It rejects unknown and repeated keys, because other tools would display their values
+// although the hash does not cover them.
 func Parse(line []byte) (Record, error) {
 	var r Record
 	fields := map[string]any{
@@ -60,7 +60,8 @@ func (e *BrokenError) Error() string { return fmt.Sprintf("line %d: %v", e.Line,
 // Unwrap returns the reason.
 func (e *BrokenError) Unwrap() error { return e.Err }
 
-// Verify returns the chain of an export. With a *BrokenError, it returns the part that is intact.
+// Verify verifies an export and returns its chain. If the error is a *BrokenError, the chain covers the records
+// before the broken line.
 func Verify(export io.Reader) (Chain, error) {
 	var chain Chain
 	lines := bufio.NewScanner(export)
@@ -87,16 +88,16 @@ func Verify(export io.Reader) (Chain, error) {
 
 // Tail is the end of an export.
 type Tail struct {
-	// Last is its last whole record. The sequence is 0 if there is none.
+	// Last is the export's last complete record. Last.Sequence is 0 if there is none.
 	Last Record
-	// End is the offset at which the next record belongs. What follows it is white space, or a line that was cut off.
+	// End is the offset at which to write the next record. Anything after it is white space or a truncated line.
 	End int64
-	// NeedsNewline means that the last record is not followed by one.
+	// NeedsNewline means that the last record is not followed by a newline.
 	NeedsNewline bool
 }
 
-// ReadTail finds the last record of an export, without reading all of it. It passes over an unfinished last line, such as a
-// full disk leaves, because that record is exported again.
+// ReadTail finds the last record of an export without reading the whole file. It skips a truncated last line, which a full disk
+// can leave behind, because that record will be exported again.
 func ReadTail(export io.ReaderAt, size int64) (Tail, error) {
 	start := max(0, size-2*maxLine)
 	text := make([]byte, size-start)
@@ -117,7 +118,7 @@ func ReadTail(export io.ReaderAt, size int64) (Tail, error) {
 	return Tail{Last: record, End: start + int64(len(text)), NeedsNewline: !bytes.HasSuffix(text, []byte("\n"))}, nil
 }
 
-// isCutOff reports whether a line is the beginning of a record as it is exported.
+// isCutOff reports whether line looks like an exported record that was truncated.
 func isCutOff(line []byte) bool {
 	opening := []byte(`{"sequence":`)
 	begins := bytes.HasPrefix(line, opening) || bytes.HasPrefix(opening, line)

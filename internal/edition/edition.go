@@ -25,10 +25,10 @@ func ID(source model.DataSource, layer *model.Layer) string {
 	if source.Data.SHA256 == "" {
 		return ""
 	}
-	// The key of the index covers the files, their options and the version of the importer. The time columns are only
-	// listed, but decide which features the parameter datetime selects.
+	// The index key covers the files, their options and the version of the importer. layer.Time is added because it is not one
+	// of featureAspects, although it decides which features the datetime parameter selects.
 	parts := []any{dataset.SpecOf(source, layer).Key(), aspect.Only(*layer, featureAspects), layer.Time}
 	hash := sha256.New()
-	_ = json.NewEncoder(hash).Encode(parts) // strings and numbers always have JSON
+	_ = json.NewEncoder(hash).Encode(parts) // encoding strings and numbers cannot fail
 	return hex.EncodeToString(hash.Sum(nil)[:idBytes])
 }

@@ -31,16 +31,17 @@ var ErrTooLarge = errors.New("the file gets too large")
 var ErrColumns = errors.New("too many columns")
 
 const (
-	// pageBytes is the size of a page in the database, and so of each write. Linux caches a file in pieces of the size in which
-	// it was written, and sends one with SQLite's default of 4 KiB a third more slowly. GDAL fetches ranges of this size.
+	// pageBytes is the SQLite page size, and therefore the size of each write. Linux caches a file in pieces as large as the
+	// writes that created it, so a file written with SQLite's default of 4 KiB is sent about a third more slowly. GDAL also
+	// fetches ranges of 16 KiB.
 	pageBytes = 16 << 10
-	// minPages has room for the tables of a file without features.
+	// minPages is enough pages for the tables of a GeoPackage without features.
 	minPages = 16
 	// maxColumns is the greatest number of columns in a table of SQLite.
 	maxColumns = 2000
-	// ownColumns counts the columns beside the properties: the key, the geometry and ids that are no integers.
+	// ownColumns counts the columns that are added to the properties: the primary key, the geometry, and one for non-integer ids.
 	ownColumns = 3
-	// timestampLayout is the only form that the standard allows.
+	// timestampLayout is the only timestamp format that the GeoPackage standard allows.
 	timestampLayout = "2006-01-02T15:04:05.000Z"
 )
 
@@ -56,11 +57,11 @@ type GeoPackage struct {
 	srid   int
 
 	table, geometry, fid string
-	columns              []string // of the properties
+	columns              []string // the column names of the properties
 	taken                columnNames
-	flat, high           bool // there are geometries without heights, and with heights
+	flat, high           bool // whether any geometry has no heights, and whether any has heights
 
-	// These are used again for each feature.
+	// These buffers are reused for each feature.
 	row    *row
 	shape  *shape
 	buffer []byte
@@ -246,15 +247,16 @@ func (g *GeoPackage) Add(ctx context.Context, text []byte) error {
 	for i, p := range g.layer.Properties {
 		values = append(values, columnValue(p.Type, g.row.values[i]))
 	}
-	// The driver would watch the context with a goroutine for each row. The transaction still ends with it.
+	// With a cancellable context, the SQLite driver would start a goroutine for each row. Cancellation still ends the
+	// transaction, which was begun with the original context.
 	ctx = context.WithoutCancel(ctx)
 	if g.key >= 0 {
 		key := g.layer.Properties[g.key].Name
-		if _, whole := values[g.key+1].(int64); !whole { // SQLite would invent a number
+		if _, whole := values[g.key+1].(int64); !whole { // the key must be an integer, and SQLite would replace NULL with a new one
 			return &Misfit{Property: key}
 		}
 		if _, err = g.insert.ExecContext(ctx, values...); hasCode(err, sqlite3.SQLITE_CONSTRAINT) {
-			return &Misfit{Property: key} // two features have the same one
+			return &Misfit{Property: key} // two features have the same key
 		}
 		return g.failed(err)
 	}
@@ -291,7 +293,7 @@ func (g *GeoPackage) addRow(ctx context.Context, values []any, key, id any) erro
 	return err
 }
 
-// columnValue returns a value as SQLite stores it in a column that it fits.
+// columnValue converts a JSON value to the Go value to store in a column of propertyType. The value must fit that type; see fitting.
 func columnValue(propertyType string, value []byte) any {
 	if rawjson.IsNull(value) {
 		return nil
@@ -350,7 +352,7 @@ func (g *GeoPackage) Close(ctx context.Context) error {
 
 func (g *GeoPackage) complete(ctx context.Context) error {
 	if g.high {
-		heights := 1 // all geometries have them
+		heights := 1 // GeoPackage's z flag: 1 if all geometries have heights, 2 if only some do
 		if g.flat {
 			heights = 2
 		}

@@ -30,7 +30,7 @@ type Layer struct {
 	Compact bool
 	// TextIDs means that some ids are not integers.
 	TextIDs bool
-	// Updated is when the features last changed. If it is zero, a GeoPackage has the time at which it was written.
+	// Updated is when the features last changed. If it is zero, a GeoPackage records the time at which it was written instead.
 	Updated time.Time
 }
 
@@ -54,7 +54,7 @@ func (l Layer) free(wanted string) string {
 // columnNames has the names of a file's columns in lower case, because SQLite and DuckDB ignore case.
 type columnNames map[string]bool
 
-// take returns a name for a further column. If there is a column of this name, a number is added.
+// take reserves and returns a unique column name. If wanted is already taken, it appends a number, as in bbox_2.
 func (taken columnNames) take(wanted string) string {
 	name := wanted
 	for n := 2; taken[strings.ToLower(name)]; n++ {

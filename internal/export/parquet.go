@@ -17,10 +17,11 @@ import (
 )
 
 const (
-	// A row group ends at either limit. Readers skip whole row groups by their boxes, and the writer has one in memory.
+	// A row group ends when it reaches either limit. Readers skip whole row groups by their bounding boxes, and the writer holds
+	// one row group in memory.
 	rowGroupRows  = 20_000
 	rowGroupBytes = 32 << 20
-	// The page buffers of all columns share pageBufferBytes, within the bounds for one page.
+	// pageBufferBytes is divided among the columns' page buffers, each of which gets between smallestPage and largestPage.
 	pageBufferBytes = 16 << 20
 	smallestPage    = 4 << 10
 	largestPage     = 256 << 10
@@ -28,22 +29,22 @@ const (
 	secondsPerDay = 24 * 60 * 60
 )
 
-// boxFields are the fields of the covering, in the order that the specification requires.
+// boxFields are the fields of the bounding box column (GeoParquet's "covering"), in the order that the specification requires.
 var boxFields = []string{"xmin", "ymin", "xmax", "ymax"}
 
-// Parquet writes a GeoParquet 1.1 file: the ids, the properties, the geometry as WKB in CRS84, and a covering with its
-// box. Row groups have the features in the order in which they are added.
+// Parquet writes a GeoParquet 1.1 file. Its columns are the ids, the properties, the geometry as WKB in CRS84, and the
+// geometry's bounding box. Features are stored in the order in which they are added.
 type Parquet struct {
 	layer         Layer
 	writer        *parquet.GenericWriter[any]
 	geometry, box string // the names of these columns
-	// groupRows and groupBytes measure the present row group.
+	// groupRows and groupBytes measure the current row group.
 	groupRows, groupBytes int
 
 	bound orb.Bound
 	types map[uint32]bool // the codes of the geometry types in the file
 
-	// These are used again for each feature.
+	// These buffers are reused for each feature.
 	row    *row
 	shape  *shape
 	values []parquet.Row
@@ -62,12 +63,12 @@ func NewParquet(out io.Writer, layer Layer) *Parquet {
 		parquet.DataPageVersion(1), // every reader supports it
 		parquet.PageBufferSize(pageSize),
 		parquet.DataPageStatistics(false),
-		parquet.SkipPageBounds(p.geometry), // the least and greatest WKB mean nothing, and can be huge
+		parquet.SkipPageBounds(p.geometry), // min and max statistics of WKB are meaningless, and can be huge
 	)
 	return p
 }
 
-// columns returns the file's columns. Properties keep their names, and the other columns give way.
+// columns returns the file's schema. If names collide, a property keeps its name, and the id, geometry or bbox column gets a suffix.
 func (p *Parquet) columns() parquet.Node {
 	taken := columnNames{}
 	var names []string
@@ -132,7 +133,7 @@ func parquetType(propertyType string) parquet.Node {
 	return parquet.String()
 }
 
-// parquetValue converts a value that fits its column.
+// parquetValue converts a JSON value for a column of propertyType. The value must fit that type; see fitting.
 func parquetValue(propertyType string, value []byte) parquet.Value {
 	if rawjson.IsNull(value) {
 		return parquet.NullValue()
@@ -183,9 +184,9 @@ func (p *Parquet) Add(_ context.Context, text []byte) error {
 	return p.writer.Flush()
 }
 
-// addValue adds the value of the next column to the present row.
+// addValue adds the value of the next column to the current row.
 func (p *Parquet) addValue(value parquet.Value) {
-	definitionLevel := 1 // each column is optional, or in a group that is
+	definitionLevel := 1 // every column is optional, or belongs to an optional group
 	if value.IsNull() {
 		definitionLevel = 0
 	}
@@ -194,7 +195,7 @@ func (p *Parquet) addValue(value parquet.Value) {
 
 func (p *Parquet) addID() error {
 	if p.layer.Key != "" {
-		return nil // that property has the ids
+		return nil // the key property already holds the ids
 	}
 	id := p.row.id
 	if !p.layer.TextIDs && !rawjson.IsNull(id) {
@@ -206,8 +207,8 @@ func (p *Parquet) addID() error {
 	return nil
 }
 
-// addGeometry adds the geometry and its box. The specification asks for a box wherever there is a geometry, so that of an
-// empty one has NaN.
+// addGeometry adds the geometry and its bounding box. The specification requires a box for every geometry, so an empty
+// geometry gets a box of NaNs.
 func (p *Parquet) addGeometry() error {
 	if len(p.row.geometry.kind) == 0 {
 		for range 1 + len(boxFields) {
@@ -247,7 +248,7 @@ func (p *Parquet) Close(context.Context) error {
 	return p.writer.Close()
 }
 
-// metadata returns the file's GeoParquet metadata. A column without the member crs is in CRS84.
+// metadata returns the file's GeoParquet metadata. It omits the crs member, which then defaults to CRS84.
 func (p *Parquet) metadata() map[string]any {
 	types := []string{}
 	for _, code := range slices.Sorted(maps.Keys(p.types)) {

@@ -16,7 +16,8 @@ import (
 	"github.com/honua-io/honua-gitops/internal/model"
 )
 
-// madeParquet writes features as the file of an edition is written.
+// madeParquet writes features to a Parquet file and opens it. Like the server, it starts again with a wider
+// column type after a Misfit.
 func madeParquet(t *testing.T, l Layer, features ...string) *parquet.File {
 	t.Helper()
 	var out bytes.Buffer
@@ -125,7 +126,7 @@ func TestParquetMetadataDescribeTheGeometries(t *testing.T) {
 	}
 }
 
-// Readers skip row groups by these statistics, so an empty geometry must not spoil them.
+// Readers skip row groups by the min and max statistics of the bbox columns, so an empty geometry's NaNs must not affect those.
 func TestParquetRowGroupsStateTheirBoxes(t *testing.T) {
 	var features []string
 	for i := range rowGroupRows + 2 {
@@ -163,7 +164,7 @@ func TestShapeEqualsTheGeneralConversion(t *testing.T) {
 	}
 }
 
-// ISO 13249-3 gives a collection the dimensions of its parts.
+// ISO 13249-3 requires a collection and all its parts to have the same dimensions.
 func TestShapeWithHeightsHasThemInAllParts(t *testing.T) {
 	got := newShape(Layer{})
 	if err := got.read(geometryOf([]byte(`{"type":"MultiPoint","coordinates":[[0,0],[0,0,2]]}`))); err != nil {

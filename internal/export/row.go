@@ -12,7 +12,7 @@ import (
 
 var errNoFeature = errors.New("a source handed out what is no feature")
 
-// row has the members of one feature, as slices of its compact text. They are valid until the next read.
+// row holds the members of one feature, as slices of its compacted JSON. They are valid until the next call of read.
 type row struct {
 	id       []byte
 	geometry geometry
@@ -32,7 +32,7 @@ func newRow(layer Layer) *row {
 	return r
 }
 
-// read takes the members of a GeoJSON Feature object.
+// read parses a GeoJSON Feature object into r.
 func (r *row) read(text []byte) error {
 	if !r.layer.Compact {
 		r.compacted.Reset()

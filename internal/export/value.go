@@ -18,7 +18,7 @@ type Misfit struct {
 	Property string
 	// Type is the type that the column needs: number, datetime or string. If it is empty, the property cannot be the key.
 	Type string
-	// TextIDs means that it is not a property that needs another column, but the ids.
+	// TextIDs means that the misfit is in the feature ids rather than in a property: they need a string column.
 	TextIDs bool
 }
 
@@ -44,7 +44,7 @@ func (l Layer) Adapted(m *Misfit) Layer {
 	return l
 }
 
-// misfit returns the first value of the row that its column cannot hold, or nil.
+// misfit returns a Misfit for the first value of the row that its column cannot hold, or nil.
 func (r *row) misfit() *Misfit {
 	for i, p := range r.layer.Properties {
 		if kind := fitting(p.Type, r.values[i]); kind != p.Type {
@@ -54,8 +54,8 @@ func (r *row) misfit() *Misfit {
 	return nil
 }
 
-// fitting returns the type that a column needs for a value. This is the type of the property, unless such a column would
-// lose the value. All typed formats share this rule, so that their files have the same columns.
+// fitting returns the column type needed to store value. That is propertyType, unless a column of that type would lose
+// information. GeoPackage and GeoParquet share this rule, so that their files have the same column types.
 func fitting(propertyType string, value []byte) string {
 	if rawjson.IsNull(value) {
 		return propertyType
@@ -72,7 +72,7 @@ func fitting(propertyType string, value []byte) string {
 		if !ok {
 			return "string"
 		}
-		if from.Equal(to) { // a date is a whole day
+		if from.Equal(to) { // an instant, whereas a date would span a whole day
 			return "datetime"
 		}
 	}
@@ -94,8 +94,8 @@ func fittingNumber(propertyType string, value []byte) string {
 	case err != nil:
 		return "string"
 	case whole && math.Abs(number) < 1<<53 && len(value) <= 18:
-		return propertyType // also 5.0
-	case math.Abs(number) > 1 && len(value) > 15: // the others have no digits to lose
+		return propertyType // includes whole numbers written like 5.0
+	case math.Abs(number) > 1 && len(value) > 15: // shorter or smaller numbers cannot lose significant digits
 		if exact, ok := new(big.Rat).SetString(string(value)); !ok || losesDigits(exact, number) {
 			return "string"
 		}
@@ -117,7 +117,7 @@ func losesDigits(exact *big.Rat, number float64) bool {
 	return off.Abs(off).Cmp(big.NewRat(1, 1_000_000)) > 0
 }
 
-// These functions convert a value that fits their type.
+// The following functions convert a JSON value that is known to fit their type.
 
 func integerOf(value []byte) int64 {
 	if whole, err := strconv.ParseInt(string(rawjson.Plain(value)), 10, 64); err == nil {

@@ -14,7 +14,7 @@ import (
 	"github.com/honua-io/honua-gitops/internal/geo/wkb"
 )
 
-// The codes of geometry types in well-known binary. With heights, they are greater by withHeights.
+// The geometry type codes of well-known binary (WKB). A geometry with heights adds withHeights to its code.
 const (
 	wkbPoint = iota + 1
 	wkbLineString
@@ -25,7 +25,7 @@ const (
 	wkbCollection
 
 	withHeights = 1000
-	// toMulti is the difference between the code of a single type and that of its multiple type.
+	// toMulti is the difference between the code of a single type, such as Point, and that of its multi type, such as MultiPoint.
 	toMulti = wkbMultiPoint - wkbPoint
 )
 
@@ -34,16 +34,16 @@ var typeNames = []string{
 	"", "Point", "LineString", "Polygon", "MultiPoint", "MultiLineString", "MultiPolygon", "GeometryCollection",
 }
 
-// shape is a geometry in ISO well-known binary. It is read straight from the text, because decoding the coordinates into
-// slices would take most of the time of a file. It is valid until the next read.
+// shape is a geometry in ISO well-known binary. It is converted straight from the GeoJSON text, because decoding the coordinates
+// into slices would take most of the time needed to write a file. It is valid until the next call of read.
 type shape struct {
 	wkb  []byte
 	kind uint32
-	// high means that all positions have a height, which is NaN for those that GeoJSON gave none.
+	// high means that every position has a height. The height is NaN where the GeoJSON position had none.
 	high  bool
 	bound orb.Bound
 
-	multi     bool // the layer has a multiple geometry type
+	multi     bool // the layer has a multi type, such as MultiPolygon
 	sawHeight bool
 	malformed bool
 }
@@ -52,7 +52,7 @@ func newShape(layer Layer) *shape {
 	return &shape{multi: strings.HasPrefix(strings.ToUpper(layer.GeometryType), "MULTI")}
 }
 
-// nowhere returns the bound of an empty geometry.
+// nowhere returns the bounding box of an empty geometry. It is inverted, so that extending it by another box yields that box.
 func nowhere() orb.Bound {
 	return orb.Bound{Min: orb.Point{math.Inf(1), math.Inf(1)}, Max: orb.Point{math.Inf(-1), math.Inf(-1)}}
 }
@@ -71,7 +71,7 @@ func (s *shape) read(g geometry) error {
 
 func (s *shape) write(g geometry, high bool) {
 	*s = shape{wkb: s.wkb[:0], kind: g.code(), high: high, bound: nowhere(), multi: s.multi}
-	if s.multi && s.kind <= wkbPolygon { // GeoJSON files mix single and multiple types
+	if s.multi && s.kind <= wkbPolygon { // GeoJSON files mix single and multi types
 		s.kind += toMulti
 		s.header(s.kind)
 		s.wkb = binary.LittleEndian.AppendUint32(s.wkb, 1)
@@ -137,7 +137,7 @@ func (s *shape) expectArray(value []byte) {
 	}
 }
 
-// position writes two or three numbers. Those of an empty point are NaN.
+// position writes the two or three coordinates of a position. The coordinates of an empty point are NaN.
 func (s *shape) position(array []byte) {
 	s.expectArray(array)
 	numbers := [3]float64{math.NaN(), math.NaN(), math.NaN()}
@@ -164,7 +164,7 @@ func (s *shape) position(array []byte) {
 	}
 }
 
-// extended returns the box around two boxes, which may be nowhere.
+// extended returns the bounding box around a and b. Either may be the empty box that nowhere returns.
 func extended(a, b orb.Bound) orb.Bound {
 	return orb.Bound{
 		Min: orb.Point{min(a.Min[0], b.Min[0]), min(a.Min[1], b.Min[1])},

@@ -15,8 +15,8 @@ import (
 	"github.com/honua-io/honua-gitops/internal/network/admission"
 )
 
-// A failure that may pass is remembered for backoffFactor times as long as the build took, and at least for minBackoff.
-// So repeated requests cannot keep a node busy.
+// A failure that may be temporary is remembered for backoffFactor times as long as the build took, and for at least minBackoff,
+// so that repeated requests cannot keep a node busy.
 const (
 	minBackoff    = 2 * time.Second
 	backoffFactor = 10
@@ -31,8 +31,8 @@ type build struct {
 	err  error
 }
 
-// start begins a build. It continues if its first client leaves, because that one, or another, will ask again. The caller
-// holds the lock.
+// start begins a build. The build continues if the client that triggered it disconnects, because the file is likely to be
+// requested again. The caller holds c.mu.
 func (c *Cache) start(ctx context.Context, e *entry) *build {
 	ctx, cancel := context.WithCancelCause(context.WithoutCancel(ctx))
 	b := &build{entry: e, cancel: cancel, done: make(chan struct{})}
@@ -47,7 +47,7 @@ func (c *Cache) start(ctx context.Context, e *entry) *build {
 			err = context.Cause(ctx)
 		}
 		b.err = c.finish(e, path, info, err, time.Since(begun))
-		_ = c.emptyTrash() // each sweep tries again, and Erase reports it
+		_ = c.emptyTrash() // each sweep retries, and Erase reports the error
 
 		c.mu.Lock()
 		defer c.mu.Unlock()
@@ -58,10 +58,11 @@ func (c *Cache) start(ctx context.Context, e *entry) *build {
 	return b
 }
 
-// write creates a file, and reads it for its checksum. A GeoPackage is not written in order.
+// write creates the file at path, and then reads it back to compute its checksum. The checksum cannot be computed while writing,
+// because a GeoPackage is not written sequentially.
 func (c *Cache) write(ctx context.Context, file File, path string) (info Info, err error) {
 	defer func() {
-		if cause := recover(); cause != nil { // as for any other request, a panic must not end the node
+		if cause := recover(); cause != nil { // as in an HTTP handler, a panic must not crash the node
 			err = fmt.Errorf("building the file panicked: %v", cause)
 		}
 	}()
@@ -82,7 +83,7 @@ func (c *Cache) write(ctx context.Context, file File, path string) (info Info, e
 	return info, errors.Join(err, written.Chmod(0o600))
 }
 
-// finish keeps the file of a build, or records why there is none.
+// finish adds the file that a build wrote to the cache, or records why the build failed.
 func (c *Cache) finish(e *entry, path string, info Info, err error, took time.Duration) error {
 	available := c.config.Available()
 	c.mu.Lock()
@@ -93,7 +94,7 @@ func (c *Cache) finish(e *entry, path string, info Info, err error, took time.Du
 	if err == nil {
 		e.info = info
 		c.used += info.Size
-		if !c.evict(available) { // the others are being sent
+		if !c.evict(available) { // no room, even after evicting every file that is not being sent
 			c.used -= info.Size
 			err = ErrNoRoom
 		}
@@ -111,9 +112,10 @@ func (c *Cache) finish(e *entry, path string, info Info, err error, took time.Du
 // remember records the failure of a build.
 func (e *entry) remember(err error, took time.Duration) {
 	switch {
-	case errors.Is(err, admission.ErrBusy), errors.Is(err, ErrEnded): // it did no work, or says nothing about the file
+	case errors.Is(err, admission.ErrBusy), errors.Is(err, ErrEnded):
+		// Not a problem with the file, so the next request may retry at once.
 		e.failure = nil
-	case errors.Is(err, export.ErrTooLarge), errors.Is(err, export.ErrColumns): // the same features give the same result
+	case errors.Is(err, export.ErrTooLarge), errors.Is(err, export.ErrColumns): // permanent: the same features would fail again
 		e.failure = err
 		e.retryAt = time.Time{}
 	default:

@@ -1,8 +1,8 @@
 // Package filecache keeps the files of editions on a node's disk.
 //
-// A file is built at its first request, once for all who wait for it. It is deleted when its edition ends, or evicted
-// when others need the room. Its checksum, or the reason why it cannot be built, is remembered until the edition ends.
-// Nothing survives a restart: the next request builds the same bytes again.
+// A file is built when it is first requested, and concurrent requests share that build. It is deleted when its edition ends, or
+// evicted when other files need the space. Its checksum, or the reason why it cannot be built, is remembered until the edition
+// ends. Nothing survives a restart: the next request builds the same bytes again.
 package filecache
 
 import (
@@ -26,7 +26,7 @@ var (
 	ErrStopped = errors.New("the node is stopping")
 )
 
-// defaultBudget has room for both files of a layer of the largest size.
+// defaultBudget fits the GeoPackage and the GeoParquet file of one layer at the default size limit of 2 GiB each.
 const defaultBudget = 4 << 30
 
 // Config holds the settings of a Cache.
@@ -35,18 +35,19 @@ type Config struct {
 	Directory string
 	// Budget limits the size of all finished files, in bytes. Default 4 GiB.
 	Budget int64
-	// Available returns how many more bytes the disk may take. The files use no more than they leave. Nil: unlimited.
+	// Available returns the free disk space in bytes. The cached files never use more space than they leave free. If it is nil,
+	// the disk counts as unlimited.
 	Available func() int64
 }
 
 // Key names a file. It covers everything that the file's bytes depend on.
 type Key struct {
 	Environment, Layer, Edition, Format string
-	// Variant is what else the bytes depend on.
+	// Variant covers anything else that the file's bytes depend on, such as the layer's description.
 	Variant string
 }
 
-// File says how a file is made. Its functions are kept until its edition ends.
+// File tells the cache how to build a file. The cache retains its functions until the edition ends.
 type File struct {
 	Key Key
 	// Write creates the file at a path. It returns ErrEnded if the key is no longer current.
@@ -65,7 +66,7 @@ type Info struct {
 type Cache struct {
 	config  Config
 	workers sync.WaitGroup
-	// deleting is held while the trash is emptied, so that Erase cannot return while another call is still at it.
+	// deleting is held while the trash is emptied, so that Erase cannot return while another goroutine is still deleting files.
 	deleting sync.Mutex
 
 	mu      sync.Mutex
@@ -82,15 +83,15 @@ type entry struct {
 	file File
 	info Info // zero until the file has been built once
 	blob *blob
-	// build is the one that is running, or nil.
+	// build is the running build, or nil.
 	build *build
-	// failure is why the last build failed. It is tried again after retryAt, and never if that is zero.
+	// failure is why the last build failed. The build may be retried after retryAt, or never if retryAt is zero.
 	failure error
 	retryAt time.Time
 	ended   bool
 }
 
-// blob is a finished file on the disk. One that was dropped takes its room until its last reader has closed it.
+// blob is a finished file on disk. A dropped blob still counts as used space until its last reader has closed it.
 type blob struct {
 	path    string
 	size    int64
@@ -108,11 +109,11 @@ func New(config Config) *Cache {
 	c := &Cache{
 		config: config, entries: map[Key]*entry{}, builds: map[*build]struct{}{}, readers: map[*Reader]struct{}{},
 	}
-	left, _ := os.ReadDir(config.Directory) // it may not exist yet
+	left, _ := os.ReadDir(config.Directory) // the directory may not exist yet
 	for _, file := range left {
 		c.trash = append(c.trash, filepath.Join(config.Directory, file.Name()))
 	}
-	_ = c.emptyTrash() // each sweep tries again, and Erase reports it
+	_ = c.emptyTrash() // each sweep retries, and Erase reports the error
 	return c
 }
 
@@ -128,8 +129,8 @@ func (c *Cache) Stat(ctx context.Context, file File) (info Info, err error) {
 	return info, err
 }
 
-// Open returns a file, which it builds if necessary. The caller closes it. Until then, Erase may call abort, which has to
-// end the transfer soon, and must not wait for that.
+// Open opens a file, and builds it first if necessary. The caller closes the Reader. Until then, Erase may call abort, which
+// must make the transfer end soon, and must not block.
 func (c *Cache) Open(ctx context.Context, file File, abort func()) (*Reader, error) {
 	reader := &Reader{cache: c, abort: abort, closed: make(chan struct{})}
 	var openErr error
@@ -156,10 +157,11 @@ func (c *Cache) Open(ctx context.Context, file File, abort func()) (*Reader, err
 	return reader, nil
 }
 
-// maxBuilds limits the builds that one call waits for. The others' requests can evict a file before it is opened.
+// maxBuilds limits how many builds one call waits for. It may need several, because other requests can evict a file between its
+// build and its opening.
 const maxBuilds = 3
 
-// await builds a file until ready accepts its entry. It calls ready with the lock.
+// await builds file, repeatedly if necessary, until ready returns true for its entry. It calls ready with c.mu held.
 func (c *Cache) await(ctx context.Context, file File, ready func(*entry) bool) error {
 	for builds := 0; ; builds++ {
 		running, err := c.join(ctx, file, ready, builds < maxBuilds)
@@ -177,7 +179,7 @@ func (c *Cache) await(ctx context.Context, file File, ready func(*entry) bool) e
 	}
 }
 
-// join returns the build to wait for, which it may have started. It returns nil if the entry is ready, or with an error.
+// join returns the build to wait for, and starts one if necessary. It returns a nil build if the entry is ready or there is an error.
 func (c *Cache) join(ctx context.Context, file File, ready func(*entry) bool, mayBuild bool) (*build, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -43,7 +43,7 @@ func newLab(t *testing.T, budget int64) *lab {
 	return l
 }
 
-// source is a file that takes a second to build, and repeats one letter.
+// source describes a test file, which takes a second to build and consists of one repeated letter.
 type source struct {
 	letter  string
 	failure error
@@ -91,7 +91,7 @@ func (l *lab) read(s *source) {
 	}
 }
 
-// expectOnDisk compares the first letters of the files on the disk.
+// expectOnDisk checks which files are on disk. want has the letter of each file, in any order.
 func (l *lab) expectOnDisk(want string) {
 	l.t.Helper()
 	paths, _ := filepath.Glob(filepath.Join(l.config.Directory, "*"))
@@ -233,7 +233,7 @@ func TestLostFilesAreBuiltAgain(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l, a := newLab(t, fileBytes), &source{letter: "a"}
 		l.read(a)
-		New(l.config) // a process that starts deletes what it finds
+		New(l.config) // a new cache deletes the files that it finds
 		l.expectOnDisk("")
 		l.read(a)
 		paths, _ := filepath.Glob(filepath.Join(l.config.Directory, "*"))

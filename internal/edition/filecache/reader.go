@@ -22,7 +22,7 @@ type Reader struct {
 	closed chan struct{}
 
 	mu    sync.Mutex
-	abort func() // nil once it is closed
+	abort func() // nil once the reader is closed
 }
 
 func (b *blob) open() (*os.File, error) {
@@ -67,7 +67,7 @@ func (r *Reader) Close() {
 	close(r.closed)
 }
 
-// interrupt asks the owner of the reader to end its transfer, unless that is over.
+// interrupt asks the owner of the reader to abort its transfer, unless the reader is already closed.
 func (r *Reader) interrupt() {
 	r.mu.Lock()
 	defer r.mu.Unlock()

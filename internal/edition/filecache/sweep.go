@@ -24,7 +24,7 @@ const (
 func (c *Cache) Run(ctx context.Context) error {
 	for clock.Sleep(ctx, sweepInterval) {
 		c.sweep(ctx)
-		_ = c.emptyTrash() // the next sweep tries again, and Erase reports it
+		_ = c.emptyTrash() // the next sweep retries, and Erase reports the error
 	}
 	c.mu.Lock()
 	c.stopped = true
@@ -36,8 +36,8 @@ func (c *Cache) Run(ctx context.Context) error {
 	return nil
 }
 
-// Erase deletes the files of all editions that have ended, and aborts their transfers. If it returns nil, nothing of them is
-// on the disk, also not in a file that is still open.
+// Erase deletes the files of all editions that have ended, and aborts their transfers. If it returns nil, none of their data
+// remains on disk, not even in a deleted file that is still open.
 func (c *Cache) Erase(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, eraseTimeout)
 	defer cancel()
@@ -93,7 +93,7 @@ func (c *Cache) sweep(ctx context.Context) {
 	defer c.mu.Unlock()
 	for _, e := range ended {
 		if e.ended {
-			continue // another sweep was first, and the key may have a new entry
+			continue // a concurrent sweep already ended this entry, and its key may have a new one
 		}
 		e.ended = true
 		delete(c.entries, e.file.Key)
@@ -105,8 +105,8 @@ func (c *Cache) sweep(ctx context.Context) {
 	c.evict(available)
 }
 
-// evict drops the files that were used longest ago until the rest fit, and reports whether they do. They fit if they are
-// within the budget, and take no more of the disk than they leave to deployments and the Raft log. The caller holds the lock.
+// evict drops the least recently used files until the rest fit, and reports whether they do. The files fit if they are within
+// the budget, and use no more disk space than they leave free for deployments and the Raft log. The caller holds c.mu.
 func (c *Cache) evict(available int64) bool {
 	limit := min(c.config.Budget, c.used/2+available/2)
 	if c.used <= limit {
@@ -141,7 +141,8 @@ func (c *Cache) drop(e *entry) {
 	}
 }
 
-// emptyTrash deletes files without the lock, because a large one takes a while. Those that remain stay in the trash.
+// emptyTrash deletes the files in the trash. It does not hold c.mu meanwhile, because deleting a large file is slow. Files that
+// cannot be deleted stay in the trash.
 func (c *Cache) emptyTrash() (err error) {
 	c.deleting.Lock()
 	defer c.deleting.Unlock()

@@ -8,27 +8,27 @@ import (
 )
 
 const (
-	// bufferBytes holds the messages of some hundred deployments.
+	// bufferBytes is large enough for the log messages of a few hundred deployments.
 	bufferBytes = 1 << 20
 	// blockedAfter is how long a write may take before the output counts as blocked.
 	blockedAfter = 5 * time.Second
 )
 
-// Buffer is an io.Writer that never blocks and never fails. It passes lines on to an output in the background, so that a
-// stalled pipe or a hung disk cannot stop the code that logs. If the output does not keep up, the oldest lines are
-// dropped, because the last ones say why a process exits.
+// Buffer is an io.Writer that never blocks and never fails. It passes lines on to an output in the background, so that a stalled
+// pipe or a hung disk cannot stop the code that logs. If the output does not keep up, the oldest lines are dropped, because the
+// newest ones may explain why the process is exiting.
 type Buffer struct {
 	out io.Writer
 
 	mu    sync.Mutex
 	queue [][]byte
 	size  int
-	// drained is closed when the goroutine that writes has emptied the queue. It is nil while none runs.
+	// drained is closed when the drain goroutine has emptied the queue. It is nil while that goroutine is not running.
 	drained chan struct{}
-	// writingSince is zero between two writes.
+	// writingSince is when the current write to out began, or zero if no write is in progress.
 	writingSince time.Time
 	failure      error
-	// dropped counts all lost lines, and unreported those that onDrop has not been told of.
+	// dropped counts all lost lines, and unreported counts the lost lines that have not been passed to onDrop yet.
 	dropped, unreported uint64
 	onDrop              func(lines uint64)
 }
@@ -37,16 +37,16 @@ type Buffer struct {
 type BufferStatus struct {
 	// Dropped counts the lines that did not fit into the buffer, or that the output refused.
 	Dropped uint64
-	// Blocked means that the present write has taken several seconds.
+	// Blocked means that the current write has been in progress for several seconds.
 	Blocked bool
 	// Err is the error of the last write, or nil.
 	Err error
 }
 
-// NewBuffer returns a buffer in front of an output.
+// NewBuffer returns a Buffer that writes to out.
 func NewBuffer(out io.Writer) *Buffer { return &Buffer{out: out} }
 
-// OnDrop sets a function that is told how many lines were lost, once the output works again. It may write to the buffer.
+// OnDrop sets a function to call with the number of lost lines once the output works again. report may write to the buffer.
 func (b *Buffer) OnDrop(report func(lines uint64)) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -65,7 +65,7 @@ func (b *Buffer) Write(line []byte) (int, error) {
 	}
 	if b.drained == nil {
 		b.drained = make(chan struct{})
-		go b.drain() // Flush waits for it, as long as that is of any use
+		go b.drain() // Flush waits for this goroutine, up to a time limit
 	}
 	return len(line), nil
 }
@@ -96,7 +96,7 @@ func (b *Buffer) drain() {
 	}
 }
 
-// next returns the next line to write, or ends the draining.
+// next returns the next line to write. If the queue is empty, it marks the buffer as drained and returns false.
 func (b *Buffer) next() (line []byte, ok bool) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -109,7 +109,7 @@ func (b *Buffer) next() (line []byte, ok bool) {
 	return b.pop(), true
 }
 
-// written records the result of a write, and returns the losses that are to be reported now.
+// written records the result of a write. If lost lines should be reported now, it returns the onDrop function and their number.
 func (b *Buffer) written(err error) (report func(uint64), lost uint64) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -119,7 +119,8 @@ func (b *Buffer) written(err error) (report func(uint64), lost uint64) {
 		b.countDrop()
 		return nil, 0
 	}
-	// In a full buffer, each report would displace a line, which would need another report.
+	// Delay the report until the buffer is at most half full. In a full buffer, each report would displace a line, and
+	// so cause another report.
 	if b.onDrop == nil || b.size > bufferBytes/2 {
 		return nil, 0
 	}
@@ -128,7 +129,7 @@ func (b *Buffer) written(err error) (report func(uint64), lost uint64) {
 	return b.onDrop, lost
 }
 
-// Flush waits until the output has taken all lines, but no longer than a limit.
+// Flush waits until all queued lines have been written, or until limit has elapsed.
 func (b *Buffer) Flush(limit time.Duration) {
 	b.mu.Lock()
 	drained := b.drained

@@ -54,7 +54,7 @@ func TestBufferKeepsTheOrderOfLines(t *testing.T) {
 	})
 }
 
-// I32: a writer that blocked would deadlock the bubble.
+// I32: if Buffer.Write blocked, the synctest bubble would deadlock and fail the test.
 func TestBlockedOutputLosesOldLinesAndReportsThem(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const lineBytes, fitting, lost = 1024, 1024, 500
