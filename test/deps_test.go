@@ -79,7 +79,7 @@ func folderRules() []folderRule {
 	}
 }
 
-// dependencyRule says what the packages in a folder and their tests must not depend on, also through other packages.
+// dependencyRule says what the packages in a folder and their tests must not depend on, directly or transitively.
 type dependencyRule struct {
 	folder    string
 	forbidden []string // folders
@@ -201,7 +201,7 @@ func TestOnlyMainImportsCommands(t *testing.T) {
 	}
 }
 
-// checkDependencies applies dependencyRules to a package's imports. deps has all that each import depends on in turn.
+// checkDependencies applies dependencyRules to the imports of the package name. deps maps each import to its transitive dependencies.
 func checkDependencies(name string, imports []string, deps map[string][]string) (problems []string) {
 	for _, rule := range dependencyRules() {
 		if !inFolder(name, rule.folder) {

@@ -89,7 +89,7 @@ func TestTaggedTestsAreRun(t *testing.T) {
 	}
 }
 
-// A renamed test would otherwise return to .ci/run unnoticed.
+// The slow run selects its tests by name. Without this check, a renamed slow test would silently move back into .ci/run.
 func TestSlowRunHasEveryTestThatItNames(t *testing.T) {
 	call := goTestCalls(t, "slow")[0]
 	pattern := call[slices.Index(call, "-run")+1]
@@ -106,7 +106,7 @@ func TestSlowRunHasEveryTestThatItNames(t *testing.T) {
 	}
 }
 
-// runsTest reports whether the arguments of a go test select a test that has a build tag.
+// runsTest reports whether go test with the arguments in call would run the test name, which is in folder and has the build tag tag.
 func runsTest(call []string, tag, folder, name string) bool {
 	value := func(flag, fallback string) string {
 		if i := slices.Index(call, flag); i >= 0 {
@@ -120,7 +120,7 @@ func runsTest(call []string, tag, folder, name string) bool {
 	return built && selected && !skipped
 }
 
-// Each release that .ci/run has to build costs it minutes.
+// Building an old release adds minutes to .ci/run, so tests that need one must have the build tag oldreleases.
 func TestOnlyTaggedTestsUseOldReleases(t *testing.T) {
 	newest := regexp.MustCompile(`\bNewest = (\w+)`).FindStringSubmatch(source(t, "compat/released/released.go"))[1]
 	allowed := []string{"Binary", "Source", "Prepare", "Newest", newest}

@@ -64,15 +64,15 @@ func TestPortCheckTellsPickingFromServing(t *testing.T) {
 	}
 }
 
-// isTestCode reports whether a path names a Go test, or a Go file of this folder or of a package such as authtest.
+// isTestCode reports whether path is a _test.go file, or a Go file under test/ or in a helper package such as authtest.
 func isTestCode(path string) bool {
 	path = filepath.ToSlash(path)
 	inTestFolder := strings.Contains(path, "test/") && !strings.Contains(path, "/testdata/")
 	return strings.HasSuffix(path, "_test.go") || (inTestFolder && strings.HasSuffix(path, ".go"))
 }
 
-// pickedPorts returns the variables that hold a listener on port 0 which never serves, or an httptest server which its
-// function closes before it returns. It does not follow a variable into other functions.
+// pickedPorts returns the variables that are only used to pick a free port: listeners on port 0 that never serve, and httptest
+// servers that are closed before the function returns. It does not follow a variable into other functions.
 func pickedPorts(file *ast.File) (picked []*ast.Ident) {
 	for _, declaration := range file.Decls {
 		for node := range ast.Preorder(declaration) {
@@ -118,7 +118,7 @@ func startsHTTPTestServer(call *ast.CallExpr) bool {
 	return strings.HasPrefix(function, "httptest.New") && strings.HasSuffix(function, "Server")
 }
 
-// isServed reports whether code does more with a listener than to read its address, keep it in a list, and close it.
+// isServed reports whether code does anything with listener other than read its address, append it to a slice, or close it.
 func isServed(code ast.Node, listener *ast.Ident) (served bool) {
 	ast.PreorderStack(code, nil, func(node ast.Node, parents []ast.Node) bool {
 		use, ok := node.(*ast.Ident)

@@ -26,7 +26,7 @@ type stagedRun struct {
 	stages, seeds []string
 }
 
-// runStages runs a command line that calls one of the two. The stages in failing fail, and all others pass.
+// runStages runs commandLine, which calls .ci/run or make test-release. The stages in failing fail, and all others pass.
 func runStages(t *testing.T, commandLine string, failing ...string) stagedRun {
 	t.Helper()
 	dir := t.TempDir()
@@ -38,13 +38,13 @@ func runStages(t *testing.T, commandLine string, failing ...string) stagedRun {
 	if err := os.WriteFile(calls, nil, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	// With this in its PATH, .ci/run finds every Debian package installed.
+	// This stand-in for dpkg-query makes .ci/run see every Debian package as installed.
 	if err := os.WriteFile(filepath.Join(dir, "dpkg-query"), []byte("#!/bin/sh\necho install ok installed\n"), 0o700); err != nil {
 		t.Fatal(err)
 	}
 	command := exec.CommandContext(t.Context(), "bash", "-c", commandLine)
 	command.Dir = ".."
-	// A real run has this test too, and its variables must not reach this one.
+	// Start from an empty environment. This test itself runs under .ci/run, whose variables must not leak into the run under test.
 	command.Env = []string{
 		"PATH=" + dir + ":" + os.Getenv("PATH"), "MAKE=" + standIn, "CALLS=" + calls, "FAILING=" + strings.Join(failing, " "),
 	}
@@ -88,7 +88,7 @@ func TestReleaseReportsEveryFailingStageAndRepeatsEachAlone(t *testing.T) {
 	checkFailuresAreReported(t, "make test-release", "test", "sim")
 }
 
-// The first two stages run in the foreground, and the last one in the background.
+// The failing stages cover both cases: test and test-race run in the foreground, and lint runs in the background.
 func TestCIReportsEveryFailingStageAndRepeatsEachAlone(t *testing.T) {
 	checkFailuresAreReported(t, ".ci/run", "test", "test-race", "lint")
 }

@@ -22,14 +22,14 @@ type randomHistory struct {
 	t      *testing.T
 	random *rand.Rand
 	server *gitserver.Server
-	// made has every commit that was ever on the branch, and files what each has for the environment.
+	// made lists every commit that was ever on the branch. files identifies, by commit, the files that apply to the environment.
 	made  []string
 	files map[string]string
 }
 
 const (
 	historyEnvironment = "development"
-	// historyData lies outside the environment's folder, beside a file that is not named.
+	// historyData is a data file outside the environment's folder. Its folder also holds a file that no layer refers to.
 	historyData = "data/places.geojson"
 )
 
@@ -39,7 +39,7 @@ func startRandomHistory(t *testing.T) *randomHistory {
 		Idle: true, PollSeconds: 3600,
 		Policies: map[string]harness.Section{historyEnvironment: {"RequiresApproval": true, "MinimumRiskLevelForApproval": "Low"}},
 		RepositoryOf: func(dir string) string {
-			if h.server == nil { // all nodes share it, so that it counts the requests of any leader
+			if h.server == nil { // all nodes share one Git server, so that it counts the requests of any leader
 				h.server = gitserver.New(t, filepath.Dir(dir))
 			}
 			return h.server.URL + "/" + filepath.Base(dir)
@@ -69,7 +69,7 @@ func (h *randomHistory) emptyCommits(count int) {
 	}
 }
 
-// commits adds a batch. There are few different contents, so that they come back.
+// commits adds a batch of random commits. It chooses among only a few contents, so that different commits often have the same files.
 func (h *randomHistory) commits() {
 	for range 1 + h.random.IntN(4) {
 		switch h.random.IntN(6) {
@@ -106,7 +106,7 @@ func (h *randomHistory) step(kind string) {
 		if h.random.IntN(3) > 0 {
 			h.commits()
 		}
-	case "rollback": // it is refused if there is nothing to return to
+	case "rollback": // the rollback may be refused, if there is no earlier version
 		h.CLI("deployment", "rollback", "-e", historyEnvironment, "--reason", "a test")
 	case "failover":
 		leader := h.Leader()
@@ -118,7 +118,7 @@ func (h *randomHistory) step(kind string) {
 	}
 }
 
-// settle has the head read, and decides about the deployment that waits, if there is one.
+// settle makes the cluster read the head of the branch, and applies decision to any deployment that awaits approval.
 func (h *randomHistory) settle(decision string) {
 	head := h.Repo.Git("rev-parse", "HEAD")
 	_, err := h.Client().Environments().SyncEnvironment(h.t.Context(), &pb.SyncEnvironmentRequest{Environment: historyEnvironment})
@@ -172,7 +172,8 @@ func (h *randomHistory) filesOf(commit string) string {
 	return h.files[commit]
 }
 
-// check asks a node about the last 200 commits, and about those that were dropped.
+// check asks n about every commit that was ever on the branch, and compares the answers with Git. Only a commit that was
+// dropped, or is not among the last 200, may be unknown.
 func (h *randomHistory) check(n *harness.Node) (states map[pb.CommitState]int) {
 	h.t.Helper()
 	recent := strings.Fields(h.Repo.Git("rev-list", "-200", "HEAD"))

@@ -44,7 +44,7 @@ func TestDocumentedRecipes(t *testing.T) {
 	w.run("grep 'INSTALL_DATE.*epoch: milliseconds' environments/common/layers/hydrants.yaml")
 }
 
-// The script commits only a load that has arrived and differs.
+// The documented script commits only if the download succeeded and changed the data.
 func TestDocumentedNightlyLoad(t *testing.T) {
 	t.Parallel()
 	script := pages.One(t, "text nightly").Text

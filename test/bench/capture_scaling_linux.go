@@ -79,7 +79,7 @@ func (r *tableRun) compareFirstDeployments(ctx context.Context) error {
 	return err
 }
 
-// deployFirst starts a cluster without layers, and returns the time from a sync until it serves some.
+// deployFirst starts a cluster without layers, commits layers, and returns the time from the sync until they are served.
 func (r *tableRun) deployFirst(ctx context.Context, name string, layers []string) (time.Duration, error) {
 	r.layers = map[string][]string{bulkEnvironment: nil, urgentEnvironment: nil}
 	stop, err := r.start(ctx, name, nil)
@@ -90,7 +90,7 @@ func (r *tableRun) deployFirst(ctx context.Context, name string, layers []string
 	return r.swap(ctx, bulkEnvironment, strings.Join(layers, ","))
 }
 
-// createSmallTables returns a layer for each new table, and a statement that changes one of its rows.
+// createSmallTables creates count tables. For each, it returns a layer definition, and an SQL statement that changes one row.
 func (r *tableRun) createSmallTables(ctx context.Context, count int) (layers, loads []string, err error) {
 	const rows = 100
 	for i := range count {

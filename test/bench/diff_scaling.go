@@ -25,8 +25,8 @@ type diffRun struct {
 	args         []string
 }
 
-// diffScaling measures the CPU time of `honua diff` as ratios: of JSON records to GeoJSON, of this build to 0.8.0, and of
-// ten times the input to the input.
+// diffScaling measures the CPU time of `honua diff` as three kinds of ratio: JSON records against GeoJSON, this build against
+// 0.8.0, and a tenfold input against the original one.
 func diffScaling(ctx context.Context, b *bench) error {
 	defer os.RemoveAll(b.scratch)
 	prepare := func(name string, input diffInput, size int) (diffRun, error) {
@@ -199,7 +199,7 @@ func manyTables(ctx context.Context, dir string, count int) ([]string, error) {
 	return names, nil
 }
 
-// manyLists changes every list of a JSON file.
+// manyLists writes two versions of a JSON file with count lists of records, in which every list changes.
 func manyLists(_ context.Context, dir string, count int) ([]string, error) {
 	return writePair(dir, ".json", func(isNew bool) string {
 		records := points(`{"name":%q,"seats":%d,"lon":%.6f,"lat":%.6f}`, 50, isNew)
@@ -211,7 +211,8 @@ func manyLists(_ context.Context, dir string, count int) ([]string, error) {
 	})
 }
 
-// manyShapefiles changes every Shapefile of an archive. They are copies of one that GDAL writes.
+// manyShapefiles writes two versions of a zip archive with count Shapefiles, all of which change. They are copies of one
+// Shapefile that GDAL writes.
 func manyShapefiles(ctx context.Context, dir string, count int) ([]string, error) {
 	sources, err := pointsAsGeoJSON(ctx, dir, 50)
 	if err != nil {

@@ -20,7 +20,7 @@ import (
 const (
 	parcelLayer = "/ogc/collections/parcels0"
 	parcelFile  = parcelLayer + "/files/parcels0"
-	// repeatFor is how long one round downloads a file again and again.
+	// repeatFor is how long each round keeps downloading the same file.
 	repeatFor = 2 * time.Second
 )
 
@@ -49,7 +49,8 @@ func editions(ctx context.Context, b *bench) error {
 	return errors.Join(b.repeatedDownloads(ctx, c.nodes[0]), b.pinnedPages(ctx, c.nodes[0]))
 }
 
-// firstFiles has a node build each file, in turns with ogr2ogr, which makes a GeoPackage of the same source.
+// firstFiles measures the first download of each file format, which makes the node build the file. For comparison, each round
+// also converts source to a GeoPackage with ogr2ogr.
 func (b *bench) firstFiles(ctx context.Context, c *running, source string) error {
 	n := c.nodes[0]
 	times, ratios, peaks := map[string][]float64{}, map[string][]float64{}, map[string][]float64{}
@@ -85,7 +86,7 @@ func (b *bench) firstFiles(ctx context.Context, c *running, source string) error
 	return nil
 }
 
-// peakMemory returns the peak of largestMemory during some work.
+// peakMemory samples largestMemory while work runs, and returns the highest value.
 func (c *running) peakMemory(ctx context.Context, work func() error) (peak float64, err error) {
 	ctx, stop := context.WithCancel(ctx)
 	var sampler sync.WaitGroup
@@ -160,7 +161,7 @@ http {
 	return nginx, host, err
 }
 
-// downloadRate returns how often a second one client gets a file.
+// downloadRate returns how many times per second one client can download target.
 func downloadRate(ctx context.Context, target string) (float64, error) {
 	count, begun := 0, time.Now()
 	for ; time.Since(begun) < repeatFor; count++ {
@@ -184,12 +185,13 @@ func download(ctx context.Context, target string, to io.Writer) error {
 	if response.StatusCode != http.StatusOK {
 		return fmt.Errorf("%w: %s: %s", errAnswer, target, response.Status)
 	}
-	// With small reads, the client would be slower than either server. The wrapper keeps the writer from using its own buffer.
+	// Use a large buffer, because small reads would make the client slower than either server. The wrapper hides the writer's
+	// ReadFrom method, which would bypass that buffer.
 	_, err = io.CopyBuffer(struct{ io.Writer }{to}, response.Body, make([]byte, 1<<20))
 	return err
 }
 
-// pinnedPages compares the second page of a pinned series with that of an ordinary one.
+// pinnedPages compares the request rate for the second page of a layer with and without page-version.
 func (b *bench) pinnedPages(ctx context.Context, n *node) error {
 	const first = parcelLayer + "/items?limit=100"
 	ordinary, ordinaryErr := nextPage(ctx, "http://"+n.http+first)

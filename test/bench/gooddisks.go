@@ -14,7 +14,8 @@ import (
 // idleSample is the length of one measurement of idle CPU time.
 const idleSample = 20 * time.Second
 
-// goodDisks checks that watching the leader and the disks costs nothing while they work, in turns with 0.8.0 and etcd.
+// goodDisks checks that monitoring the leader and the disks costs nothing while they are healthy. It alternates its measurements
+// with those of 0.8.0 and etcd.
 func goodDisks(ctx context.Context, b *bench) error {
 	if err := b.writesBesideRelease(ctx); err != nil {
 		return err
@@ -59,7 +60,7 @@ func goodDisks(ctx context.Context, b *bench) error {
 	return nil
 }
 
-// lossesOnGoodDisks replaces the leaders of this build, 0.8.0 and etcd.
+// lossesOnGoodDisks sends signal to the leaders of this build, 0.8.0 and etcd, and records how long each failover takes.
 func (b *bench) lossesOnGoodDisks(ctx context.Context, name string, signal syscall.Signal, clusters [2]*running, peer *etcdCluster) error {
 	var times [2][]float64
 	var others []float64
@@ -115,7 +116,7 @@ func (b *bench) writesBesideRelease(ctx context.Context) error {
 	return nil
 }
 
-// addBesideRelease records the milliseconds of this build and of 0.8.0. Differences of up to 20 ms count as noise.
+// addBesideRelease records the times of this build and of 0.8.0, in milliseconds. Differences of up to 20 ms count as noise.
 func (b *bench) addBesideRelease(name string, times [2][]float64) {
 	before := median(times[1])
 	b.add(name+"/"+thisBuild, "ms", atMost(max(noWorse*before, before+20)), times[0]...)

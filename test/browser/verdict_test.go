@@ -167,7 +167,7 @@ func TestNewLayerListsEveryColumn(t *testing.T) {
 	p.await("the plan's line, uncut", "document.querySelector('.changes').innerText.includes('column_090')")
 }
 
-// In a first review the layers come first, and in a review of a few values those values.
+// The review of a first deployment starts with its layers. The review of a change to a few values starts with those values.
 func TestReviewStartsWithWhatMatters(t *testing.T) {
 	c := harness.Start(t, harness.Options{Nodes: 1, Environments: []string{"production"}, Policies: approved, Idle: true})
 	c.Repo.Write("environments/production/appsettings.json", `{"ResponseCaching": {"Enabled": true}}`)
@@ -222,7 +222,7 @@ func TestConfirmationGroupsReasonsAndNamesUnopenedLayers(t *testing.T) {
 	p.await("no unopened layer", `document.querySelector('dialog')?.innerText.includes('not opened') === false`)
 }
 
-// The layer with the phone number is not the one that is open, and another reason has a higher risk.
+// The warning about a phone number must be shown even though another layer is selected, and another reason has a higher risk.
 func TestContactDetailsOfEveryLayerAreAboveTheMapAndInTheConfirmation(t *testing.T) {
 	c := startApproved(t, 1)
 	commit := func(valves string) string {

@@ -30,7 +30,7 @@ type Fault struct {
 	Calls string
 	// Path restricts it to calls on one file or directory; empty means all.
 	Path string
-	// MorePaths count like Path. Those that are gone are passed over.
+	// MorePaths are further paths that are treated like Path. Paths that no longer exist are skipped.
 	MorePaths []string
 	// Effect is what happens, in the syntax of strace's inject: error=EIO, delay_enter=60s; with :when=N+ from the
 	// Nth call on.

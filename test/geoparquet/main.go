@@ -14,7 +14,7 @@ import (
 	"github.com/apache/arrow-go/v18/parquet/schema"
 )
 
-// table is the output.
+// table is the JSON document that the command prints.
 type table struct {
 	// Geo has the file's GeoParquet metadata.
 	Geo     json.RawMessage `json:"geo"`
@@ -116,8 +116,8 @@ func readChunk(group *file.RowGroupReader, index int, kind string) ([]any, error
 	return nil, fmt.Errorf("unexpected type %s", chunk.Type())
 }
 
-// read returns the values of a chunk whose definition level is 1 for a value and 0 for null. It reads them one by one,
-// because a byte array is valid only until the next page.
+// read returns the values of a column chunk, in which definition level 1 means a value and 0 means null. It converts the values
+// one at a time, because a byte array is valid only until the next page is read.
 func read[T any](batch func(int64, []T, []int16, []int16) (int64, int, error), rows int64, convert func(T) any) ([]any, error) {
 	all := make([]any, rows)
 	value, level := make([]T, 1), make([]int16, 1)

@@ -48,7 +48,7 @@ type Server struct {
 
 	process *exec.Cmd
 	ended   chan struct{}
-	// reserved holds Port, also while the server is stopped. It is nil if the caller chose the port.
+	// reserved keeps Port reserved, even while the server is stopped. It is nil if the caller chose the port.
 	reserved *testports.Block
 }
 

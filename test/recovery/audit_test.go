@@ -35,7 +35,7 @@ func wantText(t *testing.T, text string, parts ...string) {
 	}
 }
 
-// I16: an archive has every record, or its export fails and leaves it alone.
+// I16: an append either leaves the archive with every record, or fails without changing it.
 func TestAuditArchiveAcrossRestores(t *testing.T) {
 	t.Parallel()
 	c := harness.Start(t, harness.Options{Nodes: 1})
@@ -71,12 +71,12 @@ func TestAuditArchiveAcrossRestores(t *testing.T) {
 	decide(c, "before the restore")
 	c.CLI("cluster", "snapshot", "restore", backup, "--reason", "the first restore", "--yes").Expect(t, 0)
 	decide(c, "after the restore")
-	writeFile(t, archive, readFile(t, archive)+`{"sequence":9`) // the disk was full
+	writeFile(t, archive, readFile(t, archive)+`{"sequence":9`) // a truncated line, as a full disk leaves
 	wantComplete(c, archive)
 	wantText(t, readFile(t, archive), "after the backup", "before the restore", "the first restore", "after the restore")
 	c.CLI("audit", "export", "--append", archive, "-e", "development").Expect(t, 1)
 
-	// A new cluster continues the backup, and so an archive that ended before it, but none that went further.
+	// A new cluster that is restored from the backup can continue an archive that ended before the backup, but not a later one.
 	replacement := harness.Start(t, harness.Options{Nodes: 1, Unready: true, Adjust: func(_ *harness.Node, s harness.Section) {
 		s["GitOps"].(harness.Section)["StartPaused"] = true
 	}})
@@ -86,14 +86,14 @@ func TestAuditArchiveAcrossRestores(t *testing.T) {
 	wantRefused(replacement)
 	records := strings.Count(readFile(t, archive), "\n")
 	wantText(t, replacement.CLI("audit", "export", "--after", fmt.Sprint(records)).Expect(t, 1).Err, "before record")
-	for range 5 { // until its sequences have caught up
+	for range 5 { // until the new cluster's sequence numbers pass those of the archive
 		decide(replacement, "in the new cluster")
 	}
 	wantRefused(replacement)
 	replacement.AwaitSettled("development")
 	wantComplete(replacement, early)
 
-	// An export from the middle can be verified too, with its first record.
+	// An export that starts in the middle of the log can be verified too, including its first record.
 	middle := c.CLI("audit", "export", "--after", "2").Expect(t, 0).Out
 	writeFile(t, archive, middle)
 	harness.CLI(t, nil, "audit", "verify", archive).Expect(t, 0)

@@ -25,7 +25,7 @@ func makeFIFO(t *testing.T, path string) string {
 // startWithPipe starts a single node whose log goes to a pipe that is full, and that nobody reads.
 func startWithPipe(t *testing.T) (c *harness.Cluster, reader *os.File) {
 	fifo := makeFIFO(t, filepath.Join(t.TempDir(), "log"))
-	reader, err := os.OpenFile(fifo, os.O_RDWR, 0) // this way, opening waits for nobody
+	reader, err := os.OpenFile(fifo, os.O_RDWR, 0) // with O_RDWR, opening a FIFO does not block
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -78,7 +78,7 @@ func TestNodeOutlivesTheReaderOfItsLog(t *testing.T) {
 	c.Nodes[0].Stop()
 }
 
-// The settings come through a pipe, which holds the start at a known point.
+// The settings file is a FIFO, so the node blocks at a known point of its startup until the test writes the settings.
 func TestHangupDuringTheStartDoesNotEndANode(t *testing.T) {
 	t.Parallel()
 	c := harness.Start(t, harness.Options{Nodes: 1, Idle: true})
@@ -92,7 +92,7 @@ func TestHangupDuringTheStartDoesNotEndANode(t *testing.T) {
 	n.Start()
 	var pipe *os.File
 	harness.Eventually(t, harness.StartWithin, func() (err error) {
-		pipe, err = os.OpenFile(n.SettingsFile(), os.O_WRONLY|syscall.O_NONBLOCK, 0) // it fails until the node reads
+		pipe, err = os.OpenFile(n.SettingsFile(), os.O_WRONLY|syscall.O_NONBLOCK, 0) // fails until the node has opened the FIFO
 		return err
 	})
 	hangup := n.Signal(syscall.SIGHUP)

@@ -13,12 +13,13 @@ import (
 	"github.com/honua-io/honua-gitops/internal/syntax/shell"
 )
 
-// LogCommand logs the shell command that repeats a test with the same variables, build tags and flags. The given flags
-// come last, so they override those of this run. Get, Run and Each call it. Any other randomized test calls it first:
-// one with seeds from flags, or one that uses rapid, which takes RAPID_SEED or replays the file that it wrote.
+// LogCommand logs the shell command that repeats a test with the same environment variables, build tags and flags. The given
+// flags come last, so they override those of this run. Get, Run and Each log the command themselves. Any other randomized test
+// must call LogCommand first, such as one that takes its seeds from flags, or one that uses the rapid library, which reads
+// RAPID_SEED or replays its own failure file.
 //
-// It logs at once, and go test shows the line if the test fails. A cleanup would miss panics and data races, which mark
-// a test as failed only after its cleanups have run.
+// The command is logged immediately, and go test shows it if the test fails. Logging it in a cleanup would miss panics and data
+// races, which mark a test as failed only after its cleanups have run.
 func LogCommand(t testing.TB, flags ...string) {
 	t.Helper()
 	logCommand(t, variables(), flags)
@@ -34,7 +35,7 @@ func logCommand(t testing.TB, variables map[string]string, flags []string) {
 	for _, name := range slices.Sorted(maps.Keys(variables)) {
 		words = append(words, name+"="+shell.QuoteIfNeeded(variables[name]))
 	}
-	// The import path names the package from every folder of the module.
+	// Use the import path, so that the command works from any folder of the module.
 	importPath := strings.TrimSuffix(build.Path, ".test")
 	selection := []string{importPath, "-run", runPattern(t.Name())}
 	if !slices.ContainsFunc(flags, func(f string) bool { return strings.HasPrefix(f, "-count=") }) {
@@ -70,12 +71,12 @@ func buildFlags(build *debug.BuildInfo) (flags []string) {
 	return flags
 }
 
-// testFlags returns the flags of this run that can change its outcome: the package's own, and three of go test.
+// testFlags returns the flags of this run that can change its outcome: the package's own flags, and -short, -cpu and -timeout.
 func testFlags() (flags []string) {
 	flag.Visit(func(f *flag.Flag) {
 		name, ofGoTest := strings.CutPrefix(f.Name, "test.")
 		value := f.Value.String()
-		changesTimeout := name == "timeout" && value != "10m0s" // go test always passes one
+		changesTimeout := name == "timeout" && value != "10m0s" // go test always passes a timeout, by default 10m
 		if !ofGoTest || name == "short" || name == "cpu" || changesTimeout {
 			flags = append(flags, "-"+name+"="+value)
 		}

@@ -30,7 +30,7 @@ func fromEnvironment(t testing.TB) uint64 {
 	return seed
 }
 
-// logSeededCommand names the seed even if it is the default, because the reader's shell may have another.
+// logSeededCommand logs the command with an explicit seed, even the default one, because the user's shell may set a different seed.
 func logSeededCommand(t testing.TB, seed uint64) {
 	t.Helper()
 	seeded := variables()

@@ -63,7 +63,7 @@ func TestChaosLeadersStayWithoutGit(t *testing.T) {
 	chaos(t, "--minutes", "0.1", "--faults", "outage")
 }
 
-// The faults that take minutes have their own tests among the runs in bulk.
+// Faults that take minutes are left out here. They have their own tests, which make test-system runs.
 func TestChaosEverything(t *testing.T) {
 	long := []plan.Kind{plan.Degrade, plan.BlockedLog, plan.ClosedLog, plan.HungDisk, plan.NoGit, plan.Outage}
 	kinds := slices.DeleteFunc(plan.Kinds(), func(k plan.Kind) bool { return slices.Contains(long, k) })

@@ -24,15 +24,15 @@ import (
 	"github.com/honua-io/honua-gitops/test/harness"
 )
 
-// claim is what a caller was told about a request.
+// claim is what a caller was told about the outcome of a request.
 type claim struct {
-	// said is the answer in words, for the report.
+	// said is the text of the answer, for the failure message.
 	said string
 	// done and notExecuted are both false for an unknown outcome.
 	done, notExecuted bool
 }
 
-// caller sends a pause to one node. If the outcome is unknown, it repeats the request once, as it is advised to.
+// caller sends a pause request to one node. If the outcome is unknown, it repeats the request once, as clients are advised to.
 type caller func(t *testing.T, n *harness.Node, reason string) []claim
 
 const claimTimeout = 2 * time.Second
@@ -81,7 +81,8 @@ func pauseWithClient(t *testing.T, n *harness.Node, reason string) (claims []cla
 	return claims
 }
 
-// pauseWithGRPC reads the outcome as the reference says: not_executed is about one call, and decided about all.
+// pauseWithGRPC interprets errors as the API reference says: the outcome not_executed covers only that one call, whereas decided
+// covers every call with the request id.
 func pauseWithGRPC(t *testing.T, n *harness.Node, reason string) (claims []claim) {
 	request := &pb.PauseEnvironmentRequest{Environment: "development", Reason: reason, RequestId: client.NewRequestID(time.Now())}
 	conn, err := n.Conn()
@@ -114,11 +115,12 @@ func killedAt(window failpoint.Window) writeStep {
 	return func(t *testing.T, leader *harness.Node) func() {
 		must(t, os.WriteFile(failpointOf(leader)+".new", []byte(window), 0o600))
 		must(t, os.Rename(failpointOf(leader)+".new", failpointOf(leader)))
-		return func() { _ = os.Remove(failpointOf(leader)) } // the node removes it when it gets there
+		return func() { _ = os.Remove(failpointOf(leader)) } // the node removes the file itself when it hits the failpoint
 	}
 }
 
-// onLog changes a system call on the log. Its delay lets the followers store the entry meanwhile.
+// onLog injects effect into a system call on the leader's Raft log. It also delays the call, so that the followers
+// store the entry first.
 func onLog(call, effect string) writeStep {
 	return func(t *testing.T, leader *harness.Node) func() {
 		fault := faults.Fault{Calls: call, Path: filepath.Join(leader.Dir, "cluster", "raft.db"), Effect: effect + ":delay_enter=200ms"}

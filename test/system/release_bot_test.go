@@ -106,7 +106,7 @@ func TestReleaseBot(t *testing.T) {
 	}
 	target := c.AwaitServed("production", good).GetActiveDeploymentId()
 
-	// A commit that changes nothing has no deployment, and a failed check must not undo that of another commit.
+	// A commit that changes no deployed files has no deployment, so a failed check must not roll back another commit's deployment.
 	c.Repo.Write("README.md", "Towns.")
 	bot("release", "production", c.Repo.Commit("Describe it"), "false").awaitOutput(t, "nothing was rolled back, because "+target)
 

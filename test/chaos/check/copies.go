@@ -2,7 +2,8 @@ package check
 
 import "github.com/honua-io/honua-gitops/test/chaos/history"
 
-// copies checks I31: a finished copy has one edition and all of it, and all copies of an edition are equal.
+// copies checks I31: every finished copy is complete and comes from a single edition, and all copies of an edition in the
+// same form are identical.
 func copies(v *Verdict, e *Evidence) {
 	type key struct{ form, edition string }
 	checksums := map[key]string{}

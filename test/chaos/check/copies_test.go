@@ -6,7 +6,7 @@ import (
 	"github.com/honua-io/honua-gitops/test/chaos/history"
 )
 
-// I31: each kind of mixture is found, and copies of different editions or forms may differ.
+// I31: the check reports every kind of mixed or incomplete copy, but allows copies of different editions or forms to differ.
 func TestCopiesOfOneEditionMustBeEqualAndWhole(t *testing.T) {
 	first := history.Copy{Form: "pages", Editions: []string{"a"}, SHA256: "1"}
 	for name, test := range map[string]struct {

@@ -19,14 +19,14 @@ import (
 
 const (
 	tablePath = "/environments/" + history.TableEnvironment + "/ogc/collections/" + history.TableLayer
-	// partPause is the pause between the parts of a copy, so that publications fall into it.
+	// partPause is the pause between the parts of a copy, which gives new editions a chance to be published in the middle of it.
 	partPause = 200 * time.Millisecond
 	// rangeBytes divides the file of the table into a few ranges.
 	rangeBytes = 8 << 10
 )
 
-// copyTable copies the captured layer as pinned pages or in ranges, each part from a random node. It records a copy that it
-// could finish.
+// copyTable copies the captured layer as pinned pages or as byte ranges, each part from a random node. It records the
+// copy only if it finishes.
 func (w *worker) copyTable(ctx context.Context) error {
 	call := history.Call{Client: w.number, Kind: history.CopyTable, Called: time.Since(w.Begun), Outcome: history.OK}
 	if w.random.IntN(2) == 0 {
@@ -97,7 +97,7 @@ func (w *worker) copyRanges(ctx context.Context) *history.Copy {
 	return copied
 }
 
-// askAnyNode sends a request to random nodes until one is available. The code of the answer is 0 if none was.
+// askAnyNode sends a request to random nodes until one is available. The response's Code is 0 if no node was.
 func (w *worker) askAnyNode(ctx context.Context, target, ranges string) harness.Response {
 	at, err := url.Parse(target)
 	for attempt := 0; err == nil && attempt < 2*len(w.Nodes) && harness.Pause(ctx, partPause); attempt++ {

@@ -72,7 +72,7 @@ func All() []Defect {
 			},
 		},
 		{
-			// It needs publications in the middle of copies, and crashes leave few of them.
+			// This defect shows only if an edition is published in the middle of a copy. That is rare under crashes, so use delays.
 			Name: "ignore the edition of a page", Breaks: []string{"I31"}, Faults: []plan.Kind{plan.Delay},
 			Edits: []Edit{{"api/ogc/pinning.go", `case asked == edition && edition != "":`, `case isVersion(asked):`}},
 		},

@@ -99,7 +99,7 @@ func (d *Doer) deployAndSettle(ctx context.Context, slow []*harness.Node) error 
 	return d.awaitLastingTerm(ctx, slow)
 }
 
-// awaitLastingTerm waits for a term that lasts, and whose leader is none of the unfit nodes.
+// awaitLastingTerm waits until one term has lasted for settledFor, with a leader that is not in unfit.
 func (d *Doer) awaitLastingTerm(ctx context.Context, unfit []*harness.Node) error {
 	var observed uint64
 	var since time.Time

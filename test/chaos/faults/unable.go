@@ -22,16 +22,16 @@ import (
 )
 
 const (
-	// goesOnWithin is the time that I32 allows.
+	// goesOnWithin is how long I32 allows for deployments and rollbacks to resume.
 	goesOnWithin = time.Minute
 	// outageLasts is how long Git is down for all nodes.
 	outageLasts = 5 * time.Minute
-	// forEver is longer than any round.
+	// forEver is an strace effect that delays a system call for longer than any round lasts.
 	forEver = "delay_enter=1800s"
 )
 
-// disableLeader takes from the leader something that it needs. A deployment and a rollback have to complete in time, and
-// the leadership has to settle (I32).
+// disableLeader breaks something that the leader needs, such as its disk or its Git access, as a.Kind says. A deployment and a
+// rollback must still complete in time, and the leadership must settle (I32).
 func (d *Doer) disableLeader(ctx context.Context, a *history.Applied) (err error) {
 	defer d.release(d.chooseAll(a)...)
 	leader := d.Cluster.Leader()
@@ -86,7 +86,7 @@ func (d *Doer) disable(n *harness.Node, kind plan.Kind) (undo func() error, err 
 	}
 	return func() error {
 		err := injection.Stop()
-		if kind == plan.HungDisk { // it may be about to exit
+		if kind == plan.HungDisk { // the node may be about to exit anyway
 			n.Kill()
 		}
 		if !n.Running() {
@@ -96,7 +96,8 @@ func (d *Doer) disable(n *harness.Node, kind plan.Kind) (undo func() error, err 
 	}, nil
 }
 
-// filesOf returns the folders of a node, and the files in the topmost ones. Each new file is synced with its folder.
+// filesOf returns all directories of a node, and the files directly in its data directory. That is enough to hang the writes of
+// new files too, because creating a file syncs its directory.
 func filesOf(n *harness.Node) (paths []string) {
 	_ = filepath.WalkDir(n.Dir, func(path string, entry fs.DirEntry, err error) error {
 		if err != nil {
@@ -110,7 +111,7 @@ func filesOf(n *harness.Node) (paths []string) {
 	return paths
 }
 
-// refuseGit makes the Git server refuse the credentials of some nodes.
+// refuseGit makes the Git server refuse the credentials of the given nodes.
 func (d *Doer) refuseGit(nodes ...*harness.Node) {
 	hostOf := func(address string) string {
 		host, _, _ := net.SplitHostPort(address)
@@ -127,7 +128,7 @@ func (d *Doer) refuseGit(nodes ...*harness.Node) {
 	}
 }
 
-// deployAndRollBack deploys a commit and rolls it back, and waits for both on the nodes.
+// deployAndRollBack deploys a commit and rolls it back, and waits for each step to take effect on nodes.
 func (d *Doer) deployAndRollBack(ctx context.Context, nodes []*harness.Node) error {
 	before, err := awaitStatus(ctx, nodes[0], "/environments/"+d.PatientEnvironment+"/ogc/collections", http.StatusOK)
 	if err != nil {
@@ -157,7 +158,7 @@ func (d *Doer) deployAndRollBack(ctx context.Context, nodes []*harness.Node) err
 	})
 }
 
-// outage takes Git from all nodes. No other leader would help, so there must be none (I32).
+// outage cuts all nodes off from Git. A different leader would not help, so the leadership must not change (I32).
 func (d *Doer) outage(ctx context.Context, a *history.Applied) error {
 	defer d.release(d.chooseAll(a)...)
 	if err := d.awaitLastingTerm(ctx, nil); err != nil {
@@ -177,7 +178,7 @@ func (d *Doer) outage(ctx context.Context, a *history.Applied) error {
 	if _, now := d.Leader(); now != term {
 		return fmt.Errorf("I32: without Git on any node, the term went from %d to %d", term, now)
 	}
-	// The next poll is minutes away by now.
+	// Sync explicitly, because the failed polls have backed off to intervals of minutes.
 	_, err = d.Cluster.Client().Environments().SyncEnvironment(ctx, &pb.SyncEnvironmentRequest{Environment: d.Environment, Actor: "gina"})
 	return err
 }

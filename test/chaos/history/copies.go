@@ -7,13 +7,13 @@ const CopyTable Kind = "copy table"
 type Copy struct {
 	// Form is "pages" or "ranges".
 	Form string `json:"form"`
-	// Editions are those that the parts stated, without repetitions.
+	// Editions are the distinct edition ids in the responses for the parts.
 	Editions []string `json:"editions"`
-	// Announced is what the first answer said of the whole: the number of features, or the checksum. Received is the same
-	// of what arrived.
+	// Announced is the feature count or the checksum that the first response stated for the whole copy. Received is the count or
+	// checksum of the data that arrived.
 	Announced string `json:"announced"`
 	Received  string `json:"received"`
 	SHA256    string `json:"sha256"`
-	// Features counts the features of pages.
+	// Features is the number of features copied, if Form is "pages".
 	Features int `json:"features,omitempty"`
 }

@@ -57,14 +57,14 @@ const (
 	SlowDisks Kind = "slowdisks"
 	// Degrade slows the disks of the leader, a follower, two and all nodes, and expects the leadership to settle.
 	Degrade Kind = "degrade"
-	// BlockedLog blocks the leader's log output, and ClosedLog fails it like a pipe without a reader.
+	// BlockedLog makes writes to the leader's log output block. ClosedLog makes them fail, as on a pipe without a reader.
 	BlockedLog Kind = "blockedlog"
 	ClosedLog  Kind = "closedlog"
-	// HungDisk hangs every write to the leader's disk, which also has its log output.
+	// HungDisk hangs every write to the leader's disk, including its log output.
 	HungDisk Kind = "hungdisk"
 	// NoGit makes the Git server refuse the leader alone.
 	NoGit Kind = "nogit"
-	// Outage makes the Git server refuse all nodes for five minutes. It is done only if it is named.
+	// Outage makes the Git server refuse all nodes for five minutes. It must be requested by name, because "all" excludes it.
 	Outage Kind = "outage"
 )
 
@@ -82,7 +82,7 @@ func Kinds() []Kind {
 	}
 }
 
-// ParseKinds reads a comma-separated list; "all" is all of them but Outage.
+// ParseKinds parses a comma-separated list of fault kinds. "all" selects every kind except Outage.
 func ParseKinds(list string) ([]Kind, error) {
 	if list == "all" {
 		return slices.DeleteFunc(Kinds(), func(k Kind) bool { return k == Outage }), nil

@@ -26,8 +26,8 @@ services:
   - id: data
     layers:
 `
-	// capturedLayer is one more layer of capturedSource. Its arguments are the name of the layer and of its table, and
-	// further keys.
+	// capturedLayer is a layer to append to capturedSource. Its arguments are the name of both the layer and its table, and
+	// any further YAML keys.
 	capturedLayer = `      - { id: %[1]s, title: Places, datasource: gis, table: %[1]s, geometryColumn: geom, geometryType: Point, srid: 4326,
           properties: [{ name: name, type: string }]%[2]s }
 `
@@ -84,7 +84,7 @@ func limited(t testing.TB) *harness.Cluster {
 type table struct {
 	name string
 	rows int
-	// keys are further keys of the layer, after a comma.
+	// keys are further YAML keys for the layer, starting with a comma.
 	keys string
 }
 

@@ -102,7 +102,7 @@ func build(root, dir, commit string) error {
 		return err
 	}
 	flags := fmt.Sprintf("-s -w -X %s.version=%.7s -X %s.commit=%s", buildInfo, commit, buildInfo, commit)
-	// With the Makefile's -trimpath and -gcflags, the packages that have not changed since the release are compiled once.
+	// Use the Makefile's -trimpath and -gcflags, so that packages that have not changed since the release come from the build cache.
 	command := exec.Command("go", "build", "-trimpath", "-gcflags=all=-dwarf=false", "-buildvcs=false", "-ldflags", flags,
 		"-o", filepath.Join(unfinished, "honua"), "./cmd/honua")
 	command.Dir = source

@@ -42,13 +42,13 @@ type damagedTable struct {
 	columns              []string
 	// limits has removed, added, moved and changed, as the layer states them or by default.
 	limits map[string]string
-	// bounds is nil unless the layer states them.
+	// bounds is nil unless the layer's change limits include bounds.
 	bounds *tableBounds
 	// damage is what the last load did.
 	damage []string
 }
 
-// tableBounds are close to the first load of a table, so that some damage leaves them.
+// tableBounds are a layer's bounds. They are set close to the table's first load, so that some kinds of damage exceed them.
 type tableBounds struct {
 	least, most              int
 	west, south, east, north float64

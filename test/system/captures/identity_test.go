@@ -54,7 +54,8 @@ func TestErasureFollowsTheRowsIntoViews(t *testing.T) {
 	m.serves("owners", 99, "place 18")
 }
 
-// The views and the policies stay the same, and each change reveals fewer rows than the limits allow.
+// Only the roles change, not the views or the row-level security policies. Each change reveals fewer rows than the change limits
+// allow, so the limits alone would not hold it back.
 func TestChangedRolesAwaitApproval(t *testing.T) {
 	t.Parallel()
 	m := newScenario(t, harness.Options{Nodes: 1})

@@ -57,7 +57,7 @@ func TestPrintedConfigurationLetsATableFluctuate(t *testing.T) {
 	}
 }
 
-// I29: the bounds that capture list prints fit a feed, and hold its damage.
+// I29: the bounds that capture list suggests let a feed's normal loads through, and hold back a damaged one.
 func TestListedBoundsFitAFeed(t *testing.T) {
 	t.Parallel()
 	m := newScenario(t, harness.Options{Nodes: 1})

@@ -24,7 +24,7 @@ const (
 	live       = "live"
 )
 
-// schema has fill(table, rows), which loads places along a parallel.
+// schema defines the procedure fill(table, rows), which loads points along a line of latitude.
 const schema = `
 CREATE PROCEDURE fill(name text, rows integer) LANGUAGE plpgsql AS $$ BEGIN EXECUTE format($f$
   CREATE TABLE IF NOT EXISTS %1$I (id integer PRIMARY KEY, name text, status text, owner text, geom geometry(Point, 4326));
@@ -35,7 +35,7 @@ END $$`
 // named lists the columns that most layers publish.
 const named = "properties: [{name: name, type: string}]"
 
-// scenario adds the steps and checks of captures to a team.
+// scenario extends team.Team with steps and checks for captures.
 type scenario struct{ *team.Team }
 
 // newScenario returns a team with the captured data source gis. Commits need no approval, unless options has policies.

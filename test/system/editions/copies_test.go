@@ -28,7 +28,7 @@ type event struct {
 	name    string
 	prepare func()
 	happen  func()
-	// changes are the layers that get another edition.
+	// changes are the layers that get a new edition from the event.
 	changes []string
 }
 
@@ -70,13 +70,13 @@ func (p *publisher) events(random *rand.Rand, replica *harness.Node) []event {
 			leader := p.Leader()
 			leader.Kill()
 			publishBoth()
-			leader.Start() // it serves the earlier editions until it has caught up
+			leader.Start() // the restarted node serves the earlier editions until it has caught up
 		}, both},
 	}
 }
 
-// I31: whatever happens to a cluster, each copy that a reader finishes is one published state, and a reader who starts again
-// succeeds. Some readers wait in the middle of their copies for each event, and others copy without pause.
+// I31: whatever happens to a cluster, each copy that a reader finishes equals one published load, and a reader who starts again
+// succeeds. Some readers pause in the middle of their copies while each event happens, and others copy continuously.
 func TestEveryFinishedCopyIsOnePublication(t *testing.T) {
 	random := rand.New(rand.NewPCG(seed.Get(t), 0))
 	p := newPublisher(t)
@@ -172,7 +172,7 @@ func copyWithoutPause(ctx context.Context, t *testing.T, random *rand.Rand, host
 	}
 }
 
-// waitingReaders has a reader for each layer, route and way, who waits after the first part of a copy.
+// waitingReaders has a reader for each combination of layer, route and way of copying. Each pauses after the first part of its copy.
 type waitingReaders struct {
 	t       *testing.T
 	all     []*waitingReader
@@ -187,7 +187,7 @@ type waitingReader struct {
 	err error
 }
 
-// startReaders returns when every reader waits, or has finished a copy of one part.
+// startReaders starts the readers, and returns once each has paused, or has finished because its copy had only one part.
 func startReaders(ctx context.Context, t *testing.T, routes [][]string) *waitingReaders {
 	readers := &waitingReaders{t: t, resumed: make(chan struct{})}
 	for _, layer := range []string{capturedLayer, fileLayer} {
@@ -215,7 +215,7 @@ func startReaders(ctx context.Context, t *testing.T, routes [][]string) *waiting
 	return readers
 }
 
-// resume lets the readers finish, and counts the copies of each layer that the nodes have ended.
+// resume lets the readers finish, and returns how many copies of each layer expired.
 func (readers *waitingReaders) resume() (expired map[string]int) {
 	close(readers.resumed)
 	wait.Done(readers.t, readers.ended.Wait)
@@ -225,15 +225,15 @@ func (readers *waitingReaders) resume() (expired map[string]int) {
 		case r.err == nil:
 		case !errors.Is(r.err, errExpired):
 			readers.t.Error(r.err)
-		case len(r.hosts) > 1: // the cache may have named a checksum from before the last event
+		case len(r.hosts) > 1: // count only direct readers, as the cache may have served a checksum from before the last event
 			expired[r.layer]++
 		}
 	}
 	return expired
 }
 
-// startAgain repeats the copies that were ended. The link of a 410 may be from a node that was still behind, so it allows a
-// few attempts. A cache that kept a reader from starting again would do so for an hour.
+// startAgain repeats the copies that expired. It allows a few attempts, because the link in a 410 response may come from a node
+// that was still behind. The retries cannot hide a stale response in the cache, which would stay there for an hour.
 func (readers *waitingReaders) startAgain(ctx context.Context) {
 	for _, r := range readers.all {
 		for attempt := 0; errors.Is(r.err, errExpired) && attempt < 3; attempt++ {
@@ -245,7 +245,7 @@ func (readers *waitingReaders) startAgain(ctx context.Context) {
 	}
 }
 
-// startCache runs nginx as a caching load balancer before the nodes, and returns its host and port.
+// startCache runs nginx as a caching load balancer in front of the nodes, and returns its host and port.
 func startCache(t *testing.T, nodes []string) string {
 	t.Helper()
 	dir := t.TempDir()

@@ -26,15 +26,15 @@ func (p *publisher) editionFiles(n *harness.Node) (paths []string) {
 	descriptors, err := filepath.Glob(fmt.Sprintf("/proc/%d/fd/*", n.PID()))
 	p.Must(err)
 	for _, descriptor := range descriptors {
-		if target, _ := os.Readlink(descriptor); strings.HasPrefix(target, folder) { // it may have been closed meanwhile
+		if target, _ := os.Readlink(descriptor); strings.HasPrefix(target, folder) { // the descriptor may have been closed meanwhile
 			paths = append(paths, target)
 		}
 	}
 	return paths
 }
 
-// beginDownloads has each node build both files of a layer. It returns a transfer of the GeoPackage from each, whose client
-// does not read.
+// beginDownloads makes each node build both files of a layer. It returns one GeoPackage response from each node with its body
+// unread, so that the transfer stalls.
 func (p *publisher) beginDownloads(layer string) (stalled []*http.Response) {
 	p.T.Helper()
 	for _, n := range p.Nodes {
@@ -69,13 +69,13 @@ func (p *publisher) expectErased(stalled []*http.Response) {
 	}
 }
 
-// I30: when honua capture erase or honua data remove has finished, no file of an edition has the value, not even one that
-// was being sent.
+// I30: once honua capture erase or honua data remove has finished, no file of an edition contains the erased value, not even a
+// file that was being sent.
 func TestErasureReachesTheFilesOfEditions(t *testing.T) {
 	p := newPublisher(t)
 	large := p.nextLoad()
 	for i := range large {
-		large[i].Name = strings.Repeat("x", 60_000) // more in all than the buffers of a connection hold
+		large[i].Name = strings.Repeat("x", 60_000) // so that the file exceeds the connection's buffers
 	}
 	large[len(large)-1].Name = forgotten
 	p.writeTable(large)

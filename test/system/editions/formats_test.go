@@ -23,7 +23,7 @@ import (
 	"github.com/honua-io/honua-gitops/test/pages"
 )
 
-// table is a file as another program reads it.
+// table is the content of a file, as an independent reader (Apache Arrow or GDAL) prints it.
 type table struct {
 	Geo struct {
 		Version       string
@@ -64,7 +64,7 @@ func readTable(t *testing.T, program string, args ...string) (read table) {
 	return read
 }
 
-// ownFiles have every type of column and geometry, and each kind of id.
+// ownFiles returns test files that cover every type of column and geometry, and each kind of id.
 func ownFiles() map[string]string {
 	collection := func(features ...string) string {
 		return `{"type":"FeatureCollection","features":[{"type":"Feature",` + strings.Join(features, `},{"type":"Feature",`) + "}]}"
@@ -138,7 +138,7 @@ func TestArrowAndGDALReadTheSameFeatures(t *testing.T) {
 
 // compareTables compares the columns of two files, whatever the order of their rows.
 func compareTables(t *testing.T, parquet, geoPackage table) {
-	// A GeoPackage has integer ids as its fid. It has others in a last column, also if a property has them already.
+	// A GeoPackage stores integer ids as its fid. It stores other ids in an extra last column, even if a property already has them.
 	fid, last := geoPackage.Columns[0], geoPackage.Columns[len(geoPackage.Columns)-6]
 	matched := map[string]bool{fid.Name: true, last.Name: last.Name == "id" || last.Name == "id_2"}
 	var others []column
@@ -219,7 +219,7 @@ func checkMetadata(t *testing.T, file table) {
 			t.Errorf("%s reaches %v, and the metadata state %v", c.Name, extreme, stated)
 		}
 	}
-	// Without crs and edges, coordinates are in CRS84 and edges are planar.
+	// The metadata must omit crs and edges, which then default to CRS84 and planar.
 	want := map[string]any{"encoding": "WKB", "geometry_types": types, "bbox": stated, "covering": map[string]any{"bbox": covering}}
 	inAnyOrder := cmp.FilterPath(
 		func(p cmp.Path) bool { return strings.Contains(p.GoString(), "geometry_types") },

@@ -40,7 +40,7 @@ func rowsOf(load int) (rows []row) {
 	return rows
 }
 
-// selection is a query, with what it does to the rows of a load.
+// selection is a query string, with a function that computes the query's expected result from the rows of a load.
 type selection struct {
 	query string
 	apply func([]row) []row
@@ -57,7 +57,7 @@ var (
 	}}
 )
 
-// loadOf returns the load that a copy equals.
+// loadOf returns the number of the load that copied equals, or an error if it matches no load exactly.
 func (s selection) loadOf(copied []row) (load int, err error) {
 	if len(copied) == 0 {
 		return 0, fmt.Errorf("I31: the copy is empty")
@@ -71,7 +71,7 @@ func (s selection) loadOf(copied []row) (load int, err error) {
 	return load, nil
 }
 
-// publisher loads the two layers of a cluster whose commits need no approval.
+// publisher publishes new loads of capturedLayer and fileLayer, in a cluster whose commits need no approval.
 type publisher struct {
 	*team.Team
 
@@ -130,7 +130,7 @@ func (p *publisher) deploy() {
 func (p *publisher) capture() {
 	p.T.Helper()
 	p.writeTable(p.nextLoad())
-	harness.Eventually(p.T, harness.DeployWithin, func() error { // a new leader or a restore may replace the capture
+	harness.Eventually(p.T, harness.DeployWithin, func() error { // retry, because a new leader or a restore may replace the capture
 		var answer struct {
 			Tables []struct {
 				Outcome string
@@ -148,7 +148,7 @@ func (p *publisher) capture() {
 	})
 }
 
-// servedByVoters returns an error unless every running voter serves a load.
+// servedByVoters returns an error unless every running voter serves the given load of layer.
 func (p *publisher) servedByVoters(layer string, load int) error {
 	for _, n := range p.Nodes {
 		if !n.Running() {

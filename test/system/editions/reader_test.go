@@ -30,7 +30,7 @@ import (
 // requestTimeout is how long a reader waits for a node, which may be frozen, before it asks the next one.
 const requestTimeout = 3 * time.Second
 
-// errExpired means that a server has ended a copy, because its edition is over.
+// errExpired means that a server refused to continue a copy, because its edition was replaced.
 var errExpired = errors.New("the edition has ended")
 
 // reader copies a layer. It sends each request to the next of its hosts.
@@ -39,13 +39,13 @@ type reader struct {
 	layer string
 	hosts []string
 	turn  int
-	// midway is called after each part of a copy but the last.
+	// midway is called after each part of a copy except the last.
 	midway func()
-	// fixed is the URL of a file by its checksum, to which the last 410 has pointed.
+	// fixed is the file URL, with a checksum, to which the last 410 response linked.
 	fixed string
 }
 
-// way is a way to copy a layer.
+// way is one method of copying a layer, such as by pinned pages or by byte ranges.
 type way struct {
 	name      string
 	selection selection
@@ -73,7 +73,8 @@ func ways() []way {
 	return all
 }
 
-// copyOnce returns the load that a finished copy equals, or errExpired. Any other error is a defect.
+// copyOnce copies the layer once, and returns the number of the load that the copy equals. An error that wraps errExpired is
+// expected when the edition changes. Any other error is a defect.
 func (r *reader) copyOnce(ctx context.Context, w way) (load int, err error) {
 	rows, err := w.copy(r, ctx, w.selection)
 	if err == nil {
@@ -122,7 +123,7 @@ func send(ctx context.Context, method, target string, headers []string) (harness
 	return harness.Response{Code: response.StatusCode, Header: response.Header, Body: body}, err
 }
 
-// document is a page of features, or an error.
+// document is the body of a response: a page of features, or a problem.
 type document struct {
 	Features []struct {
 		ID         int64

@@ -26,12 +26,12 @@ import (
 	"github.com/honua-io/honua-gitops/test/wait"
 )
 
-// snapshotReader is how the registry reads a download.
+// snapshotReader is the interface through which the registry reads a download from a data source.
 type snapshotReader interface {
 	ReadSnapshot(ctx context.Context, layer *model.Layer, q geo.Query, emit func([]byte) error) error
 }
 
-// loadTowns fills a table with rows that are named after their load. Every seventh has no rank.
+// loadTowns returns SQL that inserts count rows, each with load as its name. Every seventh row has no rank.
 func loadTowns(table, load string, from, count int) string {
 	return fmt.Sprintf(`INSERT INTO %s SELECT i, '%s', NULLIF(i %% 7, 0), ST_Point(i %% 180, i %% 80, 4326) FROM generate_series(%d, %d) i;`,
 		table, load, from, from+count-1)
@@ -41,7 +41,7 @@ func townsSchema(table string, count int) string {
 	return "CREATE TABLE " + table + " (id int PRIMARY KEY, name text, rank int, geom geometry(Point, 4326));" + loadTowns(table, "first", 1, count)
 }
 
-// download returns the features of a download, and calls meanwhile after the first one.
+// download returns the features of a download. It calls meanwhile, if not nil, after the first feature has arrived.
 func download(ctx context.Context, source registry.Source, table string, q geo.Query, meanwhile func()) (features []string, err error) {
 	if q.Limit == 0 {
 		q.Limit = geo.NoLimit
@@ -56,7 +56,7 @@ func download(ctx context.Context, source registry.Source, table string, q geo.Q
 	return features, err
 }
 
-// I31: a load that commits during a download is not in it. That also holds if it is sorted, and behind a pooler.
+// I31: a download does not see a load that commits while it runs, even if the download is sorted or goes through a connection pooler.
 func TestDownloadReadsOneSnapshot(t *testing.T) {
 	const rows = 12_000
 	d := newDatabase(t, postgres.ForTest(t), "snapshot", townsSchema("towns", rows))
@@ -98,7 +98,7 @@ func TestDownloadHasTheFeaturesOfThePages(t *testing.T) {
 	}
 }
 
-// csvOfCities downloads the layer of a serving, and returns the names of its features.
+// csvOfCities downloads the layer cities as CSV, and returns the names of its features.
 func (s *serving) csvOfCities(ctx context.Context) (status int, names []string, err error) {
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, s.server.URL+"/ogc/collections/cities/items?f=csv", nil)
 	if err != nil {
@@ -156,7 +156,8 @@ func TestReloadsFinishBesideVisitorsWhoDownloadWithoutPause(t *testing.T) {
 	wait.Done(t, visitors.Wait)
 }
 
-// Each download would take minutes. The sorted one spends them in its first fetch, and the other has no second connection.
+// Both downloads would take minutes, and must give way to a TRUNCATE. The sorted one spends that time in its first fetch. The
+// other has a pool of one connection, so it has no second connection on which to watch for waiting locks.
 func TestDownloadGivesWayToATruncate(t *testing.T) {
 	d := newDatabase(t, postgres.ForTest(t), "giveway", townsSchema("towns", 100_000)+`
 CREATE FUNCTION slow(int) RETURNS int LANGUAGE sql VOLATILE AS 'SELECT $1 FROM pg_sleep(0.001)';
@@ -224,7 +225,8 @@ func TestDownloadsLeaveAConnectionForOtherReaders(t *testing.T) {
 	wait.Done(t, downloads.Wait)
 }
 
-// One geometry that the database cannot convert fails the cursor. The next attempt has all rows, and that one without it.
+// A geometry that the database cannot convert makes the first attempt fail. The next attempt returns all rows, with a null
+// geometry in the affected row.
 func TestDownloadStartsAgainAfterAnUnconvertibleGeometry(t *testing.T) {
 	d := newDatabase(t, postgres.ForTest(t), "unconvertible", `
 CREATE TABLE plots (id int PRIMARY KEY, geom geometry(Point, 25832));

@@ -1,6 +1,6 @@
 //go:build failing
 
-// Package failing has tests that always fail, with a message that depends on everything a command has to repeat.
+// Package failing has tests that always fail. Their messages depend on every input that the logged command has to reproduce.
 package failing
 
 import (
@@ -21,7 +21,7 @@ func TestRun(t *testing.T) {
 	})
 }
 
-// Its name begins with that of TestRun, so a pattern without anchors selects it too.
+// This test's name begins with "TestRun", so an unanchored -run pattern for TestRun would select it too.
 func TestRunEach(t *testing.T) {
 	seed.Each(t, 3, func(t *testing.T, seed uint64) {
 		if seed == 43 {

@@ -17,7 +17,7 @@ import (
 // readerPassword is the password of the role honua, as which the nodes connect.
 const readerPassword = "pw-of-the-reader"
 
-// schema creates the reader of the PostGIS guide, who may select from every table that is created later.
+// schema creates the read-only role from the PostGIS guide, which may select from every table that is created later.
 const schema = `
 CREATE EXTENSION postgis;
 CREATE ROLE honua LOGIN PASSWORD '` + readerPassword + `';
@@ -28,7 +28,7 @@ type Team struct {
 	*harness.Cluster
 
 	T *testing.T
-	// Database is the server on which SQL runs. A test that promotes a standby replaces it.
+	// Database is the server on which the SQL method runs statements. A test that promotes a standby replaces it.
 	Database *postgres.Server
 	// Password is a reference to the reader's password, for use in a connection string.
 	Password string
@@ -62,7 +62,7 @@ func New(t *testing.T, options harness.Options) *Team {
 	return m
 }
 
-// secret writes a value to a file, and returns the reference that a node expands to it.
+// secret writes value to a file, and returns the ${file:…} reference that a node expands to that value.
 func (m *Team) secret(value string) string {
 	m.T.Helper()
 	file := filepath.Join(m.T.TempDir(), "secret")
@@ -100,8 +100,7 @@ func (m *Team) WriteSources(sources ...string) {
 	}
 }
 
-// Define writes a layer of points for every environment. from has the form source:table, and more has further YAML
-// fields.
+// Define writes a layer of points for every environment. from has the form source:table, and more holds any further YAML fields.
 func (m *Team) Define(id, from, more string) {
 	source, table, _ := strings.Cut(from, ":")
 	m.Repo.Write("environments/common/layers/"+id+".yaml", fmt.Sprintf(`services:
@@ -136,7 +135,7 @@ func (m *Team) AwaitDeployed(commit string) {
 	}
 }
 
-// Honua runs a command that must exit with a code, and print some text on stdout or stderr.
+// Honua runs a CLI command that must exit with code, and print want on stdout or stderr.
 func (m *Team) Honua(code int, want string, args ...string) {
 	m.T.Helper()
 	if r := m.CLI(args...).Expect(m.T, code); !strings.Contains(r.Out+r.Err, want) {

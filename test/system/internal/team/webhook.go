@@ -33,7 +33,7 @@ func newWebhook() *webhook { return &webhook{byID: map[string]Notification{}} }
 func (w *webhook) ServeHTTP(_ http.ResponseWriter, r *http.Request) {
 	var notification Notification
 	if json.NewDecoder(r.Body).Decode(&notification) != nil {
-		return // its sender was killed
+		return // the sending node was killed during the request
 	}
 	w.mu.Lock()
 	defer w.mu.Unlock()
