@@ -53,8 +53,9 @@ func (c *change) chainAudit() {
 	c.unchained = nil
 }
 
-// keepAudit keeps the present chain across a restore, so that sequences never go back and exports miss nothing (I16). A
-// cluster that has never served anything replaces a lost one, and continues the chain of its backup.
+// keepAudit keeps the cluster's current audit log across a restore, so that sequence numbers never decrease and exports miss no
+// record (I16). The exception is a pristine cluster, which has never served anything: it replaces a lost cluster, so it
+// continues the audit log of the backup.
 func (c *change) keepAudit(before *State, pristine bool) {
 	if pristine || before.meta.Format < format.AppendOnlyAudit {
 		return

@@ -11,7 +11,7 @@ import (
 
 const renamedRoads = "gis:roads"
 
-// newReviewLab returns a cluster in which captures and their rollbacks need two approvers who did not ask for them.
+// newReviewLab returns a cluster in which each capture or capture rollback needs two approvers other than its requester.
 func newReviewLab(t *testing.T) captureLab {
 	t.Helper()
 	l := newCaptureLabWith(t, reviewPolicy("first"))
@@ -30,13 +30,13 @@ func (l captureLab) changePolicy() {
 	l.ok(l.ask("admin", &pb.SetSettings{Settings: settings(environment("production", reviewPolicy("second")))}))
 }
 
-// hold records a load with some signs, and returns the id of its capture.
+// hold records a High risk capture with the given rows and signs, and returns its id.
 func (l captureLab) hold(rows string, signs ...string) string {
 	l.t.Helper()
 	return l.ok(l.readTable("", rows, limited(fsm.High, signs...))).Message
 }
 
-// holdRollback publishes a load, and returns the id of the rollback that undoes it.
+// holdRollback publishes a capture, requests a rollback of it, and returns the id of the waiting rollback.
 func (l captureLab) holdRollback() string {
 	l.t.Helper()
 	l.load("second rows")
@@ -63,14 +63,15 @@ func (l captureLab) recompare(comparison *pb.CaptureComparison) {
 	l.ok(l.lead(&pb.RecompareCapture{Fence: l.tableFence(), Comparison: comparison}))
 }
 
-// announces reports whether a step writes an audit record, as each announcement of a capture does.
+// announces runs step, and reports whether it announced a capture. It detects that by the audit record that each
+// announcement writes.
 func (l captureLab) announces(step func()) bool {
 	before := l.state.Meta().AuditSequence
 	step()
 	return l.state.Meta().AuditSequence > before
 }
 
-// readRenamed records the harmless capture of a commit that renames the data source.
+// readRenamed commits a version that renames the data source, and records a Low risk capture for that deployment.
 func (l captureLab) readRenamed(predecessors ...string) *fsm.Capture {
 	l.t.Helper()
 	comparison := limited(fsm.Low)

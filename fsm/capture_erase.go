@@ -22,7 +22,8 @@ func (t *tables) erased(c *Capture) bool {
 	return slices.ContainsFunc(t.erasuresOf(c), func(e *Erasure) bool { return c.Taken <= e.Through })
 }
 
-// erasuresOf returns the erasures of all origins of a capture. Most clusters have none, and then its scope is not parsed.
+// erasuresOf returns the erasures that are recorded for any origin of capture. Most clusters have no erasures, so the outer
+// loop runs at most once, and only serves to avoid parsing the capture's scope in that case.
 func (t *tables) erasuresOf(capture *Capture) (found []*Erasure) {
 	for range t.erasures.all("") {
 		for _, key := range erasureKeys(capture) {
@@ -38,8 +39,8 @@ func (t *tables) erasuresOf(capture *Capture) (found []*Erasure) {
 // Erasures yields the erasures, sorted by origin.
 func (s *State) Erasures() iter.Seq[*Erasure] { return tablesOf(s).erasures.all("") }
 
-// CapturesFrom returns the captures of all environments that have one of some origins. A capture without a file has no scope,
-// and counts if its table ever had one of the origins that a scope would tell.
+// CapturesFrom returns the captures, in all environments, that were read from any of origins. A capture whose file was released
+// has lost its scope, which named its origin. It is therefore matched against every origin that its table has ever had.
 func (s *State) CapturesFrom(origins []string) []*Capture { return tablesOf(s).capturesFrom(origins) }
 
 func (t *tables) capturesFrom(origins []string) (found []*Capture) {
@@ -55,7 +56,8 @@ func (t *tables) capturesFrom(origins []string) (found []*Capture) {
 	return found
 }
 
-// possibleKeys is erasureKeys for a capture that may have lost its scope, given the origins of its table.
+// possibleKeys is like erasureKeys, but also works for a released capture, which has lost its scope. For such a capture it
+// falls back on ofTable, the list of all origins that the capture's table has had.
 func possibleKeys(capture *Capture, ofTable []string) []string {
 	if capture.Retained {
 		return erasureKeys(capture)
@@ -158,8 +160,9 @@ func (c *change) dropErased(t *CapturedTable) {
 	c.decideTable(t)
 }
 
-// readTime returns the Taken of rows from the source of a capture, or refuses them if their read began before an erasure.
-// It goes by the ordinal that the leader knew then, so that no clock decides.
+// readTime returns the value of Capture.Taken for a new read of the table that source came from: taken, moved past any erasure
+// of that table. It refuses a read that began before such an erasure. To be independent of clocks, it decides that by ordinal,
+// the state's ordinal that the leader saw when the read began.
 func (c *change) readTime(source *Capture, taken int64, ordinal uint64) (int64, error) {
 	for _, e := range c.erasuresOf(source) {
 		if ordinal < e.Ordinal {

@@ -77,12 +77,12 @@ func TestI30RestoreRefusesAnErasedCapture(t *testing.T) {
 		fsm.ClassAborted, fsm.ReasonErased)
 }
 
-// roadsIn returns the origin of the table roads in a database. The lab's first capture is from the database "".
+// roadsIn returns the origin of the table roads in the given database. The lab's first capture has an empty database name.
 func roadsIn(database string) string { return fsm.CaptureOrigin("roads", database) }
 
 func scopeIn(database string) []byte { return fmt.Appendf(nil, `{"database": %q}`, database) }
 
-// readFrom records a harmless read of a database that began after all erasures, and returns the id of its capture.
+// readFrom records a Low risk capture from database, whose read began after all erasures so far. It returns the capture's id.
 func (l captureLab) readFrom(database, rows string, taken int64) string {
 	l.t.Helper()
 	return l.ok(l.propose(roads, rows, &pb.CreateCapture{
@@ -90,7 +90,7 @@ func (l captureLab) readFrom(database, rows string, taken int64) string {
 	})).Message
 }
 
-// loadFrom is readFrom, and publishes the capture.
+// loadFrom is like readFrom, but also publishes the capture.
 func (l captureLab) loadFrom(database, rows string, taken int64) string {
 	l.t.Helper()
 	return l.ok(l.publishCapture(l.readFrom(database, rows, taken))).Message
@@ -187,10 +187,10 @@ func TestCapturesFromAnOriginIncludeThoseWithoutAScope(t *testing.T) {
 	}
 }
 
-// In each case, the database gis is erased.
+// Each case erases the captures that were read from the database "gis".
 func TestI30ErasureRequestsAReadOnlyForCapturesInUse(t *testing.T) {
 	for name, test := range map[string]struct {
-		// The databases of an earlier capture, of the served one and of the waiting one.
+		// These name the databases from which an earlier capture, the served capture and the waiting capture were read.
 		earlier, served, waiting string
 		retired                  bool
 		wantRead, wantWaiting    bool
@@ -219,7 +219,7 @@ func TestI30ErasureRequestsAReadOnlyForCapturesInUse(t *testing.T) {
 	}
 }
 
-// A new sequence would void the read that is under way.
+// If the erasure changed the sequence of an unrelated table, the result of a read in progress would be refused as stale.
 func TestErasureLeavesOtherTablesUntouched(t *testing.T) {
 	l := newErasureLab(t)
 	sequence := l.table().Sequence
@@ -229,7 +229,7 @@ func TestErasureLeavesOtherTablesUntouched(t *testing.T) {
 	}
 }
 
-// I30: the upload is in the replicated state, and may have the erased rows.
+// I30: an uploaded backup is part of the replicated state, and may contain the erased rows.
 func TestErasureDropsAnUploadedBackup(t *testing.T) {
 	l := newErasureLab(t)
 	digest := l.bringBackup(l.save(), 10_000)
@@ -328,7 +328,7 @@ func TestI30RestoreKeepsTheWiderOfTwoErasures(t *testing.T) {
 	}
 }
 
-// I30: backups outlast the files and the records of captures.
+// I30: a backup can still contain a capture after the cluster has dropped its file and record, so its origin must stay erasable.
 func TestTableRemembersTheOriginsOfReleasedCaptures(t *testing.T) {
 	l := newErasureLab(t)
 	l.loadFrom("gis", "second rows", l.now)

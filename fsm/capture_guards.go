@@ -8,7 +8,7 @@ import (
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
-// guards are what an environment remembers against changed captures of a table. Each makes them need approval.
+// guards are the reasons, remembered from a table's past, for which any capture that changes its rows needs approval.
 type guards struct {
 	rejection, rollback, removal, approveAlways bool
 }
@@ -31,7 +31,8 @@ func (g guards) with(other guards) guards {
 	}
 }
 
-// guardsAgainst returns the guards of one record that concern a capture.
+// guardsAgainst returns the guards of t that apply to capture. A rejection or a rollback does not apply to a capture that has
+// the accepted rows, unless its effect is CHANGED.
 func (t *CapturedTable) guardsAgainst(capture *Capture) guards {
 	g := t.guards()
 	if t.accepts(capture.Content) && capture.Comparison.effect() != pb.CaptureEffect_CAPTURE_EFFECT_CHANGED {
@@ -41,12 +42,12 @@ func (t *CapturedTable) guardsAgainst(capture *Capture) guards {
 	return g
 }
 
-// accepts reports whether some rows are those that were published when the table's rejection or rollback began.
+// accepts reports whether content is the digest of the rows that were published when the table's rejection or rollback began.
 func (t *CapturedTable) accepts(content string) bool {
 	return content != "" && content == t.AcceptedContent
 }
 
-// guardsOf returns all guards that concern a capture of a table.
+// guardsOf returns all guards that apply to a capture of table t, including those of related tables.
 func (c *change) guardsOf(t *CapturedTable, capture *Capture) guards {
 	if c.meta.Format < format.TableIdentities {
 		protected := c.base.withProtection(*t, capture.Comparison.Predecessors)
@@ -54,9 +55,9 @@ func (c *change) guardsOf(t *CapturedTable, capture *Capture) guards {
 	}
 	g := t.guardsAgainst(capture)
 	if capture.DeploymentID == "" {
-		return g // a table in use has its own copy of each guard: see spreadGuard
+		return g // an active table has its own copy of its relatives' guards: see spreadGuard
 	}
-	if !c.hasGuards(t.Environment) { // the leader asks for each table at each step of a deployment
+	if !c.hasGuards(t.Environment) { // a shortcut: the leader calls this per table at each step of a deployment
 		return g
 	}
 	relatives := c.relativesOf(t)
@@ -64,9 +65,9 @@ func (c *change) guardsOf(t *CapturedTable, capture *Capture) guards {
 		g = g.with(other.guardsAgainst(capture))
 	}
 	if t.Use != nil {
-		return g // tables that are served hold back no other (I28)
+		return g // a table that is already served is not held back by others (I28)
 	}
-	for _, other := range relatives.sharing { // or a new view of a table would publish its refused rows
+	for _, other := range relatives.sharing { // otherwise a new view could publish the refused rows of its table
 		shared := other.guards()
 		g = g.with(guards{rejection: shared.rejection, rollback: shared.rollback})
 	}
@@ -108,8 +109,9 @@ func (t *CapturedTable) inheritGuards(former *CapturedTable) {
 	}
 }
 
-// spreadGuard begins a guard for a table, and for its relatives that are served: their next read would find the same
-// rows. The caller stores t. Relatives that are not served inherit the guard when they are.
+// spreadGuard calls begin to set a guard on t, and on each related record that is being served, because the next read of
+// that record would find the same rows. The caller stores t. A related record that is not served now inherits the guard
+// once it is served.
 func (c *change) spreadGuard(t *CapturedTable, begin func(*CapturedTable)) {
 	guard := func(record *CapturedTable) {
 		if last := c.lastPublished(record); last != nil && record.Rejected == "" && !record.AfterRollback {
@@ -142,7 +144,8 @@ func (c *change) noteRejection(t *CapturedTable, capture *Capture) {
 	c.rejectInPredecessors(t, capture)
 }
 
-// rejectInPredecessors is spreadGuard in format 8, which knows only the tables from which the same layers are still served.
+// rejectInPredecessors is the format 8 equivalent of spreadGuard. Format 8 has no table identities, so it can pass the
+// rejection only to the capture's predecessors: the tables from which its layers are still served.
 func (c *change) rejectInPredecessors(t *CapturedTable, capture *Capture) {
 	for _, name := range capture.Comparison.Predecessors {
 		known := c.capturedTables.get(join(t.Environment, name))
@@ -169,7 +172,7 @@ func (c *change) noteRollback(t *CapturedTable, rollback *Capture) {
 	t.AcceptedContent = rollback.Content
 }
 
-// settleGuards ends the guards that the publication of a capture settles.
+// settleGuards ends the guards of t that are no longer needed once capture is published.
 func (c *change) settleGuards(t *CapturedTable, capture *Capture) {
 	switch {
 	case capture.reviewed():
@@ -181,16 +184,18 @@ func (c *change) settleGuards(t *CapturedTable, capture *Capture) {
 	}
 }
 
-// reviewed reports whether a capture needed approval for its rows.
+// reviewed reports whether the capture needed approval, and is not a rollback.
 func (c *Capture) reviewed() bool { return c.Required > 0 && c.RollbackTo == "" }
 
-// noteReturnOfRows ends a rejection after a read that changes nothing for readers.
+// noteReturnOfRows ends the rejection of t if published shows that the table has returned to its rows from before the
+// rejection. Before format 9, any read that changes nothing for readers ends it.
 func (c *change) noteReturnOfRows(t *CapturedTable, published *Capture) {
 	if c.meta.Format < format.TableIdentities {
 		t.forgetRejection()
 		return
 	}
-	// That readers notice nothing is not enough: a commit may have hidden the rejected values, and another may show them.
+	// The content must match. It is not enough that readers see no change, because a commit may have hidden the rejected
+	// values, and a later commit could reveal them again.
 	if t.Rejected == "" || !t.accepts(published.Content) {
 		return
 	}
@@ -204,8 +209,9 @@ func (c *change) noteReturnOfRows(t *CapturedTable, published *Capture) {
 	t.forgetRejection()
 }
 
-// settleFormerNames ends the guards that a table has under names that no layer uses, once a capture of it was approved.
-// Only those end that made the capture wait, because another role or layer may have shown other columns.
+// settleFormerNames runs when a capture is published. If the capture was approved, it ends the guards on the table's other
+// records that no layer uses any more, but only if those guards made the capture wait. Other guards stay, because they may
+// concern columns that a different role or layer showed, and that the approvers did not see.
 func (c *change) settleFormerNames(t *CapturedTable, capture *Capture) {
 	if c.meta.Format < format.TableIdentities || !capture.reviewed() {
 		return
@@ -236,7 +242,8 @@ func (t *CapturedTable) forgetRejection() {
 	}
 }
 
-// effect returns what a comparison of any format means for readers.
+// effect returns what the capture means for readers. Before format 9, the Effect field is unset, so the result is derived from
+// Covered and Invisible.
 func (c *CaptureComparison) effect() pb.CaptureEffect {
 	effect := pb.CaptureEffect_CAPTURE_EFFECT_CHANGED
 	switch {

@@ -8,24 +8,27 @@ import (
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
-// maxDormantTables limits how many records an environment keeps of tables that no version needs and no guard protects.
+// maxDormantTables limits how many records of dormant tables an environment keeps. Records that have a guard do not count, and
+// are never dropped.
 const maxDormantTables = 500
 
-// TableHistory is what an environment remembers of one database table. A table has a record for each name under which it
-// was captured, and that name changes with the id of its data source and with its spelling.
+// TableHistory is what an environment remembers of one database table. A table has a record for each name under which it was
+// captured, because the name includes the id of the data source, and the table as the layer spells it.
 type TableHistory struct {
-	// Same are the records of the table itself, under any name and role. The one that was asked for is first, if it exists.
+	// Same has the records of the table itself, under any name and database role. The record with the requested name comes
+	// first, if it exists.
 	Same []*CapturedTable
-	// Former are those of other tables that its layers read last.
+	// Former has the records of other tables, from which this table's layers were last read.
 	Former []*CapturedTable
 
-	// sharing are those of the remaining tables with a common base table, such as a view of it.
+	// sharing has the records of any further tables that share a base table with this one, such as a view of it.
 	sharing []*CapturedTable
 	tables  *tables
 }
 
-// TableHistory answers which table a name and an identity stand for, and what an environment remembers of it. Approvals,
-// erasures, rollbacks and the commands that take a layer all ask here. Either argument may be empty.
+// TableHistory returns the records of the table that has the given name or identity, and those of related tables. Either name
+// or id may be empty. Approvals, erasures, rollbacks and commands that take a layer all use it, so that they agree on which
+// records belong to a table.
 func (s *State) TableHistory(environment, name string, id *pb.TableIdentity) TableHistory {
 	return tablesOf(s).history(environment, name, id)
 }
@@ -35,7 +38,7 @@ func (t *tables) history(environment, name string, id *pb.TableIdentity) TableHi
 	relations := id.GetRelations()
 	if own := t.capturedTables.get(join(environment, name)); own != nil {
 		h.Same = append(h.Same, own)
-		relations = slices.Concat(relations, own.Relations) // only a read knows how the database resolves the name
+		relations = slices.Concat(relations, own.Relations) // these add the name as the database resolved it
 	}
 	for other := range t.capturedTables.all(environment + "\x00") {
 		switch {
@@ -51,7 +54,7 @@ func (t *tables) history(environment, name string, id *pb.TableIdentity) TableHi
 	return h
 }
 
-// relativesOf returns the history of a record without that record, of which the caller has a newer copy.
+// relativesOf returns the history of table, but omits the stored record of table itself, because the caller has a newer copy.
 func (t *tables) relativesOf(table *CapturedTable) TableHistory {
 	id := &pb.TableIdentity{Layers: table.Layers, Relations: table.Relations, BaseTables: table.BaseTables}
 	h := t.history(table.Environment, table.Name, id)
@@ -62,7 +65,7 @@ func (t *tables) relativesOf(table *CapturedTable) TableHistory {
 // Records returns the records of the table, and those of its layers' former tables.
 func (h TableHistory) Records() []*CapturedTable { return slices.Concat(h.Same, h.Former) }
 
-// LastPublished returns the capture that readers of the table or of its layers got last, or nil. Its file may be gone.
+// LastPublished returns the most recently published capture among Records, or nil. The capture's file may have been released.
 func (h TableHistory) LastPublished() (last *Capture) {
 	for _, record := range h.Records() {
 		published := h.tables.lastPublished(record)
@@ -87,7 +90,7 @@ func (t *tables) lastPublished(record *CapturedTable) *Capture {
 	return nil
 }
 
-// intersect reports whether a sorted list has an element of another list.
+// intersect reports whether the two lists have an element in common. Only the first has to be sorted.
 func intersect(sorted, other []string) bool {
 	return slices.ContainsFunc(other, func(text string) bool {
 		_, found := slices.BinarySearch(sorted, text)
@@ -95,7 +98,7 @@ func intersect(sorted, other []string) bool {
 	})
 }
 
-// noteIdentity adds what a read knows of a table to its record.
+// noteIdentity adds the layers and relations of id to the record. If id has base tables, they replace the recorded ones.
 func (t *CapturedTable) noteIdentity(id *pb.TableIdentity) {
 	t.Layers = union(t.Layers, id.GetLayers())
 	t.Relations = union(t.Relations, id.GetRelations())
@@ -104,11 +107,11 @@ func (t *CapturedTable) noteIdentity(id *pb.TableIdentity) {
 	}
 }
 
-// succession is how the tables of an environment change with an activation or a restore.
+// succession describes the switch from one version of an environment to the next, in an activation or a restore.
 type succession struct {
 	// before is the state in which the earlier version is active.
 	before *State
-	// uses has the tables of the new version by name, and layers has their layers.
+	// uses has the captured tables of the new version, by name. layers is the set of layers that read them.
 	uses   map[string]*pb.CaptureUse
 	layers map[string]bool
 }
@@ -124,14 +127,15 @@ func newSuccession(before *State, uses []*pb.CaptureUse) succession {
 	return s
 }
 
-// succeed returns a copy of a record with what it inherits when the new version becomes active.
+// succeed returns t as it must be once the new version is active: with its new layers, and with the guards and the history of
+// the tables that it takes over from.
 func (c *change) succeed(s succession, t CapturedTable) CapturedTable {
 	use := s.uses[t.Name]
 	predecessors := use.GetPredecessors()
 	if c.meta.Format < format.TableIdentities {
 		return s.before.asSuccessor(t, predecessors)
 	}
-	if t.Waiting == "" { // otherwise a waiting deployment may still give it these layers
+	if t.Waiting == "" { // with a waiting capture, a deployment may still move these layers to t
 		t.Layers = slices.DeleteFunc(slices.Clone(t.Layers), func(layer string) bool { return s.layers[layer] })
 	}
 	t.RefusedFor = ""
@@ -139,7 +143,8 @@ func (c *change) succeed(s succession, t CapturedTable) CapturedTable {
 		t.AfterApproveAlways = t.guards().approveAlways
 		return t
 	}
-	// Nobody has read the table while no layer showed it, so an earlier capture may have rows that were deleted (I30).
+	// The table was not read while no layer used it, so its old capture may contain rows that have been deleted since.
+	// Request a new read (I30).
 	if t.Use == nil && use.GetCaptureId() != t.Waiting {
 		c.requestRead(&t)
 	}
@@ -148,7 +153,8 @@ func (c *change) succeed(s succession, t CapturedTable) CapturedTable {
 	relatives := tablesOf(s.before).relativesOf(&t)
 	for _, other := range relatives.Records() {
 		hadLayer := intersect(other.Layers, use.GetLayers())
-		// A table that stays in use got the guards of its other names when those began, and may have ended its own since.
+		// If t was already in use, spreadGuard gave it the guards of other when they began, and an approval may have ended them
+		// for t since. Do not inherit them again, unless t takes over a layer from other.
 		if !hadLayer && t.Use != nil {
 			continue
 		}
@@ -158,7 +164,7 @@ func (c *change) succeed(s succession, t CapturedTable) CapturedTable {
 		}
 	}
 	t = s.before.asSuccessor(t, predecessors)
-	t.AfterApproveAlways = t.AfterApproveAlways && !use.GetApproveAlways() // the setting itself guards the table again
+	t.AfterApproveAlways = t.AfterApproveAlways && !use.GetApproveAlways() // redundant while approval: always is set
 	return t
 }
 
@@ -171,7 +177,8 @@ func (c *change) retireTable(t *CapturedTable) {
 	c.decideTable(t)
 }
 
-// trimDormantTables drops the dormant records beyond maxDormantTables that were read longest ago.
+// trimDormantTables keeps the maxDormantTables most recently read dormant records, and drops the rest. It never drops a
+// record that has a guard.
 func (c *change) trimDormantTables(environment string) {
 	dormant := slices.DeleteFunc(slices.Collect(c.capturedTables.all(environment+"\x00")), func(t *CapturedTable) bool {
 		return !t.Dormant || t.guards() != guards{}

@@ -9,7 +9,7 @@ import (
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
-// withTables returns a change in format 9 that has some records, in production unless they name another environment.
+// withTables returns a change in format 9 that contains the given table records. Their environment defaults to production.
 func withTables(tables ...CapturedTable) *change {
 	c := newChange(New(), Entry{Index: 1}, nil)
 	c.meta.Format = format.TableIdentities

@@ -27,16 +27,16 @@ func (c *Capture) SameOrigin(other *Capture) bool {
 	return sameRelation || originOf(c.Table, c.Scope) == originOf(other.Table, other.Scope)
 }
 
-// erasureKeys returns the origins whose erasure covers a capture that has its scope.
+// erasureKeys returns the origins under which an erasure covers capture. The capture must still have its scope.
 func erasureKeys(capture *Capture) []string {
 	origin := originOf(capture.Table, capture.Scope)
-	if capture.Relation == "" { // nobody knows from which tables its rows come
+	if capture.Relation == "" { // it predates format 9, so its base tables are unknown
 		return []string{origin, anyTableOf(origin)}
 	}
 	return append([]string{origin, anyTableOf(capture.Relation)}, capture.BaseTables...)
 }
 
-// anyTableOf returns the origin that stands for every table in the database of an origin or a relation.
+// anyTableOf returns the wildcard origin that matches every table in the same database as origin, which may also be a relation.
 func anyTableOf(origin string) string {
 	return CaptureOrigin("*", origin[strings.LastIndex(origin, "@")+1:])
 }
@@ -82,8 +82,8 @@ func (s *State) asSuccessor(t CapturedTable, predecessors []string) CapturedTabl
 	return s.withProtection(t, predecessors)
 }
 
-// moveHistory gives the records of a table's captures to the table that has taken over its layers, if there is one.
-// From format 9 on, the table's own record stays instead.
+// moveHistory reassigns the capture records of t to the table that has taken over its layers, if there is one. It is used only
+// before format 9, which keeps the record of t instead.
 func (c *change) moveHistory(t *CapturedTable) {
 	for successor := range c.capturedTables.all(t.Environment + "\x00") {
 		if !slices.Contains(successor.Predecessors, t.Name) {

@@ -100,8 +100,8 @@ func (c *change) recordKnownRows(t *CapturedTable, command *pb.RecordRead) {
 	}
 }
 
-// amendCapture adds to the published capture what a read of the same rows has found out about them. An erased one stays as
-// it is, because other base tables could take it out of its erasure.
+// amendCapture updates the published capture with the relation, base tables and scope from a later read of the same rows. It
+// does not update an erased capture, because with different base tables the erasure might no longer cover it.
 func (c *change) amendCapture(t *CapturedTable, command *pb.RecordRead) {
 	known := c.captures.get(t.Published())
 	if known == nil || command.GetIdentity() == nil {
@@ -115,7 +115,8 @@ func (c *change) amendCapture(t *CapturedTable, command *pb.RecordRead) {
 	amended.Relation = command.GetRelation()
 	amended.BaseTables = union(known.BaseTables, command.GetIdentity().GetBaseTables())
 	amended.Scope = command.GetScope()
-	// The erasure of a table that it now turns out to share may be newer than the capture, but not than this read.
+	// The new base tables may bring the capture under an erasure of another table. If this read began after that erasure, the
+	// rows are still valid, so the capture gets the time of this read. Otherwise the capture is left unchanged.
 	taken, err := c.readTime(&amended, command.GetTakenMs(), command.GetOrdinal())
 	if err != nil {
 		return

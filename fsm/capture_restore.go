@@ -41,7 +41,8 @@ func (c *change) restoreCaptures(before *State, command *pb.RestoreBackup) error
 	return nil
 }
 
-// useRestoredTables is activateCaptures for a restore.
+// useRestoredTables gives each table of an environment the capture that serves the restored version, as activateCaptures
+// does for a deployment.
 func (c *change) useRestoredTables(before *State, environment string, command *pb.RestoreBackup) {
 	next := newSuccession(before, slices.DeleteFunc(slices.Clone(command.GetCaptures()), func(use *pb.CaptureUse) bool {
 		return use.GetEnvironment() != environment
@@ -62,29 +63,32 @@ func (c *change) useRestoredTables(before *State, environment string, command *p
 	}
 }
 
-// wasForgotten reports whether a restore brings back a table of which a running environment has no record any more. Nobody
-// has read it meanwhile, so its capture may have rows that were deleted (I30).
+// wasForgotten reports whether the restore brings back table t into a running environment that had already dropped its record.
+// The table has not been read since, so the restored capture may contain rows that have been deleted (I30).
 func (c *change) wasForgotten(before *State, t *CapturedTable) bool {
 	env := before.Environment(t.Environment)
 	running := env != nil && env.Active != nil
 	return c.meta.Format >= format.TableIdentities && running && before.CapturedTable(t.Environment, t.Name) == nil
 }
 
-// keepGuardsOfBackup reconciles a restored record with the other of the two states.
+// keepGuardsOfBackup adjusts the record t during a restore. before is the state that the restore replaces, and c.base is the
+// backup. If only the backup has the table, t loses a waiting capture that is no longer waiting. If both states have it, t
+// comes from before, and also inherits the guards of a backup that was made by a different cluster.
 func (c *change) keepGuardsOfBackup(before *State, t *CapturedTable) {
 	saved := c.base.CapturedTable(t.Environment, t.Name)
 	switch {
 	case before.CapturedTable(t.Environment, t.Name) == nil:
-		// Its waiting capture may have been decided since, and be on record under another name.
+		// The capture that was waiting in the backup may have been decided since, under another name of the table.
 		if waiting := c.captures.get(t.Waiting); waiting == nil || !waiting.State.Waiting() {
 			t.Waiting = ""
 		}
 	case saved != nil && c.base.meta.ClusterID != before.meta.ClusterID:
-		t.inheritGuards(saved) // a new cluster has never heard of these decisions, so it cannot have ended them
+		t.inheritGuards(saved) // this cluster never knew the backup's guards, so it cannot have ended them
 	}
 }
 
-// matchRestoredCaptures gives the captures of a backup what format 9 knows of their rows.
+// matchRestoredCaptures makes sure that the rows of removed files are still refused after a restore, by applying the removals
+// in before to the backup's captures. A backup from before format 9 is upgraded instead, which has the same effect.
 func (c *change) matchRestoredCaptures(before *State) {
 	if c.base.meta.Format < format.TableIdentities {
 		c.upgradeCaptures()
@@ -93,13 +97,14 @@ func (c *change) matchRestoredCaptures(before *State) {
 	for gone := range before.DataFiles() {
 		saved := c.base.DataFile(gone.SHA256)
 		if gone.RemovedAtMs == 0 || (saved != nil && saved.RemovedAtMs != 0 && saved.RemovedRows == "") {
-			continue // the backup has dealt with that removal
+			continue // not removed, or the backup has already guarded its tables against this removal
 		}
 		c.noteRemovedRows(c.dataFiles.get(gone.SHA256), c.tablesThatHad(gone.SHA256))
 	}
 }
 
-// WithoutCaptures returns the state of a backup without the files of its captures. What was decided about them stays.
+// WithoutCaptures returns a copy of a backup's state without the files of its captures. The records of the captures and the
+// guards of their tables remain.
 func (s *State) WithoutCaptures() *State {
 	c := newChange(s, Entry{Index: s.meta.Index, Term: s.meta.Term}, nil)
 	for known := range c.capturedTables.all("") {
@@ -117,7 +122,7 @@ func (s *State) WithoutCaptures() *State {
 	return c.commit()
 }
 
-// withoutCapture returns the same settings without a capture. u may be nil.
+// withoutCapture returns a copy of u without its CaptureID, or nil if u is nil.
 func (u *TableUse) withoutCapture() *TableUse {
 	if u == nil {
 		return nil
@@ -137,8 +142,9 @@ func (c *change) adoptTables(from *State) {
 			c.capturedTables.put(t)
 		}
 		for capture := range tablesOf(from).capturesOf(t.Environment, t.Name) {
-			// Format 8 moves the records of a renamed table, so the two states can have one capture under two names.
-			// Replacing the present record would undo its decisions, and leak the reference to its file.
+			// Format 8 reassigns captures when a table is renamed, so the current state and the backup can have the same
+			// capture under two table names. Overwriting the current record would undo the decisions about it, and leak the
+			// reference to its file.
 			present := c.meta.Format >= format.TableIdentities && c.captures.get(capture.ID) != nil
 			if !present && (known == nil || !capture.State.Waiting()) {
 				c.adoptCapture(from, *capture)

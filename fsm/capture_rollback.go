@@ -94,8 +94,8 @@ func (c *change) captureRollbackTarget(t *CapturedTable, id string) (*Capture, e
 	return nil, refuse(ClassPrecondition, "no_target", "table %s has no earlier capture that is retained and serves its layers", t.Name)
 }
 
-// hashesOfRows returns the hashes by which the rows of a capture are known, which may be nil: that of its file, that of
-// its content, and that of the same rows in the layout of 0.7.0, which some scopes have.
+// hashesOfRows returns the hashes that identify the rows of capture: the hash of its file, the digest of its content and, if
+// its scope records one, the hash that the file would have in the layout of 0.7.0. capture may be nil.
 func hashesOfRows(capture *Capture) []string {
 	if capture == nil {
 		return nil

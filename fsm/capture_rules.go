@@ -13,32 +13,33 @@ const (
 	reasonRollback       = "rollback"
 )
 
-// captureCase is all that decides whether a capture needs approval.
+// captureCase holds the inputs that decide whether a capture needs approval.
 type captureCase struct {
 	policy  *Policy
 	guards  guards
 	capture *Capture
 }
 
-// approvalRule is one step of that decision. A rule with a reason adds it. A rule without one is an exemption: no later
-// rule is asked, but the reasons of earlier ones stand.
+// approvalRule is one step in deciding whether a capture needs approval. If a rule with a reason applies, the capture needs
+// approval for that reason. A rule without a reason is an exemption: if it applies, the later rules are skipped, but the
+// reasons collected so far remain.
 type approvalRule struct {
 	applies func(captureCase) bool
 	reason  string
 }
 
-// approvalRules is the decision, in the order in which it is made. A guard comes before each exemption that could let
-// the rows pass which it guards against.
+// approvalRules lists the rules in the order in which they are evaluated. Each guard must come before any exemption that would
+// otherwise let the guarded rows through.
 var approvalRules = []approvalRule{
 	{captureCase.isReviewedRollback, reasonRollback},
-	{captureCase.isRollback, ""},  // readers have had these rows
+	{captureCase.isRollback, ""},  // these rows were published before
 	{captureCase.isUnchanged, ""}, // readers get the same features
 
-	{captureCase.afterRejection, reasonAfterRejection}, // or a slightly smaller copy of the rejected load would pass
+	{captureCase.afterRejection, reasonAfterRejection}, // otherwise a slightly smaller copy of the rejected load would pass
 	{captureCase.afterRollback, ReasonAfterRollback},
 	{captureCase.isWidened, ""}, // the commit's approval covers what it reveals, unless somebody refused those rows
 	{captureCase.afterRemoval, reasonAfterRemoval},
-	{captureCase.wasAlwaysApproved, reasonApproveAlways}, // or a commit could end that, and bring changed rows along
+	{captureCase.wasAlwaysApproved, reasonApproveAlways}, // otherwise the commit that removes the setting could publish any rows
 
 	{captureCase.isFirst, ""}, // the approval of its deployment covers it
 	{captureCase.becomesAlwaysApproved, reasonApproveAlways},
@@ -46,7 +47,8 @@ var approvalRules = []approvalRule{
 	{captureCase.isRisky, ReasonRisk},
 }
 
-// approvalRulesOfFormat8 is the decision of formats 7 and 8, which exempt a first capture before they ask the guards.
+// approvalRulesOfFormat8 lists the rules of formats 7 and 8. Unlike approvalRules, they exempt a first capture before
+// they check the guards.
 var approvalRulesOfFormat8 = []approvalRule{
 	{captureCase.isReviewedRollback, reasonRollback},
 	{captureCase.isRollback, ""},
@@ -59,7 +61,7 @@ var approvalRulesOfFormat8 = []approvalRule{
 	{captureCase.afterRejection, reasonAfterRejection},
 }
 
-// approvalReasons says why a capture needs approval: nil if it does not.
+// approvalReasons returns the reasons why the capture needs approval, or nil if it needs none.
 func (c captureCase) approvalReasons(stateFormat uint32) (reasons []string) {
 	rules := approvalRules
 	if stateFormat < format.TableIdentities {
@@ -108,7 +110,8 @@ func (c captureCase) isRisky() bool {
 	return c.capture.Comparison.Risk >= threshold
 }
 
-// captureApprovalReasons says why a capture of a table needs approval now: nil if it does not.
+// captureApprovalReasons returns the reasons why a capture of t needs approval under the current policy and guards, or
+// nil if it needs none.
 func (c *change) captureApprovalReasons(t *CapturedTable, capture *Capture) []string {
 	policy := policyInForce(c.meta.Settings, c.environments.get(t.Environment), t.Environment)
 	return captureCase{policy: policy, guards: c.guardsOf(t, capture), capture: capture}.approvalReasons(c.meta.Format)

@@ -69,7 +69,7 @@ func TestGuardsComeBeforeExemptions(t *testing.T) {
 	}
 }
 
-// Logs of format 8 have to replay to the same states.
+// The old order of the rules must stay in format 8, so that replaying an old Raft log produces the same state.
 func TestDeploymentCoversAGuardedCaptureOnlyInFormat8(t *testing.T) {
 	covered := &Capture{Comparison: CaptureComparison{Risk: High, Covered: true}}
 	c := captureCase{policy: &Policy{}, guards: guards{approveAlways: true, rollback: true}, capture: covered}
@@ -141,7 +141,8 @@ func TestReasonsToKeepACapture(t *testing.T) {
 	}
 }
 
-// I27: a renamed data source keeps the guards of its tables, or it would publish rows that somebody has just refused.
+// I27: a renamed data source keeps the guards of its tables, because it would otherwise publish rows that
+// somebody has just refused.
 func TestTableInheritsTheProtectionOfItsPredecessors(t *testing.T) {
 	rolledBack := CapturedTable{AfterRollback: true}
 	rejected := CapturedTable{Rejected: "theirs", RejectedAt: 1}

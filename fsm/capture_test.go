@@ -30,7 +30,7 @@ func newCaptureLabWith(t testing.TB, policy *pb.PolicyValue) captureLab {
 	return l
 }
 
-// activateCapture completes a deployment whose only table is served from a capture.
+// activateCapture completes the deployment owner, whose only table is served from the capture id.
 func (l captureLab) activateCapture(owner, id string, predecessors ...string) {
 	l.t.Helper()
 	l.ok(l.begin("production", owner))
@@ -65,7 +65,8 @@ func (l captureLab) readTable(owner, rows string, comparison *pb.CaptureComparis
 	return l.propose(roads, rows, &pb.CreateCapture{DeploymentId: owner, Comparison: comparison})
 }
 
-// propose completes a capture of a table with a file that is a text, and proposes it.
+// propose stores the string rows as a data file on two nodes, fills in the file and the fence of m, and proposes m
+// as a capture of table.
 func (l captureLab) propose(table, rows string, m *pb.CreateCapture) fsm.Result {
 	l.t.Helper()
 	m.Sha256 = hashOf([]byte(rows))

@@ -8,10 +8,11 @@ import (
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
-// capturePath begins the Path of a capture's data file. The name of its table follows.
+// capturePath is the prefix of DataFile.Path for the file of a capture. The rest of the path is the name of the table.
 const capturePath = "capture of "
 
-// upgradeCaptures prepares the records of formats 7 and 8 for format 9, when that is enabled or their backup is restored.
+// upgradeCaptures migrates the records of formats 7 and 8 to format 9. It runs when format 9 is enabled, and when a backup in
+// an older format is restored.
 func (c *change) upgradeCaptures() {
 	for known := range c.capturedTables.all("") {
 		t := *known
@@ -26,7 +27,8 @@ func (c *change) upgradeCaptures() {
 	c.recountCaptureFiles()
 }
 
-// identifyTable adds the identity of a table and the digests of its retained captures, which only the leader can work out.
+// identifyTable records the identity of a table and the content digests of its retained captures. The command carries them,
+// because the state machine cannot parse versions or read files.
 func (c *change) identifyTable(command *pb.IdentifyTable) (Result, error) {
 	_, t, err := c.fencedTable(command.GetFence())
 	if err != nil {
@@ -58,7 +60,7 @@ func (c *change) identifyTable(command *pb.IdentifyTable) (Result, error) {
 	return Result{Environment: t.Environment}, nil
 }
 
-// tablesThatHad returns the tables that have a capture of a file on record.
+// tablesThatHad returns the tables that have a capture on record whose file has the given hash.
 func (c *change) tablesThatHad(hash string) (found []*CapturedTable) {
 	for capture := range c.captures.all("") {
 		if t := c.capturedTables.get(join(capture.Environment, capture.Table)); capture.SHA256 == hash && t != nil {
@@ -68,11 +70,12 @@ func (c *change) tablesThatHad(hash string) (found []*CapturedTable) {
 	return found
 }
 
-// mayHaveHad returns the tables of which a file may have been a capture, if an earlier format removed it.
+// mayHaveHad returns the tables that f may have been a capture of. f was removed before format 9, so the records can be
+// incomplete. If nothing is known about f, the result is all tables.
 func (c *change) mayHaveHad(f *DataFile) []*CapturedTable {
 	found := c.tablesThatHad(f.SHA256)
 	name, isCapture := strings.CutPrefix(f.Path, capturePath)
-	unknown := f.Path == "" && len(f.Contents) == 0 && len(found) == 0 // the cluster no longer had the file
+	unknown := f.Path == "" && len(f.Contents) == 0 && len(found) == 0 // it was already gone when it was removed
 	for t := range c.capturedTables.all("") {
 		if unknown || (isCapture && (t.Name == name || slices.Contains(t.Predecessors, name))) {
 			found = append(found, t)
@@ -81,8 +84,9 @@ func (c *change) mayHaveHad(f *DataFile) []*CapturedTable {
 	return found
 }
 
-// noteRemovedRows records the content of a removed file, so that its rows are refused in any other file too. If that is
-// not known, it fails closed: the next changed capture of some tables needs approval, in all environments.
+// noteRemovedRows records the content digest of the removed file f, so that the same rows are refused in any other file too. If
+// the digest is unknown, it fails closed: in all environments, each table with the same bare name as one in concerned needs
+// approval for its next changed capture.
 func (c *change) noteRemovedRows(f *DataFile, concerned []*CapturedTable) {
 	if f.RemovedRows != "" {
 		return
@@ -108,13 +112,13 @@ func (c *change) noteRemovedRows(f *DataFile, concerned []*CapturedTable) {
 	}
 }
 
-// bareName returns the name of a captured table without its data source, schema and quotes. The records of earlier
-// formats have no better identity yet.
+// bareName returns the name of a captured table without its data source, schema and quotes. Records from before format 9 can be
+// matched only by this name, until the leader has identified them.
 func bareName(name string) string {
 	return strings.Trim(name[strings.LastIndexAny(name, ":.")+1:], `"`)
 }
 
-// RefusesRows returns the refusal of a read whose rows are those of a capture that an operator removed, or nil.
+// RefusesRows returns an error if content is the digest of a capture that an operator has removed, and nil otherwise.
 func (s *State) RefusesRows(content, path string) error {
 	if content == "" || !s.FormatEnabled(format.ContentDigests) {
 		return nil
@@ -127,7 +131,8 @@ func (s *State) RefusesRows(content, path string) error {
 	return nil
 }
 
-// recountCaptureFiles drops the references that restores of format 8 leaked. They kept files beyond their erasure.
+// recountCaptureFiles corrects the reference counts of capture files. A restore in format 8 could leak references, which kept a
+// file on disk even after its erasure.
 func (c *change) recountCaptureFiles() {
 	users := map[string]uint32{}
 	for capture := range c.captures.all("") {

@@ -6,7 +6,7 @@ import (
 	"github.com/honua-io/honua-gitops/internal/format"
 )
 
-// The state machine treats the lines of limits as opaque, so these have words.
+// The state machine does not parse change limits, so the test uses plain words in place of real entries.
 func TestI29OnlyADeploymentReplacesChangeLimits(t *testing.T) {
 	deployed := &Active{Kind: Deploy, ChangeLimits: "present", PreviousChangeLimits: "earlier"}
 	rolledBack := &Active{Kind: Rollback, ChangeLimits: "present", PreviousChangeLimits: "earlier"}

@@ -61,7 +61,7 @@ func TestRejectionWithoutLimitsIsNotRemembered(t *testing.T) {
 	}
 }
 
-// activateLimits completes a deployment or a rollback whose version has one line of limits.
+// activateLimits completes the deployment or rollback id, with limits as the only entry of its change limits.
 func (l *lab) activateLimits(id, limits string) {
 	l.t.Helper()
 	l.ok(l.begin("production", id))

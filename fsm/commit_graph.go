@@ -6,17 +6,17 @@ import (
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
-// commitMemory is how many commits of its branch an environment remembers, and how many that left it. Users are promised
-// the last 200; the rest makes up for the old commits that a merge brings along.
+// commitMemory is the maximum length of CommitGraph.Branch, and of CommitGraph.Detached. The graph is meant to cover the last
+// 200 commits. The extra 100 leave room for the older commits that a merge brings into the history.
 const commitMemory = 300
 
-// CommitGraph has the recent commits of an environment's branch, so that every node can tell without Git whether one of
-// them is served.
+// CommitGraph has the recent commits of an environment's branch, so that every node can tell without Git whether a
+// given commit is served.
 type CommitGraph struct {
 	Environment string
-	// Branch begins with the head. No commit comes before one of its descendants.
+	// Branch lists the commits of the branch, starting with the head. Each commit comes before its parents.
 	Branch []Commit
-	// Detached are the commits that the head does not lead to, as far as the graph shows. One of them may still be served.
+	// Detached lists the known commits that are not reachable from the head within this graph. One of them may still be served.
 	Detached []Commit
 }
 
@@ -24,9 +24,10 @@ type CommitGraph struct {
 type Commit struct {
 	ID      string
 	Parents []string
-	// Files is equal for commits with the same files for the environment. It is empty if they could not be compared.
+	// Files is a fingerprint of the environment's files in this commit: commits with the same files have the same value. It is
+	// empty if the files could not be compared.
 	Files string
-	// Digest identifies the version. Only commits that were read as a head have one.
+	// Digest identifies the commit's version. It is set only if a poll read the commit while it was the head.
 	Digest string
 	// Dropped means that a force push removed the commit from the branch.
 	Dropped bool
@@ -62,7 +63,7 @@ func (g CommitGraph) Head() string {
 	return g.Branch[0].ID
 }
 
-// Ancestors returns a commit and the known commits from which it descends.
+// Ancestors returns the set of id and all its known ancestors.
 func (g CommitGraph) Ancestors(id string) map[string]bool {
 	return ancestors(slices.Concat(g.Branch, g.Detached), id)
 }
@@ -84,12 +85,13 @@ func ancestors(commits []Commit, id string) map[string]bool {
 	return found
 }
 
-// recordCommits extends the graphs of environments. It decides nothing, so it leaves their sequences alone.
+// recordCommits adds the reported commits to the graphs of their environments. This is not a decision about a deployment, so it
+// does not advance the environments' sequences.
 func (c *change) recordCommits(command *pb.RecordCommits) (Result, error) {
 	for _, news := range command.GetGraphs() {
 		known := c.environments.get(news.GetEnvironment())
 		if known == nil || known.Retired || len(news.GetCommits()) == 0 {
-			continue // the settings changed after the read, which must not hold up the other environments
+			continue // the settings may have changed since the poll; still record the other environments
 		}
 		graph := CommitGraph{Environment: known.Name}
 		if earlier := c.commitGraphs.get(known.Name); earlier != nil {
@@ -102,7 +104,7 @@ func (c *change) recordCommits(command *pb.RecordCommits) (Result, error) {
 	return Result{}, nil
 }
 
-// extended returns the graph with a new head.
+// extended returns a copy of g with the commits of news added. The first of them becomes the head.
 func (g CommitGraph) extended(news *pb.CommitGraphValue) CommitGraph {
 	all := mergeCommits(news.GetCommits(), slices.Concat(g.Branch, g.Detached))
 	onBranch := ancestors(all, all[0].ID)
@@ -117,7 +119,8 @@ func (g CommitGraph) extended(news *pb.CommitGraphValue) CommitGraph {
 			next.Branch = append(next.Branch, commit)
 			continue
 		}
-		// After a gap, the head may descend from the commit through others that were not reported.
+		// A partial report omits commits, so the head may still descend from this one. Only a complete report proves
+		// that it was dropped.
 		if wasOnBranch[commit.ID] && !news.GetPartial() {
 			commit.Dropped = true
 		}
@@ -142,7 +145,7 @@ func mergeCommits(reported []*pb.CommitValue, known []Commit) []Commit {
 		case !again:
 			all = append(all, commit)
 		case all[i].Digest == "" && commit.Digest != "":
-			all[i] = commit // it was once read as a head, which says more than its place in a history
+			all[i] = commit // keep the known entry, because only that has the digest
 		}
 	}
 	return all

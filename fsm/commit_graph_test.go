@@ -21,7 +21,8 @@ func (l *lab) recordCommits(partial bool, commits ...string) {
 	l.ok(l.lead(&pb.RecordCommits{Graphs: []*pb.CommitGraphValue{{Environment: "unknown", Commits: graph.GetCommits()}, graph}}))
 }
 
-// wantGraph compares the branch, and the detached commits after a bar. Dropped ones have a minus.
+// wantGraph checks the graph against want, which lists the ids on the branch, then "|", then the detached ids. The id of a
+// dropped commit has the prefix "-".
 func (l *lab) wantGraph(want string) {
 	l.t.Helper()
 	graph := l.state.CommitGraph("production")

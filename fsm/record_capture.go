@@ -41,22 +41,26 @@ type CapturedTable struct {
 
 	// The remaining fields exist from format 9 on.
 
-	// Layers are the layers that last read it, Relations all its names, and BaseTables those of its newest capture. All are
-	// sorted, and spelled as in the message TableIdentity.
+	// Layers are the layers that last read the table, Relations are all its names in the database, and BaseTables are the base
+	// tables of its newest capture. All three are sorted, and use the notation of the protobuf message TableIdentity.
 	Layers, Relations, BaseTables []string
-	// Unidentified means that an earlier format left the record without these, or its captures without Content.
+	// Unidentified means that the record predates format 9, and the leader has yet to fill in its identity and the
+	// Content of its captures.
 	Unidentified bool
-	// Dormant means that no version needs the table. The record stays for its identity, its guards and its history.
+	// Dormant means that no version needs the table. The record is kept so that the table's identity, guards and
+	// history are not lost.
 	Dormant bool
-	// AfterApproveAlways stands for approval: always since no layer reads the table. AfterRemoval means that a capture was
-	// removed whose rows cannot be recognised. Both make changed captures need approval, until one is approved.
+	// AfterApproveAlways means that the table had approval: always when the last layer stopped reading it. AfterRemoval means
+	// that an operator removed a capture whose content digest is unknown, so its rows could return unnoticed. Either flag makes
+	// changed captures need approval, until one is approved.
 	AfterApproveAlways, AfterRemoval bool
-	// AcceptedContent is the Content that was published when the present rejection or rollback began.
+	// AcceptedContent is the Content of the capture that was published when the current rejection or rollback guard began.
 	AcceptedContent string
-	// RefusedFor is the deployment that gets no capture, because the table still has rows that were rejected.
+	// RefusedFor is the id of a deployment that is still without a capture, because its read found exactly the rejected rows.
 	RefusedFor string
-	// Unrefreshed identifies the materialized views as the first read after an erasure found them, with unchanged rows.
-	// RefreshConfirmed means that the operator has vouched for them.
+	// Unrefreshed lists the materialized views that must be refreshed before an erasure is complete, because a read after the
+	// erasure found the same rows as before. RefreshConfirmed means that the operator has confirmed their refresh with
+	// --confirm-refreshed.
 	Unrefreshed      []string
 	RefreshConfirmed bool
 }
@@ -155,9 +159,9 @@ type Capture struct {
 	SHA256 string
 	Size   int64
 	Rows   uint64
-	// Content is the digest of the rows, whatever their compression and layout. Relation and BaseTables say where they were
-	// read, as in the message TableIdentity. All three outlast the file, and exist from format 9 on. An earlier capture
-	// gets its Content if it is still retained then.
+	// Content is the digest of the rows, independent of the file's compression and layout. Relation and BaseTables say where
+	// the rows were read, in the notation of the protobuf message TableIdentity. All three exist from format 9 on, and are kept
+	// after the file is released. An older capture gets a Content only if its file is still retained at the upgrade.
 	Content, Relation string
 	BaseTables        []string
 	// Scope describes the database, the columns and the audiences for which the table was read. The state machine reads only the database.
@@ -195,7 +199,7 @@ type Capture struct {
 	Message string
 }
 
-// hasRows reports whether a capture has the rows of a file, whose content may be unknown.
+// hasRows reports whether the capture has the given file hash or content digest. content is empty if it is unknown.
 func (c *Capture) hasRows(hash, content string) bool {
 	return c.SHA256 == hash || (content != "" && c.Content == content)
 }

@@ -2,7 +2,7 @@ package fsm
 
 // Erasure says that a table's captures up to a time must be forgotten (I30). It outlives layers, environments and restores.
 type Erasure struct {
-	// Origin is one of the names that erasureKeys gives the captures that it covers.
+	// Origin names what was erased. The erasure covers the captures whose erasureKeys include it.
 	Origin string
 	// Through is the newest Capture.Taken that it covers.
 	Through int64

@@ -7,7 +7,8 @@ import (
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
-// A node of 0.7.0 stores no changes for the first report of a file, so no other node may before the format.
+// A 0.7.0 node stores no changes for the first report of a settings file. To keep all replicas equal, newer nodes must do the
+// same until format.UnappliedSettings is enabled.
 func TestFirstReportOfAFileHasChangesOnlyFromItsFormatOn(t *testing.T) {
 	for name, test := range map[string]struct {
 		format  uint32

@@ -72,13 +72,14 @@ func (a *activeInputs) find() []*Table {
 	}))
 }
 
-// deployedTables are the captured tables of the version that an environment was last asked to deploy.
+// deployedTables is the cache entry of tablesToDeploy: the captured tables of the version with this digest.
 type deployedTables struct {
 	digest string
 	tables []*Table
 }
 
-// tablesToDeploy returns the captured tables of a deployment. They are cached for the same reason as those of Active.
+// tablesToDeploy returns the captured tables of the version that d deploys. As in Active, the result is cached, because every
+// step of every capture needs it.
 func tablesToDeploy(versions *planning.Versions, state *fsm.State, d *fsm.Deployment) ([]*Table, error) {
 	cache := versions.UpcomingTables()
 	if cache != nil && state.Bundle(d.Digest) != nil {

@@ -9,23 +9,24 @@ import (
 	"github.com/honua-io/honua-gitops/internal/planning"
 )
 
-// Erasure is what the erasure of a subject covers (I30).
+// Erasure describes which captures an erasure of a [Subject] covers (I30).
 type Erasure struct {
-	// Origins are those of the command.
+	// Origins are the origins to erase, for EraseCapturesCommand.
 	Origins []string
-	// NotCovered are the other tables of the same databases that have retained captures.
+	// NotCovered are the other tables of the same databases that would still have retained captures afterwards.
 	NotCovered []*fsm.CapturedTable
 }
 
-// Erasure returns what erasing the subject covers in all environments: every capture that shares a base table with its
-// present or former tables, or with allTables every capture of their databases. It rather covers too much than too little.
+// Erasure returns what erasing the subject covers in all environments: every capture that shares a base table with its present
+// or former tables, or with allTables every capture of their databases. When in doubt, it errs on the side of erasing too much.
 func (s *Subject) Erasure(versions *planning.Versions, state *fsm.State, allTables bool) Erasure {
 	origins, relations := s.sources(versions, state)
 	var databases []string
 	for _, relation := range relations {
 		databases = sortedSet(databases, []string{databaseOf(relation)})
 	}
-	// Captures of formats 7 and 8 have only an origin, which depends on the role and on how the table is spelled.
+	// Captures of formats 7 and 8 have no relation, only an origin, which depends on the database role and on how the table is
+	// spelled. So collect the origins of every record of the same tables, in all environments.
 	var neighbours []*fsm.CapturedTable
 	var neighbourOrigins []string
 	for env := range state.Environments() {
@@ -75,7 +76,8 @@ func (s *Subject) sources(versions *planning.Versions, state *fsm.State) (origin
 	return origins, sortedSet(relations)
 }
 
-// lacksBaseTables reports whether the subject was captured, but not since format 9. It may be a view of any table then.
+// lacksBaseTables reports whether the subject was captured only before format 9. Its base tables are then unknown, so it could
+// be a view of any table in its database.
 func (s *Subject) lacksBaseTables() bool {
 	hasThem := func(record *fsm.CapturedTable) bool { return len(record.BaseTables) > 0 }
 	return s.WasCaptured() && !slices.ContainsFunc(s.Records, hasThem)
@@ -89,8 +91,8 @@ func ownOrigins(state *fsm.State, record *fsm.CapturedTable) []string {
 	})
 }
 
-// anyTableOf returns the origins that stand for all tables in the databases of some others. For an origin of format 8, that
-// means only the captures without base tables.
+// anyTableOf returns, for each of origins, the wildcard origin that matches all tables of its database. The wildcard of a
+// format 8 origin matches only the captures that have no recorded base tables.
 func anyTableOf(origins []string) (wildcards []string) {
 	for _, origin := range origins {
 		wildcards = append(wildcards, fsm.CaptureOrigin("*", databaseOf(origin)))
@@ -98,7 +100,7 @@ func anyTableOf(origins []string) (wildcards []string) {
 	return wildcards
 }
 
-// uncovered returns those of some tables that retain a capture which is from none of some origins.
+// uncovered filters tables down to those with a retained capture that an erasure of origins would not cover.
 func uncovered(state *fsm.State, tables []*fsm.CapturedTable, origins []string) []*fsm.CapturedTable {
 	covered := map[string]bool{}
 	for _, c := range state.CapturesFrom(origins) {

@@ -9,11 +9,11 @@ import (
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
-// I30: an erasure of the table homes also covers the other ways to name it.
+// I30: an erasure of the table homes must also cover captures that read it with another role, host or spelling.
 func TestRelationIsTheSameForOtherRolesAndSpellings(t *testing.T) {
 	const usual = "Host=db;Database=gis;Username=web"
 	for name, test := range map[string]struct {
-		// table and connection are those of the captured table, and erased is the connection of the erased one.
+		// table and connection describe the captured table. erased is the connection string with which homes is erased.
 		table, connection, erased string
 		want                      bool
 	}{
@@ -34,7 +34,7 @@ func TestRelationIsTheSameForOtherRolesAndSpellings(t *testing.T) {
 		"another schema":      {table: "archive.homes"},
 		"another database":    {connection: "Host=db;Database=archive;Username=web"},
 		"another service":     {connection: "service=gis user=web", erased: "service=archive user=web"},
-		// Neither an unreadable connection nor this URL has a host or a database, which does not make them equal.
+		// An unparsable connection string and an empty URL both lack a host and a database, but must not count as equal.
 		"its connection is unreadable": {connection: "${GIS}", erased: "postgres://"},
 		"the erased one is unreadable": {connection: "postgres://", erased: "${GIS}"},
 	} {
@@ -46,7 +46,7 @@ func TestRelationIsTheSameForOtherRolesAndSpellings(t *testing.T) {
 	}
 }
 
-// erase erases the table homes by the origin that a version gives it, as the admin API does.
+// erase erases the table homes. Like the admin API, it derives the table's origin from the configuration.
 func (l *lab) erase() {
 	l.t.Helper()
 	origin := originOf(tableOf(l.t, version{}).Source, "homes")
@@ -55,7 +55,7 @@ func (l *lab) erase() {
 	}}})
 }
 
-// I30. The served capture was read for the first version, and would serve it again.
+// I30. The served capture was taken for the first version, so without the erasure a rollback or a restore would choose it.
 func TestErasedCaptureIsChosenOnlyIfNoAudienceGains(t *testing.T) {
 	for name, test := range map[string]struct {
 		active     version
@@ -84,7 +84,8 @@ func TestErasedCaptureIsChosenOnlyIfNoAudienceGains(t *testing.T) {
 	}
 }
 
-// I30. The backup's version shows less than the active one, whose capture lacks the column of the filter.
+// I30. The capture of the active version lacks the column that the backup's version filters by, so only the backup's own
+// capture could serve the restore.
 func TestRestoreSkipsACaptureThatWasErasedSince(t *testing.T) {
 	l := newErasureLab(t)
 	l.deploy(version{columns: "name", more: `filter: "status = 'open'"`})
@@ -108,7 +109,7 @@ func TestRestoreSkipsACaptureThatTheBackupHasErased(t *testing.T) {
 	l.wantChosen(l.forRestore(old.state()), "")
 }
 
-// I30: without the active version, nothing shows that no audience gains.
+// I30: if the active version is unknown, there is no proof that readers would not see more than they do now.
 func TestErasedCaptureIsNotChosenIfItsAudienceIsUnknown(t *testing.T) {
 	l := newErasureLab(t)
 	l.deploy(version{})

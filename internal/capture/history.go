@@ -11,16 +11,16 @@ import (
 	"github.com/honua-io/honua-gitops/internal/model"
 )
 
-// recentLoads is how many published loads advice fits.
+// recentLoads is the number of published loads on which suggested change limits are based.
 const recentLoads = 30
 
-// History returns the recent published loads of a layer, without those that a rollback has withdrawn. The captures and the
-// result are sorted from new to old. header is that of the table's present rows.
+// History returns the recent published loads of layer, omitting any that were rolled back. Both captures and the result are
+// sorted newest first. header describes the table's current columns.
 func History(captures []*fsm.Capture, layer *model.Layer, header *capturefile.Header) (records []changelimit.Record) {
-	// A limit on any other column would fail the deployment.
+	// Keep only the columns that the layer publishes now, because a suggested limit on any other column would fail the deployment.
 	columns := append(model.PropertyNames(header.Published(layer)), cmp.Or(layer.IDColumn, header.Key))
 	isGone := func(c changelimit.ColumnCount) bool { return !slices.Contains(columns, c.Name) }
-	returnsTo := "" // the target of a rollback, until the loop gets there
+	returnsTo := "" // after a rollback, the loop skips captures until it reaches the one with this id
 	for _, c := range captures {
 		if c.PublishedAt == 0 || (returnsTo != "" && c.ID != returnsTo) {
 			continue
@@ -45,7 +45,8 @@ func History(captures []*fsm.Capture, layer *model.Layer, header *capturefile.He
 	return records
 }
 
-// reasonCodes returns the codes of a capture's reasons about one layer. The state stores each as "layer code …".
+// reasonCodes returns the codes of the risk reasons that capture c has for one layer. The state stores each reason as a string
+// that starts with the layer's id and the code.
 func reasonCodes(c *fsm.Capture, layerID string) (codes []string) {
 	for _, sign := range c.Comparison.Signs {
 		if words := strings.Fields(sign); len(words) > 1 && strings.EqualFold(words[0], layerID) {

@@ -16,15 +16,17 @@ import (
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
-// This file spells the identity of a table. fsm.State.TableHistory decides by it which records are of the same table.
+// This file builds the strings that identify a table. fsm.State.TableHistory compares them to find the records of one table.
 
-// relationIn names a relation of a database. A database is known by its name alone: a role does not make it another one,
-// and it may move to other hosts. The slash keeps the result apart from the origins of format 8, which include the role.
+// relationIn returns the identifier of a relation in a database. Only the database's name counts, because the same database may
+// be read with another role or move to other hosts. The slash distinguishes the result from a format 8 origin, whose digest
+// includes the role.
 func relationIn(database, relation string) string {
 	return fmt.Sprintf("%s@/%.8x", relation, sha256.Sum256([]byte(database)))
 }
 
-// relationOf names the table of a layer, as far as the configuration tells.
+// relationOf returns the identifier of table in source, derived from the configuration alone. The database may resolve
+// the name differently.
 func relationOf(source *model.DataSource, table string) string {
 	name := strings.ReplaceAll(table, `"`, "")
 	if !strings.Contains(name, ".") {
@@ -33,7 +35,7 @@ func relationOf(source *model.DataSource, table string) string {
 	return relationIn(connstring.DatabaseName(source.ConnectionString), name)
 }
 
-// originOf is the name by which format 8 knows the captures of a table in a data source.
+// originOf returns the origin under which format 8 records the captures of table in source.
 func originOf(source *model.DataSource, table string) string {
 	return fsm.CaptureOrigin(table, connstring.DigestWithoutHosts(source.ConnectionString))
 }
@@ -48,12 +50,14 @@ func (t *Table) layerIDs() (ids []string) {
 	return ids
 }
 
-// Identity returns what the configuration says about the table.
+// Identity returns the table's layers and relation as the configuration names them. It has no base tables, which
+// only a read can find.
 func (t *Table) Identity() *pb.TableIdentity {
 	return &pb.TableIdentity{Layers: t.layerIDs(), Relations: []string{relationOf(t.Source, t.Layers[0].Table)}}
 }
 
-// Identify adds what a read has found to Identity, and returns the relation that was read.
+// Identify returns the table's Identity, extended by the relation and the base tables that a read has found. It also returns
+// that relation by itself.
 func (t *Table) Identify(read capturefile.Source) (id *pb.TableIdentity, relation string) {
 	id = t.Identity()
 	if read.Relation == "" { // the table does not fit its layers
@@ -67,13 +71,14 @@ func (t *Table) Identify(read capturefile.Source) (id *pb.TableIdentity, relatio
 	return id, relation
 }
 
-// spelling is how a retained version names the table of a PostgreSQL layer, which may be live.
+// spelling holds the names by which one version refers to the table of a PostgreSQL layer, whether captured or live.
 type spelling struct {
 	layer, name, relation, origin string
 	active                        bool
 }
 
-// spellingsIn returns the spellings of some versions of an environment. It skips a version that cannot be read.
+// spellingsIn returns a spelling for each PostgreSQL layer in the versions of env with the given digests. It skips a version
+// that cannot be read.
 func spellingsIn(versions *planning.Versions, state *fsm.State, env *fsm.Environment, digests []string) (found []spelling) {
 	for _, digest := range digests {
 		version, err := versions.Stored(state, env.Name, digest)
@@ -92,8 +97,8 @@ func spellingsIn(versions *planning.Versions, state *fsm.State, env *fsm.Environ
 	return found
 }
 
-// Identities returns the identity of each record of an environment, by its name. Formats 7 and 8 recorded none, so theirs
-// come from the retained versions.
+// Identities returns the identity of each captured table of env, by the name of its record. Formats 7 and 8 did not store
+// identities, so for their records it derives them from the retained versions.
 func Identities(versions *planning.Versions, state *fsm.State, env *fsm.Environment) map[string]*pb.TableIdentity {
 	ids := map[string]*pb.TableIdentity{}
 	complete := state.FormatEnabled(format.TableIdentities)
@@ -122,28 +127,30 @@ func Identities(versions *planning.Versions, state *fsm.State, env *fsm.Environm
 	return ids
 }
 
-// Subject is what a command means by a layer. The layer may be live, disabled or removed by now.
+// Subject is the set of tables that a command refers to when it names a layer. The layer need not be captured now: it may read
+// a live table, or be disabled or removed.
 type Subject struct {
 	// Active is the captured table that the layer reads now, or nil.
 	Active *Table
-	// Records are those of its present and former tables, each under all of its names.
+	// Records has the records of the layer's current and former tables, under all of their names.
 	Records []*fsm.CapturedTable
 
-	// own are the records under which the layer itself was captured, and latest those of them that no other has succeeded.
+	// own are the records under which this layer itself was captured. latest is the subset that is not just a predecessor
+	// of another record.
 	own, latest []*fsm.CapturedTable
-	// spellings are its tables in the configuration.
+	// spellings are the names of the layer's tables in the active version, or else in the retained versions.
 	spellings []spelling
 }
 
-// Find returns the subject for the id of a layer or the name of a captured table, or nil if the environment knows of no
-// such table.
+// Find returns the subject for wanted, which is the id of a layer or the name of a captured table. It returns nil if the
+// environment knows neither.
 func Find(versions *planning.Versions, state *fsm.State, env *fsm.Environment, wanted string) *Subject {
 	s := &Subject{}
 	active, _ := Active(versions, state, env) // without the version, tables are known by their records alone
 	s.Active, _ = TableOf(active, wanted)
 	s.Active = cmp.Or(s.Active, Named(active, wanted))
 	layer := strings.ToLower(wanted)
-	for _, digests := range [][]string{{env.Base().Digest}, env.Kept} { // most layers are active, which saves parsing
+	for _, digests := range [][]string{{env.Base().Digest}, env.Kept} { // try the active version first, to save parsing
 		s.spellings = slices.DeleteFunc(spellingsIn(versions, state, env, digests), func(one spelling) bool {
 			return one.layer != layer && one.name != wanted
 		})
@@ -196,8 +203,8 @@ func (s *Subject) Captures(state *fsm.State) (all []*fsm.Capture) {
 	return all
 }
 
-// Readable returns the names under which the leader would read the subject's tables on request: the active one, and those
-// for which a deployment waits.
+// Readable returns the names of the subject's tables that the leader would read on request: the table of the active version,
+// and any table whose capture a deployment is waiting for.
 func (s *Subject) Readable(versions *planning.Versions, state *fsm.State, env *fsm.Environment) (names []string) {
 	var missing []*Table
 	if s.Active == nil {
@@ -234,7 +241,7 @@ func appendNew(records []*fsm.CapturedTable, record *fsm.CapturedTable) []*fsm.C
 	return append(records, record)
 }
 
-// sortedSet returns the distinct texts of some lists, sorted.
+// sortedSet returns the distinct strings of all lists, sorted.
 func sortedSet(lists ...[]string) []string {
 	all := slices.Concat(lists...)
 	slices.Sort(all)

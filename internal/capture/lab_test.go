@@ -29,7 +29,7 @@ type version struct {
 	columns string
 	// more are further members of the layer, and capture is the key of the data source, in YAML.
 	more, capture string
-	// limited gives it the first dialect with change limits, instead of that of 0.7.0.
+	// limited puts the version in the first dialect that has change limits, instead of the dialect of 0.7.0.
 	limited bool
 }
 
@@ -100,7 +100,7 @@ func newLab(t *testing.T) *lab {
 	return l
 }
 
-// newErasureLab returns a lab in the first format with erasures.
+// newErasureLab returns a lab whose state is in format.Erasures, the first format that supports erasures.
 func newErasureLab(t *testing.T) *lab {
 	l := newLab(t)
 	l.Raise(format.Erasures)

@@ -14,11 +14,11 @@ import (
 // LastChanges returns what the newest capture of each active table changes, by the layer's id in lower case. It skips
 // rollbacks and failed captures.
 //
-// The record of an earlier release says nothing of contact details or of dates in the future. So a capture that changes
-// values is compared again, if its files are retained and compare is not nil.
+// Earlier releases did not record contact details or dates in the future. To find those, a capture that adds features or
+// changes values is compared with its base again, provided that both files are retained and compare is not nil.
 func LastChanges(state *fsm.State, environment string, compare planning.Compare) map[string]planning.LastCapture {
 	byLayer := map[string]planning.LastCapture{}
-	tables, _ := Active(nil, state, state.Environment(environment)) // a version that cannot be read has no plan either
+	tables, _ := Active(nil, state, state.Environment(environment)) // if the version cannot be read, there is no plan to warn in
 	for _, table := range tables {
 		c := newestRead(state, environment, table.Name)
 		if c == nil {
@@ -51,7 +51,8 @@ func newestRead(state *fsm.State, environment, table string) *fsm.Capture {
 	return nil
 }
 
-// compareAgain completes what is recorded of a capture. It changes nothing if the comparison fails.
+// compareAgain compares capture c with base, and updates the column counts and the ContactDetails flag of last. It leaves last
+// unchanged if the comparison fails.
 func (t *Table) compareAgain(last *planning.LastCapture, layer *model.Layer, base, c *fsm.Capture, compare planning.Compare) {
 	unchecked := *layer
 	unchecked.Checks = nil

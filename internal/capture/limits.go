@@ -37,7 +37,8 @@ func (t *Table) UnknownLimitColumns(header *capturefile.Header) (messages []stri
 	return messages
 }
 
-// EncodeCounts returns the counts of some changes, as the comparison of a capture stores them in a format of the state.
+// EncodeCounts encodes the counts of changes as JSON by layer id, for CaptureComparison.Counts. It omits the fields that
+// stateFormat does not support.
 func EncodeCounts(changes []catalog.LayerData, stateFormat uint32) []byte {
 	byLayer := map[string]changelimit.Counts{}
 	for _, c := range changes {
@@ -53,7 +54,7 @@ func EncodeCounts(changes []catalog.LayerData, stateFormat uint32) []byte {
 	if len(byLayer) == 0 {
 		return nil
 	}
-	encoded, _ := json.Marshal(byLayer) // the numbers are finite
+	encoded, _ := json.Marshal(byLayer) // this could fail only for NaN or infinity
 	return encoded
 }
 

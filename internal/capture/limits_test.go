@@ -60,7 +60,7 @@ func TestStoredCountsHaveTheTenColumnsThatChangeMost(t *testing.T) {
 	}
 }
 
-// A capture of 0.7.0 has a plan, and no counts.
+// A capture that 0.7.0 recorded has a plan but no counts, so CountsOf has to derive them from the plan.
 func TestCountsAreEstimatedFromThePlan(t *testing.T) {
 	header := capturefile.Header{Columns: []capturefile.Column{
 		{Name: "fid", Type: capturefile.TypeID},
@@ -115,7 +115,7 @@ func TestCountsAreEstimatedFromThePlan(t *testing.T) {
 	}
 }
 
-// readAdding records a read of the active version that adds some features, and returns the id of its capture.
+// readAdding records a capture for the active version that adds the given number of features, and returns its id.
 func (l *lab) readAdding(features int, problems ...string) string {
 	l.t.Helper()
 	counts := fmt.Appendf(nil, `{"homes": {"added": %d}}`, features)

@@ -17,7 +17,7 @@ import (
 	"github.com/honua-io/honua-gitops/test/seed"
 )
 
-// paster plays a user who approves each good load of the table a, and pastes every suggestion.
+// paster simulates a user who approves each good load of table "a", and pastes every suggestion into the configuration.
 type paster struct {
 	*cluster
 
@@ -25,12 +25,12 @@ type paster struct {
 	version version
 	rows    []row
 	lastID  int
-	// largest and wasEmpty describe the published loads.
+	// largest is the row count of the largest published load, and wasEmpty means that a published load had no rows.
 	largest  int
 	wasEmpty bool
 }
 
-// unsafeAdvice matches what the manual says that advice never has.
+// unsafeAdvice matches the settings that, according to the manual, a suggestion never contains.
 var unsafeAdvice = regexp.MustCompile(`"removed": "any"|"(10[1-9]|1[1-9]\d|[2-9]\d\d|\d{4,})%"|removedFeaturesRisk|hidden-rows|definition-changed|contact-details`)
 
 func (p *paster) paste(suggestions []catalog.Suggestion) {
@@ -71,7 +71,7 @@ func (c *cluster) listed() []catalog.Suggestion {
 	return planning.Advice(state, c.env, layer, capture.History(slices.Collect(state.Captures(c.env, table.Name)), layer, &header))
 }
 
-// next returns the rows after some of them have gone, come and changed.
+// next returns a copy of the current rows with the given numbers of rows removed, added, and changed by edit.
 func (p *paster) next(removed, added, changed int, edit func(*row)) []row {
 	rows := slices.Clone(p.rows)
 	p.random.Shuffle(len(rows), func(i, j int) { rows[i], rows[j] = rows[j], rows[i] })
@@ -101,7 +101,7 @@ func (p *paster) publish(rows []row) {
 	p.wasEmpty = p.wasEmpty || len(rows) == 0
 }
 
-// wantHeld loads damaged rows, which have to wait even if the user pastes the suggestions of their own review.
+// wantHeld loads damaged rows, and checks that their capture still waits after the user has pasted the suggestions from its review.
 func (p *paster) wantHeld(name string, rows []row) {
 	p.t.Helper()
 	p.loadAndTake("a", rows)

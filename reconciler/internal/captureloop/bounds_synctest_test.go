@@ -13,7 +13,7 @@ import (
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
-// boundedBy returns limits with bounds around the places of the tests.
+// boundedBy returns changeLimits as JSON, with bounds whose box contains all test rows. counts has the min and max members.
 func boundedBy(counts string) string { return `{"bounds": {` + counts + `, "bbox": [9, 49, 11, 51]}}` }
 
 // I29.

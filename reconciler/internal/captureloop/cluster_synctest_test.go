@@ -59,9 +59,9 @@ type version struct {
 	// limits is the value of changeLimits, or "". legacy gives the version the dialect of 0.7.0, which has no limits.
 	limits string
 	legacy bool
-	// ownLimits is the value of changeLimits for the layer a alone, or "".
+	// ownLimits is the value of changeLimits for layer "a" only, or "".
 	ownLimits string
-	// released gives it the dialect of 0.8.0.
+	// released puts the version in the dialect of 0.8.0.
 	released bool
 	// private restricts the layers to the readers of their service.
 	private bool
@@ -77,9 +77,9 @@ type version struct {
 	projected bool
 	// unlisted leaves out the layers' properties, so that they publish every column.
 	unlisted bool
-	// disabled and removed take the layer a away, and aliased gives it the id a9.
+	// disabled disables layer "a", removed omits it from the configuration, and aliased changes its id to "a9".
 	disabled, removed, aliased bool
-	// shared adds the layer c, which reads the table of a. withView adds the layer v, which reads a view of the table a.
+	// shared adds layer "c", which reads the same table as layer "a". withView adds layer "v", which reads a view of table "a".
 	shared, withView bool
 	// role gives the data source a database role that no other environment has.
 	role string
@@ -90,7 +90,7 @@ func (v version) has(layer string) bool {
 	return map[string]bool{"a": !v.disabled && !v.removed, "b": true, "c": v.shared, "v": v.withView}[layer]
 }
 
-// id returns the id of a layer in the configuration.
+// id returns the id that layer has in this version's configuration.
 func (v version) id(layer string) string {
 	if v.aliased && layer == "a" {
 		return "a9"
@@ -167,7 +167,7 @@ func (v version) files(environment string) []catalog.File {
 	}
 }
 
-// serialOf returns the serial of a layer's version, which is its title.
+// serialOf returns the serial of the version that layer belongs to. The tests store the serial in the layer's title.
 func serialOf(layer *model.Layer) int {
 	serial, _ := strconv.Atoi(layer.Title)
 	return serial

@@ -14,15 +14,17 @@ import (
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
-// layerComparison is the comparison of one layer.
+// layerComparison holds the working state while the new rows are compared for one layer of the table.
 type layerComparison struct {
 	*tableComparison
 
 	layer *model.Layer
-	// servedBy is the table from which the active version serves the layer, and served its capture. Both may be nil.
+	// servedBy is the table from which the active version serves the layer, and served is that table's published
+	// capture. Both may be nil.
 	servedBy *capture.Table
 	served   *fsm.Capture
-	// base is the capture with which the rows are compared, or nil. It is read as the layer old of the table oldTable.
+	// base is the capture that the new rows are compared with, or nil. old and oldTable are the layer and table definitions
+	// with which base is read.
 	base     *fsm.Capture
 	old      *model.Layer
 	oldTable *capture.Table
@@ -45,7 +47,8 @@ func (c *tableComparison) compareLayer(ctx context.Context, layer *model.Layer) 
 	return l
 }
 
-// findServedCapture goes by the layer's id, because a commit may give the layer another data source or table.
+// findServedCapture sets servedBy and served. It looks the layer up by its id and not by its table, because a commit may give
+// the layer another data source or table.
 func (l *layerComparison) findServedCapture() {
 	l.servedBy, l.old = capture.TableOf(l.on.active, l.layer.ID)
 	l.oldTable = l.servedBy
@@ -54,19 +57,21 @@ func (l *layerComparison) findServedCapture() {
 	}
 }
 
-// chooseBase decides with which capture the rows are compared. The first case that applies decides.
+// chooseBase chooses the capture that the new rows are compared with. The order of the cases matters.
 func (l *layerComparison) chooseBase() {
 	newer := servedBeforeRollback(l.state, l.on)
 	switch {
 	case l.servedBy == nil && l.last != nil && l.last.Retained && sharesColumns(l.layer, l.last, l.rows):
-		// The layer is new, renamed or enabled again, but its table is not. Otherwise a commit would lift the limits.
+		// The layer is new, renamed or enabled again, but its table was published before. Compare with that capture, because
+		// renaming a layer would otherwise bypass its limits.
 		l.base = l.last
 		l.old = l.layer
 		l.oldTable = l.on.Table
 	case l.served == nil:
-		// It is the layer's first capture, or the last one is gone.
+		// There is no base: this is the layer's first capture, or its last capture is no longer retained.
 	case newer != nil && !l.repeatsServedRows() && sharesColumns(l.layer, newer, l.rows):
-		// A rollback has brought deleted rows back, and they need no approval to go away again (I30).
+		// A rollback has brought deleted rows back. Compare with the capture from before the rollback, so that removing those
+		// rows again needs no approval (I30).
 		l.base = newer
 	default:
 		l.base = l.served
@@ -93,18 +98,18 @@ func (l *layerComparison) compareFeatures(ctx context.Context) {
 		l.change = l.models(ctx, nil, after(l.rows.file, l.layer))
 		l.takeContactSigns(ctx, l.change)
 	case l.repeatsServedRows():
-		// No pairing is needed, so the layer cannot be too large for one.
+		// The rows are unchanged, so compare the base with itself. That skips the pairing, which could fail for a very large layer.
 		l.change = l.models(ctx, before(l.old), after(capture.FileOf(l.base), l.layer))
 	case l.on.owner == "" && l.base == l.served:
 		l.change = l.models(ctx, before(l.old), after(l.rows.file, l.layer))
 	default:
-		// The two captures were taken for different versions. What a commit hides or reveals is rated by its plan, so only
-		// the rows and columns that both have are compared.
+		// The two captures were taken for different versions. The commit's own plan rates the rows and columns that it hides or
+		// reveals, so compare only those that both versions show.
 		baseHeader := capture.ScopeOf(l.base).Header
 		was, is := alignLayers(l.old, l.layer, &baseHeader, &l.rows.Header)
 		l.change = l.models(ctx, before(was), after(l.rows.file, is))
 		whole := *l.layer
-		whole.RetainedLimits = whole.RetainedLimits.With(l.old.Limits()...) // so that their bounds are measured too
+		whole.RetainedLimits = whole.RetainedLimits.With(l.old.Limits()...) // also check the old layer's bounds
 		checked := l.models(ctx, nil, after(l.rows.file, &whole))
 		takeChecks(&l.change, checked)
 		l.takeContactSigns(ctx, checked)
@@ -113,17 +118,19 @@ func (l *layerComparison) compareFeatures(ctx context.Context) {
 	}
 }
 
-// nameIDColumn lets a limit name the id column of a layer that uses the table's key.
+// nameIDColumn sets Counts.IDColumn, so that a limit can refer to the id column by name even if the layer has no idColumn and
+// uses the table's primary key.
 func (l *layerComparison) nameIDColumn() {
 	if l.base != nil && l.change.Counts != nil {
-		counts := *l.change.Counts // they are shared
+		counts := *l.change.Counts // copy, because the comparer caches the original
 		counts.IDColumn = cmp.Or(l.layer.IDColumn, l.rows.Header.Key)
 		l.change.Counts = &counts
 	}
 }
 
-// keepExpectedChanges is for equal files: they are not paired, so nothing has said which signs the layer expects. Only those
-// count that it expected before, or a commit could excuse its own capture.
+// keepExpectedChanges fills in change.Expected if the old and the new file are identical, because the comparer does not set it
+// in that case. A sign counts as expected only if the old layer expected it too. Otherwise a commit could exempt its own
+// capture from review.
 func (l *layerComparison) keepExpectedChanges() {
 	if l.base != nil && !l.change.Replaced {
 		isNew := func(code string) bool { return !slices.Contains(l.old.ExpectedChanges(), code) }
@@ -131,13 +138,13 @@ func (l *layerComparison) keepExpectedChanges() {
 	}
 }
 
-// addSigns adds the signs that the features do not show.
+// addSigns adds the signs that do not come from comparing features, such as an empty first capture or a changed view definition.
 func (l *layerComparison) addSigns() {
 	signs := l.change.Change.Signs
 	earlier := l.base
 	if earlier == nil {
 		signs = slices.Concat(firstSigns(l.change.Change, l.servedBy != nil), signs)
-		// Another layer may show other columns of the table.
+		// The layer has no base, but the table may have an earlier capture that was taken for another layer, with other columns.
 		earlier = cmp.Or(l.state.Capture(l.on.record(l.state).Published()), l.last)
 	}
 	l.change.Change.Signs = slices.Concat(signs, scopeSigns(capture.ScopeOf(earlier), l.rows, l.layer))
@@ -150,14 +157,15 @@ func sharesColumns(layer *model.Layer, earlier *fsm.Capture, rows rowSet) bool {
 	return header.Has(was)
 }
 
-// takeChecks replaces the results of a comparison's checks and bounds, which judged an aligned layer, by those of the real one.
+// takeChecks copies the results of the checks and bounds from checked into change. change was computed for the layer as
+// alignLayers narrowed it, whereas checked was computed for the real layer.
 func takeChecks(change *catalog.LayerData, checked catalog.LayerData) {
 	change.Problems = checked.Problems
 	change.FailedChecks = checked.FailedChecks
 	change.Failure = cmp.Or(change.Failure, checked.Failure)
 	switch {
 	case checked.Counts == nil: // the layer has no bounds
-	case change.Counts == nil: // the files are equal, but the real layer may show more of them
+	case change.Counts == nil: // the files are equal, but the real layer may show more of their rows
 		change.Counts = checked.Counts
 		change.LimitsBefore = checked.Layer.Limits()
 	default:

@@ -34,7 +34,7 @@ func TestLostRowSecurityAwaitsApproval(t *testing.T) {
 	}
 }
 
-// I27: the approval of a commit covers the columns that it asks for, and none that a table has gained meanwhile.
+// I27: approving a commit approves the columns that the commit publishes, but not a column that was added to the table meanwhile.
 func TestCommitPublishesNoUnlistedColumnWithoutApproval(t *testing.T) {
 	for name, test := range map[string]struct {
 		wasUnlisted, isUnlisted, gainsColumn bool
@@ -60,8 +60,9 @@ func TestCommitPublishesNoUnlistedColumnWithoutApproval(t *testing.T) {
 	}
 }
 
-// I30: a filter on the id can withdraw a feature without a new read only if the capture has the id as a property. Versions
-// of 0.7.0 do without it, because other columns would change the hashes by which their rejections are known.
+// I30: a filter on the id can hide a feature without a new read only if the capture stores the id as a property. Versions in
+// the dialect of 0.7.0 must not store it, because the extra column would change the file hashes by which their rejected
+// captures are recognised.
 func TestOnlyVersionsWithLimitsCaptureIDsAsProperties(t *testing.T) {
 	for _, legacy := range []bool{false, true} {
 		inCluster(t, func(c *cluster) {

@@ -9,7 +9,7 @@ import (
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
-// I27: a column that a table gains is a change of its data, unless a commit decides about it.
+// I27: a column that is added to a table counts as a change of the data, unless the old or the new layer lists its columns.
 func TestGainedColumnIsAddedOnlyToUnlistedLayers(t *testing.T) {
 	name := capturefile.Column{Name: "name", Type: "string", Natural: true}
 	owner := capturefile.Column{Name: "owner", Type: "string", Natural: true}

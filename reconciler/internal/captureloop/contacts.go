@@ -12,8 +12,9 @@ import (
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
-// takeContactSigns sets the signs contact-details of a layer that was not compared with exactly what its readers get now.
-// alone is the result for the new rows by themselves, which has a sign for each column with contact details.
+// takeContactSigns recomputes the contact-details signs of a layer whose new rows were not compared with exactly what readers
+// get now. alone is the result of checking the new rows without a base, so it has a sign for every column with contact details.
+// Only the columns in which readers do not already get contact details keep their sign.
 func (l *layerComparison) takeContactSigns(ctx context.Context, alone catalog.LayerData) {
 	gained := contactSigns(alone)
 	if len(gained) > 0 {
@@ -42,7 +43,7 @@ func (l *layerComparison) knownContactColumns(ctx context.Context) (columns []st
 	}
 	if l.servedBy != nil {
 		add(l.servedBy, l.old, l.served)
-		if l.base != l.served { // readers had these rows until a rollback
+		if l.base != l.served { // readers had the rows of base until a rollback
 			add(l.servedBy, l.old, l.base)
 		}
 	}
@@ -56,7 +57,8 @@ func (l *layerComparison) knownContactColumns(ctx context.Context) (columns []st
 	return append(columns, l.liveColumns()...)
 }
 
-// liveColumns returns the columns that the layer's readers get from the same rows of the live table, before it is captured.
+// liveColumns handles a layer that switches from a live table to captures. It returns the columns that the same readers already
+// get from the live table, or nil if the new layer shows other rows or has new readers.
 func (l *layerComparison) liveColumns() []string {
 	active := l.state.Environment(l.on.environment).Active
 	if l.servedBy != nil || active == nil {
@@ -64,7 +66,7 @@ func (l *layerComparison) liveColumns() []string {
 	}
 	version, err := l.config.Versions.Stored(l.state, l.on.environment, active.Digest)
 	if err != nil {
-		return nil // so the sign stays
+		return nil // when in doubt, keep the sign
 	}
 	live, found := version.Model.Restricted(l.state.Restrictions(l.on.environment)).Layer(l.layer.ID)
 	sameRows := strings.EqualFold(live.Table, l.layer.Table) && (live.Filter == "" || live.Filter == l.layer.Filter)

@@ -9,7 +9,7 @@ import (
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
-// withPhones returns a hundred places, of which those with some ids have a phone number in their name.
+// withPhones returns a hundred places. The places with the given ids have a phone number in their name.
 func withPhones(ids ...int) []row {
 	rows := places(100)
 	for _, id := range ids {
@@ -79,7 +79,7 @@ func TestCaptureOfADeploymentAwaitsItsOwnApprovalForContactDetails(t *testing.T)
 	}
 }
 
-// I30: the rows that readers had before a rollback return without approval.
+// I30: if a read finds the rows that readers had before a rollback, their contact details need no second approval.
 func TestContactDetailsFromBeforeARollbackAreNoSign(t *testing.T) {
 	inCluster(t, func(c *cluster) {
 		c.deploy(version{serial: 1, capture: `{}`})

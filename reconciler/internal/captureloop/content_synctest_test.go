@@ -11,7 +11,8 @@ import (
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
-// Each decision is made about one file, and has to hold when reads give the same rows in another.
+// A decision is made about one capture file, but must still apply when a later read writes the same rows to a file
+// with different bytes.
 func TestDecisionsHoldForTheSameRowsInOtherBytes(t *testing.T) {
 	rewrites := map[string]struct{ wasVersion2, version2, recompress bool }{
 		"another compression": {recompress: true},
@@ -95,7 +96,7 @@ func TestDecisionsHoldForTheSameRowsInOtherBytes(t *testing.T) {
 	}
 }
 
-// removeFirstCapture replaces the rows places(100) of the table a by places(99), and removes their file.
+// removeFirstCapture publishes places(99) in table "a" in place of places(100), and then removes the file of the old capture.
 func (c *cluster) removeFirstCapture() {
 	c.t.Helper()
 	removed := c.published("a").SHA256
@@ -103,7 +104,8 @@ func (c *cluster) removeFirstCapture() {
 	c.must(c.ask("ann", &pb.RemoveData{Sha256: removed, Reason: "personal data"}).Err())
 }
 
-// upgradeFrom runs a test once for each earlier format that has captures. Its upgrade also changes the compression level.
+// upgradeFrom runs test once for each earlier format that has captures. The upgrade function that it passes to test enables the
+// newest format, and also changes the compression level of later reads.
 func upgradeFrom(t *testing.T, test func(c *cluster, upgrade func())) {
 	t.Helper()
 	for _, earlier := range []uint32{format.Captures, format.Erasures} {
@@ -165,7 +167,7 @@ func TestRemovalAfterTheUpgradeKnowsTheRowsOfAnEarlierCapture(t *testing.T) {
 	})
 }
 
-// I27: the layer is gone at the upgrade, so only a retained version knows its table.
+// I27: the layer has already been removed at the time of the upgrade, so its table can be identified only from a retained version.
 func TestRollbackOfAnEarlierReleaseOutlivesItsLayer(t *testing.T) {
 	upgradeFrom(t, func(c *cluster, upgrade func()) {
 		refusals()["after_rollback"](c)
@@ -176,7 +178,7 @@ func TestRollbackOfAnEarlierReleaseOutlivesItsLayer(t *testing.T) {
 	})
 }
 
-// I30: the earlier format has dropped the record of the table.
+// I30: the table's record was dropped before the upgrade, so only the backup still has it.
 func TestRestoreOfAForgottenTableReadsItAgain(t *testing.T) {
 	upgradeFrom(t, func(c *cluster, upgrade func()) {
 		backup := c.backup()
@@ -189,7 +191,7 @@ func TestRestoreOfAForgottenTableReadsItAgain(t *testing.T) {
 	})
 }
 
-// I30: nothing says of which table the older capture is a view.
+// I30: a capture from before format 9 has no base tables, so it could be a view of the erased table.
 func TestErasureCoversTheOlderCapturesOfItsDatabase(t *testing.T) {
 	upgradeFrom(t, func(c *cluster, upgrade func()) {
 		c.db.load("b", withoutPerson()[:90])

@@ -110,7 +110,8 @@ func (t *target) request(state *fsm.State) capturefile.Request {
 	request.AllowVersion2 = state.FormatEnabled(format.StorageGeometries)
 	if state.FormatEnabled(format.DefinitionEffects) {
 		request.Known = capture.ScopeOf(t.lastPublished(state)).Definition
-		// A definition of 0.8.0 can be compared only with printed SQL, so the first read after it has to wait for that.
+		// 0.8.0 recorded only the SQL digest, without a Catalog digest. To compare with such a definition, the read needs the
+		// printed SQL, even if it has to wait for a lock.
 		request.SkipLockedSQL = request.Known.SQL == "" || request.Known.Catalog != ""
 	}
 	for _, layer := range t.Layers {

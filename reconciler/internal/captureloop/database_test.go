@@ -27,7 +27,7 @@ type row struct {
 	secret bool
 	// moves and edits count how often its geometry and its name have changed.
 	moves, edits int
-	// phone puts a phone number into its name.
+	// phone puts a phone number into the row's name.
 	phone bool
 }
 
@@ -52,13 +52,13 @@ func idsOf(rows []row) map[int]bool {
 	return ids
 }
 
-// tableRead is a read for a layer. The reads of each table are numbered from 1.
+// tableRead identifies one read of a table, and the layer for which it was made. The reads of each table are numbered from 1.
 type tableRead struct {
 	layer  *model.Layer
 	number int
 }
 
-// database is a driver with one source, whose tables are in memory. v is a view of all rows of a.
+// database is a fake driver with one source, whose tables are in memory. The table "v" is a view of all rows of table "a".
 type database struct {
 	registry.Source // readers never reach it
 
@@ -70,24 +70,26 @@ type database struct {
 	rowSecurity bool
 	// definition stands for the SQL of a view.
 	definition string
-	// effects stands for the policies that apply, and lockedBelow keeps the definition from being printed.
+	// effects simulates the row-level security policies that apply. lockedBelow simulates a lock on an underlying table, which
+	// prevents printing the definition.
 	effects     string
 	lockedBelow bool
-	// materialized is the value of the view v in capturefile.Source.Materialized, or "" if that is a plain view.
+	// materialized is the entry of view "v" in capturefile.Source.Materialized, or "" if "v" is a plain view.
 	materialized string
-	// recompress gives the same rows other bytes, as another version of the compression library would.
+	// recompress compresses the same rows to different bytes, as another version of the compression library would.
 	recompress bool
-	// hasOwner gives the tables one more column.
+	// hasOwner adds the column "owner" to all tables.
 	hasOwner bool
 	// version2 makes reads follow the request, as this build's driver does. Otherwise they are those of 0.7.0.
 	version2 bool
 	reads    map[string]int
 	// files has the rows of each file that was written.
 	files map[string][]row
-	// readsByFile has the reads that gave each file, by its uncompressed bytes. uncompressed has the hash of those.
+	// readsByFile lists the reads that produced each file, keyed by the hash of its uncompressed bytes. uncompressed maps the
+	// hash of a file to that key.
 	readsByFile  map[[sha256.Size]byte][]tableRead
 	uncompressed map[string][sha256.Size]byte
-	// lastRequest is that of the latest read.
+	// lastRequest is the request of the latest read.
 	lastRequest capturefile.Request
 	// onRead is told of each read, and may be nil.
 	onRead func(layer *model.Layer)
@@ -134,7 +136,7 @@ func (d *database) file(hash string) (rows []row) {
 	return rows
 }
 
-// gave reports whether a file is the result of a read that meets a condition.
+// gave reports whether the file with the given hash was produced by a read for which condition is true.
 func (d *database) gave(hash string, condition func(tableRead) bool) (found bool) {
 	d.locked(func() { found = slices.ContainsFunc(d.readsByFile[d.uncompressed[hash]], condition) })
 	return found
@@ -193,7 +195,8 @@ func (d *database) Capture(_ context.Context, request capturefile.Request, to io
 	return result, err
 }
 
-// compress returns a file as the database's library writes it, and its uncompressed bytes.
+// compress returns the capture file written, compressed again with other settings if d.recompress is set. It also returns the
+// uncompressed bytes.
 func (d *database) compress(written []byte) (file, raw []byte, err error) {
 	decoder, err := zstd.NewReader(nil, zstd.WithDecoderConcurrency(1))
 	if err != nil {
@@ -223,7 +226,7 @@ func (d *database) sourceOf(table string) capturefile.Source {
 	return source
 }
 
-// definitionFor follows a request as the driver for PostGIS does.
+// definitionFor returns the definition for a read. It handles request.Known and request.SkipLockedSQL as the PostGIS driver does.
 func (d *database) definitionFor(request capturefile.Request) (capturefile.Definition, error) {
 	definition := capturefile.Definition{
 		SQL: "digest of " + d.definition, Catalog: "catalog of " + d.definition, Effects: "effects of " + d.effects,
@@ -246,7 +249,7 @@ func writeRows(to io.Writer, header capturefile.Header, request capturefile.Requ
 	}
 	hasOwner := slices.ContainsFunc(header.Columns, func(c capturefile.Column) bool { return c.Name == "owner" })
 	for _, r := range rows {
-		// No two rows share a position, or one that replaces another would look like the same feature with a new id.
+		// Give each row its own position. Otherwise a row that replaces another would look like the same feature with a new id.
 		x := 10 + float64(r.id%13)/100 + float64(r.moves)/10_000
 		y := 50 + float64(r.id%7)/100 + float64(r.id/(13*7))/2000
 		cells := [][]byte{

@@ -20,7 +20,7 @@ func withoutPerson() []row {
 	return slices.DeleteFunc(places(100), func(r row) bool { return r.id == person })
 }
 
-// erase does what the admin API does for the id of a layer.
+// erase erases the captures of the layer with the given id, as the admin API does.
 func (c *cluster) erase(layer string) fsm.Result {
 	return c.eraseWith(&pb.EraseCapturesCommand{Layer: layer})
 }
@@ -93,7 +93,8 @@ func TestErasureRenewsACaptureWithTheSameRows(t *testing.T) {
 	})
 }
 
-// The erasure comes with a backup, so no request makes the leader record a read without new rows.
+// The erasure arrives through a restore, so no read is requested for it. A scheduled read that finds no new rows must still be
+// recorded, to renew the capture.
 func TestScheduledReadRenewsAnErasedCapture(t *testing.T) {
 	var backup []byte
 	inCluster(t, func(c *cluster) {
@@ -258,7 +259,8 @@ func TestUnchangedMaterializedViewKeepsAnErasureOpen(t *testing.T) {
 	}
 }
 
-// I20, I30. Format 8 moves the record of a capture to the new name of its table, so two backups disagree about it.
+// I20, I30. When a table is renamed, format 8 moves its captures to the new name. The two backups therefore list the same
+// capture under different tables.
 func TestErasureReleasesAFileThatTwoBackupsNameDifferently(t *testing.T) {
 	for name, upgradeFirst := range map[string]bool{"restored in format 9": true, "leaked in format 8": false} {
 		t.Run(name, func(t *testing.T) {
@@ -287,7 +289,7 @@ func TestErasureReleasesAFileThatTwoBackupsNameDifferently(t *testing.T) {
 	}
 }
 
-// I30: a new cluster knows of no erasure.
+// I30: a new cluster does not know of earlier erasures, so it must not get any rows from the backup.
 func TestRestoreWithoutCapturesReadsTheTablesAgain(t *testing.T) {
 	var backup []byte
 	withPersonOnlyInA(t, func(c *cluster) {
@@ -296,7 +298,7 @@ func TestRestoreWithoutCapturesReadsTheTablesAgain(t *testing.T) {
 		backup = c.backup()
 	})
 	inCluster(t, func(c *cluster) {
-		c.requests = 1000 // the backup remembers the results of the earlier ids
+		c.requests = 1000 // avoid the request ids whose results the backup has stored
 		c.db.load("a", withoutPerson())
 		c.must(c.restoreWithoutCaptures(backup).Err())
 		if files := slices.Collect(c.store.State().DataFiles()); len(files) > 0 {

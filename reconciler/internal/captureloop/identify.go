@@ -10,8 +10,8 @@ import (
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
-// identifyTables completes the records that formats 7 and 8 have left in an environment, in the background. It reports
-// whether there are any.
+// identifyTables starts background work that adds identities and content digests to the table records of env that predate
+// format 9. It reports whether any such records remain.
 func (t *tenure) identifyTables(ctx context.Context, state *fsm.State, env *fsm.Environment) bool {
 	var names []string
 	for record := range state.CapturedTables(env.Name) {
@@ -55,8 +55,9 @@ func (t *tenure) identify(ctx context.Context, state *fsm.State, env *fsm.Enviro
 	return nil
 }
 
-// contentsOf returns the digests of the retained captures of a table that have none. A file that cannot be read stays known
-// by its hash, or it would keep the table from ever being read again.
+// contentsOf computes the content digests of the table's retained captures that lack one. It skips a file that cannot be
+// read, which is then recognised only by its hash. Failing instead would leave the table unidentified, and block all
+// further reads of it.
 func (t *tenure) contentsOf(ctx context.Context, state *fsm.State, environment, table string) (contents []*pb.FileContent) {
 	for c := range state.Captures(environment, table) {
 		if !c.Retained || c.Content != "" {
@@ -72,7 +73,7 @@ func (t *tenure) contentsOf(ctx context.Context, state *fsm.State, environment, 
 	return contents
 }
 
-// digestOf returns the digest of the rows in a file of the cluster, which is nil if this node cannot get it.
+// digestOf returns the content digest of a capture file. file is nil if this node cannot get the file, which is an error.
 func digestOf(file io.WriterTo) (string, error) {
 	if file == nil {
 		return "", fsm.ErrDetached
@@ -85,7 +86,7 @@ func digestOf(file io.WriterTo) (string, error) {
 		to.CloseWithError(err)
 	}()
 	content, err := capturefile.Digest(from)
-	from.CloseWithError(err) // or the writer of a damaged file would never end
+	from.CloseWithError(err) // unblock the writer if Digest stopped early on a damaged file
 	<-written
 	return content, err
 }

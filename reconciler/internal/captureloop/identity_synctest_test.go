@@ -12,7 +12,8 @@ import (
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
-// deployAll deploys versions that are read on request, and gives them serials of their own.
+// deployAll deploys versions in order, each with a new serial. Unless a version has capture settings, its tables are
+// read only on request.
 func (c *cluster) deployAll(versions ...version) {
 	c.t.Helper()
 	for _, v := range versions {
@@ -30,7 +31,7 @@ func (c *cluster) numbered(v version) version {
 	return v
 }
 
-// wantHeld commits a version, and checks that its capture of a table awaits approval for a reason.
+// wantHeld commits v, and checks that the deployment's capture of table awaits approval for the given reason.
 func (c *cluster) wantHeld(v version, table, reason string) (deployment string) {
 	c.t.Helper()
 	id := c.commit(c.numbered(v), false)
@@ -51,7 +52,7 @@ func (c *cluster) approveOwn(table string) {
 	c.settle()
 }
 
-// detour is a series of commits, of which the last needs a capture of the table a.
+// detour is a series of commits, of which the last needs a new capture of table "a".
 type detour struct {
 	between []version
 	last    version
@@ -70,7 +71,7 @@ func detours() map[string]detour {
 	}
 }
 
-// I27: the load is within the limits, so only the guard holds it.
+// I27: the load is within the change limits, so it waits for approval only if the table's guard has survived.
 func TestGuardsOutliveTheirLayer(t *testing.T) {
 	for reason, refuse := range refusals() {
 		for name, d := range detours() {
@@ -93,7 +94,7 @@ func TestGuardsOutliveTheirLayer(t *testing.T) {
 	}
 }
 
-// I27: the commit that needs the capture no longer has the setting.
+// I27: the capture needs approval even though its own commit no longer sets approval: always.
 func TestApproveAlwaysOutlivesItsLayer(t *testing.T) {
 	gone := version{removed: true}
 	for name, d := range map[string]detour{
@@ -151,7 +152,8 @@ func TestReturningLayerIsComparedWhileItsCaptureIsRetained(t *testing.T) {
 	})
 }
 
-// I27: while a filter hides the rejected values, their capture changes nothing for readers.
+// I27: while a filter hides the rejected values, a capture that contains them is published, because readers see no change.
+// Removing the filter must still need approval.
 func TestHidingRejectedValuesDoesNotEndTheRejection(t *testing.T) {
 	inCluster(t, func(c *cluster) {
 		c.deployAll(version{limits: `{"changed": 0}`})
@@ -180,7 +182,7 @@ func TestRejectionHoldsANewViewButNoServedOne(t *testing.T) {
 	})
 }
 
-// I27: the commit's capture was judged before the rollback.
+// I27: the commit's capture was judged before the rollback happened, so it has to be judged again.
 func TestRollbackUnderTheOldNameHoldsAPendingCapture(t *testing.T) {
 	inCluster(t, func(c *cluster) {
 		c.deployAll(version{})
@@ -256,7 +258,7 @@ func TestRejectionMutesOnlyTheSameLimits(t *testing.T) {
 	}
 }
 
-// I27: a new cluster has its own captures of the table, but knows of no rejection.
+// I27: the new cluster has its own captures of the table, but learns of the rejection only from the backup.
 func TestRestoreBringsGuardsIntoAnotherCluster(t *testing.T) {
 	var backup []byte
 	inCluster(t, func(c *cluster) {
@@ -265,7 +267,7 @@ func TestRestoreBringsGuardsIntoAnotherCluster(t *testing.T) {
 		backup = c.backup()
 	})
 	inClusterWith(t, setup{clusterID: "another"}, func(c *cluster) {
-		c.requests = 1000 // the backup remembers the results of the earlier ids
+		c.requests = 1000 // avoid the request ids whose results the backup has stored
 		time.Sleep(time.Hour)
 		c.db.load("a", places(99))
 		c.deployAll(version{})

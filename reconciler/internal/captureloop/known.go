@@ -12,7 +12,7 @@ import (
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
-// This file is about reads that become no capture, because their rows are on record already.
+// This file handles reads that do not create a capture, because an existing capture already has their rows.
 
 // knownCapture returns the capture that makes a comparison of new rows needless, or nil.
 func (t *tenure) knownCapture(state *fsm.State, on *target, m *pb.CreateCapture, rows rowSet) *fsm.Capture {
@@ -23,7 +23,7 @@ func (t *tenure) knownCapture(state *fsm.State, on *target, m *pb.CreateCapture,
 	case m.GetSha256() == "":
 		return nil
 	case on.owner != "":
-	case len(unrefreshedViews(state, on, rows)) > 0: // a new capture would count as read after the erasure
+	case len(unrefreshedViews(state, on, rows)) > 0: // a new capture would wrongly complete the erasure
 		return published
 	case on.ServedBy(published) && repeats(published, on, rows):
 		return published
@@ -33,22 +33,24 @@ func (t *tenure) knownCapture(state *fsm.State, on *target, m *pb.CreateCapture,
 	return cmp.Or(state.CaptureObstacle(m, t.config.Now().UnixMilli()), t.version1Obstacle(state, m, rows))
 }
 
-// repeats reports whether a read has found the rows of a capture, in the same layout and from the same definition. Equal
-// rows from another definition are reviewed too, and a capture of 0.7.0 is replaced once, to record its definition.
+// repeats reports whether rows has the same rows, layout and view definition as the capture published, so that no new capture
+// is needed. If the definition has changed, even equal rows need a review. A capture from 0.7.0 has no definition, so it is
+// replaced once in order to record one.
 func repeats(published *fsm.Capture, on *target, rows rowSet) bool {
 	scope := capture.ScopeOf(published)
 	sameFile := published.SHA256 == rows.file.SHA256
 	sameRows := sameFile || (rows.areThoseOf(published) && scope.Header.SameLayout(&rows.Header))
 	definition := rows.Definition
-	if definition.SQL == "" { // it is locked, and with the same rows its review can wait for a read that prints it
+	if definition.SQL == "" { // a lock prevented printing it; with equal rows, a later read can compare it
 		definition.Catalog = scope.Catalog
 	}
 	recorded := scope.SQL != "" || scope.Catalog != ""
 	return sameRows && (!on.Limited() || (recorded && !scope.Changed(definition)))
 }
 
-// unrefreshedViews returns the value of RecordRead.Unrefreshed. Deleting a row changes no materialized view, so the same
-// rows finish an erasure only once each view has been refreshed since an earlier read found them, or somebody says so.
+// unrefreshedViews returns the materialized views that must still be refreshed before an erasure is complete. A materialized
+// view keeps a deleted row until it is refreshed, so finding the same rows again proves nothing. The erasure completes once
+// each view has been refreshed since an earlier read listed it here, or the operator confirms the refresh.
 func unrefreshedViews(state *fsm.State, on *target, rows rowSet) []string {
 	record := on.record(state)
 	published := state.Capture(record.Published())
@@ -62,7 +64,8 @@ func unrefreshedViews(state *fsm.State, on *target, rows rowSet) []string {
 	return slices.DeleteFunc(slices.Clone(rows.source.Materialized), isRefreshed)
 }
 
-// recordKnown records a read without new rows, unless that would change nothing.
+// recordKnown proposes a RecordRead for a read whose rows the capture known already has. It proposes nothing if the entry would
+// not change the state.
 func (t *tenure) recordKnown(ctx context.Context, state *fsm.State, on *target, read *pb.CreateCapture, rows rowSet, known *fsm.Capture) error {
 	record := on.record(state)
 	identified := state.FormatEnabled(format.TableIdentities)
@@ -78,7 +81,7 @@ func (t *tenure) recordKnown(ctx context.Context, state *fsm.State, on *target, 
 	if identified && known.ID == record.Published() {
 		addAmendment(m, on, read, rows, known)
 	}
-	vouches := state.Erased(known) || m.GetIdentity() != nil // for the published capture, as of the time of the read
+	vouches := state.Erased(known) || m.GetIdentity() != nil // the read confirms the published capture's rows
 	if vouches {
 		m.TakenMs = read.GetTakenMs()
 		m.Ordinal = read.GetOrdinal()
@@ -90,8 +93,8 @@ func (t *tenure) recordKnown(ctx context.Context, state *fsm.State, on *target, 
 	return t.propose(ctx, &pb.Payload{Command: &pb.Payload_RecordRead{RecordRead: m}})
 }
 
-// addAmendment adds what a read knows of the published rows, if their capture lacks that: it is from an earlier format, or
-// a view was created again.
+// addAmendment adds the read's identity and definition to m, if the published capture has the same rows but lacks that
+// information. That happens if the capture predates format 9, or if a view was recreated.
 func addAmendment(m *pb.RecordRead, on *target, read *pb.CreateCapture, rows rowSet, published *fsm.Capture) {
 	known := capture.ScopeOf(published).Definition
 	definition := known
@@ -106,7 +109,8 @@ func addAmendment(m *pb.RecordRead, on *target, read *pb.CreateCapture, rows row
 	}
 }
 
-// endsTrouble reports whether a read that has found the rows of a capture ends a wait, a lag or a finding of its table.
+// endsTrouble reports whether a read that found the rows of the capture known is worth recording, because it resolves
+// something: a waiting capture or a rejection, a reported failure, or the table being behind its database.
 func endsTrouble(state *fsm.State, record *fsm.CapturedTable, known *fsm.Capture) bool {
 	isPublished := known.ID == record.Published()
 	accepted := !state.FormatEnabled(format.TableIdentities) || (known.Content != "" && known.Content == record.AcceptedContent)

@@ -17,11 +17,12 @@ import (
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
-// From format 9 on, a cluster knows rows by the digest of their content. Decisions of earlier formats may have only the hash
-// of a file, which changes with the layout and the compression. For those, a read also gets the hash that its rows have in
-// version 1. That can only refuse more: where it no longer matches, the guards of the table still hold the rows.
+// From format 9 on, rows are identified by the digest of their content. Rejections and removals from earlier formats may have
+// only the hash of a file, which changes with the layout and the compression. To match those, each read also computes the hash
+// that its file would have in layout version 1. This extra hash can only cause more refusals. If it fails to match, the table's
+// guards still make the rows wait for approval.
 
-// digestRows adds to new rows what they are recognised by.
+// digestRows sets the content digest and the version 1 hash of rows, by which equal rows are recognised.
 func (t *tenure) digestRows(on *target, rows *rowSet) (err error) {
 	state := t.config.Store.State()
 	if state.FormatEnabled(format.ContentDigests) && rows.file.SHA256 != "" {
@@ -33,7 +34,8 @@ func (t *tenure) digestRows(on *target, rows *rowSet) (err error) {
 	return err
 }
 
-// contentOf returns the digest of the rows in a file of this node. Most reads find a file that is on record with it.
+// contentOf returns the content digest of the local file with the given hash. Most reads produce a file that an earlier capture
+// already has, so it looks for a recorded digest before it reads the file.
 func (t *tenure) contentOf(state *fsm.State, on *target, hash string) (string, error) {
 	for c := range state.Captures(on.environment, on.Name) {
 		if c.SHA256 == hash && c.Content != "" {
@@ -89,7 +91,7 @@ func mayKnowVersion1(state *fsm.State, on *target, rows rowSet) bool {
 	return false
 }
 
-// areThoseOf reports whether a capture has these rows, in any layout. c may be nil.
+// areThoseOf reports whether the capture c has the same rows, in any layout. c may be nil.
 func (rows rowSet) areThoseOf(c *fsm.Capture) bool {
 	if c == nil || c.SHA256 == "" {
 		return false
@@ -97,8 +99,8 @@ func (rows rowSet) areThoseOf(c *fsm.Capture) bool {
 	return c.SHA256 == rows.file.SHA256 || c.SHA256 == rows.Version1SHA256 || (c.Content != "" && c.Content == rows.content)
 }
 
-// upgrades reports whether the rows are those of a capture, and show some layers the same features. c may
-// be nil.
+// upgrades reports whether rows can replace the capture c without readers of layers noticing. The rows must be the same, and a
+// different layout must not change what any layer's filter selects. c may be nil.
 func (rows rowSet) upgrades(c *fsm.Capture, layers ...*model.Layer) bool {
 	if !rows.areThoseOf(c) {
 		return false

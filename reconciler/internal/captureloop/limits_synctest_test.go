@@ -203,7 +203,7 @@ func TestScheduledReadThatNeedsApprovalWaitsForTheTableToRest(t *testing.T) {
 	})
 }
 
-// The table had 100 rows, and the last publication added 18.
+// Each case starts after a published load has grown the table from 100 to 118 rows.
 func TestCaptureThatUndoesTheLastPublicationNamesTheRollback(t *testing.T) {
 	load := func(rows []row) func(*cluster) { return func(c *cluster) { c.loadAndTake("a", rows) } }
 	for name, test := range map[string]struct {
@@ -257,7 +257,7 @@ func TestCaptureRecordsItsCountsFromTheirFormatOn(t *testing.T) {
 	}
 }
 
-// The rows stay the same, and a commit cannot excuse its own capture.
+// Only the view's definition changes, and not its rows. A commit that starts to expect this sign must not exempt its own capture.
 func TestChangedDefinitionPassesOnlyIfItWasExpectedBefore(t *testing.T) {
 	for expected, want := range map[string]fsm.DeploymentState{model.SignDefinitionChanged: fsm.Completed, "": fsm.Pending} {
 		inCluster(t, func(c *cluster) {

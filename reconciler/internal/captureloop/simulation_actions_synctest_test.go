@@ -11,15 +11,15 @@ import (
 	"github.com/honua-io/honua-gitops/test/seed"
 )
 
-// action is something that the simulation does to a layer, its table or its environment. It has one of the functions.
+// action is something that the simulation does to a layer, its table or its environment. Exactly one of load, commit and do is set.
 type action struct {
-	// weight is how often it is picked, relative to the others.
+	// weight is how often the action is picked, relative to the other actions.
 	weight int
 	name   string
 
-	// load returns the next rows of the table, and may change those that it is given.
+	// load returns the next rows of the table. It may modify rows in place.
 	load func(s *simulation, rows []row) []row
-	// commit turns the active version into the next one.
+	// commit modifies v, a copy of the active version, to produce the version to commit.
 	commit func(s *simulation, v *version)
 	do     func(s *simulation, at layerKey)
 }
@@ -90,7 +90,8 @@ func pickAction(random *rand.Rand, from []action) action {
 	return from[at]
 }
 
-// perform performs an action. A load or a commit is often followed to its decision, which single actions would rarely reach.
+// perform runs the action a on the layer at. After a load or a commit, it often goes on to approve or reject the result,
+// because independent random actions would rarely get that far.
 func (s *simulation) perform(a action, at layerKey) {
 	s.note("%v: %s", at, a.name)
 	switch {
@@ -148,7 +149,7 @@ func (s *simulation) activeVersion(env string) (v version) {
 	return v
 }
 
-// newVersion gives a version of an environment its serial.
+// newVersion registers v with the oracle as a version of env, and returns it with its serial set.
 func (s *simulation) newVersion(env string, v version) version {
 	s.locked(func() { v = s.oracle.addVersion(env, v) })
 	s.note("    %s gets the version %+v", env, v)
@@ -171,7 +172,7 @@ func (s *simulation) withoutRows(rows []row, count int) []row {
 	return rows
 }
 
-// share returns a number of rows that is near one of the limits.
+// share returns a random fraction of len(rows), chosen to lie just below or above one of the default change limits.
 func (s *simulation) share(rows []row) int {
 	return len(rows) * seed.Pick(s.random, 2, 8, 15, 30) / 100
 }
@@ -197,7 +198,8 @@ func editShare(edit func(*row)) func(*simulation, []row) []row {
 	}
 }
 
-// swapTable makes the layer a read its other table. That usually gets a copy of the rows, except those deleted from it.
+// swapTable switches layer "a" to the other of its two tables. It usually first copies the current rows into the new table,
+// except for rows that were deleted from that table earlier.
 func swapTable(s *simulation, v *version) {
 	rows := s.db.rows(v.table("a"))
 	v.swapped = !v.swapped
@@ -221,7 +223,8 @@ func toggleRemoved(_ *simulation, v *version) {
 	v.disabled = false
 }
 
-// renameLayer often changes more, so that the published capture no longer serves.
+// renameLayer toggles the id of layer "a". It often also renames the data source or removes the filter, so that the commit
+// needs a new capture.
 func renameLayer(s *simulation, v *version) {
 	v.aliased = !v.aliased
 	v.renamed = v.renamed != (s.random.IntN(3) == 0)
@@ -239,7 +242,8 @@ func (v version) withLayer() version {
 	return v
 }
 
-// changeCompression is left out in format 8, which knows rows only by their files.
+// changeCompression makes later reads compress the same rows differently. It does nothing in format 8, which recognises rows
+// only by the hash of their file.
 func changeCompression(s *simulation, _ layerKey) {
 	if s.upgraded() {
 		s.db.locked(func() { s.db.recompress = !s.db.recompress })
@@ -275,7 +279,7 @@ func (s *simulation) requireRows(v *version, minimum int) {
 
 func (s *simulation) requestCapture(at layerKey) { s.in(at.env).take(at.id) }
 
-// decideCaptures decides about the waiting captures of a layer, also those of its other tables.
+// decideCaptures randomly approves or rejects each waiting capture of any table that the layer at can read.
 func (s *simulation) decideCaptures(at layerKey) {
 	for waiting := range s.store.State().CapturesInUse() {
 		if !waiting.State.Waiting() || waiting.Environment != at.env || !mayRead(at.id, tableOf(waiting)) {
@@ -285,7 +289,7 @@ func (s *simulation) decideCaptures(at layerKey) {
 			func() { s.approveCapture(waiting) },
 			func() { s.approveCapture(waiting) },
 			func() { s.approveCapture(waiting) },
-			func() { // somebody may approve twice, which is not enough
+			func() { // the same person may approve twice, which must count only once
 				for range 1 + s.random.IntN(3) {
 					s.ask(seed.Pick(s.random, "ann", "bob", "cy"), &pb.ApproveCaptureCommand{CaptureId: waiting.ID})
 				}
@@ -333,7 +337,8 @@ func (s *simulation) decideDeployments(at layerKey) {
 	}
 }
 
-// thenMaybeRest follows an action that may bring deleted rows back with the time in which they have to go again.
+// thenMaybeRest wraps an action that may bring deleted rows back. Half of the time, it then calls rest, which checks that the
+// cluster has removed those rows again.
 func thenMaybeRest(do func(*simulation, layerKey)) func(*simulation, layerKey) {
 	return func(s *simulation, at layerKey) {
 		do(s, at)
@@ -365,7 +370,8 @@ func restoreBackup(s *simulation, _ layerKey) {
 	}
 }
 
-// eraseRow deletes a row that a layer has shown from all of its tables, and erases their captures. The layer may be gone.
+// eraseRow picks a row of the layer's last capture, deletes it from every table that the layer can read, and erases the layer's
+// captures. The layer need not be in the active version any more.
 func eraseRow(s *simulation, at layerKey) {
 	var last view
 	s.locked(func() { last = s.oracle.layer(at).lastCaptured })
@@ -389,7 +395,7 @@ func eraseRow(s *simulation, at layerKey) {
 	})
 }
 
-// eraseLayer erases the captures of a layer, which may be live or gone by now.
+// eraseLayer erases the captures of a layer, even if the layer now reads a live table or has been removed.
 func (s *simulation) eraseLayer(at layerKey) { s.in(at.env).erase(s.activeVersion(at.env).id(at.id)) }
 
 func setDatabaseError(err error) func(*simulation, layerKey) {

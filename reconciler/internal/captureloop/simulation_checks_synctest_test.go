@@ -12,19 +12,21 @@ import (
 	"github.com/honua-io/honua-gitops/internal/model"
 )
 
-// check is a rule of the simulation. It has one of the functions, which returns how the rule is broken, or nil.
+// check is an invariant that the simulation verifies. Exactly one of its functions is set, and returns an error if the
+// invariant is violated.
 type check struct {
 	rule string
-	// since is the first format that keeps the rule, or 0.
+	// since is the first state format in which the invariant holds, or 0 for all formats.
 	since uint32
 
-	// atEntry runs after each log entry, before the oracle follows its changes.
+	// atEntry runs after each log entry is applied, but before the oracle is updated with its changes.
 	atEntry func(m *oracle, e *entry) error
 	// atRead runs when the database is read for a layer.
 	atRead func(m *oracle, layer *model.Layer) error
-	// atRest runs when the cluster has had minutes without faults and pauses.
+	// atRest runs after the cluster has run for several minutes without faults or pauses.
 	atRest func(m *oracle, state *fsm.State) error
-	// atEnd runs after the last action, in the order of the list. It may act on the cluster, and the other checks go on.
+	// atEnd runs after the last action, in the order in which the checks are listed. It may act on the cluster, and the other
+	// checks stay active meanwhile.
 	atEnd func(s *simulation) error
 }
 
@@ -58,7 +60,7 @@ func checks() []check {
 	}
 }
 
-// eachChange applies a rule to each layer whose version or capture an entry changes.
+// eachChange returns an atEntry check that calls rule for each layer whose version or capture the entry changes.
 func eachChange(rule func(*oracle, change) error) func(*oracle, *entry) error {
 	return func(m *oracle, e *entry) error {
 		for _, c := range e.changes {
@@ -70,7 +72,8 @@ func eachChange(rule func(*oracle, change) error) func(*oracle, *entry) error {
 	}
 }
 
-// eachNewRow applies a rule to each row that a read or a commit begins to show. Rollbacks and restores may show any.
+// eachNewRow returns an atEntry check that calls rule for each row that a read or a commit makes visible. It skips rollbacks
+// and restores, which are allowed to bring back any row.
 func eachNewRow(rule func(*oracle, change, rowKey) error) func(*oracle, *entry) error {
 	return eachChange(func(m *oracle, c change) error {
 		if c.cause != byRead && c.cause != byCommit {
@@ -85,21 +88,22 @@ func eachNewRow(rule func(*oracle, change, rowKey) error) func(*oracle, *entry) 
 	})
 }
 
-// eachUnapprovedChange applies a rule to each new capture that replaces another one without approval, and has other rows.
-// Both sides have the earlier filter, because the approval of a commit covers what the commit itself hides or reveals.
+// eachUnapprovedChange returns an atEntry check that calls rule whenever a new capture with different rows replaces another one
+// without approval. The old layer's filter is applied to both sets of rows, because the approval of a commit covers what the
+// commit itself hides or reveals.
 func eachUnapprovedChange(rule func(c change, old, next []row) error) func(*oracle, *entry) error {
 	return eachChange(func(m *oracle, c change) error {
 		history := m.capture(c.next.captureID())
 		replacesWithNew := c.isNew && c.layer.capture != nil
 		if c.renames() && (!m.upgraded || c.layer.table != c.next.table) {
-			return nil // nothing connects the two layers
+			return nil // the cluster cannot know that the renamed layer is the same one
 		}
 		if !replacesWithNew || history.isRollback || history.approved() {
 			return nil
 		}
 		base := c.layer.view
 		if newer := c.layer.displaced; newer != nil && c.cause == byRead && isRetained(c.entry.before, newer.captureID()) {
-			base = *newer // the rows of an older capture need no approval to go away again
+			base = *newer // removing rows that a rollback brought back needs no approval
 		}
 		filtered := c.layer.version.filtered
 		if c.renames() { // the plan has a new layer then, and says nothing about its filter
@@ -162,7 +166,7 @@ func checkFilter(m *oracle, c change) error {
 	return nil
 }
 
-// isServed reports whether any layer was served from a capture before the present entry.
+// isServed reports whether any layer was served from the capture id just before the current log entry.
 func (m *oracle) isServed(id string) bool {
 	return slices.ContainsFunc(m.layers, func(layer *layerHistory) bool { return layer.captureID() == id })
 }
@@ -240,7 +244,8 @@ func checkOwedReads(m *oracle, state *fsm.State) error {
 	return nil
 }
 
-// checkWaitsHaveReasons requires a waiting code, because the brief waits, which have none, are over by now.
+// checkWaitsHaveReasons checks that the API reports a reason for everything that still waits. Short waits have no reason code,
+// but this check runs at rest, when they are over.
 func checkWaitsHaveReasons(_ *oracle, state *fsm.State) error {
 	for env := range state.Environments() {
 		for _, id := range env.Waiting {

@@ -46,7 +46,8 @@ func (s *simulation) complete(env string, v version) error {
 	return nil
 }
 
-// captureLiveLayers deploys a version that captures the tables and has the layer a to each environment that lacks one.
+// captureLiveLayers makes sure that every environment captures its tables and has layer "a", by deploying a new
+// version where necessary.
 func (s *simulation) captureLiveLayers() error {
 	for _, env := range environments() {
 		if v := s.activeVersion(env); v.capture == notCaptured || !v.has("a") {
@@ -118,7 +119,8 @@ func checkSnapshot(s *simulation) error {
 	return err
 }
 
-// checkNewCluster restores a backup into a new cluster, whose log is shorter.
+// checkNewCluster restores a backup into a new cluster, whose Raft log is shorter than the old cluster's, and checks that the
+// layers catch up with their tables.
 func checkNewCluster(s *simulation) error {
 	backup := s.backup()
 	s.stop()
@@ -129,13 +131,14 @@ func checkNewCluster(s *simulation) error {
 	return checkLayersCatchUp(s)
 }
 
-// checkIndependence holds a capture of the table a, and a commit. Neither may hold back the table b, or a deployment that
-// the published captures serve.
+// checkIndependence leaves a capture of table "a" and a commit waiting for approval. It checks that neither blocks captures of
+// table "b", or a deployment that needs no new capture.
 func checkIndependence(s *simulation) error {
 	if err := s.complete(production, version{filtered: true, capture: `{"every": "1h"}`}); err != nil {
 		return err
 	}
-	// This settles the rejections and rollbacks that would hold b by themselves.
+	// First approve a fresh load of both tables. That ends any guards from earlier rejections and rollbacks, which would hold
+	// "b" for an unrelated reason.
 	s.load("a", s.withNewRows(nil, initialRows))
 	s.load("b", s.withNewRows(nil, initialRows))
 	s.take("a")

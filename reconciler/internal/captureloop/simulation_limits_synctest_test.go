@@ -18,11 +18,11 @@ func exactly(count int) allowance { return func(int) int { return count } }
 type limitChoice struct {
 	text                           string
 	removed, added, moved, changed allowance
-	// bounded means that the text has simulatedBounds.
+	// bounded means that text contains simulatedBounds.
 	bounded bool
 }
 
-// simulatedBounds is left by a row at the eastern edge of the table that moves twice.
+// simulatedBounds has a box so tight that a row at the eastern edge of the table leaves it by moving twice.
 const simulatedBounds = `"bounds": {"min": 60, "max": 115, "bbox": [9, 49, 10.12015, 51]}`
 
 func exceedsBounds(rows []row) bool {
@@ -47,7 +47,7 @@ type limitModel struct {
 	inEffect, previous []limitChoice
 }
 
-// ownLimits returns the limits that the version of a view states.
+// ownLimits returns the limits that v's version states, without any that a rollback has kept in effect.
 func (v view) ownLimits() *limitModel {
 	return &limitModel{inEffect: slices.DeleteFunc(limitChoices(), func(choice limitChoice) bool {
 		return v.absent || v.version.capture == notCaptured || choice.text != v.version.limits

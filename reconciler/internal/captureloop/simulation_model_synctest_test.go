@@ -12,22 +12,24 @@ import (
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
-// oracle follows single rows from the database to the readers, and what people decided about them. Of the state it reads only
-// which versions and files are served, and none of the leader's verdicts.
+// oracle is the reference model of the simulation. It tracks each row from the database to the readers, and records what people
+// approved or rejected. To stay independent of the code under test, it reads from the state which versions and files are
+// served, but ignores the leader's comparisons.
 type oracle struct {
 	db *database
-	// clock orders deletions, approvals and publications.
+	// clock is a logical clock that orders deletions, approvals and publications.
 	clock     int
 	deletedAt map[rowKey]int
-	// versions are all that were committed, by serial.
+	// versions has every committed version, indexed by serial.
 	versions []committedVersion
 	captures map[string]*captureHistory
 	layers   []*layerHistory
-	// erasedReads has, by table, the number of its reads before the last erasure.
+	// erasedReads maps each table to the number of times it had been read when it was last erased.
 	erasedReads map[string]int
-	// erasedRows says whether the erasure of a row has finished: the cluster has reported no capture that is left.
+	// erasedRows has an entry for each erased row. The value becomes true when the erasure is complete, that is, when the
+	// cluster no longer uses any erased capture.
 	erasedRows map[rowKey]bool
-	// tablesOfLayer has, by the id in the configuration, the tables that a layer was served from.
+	// tablesOfLayer maps a layer, by its id in the configuration, to the tables that it has been served from.
 	tablesOfLayer map[layerKey]map[string]bool
 	tables        map[tableKey]*tableHistory
 	// published has the rows of all captures that were served, by environment.
@@ -36,13 +38,13 @@ type oracle struct {
 	upgraded bool
 }
 
-// rowKey is a row of a database table.
+// rowKey identifies a row of a database table.
 type rowKey struct {
 	table string
 	id    int
 }
 
-// layerKey is a layer of an environment.
+// layerKey identifies a layer of an environment.
 type layerKey struct{ env, id string }
 
 func (k layerKey) String() string { return k.env + "/" + k.id }
@@ -51,15 +53,15 @@ type committedVersion struct {
 	version
 
 	env string
-	// approvedAt is when it was last allowed to start, or 0.
+	// approvedAt is the value of oracle.clock when a deployment of the version last became Pending, or 0.
 	approvedAt int
 }
 
-// captureHistory has the acknowledged decisions about a capture.
+// captureHistory records the decisions about a capture that the cluster has accepted.
 type captureHistory struct {
 	approvers  map[string]bool
 	isRollback bool
-	// publishedAt is when readers first got it, or 0.
+	// publishedAt is the value of oracle.clock when the capture was first served, or 0.
 	publishedAt int
 }
 
@@ -69,11 +71,11 @@ func (h *captureHistory) approved() bool { return len(h.approvers) >= 2 }
 type view struct {
 	version version
 	table   string
-	// absent means that the version lacks the layer, and live that readers get the database. Otherwise, capture is nil
-	// only if a restore has found none to serve.
+	// absent means that the version does not have the layer, and live means that the layer is served directly from the
+	// database. If both are false, capture is nil only if a restore found no capture to serve.
 	absent, live bool
 	capture      *fsm.Capture
-	// rows are those of the capture, including the ones that the filter hides.
+	// rows are all rows of the capture, including those that the filter hides.
 	rows []row
 }
 
@@ -110,7 +112,7 @@ type layerHistory struct {
 	// approveAlways means that every change needs approval.
 	approveAlways bool
 	limits        limitModel
-	// displaced is the view in whose place the last activation put an older capture of the same table, or nil.
+	// displaced is the view that the last activation replaced with an older capture of the same table, or nil.
 	displaced *view
 }
 
@@ -129,7 +131,8 @@ type change struct {
 	layer *layerHistory
 	next  view
 	cause cause
-	// isNew means that no reader has had the capture, and revives that no layer was served from its table until now.
+	// isNew means that the capture is served for the first time. revives means that no layer was served from its table just
+	// before this change.
 	isNew, revives bool
 }
 
@@ -169,13 +172,14 @@ func (c change) newRows() (rows []rowKey) {
 	return rows
 }
 
-// approveAlways reports whether every change needs approval from now on. Only a deployment or its failure ends that.
+// approveAlways reports whether approval: always is in effect for the layer after c. Only a deployment or an automatic
+// rollback can turn it off.
 func (c change) approveAlways() bool {
 	if c.next.absent {
 		return false
 	}
 	own := c.next.version.capture == alwaysApproved
-	unrelated := c.renames() && c.layer.version.source() != c.next.version.source() // neither id is the same
+	unrelated := c.renames() && c.layer.version.source() != c.next.version.source() // both the layer and its source have new ids
 	if c.cause == byCommit || c.cause == byAutomaticRollback || unrelated {
 		return own
 	}
@@ -214,7 +218,7 @@ func tableOf(c *fsm.Capture) string {
 	return table
 }
 
-// mayRead reports whether some version gives a layer a table.
+// mayRead reports whether layer reads table in any version that the simulation can generate.
 func mayRead(layer, table string) bool {
 	return table == version{}.table(layer) || table == version{swapped: true}.table(layer)
 }
@@ -244,7 +248,7 @@ func (m *oracle) noteLoad(table string, rows []row) {
 		m.deletedAt[rowKey{table, r.id}] = m.clock
 	}
 	for _, r := range rows {
-		// If the row was deleted earlier, the database has it again, and so readers may.
+		// If the row was deleted earlier, it is now back in the database, so readers may get it again.
 		key := rowKey{table, r.id}
 		delete(m.deletedAt, key)
 		delete(m.erasedRows, key)
@@ -262,7 +266,8 @@ func (m *oracle) noteRead(read *model.Layer) {
 	}
 }
 
-// erasedTables returns the tables that the erasure of a layer has to cover. Format 8 knows nothing of views.
+// erasedTables returns the tables that the erasure of a layer has to cover. Format 8 does not link views to their base tables,
+// so those are included only after the upgrade.
 func (m *oracle) erasedTables(env, layer string) (tables []string) {
 	for table := range m.tablesOfLayer[layerKey{env, layer}] {
 		tables = append(tables, table)
@@ -273,14 +278,14 @@ func (m *oracle) erasedTables(env, layer string) (tables []string) {
 	return tables
 }
 
-// noteErasedRow notes that a layer was erased to forget a row.
+// noteErasedRow records that layer was erased in order to remove the row id from all captures.
 func (m *oracle) noteErasedRow(env, layer string, id int) {
 	for _, table := range m.erasedTables(env, layer) {
 		m.erasedRows[rowKey{table, id}] = false
 	}
 }
 
-// noteDecision notes what people decide with an entry.
+// noteDecision records the approval, rollback, rejection, erasure or upgrade that the log entry e contains.
 func (m *oracle) noteDecision(e *entry, byDigest map[string]version) {
 	m.clock++
 	id := e.result.Message
@@ -370,7 +375,7 @@ func (m *oracle) follow(e *entry, byDigest map[string]version) {
 	}
 }
 
-// erasuresFinished is what honua status tells the operator.
+// erasuresFinished reports whether no erased capture is in use any more, which is when honua status shows the erasures as complete.
 func erasuresFinished(state *fsm.State) bool {
 	return !slices.ContainsFunc(slices.Collect(state.CapturesInUse()), state.Erased)
 }
@@ -401,7 +406,7 @@ func (m *oracle) followChange(c change) {
 	m.followLostRows(layer, earlier, c.cause)
 }
 
-// displacedBy returns the view that a change replaces by an older capture of the same table, or nil.
+// displacedBy returns the layer's current view if c replaces it with an older capture of the same table, and nil otherwise.
 func (m *oracle) displacedBy(c change) *view {
 	if !c.replacesCapture() || c.layer.capture == nil || c.layer.table != c.next.table {
 		return nil
@@ -427,7 +432,8 @@ func (m *oracle) followNewRows(c change) {
 	}
 }
 
-// followLostRows notes the rows of an earlier view that a read did not find.
+// followLostRows adds to layer.gone the rows that the view earlier showed, and that the new capture lacks because they were
+// deleted from the database.
 func (m *oracle) followLostRows(layer *layerHistory, earlier view, why cause) {
 	if why == byCaptureRollback || why.goesBack() || earlier.table != layer.table {
 		return

@@ -4,8 +4,8 @@ import (
 	"github.com/honua-io/honua-gitops/test/seed"
 )
 
-// These actions are series of others, all about the layer a. Picked one by one, they would rarely follow each other before
-// an approval has ended the guards.
+// The actions in this file are fixed sequences of simpler actions on layer "a". If the steps were picked at random, an approval
+// would almost always end the table's guards before the sequence was complete.
 
 // series performs steps in one environment, and lets the cluster settle after each.
 type series struct {
@@ -41,7 +41,8 @@ func (s series) takeAndReject() {
 	}
 }
 
-// refuseLoad leaves the table with values that were rejected or rolled back, if nothing else is in the way.
+// refuseLoad loads new rows, and then either rolls their capture back or rejects it, so that the database table contains
+// refused values. This is best effort: a fault or a pause from an earlier action can prevent it.
 func (s series) refuseLoad() {
 	if s.random.IntN(2) == 0 {
 		s.loadChange(addFewRows)

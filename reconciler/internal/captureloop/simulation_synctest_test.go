@@ -18,7 +18,7 @@ const (
 	simulationRuns  = 10
 	simulationSteps = 200
 	initialRows     = 100
-	// traceLines is how much of the trace a failure prints without -v.
+	// traceLines is the number of trace lines that a failed test prints without -v.
 	traceLines = 80
 )
 
@@ -26,9 +26,9 @@ func environments() []string   { return []string{production, staging} }
 func layerIDs() []string       { return []string{"a", "b", "c", "v"} }
 func databaseTables() []string { return []string{"a", "a2", "b"} }
 
-// I27 to I30. Two environments capture the same tables, while random actions (see [actions]) change rows and versions,
-// decide, and cause faults. An [oracle] follows what readers get, and [checks] compares that with the rules. Half of
-// the runs begin in format 8.
+// I27 to I30. Two environments capture the same tables, while random actions (see [actions]) change rows and versions, approve
+// or reject captures, and cause faults. An [oracle] tracks what readers get, and [checks] verifies the invariants against it.
+// Half of the runs begin in format 8.
 func TestCapturesAgainstModel(t *testing.T) {
 	seed.Run(t, simulationRuns, func(t *testing.T, random *rand.Rand) {
 		first := setup{format: seed.Pick[uint32](random, format.Erasures, format.Newest)}
@@ -39,7 +39,7 @@ func TestCapturesAgainstModel(t *testing.T) {
 			for _, env := range environments() {
 				c.in(env).deploy(s.newVersion(env, version{capture: `{}`, filtered: random.IntN(2) == 0, role: seed.Pick(random, "", "web")}))
 			}
-			if !s.upgraded() && random.IntN(2) == 0 { // format 9 has to cope with what this leaves behind
+			if !s.upgraded() && random.IntN(2) == 0 { // create format 8 records that the upgrade must repair
 				restoreAcrossRename(s, layerKey{env: production})
 			}
 			for step := 0; step < simulationSteps && !t.Failed(); step++ {
@@ -60,7 +60,7 @@ func TestCapturesAgainstModel(t *testing.T) {
 	})
 }
 
-// simulation is the world of one run. As a cluster, it acts on production.
+// simulation holds the state of one run. The methods of the embedded cluster act on the production environment.
 type simulation struct {
 	*cluster
 
@@ -73,7 +73,7 @@ type simulation struct {
 	minimum int
 	backups [][]byte
 
-	// The lock of the log guards the oracle and the trace.
+	// oracle and trace are guarded by cluster.mu, the mutex of the log; see locked.
 	oracle *oracle
 	trace  []string
 }
@@ -96,9 +96,9 @@ func (s *simulation) locked(do func()) {
 	do()
 }
 
-// step performs one action, and then lets the cluster work for a random time, which may end in the middle of anything.
+// step performs one action, and then lets the cluster work for a random time, so the next action can interrupt any operation.
 func (s *simulation) step() {
-	// One layer gets most actions, so that they meet each other.
+	// Layer "a" gets most of the actions, so that they interact with each other.
 	at := layerKey{env: seed.Pick(s.random, production, production, staging), id: seed.Pick(s.random, "a", "a", "a", "a", "a", "b", "v")}
 	s.perform(pickAction(s.random, s.actions), at)
 	for range s.random.IntN(4) {
@@ -117,7 +117,7 @@ func (s *simulation) settleAll() {
 	}
 }
 
-// rest ends all faults and pauses, and gives the cluster time to do all that it owes.
+// rest ends all faults and pauses, gives the cluster time to finish all outstanding work, and then runs the atRest checks.
 func (s *simulation) rest() {
 	s.db.fail(nil)
 	s.ask("ann", &pb.ResumeCommand{All: true})
@@ -163,7 +163,8 @@ func (s *simulation) observeRead(layer *model.Layer) {
 	})
 }
 
-// report fails the test if a check has an error. Later errors only follow from the first. The caller holds the lock.
+// report fails the test if err, the result of check c, is not nil. It reports only the first failure, because later ones are
+// usually its consequences. The caller holds the lock.
 func (s *simulation) report(c check, err error) {
 	if err != nil && !s.t.Failed() && s.store.State().FormatEnabled(c.since) {
 		s.t.Errorf("at entry %d, a rule is broken: %s: %v", s.store.State().Index(), c.rule, err)
@@ -181,7 +182,7 @@ func (s *simulation) addToTrace(line string) {
 	}
 }
 
-// traceEntry adds the decisions of people, new captures, and what readers get.
+// traceEntry adds the log entry e to the trace if it is a user's command, creates a capture, or changes what readers get.
 func (s *simulation) traceEntry(e *entry) {
 	add := func(format string, args ...any) {
 		s.addToTrace(fmt.Sprintf("    entry %d: ", e.after.Index()) + fmt.Sprintf(format, args...))

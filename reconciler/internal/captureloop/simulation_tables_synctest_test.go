@@ -9,18 +9,18 @@ import (
 	"github.com/honua-io/honua-gitops/fsm"
 )
 
-// This part of the oracle follows decisions by database table, whichever layer, data source and role reads that.
+// This part of the oracle tracks decisions per database table, regardless of the layer, data source and role that read the table.
 
-// tableKey is a table of the database, as one environment sees it.
+// tableKey identifies a database table within one environment.
 type tableKey struct{ env, table string }
 
 // tableHistory is what an environment has published of a table, and what people have refused.
 type tableHistory struct {
-	// refused has the row values that were rejected or rolled back, and that no decision has released since.
+	// refused has the row values that were rejected or rolled back, and that still need approval to be published.
 	refused map[row]bool
 	// shown has all values that readers have had.
 	shown map[row]bool
-	// last is the view that was served last, and approveAlways whether its changes needed approval.
+	// last is the view that was served last. approveAlways says whether approval: always was in effect for it.
 	last          view
 	approveAlways bool
 }
@@ -40,8 +40,8 @@ func (m *oracle) readersOf(env, table string) []*layerHistory {
 	})
 }
 
-// noteRejection refuses the values that a capture would have shown for the first time. If it was for a commit that swaps the
-// table, the rejection also concerns the table that is still served.
+// noteRejection marks as refused the row values that the rejected capture c would have shown for the first time. If c belongs
+// to a commit that swaps a layer's table, the values are also refused for the table that the layer still reads.
 func (m *oracle) noteRejection(state *fsm.State, c *fsm.Capture, byDigest map[string]version) {
 	v := byDigest[state.Environment(c.Environment).Base().Digest]
 	if owner := state.Deployment(c.DeploymentID); owner != nil {
@@ -65,8 +65,8 @@ func (m *oracle) noteRejection(state *fsm.State, c *fsm.Capture, byDigest map[st
 	m.endRefusalsOfCorrectedTables()
 }
 
-// endRefusalsOfCorrectedTables releases the values of each table that has published rows again. If they return, that is a
-// new change, which the limits judge.
+// endRefusalsOfCorrectedTables clears the refused values of each table whose rows in the database again equal those of a
+// published capture. If the refused values come back later, that is a new change, to which only the limits apply.
 func (m *oracle) endRefusalsOfCorrectedTables() {
 	for key, table := range m.tables {
 		rows := m.db.rows(key.table)
@@ -77,7 +77,8 @@ func (m *oracle) endRefusalsOfCorrectedTables() {
 	}
 }
 
-// noteUpgrade drops what format 8 may have forgotten. The rest has to keep its effect.
+// noteUpgrade runs when format 9 is enabled. It drops the refusals and history that format 8 was allowed to forget. Everything
+// else must still be enforced after the upgrade.
 func (m *oracle) noteUpgrade(state *fsm.State) {
 	m.upgraded = true
 	for key, table := range m.tables {
@@ -107,7 +108,7 @@ func (m *oracle) refusedFor(c change) map[row]bool {
 	return refused
 }
 
-// followTables updates the tables before the layers of an entry change.
+// followTables updates the table histories for the log entry e. It must run before the layer histories are updated.
 func (m *oracle) followTables(e *entry) {
 	for _, c := range e.changes {
 		table := m.table(c.layer.env, c.next.table)
@@ -139,7 +140,7 @@ func (m *oracle) followTables(e *entry) {
 			clear(table.refused)
 		}
 		if c.cause == byCaptureRollback {
-			// The values of the rolled-back capture are published ones too, but their return settles nothing.
+			// The rolled-back rows were published too, but finding them in the database again must not clear the refused values.
 			undone := func(rows []row) bool { return slices.Equal(rows, c.layer.rows) }
 			m.published[c.layer.env] = slices.DeleteFunc(m.published[c.layer.env], undone)
 			for _, r := range c.next.rows {
@@ -149,7 +150,8 @@ func (m *oracle) followTables(e *entry) {
 	}
 }
 
-// eachUnreviewedCapture applies a rule to each new capture that is published without approval, and is no rollback.
+// eachUnreviewedCapture returns an atEntry check that calls rule for each new capture that is published without approval,
+// except for rollbacks.
 func eachUnreviewedCapture(rule func(*oracle, change) error) func(*oracle, *entry) error {
 	return eachChange(func(m *oracle, c change) error {
 		if history := m.capture(c.next.captureID()); !c.isNew || history.isRollback || history.approved() {
@@ -161,7 +163,7 @@ func eachUnreviewedCapture(rule func(*oracle, change) error) func(*oracle, *entr
 
 func checkNoValueIsRefused(m *oracle, c change) error {
 	refused := m.refusedFor(c)
-	if c.revives { // a view that is not served yet answers for the rows of its table, and the other way round
+	if c.revives { // a newly served view inherits the refusals of its base table, and vice versa
 		own := m.table(c.layer.env, c.next.table)
 		for _, other := range []string{viewOf(c.next.table), baseTableOf(c.next.table)} {
 			for r := range m.table(c.layer.env, other).refused {
@@ -177,10 +179,11 @@ func checkNoValueIsRefused(m *oracle, c change) error {
 	return nil
 }
 
-// checkRevivedTable compares a table that is served again with what readers had last.
+// checkRevivedTable checks a table that is served again after no layer used it. Its unapproved changes since it was last served
+// must obey the limits and approval: always.
 func checkRevivedTable(m *oracle, c change) error {
 	table := m.table(c.layer.env, c.next.table)
-	// A layer that moves from another table is compared with that one.
+	// Skip a layer that comes from another table, because it is compared with that table's capture instead.
 	if !c.revives || table.last.capture == nil || c.layer.capture != nil || c.layer.lastCaptured.captureID() != table.last.captureID() {
 		return nil
 	}

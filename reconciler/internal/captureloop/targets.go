@@ -60,8 +60,8 @@ func (t *tenure) targetsOf(ctx context.Context, state *fsm.State, env *fsm.Envir
 	return known.tables
 }
 
-// findTargets returns the tables that an environment needs, or only the one with a name. upcoming is a deployment that
-// could start, or "".
+// findTargets returns the tables for which env needs captures. If only is not empty, it returns just the table with that name.
+// upcoming is the id of a deployment that could start, or "".
 func findTargets(versions *planning.Versions, state *fsm.State, env *fsm.Environment, upcoming, only string) ([]tableTargets, error) {
 	if env.Retired {
 		return nil, nil
@@ -139,14 +139,14 @@ func newOwnedTarget(state *fsm.State, environment string, table *capture.Table, 
 	return on
 }
 
-// lastPublished returns the capture that readers of the table got last, under any name, or nil. Its file may be gone.
-// Before format 9, an environment remembers none.
+// lastPublished returns the table's most recently published capture, under any of its names, or nil. The capture's file may
+// have been released. Before format 9, the state has no such history, so the result is nil.
 func (t *target) lastPublished(state *fsm.State) *fsm.Capture {
 	if !state.FormatEnabled(format.TableIdentities) {
 		return nil
 	}
 	if own := state.Capture(t.record(state).Published()); own != nil {
-		return own // another role may have published other rows since
+		return own // prefer this record's capture, even if another role has published newer rows
 	}
 	return state.TableHistory(t.environment, t.Name, t.Identity()).LastPublished()
 }
