@@ -6,16 +6,17 @@ import (
 	"github.com/honua-io/honua-gitops/internal/syntax/quantity"
 )
 
-// Bounds judge a load by itself, whatever the previous one had. They suit features that come and go.
+// Bounds are absolute limits on a load: unlike the other limits, they do not compare it with the previous load. They suit
+// layers whose features are replaced all the time.
 type Bounds struct {
-	// Min counts the features with a geometry, and Max counts all.
+	// Min is the lowest allowed number of features with a geometry. Max is the highest allowed number of all features.
 	Min int `json:"min"`
 	Max int `json:"max"`
 	// Box is the area that each geometry has to touch.
 	Box Box `json:"bbox"`
 }
 
-// usages returns what a load uses of each bound. Either may be nil.
+// usages returns, for each bound, the number of features by which load violates it. It returns nil if b or load is nil.
 func (b *Bounds) usages(load *Load) []Usage {
 	if b == nil || load == nil {
 		return nil
@@ -37,7 +38,7 @@ func (b *Bounds) admits(load *Load) bool {
 	return true
 }
 
-// raises says in words what next allows that b does not. Either may be nil.
+// raises describes each way in which the bounds next are wider than b. Both b and next may be nil.
 func (b *Bounds) raises(next *Bounds) (raised []string) {
 	switch {
 	case b == nil && next == nil:
@@ -59,10 +60,10 @@ func (b *Bounds) raises(next *Bounds) (raised []string) {
 	return raised
 }
 
-// boundsAround returns bounds with wide margins around some loads: half the smallest count, twice the largest, and half the
-// size of their box on each side. It returns nil if no load has a geometry.
+// boundsAround returns bounds that admit all of loads with wide margins. Min is half the smallest feature count, Max is twice
+// the largest, and Box is their common extent with half its size added on each side. It returns nil if no load has a geometry.
 func boundsAround(loads []*Load) *Bounds {
-	const minHeadroom = 4 // twice one or two features would hold most loads of a small feed
+	const minHeadroom = 4 // for a feed with one or two features, doubling alone would leave too little room
 	var boxes []Box
 	for _, load := range loads {
 		if load.Extent != nil {
@@ -87,7 +88,7 @@ func boundsAround(loads []*Load) *Bounds {
 	}
 }
 
-// union returns bounds that admit what either admits. other may be nil.
+// union returns bounds that admit every load that b or other admits. other may be nil.
 func (b *Bounds) union(other *Bounds) *Bounds {
 	if other == nil {
 		return b

@@ -69,7 +69,7 @@ func TestStatingOrWideningBoundsRaisesALimit(t *testing.T) {
 	}
 }
 
-// loadAt returns a load with some features at each of some positions.
+// loadAt returns a load of point features. The parameter each is the number of features at every position.
 func loadAt(each int, positions ...[2]float64) *Load {
 	var extent Extent
 	for _, p := range positions {

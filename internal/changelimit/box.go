@@ -37,7 +37,7 @@ func (b Box) contains(other Box) bool {
 	return longitudes && b[south] <= other[south]+slack && other[north] <= b[north]+slack
 }
 
-// padded adds a margin on each side, as far as the world reaches.
+// padded returns b with a margin, in degrees, added on each side. The result never exceeds the extent of the world.
 func (b Box) padded(longitudes, latitudes float64) Box {
 	padded := Box{-180, max(-90, b[south]-latitudes), 180, min(90, b[north]+latitudes)}
 	if b.width()+2*longitudes < fullCircle {
@@ -47,18 +47,18 @@ func (b Box) padded(longitudes, latitudes float64) Box {
 	return padded
 }
 
-// rounded moves each edge outwards to a grid with a number of steps for each degree.
+// rounded rounds each edge of b outwards to a multiple of 1/steps degrees.
 func (b Box) rounded(steps float64) Box {
 	// Adding 0 turns a negative zero into one that prints without a sign.
 	down := func(degrees float64) float64 { return math.Floor((degrees+slack)*steps)/steps + 0 }
 	up := func(degrees float64) float64 { return math.Ceil((degrees-slack)*steps)/steps + 0 }
-	if b.width()+2/steps >= fullCircle { // the edges could pass each other
+	if b.width()+2/steps >= fullCircle { // rounding could make the west and east edges overlap
 		return Box{-180, down(b[south]), 180, up(b[north])}
 	}
 	return Box{down(b[west]), down(b[south]), up(b[east]), up(b[north])}
 }
 
-// String returns the box as the configuration has it.
+// String formats the box as it is written in the configuration.
 func (b Box) String() string {
 	texts := make([]string, len(b))
 	for i, degrees := range b {
@@ -67,11 +67,12 @@ func (b Box) String() string {
 	return "[" + strings.Join(texts, ", ") + "]"
 }
 
-// narrowest returns the box around some others that spans the fewest longitudes. It needs at least one, and sorts them.
+// narrowest returns the box with the smallest width that contains all of boxes. It may cross the antimeridian. boxes must not
+// be empty, and is sorted in place.
 func narrowest(boxes []Box) Box {
 	slices.SortFunc(boxes, func(a, b Box) int { return cmp.Compare(a[west], b[west]) })
 	around := Box{-180, boxes[0][south], 180, boxes[0][north]}
-	reach := math.Inf(-1) // how far east the boxes so far extend; at first, from the previous turn around the world
+	reach := math.Inf(-1) // the easternmost edge so far; it starts with the largest east edge minus 360°
 	for _, b := range boxes {
 		around[south] = min(around[south], b[south])
 		around[north] = max(around[north], b[north])
@@ -87,7 +88,7 @@ func narrowest(boxes []Box) Box {
 		}
 		reach = max(reach, b[west]+b.width())
 	}
-	if widestGap > fullCircle-slack { // one longitude, whose two edges a rounding error may have swapped
+	if widestGap > fullCircle-slack { // all boxes lie on one meridian, and rounding may have swapped west and east
 		around[east] = around[west]
 	}
 	return around

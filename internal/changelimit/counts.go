@@ -30,7 +30,7 @@ type Counts struct {
 	IDColumn string `json:"idColumn,omitempty"`
 	// Columns are the published columns in which a value changes.
 	Columns []ColumnCount `json:"columns,omitempty"`
-	// From and To are the earlier and the new load. Captures of 0.8.0 have neither.
+	// From describes the earlier load, and To the new one. Both are nil in captures that 0.8.0 recorded.
 	From *Load `json:"from,omitempty"`
 	To   *Load `json:"to,omitempty"`
 	// First means that there is no earlier load, so that only bounds apply.
@@ -43,7 +43,7 @@ type ColumnCount struct {
 	Changed int    `json:"changed"`
 	// Routine are those of Changed in which a date moves forward, or a coordinate follows its geometry.
 	Routine int `json:"routine,omitempty"`
-	// Future are those of Routine in which the new date is more than a day after the read or the commit.
+	// Future counts the Routine changes whose new date is more than a day after the read or the commit.
 	Future int `json:"future,omitempty"`
 }
 
@@ -91,9 +91,9 @@ func (c Counts) reversed() Counts {
 	}
 }
 
-// Record is what is known of a layer's load afterwards.
+// Record is what remains known about one load of a layer after its comparison. Suggested limits are based on it.
 type Record struct {
 	Counts Counts
-	// Reasons are the codes of the reasons of its plan.
+	// Reasons are the codes of the risk reasons in the load's plan.
 	Reasons []string
 }

@@ -18,8 +18,8 @@ type Limit string
 // Any allows every change.
 const Any Limit = "any"
 
-// So that a small layer can be edited at all, a percentage allows a few features: a fifth of the layer, within these limits.
-// In the dialect of 0.8.0, it always allows mostAllowance.
+// The allowance is the number of features that a percentage limit always permits, so that a small layer can still be edited. It
+// is a fifth of the layer, clamped to this range. In the dialect of 0.8.0, it is always mostAllowance.
 const (
 	leastAllowance = 1
 	mostAllowance  = 4
@@ -61,7 +61,8 @@ func (l Limit) number() float64 {
 	return number
 }
 
-// allowed returns how many features may change in a layer of a size. A percentage allows at least the allowance.
+// allowed returns how many features may change in a layer with the given number of features. For a percentage, the result
+// is at least allowance.
 func (l Limit) allowed(features, allowance int) int {
 	const perPercent = 10_000 // a percentage has up to four decimals, and integers are exact
 	switch {
@@ -74,8 +75,8 @@ func (l Limit) allowed(features, allowance int) int {
 	return int(l.number())
 }
 
-// above reports whether l allows more than other does, for a layer of any one size. allowance is the fewest features that
-// other allows if it is a percentage.
+// above reports whether there is a layer size for which l allows more features than other. If other is a percentage, allowance
+// is the number of features that it always allows.
 func (l Limit) above(other Limit, allowance int) bool {
 	switch {
 	case other == Any:

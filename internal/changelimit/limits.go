@@ -24,11 +24,11 @@ type Limits struct {
 	Changed Limit `json:"changed,omitempty"`
 	// Columns replace Changed for single columns.
 	Columns map[string]Limit `json:"columns,omitempty"`
-	// Bounds lift all defaults.
+	// Bounds turn off all default limits if they are set. Limits that the layer states still apply.
 	Bounds *Bounds `json:"bounds,omitempty"`
 
 	Expects Expectations `json:"expects,omitzero"`
-	// Dialect selects the rules by which the limits are applied: NewestRules, or 0 for those of 0.8.0.
+	// Dialect selects the rules by which the limits are applied: NewestRules, or 0 for the rules of 0.8.0.
 	Dialect int `json:"dialect,omitempty"`
 }
 
@@ -55,7 +55,8 @@ const (
 	Changed Measure = "changed"
 	// NetLoss is how much a layer shrinks. It matters if most-replaced has lifted the default of Removed.
 	NetLoss Measure = "net loss"
-	// These count the features that are missing for the minimum of Bounds, exceed its maximum, and miss its box.
+	// These measures belong to Bounds. They count the features that a load lacks to reach Min, that it has beyond Max, and
+	// that lie outside Box.
 	BelowMin   Measure = "min"
 	AboveMax   Measure = "max"
 	OutsideBox Measure = "bbox"
@@ -88,7 +89,7 @@ func (l Limits) Of(measure Measure) Limit {
 	return defaultOther
 }
 
-// lift reports whether the expectations lift the default of a measure.
+// lift reports whether the layer's expected changes turn off the default limit for measure.
 func (e Expectations) lift(measure Measure) bool {
 	switch measure {
 	case Removed:
@@ -106,7 +107,7 @@ func (e Expectations) lift(measure Measure) bool {
 
 func (l Limits) ofColumn(name string) Limit { return cmp.Or(l.Columns[name], l.Of(Changed)) }
 
-// allowance returns how many features a percentage allows at least, in a layer of a size.
+// allowance returns the number of features that any percentage limit permits in a layer with the given number of features.
 func (l Limits) allowance(features int) int {
 	if l.Dialect < format.DialectTighterLimits {
 		return mostAllowance

@@ -5,8 +5,9 @@ import (
 	"slices"
 )
 
-// An extent is stored with so many steps for each degree. That of a few features is coarse: it would otherwise reveal their
-// positions, also after an erasure, and it says little about where the next ones will be.
+// A stored extent is rounded outwards to a grid with fineSteps or coarseSteps per degree. The coarse grid is for loads with
+// fewer than fewFeatures geometries. A precise extent would reveal their positions, even after an erasure, and would say little
+// about where later features will be.
 const (
 	fineSteps   = 100
 	coarseSteps = 1
@@ -18,9 +19,9 @@ type Load struct {
 	Features int `json:"features"`
 	// Located counts the features that have a geometry.
 	Located int `json:"located"`
-	// Extent is the narrowest box around them, rounded outwards. It is nil if there are none.
+	// Extent is the narrowest box around the geometries, rounded outwards. It is nil if no feature has a geometry.
 	Extent *Box `json:"extent,omitempty"`
-	// Outside has an entry for the box of each of the layer's bounds.
+	// Outside has one entry for each bounding box that the layer's limits specify.
 	Outside []Outside `json:"outside,omitempty"`
 }
 
@@ -37,8 +38,8 @@ func (l *Load) steps() float64 {
 	return fineSteps
 }
 
-// outside returns how many geometries do not touch a box. For a load from before the layer had that box, only its extent is
-// known, so the result is 0 or 1.
+// outside returns how many geometries do not touch box. If the load was recorded before the layer had that box, only its extent
+// is known. The result is then 0 if the extent fits into box, and 1 otherwise.
 func (l *Load) outside(box Box) int {
 	if at := slices.IndexFunc(l.Outside, func(o Outside) bool { return o.Box == box }); at >= 0 {
 		return l.Outside[at].Features
@@ -50,10 +51,10 @@ func (l *Load) outside(box Box) int {
 	return 1
 }
 
-// Extent collects the boxes of geometries in constant memory. The zero value is ready to use.
+// Extent accumulates the bounding boxes of geometries in constant memory. The zero value is ready to use.
 type Extent struct {
 	count int
-	// strips has, for each degree of longitude, the box around those that begin there.
+	// strips has one entry per degree of longitude: the union of the added boxes whose west edge lies in that degree.
 	strips [fullCircle + 1]*Box
 }
 
@@ -69,7 +70,7 @@ func (e *Extent) Add(b Box) {
 	*strip = Box{min(strip[west], b[west]), min(strip[south], b[south]), max(strip[east], b[east]), max(strip[north], b[north])}
 }
 
-// Load describes a number of features, among which are the geometries that were added.
+// Load returns the Load for the geometries that were added. features is the total count, including features without a geometry.
 func (e *Extent) Load(features int) *Load {
 	load := &Load{Features: features, Located: e.count}
 	var boxes []Box

@@ -5,7 +5,7 @@ import "math"
 // maxSuggestedColumns is how many columns get a limit of their own. If more change, the suggestion raises changed.
 const maxSuggestedColumns = 5
 
-// allow raises the limits that a change exceeds.
+// allow raises each limit listed in exceeded, so that the change with the counts c stays within it.
 func (l *Limits) allow(exceeded []Usage, c Counts) {
 	unnamed := 0
 	for _, u := range exceeded {
@@ -14,7 +14,7 @@ func (l *Limits) allow(exceeded []Usage, c Counts) {
 		}
 	}
 	for _, u := range exceeded {
-		// An earlier usage may have raised the same limit far enough.
+		// raise leaves a limit alone if it already allows u, because an earlier element of exceeded may have raised the same limit.
 		raise := func(current Limit) Limit {
 			u.Limit = current
 			if current != "" && u.Count <= l.allowed(u, c) {
@@ -41,8 +41,8 @@ func (u Usage) resizes() bool {
 	return u.Measure == Removed || u.Measure == NetLoss || u.Measure == Added
 }
 
-// raised returns a limit that allows the usage with a tenth to spare. It is a count if the present limit is one, unless that
-// count would be most of a layer that can be as small as smallest.
+// raised returns a limit that allows u with 10% to spare. If the current limit is a count, so is the result, unless that count
+// would let more than half of the features be removed, moved or changed. smallest is the layer size for that test.
 func (u Usage) raised(smallest int) Limit {
 	const step = 5 // percent
 	count := u.Count + (u.Count+9)/10

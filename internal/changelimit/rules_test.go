@@ -54,13 +54,13 @@ func TestRaisesNamesEachLimitThatAllowsMore(t *testing.T) {
 	}
 }
 
-// I29: without stable ids, a feature counts under each limit that it may concern.
+// I29: without stable ids, it can be unclear how a feature changed, so it counts against every limit that might apply.
 func TestUsagesCountDoubtfulFeatures(t *testing.T) {
 	counts := Counts{
 		Before: 1000, After: 1000, Compared: true, Removed: 10, Added: 10, Moved: 30, Unrecognized: 5, IDs: 2,
 		Columns: []ColumnCount{{Name: "name", Changed: 40}},
 	}
-	// Removed, added, moved, ids and name.
+	// The expected counts are for removed, added, moved, the ids and the column name, in that order.
 	trusted := []int{10, 10, 30, 2, 40}
 	doubted := []int{15, 15, 40, 2, 55}
 	for name, test := range map[string]struct {

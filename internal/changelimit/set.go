@@ -31,12 +31,12 @@ func (s Set) ForFeed() (feed Set) {
 	return feed
 }
 
-// all reports whether there are limits, and all of them meet a condition.
+// all reports whether s is not empty, and meets returns true for each of its elements.
 func (s Set) all(meets func(Limits) bool) bool {
 	return len(s) > 0 && !slices.ContainsFunc(s, func(l Limits) bool { return !meets(l) })
 }
 
-// StatesRemoved reports whether there are limits, and all of them state removed or bounds.
+// StatesRemoved reports whether s is not empty, and each of its elements sets Removed or Bounds.
 func (s Set) StatesRemoved() bool {
 	return s.all(func(l Limits) bool { return l.Removed != "" || l.Bounds != nil })
 }
@@ -46,7 +46,7 @@ func (s Set) StatesMoved() bool {
 	return s.all(func(l Limits) bool { return l.Moved != "" || l.Bounds != nil })
 }
 
-// StatesBounds reports whether there are limits, and all of them state bounds.
+// StatesBounds reports whether s is not empty, and each of its elements sets Bounds.
 func (s Set) StatesBounds() bool {
 	return s.all(func(l Limits) bool { return l.Bounds != nil })
 }
@@ -56,7 +56,7 @@ func (s Set) ReplacesLossRule() bool {
 	return s.StatesRemoved() && s.all(func(l Limits) bool { return l.Dialect >= format.DialectOneLossRule })
 }
 
-// Boxes returns the box of each of the bounds.
+// Boxes returns the distinct bounding boxes of the bounds in s.
 func (s Set) Boxes() (boxes []Box) {
 	for _, limits := range s {
 		if limits.Bounds != nil && !slices.Contains(boxes, limits.Bounds.Box) {

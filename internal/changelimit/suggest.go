@@ -9,18 +9,21 @@ import (
 type Change struct {
 	Counts
 
-	// Published is false for a load that awaits its review. Only the newest one may.
+	// Published is false for a load that awaits its review. Only the newest load can be in that state.
 	Published bool
-	// NeedsRemoved means that the policy's default rule holds it, which a stated removed replaces.
+	// NeedsRemoved means that the policy's default rule for removed features holds the load for approval. The layer can replace
+	// that rule by stating Limits.Removed or bounds.
 	NeedsRemoved bool
-	// NeedsBounds means that it has a sign which says that most features move or are replaced.
+	// NeedsBounds means that the load has the sign most-moved or most-replaced, so it passes only if the layer has bounds.
 	NeedsBounds bool
 }
 
-// Suggest returns limits that fit some loads, the newest first. It never lets one load remove or move all features, except
-// within bounds, and it suggests those only if withBounds is set. The result is l if that needs no change.
+// Suggest returns limits under which the loads in changes, sorted newest first, would need no approval. It returns l if they
+// all pass already. It never raises a limit so far that one load could remove or move all features. Such loads need bounds,
+// which it suggests only if withBounds is set.
 //
-// A load that awaits its review may be damaged. So it widens no bounds, and is left out if no safe limits let it pass.
+// A load that awaits its review may be damaged. Suggest therefore never widens the bounds for it, and ignores it if no safe
+// limits would let it pass.
 func (l Limits) Suggest(changes []Change, withBounds bool) Limits {
 	if !slices.ContainsFunc(changes, func(c Change) bool { return !l.Passes(c) }) {
 		return l
@@ -44,20 +47,21 @@ func (l Limits) Suggest(changes []Change, withBounds bool) Limits {
 	return l.fitted(changes)
 }
 
-// Passes reports whether a load needs no approval as far as limits can decide that.
+// Passes reports whether the load c stays within l, and l states the limits or bounds that c needs. The load may still need
+// approval for other reasons.
 func (l Limits) Passes(c Change) bool {
 	set := Set{l}
 	return len(set.Exceeded(c.Counts)) == 0 && (!c.NeedsRemoved || set.StatesRemoved()) && (!c.NeedsBounds || set.StatesBounds())
 }
 
-// multiplies reports whether a layer grows so much that a limit for that would be none.
+// multiplies reports whether the load grows the layer more than fivefold. A limit that allowed this would protect nothing.
 func (c Change) multiplies() bool {
 	const factor = 5
 	return c.After > factor*max(c.Before, mostAllowance)
 }
 
-// boundsFor returns the layer's bounds, widened by the published loads if one of the changes exceeds them. The result is nil
-// if the layer has none, and no published load has a geometry.
+// boundsFor returns the bounds to suggest. If l has no bounds, they are derived from the published loads, and are nil if none
+// of those has a geometry. If l has bounds that one of changes exceeds, they are widened to fit the published loads.
 func (l Limits) boundsFor(changes []Change) *Bounds {
 	var published []*Load
 	for _, c := range changes {
@@ -76,9 +80,10 @@ func (l Limits) boundsFor(changes []Change) *Bounds {
 	return l.Bounds
 }
 
-// comeAndGo reports whether some loads are those of a feed, which limits on the differences between two loads do not fit.
+// comeAndGo reports whether changes look like the loads of a feed, whose features are replaced all the time. Such a layer needs
+// bounds, because limits on the difference between two loads do not suit it.
 func (l Limits) comeAndGo(changes []Change) bool {
-	if l.Removed.allowsAll() { // the advice of 0.8.0 for a feed
+	if l.Removed.allowsAll() { // 0.8.0 suggested this limit for feeds
 		return true
 	}
 	defaults := Set{{Dialect: l.Dialect}}
@@ -98,11 +103,11 @@ func (l Limits) comeAndGo(changes []Change) bool {
 			resizings++
 		}
 	}
-	// A register has such loads too, but rarely.
+	// A layer of long-lived features has such loads too, but rarely, so they must be frequent to indicate a feed.
 	return unfit > 1 || (turnovers > 0 && 2*turnovers >= len(changes)) || (resizings > 1 && 3*resizings >= len(changes))
 }
 
-// within returns the limits with other bounds. A layer's first bounds take the place of its limits on whole features.
+// within returns l with its bounds set to bounds. If l had no bounds before, they replace its Removed, Added and Moved limits.
 func (l Limits) within(bounds *Bounds) Limits {
 	if l.Bounds == nil {
 		l.Removed = ""
@@ -113,7 +118,8 @@ func (l Limits) within(bounds *Bounds) Limits {
 	return l
 }
 
-// fitted raises the limits until all changes pass that safe limits can let pass.
+// fitted returns l with its limits raised so that each of changes passes. It skips a change that would need unsafe
+// limits: see covering.
 func (l Limits) fitted(changes []Change) Limits {
 	if l.Removed.allowsAll() {
 		l.Removed = ""
@@ -121,7 +127,8 @@ func (l Limits) fitted(changes []Change) Limits {
 	if l.Added.isPercent() && l.Added.number() > 100 {
 		l.Added = ""
 	}
-	// A limit that one load needs can count more of another one, or replace a percentage by a count.
+	// One round is not enough. Raising a limit for one load can make another load exceed it, because a stated limit counts more
+	// kinds of changes than its default, or because a percentage has become a count.
 	const rounds = 3
 	for range rounds {
 		for _, c := range changes {
@@ -131,7 +138,7 @@ func (l Limits) fitted(changes []Change) Limits {
 			}
 			resized := slices.ContainsFunc(Set{l}.Exceeded(c.Counts), Usage.resizes)
 			l = raised
-			// A table that shrinks usually grows again, and the other way round.
+			// A table that shrinks usually grows again, and vice versa, so allow the reverse change too.
 			if back, fits := l.covering(Change{Counts: c.reversed()}); resized && fits {
 				l = back
 			}
@@ -140,15 +147,15 @@ func (l Limits) fitted(changes []Change) Limits {
 	return l
 }
 
-// covering returns limits within which one change stays, with some room to spare. It leaves the bounds as they are. fits is
-// false if the result would let a load remove or move all features, anywhere.
+// covering returns l with its limits raised so that c passes with some room to spare. It does not change the bounds. fits is
+// false if the result is unsafe: it would let one load remove or move all features, and there are no bounds to restrict that.
 func (l Limits) covering(c Change) (raised Limits, fits bool) {
 	raised = l
 	raised.Columns = map[string]Limit{}
 	maps.Copy(raised.Columns, l.Columns)
-	c.To = nil // so the bounds are not asked
+	c.To = nil // without To, Exceeded does not check the bounds
 	if c.NeedsRemoved && !(Set{l}).StatesRemoved() {
-		raised.Removed = "0%" // which the load exceeds
+		raised.Removed = "0%" // the loop below raises this as far as the load needs
 	}
 	// A stated limit can count more than its default did, such as later dates, so one round may not be enough.
 	for exceeded := (Set{raised}).Exceeded(c.Counts); len(exceeded) > 0; exceeded = (Set{raised}).Exceeded(c.Counts) {
@@ -159,7 +166,7 @@ func (l Limits) covering(c Change) (raised Limits, fits bool) {
 	if l.Bounds == nil {
 		return raised, !removesAll && !movesAll && !c.NeedsBounds
 	}
-	// Beside bounds, a limit that is not stated allows everything.
+	// With bounds, an unset limit already allows everything, so there is no need to write "any".
 	if removesAll {
 		raised.Removed = ""
 	}

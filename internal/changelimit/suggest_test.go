@@ -7,7 +7,7 @@ import (
 	"github.com/honua-io/honua-gitops/test/seed"
 )
 
-// step returns a published change of a layer with stable ids, whose features are all between two places.
+// step returns a published change of a layer with stable ids, whose extent is always the same box.
 func step(before, removed, added int) Change {
 	at := func(features int) *Load {
 		if features == 0 {
@@ -111,7 +111,8 @@ func TestConsequenceNamesWhatALoadCouldLose(t *testing.T) {
 	}
 }
 
-// Whatever the layer stated, the newest published load passes, and the result has nothing that the manual rules out.
+// For any initial limits, the suggestion must let the newest published load pass. As the manual promises, it must contain
+// neither "removed: any" nor a percentage above 100.
 func TestSuggestedLimitsAllowAPublishedLoad(t *testing.T) {
 	seed.Run(t, 10, func(t *testing.T, random *rand.Rand) {
 		for range 2000 {

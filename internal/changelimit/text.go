@@ -67,7 +67,8 @@ func braces(members []string) string {
 	return "{ " + strings.Join(members, ", ") + " }"
 }
 
-// Consequence says in one sentence what the limits let a load do to a layer of a size, without review.
+// Consequence returns a sentence that says what one load could do without review, under l, to a layer with the given
+// number of features.
 func (l Limits) Consequence(features int) string {
 	removable := min(features, l.Of(Removed).allowed(features, l.allowance(features)))
 	share := quantity.Number(removable) + " of " + quantity.Count(features, "feature", "features")

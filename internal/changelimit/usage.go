@@ -15,8 +15,8 @@ type Usage struct {
 	// Column is set for Changed. IDs means that it has the feature ids.
 	Column string
 	IDs    bool
-	// Count is what the limit counts, and Features is the size of the layer before the change. For a bound, Features
-	// is the count of the new load.
+	// Count is the number of features that count against the limit, and Features is the size of the layer before the change.
+	// For a bound, Features is the size of the new load instead.
 	Count, Features int
 	// Doubtful is the part of Count that stable ids might have shown to be another kind of change.
 	Doubtful int
@@ -60,7 +60,7 @@ func (u Usage) String() string {
 	return text + "; the limit is " + u.Limit.String()
 }
 
-// Usages returns what a change uses of each limit and bound.
+// Usages returns, for each limit and bound, how many features of the change c count against it.
 func (l Limits) Usages(c Counts) []Usage {
 	var usages []Usage
 	if !c.First {
@@ -72,18 +72,19 @@ func (l Limits) Usages(c Counts) []Usage {
 	return append(l.Bounds.usages(c.To), usages...)
 }
 
-// allowed returns the highest count that the limit of a usage lets pass.
+// allowed returns the highest Count that u could have without exceeding its limit.
 func (l Limits) allowed(u Usage, c Counts) int {
 	allowance := l.allowance(c.Before)
 	isLoss := u.Measure == Removed || u.Measure == NetLoss
 	leavesNothing := c.After == c.LostGeometry
 	if isLoss && leavesNothing && l.Dialect >= format.DialectTighterLimits {
-		allowance = 0 // or it would cover the only feature of a layer
+		allowance = 0 // otherwise a load could remove a layer's only feature without approval
 	}
 	return u.Limit.allowed(c.Before, allowance)
 }
 
-// differences returns what the limits count. If the features were not compared, that is only what the totals show.
+// differences returns a usage for each limit that compares two loads. If the features were not compared one by one, it returns
+// only the net loss and the net gain, which follow from the totals.
 func (l Limits) differences(c Counts) []Usage {
 	usage := func(measure Measure, count int) Usage {
 		return Usage{Measure: measure, Count: count, Features: c.Before, Limit: l.Of(measure)}

@@ -12,11 +12,12 @@ type Sign struct {
 	Code string `json:"code"`
 	// Message has counts, distances and column names, and never a feature's values, id or position.
 	Message string `json:"message"`
-	// Status is SignRaised, SignExpected or SignWarning. catalog.Plan.AddData sets it, and does not raise a file's SignWarning.
+	// Status is SignRaised, SignExpected or SignWarning, and is set by catalog.Plan.AddData. If the sign of a file already has
+	// the status SignWarning, AddData does not change that to SignRaised.
 	Status string `json:"status,omitempty"`
 	// Rows names the first affected rows, as in catalog.Reason.
 	Rows string `json:"rows,omitempty"`
-	// Column is set for contact-details, of which each column has its own sign.
+	// Column is set only for the sign contact-details, which is reported separately for each column.
 	Column string `json:"column,omitempty"`
 }
 
@@ -31,8 +32,8 @@ func (s Sign) Entry() string {
 // IsContactDetails reports whether the sign is contact-details.
 func (s Sign) IsContactDetails() bool { return s.Code == model.SignContactDetails }
 
-// ContactDetails returns the sign contact-details for a column. Its message is the same whatever was found, because
-// everybody who gets a notification can read it.
+// ContactDetails returns the sign contact-details for a column. The message reveals nothing about the values that were found,
+// because everybody who gets a notification can read it.
 func ContactDetails(column string) Sign {
 	message := "readers gain values that look like phone numbers or email addresses, in the column " + column
 	return Sign{Code: model.SignContactDetails, Message: message, Column: column}
@@ -45,8 +46,8 @@ const (
 	SignWarning  = "warning"  // it will make the risk High once the upgrade is finished
 )
 
-// EstablishedSigns returns the signs that made the risk High before format 5 too. They follow from the counts, so plans of
-// earlier releases have them as well.
+// EstablishedSigns returns the signs that already made the risk High before format 5. They are derived from the counts, so they
+// are also available for plans that earlier releases stored.
 func (c Summary) EstablishedSigns() (signs []Sign) {
 	add := func(code, template string, args ...any) {
 		signs = append(signs, Sign{Code: code, Message: fmt.Sprintf(template, args...)})

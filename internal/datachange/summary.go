@@ -6,8 +6,7 @@ import (
 	"github.com/honua-io/honua-gitops/internal/model"
 )
 
-// Summary says how the features of a layer change: those that the layer shows, and only by the properties that it
-// shows.
+// Summary says how the features of a layer change. It covers only the features and properties that the layer shows.
 type Summary struct {
 	Added   int `json:"added"`
 	Removed int `json:"removed"`

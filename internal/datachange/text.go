@@ -17,12 +17,12 @@ const mainColumns = 3
 // String returns the change in words, such as "12 added, 3 removed, of 1,855".
 func (c Summary) String() string { return c.Text(false) }
 
-// Text is String. If it is wide, it names every changed column with its count.
+// Text returns the same description as String. If wide is set, it names every changed column with its count.
 func (c Summary) Text(wide bool) string {
 	return cmp.Or(strings.Join(c.clauses(wide), "; "), "no feature changes")
 }
 
-// Empty reports whether Text has no change to name.
+// Empty reports whether the summary contains no change that Text would mention.
 func (c Summary) Empty() bool { return len(c.clauses(false)) == 0 }
 
 // clauses returns everything that changes for readers, in words.
@@ -228,7 +228,7 @@ func boxText(box []float64) string {
 	return strings.Join(texts, ", ")
 }
 
-// Clauses says which columns come, go or get another name or type. c may be nil.
+// Clauses returns phrases that name the columns that are added, removed, renamed or retyped. c may be nil.
 func (c *ColumnChanges) Clauses() (list []string) {
 	if c == nil {
 		return nil
@@ -255,7 +255,7 @@ func (c *ColumnChanges) Clauses() (list []string) {
 	return list
 }
 
-// NameColumns returns "the column a", or "the columns" and their list.
+// NameColumns formats names for a sentence: "the column a" for one name, and otherwise "the columns" followed by the list.
 func NameColumns(names []string) string {
 	if len(names) == 1 {
 		return "the column " + names[0]
@@ -263,7 +263,7 @@ func NameColumns(names []string) string {
 	return "the columns " + enumerate(names)
 }
 
-// MaxEnumerated limits the names in one sentence of a plan.
+// MaxEnumerated is the maximum number of names that one sentence of a plan lists.
 const MaxEnumerated = 100
 
 func enumerate(texts []string) string { return quantity.List(texts, MaxEnumerated) }

@@ -64,7 +64,7 @@ func (m *Model) Composition() Composition {
 	return c
 }
 
-// OriginOf returns the origin of a value that is written at a position. The zero position means a default.
+// OriginOf returns the origin of a value that is defined at source. The zero Position means that the value is a default.
 func OriginOf(source Position) Origin {
 	switch {
 	case source.File == "":

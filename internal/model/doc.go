@@ -5,6 +5,7 @@
 // Package reconciler/catalog parses files into a Model, and compares two models in a plan. Nearly every package imports
 // this one, so a change here rebuilds most of the module: parser messages, risk rules and the text of plans belong in catalog.
 //
-// Stored digests depend on the names and the order of the fields, and leave out zero values. A new field therefore needs
-// the tag `json:",omitempty"`, a zero value that means what earlier releases did, and a row in internal/aspect.
+// Clusters store digests of these types, which depend on the names and the order of the fields, and omit zero values. A new
+// field therefore needs the tag `json:",omitempty"`, a zero value that keeps the behaviour of earlier releases, and a row
+// in internal/aspect.
 package model

@@ -28,8 +28,8 @@ const (
 	SignCellsEmptied     = "cells-emptied"      // a column loses values, but too few for SignColumnEmptied
 	// SignDefinitionChanged means that the SQL which decides the rows of a captured table has changed.
 	SignDefinitionChanged = "definition-changed"
-	// SignContactDetails means that readers newly get email addresses or phone numbers in a column. A layer expects it for
-	// one column at a time: see ContactEntry.
+	// SignContactDetails means that a published column contains email addresses or phone numbers for the first time. A layer
+	// lists it in expectedChanges separately for each column: see ContactEntry.
 	SignContactDetails = "contact-details"
 )
 
@@ -60,7 +60,8 @@ var knownSigns = []knownSign{
 	{SignContactDetails, format.DialectContactDetails},
 }
 
-// GuardsPrivateData reports whether a sign means that readers may get something private. No advice offers to expect these.
+// GuardsPrivateData reports whether the sign code warns that private data may be published. Suggestions never propose adding
+// such a sign to expectedChanges.
 func GuardsPrivateData(code string) bool {
 	return slices.Contains([]string{SignHiddenRowsAppear, SignDefinitionChanged, SignColumnsShifted, SignContactDetails}, code)
 }
@@ -77,7 +78,7 @@ func ContactColumn(entry string) (column string, ok bool) {
 // SignCodes returns the codes of all signs of a broken export.
 func SignCodes() []string { return SignCodesIn(NewestDialect) }
 
-// SignCodesIn returns the codes that a dialect knows.
+// SignCodesIn returns the codes of the signs that exist in dialect.
 func SignCodesIn(dialect Dialect) (codes []string) {
 	for _, sign := range knownSigns {
 		if sign.since <= dialect {
@@ -97,8 +98,8 @@ func SignDialect(code string) Dialect {
 	return 0
 }
 
-// ExpectsSign reports whether a list of expected codes covers a sign. Whoever expects that a column is emptied also
-// expects that some of its cells are.
+// ExpectsSign reports whether the entries in expected cover the sign code. An entry for column-emptied also covers
+// cells-emptied, its milder form.
 func ExpectsSign(expected []string, code string) bool {
 	return slices.Contains(expected, code) || (code == SignCellsEmptied && slices.Contains(expected, SignColumnEmptied))
 }
@@ -106,11 +107,11 @@ func ExpectsSign(expected []string, code string) bool {
 // ExpectedChangesKey is the property in which a layer lists the signs that it expects.
 const ExpectedChangesKey = "expectedChanges"
 
-// ExpectedChanges returns the signs of a broken export that are normal for the layer, sorted. Each is a code of
-// SignCodes or a ContactEntry.
+// ExpectedChanges returns the signs of a broken export that are normal for the layer, sorted. Each entry is one of SignCodes,
+// or a ContactEntry.
 //
-// The key stays in Extra in every dialect, as in the releases that do not know it. So it takes effect before format 5 is
-// enabled, and changes no digest that a gate compares.
+// The list is kept in Layer.Extra instead of a field of its own, because that is where releases without this key store it. As a
+// result, it takes effect even before format 5 is enabled, and the digests that gates compare are the same in all releases.
 func (l *Layer) ExpectedChanges() (codes []string) {
 	for name, raw := range l.Extra {
 		if !IsExpectedChangesKey(name) {
@@ -134,10 +135,10 @@ func (l *Layer) ExpectedChanges() (codes []string) {
 	return slices.Compact(codes)
 }
 
-// IsExpectedChangesKey reports whether a property's name is ExpectedChangesKey, in any case.
+// IsExpectedChangesKey reports whether name equals ExpectedChangesKey, ignoring case.
 func IsExpectedChangesKey(name string) bool { return strings.EqualFold(name, ExpectedChangesKey) }
 
-// UnknownProperties returns the properties of the layer that this version does not know.
+// UnknownProperties returns the properties of the layer that this release does not know.
 func UnknownProperties(l *Layer) map[string]json.RawMessage {
 	extra := maps.Clone(l.Extra)
 	maps.DeleteFunc(extra, func(name string, _ json.RawMessage) bool { return IsExpectedChangesKey(name) })

@@ -12,11 +12,11 @@ import (
 	"github.com/honua-io/honua-gitops/internal/syntax/glob"
 )
 
-// Grants returns the exposure of the model: one grant for each layer, in their order. The model may be nil.
+// Grants returns what the model shows to whom: one grant for each layer, in the order of the layers. m may be nil.
 func (m *Model) Grants() []exposure.Grant { return m.grantsOver((*DataSource).withoutAuxiliaryFiles) }
 
-// StoredGrants is Grants with each auxiliary file as a source of its own, because stored restrictions and digests list it
-// so. It serves to maintain those entries, and never to decide who sees what.
+// StoredGrants is like Grants, but treats each auxiliary file, such as a .csvt sidecar, as a separate source. Stored
+// restrictions and digests list files that way. Use it only to maintain those entries, and never to decide who may see what.
 func (m *Model) StoredGrants() []exposure.Grant {
 	return m.grantsOver(func(s *DataSource) []DataFile { return s.Files })
 }

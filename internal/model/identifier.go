@@ -6,7 +6,7 @@ import (
 	"unicode/utf8"
 )
 
-// The limits of names.
+// The maximum lengths of names.
 const (
 	MaxIDBytes     = 128 // bytes of an id
 	MaxColumnBytes = 256 // bytes of a table's or column's name; sources have lower limits of their own
@@ -89,7 +89,7 @@ func cutQuoted(text string) (name, rest string, ok bool) {
 func isDigit(c byte) bool  { return '0' <= c && c <= '9' }
 func isLetter(c byte) bool { return 'a' <= c|0x20 && c|0x20 <= 'z' }
 
-// Spelled returns the word in the list that equals text, regardless of case, or "".
+// Spelled returns the element of words that equals text, ignoring case, or "" if there is none.
 func Spelled(text string, words []string) string {
 	for _, word := range words {
 		if strings.EqualFold(text, word) {

@@ -52,7 +52,7 @@ type Property struct {
 	Extra      map[string]json.RawMessage
 	// Description explains the column to readers.
 	Description string `json:",omitempty"`
-	// Epoch is the unit in which a file counts the time of a date or datetime column since 1970, or "".
+	// Epoch is set if the file stores this date or datetime column as Unix timestamps. It is their unit: seconds or milliseconds.
 	Epoch string `json:",omitempty"`
 }
 
@@ -100,12 +100,13 @@ func (l *Layer) ZoomRange() (first, last int) {
 	return l.MinZoom, *l.MaxZoom
 }
 
-// ReadersInclude reports whether everybody who may read another layer may also read this one.
+// ReadersInclude reports whether everybody who may read other may also read l.
 func (l *Layer) ReadersInclude(other *Layer) bool {
 	return !l.Private || (other.Private && fold(l.Service) == fold(other.Service))
 }
 
-// HasNewReaders reports whether a layer that both models have gets readers who could not read it. Either may be nil.
+// HasNewReaders reports whether any layer that exists in both models can be read in after by somebody who could not read it in
+// before. Either model may be nil.
 func HasNewReaders(before, after *Model) bool {
 	earlier := LayersByID(OrEmpty(before))
 	for layer := range OrEmpty(after).Layers() {

@@ -48,7 +48,8 @@ func (l *Layer) UnknownLimitColumns(published []Property, idColumn string) (mess
 	return messages
 }
 
-// UnknownLimitColumn returns the message for a limit on a column that is not among the known ones.
+// UnknownLimitColumn returns the error message for a change limit on the column name, which the layer does not publish. It
+// suggests a similar name from known.
 func UnknownLimitColumn(name string, known []string) string {
 	return "the layer publishes no column " + excerpt.Quote(name) + levenshtein.Suggest(name, known)
 }

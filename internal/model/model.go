@@ -26,7 +26,7 @@ type Model struct {
 	KeptFor map[string]string `json:",omitempty"`
 	// Ineffective are the warnings with CodeIneffective.
 	Ineffective []Problem `json:",omitempty"`
-	// AsOf is when the data were committed or read. Only a comparison needs it, and takes zero for the present.
+	// AsOf is when the data were committed or read. Only comparisons use it, and they treat zero as the current time.
 	AsOf time.Time `json:",omitzero"`
 }
 
@@ -43,13 +43,13 @@ type Service struct {
 	Info datasetinfo.Info `json:",omitzero"`
 }
 
-// FileDigest is a file that the parser does not read. Only a change of its digest matters.
+// FileDigest identifies a file that the parser does not read. Plans only report whether its digest changes.
 type FileDigest struct {
 	Path   string
 	SHA256 string // lower-case hex
 }
 
-// OrEmpty returns the model, or one without services and data sources if it is nil.
+// OrEmpty returns m, or an empty model with the default settings if m is nil.
 func OrEmpty(m *Model) *Model {
 	if m == nil {
 		return &Model{Settings: DefaultSettings()}
@@ -136,7 +136,7 @@ func (m *Model) DataFiles() []DataFile {
 	return slices.CompactFunc(named, func(a, b DataFile) bool { return a.Path == b.Path })
 }
 
-// MapLayers returns a copy of the model in which a function has changed each layer.
+// MapLayers returns a copy of the model, after calling change on each layer of the copy.
 func (m *Model) MapLayers(change func(*Layer)) *Model {
 	changed := *m
 	changed.Services = slices.Clone(m.Services)

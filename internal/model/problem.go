@@ -63,6 +63,6 @@ func NewProblems(problems, earlier []Problem) []Problem {
 	return slices.DeleteFunc(slices.Clone(problems), func(p Problem) bool { return known[p.Message] })
 }
 
-// MaxProblems is the number of problems of each severity that are reported, so that a file full of mistakes needs
-// little memory.
+// MaxProblems is the maximum number of problems that are reported for each severity. It bounds the memory that a file full
+// of mistakes can use.
 const MaxProblems = 1000

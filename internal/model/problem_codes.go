@@ -33,6 +33,6 @@ const (
 	CodePublicID = "public_id"
 )
 
-// CodeIneffective marks a key that is meant to hide something, and does not. It is a warning, and an error in the commit
-// that introduces it; see catalog.IntroducedErrors.
+// CodeIneffective marks a configuration key that is meant to hide data, but has no effect. It is an error in the commit that
+// introduces the key, and a warning afterwards; see catalog.IntroducedErrors.
 const CodeIneffective = "ineffective"

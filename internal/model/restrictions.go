@@ -26,8 +26,8 @@ const (
 	KeyContent     = "content " // a file by its hash, because it may be renamed
 	keyTable       = "table "   // by its name alone, because many connection strings lead to one database
 	keyDataset     = "dataset " // one table of one file or connection
-	// KeyGrant restricts rows and columns. Its name is an exposure.Restriction. From format.DialectRowRestrictions on it replaces the four
-	// kinds above, which restrict a source only as a whole.
+	// KeyGrant is the prefix of a restriction on rows and columns, and is followed by an encoded exposure.Restriction. From
+	// format.DialectRowRestrictions on, it replaces the four kinds above, which can only restrict a whole source.
 	KeyGrant = "grant "
 )
 
@@ -184,7 +184,7 @@ func splitRestriction(restriction string) (key, service string) {
 	return restriction[:max(i, 0)], restriction[i+1:]
 }
 
-// IndexRestrictions returns the services of restrictions by their keys.
+// IndexRestrictions returns a map from the key of each restriction to the service whose readers may still see the data.
 func IndexRestrictions(restrictions []string) map[string]string {
 	services := make(map[string]string, len(restrictions))
 	for _, restriction := range restrictions {
@@ -205,7 +205,7 @@ func (m *Model) keysOf(selected func(*Layer) bool) map[string]bool {
 	return all
 }
 
-// LayerKeys yields each layer with the key of its id, followed by those of its data.
+// LayerKeys yields each layer with the restriction keys that can match it: first the key of its id, and then the keys of its data.
 func (m *Model) LayerKeys() iter.Seq2[*Layer, []string] {
 	return func(yield func(*Layer, []string) bool) {
 		sources := SourcesByID(m)
@@ -247,10 +247,10 @@ func (s *DataSource) dataKeys(table string) (keys []string) {
 	return keys
 }
 
-// GrantEntry returns a restriction on rows and columns as it is stored.
+// GrantEntry encodes a restriction on rows and columns in the form in which it is stored.
 func GrantEntry(r *exposure.Restriction) string { return KeyGrant + r.String() + " " + r.Audience }
 
-// ParseGrantEntry reads a restriction on rows and columns. isGrant is false for the other kinds.
+// ParseGrantEntry decodes an entry that GrantEntry returned. isGrant is false if restriction is of any other kind.
 func ParseGrantEntry(restriction string) (r exposure.Restriction, isGrant bool, err error) {
 	key, service := splitRestriction(restriction)
 	text, isGrant := strings.CutPrefix(key, KeyGrant)

@@ -8,7 +8,8 @@ import (
 	"github.com/honua-io/honua-gitops/internal/model/modeltest"
 )
 
-// extractAndWhole is a public extract of a file, and a private layer with all of it.
+// extractAndWhole describes two layers on one file: a public layer with some rows and columns, and a private
+// layer with all of them.
 const extractAndWhole = "homes h=1 name where status = 'open'; all@staff h=1"
 
 // Restrictions are stored, and are part of digests.

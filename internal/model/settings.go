@@ -26,7 +26,7 @@ type OgcSettings struct {
 	Extra        map[string]json.RawMessage
 	// Private means that Ogc.Access makes all layers private.
 	Private bool
-	// ConsistentPaging pins the paging links of layers to their editions.
+	// ConsistentPaging makes paging links name the layer's edition, so that all pages come from the same state of the data.
 	ConsistentPaging bool `json:",omitempty"`
 }
 

@@ -13,8 +13,8 @@ import (
 	"github.com/honua-io/honua-gitops/reconciler/policy"
 )
 
-// Advice returns the configuration that fits the published loads of a captured layer, the newest first. It returns nothing if
-// the layer's present configuration does.
+// Advice suggests changeLimits and expectedChanges under which the published loads of a captured layer would need no approval.
+// published is sorted newest first. It returns nil if it has no change to suggest.
 func Advice(state *fsm.State, environment string, layer *model.Layer, published []changelimit.Record) []catalog.Suggestion {
 	a := captureRequest(state, environment).advisor(layer, false)
 	a.records = published
@@ -22,7 +22,7 @@ func Advice(state *fsm.State, environment string, layer *model.Layer, published 
 	return suggestions
 }
 
-// addAdvice adds the configuration that fits each layer with limits whose change has to be reviewed.
+// addAdvice adds suggested changeLimits and expectedChanges to plan, for each layer with limits whose change needs a review.
 func (r Request) addAdvice(plan *catalog.Plan, changes []catalog.LayerData) {
 	reasons := map[string][]string{}
 	for _, reason := range plan.Reasons {
@@ -47,24 +47,25 @@ func (r Request) addAdvice(plan *catalog.Plan, changes []catalog.LayerData) {
 	}
 }
 
-// The codes of the reasons that limits can lift, beside those of signs.
+// The codes of the risk reasons, other than signs, that a layer can avoid by changing its limits.
 const (
 	reasonChangeLimit     = "change-limit"
 	reasonFeaturesRemoved = "features-removed"
 )
 
-// advisor suggests the configuration of one layer.
+// advisor suggests changeLimits and expectedChanges for one layer.
 type advisor struct {
 	layer  *model.Layer
 	isFeed bool
-	// records are its recent loads, the newest first. All are published, except for the first if reviewing is set.
+	// records are the layer's recent loads, newest first. All were published, except that the first is still under review
+	// if reviewing is set.
 	records   []changelimit.Record
 	reviewing bool
 
-	// upgraded means that the next deployment has the newest rules, and can state bounds.
+	// upgraded means that the cluster's dialect applies limits by changelimit.NewestRules, and supports bounds.
 	upgraded bool
 	lossRule policy.RemovedFeatures
-	// keepsLossRule means that no limit replaces that rule.
+	// keepsLossRule means that lossRule, the policy's rule for removed features, applies whatever limits the layer states.
 	keepsLossRule bool
 }
 
@@ -87,7 +88,7 @@ func (a *advisor) advise() (suggestions []catalog.Suggestion, passes bool) {
 	passes = limits.Passes(changes[0])
 	signs := a.signsToExpect(passes)
 	if slices.Contains(signs, model.SignDuplicates) && limits.Added == "" && limits.Bounds == nil {
-		limits.Added = limits.Of(changelimit.Added) // expecting that sign lifts the default
+		limits.Added = limits.Of(changelimit.Added) // state the default limit, which expecting duplicates would turn off
 	}
 	if limits.Equal(own) && len(signs) == 0 {
 		return nil, passes
@@ -99,7 +100,7 @@ func (a *advisor) advise() (suggestions []catalog.Suggestion, passes bool) {
 	}}, passes
 }
 
-// ownLimits returns the limits that the layer has after the next deployment, if nobody changes them.
+// ownLimits returns the limits that the layer will have after the next deployment if its configuration is not edited.
 func (a *advisor) ownLimits() changelimit.Limits {
 	own := a.layer.DefaultLimits()
 	if a.layer.ChangeLimits != nil {
@@ -115,7 +116,8 @@ func (a *advisor) ownLimits() changelimit.Limits {
 	return own
 }
 
-// changes adds to each record which limits it needs, beside those that it exceeds.
+// changes converts the records to the input of Limits.Suggest. It marks the loads that pass only if the layer states
+// removed or bounds.
 func (a *advisor) changes() []changelimit.Change {
 	own := a.ownLimits()
 	movesFreely := own.Expects.MostMoved || own.Moved != ""
@@ -137,9 +139,11 @@ func (a *advisor) tripsLossRule(record changelimit.Record) bool {
 	return a.lossRule.Of(max(c.Removed, c.Before-c.After), c.Before) > model.RiskLow
 }
 
-// signsToExpect returns the signs of the newest load, if the limits let that pass, and those that several published loads had.
+// signsToExpect returns the signs to add to expectedChanges: any sign that at least two earlier loads had and, if newestPasses
+// is set, the signs of the newest load.
 func (a *advisor) signsToExpect(newestPasses bool) (signs []string) {
-	// Expecting one of these would let a load empty the layer or move it anywhere. Limits and bounds replace them instead.
+	// Never suggest these signs, because expecting one would let a load empty the layer or move it anywhere. Limits and bounds
+	// are suggested instead.
 	replaced := []string{model.SignCountDropped, model.SignMostMoved, model.SignMostReplaced, model.SignOutliers}
 	expected := a.layer.ExpectedChanges()
 	for _, code := range model.SignCodes() {
@@ -159,7 +163,8 @@ func (a *advisor) signsToExpect(newestPasses bool) (signs []string) {
 	return signs
 }
 
-// lines returns keys in the syntax of the layer's file. Each replaces the key that the layer has.
+// lines returns the configuration lines to paste, in YAML or JSON to match the layer's file. Each line replaces the layer's
+// existing key of the same name.
 func (a *advisor) lines(limits changelimit.Limits, signs []string) []string {
 	syntax := changelimit.YAML
 	separator := ""
@@ -178,7 +183,7 @@ func (a *advisor) lines(limits changelimit.Limits, signs []string) []string {
 	return append(lines, syntax.Quote(model.ExpectedChangesKey)+": ["+strings.Join(entries, ", ")+"]"+separator)
 }
 
-// notes says what the limits allow, and what would still hold the loads.
+// notes returns sentences that say what limits would allow without review, and why loads could still need approval.
 func (a *advisor) notes(limits changelimit.Limits, passes bool) []string {
 	newest := a.records[0]
 	served := newest.Counts.After

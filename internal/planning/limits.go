@@ -10,8 +10,8 @@ import (
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
-// RetainedLimits returns the entries of the change limits in effect, for model.Model.WithLimits. After a deployment it
-// returns "", because the active version then has them all.
+// RetainedLimits returns the encoded change limits that a rollback or a restore has kept in effect, for model.Model.WithLimits.
+// After a normal deployment it returns "", because only the active version's own limits apply then.
 func RetainedLimits(env *fsm.Environment) string {
 	if env.Active == nil || env.Active.Kind == fsm.Deploy {
 		return ""
@@ -45,7 +45,8 @@ func (r Request) announceDefaultLimits(plan *catalog.Plan) {
 		defaults.Of(changelimit.Removed), defaults.Of(changelimit.Added), r.lastCapturesNote(layers, false)))
 }
 
-// announceNewestRules warns in the plan with which the limits of 0.8.0 get the rules of dialect 9.
+// announceNewestRules adds a warning to plan if this deployment switches any layer's limits from the rules of 0.8.0 to the
+// tighter rules of dialect 9.
 func (r Request) announceNewestRules(plan *catalog.Plan) {
 	layers := gainingNewestRules(r.Before.Model, r.After.Model)
 	if len(layers) == 0 {
@@ -56,8 +57,8 @@ func (r Request) announceNewestRules(plan *catalog.Plan) {
 		"The first contact details in a column need approval"+r.lastCapturesNote(layers, true))
 }
 
-// lastCapturesNote returns a sentence that names the layers whose last capture would have waited under their new limits, or "".
-// With hadLimits, it leaves out those whose capture exceeded the old ones too.
+// lastCapturesNote returns a sentence that names the layers whose last capture would have needed approval under their new
+// limits, or "" if there are none. If hadLimits is set, it omits layers whose last capture also exceeded their old limits.
 func (r Request) lastCapturesNote(layers []*model.Layer, hadLimits bool) string {
 	if r.Signs.LastCaptures == nil {
 		return ""
@@ -85,7 +86,8 @@ func ReviewsLastCaptures(before, after *model.Model) bool {
 	return len(newlyLimited(before, after))+len(gainingNewestRules(before, after)) > 0
 }
 
-// gainingNewestRules returns the layers of after whose own limits have the rules of 0.8.0 in before, and the newest in after.
+// gainingNewestRules returns the layers of after whose limits switch from the rules of 0.8.0, which they had in before,
+// to the newest rules.
 func gainingNewestRules(before, after *model.Model) (layers []*model.Layer) {
 	hasOldRules := map[string]bool{}
 	for layer := range model.OrEmpty(before).Layers() {

@@ -11,8 +11,9 @@ import (
 	"github.com/honua-io/honua-gitops/reconciler/policy"
 )
 
-// judgeLosses applies the policy's rule for removed features. A layer's own limit replaces the default rule, but not one that
-// the policy states. The earlier version decides both, so that a commit cannot relax them for itself.
+// judgeLosses applies the policy's rule for removed features to changes. A layer's own limit replaces the default rule, but not
+// a rule that the policy states explicitly. The policy is taken from the earlier version, and the limit must exist in both
+// versions, so that a commit cannot relax the rule for its own data.
 func (r Request) judgeLosses(changes []catalog.LayerData) {
 	policy.LossIn(r.policyOf(r.Before)).JudgeAll(changes)
 	if r.hasOwnLossRule() {
@@ -28,8 +29,9 @@ func (r Request) judgeLosses(changes []catalog.LayerData) {
 
 // hasOwnLossRule reports whether the policy states removedFeaturesRisk, which then replaces the sign count-dropped.
 //
-// Before dialect 9, a normalised policy omits a rule that equals the default, so that one is looked up in the policy file of
-// the new commit. Stating it is no change that anybody could approve.
+// Before dialect 9, a normalised policy omits the rule if it equals the default. Such a rule is therefore looked up in
+// the new commit's policy file. It counts at once, because stating the default does not appear in a plan, so nobody
+// could approve it first.
 func (r Request) hasOwnLossRule() bool {
 	return statesLossRule(r.policyOf(r.Before)) || statesDefaultLossRule(r.After.PolicyFile.For(r.Environment))
 }
@@ -45,8 +47,9 @@ func statesDefaultLossRule(entry *policy.Override) bool {
 	return entry != nil && entry.RemovedFeaturesRisk != nil && entry.RemovedFeaturesRisk.IsDefault()
 }
 
-// WithStatedLossRule returns a normalised policy as dialect 9 stores it: with a removedFeaturesRisk that the entry of the
-// policy file states, even if that equals the default. Only a stated rule applies beside the limits of a layer.
+// WithStatedLossRule returns the policy normalised in the form that dialect 9 stores. That form keeps removedFeaturesRisk
+// if entry states it, even with the default value. The difference matters, because a layer's limits replace the default
+// rule, but not a stated one.
 func WithStatedLossRule(normalised []byte, entry *policy.Override) []byte {
 	if !statesDefaultLossRule(entry) {
 		return normalised
@@ -59,7 +62,8 @@ func defaultLossRuleSuffix() []byte {
 	return fmt.Appendf(nil, `,"removedFeaturesRisk":{"share":%g,"risk":%q}}`, rule.Share, rule.Risk)
 }
 
-// withoutNewDefaultLossRule returns the new policy without a default rule that only it states. An upgrade causes that difference.
+// withoutNewDefaultLossRule returns the new policy, but omits a removedFeaturesRisk with the default value if the old policy
+// has no such key. That difference arises from the upgrade to dialect 9, and must not appear as a change of the policy.
 func (r Request) withoutNewDefaultLossRule() []byte {
 	rest, statesDefault := bytes.CutSuffix(r.After.Policy, defaultLossRuleSuffix())
 	if !statesDefault || statesLossRule(r.policyOf(r.Before)) {
@@ -68,8 +72,10 @@ func (r Request) withoutNewDefaultLossRule() []byte {
 	return append(bytes.Clone(rest), '}')
 }
 
-// earlierModel returns the model with which the new configuration is compared. If the policy states its rule for removed
-// features, no layer loses that rule with the newest dialect, so the dialect of their limits is no change.
+// earlierModel returns the model that the new configuration is compared with, which is normally r.Before.Model. Switching a
+// layer's limits to the newest rules can be a risk, because the limits then replace the policy's default rule for removed
+// features. If the policy states its own rule, nothing is replaced. In that case, earlierModel returns a copy whose limits
+// already have the newest rules, so that the plan does not report the switch.
 func (r Request) earlierModel() *model.Model {
 	if r.Before.Model == nil || len(gainingNewestRules(r.Before.Model, r.After.Model)) == 0 || !r.hasOwnLossRule() {
 		return r.Before.Model

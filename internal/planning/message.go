@@ -81,7 +81,7 @@ func dataMessage(c *datachange.Summary) *pb.DataChange {
 	}
 }
 
-// SuggestionMessages returns suggestions as the API sends them.
+// SuggestionMessages converts suggestions to their protobuf messages.
 func SuggestionMessages(suggestions []catalog.Suggestion) (list []*pb.PlanSuggestion) {
 	for _, s := range suggestions {
 		list = append(list, &pb.PlanSuggestion{Place: s.Place, Lines: s.Lines, Notes: s.Notes})

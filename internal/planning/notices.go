@@ -27,8 +27,9 @@ func NewNotices(state *fsm.State, versions *Versions, visible func(environment s
 	return &Notices{state: state, versions: versions, visible: visible}
 }
 
-// Of returns the notices of a deployment: whether its data are public already, or stay public while it waits, whether
-// they were searched for contact details, and whether a rollback would serve its files now. None of them lifts an approval.
+// Of returns the notices for the waiting deployment d. They tell approvers that its data are already public elsewhere, that
+// data which it withdraws stay public while it waits, that data could not be searched for contact details, or that a rollback
+// could serve the same files at once. Notices are informational, and never remove the need for approval.
 func (n *Notices) Of(d *fsm.Deployment) (found []health.Finding) {
 	env := n.state.Environment(d.Environment)
 	if env == nil || !d.State.Waiting() {
@@ -62,7 +63,7 @@ func (n *Notices) Of(d *fsm.Deployment) (found []health.Finding) {
 	return found
 }
 
-// NoticeTexts returns the notices of a deployment as the warnings of its plan.
+// NoticeTexts formats the notices of a deployment as warnings for its plan.
 func NoticeTexts(notices []health.Finding) (texts []string) {
 	for _, f := range notices {
 		texts = append(texts, f.String())
@@ -148,7 +149,8 @@ func withdrawnLayers(active, waiting []exposure.Grant, d *fsm.Deployment, isReve
 	return sortedSet(layers)
 }
 
-// unsearchedLayers returns the layers whose readers gain columns of data that no plan reads: a live table, or a file on the nodes.
+// unsearchedLayers returns the layers that publish new columns from a live table or from a file on the nodes. Plans do not read
+// such data, so they cannot search it for contact details.
 func unsearchedLayers(m *model.Model, change *exposure.Change) (layers []string) {
 	byID := model.LayersByID(m)
 	sources := model.SourcesByID(m)

@@ -27,7 +27,7 @@ import (
 // Version is one side of a plan. The zero value is an environment that serves nothing.
 type Version struct {
 	Commit string
-	// Time is that of the commit, or zero for the present.
+	// Time is the time of the commit. Zero means the current time.
 	Time  time.Time
 	Model *model.Model
 	// Policy is the normalised policy; nil if the repository has none for the environment.
@@ -36,7 +36,7 @@ type Version struct {
 	PolicyFile *policy.Document
 	// Warnings are those about the configuration files.
 	Warnings []model.Problem
-	// Exposures are the result of model.Model.Exposures. A plan has only those that the earlier version lacks.
+	// Exposures are the result of model.Model.Exposures. A plan reports only the exposures that the earlier version did not have.
 	Exposures []model.Problem
 	// Dialect is that of its bundle, if it has one.
 	Dialect model.Dialect
@@ -57,7 +57,7 @@ type Request struct {
 	// Compare checks and compares the data, which can take long. If it is nil, only the configurations are compared.
 	Compare Compare
 
-	// capturing means that the plan is that of a capture.
+	// capturing means that the plan is for a capture, and not for a commit.
 	capturing bool
 }
 
@@ -94,10 +94,11 @@ func Make(r Request) (catalog.Plan, []model.Problem) {
 	return plan, append(errs, catalog.IntroducedErrors(r.Before.Model, r.After.Model)...)
 }
 
-// diff compares the configurations. A first deployment lists its settings and the description of its catalog without a
-// risk: no reader depends on earlier ones, and most settings are those that `honua init` wrote.
+// diff compares the two configurations. For a first deployment, the settings and the catalog's description are listed but do
+// not raise the risk, because no client depends on earlier values, and most settings are just what `honua init` wrote.
 func (r Request) diff(changes []catalog.LayerData) catalog.Plan {
-	// As in adoptsPolicy, a leader of an earlier build must find no new risk.
+	// Wait until every node supports this rule. Otherwise an older leader would find a new risk when it plans again, and
+	// drop the approvals.
 	isEnabled := r.ClusterDialect == 0 || r.ClusterDialect >= format.DialectFirstSettings
 	if r.Before.Model != nil || r.After.Model == nil || !isEnabled {
 		return catalog.DiffWithData(r.earlierModel(), r.After.Model, changes)
@@ -117,7 +118,7 @@ func splitSettings(m *model.Model) (rest, settings *model.Model) {
 	rest.Extra = maps.Clone(m.Extra)
 	settings = &model.Model{Environment: m.Environment, Settings: m.Settings, Extra: map[string]map[string]json.RawMessage{}}
 	for path, properties := range m.Extra {
-		if len(properties) == 1 && properties["catalog"] != nil { // any other property may be a misspelled one
+		if len(properties) == 1 && properties["catalog"] != nil { // keep rating files with other keys, which may be typos
 			settings.Extra[path] = properties
 			delete(rest.Extra, path)
 		}

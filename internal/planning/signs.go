@@ -31,7 +31,7 @@ type SignRules struct {
 // LastCapture is what the newest capture of a layer changed.
 type LastCapture struct {
 	Counts changelimit.Counts
-	// ContactDetails means that a column got its first ones.
+	// ContactDetails means that the capture put contact details into a column that had none.
 	ContactDetails bool
 }
 

@@ -7,7 +7,8 @@ import (
 	"github.com/honua-io/honua-gitops/internal/syntax/levenshtein"
 )
 
-// The names in this file moved below internal. Other modules cannot import those packages, so they use these.
+// The declarations in this file have moved to internal packages. Other modules cannot import those, so these aliases keep
+// their code compiling.
 
 // Check is model.Check.
 //
@@ -179,7 +180,7 @@ type Sign = datachange.Sign
 // Deprecated: kept for programs written against 0.8.0 or earlier.
 type DataChange = datachange.Summary
 
-// These constants are those of package model.
+// These constants are aliases of the constants in package model.
 //
 // Deprecated: kept for programs written against 0.8.0 or earlier.
 const (
@@ -248,7 +249,7 @@ const (
 	RiskCritical          = model.RiskCritical
 )
 
-// These constants are those of package datachange.
+// These constants are aliases of the constants in package datachange.
 //
 // Deprecated: kept for programs written against 0.8.0 or earlier.
 const (

@@ -61,7 +61,7 @@ func (l *fieldList) captureOfLayer(p DataPair) {
 	*l = append(*l, change)
 }
 
-// captureText returns the settings in words. c may be nil.
+// captureText describes the capture settings c for a plan. A nil c means that capturing is off.
 func captureText(c *model.Capture) string {
 	if c == nil {
 		return "off"

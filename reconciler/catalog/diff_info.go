@@ -68,7 +68,8 @@ func infoValues(fields map[string]string, info datasetinfo.Info) {
 	}
 }
 
-// translationText leaves out the texts that a layer has from its service. The service has a line of its own.
+// translationText formats t for a plan. It omits the column texts that a layer inherits from its service, because the plan
+// lists changes of the service separately.
 func translationText(t datasetinfo.Translation) string {
 	texts := []string{t.Title, t.Description, strings.Join(t.Keywords, ", ")}
 	for _, c := range t.Columns {

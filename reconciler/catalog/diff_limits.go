@@ -43,7 +43,7 @@ func (l *fieldList) changeLimits(p DataPair) {
 	*l = append(*l, change)
 }
 
-// replacedGuards says which signs and rules the new limits replace, and the old ones do not.
+// replacedGuards describes the signs and policy rules that the limits in after turn off, and that still applied under before.
 func replacedGuards(before, after changelimit.Set) (effects []string) {
 	if after.StatesBounds() {
 		if !before.StatesBounds() {
@@ -57,7 +57,7 @@ func replacedGuards(before, after changelimit.Set) (effects []string) {
 			effects = append(effects, "the limit moved replaces the sign "+model.SignMostMoved)
 		}
 	}
-	// A layer that states removed for the first time has a reason already, whose wording must not change.
+	// Add this only if the layer already stated removed. Otherwise it has one of the reasons above, whose wording must not change.
 	if after.ReplacesLossRule() && !before.ReplacesLossRule() && before.StatesRemoved() {
 		effects = append(effects, "from now on the limit removed also replaces the policy's default rule, which holds the loss of more than half of the features")
 	}

@@ -22,7 +22,7 @@ type tableUse struct {
 	has     map[string]bool
 }
 
-// usedTables returns the tables of databases that a model reads, and their order.
+// usedTables returns how m uses each database table, and the keys of that map in the order of first use.
 func usedTables(m *model.Model, filterColumns func(string) []string) (map[tableKey]*tableUse, []tableKey) {
 	uses := map[tableKey]*tableUse{}
 	var order []tableKey

@@ -125,7 +125,7 @@ type parser struct {
 	unread            []string // files that exist, and were not read
 	patterns, matches int      // the numbers of paths with wildcards, and of their files
 
-	// missingFiles has the data sources without their files, by folded id.
+	// missingFiles has the data sources whose file does not exist, by case-folded id.
 	missingFiles map[string]missingFile
 
 	disabled []model.Layer
@@ -212,7 +212,8 @@ func (p *parser) written(path string) string {
 	return ""
 }
 
-// checkCommonMetadata warns of a file that looks like the metadata of all environments, and is not read.
+// checkCommonMetadata warns if the common folder has a metadata file that nothing includes. Users may expect such a file to
+// apply to all environments, but it is never read.
 func (p *parser) checkCommonMetadata() {
 	name := p.written(model.CommonFolder + "metadata.json")
 	if name == "" || slices.ContainsFunc(p.commonIncludes, func(root value) bool { return root.doc.file == name }) {

@@ -35,7 +35,8 @@ func (p *parser) serviceAccess(service, access value) {
 	}
 }
 
-// readFilter reads a layer's filter, under either of its names.
+// readFilter sets the layer's filter from v. Two different keys can specify the filter, so it reports an error if the layer
+// already has a different one.
 func readFilter(l *model.Layer, v value) {
 	text := strings.TrimSpace(v.text())
 	switch {

@@ -8,12 +8,12 @@ import (
 
 const epochKey = "epoch"
 
-// isEpoch reports whether a member of a property is its epoch, and the dialect reads that.
+// isEpoch reports whether member is the epoch key of a property, and the dialect supports that key.
 func (p *parser) isEpoch(member value) bool {
 	return p.problems.dialect >= format.DialectEpochDates && model.Spelled(member.name(), []string{epochKey}) != ""
 }
 
-// epoch reads the unit in which the data count a column's time since 1970.
+// epoch parses and validates the epoch key of a property, and returns the unit of the column's Unix timestamps.
 func (p *parser) epoch(v value, property model.Property, rules columnRules) string {
 	if v.doc == nil || v.kind() == kindNull {
 		return ""
@@ -29,7 +29,8 @@ func (p *parser) epoch(v value, property model.Property, rules columnRules) stri
 	return unit
 }
 
-// readsRepository reports whether a data source has a path. An unknown one passes, because it has an error of its own.
+// readsRepository reports whether the data source with the id source reads files from the repository. It returns true for an
+// unknown id, which is already reported as an error, to avoid a second error.
 func (p *parser) readsRepository(source string) bool {
 	i, found := p.sources[fold(source)]
 	return !found || p.model.DataSources[i].Path != ""

@@ -25,7 +25,8 @@ func (p *parser) expectedChanges(v value, l *model.Layer) {
 	}
 }
 
-// expectsContactDetails reports whether an element of the list is about the sign contact-details, and validates it if so.
+// expectsContactDetails reports whether v, an element of expectedChanges, is a contact-details entry. If so, it also
+// validates the entry.
 func expectsContactDetails(v value) bool {
 	if v.kind() != kindString {
 		return false

@@ -151,7 +151,7 @@ func idOf(v value) string {
 	return ""
 }
 
-// mergeService adds a later definition of the service. What was said first holds.
+// mergeService merges a later definition of the same service into s. Values that s already has take precedence.
 func mergeService(s *model.Service, later model.Service) {
 	s.Title, s.Description, s.Terms = cmp.Or(s.Title, later.Title), cmp.Or(s.Description, later.Description), inheritTerms(s.Terms, later.Terms)
 	s.Info = s.Info.Or(later.Info)

@@ -89,7 +89,7 @@ func changeLimit(v value) changelimit.Limit {
 	return limit
 }
 
-// bounds reads the bounds of a layer. All their keys are required, because they lift every default.
+// bounds reads the bounds of a layer. All three keys are required, because bounds turn off all default limits.
 func bounds(v value) *changelimit.Bounds {
 	const maxFeatures = 999_999_999
 	if !v.expectKind(kindObject) {

@@ -10,14 +10,15 @@ import (
 	"github.com/honua-io/honua-gitops/internal/syntax/shell"
 )
 
-// missingFile is the error of a data source whose file does not exist.
+// missingFile refers to the error that was reported for a data source whose file does not exist.
 type missingFile struct {
-	// problem is its position in the list of problems.
+	// problem is the index of the error in the parser's list of problems.
 	problem int
 	path    string
 }
 
-// noteMissingFile remembers the problem that is added next, so that it can name the command for the source's layer.
+// noteMissingFile must be called just before the error about a missing file is added. It remembers the error's index, so that
+// adviseOnMissingFile can extend the message once the source's layer is known.
 func (p *parser) noteMissingFile(source, name string) {
 	if p.missingFiles == nil {
 		p.missingFiles = map[string]missingFile{}
@@ -25,8 +26,8 @@ func (p *parser) noteMissingFile(source, name string) {
 	p.missingFiles[fold(source)] = missingFile{problem: len(p.problems.list), path: name}
 }
 
-// adviseOnMissingFile completes the error of a layer's data source, if its file is missing. Exports often have their date
-// in their name.
+// adviseOnMissingFile extends the error about a missing file of l's data source with the command that updates the layer. A
+// missing file has often just been renamed, because many exports have a date in their name.
 func (p *parser) adviseOnMissingFile(l *model.Layer) {
 	missing, found := p.missingFiles[fold(l.DataSource)]
 	if !found || missing.problem >= len(p.problems.list) || l.ID == "" {
@@ -45,8 +46,8 @@ func (p *parser) adviseOnMissingFile(l *model.Layer) {
 	problem.Message += fmt.Sprintf("%s the file was renamed, run `honua layer add --update %s %s`", separator, l.ID, file)
 }
 
-// successorOf returns the unused file that has most of a missing one's name, and its extension. It returns "" if that is
-// not clear.
+// successorOf guesses the new name of the missing file name. Among the unused files with the same extension, it returns the one
+// whose base name shares the longest prefix with the old one. It returns "" if there is no clear winner.
 func (p *parser) successorOf(name string) string {
 	base := strings.ToLower(path.Base(name))
 	candidates := slices.DeleteFunc(slices.Clone(p.unread), func(file string) bool {

@@ -100,7 +100,8 @@ func (p *parser) property(v value, rules columnRules) model.Property {
 	return property
 }
 
-// describeProperty reads the description of a column. A value without effect is kept as in earlier dialects.
+// describeProperty reads the description of a column. If the description is null or empty, the key is stored in p.Extra, as in
+// the dialects that do not know it.
 func describeProperty(p *model.Property, v value) {
 	if v.kind() != kindNull {
 		p.Description = optionalText(v)

@@ -19,12 +19,13 @@ type Suggestion struct {
 	// Place says where it belongs, such as "layer roads in layers/roads.yaml".
 	Place string   `json:"place"`
 	Lines []string `json:"lines"`
-	// Notes are sentences about what the lines allow, and what they do not. They are not for pasting.
+	// Notes are sentences that explain what Lines allow, and what they do not. Unlike Lines, they are not meant to be pasted
+	// into the configuration.
 	Notes []string `json:"notes,omitempty"`
 }
 
-// Limits returns the change limits that the change has to stay within (I29). A first version of the data has none, unless
-// they include bounds.
+// Limits returns the change limits that the change has to stay within (I29). For the first version of a layer's data, it
+// returns nil unless the layer has bounds.
 func (l *LayerData) Limits() changelimit.Set {
 	if l.Unlimited || (!l.Replaced && !l.counts().First) {
 		return nil

@@ -7,7 +7,7 @@ import (
 	"github.com/honua-io/honua-gitops/internal/model"
 )
 
-// I29: the stricter of the limits before and after a commit judges its data.
+// I29: the data of a commit must stay within both the old and the new limits.
 func TestCommitCannotRaiseTheLimitsOfItsOwnData(t *testing.T) {
 	strict := changelimit.Limits{Removed: "1"}
 	lax := changelimit.Limits{Removed: changelimit.Any}

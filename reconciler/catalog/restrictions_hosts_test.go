@@ -8,7 +8,7 @@ import (
 	"github.com/honua-io/honua-gitops/internal/model/modeltest"
 )
 
-// connected is modeltest.FromText with connection strings for its data sources, in their order.
+// connected builds a model with modeltest.FromText, and assigns connections to its data sources in order.
 func connected(layers string, connections ...string) *model.Model {
 	m := modeltest.FromText(layers)
 	for i, connection := range connections {

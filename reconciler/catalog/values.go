@@ -145,8 +145,8 @@ func (x modelIndex) fieldsOf(item Item) map[string]string {
 	return fields
 }
 
-// plainText writes an object or a list for people, such as "title: Open data, contact: (name: GIS office)". Any other value
-// stays JSON, so that 1 and "1" differ.
+// plainText formats a JSON object or array as readable text, such as "title: Open data, contact: (name: GIS office)". Any other
+// value is returned as JSON, so that 1 and "1" look different.
 func plainText(value json.RawMessage) string {
 	decoder := json.NewDecoder(bytes.NewReader(value))
 	decoder.UseNumber()
@@ -159,7 +159,8 @@ func plainText(value json.RawMessage) string {
 	return text.String()
 }
 
-// writeMembers returns false unless a value is an object or a list with something in it.
+// writeMembers writes the members of a decoded JSON object or array to text. It returns false if value is empty, or is neither
+// an object nor an array.
 func writeMembers(text *strings.Builder, value any) bool {
 	object, _ := value.(map[string]any)
 	members, _ := value.([]any)

@@ -113,13 +113,13 @@ func shortened(plan catalog.Plan, keep int) catalog.Plan {
 	return plan
 }
 
-// shortenedData returns a copy with shorter lists of columns and signs, or nil for nil.
+// shortenedData returns a copy of data whose lists of columns and signs are cut to keep entries. It returns nil if data is nil.
 func shortenedData(data *datachange.Summary, keep int) *datachange.Summary {
 	if data == nil {
 		return nil
 	}
 	short := *data
-	short.Signs = short.Signs[:min(keep, len(short.Signs))] // each column can have the sign contact-details
+	short.Signs = short.Signs[:min(keep, len(short.Signs))] // contact-details can add one sign per column
 	if short.Columns != nil {
 		short.Columns = shortenedColumns(*short.Columns, keep)
 	}

@@ -12,8 +12,8 @@ import (
 //
 //	id[@service] source[:table] [columns] [id=column] [where filter]
 //
-// and is private if it has a service. A source is a name that dataSource knows, or a repository file as path=content, or a
-// pattern as pattern=path=content,path=content.
+// and is private if it has a service. A source has one of three forms: a name that the function dataSource knows, a repository
+// file written as path=content, or a pattern with its matches, written as pattern=path=content,path=content.
 func FromText(text string) *model.Model {
 	m := &model.Model{Environment: "production", Settings: model.DefaultSettings()}
 	for written := range strings.SplitSeq(text, ";") {
