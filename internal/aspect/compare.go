@@ -2,8 +2,8 @@ package aspect
 
 import "reflect"
 
-// Changed returns the aspects in which two layers, or two data sources, differ. If either is nil, these are All.
-// T must be model.Layer or model.DataSource.
+// Changed returns the aspects in which two layers, or two data sources, differ. It returns All if either is nil. T must be
+// model.Layer or model.DataSource.
 func Changed[T any](before, after *T) Set {
 	if before == nil || after == nil {
 		return All
@@ -78,8 +78,9 @@ func deepEqual(a, b reflect.Value) bool {
 	}
 }
 
-// Only returns a copy of a layer or a data source in which the fields of all other aspects are zero, for use in a digest.
-// The connection string counts as Connection. T must be model.Layer or model.DataSource.
+// Only returns a copy of value, a layer or a data source, in which every field outside the aspects in kept is zero. Use it
+// to compute a digest of just those aspects. The connection string counts as the aspect Connection. T must be model.Layer
+// or model.DataSource.
 func Only[T any](value T, kept Set) T {
 	keep(tableOf(reflect.TypeFor[T]()), reflect.ValueOf(&value).Elem(), kept)
 	return value

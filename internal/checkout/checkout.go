@@ -107,8 +107,9 @@ func (c *Checkout) read(ctx context.Context, revision, environment string, selec
 	return &Version{Environment: environment, Reading: reading, Files: files, Data: data, cache: c.cache}, nil
 }
 
-// Match reads the files on disk that a new data source with this path would have, as in model.DataSource.Files. The
-// other files that were read follow, because it depends on the type which of them are sidecars. It fails if there is no match.
+// Match returns the files on disk that a new data source with the path name would have, as in model.DataSource.Files. It
+// appends the other files that it read, because the type of the data source determines which of them are sidecars. It fails
+// if no file matches.
 func (c *Checkout) Match(ctx context.Context, environment, name string) ([]model.DataFile, error) {
 	source := map[string]string{"id": "new", "type": model.TypeGeoJSON, "path": name}
 	if format, _ := fileformat.ByPath(name); format.HasParts() && format.IsMain(name) {

@@ -11,7 +11,7 @@ import (
 	"github.com/honua-io/honua-gitops/internal/model"
 )
 
-// The expected coordinates are those of PROJ.
+// The expected coordinates were computed with PROJ.
 func TestAdditionalCRSDeliversOffshoreGeometriesOrWarns(t *testing.T) {
 	for name, test := range map[string]struct {
 		code       int
@@ -34,7 +34,7 @@ func TestAdditionalCRSDeliversOffshoreGeometriesOrWarns(t *testing.T) {
 		}
 		l.must(json.Unmarshal(text, &feature))
 		got := feature.Geometry.Coordinates
-		// Outside the area of a datum, programs choose different shifts, or none.
+		// The tolerance is wide, because outside a datum's area of use, GIS programs apply different datum shifts, or none at all.
 		const metres = 200
 		if len(got) != len(test.want) || (len(got) > 0 && math.Hypot(got[0]-test.want[0], got[1]-test.want[1]) > metres) {
 			t.Errorf("%s: got %v, want %v", name, got, test.want)

@@ -93,7 +93,7 @@ func (c *child) connect() error {
 	return nil
 }
 
-// stop ends a process that has no job, and waits for its exit.
+// stop tells an idle child process to exit, and waits until it has.
 func (c *child) stop() { c.process.Dismiss() }
 
 // run sends a job, passes on the index, and returns the last message.

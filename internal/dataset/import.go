@@ -76,7 +76,7 @@ type job struct {
 	alone bool
 	// inline runs the import in the calling process, bypassing the scheduler.
 	inline bool
-	// These are as in Config. A child process has none of them.
+	// These are copies of the Config fields with the same names. They are not passed to a child process.
 	newRemainder func(Spec) *remainder.Set
 	readers      map[string]reader.Func
 	verified     bool
@@ -149,13 +149,14 @@ func (j *job) run(ctx context.Context, to destination) (err error) {
 	return j.invalid("every feature has a fault: %v", err)
 }
 
-// surveyRecords returns a reader that reads all JSON files of a layer in the same way.
+// surveyRecords scans all JSON files of a layer, and returns a reader that uses the same records path and geometry members for
+// all of them, if it can.
 func (j *job) surveyRecords(groups [][]int, to destination) (reader.Func, error) {
 	var survey jsonfile.Survey
 	for _, group := range groups {
 		err := j.withInput(group, to, func(in reader.Input) error {
 			survey.Add(in)
-			return to.advance(0) // the survey ignores errors, also that the import was cancelled
+			return to.advance(0) // check for cancellation here, because Add ignores all errors
 		})
 		if err != nil {
 			return nil, err
@@ -164,7 +165,8 @@ func (j *job) surveyRecords(groups [][]int, to destination) (reader.Func, error)
 	return survey.Read, nil
 }
 
-// withInput opens a file with its sidecars. An error of the disk takes precedence over that of use.
+// withInput opens the file and the sidecars whose indexes are in group, and calls use with them. If reading from the disk
+// failed, it returns that error instead of the one from use.
 func (j *job) withInput(group []int, to destination, use func(reader.Input) error) error {
 	var opened []*input
 	defer func() {

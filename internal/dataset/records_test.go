@@ -17,7 +17,7 @@ func TestAllJSONFilesOfALayerAreReadInTheSameWay(t *testing.T) {
 	const doors = `"doors":[{"lon":1,"lat":1},{"lon":2,"lat":2}]`
 	for name, test := range map[string]struct {
 		files []string
-		// earlier is what dialect 8 serves, if that differs.
+		// earlier has the positions that dialect 8 serves, if they differ from the expected positions.
 		positions, earlier string
 		detected, warning  string
 	}{

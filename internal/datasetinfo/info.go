@@ -40,12 +40,13 @@ type Translation struct {
 	Language, Title, Description string
 	Keywords                     []string
 	Columns                      []ColumnText
-	// Shared has the column texts of a layer's service. They apply to the columns that have none in Columns.
+	// Shared has the column texts that a layer inherits from its service. They apply to each column that has no entry in Columns.
 	Shared SharedColumns `json:",omitzero"`
 }
 
-// SharedColumns are column texts to which many layers refer. A copy for each layer would take memory in proportion to the
-// product of layers and columns, and so would their JSON. That has only the digest, which changes with the texts.
+// SharedColumns are the column texts of a service, which all its layers share by reference. Copying or encoding them for
+// each layer would take memory proportional to layers × columns. Their JSON therefore contains only Digest, which changes
+// whenever the texts do.
 type SharedColumns struct {
 	Digest  string
 	Columns []ColumnText `json:"-"`
@@ -54,16 +55,16 @@ type SharedColumns struct {
 // Defaults is what the layers of a service inherit from it.
 type Defaults struct {
 	service Info
-	// columns has an entry for each of its translations.
+	// columns has one entry for each element of service.Translations.
 	columns []SharedColumns
 }
 
-// Defaults returns those of a service's description.
+// Defaults returns what layers inherit from the service that i describes.
 func (i Info) Defaults() Defaults {
 	d := Defaults{service: i}
 	for _, t := range i.Translations {
 		digest := sha256.New()
-		_ = json.NewEncoder(digest).Encode(t.Columns) // strings always have JSON
+		_ = json.NewEncoder(digest).Encode(t.Columns) // encoding strings cannot fail
 		d.columns = append(d.columns, SharedColumns{Digest: hex.EncodeToString(digest.Sum(nil)), Columns: t.Columns})
 	}
 	return d

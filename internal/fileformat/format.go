@@ -1,7 +1,8 @@
-// Package fileformat describes the formats of the data files in a repository: their extensions, sidecar files and
-// options. The parser, the exposure model, the importer and the CLI all consult its one table.
+// Package fileformat describes the formats of the data files in a repository: their extensions, sidecar files and options. The
+// parser, the exposure model, the importer and the CLI all use this package's single table of formats.
 //
-// It judges files by their names, and extensions are case-insensitive. A dialect is the number of a model.Dialect.
+// Files are classified by name only, and extensions are case-insensitive. Dialects are passed as plain numbers, with the
+// values of model.Dialect.
 package fileformat
 
 import (

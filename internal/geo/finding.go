@@ -15,7 +15,8 @@ type Finding struct {
 	Warning bool   // it is shown, but does not prevent anything
 	// Redacted must be set if Message quotes values, ids or positions of features. It says the same without them.
 	Redacted string
-	// Topic and Count are those of a model.Problem. A warning about a data file needs a Topic, or it is always new.
+	// Topic and Count have the same meaning as in model.Problem. A warning about a data file needs a Topic, because every plan
+	// would otherwise report it as new.
 	Topic string `json:",omitempty"`
 	Count int    `json:",omitempty"`
 }

@@ -7,7 +7,7 @@ import (
 	"github.com/honua-io/honua-gitops/internal/geo/cql"
 )
 
-// NoLimit is the Limit of a query for all features.
+// NoLimit is the value of Query.Limit that selects all features.
 const NoLimit = math.MaxInt32
 
 // Query selects a page of a layer's features. The conditions are joined by AND.

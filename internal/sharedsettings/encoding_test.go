@@ -6,8 +6,9 @@ import (
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
-// The state has hashes of encoded settings, by which it tells whether a node's file was edited. Protobuf does not promise
-// the same bytes in its next version, so they are spelled out here: the fields in the order of their numbers.
+// The state stores hashes of encoded settings, to detect whether a node's settings file was edited. The protobuf
+// library does not guarantee the same bytes across its versions, so this test pins them: the fields must be encoded in
+// the order of their numbers.
 func TestEncodingOfSettingsIsPinned(t *testing.T) {
 	value := &pb.SettingsValue{
 		Environments:   []*pb.EnvironmentValue{{Name: "b", Branch: "main", Policy: &pb.PolicyValue{}}, {Name: "a"}},

@@ -7,7 +7,7 @@ import (
 	"github.com/honua-io/honua-gitops/internal/format"
 )
 
-// A leader of 0.7.0 would take the key for an edit, and follow it.
+// A 0.7.0 leader would mistake the recorded key for an edit of the file, and apply it to the shared settings.
 func TestUnappliedKeyIsRecordedOnlyFromItsFormatOn(t *testing.T) {
 	for enabled, want := range map[uint32]bool{format.SettingsByKey: false, format.UnappliedSettings: true} {
 		node := admintest.New(t)

@@ -1,10 +1,11 @@
 // Package testports reserves loopback ports for tests, across the processes of a machine.
 //
-// A port that a test finds by listening on port 0 and closing the listener can be taken by any listener or outgoing
-// connection before the test uses it. This package hands out ports in blocks below the ephemeral range, from which the
-// kernel assigns none. A listener on the last port of a block is its lock, and keeps other tests out of the block.
+// A port that a test finds by listening on port 0 and closing the listener can be taken by any listener or outgoing connection
+// before the test uses it. This package hands out ports in blocks below the ephemeral range, where the kernel never assigns
+// ports by itself. The owner of a block listens on its last port, which acts as a lock against other tests.
 //
-// A server that takes a listener and runs until the test ends needs no reservation, and listens on port 0.
+// No reservation is needed for a server that is given an open listener and keeps it until the test ends. Such a test can
+// simply listen on port 0.
 package testports
 
 import (
@@ -33,8 +34,8 @@ type Block struct {
 	lock  net.Listener
 }
 
-// Reserve finds an unused block. The caller must keep it until Release, because the garbage collector closes the lock
-// of a block that is unreachable.
+// Reserve finds an unused block. The caller must keep a reference to the block until it calls Release. Otherwise the garbage
+// collector closes the listener that locks the block.
 func Reserve() (*Block, error) {
 	// The random order makes it unlikely that a block is reused while clients of its last owner still reconnect.
 	for _, i := range rand.Perm(blocks) { //nolint:gosec // not a secret
@@ -95,8 +96,8 @@ func (b *Block) Address(i int) string { return loopback(b.Port(i)) }
 // Release lets others reserve the block.
 func (b *Block) Release() { _ = b.lock.Close() }
 
-// unused reports whether every port can be bound. The lock does not keep out other programs, or the processes that a
-// killed test left behind.
+// unused reports whether every port can be bound. Holding the lock is not enough, because unrelated programs, or processes left
+// behind by a killed test, may use the ports.
 func (b *Block) unused() bool {
 	for i := range Size {
 		tcp, err := listen(b.Address(i))

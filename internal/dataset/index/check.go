@@ -161,7 +161,8 @@ func (x *Index) checkProperty(layer *model.Layer, index int) []geo.Finding {
 	return nil
 }
 
-// epochHint proposes an epoch for a column of dates that has such numbers, or returns "".
+// epochHint returns advice to set epoch if p is declared as a date or datetime, but its values look like Unix timestamps.
+// Otherwise it returns "".
 func (x *Index) epochHint(p model.Property) string {
 	if !datasetinfo.IsTimeType(p.Type) || p.Epoch != "" {
 		return ""

@@ -11,8 +11,8 @@ import (
 	"github.com/honua-io/honua-gitops/internal/model"
 )
 
-// checkAdditionalCRS warns of each CRS in a layer's list whose projection does not reach all features. Readers who ask for
-// it get those without a geometry.
+// checkAdditionalCRS warns of each CRS in layer.CRS into which some features cannot be projected. Clients that request this CRS
+// get those features without a geometry.
 func (x *Index) checkAdditionalCRS(layer *model.Layer) (findings []geo.Finding) {
 	extent := x.Extent()
 	for _, code := range layer.CRS {
@@ -20,7 +20,7 @@ func (x *Index) checkAdditionalCRS(layer *model.Layer) (findings []geo.Finding) 
 		if !known || extent == nil || x.isStorageCRS(code) {
 			continue
 		}
-		// Most layers are far from the edge of their projections, and need no look at each feature.
+		// Most layers lie well inside the valid area of the projection, so a test of the extent saves testing each feature.
 		if reachesBox(transform, orb.Bound{Min: orb.Point{extent.MinX, extent.MinY}, Max: orb.Point{extent.MaxX, extent.MaxY}}, 32) {
 			continue
 		}
@@ -38,7 +38,8 @@ func (x *Index) checkAdditionalCRS(layer *model.Layer) (findings []geo.Finding) 
 	return findings
 }
 
-// reachesBox reports whether a transformation converts a grid of positions, with some steps along each side of a box.
+// reachesBox reports whether transform gives finite coordinates for every point of a grid over box. The grid divides each side
+// of the box into steps intervals.
 func reachesBox(transform projection.Function, box orb.Bound, steps int) bool {
 	for i := range steps + 1 {
 		for j := range steps + 1 {
@@ -52,5 +53,5 @@ func reachesBox(transform projection.Function, box orb.Bound, steps int) bool {
 	return true
 }
 
-// servingRules are those by which requests in another CRS are answered.
+// servingRules returns the projection rules for answering requests in another CRS.
 func (x *Index) servingRules() projection.Rules { return x.meta.rules().Extrapolating() }

@@ -16,7 +16,7 @@ import (
 // This file reads dates that are written as seconds or milliseconds since 1970, as in the exports of ArcGIS. The importer
 // converts them, so that filters, sorting and downloads see ordinary dates in every format.
 
-// withEpochTypes returns the columns of a reader, with the types that those with an epoch have after their conversion.
+// withEpochTypes returns a copy of columns in which each column with an epoch has its type after the conversion: date or datetime.
 func (w *Writer) withEpochTypes(columns []model.Property) []model.Property {
 	columns = slices.Clone(columns)
 	for i, c := range columns {
@@ -27,7 +27,8 @@ func (w *Writer) withEpochTypes(columns []model.Property) []model.Property {
 	return columns
 }
 
-// convertEpochs returns some properties with dates in the columns that have an epoch.
+// convertEpochs returns the JSON object of a feature's properties, with the timestamps in epoch columns converted to dates. The
+// result is valid until the next call.
 func (w *Writer) convertEpochs(object []byte) []byte {
 	if len(w.options.Epochs) == 0 || len(object) == 0 {
 		return object
@@ -48,8 +49,9 @@ func (w *Writer) convertEpochs(object []byte) []byte {
 	return w.dated
 }
 
-// appendDate also accepts a date in words, because the next export may have those again. Any other value is added as it
-// is, so that the check of the layer names its feature.
+// appendDate converts the timestamp in value to a date, and appends it to out. It also accepts a date that is already
+// formatted, because a later export may switch to that form. Any other value is appended unchanged, so that the layer's check
+// can report the feature.
 func appendDate(out, value []byte, epoch reader.Epoch) []byte {
 	if !rawjson.IsString(value) && !rawjson.IsNumber(value) {
 		return append(out, value...)
@@ -68,8 +70,9 @@ func appendDate(out, value []byte, epoch reader.Epoch) []byte {
 	return append(out, value...)
 }
 
-// isNear1970 reports whether all dates of a column are in the month before or after the beginning of 1970, which is where
-// seconds end up if they are read as milliseconds. That day itself proves nothing: many exports write 0 for no date.
+// isNear1970 reports whether all dates of column lie in December 1969 or January 1970, which is where timestamps in
+// seconds end up if they are read as milliseconds. At least one date must differ from 1970-01-01, because many exports
+// write 0 for a missing date.
 func (x *Index) isNear1970(column string) bool {
 	found := false
 	for row := range x.Len() {
@@ -85,10 +88,12 @@ func (x *Index) isNear1970(column string) bool {
 	return found
 }
 
-// LikelyEpoch reports whether the values of a column look like times since 1970, and in which unit. The type is date if all
-// are at midnight in UTC: otherwise their days depend on the time zone. The result is for advice, never for serving.
+// LikelyEpoch reports whether the values of column look like Unix timestamps, and in which unit. It proposes the type date only
+// if all values are at midnight UTC, because their day would otherwise depend on the time zone. The result is a guess, to be
+// used for advice and never for serving.
 func (x *Index) LikelyEpoch(column string) (epoch reader.Epoch, ok bool) {
-	// Seconds from 1973 to 2200. Smaller numbers are more often years, or dates such as 20301231.
+	// Plausible timestamps lie between the years 1973 and 2200. Smaller numbers are more likely to be years, or
+	// dates such as 20301231.
 	const leastSeconds, mostSeconds, secondsPerDay = 1e8, 7.3e9, 24 * 60 * 60
 	var largest float64
 	wholeDays := map[string]bool{model.EpochSeconds: true, model.EpochMilliseconds: true}

@@ -225,7 +225,7 @@ func (x *Index) Extent() *geo.BBox {
 	return new(*x.meta.Extent)
 }
 
-// GeometryType returns the narrowest of model.GeometryTypes that all geometries have.
+// GeometryType returns the most specific of model.GeometryTypes that fits all geometries in the index.
 func (x *Index) GeometryType() string {
 	found := slices.SortedFunc(maps.Keys(x.meta.Types), func(a, b string) int { return len(b) - len(a) })
 	if len(found) == 1 || (len(found) == 2 && found[0] == "Multi"+found[1]) {

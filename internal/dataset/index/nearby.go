@@ -10,11 +10,11 @@ import (
 	"github.com/honua-io/honua-gitops/internal/model"
 )
 
-// hilbertBits is the number of bits of each coordinate on the curve.
+// hilbertBits is the resolution of the Hilbert curve, in bits per axis.
 const hilbertBits = 16
 
 // ReadByLocation passes all features that a layer shows to emit, in CRS84. They come in the order of a Hilbert curve, so
-// any run of them covers a small area. Features without a position come last. The caller guards the index.
+// consecutive features lie close together. Features without a position come last. Call it inside Index.Guard.
 func (x *Index) ReadByLocation(ctx context.Context, layer *model.Layer, emit func([]byte) error) error {
 	v, err := x.view(layer, geo.CRS{})
 	if err != nil {
@@ -48,11 +48,12 @@ func (x *Index) ReadByLocation(ctx context.Context, layer *model.Layer, emit fun
 			}
 		}
 	}
-	return ctx.Err() // a filter selects nothing once its context has ended
+	return ctx.Err() // after a cancellation, the filter silently selects nothing
 }
 
-// byLocation returns a sorted key for each visible feature: its place on the curve in the upper half, and the feature in
-// the lower one. The curve spans only these features, so that their order reveals nothing about hidden ones.
+// byLocation returns one key for each visible feature, in ascending order. The upper 32 bits of a key are the feature's
+// distance along the Hilbert curve, and the lower 32 bits are its row. The curve covers only the extent of the visible
+// features, so that their order reveals nothing about hidden ones.
 func (x *Index) byLocation(visible func(feature int) bool) []uint64 {
 	var keys []uint64
 	extent := nowhere()
@@ -75,7 +76,7 @@ func (x *Index) byLocation(visible func(feature int) bool) []uint64 {
 	return keys
 }
 
-// gridCell returns in which of the curve's rows or columns a coordinate lies.
+// gridCell maps a coordinate between least and greatest to a row or column of the Hilbert curve's grid.
 func gridCell(coordinate, least, greatest float64) uint32 {
 	if greatest <= least {
 		return 0
@@ -93,7 +94,7 @@ func hilbert(column, row uint32) (distance uint32) {
 		if upper == 1 {
 			continue
 		}
-		// The curve enters the lower quadrants mirrored along a diagonal.
+		// In the two lower quadrants, the curve is mirrored along a diagonal, so mirror the cell too.
 		if right == 1 {
 			column = last - column
 			row = last - row

@@ -31,9 +31,9 @@ type Options struct {
 	Several bool
 	// Schemaless means that the format declares no columns, so that one disappears with its last value.
 	Schemaless bool
-	// Epochs is as in reader.Options.
+	// Epochs lists the columns whose Unix timestamps are converted to dates; see reader.Options.
 	Epochs map[string]reader.Epoch
-	// Remainder gets the values of features that the index leaves out. It may be nil.
+	// Remainder collects the values of features that are not stored in the index. It may be nil.
 	Remainder *remainder.Set
 }
 

@@ -8,8 +8,8 @@ import (
 	"github.com/honua-io/honua-gitops/internal/geo/wkb"
 )
 
-// recordLeftovers adds to the remainder what the reader has left out of the present feature, and what the index leaves
-// out of its geometry. altered means that the geometry was repaired or dropped.
+// recordLeftovers adds the parts of feature f that are not served to the remainder: the values that the reader skipped, and the
+// parts of the geometry that the index does not store. altered means that the geometry was repaired or dropped.
 func (w *Writer) recordLeftovers(f *reader.Feature, altered bool) {
 	if w.options.Remainder == nil {
 		return
@@ -31,7 +31,8 @@ func (w *Writer) leaveOut(leftover remainder.Leftover) {
 	w.options.Remainder.AddToFeature(w.meta.Count, leftover)
 }
 
-// leaveOutRepeated records the values of properties that are followed by another one of the same name.
+// leaveOutRepeated handles duplicate keys in properties. Only the last value of a key is served, so it adds the earlier
+// values to the remainder.
 func (w *Writer) leaveOutRepeated(properties []byte) {
 	if w.options.Remainder == nil {
 		return
@@ -45,7 +46,8 @@ func (w *Writer) leaveOutRepeated(properties []byte) {
 	}
 }
 
-// leaveOutForeignMembers takes a geometry that could be parsed, which limits the depth of its collections.
+// leaveOutForeignMembers adds the non-standard members of a GeoJSON geometry to the remainder. The geometry must have been
+// parsed successfully, which bounds the depth of the recursion into collections.
 func (w *Writer) leaveOutForeignMembers(geometry []byte) {
 	isCollection := string(rawjson.Member(geometry, "type")) == `"GeometryCollection"`
 	for key, value := range rawjson.Members(geometry) {

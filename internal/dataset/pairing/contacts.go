@@ -10,22 +10,22 @@ import (
 	"github.com/honua-io/honua-gitops/internal/model"
 )
 
-// ContactColumns returns the columns in which readers of a side get contact details. The feature ids count as a column.
+// ContactColumns returns the published columns of s that contain contact details. The feature ids count as a column.
 func ContactColumns(ctx context.Context, s Side) ([]string, error) {
 	search := newContactSearch(s)
 	search.visit(ctx, s.Rows)
 	return search.found(), ctx.Err()
 }
 
-// FirstContacts returns the sign contact-details for the columns that have contact details, and had none before. It reads
-// only features that are added or changed, unless it finds something.
+// FirstContacts returns the evidence for the sign contact-details: the columns that contain contact details now, and did not
+// before. To save time, it searches only new and changed values, and reads the old side only if it finds a match.
 func (r *Result) FirstContacts(ctx context.Context) Evidence {
 	m := r.matcher
 	columns := r.Change.Columns
 	search := newContactSearch(m.next.Side)
 	search.visit(ctx, m.next.rowsOf(m.next.unpaired))
 
-	// Of the features that stay, only some columns can have new values.
+	// In paired features, only the columns that changed or that are newly published as text can have new values.
 	isNew := func(name string) bool {
 		return !m.old.publishesText(name) || (name == m.next.idName() && r.Change.Renumbered > 0)
 	}
@@ -44,7 +44,7 @@ func (r *Result) FirstContacts(ctx context.Context) Evidence {
 	for _, renamed := range columns.Renamed {
 		oldNames[renamed.To] = renamed.From
 	}
-	had, _ := ContactColumns(ctx, m.old.Side) // the caller looks at the context
+	had, _ := ContactColumns(ctx, m.old.Side) // the only error is a cancellation, which the caller checks
 	found = slices.DeleteFunc(found, func(name string) bool {
 		oldName, renamed := oldNames[name]
 		return slices.Contains(had, name) || (renamed && slices.Contains(had, oldName))
@@ -57,7 +57,7 @@ func (r *Result) FirstContacts(ctx context.Context) Evidence {
 	})}
 }
 
-// idName returns the name that stands for the feature ids.
+// idName returns the column name under which the feature ids are reported.
 func (s Side) idName() string {
 	if s.IDColumn != "" {
 		return s.IDColumn
@@ -72,7 +72,8 @@ func (s Side) publishesText(name string) bool {
 	return (s.HasIDs && name == s.idName()) || slices.ContainsFunc(s.Columns, isText)
 }
 
-// published returns a feature's value in a column, or else its id if the name stands for that.
+// published returns the value of feature i in the column name. If the feature has no such property and name is idName, it
+// returns the feature's id.
 func (s *side) published(i int32, name string) []byte {
 	if value := rawjson.Member(s.properties(i), name); value != nil || name != s.idName() {
 		return value
@@ -80,7 +81,7 @@ func (s *side) published(i int32, name string) []byte {
 	return s.Table.ID(int(s.Rows[i]), nil)
 }
 
-// rowsOf returns the rows of some features in file order, in which they are read much faster.
+// rowsOf returns the row numbers of features in ascending order, because reading rows in file order is much faster.
 func (s *side) rowsOf(features []int32) []int32 {
 	rows := make([]int32, len(features))
 	for i, feature := range features {
@@ -90,10 +91,10 @@ func (s *side) rowsOf(features []int32) []int32 {
 	return rows
 }
 
-// contactSearch looks for the first contact detail of each column.
+// contactSearch finds the columns that contain contact details. It stops searching a column at the first match.
 type contactSearch struct {
 	side Side
-	// open are the properties that are still searched, and openIDs says the same of the ids.
+	// open has the properties that are still being searched. openIDs means that the feature ids are still being searched too.
 	open    map[string]bool
 	openIDs bool
 	hits    []string
@@ -109,7 +110,7 @@ func newContactSearch(s Side) *contactSearch {
 	return search
 }
 
-// narrow ends the search in the columns that fail a condition, and reports whether any are left.
+// narrow stops searching the columns for which keep returns false, and reports whether any columns are left to search.
 func (s *contactSearch) narrow(keep func(name string) bool) bool {
 	for name := range s.open {
 		if !keep(name) {

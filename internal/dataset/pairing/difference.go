@@ -17,7 +17,7 @@ type Difference struct {
 	Moved, Rounded, Renumbered bool
 	// Columns are those that get another value, by their new names.
 	Columns []string
-	// Edited says that it counts for datachange.Summary.Edited.
+	// Edited means that the feature is counted in datachange.Summary.Edited.
 	Edited bool
 }
 

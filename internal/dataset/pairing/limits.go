@@ -14,11 +14,13 @@ import (
 // maxStrayIDs is how many features may reappear under another id before the ids count as renumbered.
 const maxStrayIDs = 4
 
-// LimitCounts returns what change limits count (I29). srid is the CRS of the layer's source, in which its coordinate
-// columns may be. asOf is when the new side was read or committed. It fails only if the context ends.
+// LimitCounts returns the counts that are checked against change limits (I29). srid is the CRS of the layer's source,
+// which is needed to recognise columns that hold coordinates. asOf is when the new side was read or committed. It fails
+// only if ctx is cancelled.
 //
-// A plan shows the explanation with the fewest differences, which a limit must not rely on: if a table loses 15 % of its
-// rows and gains as many with the same values, they look like moves. So features with stable ids are always counted by id.
+// A plan shows the pairing with the fewest differences, but limits must not rely on that pairing. For example, if a table loses
+// 15 % of its rows and gains as many with the same values, the rows appear to have moved. So features with stable ids are
+// always counted by id.
 func (r *Result) LimitCounts(ctx context.Context, srid int, asOf time.Time) (changelimit.Counts, error) {
 	counted := r
 	stable := r.matcher.by == datachange.MatchedByID

@@ -21,13 +21,13 @@ func limitCounts(t *testing.T, before, after Side, srid int) changelimit.Counts 
 	return counts
 }
 
-// reading is a value of one feature, and its position.
+// reading is the value and the position of one feature.
 type reading struct {
 	value any
 	at    [][2]float64
 }
 
-// side returns twenty wells, of which the first has the reading in a column of some type.
+// side returns twenty wells. The first has the position of r, and the value of r in a column of the type columnType.
 func (r reading) side(columnType string) Side {
 	features := wells(20)
 	for _, f := range features {
@@ -40,7 +40,7 @@ func (r reading) side(columnType string) Side {
 	return s
 }
 
-// I29: change limits do not count routine changes, so nothing else may pass for one.
+// I29: change limits ignore routine changes, so no other change may be classified as routine.
 func TestOnlyLaterDatesAndFollowingCoordinatesAreRoutine(t *testing.T) {
 	here := [][2]float64{{7, 47}}
 	there := [][2]float64{{7.5, 47.5}}
@@ -81,7 +81,7 @@ func TestOnlyLaterDatesAndFollowingCoordinatesAreRoutine(t *testing.T) {
 	}
 }
 
-// The test of dates remembers its last answer.
+// dateTest caches its last result, which must not be reused for a different pair of dates.
 func TestEachPairOfDatesIsJudgedByItself(t *testing.T) {
 	var dates dateTest
 	for _, step := range []struct {
@@ -107,7 +107,8 @@ func TestDateColumnMakesNoOtherColumnRoutine(t *testing.T) {
 		s.Columns[0].Type = "date"
 		return s
 	}
-	// The dates make every feature a candidate. Its x stays a coordinate, but follows no move.
+	// The changed date makes routineChanges examine every feature. The new x is still close to the longitude, but the geometry
+	// has not moved, so the change of x is not routine.
 	got := limitCounts(t, side("2020-01-01", 0), side("2020-01-02", 0.0001), geo.WGS84).Columns
 	want := []changelimit.ColumnCount{{Name: "day", Changed: 20, Routine: 20}, {Name: "text", Changed: 20}, {Name: "x", Changed: 20}}
 	if diff := cmp.Diff(want, got); diff != "" {
@@ -115,7 +116,8 @@ func TestDateColumnMakesNoOtherColumnRoutine(t *testing.T) {
 	}
 }
 
-// I29: a load may give a new row the id of a deleted one, so only another value can identify a feature that moves.
+// I29: a load may give a new row the id of a deleted one, so a moved feature counts as recognised only if it also keeps a
+// unique value other than its id.
 func TestMovedFeatureIsRecognizedOnlyByAValueBesideItsID(t *testing.T) {
 	for name, test := range map[string]struct {
 		key  func(id int) any
@@ -196,7 +198,8 @@ func TestLimitsCountFeaturesByStableIDs(t *testing.T) {
 	}
 }
 
-// I29: the limit on ids counts a feature only if nothing but its id has changed. In each case, feature 50 is one of them.
+// I29: a feature counts against the limit on ids only if its id is all that changed. Every case includes one such feature,
+// number 50, in addition to its own edit.
 func TestOnlyUnchangedFeaturesCountAsStrayIDs(t *testing.T) {
 	setAll := func(features []feature, column string, value func(feature) any) {
 		for _, f := range features {

@@ -19,7 +19,8 @@ const (
 	oneDegree        = math.Pi / 180 * orb.EarthRadius
 )
 
-// minExtentFeatures is the number of features from which their extent says where the next ones are to be expected.
+// minExtentFeatures is the minimum number of old features for reporting new ones as far outside their extent. The extent of
+// fewer features says too little about where new ones belong.
 const minExtentFeatures = 10
 
 // outliers finds the added and moved features that newly lie at 0,0, far outside the old extent, or at a mirror image

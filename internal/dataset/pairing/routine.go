@@ -20,11 +20,12 @@ const (
 	projectedSlack = 10 // in the unit of the CRS
 )
 
-// clockSlack is how far a date may lie after its load, because of time zones and wrong clocks.
+// clockSlack is how far a date may lie after the time of its load without counting as a future date. It allows for time
+// zones and clock skew.
 const clockSlack = 24 * time.Hour
 
-// routineChanges counts, for each column, the changes that every good load has: a date that moves forward, and a
-// coordinate that follows its geometry. future counts those of the dates that lie too far after asOf.
+// routineChanges counts, for each column, the changes that are normal in any load: a date that moves forward, and a coordinate
+// value that changes together with its geometry. future counts the changed dates that are more than clockSlack after asOf.
 func (r *Result) routineChanges(srid int, asOf time.Time) (routine, future []int) {
 	m := r.matcher
 	routine = make([]int, len(m.columns))

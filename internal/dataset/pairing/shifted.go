@@ -16,8 +16,9 @@ const (
 	minShiftedValues = 5
 	// maxHolders limits the columns of a feature that have one value. Beyond it, the value identifies none of them.
 	maxHolders = 16
-	// Copies of values that stay in their own column are a sign from minCopies changes on, if they concern a tenth of
-	// the features. Fewer are corrections, such as a city that gets the spelling of its province.
+	// minCopies applies when a column receives values that also remain in their original column. That is a sign if at least
+	// minCopies features change, and they are a tenth of the layer. Fewer copies are usually corrections, such as a city that
+	// gets the spelling of its province.
 	minCopies = 20
 )
 
@@ -44,7 +45,7 @@ func (s *evenSample) add(i int32) {
 
 // inflow counts the values that one column takes from another.
 type inflow struct {
-	// count is the number of values, and moved that of those which the other column no longer has.
+	// count is the number of values taken. moved is how many of them are no longer in their original column.
 	count, moved int
 	distinct     []uint64 // up to minShiftedValues hashes
 }
@@ -96,7 +97,8 @@ func (r *Result) shiftedColumns(t *tally) Evidence {
 	}
 }
 
-// isShift tells values that end up in the wrong column from a few that somebody has copied on purpose.
+// isShift reports whether the inflow f means that values ended up in the wrong column, as opposed to a few values that somebody
+// copied on purpose.
 func (r *Result) isShift(f inflow, target columnCount) bool {
 	if !r.matcher.quietSigns || 2*f.moved > f.count {
 		return true
@@ -129,7 +131,8 @@ func (m *matcher) inflows(t *tally) []map[string]inflow {
 			hash := m.hashUntyped(value)
 			holders[hash] = append(holders[hash], string(name))
 		}
-		// A value of a hidden column never counts as staying, because even a few of them are a disclosure.
+		// stays reports whether the value is still in its original column, so that it was copied and not moved. It is false for
+		// a hidden column, because copying even a few hidden values discloses them.
 		stays := func(name string, hash uint64) bool {
 			column, isPublished := published[name]
 			if !isPublished {

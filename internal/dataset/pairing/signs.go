@@ -20,7 +20,7 @@ type Evidence struct {
 	Since model.Dialect
 	// Rows yields the affected rows of the new table in ascending order. It may read both tables.
 	Rows iter.Seq[int]
-	// Columns are set for contact-details instead of Message, because each of them gets its own sign.
+	// Columns is set instead of Message for contact-details, because that sign is reported separately for each column.
 	Columns []string
 }
 

@@ -2,8 +2,8 @@ package profile
 
 import "bytes"
 
-// HasContactDetails reports whether a value, encoded as JSON, contains what Column counts as an email address or a phone
-// number. It rules out most values without copying them.
+// HasContactDetails reports whether a value, encoded as JSON, contains an email address or a phone number, by the same rules as
+// Column. It rules out most values without copying them.
 func HasContactDetails(encoded []byte) bool {
 	isText := len(encoded) > 0 && (encoded[0] == '"' || encoded[0] == '{' || encoded[0] == '[')
 	if !isText || !mayHaveContactDetails(encoded) {
@@ -16,7 +16,8 @@ func HasContactDetails(encoded []byte) bool {
 	return indexEmail(text) >= 0 || indexPhone(text) >= 0
 }
 
-// mayHaveContactDetails looks for an @ or enough digits, and for the bytes with which other spellings of them begin.
+// mayHaveContactDetails is a cheap prefilter. It looks for an @ or enough digits for a phone number, and for full-width
+// characters and \u escapes, which could encode either.
 func mayHaveContactDetails(encoded []byte) bool {
 	digits := 0
 	for _, c := range encoded {

@@ -11,18 +11,18 @@ import (
 	"github.com/honua-io/honua-gitops/internal/geo/rawjson"
 )
 
-// LeaveOut records a JSON value of the feature that is not served.
+// LeaveOut records a JSON value that belongs to the feature in the file, but is not served.
 func (f *Feature) LeaveOut(name string, value []byte) {
 	f.Leftovers = append(f.Leftovers, remainder.Leftover{Name: name, Value: value})
 }
 
-// LeaveOutGeometry records the geometry as the file has it, in JSON, because a part of it is not served.
+// LeaveOutGeometry records the original geometry from the file, as JSON. Call it if some part of that geometry is not served.
 func (f *Feature) LeaveOutGeometry(name string, value []byte) {
 	f.Leftovers = append(f.Leftovers, remainder.Leftover{Name: name, Value: value, IsGeometry: true})
 }
 
-// LeaveOutGeometryText is for a geometry that was read from a text into WKB. It records the text if that could not be
-// read, or if it is GeoJSON, whose other members do not fit into WKB.
+// LeaveOutGeometryText is like LeaveOutGeometry, for a geometry that the file stores as text and the reader converts to WKB. It
+// records text only if the conversion failed, or if text is GeoJSON, which can have members that WKB cannot represent.
 func (f *Feature) LeaveOutGeometryText(name string, text []byte) {
 	var compact bytes.Buffer
 	switch {
@@ -33,7 +33,8 @@ func (f *Feature) LeaveOutGeometryText(name string, text []byte) {
 	}
 }
 
-// TextValue returns a text in any encoding as a JSON string. Bytes that are not UTF-8 are escaped, so that they differ too.
+// TextValue returns text, which may be in any encoding, as a JSON string. Invalid UTF-8 is escaped instead of replaced, so that
+// different bytes still give different strings.
 func TextValue(text []byte) []byte {
 	if valid := strings.ToValidUTF8(string(text), ""); len(valid) < len(text) {
 		return rawjson.Quote(fmt.Sprintf("%+q", text))
@@ -41,7 +42,7 @@ func TextValue(text []byte) []byte {
 	return rawjson.Quote(string(text))
 }
 
-// BinaryValue returns a JSON string that stands for binary data.
+// BinaryValue returns a JSON string with a short hash of data, so that binary values can be compared.
 func BinaryValue(data []byte) []byte {
 	sum := sha256.Sum256(data)
 	return fmt.Appendf(nil, `"binary data %x"`, sum[:8])

@@ -63,7 +63,7 @@ type Input struct {
 
 	// Sidecars are the files beside this one that belong to it, by their ending in lower case, such as ".dbf" or ".csvt".
 	Sidecars map[string]File
-	// Remainder gets the parts of the file that belong to no feature. It is nil unless the file is read for a review.
+	// Remainder collects the parts of the file that belong to no feature. It is nil unless the file is read for a review.
 	Remainder *remainder.Set
 }
 
@@ -87,9 +87,9 @@ type Options struct {
 	ForReview bool `json:",omitempty"`
 }
 
-// Epoch describes a column whose numbers count the time since 1970.
+// Epoch describes a column that holds Unix timestamps.
 type Epoch struct {
-	// Unit is as in model.Property.Epoch, and Type is date or datetime.
+	// Unit is model.EpochSeconds or model.EpochMilliseconds. Type is the type after the conversion: date or datetime.
 	Unit, Type string
 }
 
@@ -128,8 +128,8 @@ type Warning struct {
 
 // Schema describes the features of a file.
 type Schema struct {
-	// Columns are the properties in their order, with types of model.PropertyTypes. The importer finds the type of a
-	// column that has none, and further columns, from the values.
+	// Columns lists the properties in order, with types from model.PropertyTypes. The importer infers missing types, and any
+	// further columns, from the values.
 	Columns []model.Property
 	// System is the reference system that the file names. If it is zero, Options.SRID counts, or else WGS 84.
 	System System

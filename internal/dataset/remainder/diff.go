@@ -1,18 +1,19 @@
 package remainder
 
-// Difference is a name whose parts differ between two versions. Before and After have only the parts that the other
-// version lacks, so one of them may be empty.
+// Difference lists the parts with one name that differ between two versions. Before has the parts that only the old version
+// has, and After those that only the new version has. One of the two lists may be empty.
 type Difference struct {
 	Name          string
 	Before, After []Part
 }
 
-// IsGeometry reports whether the parts are a geometry as the file has it.
+// IsGeometry reports whether the differing parts are original geometries; see Leftover.IsGeometry.
 func (d Difference) IsGeometry() bool {
 	return (len(d.Before) > 0 && d.Before[0].IsGeometry) || (len(d.After) > 0 && d.After[0].IsGeometry)
 }
 
-// Diff compares two lists of parts, whose order does not count. The names of the new version come first, in its order.
+// Diff compares two lists of parts, ignoring their order. The result starts with the names that have new parts, in
+// the order of after.
 func Diff(before, after []Part) []Difference {
 	if len(before)+len(after) == 0 {
 		return nil
@@ -37,7 +38,7 @@ func Diff(before, after []Part) []Difference {
 	return differences
 }
 
-// subtract returns the parts that have no equal among the others. Each of the others cancels one part.
+// subtract returns parts minus others, as multisets: each element of others cancels at most one equal part.
 func subtract(parts, others []Part) (left []Part) {
 	type key struct {
 		name string

@@ -2,7 +2,8 @@
 // that too. Examples are the members beside a list of records, the notes above a CSV header, and a position that cannot
 // be read.
 //
-// Readers and the importer add whatever they do not pass on. Only a comparison decides what does not count.
+// Readers and the importer record everything that they do not pass on, without filtering. It is up to the comparison to ignore
+// differences that do not matter.
 package remainder
 
 import (
@@ -14,19 +15,21 @@ import (
 )
 
 const (
-	// A part retains its value, for messages, if it has up to maxValueBytes and is among the first maxValues.
+	// To bound memory, a Part keeps its value only if that is at most maxValueBytes long, and the part is among the first
+	// maxValues. Values are needed only for messages, because comparisons use the hash.
 	maxValueBytes = 4 << 10
 	maxValues     = 10_000
-	// maxPathDepth is how many levels of objects beside the features are split into their members.
+	// maxPathDepth limits how many levels of nested objects AddToFile splits into their members.
 	maxPathDepth = 4
 )
 
-// Leftover is a value of a feature that is not served.
+// Leftover is a value that belongs to a feature in the file, but is not served.
 type Leftover struct {
 	Name string
 	// Value is compact JSON.
 	Value []byte
-	// IsGeometry means that the value is the geometry as the file has it, because a part of it is not served.
+	// IsGeometry means that Value is the original geometry from the file. It is recorded if some part of that
+	// geometry is not served.
 	IsGeometry bool
 }
 
@@ -34,7 +37,7 @@ type Leftover struct {
 type Part struct {
 	Name       string
 	IsGeometry bool
-	// Hash is the same for all spellings of the value.
+	// Hash identifies the value, regardless of how its JSON is formatted.
 	Hash uint64
 	// Value is JSON, or nil if it was not retained.
 	Value []byte
@@ -45,7 +48,7 @@ type Part struct {
 type Set struct {
 	seed maphash.Seed
 	file []Part
-	// rows is ascending, and has the row of each of the features' parts.
+	// rows is parallel to features, and has the row to which each part belongs. It is sorted in ascending order.
 	rows     []int
 	features []Part
 }
@@ -62,7 +65,7 @@ func (s *Set) AddToFile(name string, value []byte) {
 }
 
 func (s *Set) addToFile(name string, value []byte, depth int) {
-	const maxPathBytes = 256 // each member's path is a copy
+	const maxPathBytes = 256 // bounds memory, because the path is copied for each member
 	switch {
 	case rawjson.IsNull(value): // as for properties, null and absent are the same
 	case value[0] == '{' && depth < maxPathDepth && len(name) < maxPathBytes:
@@ -74,7 +77,7 @@ func (s *Set) addToFile(name string, value []byte, depth int) {
 	}
 }
 
-// AddToFeature adds a value of the feature in a row. Rows must be added in ascending order.
+// AddToFeature adds a leftover of the feature in the given row. Rows must be added in ascending order.
 func (s *Set) AddToFeature(row int, leftover Leftover) {
 	if s == nil || rawjson.IsNull(leftover.Value) {
 		return
@@ -99,7 +102,7 @@ func (s *Set) OfFile() []Part {
 	return s.file
 }
 
-// OfFeature returns the parts of the feature in a row.
+// OfFeature returns the parts that belong to the feature in the given row.
 func (s *Set) OfFeature(row int) []Part {
 	if s == nil {
 		return nil

@@ -37,7 +37,8 @@ func (s *System) shiftToWGS84(lon, lat float64) (float64, float64) {
 	return math.NaN(), math.NaN()
 }
 
-// nearestShift returns the shift whose area is about nearest to a position in degrees. It returns nil unless the rules extrapolate.
+// nearestShift returns the datum shift whose area is approximately the nearest to a position in degrees. It returns nil unless
+// the system uses Rules.Extrapolating.
 func (s *System) nearestShift(lon, lat float64) *shift {
 	for margin := 2 * borderMargin; s.rules.extrapolates && margin < 2*360; margin *= 2 {
 		for i := range s.shifts {

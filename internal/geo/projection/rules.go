@@ -15,18 +15,19 @@ type Rules struct {
 	strict bool
 	// spellings accepts further names of the datum of WGS 84.
 	spellings bool
-	// extrapolates uses a datum's nearest shift outside the areas of all its shifts.
+	// extrapolates means that a position outside the areas of all shifts of a datum is converted with the nearest shift.
 	extrapolates bool
 }
 
-// Extrapolating returns the rules for answering requests. With them, a position outside the area of a datum is converted
-// less accurately, as PROJ does it, and is not lost. An import must not use them: there, such a position shows a wrong CRS.
+// Extrapolating returns the rules for answering requests. Like PROJ, they convert a position outside a datum's area of use
+// with reduced accuracy, instead of dropping it. Imports must not use these rules, because in an import such a position
+// indicates a wrong CRS.
 func (r Rules) Extrapolating() Rules {
 	r.extrapolates = true
 	return r
 }
 
-// Extrapolating returns the system with Rules.Extrapolating.
+// Extrapolating returns a copy of s that uses Rules.Extrapolating.
 func (s *System) Extrapolating() *System {
 	extrapolating := *s
 	extrapolating.rules = s.rules.Extrapolating()

@@ -5,8 +5,8 @@ import (
 	"strings"
 )
 
-// DatabaseName returns the name of the database that a connection string selects, whatever its hosts and its role. If the
-// string does not tell, the result stands in for the name, and is no valid one.
+// DatabaseName returns the name of the database that a connection string selects, ignoring its hosts and role. If the name
+// cannot be determined, it returns a substitute that starts with a NUL byte, and so cannot equal a real name.
 func DatabaseName(connection string) string {
 	parsed, err := Parse(connection)
 	settings := parsed.Settings
@@ -16,7 +16,7 @@ func DatabaseName(connection string) string {
 	case settings["database"] == "" && settings["service"] != "":
 		return "\x00" + settings["service"]
 	}
-	return cmp.Or(settings["database"], settings["user"]) // as PostgreSQL does
+	return cmp.Or(settings["database"], settings["user"]) // PostgreSQL also defaults to the user name
 }
 
 // DefaultSchema returns the first schema in which a connection looks for a table.

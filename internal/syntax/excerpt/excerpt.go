@@ -28,10 +28,11 @@ func Runes(text string, limit int) string {
 	return text
 }
 
-// MaxQuoted is how many bytes of a file's text a message repeats.
+// MaxQuoted is the maximum number of bytes that a message quotes from a file.
 const MaxQuoted = 64
 
-// Quote quotes a text for a message, and cuts it after MaxQuoted bytes. The ellipsis follows the closing quote.
+// Quote quotes text for a message. If text is longer than MaxQuoted bytes, it is truncated, and an ellipsis follows
+// the closing quote.
 func Quote(text string) string {
 	if len(text) <= MaxQuoted {
 		return strconv.Quote(text)

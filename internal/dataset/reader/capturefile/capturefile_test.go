@@ -159,7 +159,7 @@ func TestReadPassesOnTheTraitsOfVersion2(t *testing.T) {
 	}
 }
 
-// Clusters store digests, so the expected one is spelled out here.
+// Clusters store these digests, so they must never change. The test therefore spells out the exact bytes that are hashed.
 func TestDigestDependsOnlyOnTheRows(t *testing.T) {
 	const content = "\x04" + "\x02id\x02id" + "\x04geom\x08geometry" + "\x04name\x06string" + "\x04zone\x07integer" +
 		"\x017\x15" + point + "\x05\"Elm\"\x013" + "\x018\x00\x00\x014"

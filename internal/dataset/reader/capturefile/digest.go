@@ -11,8 +11,9 @@ import (
 // Digest returns the digest of the rows of a capture. It is the same for every compression and layout, whereas the hash
 // of the file changes with both.
 //
-// Clusters store it, so it must never change. It is the SHA-256 of the number of columns that count, their names and
-// types, and their cells row by row. Each number is a varint, and each text or cell follows its length.
+// Clusters store the digest, so its definition must never change. It is the SHA-256 of the number of content columns (see
+// contentColumns), their names and types, and their cells row by row. Numbers are encoded as varints, and each name, type and
+// cell is prefixed with its length.
 func Digest(from io.Reader) (string, error) {
 	in, err := open(from)
 	if err != nil {
@@ -43,8 +44,8 @@ func Digest(from io.Reader) (string, error) {
 	return hex.EncodeToString(sum.Sum(nil)), nil
 }
 
-// contentColumns returns the positions of the columns, except those that some layouts add as a second form of another:
-// the geometry as the table stores it, and the id as a property.
+// contentColumns returns the positions of the columns that Digest covers. It omits two columns that only some layouts have, and
+// that repeat other data: the geometry in the table's own CRS, and the copy of the id as a property.
 func (h *Header) contentColumns() (positions []int) {
 	for at, c := range h.Columns {
 		isItsID := func(other Column) bool { return other.Type == TypeID && other.Name == c.Name }
@@ -56,7 +57,8 @@ func (h *Header) contentColumns() (positions []int) {
 	return positions
 }
 
-// SameLayout reports whether two captures of the same rows serve every layer alike.
+// SameLayout reports whether h and other have the same version, columns and settings, so that two captures of the same rows
+// would give every layer the same responses.
 func (h *Header) SameLayout(other *Header) bool {
 	return h.Version == other.Version && h.Key == other.Key && h.All == other.All && h.RowSecurity == other.RowSecurity &&
 		slices.Equal(h.Columns, other.Columns)

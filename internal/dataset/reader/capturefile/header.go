@@ -1,11 +1,13 @@
 // Package capturefile reads and writes captures: copies of the rows of a database table.
 //
-// A capture is one Zstandard stream. It starts with the Header as a line of JSON. Each row follows as one cell for each
-// column: a varint length, and that many bytes. An empty cell is null. A geometry is WKB, and any other value is the JSON
-// that the live table would serve. The compressed bytes depend on the library, so only [Digest] tells equal rows.
+// A capture is one Zstandard stream. It starts with the Header as a line of JSON. Each row follows as one cell for each column:
+// a varint length, and that many bytes. An empty cell is null. A geometry is WKB, and any other value is the JSON that the live
+// table would serve. The compressed bytes depend on the version of the compression library, so use [Digest] to test whether two
+// captures have the same rows.
 //
-// Version 2 adds the geometries as the table stores them, and the traits of columns that a live table's answers depend on.
-// A table that needs neither is written in version 1, so that its rows keep their hash.
+// Version 2 adds the geometries as the table stores them, and the column traits that are needed to answer queries as the
+// live table would (Column.Padded and Column.UUID). A table that needs neither is written in version 1, so that the hash of
+// its file does not change.
 //
 // Clusters store these files, so a change of the layout needs a new version and a new format.
 package capturefile

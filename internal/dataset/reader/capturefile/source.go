@@ -1,30 +1,34 @@
 package capturefile
 
-// Source says where the rows of a read come from. Each relation is a schema, a dot, and a name.
+// Source says where the rows of a read come from. Relations are written as "schema.name".
 type Source struct {
 	// Database is the name of the database, and Relation the table or view that was read.
 	Database, Relation string
-	// BaseTables are that relation, those that its views read, and the tables of which these are partitions or children.
+	// BaseTables lists Relation itself, every relation that it reads through views, and the parents of any partitions or child
+	// tables among them.
 	BaseTables []string
-	// Materialized has a value for each materialized view among them, which changes when that is refreshed.
+	// Materialized has one opaque value for each materialized view in BaseTables. The value changes when the view is refreshed,
+	// unless the refresh is concurrent.
 	Materialized []string
 }
 
-// Definition describes what decides which rows a read gets. It is not in the file, because it is no part of the rows.
-// The replicated state stores it as JSON, so the names of its fields never change.
+// Definition has digests of the views and row-level security policies that determine which rows a read returns. It is not
+// stored in the capture's file, because it is not part of the rows. The replicated state stores it as JSON, so the names of its
+// fields must never change.
 type Definition struct {
-	// SQL is a digest of the views and policies as the database prints them. It is empty if that would have had to wait
-	// for a lock, and in captures of 0.7.0.
+	// SQL is a digest of the views and policies as the database prints them. It is empty if printing them would have had to
+	// wait for a lock, and in captures that 0.7.0 took.
 	SQL string `json:"definition,omitempty"`
-	// Catalog is a digest of the same as the database stores them. Reading it needs no lock, but it changes whenever a
-	// view is created again. It exists from format 9 on, like Effects.
+	// Catalog is a digest of the views and policies as the system catalog stores them. Unlike SQL, it can be read without a
+	// lock, but it changes whenever a view is recreated, even with the same text. Catalog and Effects exist from format 9 on.
 	Catalog string `json:"catalog,omitempty"`
-	// Effects is a digest of which policies apply to the reading role and to the owners of views, and who bypasses them.
+	// Effects is a digest of which policies apply to the reading role and to the owners of views, and of which of these roles
+	// bypass row-level security.
 	Effects string `json:"effects,omitempty"`
 }
 
-// Changed reports whether a later read may get other rows than this one because of its definition. What only the later
-// read has recorded is no change.
+// Changed reports whether later differs from d in a way that could change which rows a read returns. A digest that d lacks,
+// because an earlier release did not record it, does not count as a change.
 func (d Definition) Changed(later Definition) bool {
 	switch {
 	case d.Effects != "" && d.Effects != later.Effects:
@@ -35,7 +39,7 @@ func (d Definition) Changed(later Definition) bool {
 	return d.Catalog != "" && d.Catalog != later.Catalog
 }
 
-// ForeignKeys has the base tables of a table, as in Source, and those that their foreign keys refer to.
+// ForeignKeys lists the base tables of a table, as in Source, and the tables that their foreign keys reference.
 type ForeignKeys struct {
 	BaseTables, Referenced []string
 }

@@ -30,9 +30,10 @@ type Request struct {
 	OmitStorageGeometry bool
 	// MaxIndexBytes is as in NewWriter.
 	MaxIndexBytes int64
-	// Known is the definition of an earlier read. Its SQL is not printed again while its Catalog is the same.
+	// Known is the definition that an earlier read found. If its Catalog digest is still current, the driver reuses its SQL
+	// digest, and avoids the locks that printing the SQL needs.
 	Known Definition
-	// SkipLockedSQL leaves the definition without SQL if printing that would wait for a lock.
+	// SkipLockedSQL tells the driver to leave Definition.SQL empty, instead of waiting for a lock to print the SQL.
 	SkipLockedSQL bool
 }
 

@@ -12,8 +12,8 @@ import (
 	"github.com/honua-io/honua-gitops/internal/geo/instant"
 )
 
-// Append adds a text in UTF-8 as a JSON value of one of model.PropertyTypes. mark is the decimal mark of numbers. If the
-// text has no such value, Append adds null and returns false.
+// Append parses the UTF-8 text as kind, one of model.PropertyTypes, and appends it to out as a JSON value. mark is the decimal
+// separator of numbers. If text is not a valid value of that type, Append appends null and returns false.
 func Append(out []byte, kind string, text []byte, mark byte) ([]byte, bool) {
 	trimmed := bytes.TrimSpace(text)
 	if kind == "string" && len(trimmed) > 0 {

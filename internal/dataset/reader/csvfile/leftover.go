@@ -6,7 +6,7 @@ import (
 	"github.com/honua-io/honua-gitops/internal/dataset/reader"
 )
 
-// skipRow reports a row that is no feature.
+// skipRow records a row that does not become a feature, such as a note or a line above the header.
 func (t *table) skipRow(r row) {
 	name := "notes between the rows"
 	switch {
@@ -14,7 +14,7 @@ func (t *table) skipRow(r row) {
 		name = "lines above the header"
 	case r.line <= t.headerEnd:
 		name = "lines below the header"
-	case !bytes.HasPrefix(r.cells[0], []byte("#")): // it may be a damaged row
+	case !bytes.HasPrefix(r.cells[0], []byte("#")): // it is not a comment, so it may be a damaged data row
 		t.out.Skip(r.line)
 	}
 	if t.in.Remainder != nil {
@@ -23,13 +23,13 @@ func (t *table) skipRow(r row) {
 	}
 }
 
-// leaveOutPosition records the cells of a position, if the feature lacks a part of them.
+// leaveOutPosition records the raw cells of a row's position as leftovers of f, unless f's geometry represents them completely.
 func (t *table) leaveOutPosition(f *reader.Feature, cells [][]byte) {
 	switch {
 	case t.lacksPosition(cells):
 	case t.at.wkt >= 0:
 		f.LeaveOutGeometryText(t.columns[t.at.wkt].name, cells[t.at.wkt])
-	case len(f.WKB) == 0: // as a property, a cell that is no number is null
+	case len(f.WKB) == 0: // the position is unreadable, and a non-numeric cell is also null as a property
 		f.LeaveOutGeometry(t.columns[t.at.x].name, reader.TextValue(bytes.TrimSpace(cells[t.at.x])))
 		f.LeaveOutGeometry(t.columns[t.at.y].name, reader.TextValue(bytes.TrimSpace(cells[t.at.y])))
 	}

@@ -68,15 +68,15 @@ func (t *table) findLocation(names, declared []string) error {
 	return nil
 }
 
-// optionsMayHelp reports whether x and y, or wkt, could name columns with a geometry. That needs a header, and two columns
-// with numbers or one with pairs.
+// optionsMayHelp reports whether the user could make the file readable by setting the options x and y, or wkt. That requires a
+// header row, and either two numeric columns or one column of coordinate pairs.
 func (t *table) optionsMayHelp() bool {
 	if t.hasValues || t.hasCoordinates() {
 		return false
 	}
 	numeric := map[int]bool{}
 	var c locate.Coordinate
-	for s, n := t.scanner(t.delimiter), 0; n <= t.above+sampleRows && s.scan(); n++ { // the survey reports errors
+	for s, n := t.scanner(t.delimiter), 0; n <= t.above+sampleRows && s.scan(); n++ { // errors are reported by the survey
 		for i, text := range s.cells {
 			if _, _, isPair := locate.SplitPair(text); isPair && s.line > t.line {
 				return true

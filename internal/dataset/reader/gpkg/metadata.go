@@ -13,14 +13,16 @@ import (
 	"github.com/honua-io/honua-gitops/internal/geo/stored"
 )
 
-// derivedTables only repeat what the features say, or tell how they are indexed.
+// derivedTables are the metadata tables that AddMetadata ignores, because they only summarise the features or
+// describe their indexes.
 var derivedTables = []string{"gpkg_geometry_columns", "gpkg_ogr_contents", "gpkg_extensions"}
 
-// derivedColumns of the other tables have the time of the export, or the extent of the features.
+// derivedColumns are the columns that AddMetadata ignores in all other tables. They hold the time of the export, or the
+// extent of the features.
 var derivedColumns = []string{"last_change", "timestamp", "min_x", "min_y", "max_x", "max_y"}
 
-// AddMetadata adds the rows in which a file describes itself to a remainder: titles, descriptions, CRSs and metadata.
-// It leaves out those about a table that is not among some names.
+// AddMetadata adds the rows of the GeoPackage's metadata tables, such as titles, descriptions and CRSs, to the remainder to. It
+// skips rows that describe a table not listed in tables.
 func (f *Files) AddMetadata(ctx context.Context, file reader.File, tables map[string]bool, to *remainder.Set) error {
 	db, err := f.open(file)
 	if err != nil {
@@ -68,13 +70,14 @@ func readMetadata(ctx context.Context, db *sql.DB, table string, fileSize int64)
 		}
 		return targets
 	}
-	// A corrupt file can refer to one page many times.
+	// Limit the number of rows by the size of the file, because a corrupt file can refer to the same page many times.
 	statement := "SELECT " + strings.Join(selected, ", ") + " FROM " + stored.Quote(table) + " NOT INDEXED LIMIT ?"
 	rows, err := query(ctx, db, fields, statement, fileSize/4)
 	return columns, rows, err
 }
 
-// rowValue returns a row as an array with one object, so that a remainder does not split it into its columns.
+// rowValue encodes row as a JSON object inside an array. The array keeps remainder.Set.AddToFile from splitting the object into
+// one part per column.
 func rowValue(columns []column, row []any) []byte {
 	out := []byte("[{")
 	for i, c := range columns {
@@ -83,7 +86,7 @@ func rowValue(columns []column, row []any) []byte {
 	return append(out, "}]"...)
 }
 
-// rawValue returns any value of SQLite as JSON.
+// rawValue encodes a SQLite value of any type as JSON.
 func rawValue(value any) []byte {
 	switch v := value.(type) {
 	case nil:

@@ -7,8 +7,8 @@ import (
 	"github.com/honua-io/honua-gitops/internal/geo/rawjson"
 )
 
-// leaveOutRest records the parts of an element that featureOf has not put into the feature. isWholeFile means that its
-// crs was read as that of the file.
+// leaveOutRest records the members of element that featureOf did not put into f. isWholeFile means that element is the file's
+// top-level object, so its crs member was already used as the CRS of the file.
 func leaveOutRest(f *reader.Feature, element []byte, isWholeFile bool) {
 	if element[0] != '{' {
 		f.LeaveOut("feature", element)
@@ -36,7 +36,7 @@ func leaveOutRest(f *reader.Feature, element []byte, isWholeFile bool) {
 	}
 }
 
-// leaveOutCollection records the foreign members of a FeatureCollection.
+// leaveOutCollection adds the members of a FeatureCollection other than type, crs and features to the remainder.
 func (d *document) leaveOutCollection() {
 	for key, value := range rawjson.Members(d.root) {
 		if name := string(key); name != "type" && name != "crs" && name != "features" {
@@ -52,7 +52,8 @@ func (d *document) hashSkipped(element []byte) {
 	d.skippedFeatures.Write(element)
 }
 
-// leaveOutSkipped records a member features of an object that is no FeatureCollection.
+// leaveOutSkipped adds a hash of the "features" member to the remainder, if that member was skipped because its object is not a
+// FeatureCollection.
 func (d *document) leaveOutSkipped() {
 	if d.skippedFeatures != nil {
 		d.remainder.AddToFile("features", reader.BinaryValue(d.skippedFeatures.Sum(nil)))

@@ -77,10 +77,10 @@ func isUTF16(file reader.File) bool {
 	return string(mark[:]) == "\xff\xfe" || string(mark[:]) == "\xfe\xff"
 }
 
-// byteOrderMarkSize returns the bytes before the text of a file in UTF-8.
+// byteOrderMarkSize returns the length of the UTF-8 byte order mark at the start of file, or 0 if there is none.
 func byteOrderMarkSize(file reader.File) int64 {
 	var mark [3]byte
-	_, _ = file.ReadAt(mark[:], 0) // the reader of the text meets the same error
+	_, _ = file.ReadAt(mark[:], 0) // a read error is reported later, when the text is read
 	if string(mark[:]) == "\ufeff" {
 		return int64(len(mark))
 	}
@@ -96,7 +96,8 @@ type document struct {
 	sink    reader.Sink
 	buffer  []byte
 	marks   int // how often the file has crsMark
-	// remainder may be nil. skippedFeatures hashes a member features that turns out to belong to no collection.
+	// remainder collects the parts of the file that are not served, and may be nil. skippedFeatures hashes the elements of a
+	// "features" member that is skipped, in case its object turns out not to be a FeatureCollection.
 	remainder       *remainder.Set
 	skippedFeatures hash.Hash
 

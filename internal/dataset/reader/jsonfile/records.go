@@ -39,13 +39,14 @@ func explainRecords(file reader.File, err error, buffer []byte) error {
 	return err
 }
 
-// openRecords finds the records and their geometry, as far as nothing was agreed for several files, and hands over the schema.
+// openRecords locates the records and their geometry in a file, and passes the schema to out. agreed has the choices that a
+// Survey made for all files of the layer. Whatever it leaves open is detected from this file.
 func openRecords(in reader.Input, out reader.Sink, buffer []byte, agreed *reading) (*recordReader, error) {
 	search := in
 	search.Records = cmp.Or(in.Records, agreed.path)
 	found, err := findLists(search, buffer)
 	if err == nil && len(found.lists) == 0 && search.Records != in.Records {
-		found, err = findLists(in, buffer) // the error must not blame an option that nobody has set
+		found, err = findLists(in, buffer) // retry without the agreed path, so that an error does not blame an option
 	}
 	if err != nil {
 		return nil, err
@@ -62,7 +63,7 @@ func openRecords(in reader.Input, out reader.Sink, buffer []byte, agreed *readin
 	return r, r.begin(agreed)
 }
 
-// unreadableForms is the advice for a file that no option makes readable.
+// unreadableForms is the advice for a file whose structure cannot be read with any options.
 const unreadableForms = "a record has to be an object with its coordinates or a geometry, in a list that is not inside another list"
 
 func chooseList(found found, wanted string) (list, error) {
@@ -112,7 +113,7 @@ func newRecordReader(in reader.Input, chosen list, out reader.Sink) *recordReade
 	}
 }
 
-// begin chooses the location, and hands over the schema. agreed may be nil.
+// begin chooses the members that hold the geometry, unless agreed names them, and passes the schema to the sink. agreed may be nil.
 func (r *recordReader) begin(agreed *reading) (err error) {
 	agreed = cmp.Or(agreed, &reading{})
 	switch {
@@ -156,7 +157,8 @@ func (r *recordReader) read() error {
 	return r.finish()
 }
 
-// finish reports what is wrong with the records as a whole.
+// finish is called after the last record. It fails if no record had the geometry members, and warns of records that were
+// skipped or have no position.
 func (r *recordReader) finish() error {
 	if r.count > 0 && r.withMembers == 0 {
 		return fmt.Errorf("no record has %s; %s; if the file has changed, run %s", r.at, r.sample.describe(), reader.UpdateCommand)
@@ -206,7 +208,8 @@ func (r *recordReader) keyedRecords(depth int) {
 	}
 }
 
-// leaveOutMember passes the next value, which stands among keyed records but is no object.
+// leaveOutMember consumes the next value, and adds it to the remainder. It is called for a member of an object of records whose
+// value is not an object, and so cannot be a record.
 func (r *recordReader) leaveOutMember(key []byte, depth int) {
 	r.leftOut++
 	if r.remainder == nil {
@@ -296,12 +299,12 @@ func (r *recordReader) readGeometry(value []byte) {
 	}
 }
 
-// leaveOutGeometry records the value of the member with the geometry, if the feature lacks a part of it.
+// leaveOutGeometry records value, the raw geometry member of record, as a leftover if the feature may not represent all of it.
 func (r *recordReader) leaveOutGeometry(record, value []byte) {
-	isProperty := len(r.properties) == len(record) // a nested member stays
+	isProperty := len(r.properties) == len(record) // true for a nested member, which stays in the properties
 	switch {
 	case isProperty, isMissing(value):
-	case value[0] == '{': // the importer knows what it leaves out of GeoJSON
+	case value[0] == '{': // for GeoJSON, the importer records the leftovers itself
 	case rawjson.IsString(value):
 		r.feature.LeaveOutGeometryText(r.at.wkt, rawjson.Text(value))
 	default: // an array may have a height

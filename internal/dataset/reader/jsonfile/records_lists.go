@@ -50,16 +50,17 @@ type listFinder struct {
 
 	options reader.Options
 	found   []list
-	// optionsMayHelp is as in found.
+	// optionsMayHelp becomes found.optionsMayHelp when the search ends.
 	optionsMayHelp bool
 }
 
 // found is the result of the search for records.
 type found struct {
 	lists []list
-	// outer is the object around those lists, if it could be a record itself.
+	// outer is the top-level object that contains the lists. It is nil unless that object could be a record itself.
 	outer *list
-	// optionsMayHelp means that some objects have values which could be coordinates, whatever their names say.
+	// optionsMayHelp means that some objects have values that look like coordinates, even if their names do not. Setting x and
+	// y, or wkt, might then make the file readable.
 	optionsMayHelp bool
 }
 
@@ -97,8 +98,8 @@ func findLists(in reader.Input, buffer []byte) (result found, err error) {
 	return result, nil
 }
 
-// outerRecord judges the object that was just read, and in which lists were found, as one record. It returns nil unless
-// the object has a geometry outside those lists.
+// outerRecord treats the top-level object, which was just read, as a list with a single record. It returns nil unless that
+// object has a geometry of its own, outside the lists that were found in it.
 func (f *listFinder) outerRecord() *list {
 	s := newSample(slices.Values([][]byte{f.out}), f.options)
 	s.locations = slices.DeleteFunc(s.locations, func(at location) bool {
@@ -110,7 +111,7 @@ func (f *listFinder) outerRecord() *list {
 	return &list{path: rootPath, layout: sequence, sample: s}
 }
 
-// newSample describes the records of a list that is a candidate.
+// newSample samples the records of a candidate list, and updates f.optionsMayHelp.
 func (f *listFinder) newSample(records iter.Seq[[]byte]) *sample {
 	s := newSample(records, f.options)
 	f.optionsMayHelp = f.optionsMayHelp || s.mayHavePositions()

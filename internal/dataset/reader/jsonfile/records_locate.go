@@ -61,7 +61,7 @@ type member struct {
 	coordinates, fractions, geometries, arrayPairs, textPairs int
 	// beyondPole counts the pairs whose first, and whose second number can be no latitude.
 	beyondPole [2]int
-	// files counts the samples that were merged into this one, and have a position in the member.
+	// files is set in a merged sample. It counts the files in which this member holds a position.
 	files int
 }
 
@@ -169,9 +169,10 @@ func (m *member) add(other *member) {
 	}
 }
 
-// mayHavePositions reports whether options could name members with a geometry.
+// mayHavePositions reports whether the sample has members that the options x and y, or wkt, could select as the geometry.
 func (s *sample) mayHavePositions() bool {
-	// An object with many more pairs is a table of them, such as {"a": [4.1, 52.3], "b": …}.
+	// An object with more coordinate pairs than this is probably not a record, but a map from names to positions, such as {"a":
+	// [4.1, 52.3], "b": …}.
 	const maxPairMembers = 2
 	coordinates, pairs := 0, 0
 	for _, m := range s.members {

@@ -12,38 +12,38 @@ import (
 	"github.com/honua-io/honua-gitops/internal/geo/rawjson"
 )
 
-// WholeFile is the path of records that are the whole file.
+// WholeFile is the records path that selects the top level of the file.
 const WholeFile = rootPath
 
-// Lists says where a file may have its records.
+// Lists describes the lists in a JSON file that could hold its records.
 type Lists struct {
-	// Paths are those of the lists, in ascending order.
+	// Paths are the paths of the lists, sorted.
 	Paths []string
 	// MayBeRecord means that the object around the lists has a geometry of its own.
 	MayBeRecord bool
 }
 
-// FindLists returns the list that the options name, or else all that could be the records.
+// FindLists returns the list that in.Records names. If that option is empty, it returns all lists that could hold the records.
 func FindLists(in reader.Input) (Lists, error) {
 	buffer := newBuffer(in.File)
 	found, err := findLists(in, buffer)
 	return Lists{Paths: pathsOf(found.lists), MayBeRecord: found.outer != nil}, explainRecords(in.File, err, buffer)
 }
 
-// Outline divides a file into its lists of records and the rest. With it, reading one list takes time in proportion to
-// that list, and not to the file.
+// Outline stores the offsets of the lists of records in a file, so that one list can be read without parsing the whole file again.
 type Outline struct {
-	// Unreadable are the other lists of objects or arrays.
+	// Unreadable describes the file's other lists of objects or arrays, in which no records were recognised.
 	Unreadable []reader.Table
 
-	// offsets has the places of each list in the text. An object may repeat a name.
+	// offsets maps the path of each list to its byte offsets in the text. There can be several, because an object may repeat a key.
 	offsets map[string][]int64
-	// decoded is the text of a file in UTF-16, in which an offset cannot be found without reading up to it.
+	// decoded holds the whole text as UTF-8 if the file is in UTF-16, because offsets in the text then do not match
+	// offsets in the file.
 	decoded []byte
 }
 
-// NewOutline finds the lists at some paths, and adds everything else to in.Remainder or to Unreadable. No path may be
-// WholeFile.
+// NewOutline locates the lists named in paths, and adds the rest of the file to in.Remainder or to Unreadable. paths must not
+// contain WholeFile.
 func NewOutline(in reader.Input, paths []string) (*Outline, error) {
 	o := &Outline{offsets: map[string][]int64{}}
 	if isUTF16(in.File) {
@@ -76,13 +76,13 @@ func (o *Outline) textAt(file reader.File, offset int64) io.Reader {
 	return io.NewSectionReader(file, start, file.Size-start)
 }
 
-// Read is ReadRecords for the file of the outline.
+// Read is like ReadRecords, but seeks directly to the list. in must be the file from which the outline was built.
 func (o *Outline) Read(ctx context.Context, in reader.Input, out reader.Sink) error {
 	offsets, isOutlined := o.offsets[in.Records]
 	if !isOutlined {
 		return ReadRecords(ctx, in, out)
 	}
-	const windowBytes = 32 << 10 // most lists of a file with many are short
+	const windowBytes = 32 << 10 // small, because a file with many lists mostly has short ones
 	window := make([]byte, 0, windowBytes)
 	finder := &listFinder{options: in.Options}
 	for _, offset := range offsets {
@@ -107,7 +107,7 @@ func (o *Outline) Read(ctx context.Context, in reader.Input, out reader.Sink) er
 	return r.finish()
 }
 
-// outlineWalker goes through a file once.
+// outlineWalker builds an Outline in a single pass over a file.
 type outlineWalker struct {
 	scanner
 
@@ -139,7 +139,8 @@ func (w *outlineWalker) visit(path string, depth int) {
 	}
 }
 
-// leaveOut records a value beside the lists. Another list is an unreadable table, unless somebody has chosen the records.
+// leaveOut adds a value outside the requested lists to the remainder. If the value is itself a list of objects or arrays, it is
+// reported as an unreadable table instead, unless the user has set the records option.
 func (w *outlineWalker) leaveOut(path string, value []byte) {
 	isNestedList := bytes.HasPrefix(value, []byte("[{")) || bytes.HasPrefix(value, []byte("[["))
 	if w.options.Records != "" || !isNestedList {

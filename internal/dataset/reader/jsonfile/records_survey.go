@@ -9,16 +9,17 @@ import (
 	"github.com/honua-io/honua-gitops/internal/dataset/reader"
 )
 
-// Survey finds one way to read several files: the list of records, the members with the geometry, and the order of a pair.
-// Detecting them for each file would read a station with a list of entrances as those entrances, and swap the axes of
-// every file east of 90 degrees. The zero value is ready for use.
+// Survey chooses one way to read all JSON files of a layer: which list holds the records, which members hold the geometry, and
+// the axis order of coordinate pairs. Detecting these per file would give inconsistent results. For example, a station that has
+// a list of entrances would be read as those entrances, and files east of 90° would get a different axis order from the rest.
+// The zero value is ready for use.
 type Survey struct {
-	// pools has the samples of the lists that every file so far has, by their paths. It is nil before the first file.
+	// pools has, by path, the merged samples of the lists that occur in every file added so far. It is nil before the first file.
 	pools map[string]*pool
 	// innerList is the path of a list with coordinates, in an object that could also be read as one record.
 	innerList string
 
-	// agreed is set by the first call of Read, and first describes that file.
+	// agreed is set by the first call of Read. first describes how the first file with records was read.
 	agreed *reading
 	first  string
 	// firstPath is the path of the first file. hasWarned is set once a later file has been reported as read differently.
@@ -26,26 +27,27 @@ type Survey struct {
 	hasWarned bool
 }
 
-// pool is the sum of the samples of one list in several files.
+// pool merges the samples that several files have for the list at one path.
 type pool struct {
 	sample
-	// files counts those in which the list is not empty.
+	// files counts the files in which the list is not empty.
 	files int
 }
 
-// reading is a way to read several files.
+// reading holds the choices that a Survey has made for all files.
 type reading struct {
-	// path is empty if the files have no list in common, or several.
+	// path is the path of the records. It is empty unless the files have exactly one list in common.
 	path string
-	// isOuterRecord means that path is the whole file, although some files have a list with coordinates inside.
+	// isOuterRecord means that each file is read as a single record, although some files contain a list with coordinates.
 	isOuterRecord bool
-	// at is nil if they have no members with a geometry in common, or if the options name them.
+	// at names the members that hold the geometry. It is nil if the files have no such members in common, or if the options
+	// already name them.
 	at *location
-	// warnings are about the choices. The first file gets them.
+	// warnings explain ambiguous choices. They are reported once, with the first file.
 	warnings []reader.Warning
 }
 
-// Add looks at a file. One without records, or with a syntax error, has no say: reading it reports the cause.
+// Add samples one file. It ignores a file that has no records or has a syntax error, because Read reports those problems later.
 func (s *Survey) Add(in reader.Input) {
 	found, err := findLists(in, newBuffer(in.File))
 	if err != nil || len(found.lists) == 0 {
@@ -74,7 +76,7 @@ func (s *Survey) Add(in reader.Input) {
 	s.pools = shared
 }
 
-// Options returns some options, with those added that fit all files.
+// Options returns o, with the records path and the geometry members filled in if all files agree on them.
 func (s *Survey) Options(o reader.Options) reader.Options {
 	r := s.agree(o)
 	if r.path != "" {
@@ -113,7 +115,7 @@ func (s *Survey) agree(o reader.Options) *reading {
 	p.detect()
 	p.locations = slices.DeleteFunc(p.locations, func(at location) bool { return at.files < p.files })
 	var warnings []reader.Warning
-	// If this fails, each file has its own geometry, or its own error.
+	// If no choice fits all files, r.at stays nil, and each file detects its own geometry or reports its own error.
 	if at, err := p.choose(o, func(w reader.Warning) { warnings = append(warnings, w) }); err == nil {
 		r.at = &at
 		r.warnings = append(r.warnings, warnings...)
@@ -121,7 +123,7 @@ func (s *Survey) agree(o reader.Options) *reading {
 	return r
 }
 
-// Read is ReadRecords for one of the files, after all were added.
+// Read is like ReadRecords, but uses the choices of the survey. Call it for each file, after all files have been passed to Add.
 func (s *Survey) Read(_ context.Context, in reader.Input, out reader.Sink) error {
 	if s.agreed == nil {
 		s.agreed = s.agree(in.Options)
@@ -138,7 +140,7 @@ func (s *Survey) Read(_ context.Context, in reader.Input, out reader.Sink) error
 	return explainRecords(in.File, err, buffer)
 }
 
-// warnIfDifferent reports the first file that is read in another way than the first one with records.
+// warnIfDifferent warns if r reads its file differently from the first file that had records. It warns only once per survey.
 func (s *Survey) warnIfDifferent(path string, r *recordReader) {
 	if r.empty || s.hasWarned {
 		return

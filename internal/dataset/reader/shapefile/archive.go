@@ -13,11 +13,11 @@ import (
 	"github.com/honua-io/honua-gitops/internal/dataset/reader/cell"
 )
 
-// archive is the directory of a ZIP archive. Names in it are only compared, and never become paths.
+// archive is the directory of a ZIP archive. The names of its members are only compared, and never used as file system paths.
 type archive struct {
 	*zip.Reader
 
-	// byStem has the members by their names in lower case, without the endings.
+	// byStem groups the members by their case-folded names without the extension.
 	byStem map[string][]*zip.File
 }
 
@@ -34,11 +34,11 @@ func openArchive(file reader.File) (*archive, error) {
 	return a, nil
 }
 
-// foldCase returns the same text for all names that strings.EqualFold takes for equal.
+// foldCase returns a map key that is the same for all names that are equal under strings.EqualFold.
 func foldCase(name string) string { return strings.ToLower(strings.ToUpper(name)) }
 
-// Archives keeps archives open between their Shapefiles, so that each directory is read once. The zero value is ready for
-// use by one goroutine at a time.
+// Archives keeps ZIP archives open, so that the directory of an archive with several Shapefiles is read only once. The zero
+// value is ready to use. It is not safe for concurrent use.
 type Archives struct {
 	byPath map[string]*archive
 	files  []*os.File
@@ -47,11 +47,11 @@ type Archives struct {
 // Close closes all archives.
 func (a *Archives) Close() {
 	for _, file := range a.files {
-		_ = file.Close() // only read from
+		_ = file.Close() // the file was only read, so no data can be lost
 	}
 }
 
-// Read is the function Read for an archive that stays open.
+// Read is like the package's Read function, but keeps the archive open for later calls.
 func (a *Archives) Read(ctx context.Context, in reader.Input, out reader.Sink) error {
 	return read(ctx, in, out, a.open)
 }
@@ -77,7 +77,8 @@ func (a *Archives) open(file reader.File) (*archive, error) {
 	return opened, nil
 }
 
-// parts finds the Shapefile that the input names, or the only one.
+// parts returns the component files of the Shapefile that in.Table names. If in.Table is empty, the archive must contain
+// only one Shapefile.
 func (a *archive) parts(in reader.Input) (parts, error) {
 	chosen, err := a.chooseShapefile(in.Table)
 	if err != nil {

@@ -150,7 +150,8 @@ func (c *converter) parse(shape []byte) (kind int64, err error) {
 	return kind, nil
 }
 
-// hasValues reports whether some numbers are not all "no data", with which many programs fill the measures.
+// hasValues reports whether any of the float64 values in numbers is a real measure. Many programs fill the measures with the
+// Shapefile "no data" value instead.
 func hasValues(numbers []byte) bool {
 	for ; len(numbers) >= 8; numbers = numbers[8:] {
 		if math.Abs(math.Float64frombits(binary.LittleEndian.Uint64(numbers))) < 1e38 {
