@@ -13,10 +13,11 @@ import (
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
-// graphStep is a move of an environment's commit graph from one head to another.
+// graphStep is the range of commits between the recorded head of a commit graph and the new head of the branch.
 type graphStep struct{ from, to string }
 
-// graphRequest returns what a read of a head has to add to the commit graph of an environment.
+// graphRequest returns the history that Git must report when head is read, in order to bring the environment's
+// commit graph up to date.
 func (w *BranchWatcher) graphRequest(state *fsm.State, environment, head string) gitsync.GraphRequest {
 	if w.graphSteps == nil || !state.FormatEnabled(format.CommitGraphs) {
 		return gitsync.GraphRequest{}
@@ -25,18 +26,19 @@ func (w *BranchWatcher) graphRequest(state *fsm.State, environment, head string)
 	return gitsync.GraphRequest{Wanted: known != head, Known: known}
 }
 
-// needsGraph reports whether a head that is settled has to be read again, only for its history. That happens after an
-// upgrade, or if the previous leader did not live to record it. Each step is tried once, because a read may yield no graph.
+// needsGraph reports whether head must be read again just to update the commit graph, although it has already been processed.
+// That happens after an upgrade, or if the previous leader failed before it recorded the graph. Each graphStep is tried only
+// once, because a read may return no graph, and would then be repeated forever.
 func (w *BranchWatcher) needsGraph(state *fsm.State, environment, head string) bool {
 	request := w.graphRequest(state, environment, head)
 	if !request.Wanted {
-		delete(w.graphSteps, environment) // a restore can take the graph back to where that step began
+		delete(w.graphSteps, environment) // a restore can reset the graph, so the same step may be needed again
 		return false
 	}
 	return w.graphSteps[environment] != graphStep{request.Known, head}
 }
 
-// graphValue returns the graph of a finding as a part of a command, or nil if it has none.
+// graphValue returns the commits that were read for found as a message for RecordCommits, or nil if there are none.
 func graphValue(found Finding) *pb.CommitGraphValue {
 	if found.Reading == nil || found.Reading.Graph == nil || len(found.Reading.Graph.Commits) == 0 {
 		return nil
@@ -69,7 +71,7 @@ func (q *graphQueue) add(graph *pb.CommitGraphValue) {
 	}
 }
 
-// take returns as many graphs as fit into one command.
+// take removes and returns as many graphs as fit into one command.
 func (q *graphQueue) take() []*pb.CommitGraphValue {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -85,7 +87,7 @@ func (q *graphQueue) take() []*pb.CommitGraphValue {
 	return taken
 }
 
-// recordGraphs proposes the graphs of the queue until the term ends.
+// recordGraphs proposes the queued graphs to the Raft log, until the leader's term ends.
 func (t *tenure) recordGraphs(ctx context.Context) {
 	for ctx.Err() == nil {
 		graphs := t.graphs.take()

@@ -71,10 +71,11 @@ type Config struct {
 	Comparer *compare.Comparer
 	// Tracer makes the spans of what is done for a commit; nil makes none.
 	Tracer trace.Tracer
-	// Yield hands the leadership over to one of some voters, because this node cannot do the job. If it is nil, Transfer is
-	// called with the first of them. Without both, a leader always stays.
+	// Yield hands the leadership to one of candidates, because this node cannot work as the leader. If Yield is nil, Transfer
+	// is called with the first candidate. If both are nil, the leader never steps down voluntarily.
 	Yield func(ctx context.Context, reason string, candidates []string) error
-	// Repositories reaches another node's Leader.CheckRepository. If it is nil, a leader without access to Git stays.
+	// Repositories returns a client for Leader.CheckRepository on another node. If it is nil, a leader that cannot reach Git
+	// does not hand over.
 	Repositories func(nodeID string) (pb.RepositoryServiceClient, error)
 	// Transfer makes another voter the leader.
 	Transfer func(ctx context.Context, nodeID string) error

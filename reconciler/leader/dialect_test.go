@@ -195,7 +195,8 @@ func TestWarningsAreBounded(t *testing.T) {
 	}
 }
 
-// Dialect 9 stores a rule for removed features that equals the default. An upgrade alone must not change the digest for that.
+// Dialect 9 stores removedFeaturesRisk even if it equals the default, which changes the digest. That must happen only with the
+// next commit that changes the files, and not through the upgrade alone.
 func TestStatedDefaultLossRuleIsStoredFromTheNextChangeOn(t *testing.T) {
 	commit := func(trees int) *gitsync.Reading {
 		reading := treesOf("c1", trees)

@@ -13,20 +13,20 @@ import (
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
-// checkTimeout bounds one attempt to read the repository. It is half of what a poll may take, so that a server which is
-// slow for everybody does not look faster from another node.
+// checkTimeout bounds one attempt to read the repository. It is half the timeout of a poll, so that a Git server that is slow
+// for all nodes cannot fail the leader's poll, and yet narrowly pass the check on another node.
 const checkTimeout = 10 * time.Second
 
-// gitFault is a failure to read a branch that may be this node's alone.
+// gitFault is a failure to read a branch that may affect only this node.
 type gitFault struct {
 	branch string
-	// fetch means that the head was found, and could not be read.
+	// fetch means that looking up the head succeeded, but fetching the commit failed.
 	fetch bool
 	text  string
 }
 
-// mayBeLocal reports whether another node, with its own credentials, network and processes, could avoid an error. A branch
-// that does not exist or a commit that is too large fails everywhere.
+// mayBeLocal reports whether another node, with its own credentials, network and processes, might not get the error with this
+// code. A branch that does not exist or a commit that is too large fails everywhere.
 func mayBeLocal(code string) bool {
 	local := []error{
 		gitsync.ErrAuth, gitsync.ErrHostKey, gitsync.ErrConfig, gitsync.ErrKeys, gitsync.ErrWorker, gitsync.ErrStorage,
@@ -35,19 +35,21 @@ func mayBeLocal(code string) bool {
 	return slices.ContainsFunc(local, func(err error) bool { return gitsync.Code(err) == code })
 }
 
-// asksForPause reports whether the server has said when it wants to be asked again. It is reachable then, and is obeyed.
+// asksForPause reports whether err says when to retry, as a rate limit does. The Git server is then reachable, so the leader
+// waits as asked instead of handing over.
 func asksForPause(err error) bool {
 	var pause interface{ RetryAt() time.Time }
 	return errors.As(err, &pause)
 }
 
-// gitAccess has the branches that this node failed to read at its last attempt. It outlives terms.
+// gitAccess has the branches that this node failed to read at its last attempt. It is kept across Raft terms.
 type gitAccess struct {
 	mu     sync.Mutex
 	faults map[string]gitFault
 }
 
-// record notes the result of an attempt. fault is nil if nothing is wrong with this node.
+// record stores the result of an attempt to read branch. fault is nil if the attempt succeeded, or failed for a reason that is
+// not specific to this node.
 func (a *gitAccess) record(branch string, fault *gitFault) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -61,7 +63,7 @@ func (a *gitAccess) record(branch string, fault *gitFault) {
 	a.faults[branch] = *fault
 }
 
-// current returns the faults on the branches of some settings, sorted by branch.
+// current returns the faults of the branches that an environment in settings still follows, sorted by branch.
 func (a *gitAccess) current(settings *fsm.Settings) (faults []gitFault) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -95,7 +97,8 @@ func (l *Leader) RepositoryError() string {
 	return ""
 }
 
-// CheckRepository makes one attempt to read the repository, for a leader that looks for a successor.
+// CheckRepository makes one attempt to read the repository from this node. A leader that cannot reach Git calls it to find a
+// successor that can.
 func (l *Leader) CheckRepository(ctx context.Context, r *pb.CheckRepositoryRequest) (*pb.CheckRepositoryResponse, error) {
 	attempts := []gitFault{{branch: r.GetBranch(), fetch: r.GetFetch()}}
 	if r.GetBranch() == "" {
@@ -117,8 +120,8 @@ func (l *Leader) CheckRepository(ctx context.Context, r *pb.CheckRepositoryReque
 	return answer, nil
 }
 
-// faultOf returns the fault that an error stands for, or nil if it says nothing about this node. That includes a fetch that
-// took too long, because a first clone may.
+// faultOf returns the gitFault for an error code, or nil if the error does not indicate a problem with this node. A fetch that
+// timed out does not, because a first clone can be slow on any node.
 func faultOf(branch string, fetch bool, code, text string) *gitFault {
 	slowFetch := fetch && code == gitsync.Code(gitsync.ErrTimeout)
 	if !mayBeLocal(code) || slowFetch {
@@ -129,7 +132,8 @@ func faultOf(branch string, fetch bool, code, text string) *gitFault {
 
 var errUnknownBranch = errors.New("no environment follows this branch")
 
-// tryRepository looks up the head of a branch, and reads it if fetch is set. fetched says whether it came to that.
+// tryRepository looks up the head of branch and, if fetch is set, also fetches that commit. fetched reports whether the
+// fetch was attempted.
 func (c Config) tryRepository(ctx context.Context, branch string, fetch bool) (fetched bool, err error) {
 	settings := c.Store.State().Settings()
 	environment := follower(settings, branch)
@@ -152,7 +156,7 @@ func (c Config) tryRepository(ctx context.Context, branch string, fetch bool) (f
 		})
 	}
 	switch {
-	case err == nil, gitsync.KindOf(err) == gitsync.Content: // a commit that is refused has been read
+	case err == nil, gitsync.KindOf(err) == gitsync.Content: // an error about the content shows that access works
 		return fetched, nil
 	case ctx.Err() != nil:
 		return fetched, gitsync.ErrTimeout

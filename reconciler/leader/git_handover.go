@@ -15,15 +15,16 @@ const (
 	// firstGitPause is the time between a failed poll and the attempt that confirms the fault. Further pauses double, up to
 	// gitsync.MaxBackoff.
 	firstGitPause = 5 * time.Second
-	// lastGitTry bounds the attempt just before a handover. If packets are dropped, the earlier ones have used most of the
-	// minute that I32 allows.
+	// lastGitTry is the timeout of the leader's final attempt before it hands over. It is short, because if packets are being
+	// dropped, the earlier attempts have already used most of the minute that I32 allows.
 	lastGitTry = 3 * time.Second
-	// maxRecheckPause limits how long status goes on naming a node whose access was repaired.
+	// maxRecheckPause is the longest pause between two rechecks of a node. It limits how long honua status keeps reporting a
+	// node whose access to Git has been repaired.
 	maxRecheckPause = time.Minute
 )
 
-// notePoll records what a poll says about this node's access to Git. The search for a successor lasts from the first poll
-// with a fault to the first without one. err is nil if the poll found the head.
+// notePoll records whether poll shows a fault in this node's access to Git. The first poll with a fault starts the search for a
+// successor, and the first poll without one stops it. err is nil if the poll found the head.
 func (p *poller) notePoll(ctx context.Context, poll Poll, err error) {
 	var fault *gitFault
 	if poll.Code != "" && !asksForPause(err) {
@@ -40,7 +41,8 @@ func (p *poller) notePoll(ctx context.Context, poll Poll, err error) {
 	}
 }
 
-// searchSuccessor starts to look for a voter that can read the branch, less and less often.
+// searchSuccessor starts a goroutine that looks for a voter that can read the branch, with exponential backoff. It does nothing
+// if a search is already running.
 func (p *poller) searchSuccessor(ctx context.Context) {
 	if p.stopSearch != nil || p.Repositories == nil || p.Yield == nil {
 		return
@@ -57,8 +59,8 @@ func (p *poller) searchSuccessor(ctx context.Context) {
 	})
 }
 
-// yieldForGit hands over if this node still cannot read a branch, and another voter can (I32). It reports whether there is
-// such a voter, which may not be able to take over just yet.
+// yieldForGit hands the leadership over if this node still cannot read the branch, but another voter can (I32). It reports
+// whether it found such a voter, even if the handover itself failed.
 func (p *poller) yieldForGit(ctx context.Context, fault gitFault) (found bool) {
 	others := p.otherVoters()
 	recovered := func(within time.Duration) bool {
@@ -74,7 +76,8 @@ func (p *poller) yieldForGit(ctx context.Context, fault gitFault) (found bool) {
 		return false
 	}
 	able := p.votersWithGit(ctx, others, &pb.CheckRepositoryRequest{Branch: fault.branch, Fetch: fault.fetch})
-	// A server that was down for everybody may have come back between the two attempts.
+	// Try once more from this node: the Git server may have been down for all nodes, and have come back just before the
+	// other voters tried.
 	if len(able) == 0 || recovered(lastGitTry) || ctx.Err() != nil {
 		return false
 	}
@@ -103,7 +106,7 @@ func (t *tenure) votersWithGit(ctx context.Context, voters []string, request *pb
 				return
 			}
 			answer, err := node.CheckRepository(ctx, request)
-			if err != nil || answer.GetError() != "" { // a node before 0.9.0 cannot try
+			if err != nil || answer.GetError() != "" { // nodes before 0.9.0 do not implement this call
 				return
 			}
 			mu.Lock()
@@ -116,20 +119,21 @@ func (t *tenure) votersWithGit(ctx context.Context, voters []string, request *pb
 	return able
 }
 
-// recheck schedules the attempts of a node that has failed to read the repository. Only the leader polls, so without them
-// the node would never learn that it was repaired.
+// recheck schedules new attempts for a follower that has failed to read the repository. Only the leader polls Git, so the
+// follower would otherwise never notice that its access has been repaired.
 type recheck struct {
 	due   time.Time
 	pause time.Duration
 }
 
-// recheckGit asks a node to repeat its failed attempts, if they are due.
+// recheckGit asks the node id to retry the branches that it failed to read, if the next retry is due.
 func (t *tenure) recheckGit(ctx context.Context, id string, status *pb.GetNodeStatusResponse, r *recheck) {
 	if status.GetRepositoryError() == "" || id == t.NodeID || t.Repositories == nil {
 		*r = recheck{}
 		return
 	}
-	// While the leader fails too, its search asks the others. Once it succeeds, they probably do as well.
+	// While the leader has a fault too, searchSuccessor already makes the other voters retry. Reset the backoff, because they
+	// will probably recover when the leader does.
 	if len(t.access.current(t.Store.State().Settings())) > 0 {
 		*r = recheck{}
 		return

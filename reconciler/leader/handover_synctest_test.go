@@ -20,13 +20,14 @@ import (
 	"github.com/honua-io/honua-gitops/test/wait"
 )
 
-// gitLab has the leader halves of three nodes on one state, each with its own way to Git. The node a leads.
+// gitLab runs the Leader of three nodes on one shared state. Each node has its own access to Git, which a test can break. Node
+// "a" is the leader.
 type gitLab struct {
 	*fakes
 	halves map[string]*Leader
 	ways   map[string]*gitWay
 
-	// refusals is how many handovers fail before one succeeds. The others record their time and their candidates.
+	// refusals is the number of handovers that fail before one succeeds. Successful handovers are recorded in yields.
 	refusals atomic.Int32
 	yieldsMu sync.Mutex
 	yields   []yielded
@@ -40,7 +41,8 @@ type yielded struct {
 // gitWay is the repository as one node sees it.
 type gitWay struct {
 	*fakes
-	// onHead and onRead, if they are set, run before the call, and can fail it.
+	// onHead and onRead are optional hooks that run before the head is looked up or read. If a hook returns an
+	// error, the call fails.
 	onHead, onRead atomic.Pointer[func(context.Context) error]
 	attemptsMu     sync.Mutex
 	attempts       []time.Time
@@ -51,7 +53,7 @@ func failing(err error) *func(context.Context) error {
 	return &fail
 }
 
-// taking is a call that takes some time, and then returns err.
+// taking returns a hook that blocks for d, and then returns err.
 func taking(d time.Duration, err error) *func(context.Context) error {
 	call := func(ctx context.Context) error {
 		select {
@@ -94,7 +96,7 @@ func (w *gitWay) tried() []time.Time {
 	return slices.Clone(w.attempts)
 }
 
-// gitNode is a member as the leader calls it.
+// gitNode is a fake client through which the leader calls another node.
 type gitNode struct {
 	node
 	half *Leader
@@ -176,7 +178,8 @@ func inGitLab(t *testing.T, adjust func(*Config), test func(*testing.T, *gitLab)
 	})
 }
 
-// I32. Ten seconds of the minute are left for the election and the deployment.
+// I32. The leader must yield within 50 seconds, which leaves ten seconds of the promised minute for the election
+// and the deployment.
 func TestLeaderWithoutGitYieldsToAVoterWithGit(t *testing.T) {
 	for name, breakWay := range map[string]func(*gitWay){
 		"an expired token":   func(w *gitWay) { w.onHead.Store(failing(gitsync.ErrAuth)) },

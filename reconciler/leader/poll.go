@@ -56,7 +56,8 @@ type poller struct {
 	begun, answered time.Time
 	// announceAt is when a poll is next logged at the default level.
 	announceAt time.Time
-	// fault is that of the newest poll that had one. stopSearch ends the search for a successor, and is nil without one.
+	// fault is the most recent fault that a poll found. stopSearch cancels the search for a successor, and is nil if no
+	// search is running.
 	fault      atomic.Pointer[gitFault]
 	stopSearch context.CancelFunc
 }

@@ -102,7 +102,7 @@ type tenure struct {
 	asked map[string]*semaphore.Weighted
 	// uploadSlot is held while data files are uploaded.
 	uploadSlot chan struct{}
-	// transferred, access and steps are those of the Leader, which outlasts terms.
+	// transferred, access and steps point into the Leader, so that they are kept across terms.
 	transferred *sync.Map
 	access      *gitAccess
 	steps       *stepWatch

@@ -9,15 +9,16 @@ import (
 )
 
 const (
-	// stuckTick is how often the ages of the steps under way go up. Counting ticks, and not time, excuses a process that was
-	// suspended.
+	// stuckTick is the interval at which the age of each running step is incremented. Ages are counted in ticks instead of
+	// elapsed time, so that a process that was suspended does not appear to be stuck.
 	stuckTick = 5 * time.Second
-	// stuckTicks makes a step stuck after 25 to 30 seconds. The slowest one, the lookup of a head, times out after 20.
+	// stuckTicks is the age at which a step counts as stuck, which is after 25 to 30 seconds. The slowest step, looking up the
+	// head of a branch, times out after 20 seconds.
 	stuckTicks = 6
 )
 
-// stepWatch knows the steps of the control loop that are under way. Fetches, imports and comparisons are not watched: they
-// may take long, and have limits of their own.
+// stepWatch tracks the running steps of the control loop, to detect one that hangs. Fetches, imports and comparisons are not
+// tracked, because they may take long, and have their own timeouts.
 type stepWatch struct {
 	mu       sync.Mutex
 	underWay map[*watchedStep]bool
@@ -28,7 +29,7 @@ type watchedStep struct {
 	ticks int
 }
 
-// do runs a step that should take a bounded time.
+// do runs step, and tracks it under name until it returns.
 func (w *stepWatch) do(name string, step func()) {
 	watched := &watchedStep{name: name}
 	w.mu.Lock()
@@ -66,11 +67,11 @@ func (w *stepWatch) stuck() string {
 	return ""
 }
 
-// Stuck reports whether a step of this node's control loop does not return.
+// Stuck reports whether a step of this node's control loop has been running for too long.
 func (l *Leader) Stuck() bool { return l.steps.stuck() != "" }
 
-// yieldWhenStuck hands over while a step of the control loop is stuck (I32). It never ends the process, because the cause
-// may be in the state, and would then take the layers of one node after the other offline.
+// yieldWhenStuck tries to hand the leadership over for as long as a step of the control loop is stuck (I32). It never exits the
+// process: if the cause is in the replicated state, every new leader would exit in turn, and stop serving its layers.
 func (t *tenure) yieldWhenStuck(ctx context.Context) {
 	reported := false
 	for clock.Sleep(ctx, stuckTick) {

@@ -46,7 +46,8 @@ func (t *tenure) transferIfUnable(ctx context.Context) {
 	}
 }
 
-// successors returns the voters that answer and have more room than the leader, those with the most first.
+// successors returns the responsive voters that have more free disk space than the leader, or more than ampleRoom. The voter
+// with the most space comes first.
 func successors(self string, voters []string, peers map[string]Peer) (found []string) {
 	if peers[self].Status == nil {
 		return nil

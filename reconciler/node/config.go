@@ -39,7 +39,8 @@ type Config struct {
 	Version string
 	// Incarnation identifies the data directory.
 	Incarnation string
-	// LostIncarnation is the earlier one, if its log was lost. What that served is served until this one has a cluster.
+	// LostIncarnation is the previous incarnation of the data directory, if its Raft log was lost. The node keeps serving the
+	// versions of that incarnation until it is part of a cluster again.
 	LostIncarnation string
 	// DataDirectory holds the bundles and the journal.
 	DataDirectory string

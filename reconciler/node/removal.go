@@ -42,8 +42,9 @@ func (n *Node) stopServing(last Entry) error {
 	return nil
 }
 
-// stopLostIncarnation stops serving what was activated before the log was lost, as soon as there is a log again. That may
-// be the log of a new cluster, whose activation indexes begin anew.
+// stopLostIncarnation stops serving the versions that were activated before the Raft log was lost, as soon as the node
+// has a log again. The new log may belong to a new cluster, whose activation indexes start over and cannot be compared
+// with the old ones.
 func (n *Node) stopLostIncarnation(state *fsm.State) {
 	if n.config.LostIncarnation == "" || state.Index() == 0 {
 		return

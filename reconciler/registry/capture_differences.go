@@ -30,7 +30,7 @@ func (r *Rows) CaptureDifferences(ctx context.Context) (capturefile.Differences,
 	})
 }
 
-// ForeignKeys returns the tables that the layer's rows come from, and those that they refer to.
+// ForeignKeys returns the tables that the layer's rows come from, and the tables that their foreign keys reference.
 func (r *Rows) ForeignKeys(ctx context.Context) (capturefile.ForeignKeys, error) {
 	surveyor, ok := r.profiler.(captureSurveyor)
 	if !ok {

@@ -92,13 +92,14 @@ func (l *Layer) Query(ctx context.Context, q geo.Query, emit func(feature []byte
 	return page, err
 }
 
-// snapshotReader is a Source whose Query may read a long page from several states of its data.
+// snapshotReader is implemented by a Source whose Query may use several snapshots of the data for one long page.
+// ReadSnapshot uses only one.
 type snapshotReader interface {
 	ReadSnapshot(ctx context.Context, layer *model.Layer, q geo.Query, emit func(feature []byte) error) error
 }
 
-// ReadSnapshot is Query for a download: however many features there are, all come from one state of the data (I31). After
-// an error that wraps geo.ErrRestart, discard them and call it again.
+// ReadSnapshot is like Query, but guarantees that all features come from one state of the data, as a download requires (I31).
+// If the error wraps geo.ErrRestart, discard the features emitted so far, and call ReadSnapshot again.
 func (l *Layer) ReadSnapshot(ctx context.Context, q geo.Query, emit func(feature []byte) error) error {
 	return l.read(ctx, q, emit, func(source Source, q geo.Query, emit func([]byte) error) error {
 		if reader, ok := source.(snapshotReader); ok {
@@ -109,10 +110,11 @@ func (l *Layer) ReadSnapshot(ctx context.Context, q geo.Query, emit func(feature
 	})
 }
 
-// readFunc passes the features that a query selects in a source to emit.
+// readFunc runs the query q on source, and passes each feature to emit.
 type readFunc func(source Source, q geo.Query, emit func([]byte) error) error
 
-// read calls do with the layer's source and filter. It removes secrets from the errors of the source.
+// read calls do with the layer's source, and with q restricted by the layer's filter. It removes secrets from the
+// errors of the source.
 func (l *Layer) read(ctx context.Context, q geo.Query, emit func([]byte) error, do readFunc) error {
 	open, err := l.openKeyed(ctx)
 	if err != nil {

@@ -14,11 +14,12 @@ import (
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 )
 
-// namedReferences is how many layers a warning of foreign keys names.
+// namedReferences is the maximum number of layers that a foreign key warning names.
 const namedReferences = 3
 
-// foreignKeyWarnings returns, by the id of a layer that becomes captured, a warning if its table refers to that of another
-// captured layer. live has the layers that may be opened. If one cannot be read, captureWarnings says so.
+// foreignKeyWarnings returns a warning for each newly captured layer whose table has a foreign key to the table of another
+// captured layer. The result is keyed by layer id. live has the layers whose tables may be queried. Errors are ignored here,
+// because captureWarnings reports a layer that cannot be read.
 func foreignKeyWarnings(
 	ctx context.Context, budget *scanBudget, after *model.Model, pairs []catalog.DataPair, live map[string]*registry.Layer,
 ) map[string][]string {
@@ -47,16 +48,16 @@ func foreignKeyWarnings(
 	return warnings
 }
 
-// referencedLayers returns the ids of the captured layers to whose tables that of a layer refers.
+// referencedLayers returns the ids of the layers in captured whose tables are referenced by a foreign key of from's table.
 func referencedLayers(from catalog.DataPair, captured []catalog.DataPair, keys map[string]capturefile.ForeignKeys) (ids []string) {
 	own := keys[from.After.ID]
 	for _, other := range captured {
 		tables := keys[other.After.ID].BaseTables
-		if tables == nil { // it is not live, so only its name is known
+		if tables == nil { // its table was not queried, so use the name in the configuration
 			name := strings.ReplaceAll(other.After.Table, `"`, "")
 			tables = []string{name, "public." + name}
 		}
-		// Layers of one table are published together, also if that refers to itself.
+		// Ignore foreign keys from a table to itself, because all layers of one table are published together.
 		refers := other.After.Table != from.After.Table &&
 			slices.ContainsFunc(own.Referenced, func(table string) bool { return slices.Contains(tables, table) })
 		if refers && connstring.DatabaseName(from.NewSource.ConnectionString) == connstring.DatabaseName(other.NewSource.ConnectionString) {

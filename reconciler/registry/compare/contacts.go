@@ -13,7 +13,8 @@ import (
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
-// addContactSigns gives each layer of the new model its signs contact-details. found has a result for each of the pairs.
+// addContactSigns adds the contact-details signs to found, which has one result for each element of pairs. It also appends a
+// result for each layer that keeps its data, but gets new readers.
 func (c *Comparer) addContactSigns(
 	ctx context.Context, from *files, before, after *model.Model, pairs []catalog.DataPair, found []catalog.LayerData,
 ) []catalog.LayerData {
@@ -31,7 +32,8 @@ func (c *Comparer) addContactSigns(
 	return found
 }
 
-// pairsWithNewReaders returns the layers on files that keep their data, and get readers who could not read them.
+// pairsWithNewReaders returns the file-backed layers whose data are unchanged, but that become readable by people who could
+// not read them before.
 func pairsWithNewReaders(before, after *model.Model, changed []catalog.DataPair) (pairs []catalog.DataPair) {
 	private := map[string]*model.Layer{}
 	for layer := range model.OrEmpty(before).Layers() {
@@ -54,7 +56,7 @@ func pairsWithNewReaders(before, after *model.Model, changed []catalog.DataPair)
 	return pairs
 }
 
-// contactSearch finds the columns with contact details that readers gain between two models.
+// contactSearch finds the columns with contact details that the new model shows to readers for the first time.
 type contactSearch struct {
 	*Comparer
 
@@ -68,9 +70,10 @@ func originKey(layer *model.Layer) string {
 	return strings.ToLower(layer.DataSource) + ":" + layer.Table
 }
 
-// complete sets the signs of one layer. The pairing has found them, unless the layer is new, too large, or has new readers.
+// complete sets the contact-details signs of one layer in data. Normally the comparison of the features has already found them.
+// A separate search is needed if the layer is new, is too large to compare, or has new readers.
 func (s *contactSearch) complete(ctx context.Context, p catalog.DataPair, data *catalog.LayerData) {
-	signs := slices.Clone(data.Change.Signs) // they are shared
+	signs := slices.Clone(data.Change.Signs) // copy, because the original is cached
 	paired := data.Replaced && data.Change.Compared && p.Before.ReadersInclude(p.After)
 	if !paired && !s.SkipChecks {
 		signs = slices.DeleteFunc(signs, datachange.Sign.IsContactDetails)
@@ -90,8 +93,8 @@ func (s *contactSearch) complete(ctx context.Context, p catalog.DataPair, data *
 	data.Change.Signs = signs
 }
 
-// dialectOf returns the dialect of the new layer's version, as far as signs depend on it. All captures are read in one
-// dialect, so only their limits tell.
+// dialectOf returns the dialect that decides which signs apply to the new layer of p. Capture files are always read in the same
+// dialect, so for a captured layer it takes the dialect from the layer's change limits.
 func dialectOf(p catalog.DataPair) model.Dialect {
 	if p.NewSource.Type != fileformat.Capture {
 		return p.NewSource.Dialect
@@ -103,7 +106,8 @@ func dialectOf(p catalog.DataPair) model.Dialect {
 	return newest
 }
 
-// gainedColumns returns the new layer's columns with contact details, without those in which its readers get some already.
+// gainedColumns returns the columns of the new layer that contain contact details, except for columns in which the same readers
+// already get contact details.
 func (s *contactSearch) gainedColumns(ctx context.Context, p catalog.DataPair) ([]string, error) {
 	columns, err := s.contactColumns(ctx, p.NewSource, p.After)
 	if len(columns) == 0 {
@@ -134,7 +138,8 @@ func (s *contactSearch) servedFrom(key string) []catalog.DataPair {
 	return s.served[key]
 }
 
-// contactColumns reads all features of a layer, unless the result is known. A layer that reads no file has no such columns.
+// contactColumns returns the columns of layer that contain contact details. That requires reading all features, so the result
+// is cached. It returns nil for a layer that is not backed by a file.
 func (s *contactSearch) contactColumns(ctx context.Context, source *model.DataSource, layer *model.Layer) (columns []string, err error) {
 	v, err := s.from.view(ctx, source, layer)
 	if v == nil {

@@ -16,7 +16,7 @@ import (
 
 const phoneNumber = "617-555-0142"
 
-// withPhone returns a hundred wells, of which those with some ids have a phone number as their status.
+// withPhone returns a hundred wells. The wells with the given ids have a phone number in their status.
 func withPhone(ids ...int) []well {
 	rows := wellRows(100)
 	for _, id := range ids {
@@ -25,7 +25,7 @@ func withPhone(ids ...int) []well {
 	return rows
 }
 
-// geoJSONModel parses a layer on a file with some features.
+// geoJSONModel returns a model with one layer, whose GeoJSON file contains the given features.
 func (s store) geoJSONModel(t *testing.T, features ...string) *model.Model {
 	t.Helper()
 	text := []byte(`{"type":"FeatureCollection","features":[` + strings.Join(features, ",") + `]}`)

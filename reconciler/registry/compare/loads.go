@@ -11,8 +11,8 @@ import (
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
-// addLoads completes the counts of a change with what bounds judge, and what advice derives them from. That needs no pairs,
-// so it works for a layer of any size. Either view may be nil.
+// addLoads sets From and To in data.Counts: the size and extent of the old and the new data, which are needed to check and to
+// suggest bounds. It does not pair features, so it works for a layer of any size. Both old and next may be nil.
 func addLoads(data *catalog.LayerData, old, next *view) error {
 	if next == nil {
 		return nil
@@ -21,7 +21,7 @@ func addLoads(data *catalog.LayerData, old, next *view) error {
 	var counts changelimit.Counts
 	switch {
 	case data.Counts != nil:
-		counts = *data.Counts // they are shared
+		counts = *data.Counts // copy, because the original is cached
 	case !data.Replaced && len(boxes) > 0:
 		counts = changelimit.Counts{After: next.count(), Compared: true, First: true}
 	default:
@@ -37,7 +37,7 @@ func addLoads(data *catalog.LayerData, old, next *view) error {
 	})
 }
 
-// load describes the features of a view, and counts those outside each of some boxes.
+// load returns the size and extent of the view's features, and counts the features outside each of boxes.
 func (v *view) load(boxes []changelimit.Box) *changelimit.Load {
 	var extent changelimit.Extent
 	for _, row := range v.side.Rows {
@@ -45,7 +45,7 @@ func (v *view) load(boxes []changelimit.Box) *changelimit.Load {
 		if b.IsEmpty() {
 			continue
 		}
-		if b.Max[0]-b.Min[0] > 180 { // it probably has parts on both sides of the antimeridian, and one of them is enough
+		if b.Max[0]-b.Min[0] > 180 { // it probably has parts on both sides of the antimeridian, so use only the first
 			b = firstPart(v.index.Shape(int(row))).Bound()
 		}
 		extent.Add(changelimit.Box{b.Min[0], b.Min[1], b.Max[0], b.Max[1]})

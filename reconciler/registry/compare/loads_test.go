@@ -15,7 +15,7 @@ import (
 	"github.com/honua-io/honua-gitops/reconciler/policy"
 )
 
-// wellBounds has room for the wells, which lie east of 9° at about 47.85°.
+// wellBounds has bounds that admit the test wells, which lie east of 9°E at about 47.85°N.
 const wellBounds = "changeLimits: {bounds: {min: 5, max: 200, bbox: [8, 47, 12, 49]}}"
 
 func distinctCodes(plan catalog.Plan) string {

@@ -120,7 +120,8 @@ func (v *view) key() string {
 	return string(text)
 }
 
-// dateKey is the part of a comparison's key that depends on time. It is empty for most layers, so that they share results.
+// dateKey returns the part of a comparison's cache key that depends on asOf, which decides whether a date lies in the future.
+// It is empty unless the layer is counted and has date columns, so that most results can be reused at any time.
 func (v *view) dateKey() string {
 	isDate := func(p model.Property) bool { return p.Type == "date" || p.Type == "datetime" }
 	if !v.isCounted() || !slices.ContainsFunc(v.side.Columns, isDate) {
@@ -129,7 +130,8 @@ func (v *view) dateKey() string {
 	return v.asOf.UTC().Format(time.RFC3339)
 }
 
-// isCounted reports whether the change that leads to the view gets Counts. A capture without limits warns of the defaults.
+// isCounted reports whether the comparison with this view as its new side computes Counts. A capture is counted even if its
+// layer has no limits, so that a plan can warn when it would exceed the default limits.
 func (v *view) isCounted() bool { return v.limited || v.kind == captureView }
 
 // extent returns the box around the features, or nil if it is not known.
@@ -153,7 +155,7 @@ type outcome struct {
 	// Counts is nil unless the new view is limited, or a capture.
 	Counts *changelimit.Counts
 
-	// contactColumns is the only field of the outcome of a contactSearch.
+	// contactColumns is the cached result of a contactSearch, which sets no other field.
 	contactColumns []string
 }
 

@@ -9,8 +9,9 @@ import (
 	"github.com/honua-io/honua-gitops/internal/model"
 )
 
-// withBaseTables begins a statement about the relations from which the rows of $1 come, and locks none of them. A partition
-// counts as its parent, whose partitions could be thousands. What a policy reads gives no rows, and so is left out.
+// withBaseTables is a WITH clause that finds the relations from which the rows of $1 come, without locking any of them. It goes
+// from a partition up to its parent, but not down to the partitions, of which there could be thousands. It omits tables that
+// only a row-level security policy reads, because they contribute no rows.
 const withBaseTables = `
 WITH RECURSIVE relations(oid) AS (
   SELECT $1::text::pg_catalog.regclass::pg_catalog.oid
@@ -29,7 +30,8 @@ WITH RECURSIVE relations(oid) AS (
   WHERE c.relkind IN ('r', 'p', 'f', 'v', 'm')
 )`
 
-// selectSource fills a capturefile.Source. A refresh gives a materialized view a new file, unless it is concurrent.
+// selectSource queries the fields of a capturefile.Source. It includes the relfilenode of each materialized view, because that
+// changes with every REFRESH, except for REFRESH CONCURRENTLY.
 const selectSource = withBaseTables + `
 SELECT pg_catalog.current_database()::text, ARRAY(SELECT name FROM base ORDER BY 1),
   ARRAY(SELECT pg_catalog.concat(oid, ' ', relfilenode) FROM base WHERE relkind = 'm' ORDER BY oid)`
@@ -47,7 +49,7 @@ func sourceOf(ctx context.Context, q rowQuerier, t *table) (capturefile.Source, 
 	return found, err
 }
 
-// ForeignKeys returns the tables that a layer's rows come from, and those that they refer to.
+// ForeignKeys returns the tables that a layer's rows come from, and the tables that their foreign keys reference.
 func (s *source) ForeignKeys(ctx context.Context, layer *model.Layer) (keys capturefile.ForeignKeys, err error) {
 	p, err := s.backgroundPlan(ctx, layer)
 	if err != nil {

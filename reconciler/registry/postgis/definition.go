@@ -11,8 +11,8 @@ import (
 	"github.com/honua-io/honua-gitops/internal/dataset/reader/capturefile"
 )
 
-// withTree begins a statement about the relations that decide which rows $1 gives: the views that it is made of, the
-// tables below them, and whatever their policies read.
+// withTree is a WITH clause that finds the relations that determine which rows $1 returns: the views that it is built from,
+// their underlying tables, and any relation that the policies of those tables read.
 const withTree = `
 WITH RECURSIVE relations(oid) AS (
   SELECT $1::text::pg_catalog.regclass::pg_catalog.oid
@@ -29,10 +29,11 @@ WITH RECURSIVE relations(oid) AS (
 )`
 
 // selectSQL prints the views, and the row-level security of the tables. It leaves out the names of views and policies, and
-// tables without row-level security, so that a load may recreate them. Clusters store a digest of the result, so it must
-// not change. Printing locks every table that is named, also those below a materialized view.
+// tables without row-level security, so that a load can recreate them without changing the result. Clusters store a digest of
+// the result, so it must not change. Printing a view locks every table that it references, even for a materialized view.
 //
-// A view reads with the rights of its owner, unless it is a security invoker. That matters only for row-level security.
+// A view reads with the privileges of its owner, unless it has security_invoker set. That affects the rows only under row-level
+// security, so the owner and this option are printed only in that case.
 const selectSQL = withTree + `, parts(part) AS (
   SELECT pg_catalog.concat('view ', pg_catalog.pg_get_viewdef(oid), CASE WHEN secured THEN pg_catalog.concat(
            ' owner ', pg_catalog.pg_get_userbyid(relowner), ' invoker ', EXISTS (
@@ -48,9 +49,9 @@ const selectSQL = withTree + `, parts(part) AS (
 )
 SELECT ARRAY(SELECT part COLLATE "C" FROM parts ORDER BY 1)`
 
-// selectCatalog returns two lists without locking a table. The first has all that selectSQL prints, as the catalog stores
-// it. The second says how the row-level security of each table treats the reading role and the owners of the views.
-// Grants and role attributes change that, although no view or policy changes.
+// selectCatalog returns two lists without locking any table. The first has the same information as selectSQL, in the internal
+// form of the system catalog. The second says which row-level security policies of each table apply to the reading role and to
+// the owners of the views. A GRANT or ALTER ROLE can change the second list without changing any view or policy.
 const selectCatalog = withTree + `, roles(label, oid) AS (
   SELECT 'reader', oid FROM pg_catalog.pg_roles WHERE rolname = CURRENT_USER
   UNION
@@ -78,7 +79,7 @@ SELECT ARRAY(
   FROM tree t CROSS JOIN roles r JOIN pg_catalog.pg_roles a ON a.oid = r.oid WHERE t.relrowsecurity ORDER BY 1
 )`
 
-// definitionOf describes what decides which rows a table or view gives. The connection is in a transaction.
+// definitionOf returns the digests of the views and policies that determine which rows t returns. conn must be in a transaction.
 func definitionOf(ctx context.Context, conn *pgxpool.Conn, t *table, request capturefile.Request) (capturefile.Definition, error) {
 	var stored, effects []string
 	if err := conn.QueryRow(ctx, selectCatalog, t.quoted).Scan(&stored, &effects); err != nil {
@@ -94,8 +95,9 @@ func definitionOf(ctx context.Context, conn *pgxpool.Conn, t *table, request cap
 	return definition, err
 }
 
-// printDefinition returns the digest of selectSQL, or "" if skipLocked is set and a table is locked. Its savepoint gives
-// the locks back at once, so that a load below a materialized view does not wait until the rows have been read.
+// printDefinition returns the digest of the result of selectSQL, or "" if skipLocked is set and a table is locked. It runs the
+// query in a savepoint and rolls that back, to release the locks at once. Otherwise a load into the tables below a materialized
+// view would be blocked until the capture has read all rows.
 func printDefinition(ctx context.Context, conn *pgxpool.Conn, t *table, skipLocked bool) (string, error) {
 	begin := "SAVEPOINT definition"
 	if skipLocked {
@@ -117,7 +119,8 @@ func printDefinition(ctx context.Context, conn *pgxpool.Conn, t *table, skipLock
 	return digest, err
 }
 
-// digestOf hashes the JSON of a list, as 0.8.0 did. TestDigestOfADefinitionIsPinned notices if the encoder changes.
+// digestOf returns the SHA-256 of parts encoded as JSON, which must stay the same as in 0.8.0. TestDigestOfADefinitionIsPinned
+// fails if the encoding changes.
 func digestOf(parts []string) string {
 	sum := sha256.New()
 	_ = json.NewEncoder(sum).Encode(parts) // strings always have JSON

@@ -19,25 +19,27 @@ import (
 )
 
 const (
-	// downloadQueue is the limiter's key for all downloads. Together they get the share of one table, which leaves a
-	// connection for other readers.
+	// downloadQueue is the limiter's key for all downloads. Together they can use only as many connections as the requests for
+	// one table, which leaves a connection for other readers.
 	downloadQueue = "downloads"
-	// blockingQueue is the limiter's key for the checks whether a download blocks another session.
+	// blockingQueue is the limiter's key for the queries that check whether a download blocks another session.
 	blockingQueue = "checks of downloads"
-	// blockingInterval is the time between two such checks.
+	// blockingInterval is the time between two checks of whether a download blocks another session.
 	blockingInterval = 500 * time.Millisecond
 
-	// A download fetches more rows each time, as long as a fetch is quick.
+	// A download starts by fetching firstFetch rows at a time. Whenever a fetch takes less than quickFetch, the size doubles,
+	// up to largestFetch.
 	firstFetch   = 100
 	largestFetch = 10_000
 	quickFetch   = 100 * time.Millisecond
 
-	// selectBlocking reports whether any session waits for a lock that the backend with a process id holds.
+	// selectBlocking reports whether any session waits for a lock that is held by the backend with the process id $1.
 	selectBlocking = "SELECT EXISTS (SELECT FROM pg_catalog.pg_locks " +
 		"WHERE NOT granted AND $1::int4 = ANY (pg_catalog.pg_blocking_pids(pid)))"
 )
 
-// errGaveWay ends a download that blocks another session. Otherwise any visitor could hold up a load.
+// errGaveWay aborts a download that blocks another database session. Otherwise any client could delay a load of the table
+// by downloading it.
 var errGaveWay = fmt.Errorf("%w: a download was ended, because another session of the database waits for its table",
 	registry.ErrLocked)
 
@@ -47,7 +49,7 @@ func (s *source) ReadSnapshot(ctx context.Context, layer *model.Layer, q geo.Que
 	unavailable := s.borrow(ctx, downloadQueue, func(conn *pgxpool.Conn) error {
 		read := snapshotRead{source: s, conn: conn, layer: layer, query: q, emit: emit}
 		readErr = read.run(ctx)
-		return nil // the limiter would pass one table's lock on to the whole queue
+		return nil // given a lock error, the limiter would apply it to the downloads of all tables
 	})
 	err := cmp.Or(unavailable, readErr)
 	switch {
@@ -78,7 +80,7 @@ type snapshotRead struct {
 	layer  *model.Layer
 	query  geo.Query
 	emit   func([]byte) error
-	// backend is the process id of the session. Behind a pooler, it is known only within the transaction.
+	// backend is the process id of the PostgreSQL backend. Behind a connection pooler, it is valid only within the transaction.
 	backend int32
 }
 
@@ -95,7 +97,7 @@ func (r *snapshotRead) run(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	prefilter := s.unconvertibleOf(r.layer) == nil // as for pages, an attempt after a failed conversion has none
+	prefilter := s.unconvertibleOf(r.layer) == nil // as for pages, do not prefilter after a failed conversion
 	c, err := s.conditions(ctx, r.conn, r.layer, p, r.query, prefilter)
 	if err != nil || c.none {
 		return err
@@ -124,10 +126,11 @@ func (r *snapshotRead) run(ctx context.Context) error {
 
 // begin starts the transaction, and locks the table.
 //
-// TRUNCATE is not MVCC-safe: a snapshot from before it commits sees an empty table. So the transaction is READ COMMITTED,
-// and has the locks on the table, its partitions and the tables of a view before the cursor takes its snapshot.
+// TRUNCATE is not MVCC-safe: a snapshot that was taken before it commits sees an empty table afterwards. The locks must
+// therefore come before the snapshot. With READ COMMITTED, the cursor takes its own snapshot, after begin has locked the table,
+// its partitions and, for a view, the underlying tables.
 func (r *snapshotRead) begin(ctx context.Context, t *table) error {
-	// A pooler does not keep the session's settings.
+	// Set the timeouts for this transaction, because a connection pooler does not preserve session settings.
 	const settings = "SELECT pg_catalog.pg_backend_pid(), pg_catalog.set_config('statement_timeout', $1, true), " +
 		"pg_catalog.set_config('lock_timeout', $2, true)"
 	if _, err := r.conn.Exec(ctx, "BEGIN ISOLATION LEVEL READ COMMITTED READ ONLY"); err != nil {
@@ -140,7 +143,7 @@ func (r *snapshotRead) begin(ctx context.Context, t *table) error {
 	return err
 }
 
-// selectAll returns the one statement that declares a cursor for all rows.
+// selectAll returns the statement that declares a cursor over all rows of the download.
 func (r *snapshotRead) selectAll(ctx context.Context, p *plan, c *conditions) (*statement, error) {
 	q := r.query
 	st := newStatement()
@@ -169,7 +172,7 @@ func (r *snapshotRead) selectAll(ctx context.Context, p *plan, c *conditions) (*
 		if t.descending {
 			st.add(" DESC")
 		}
-		if t.nullable || t.shown != "" { // otherwise it would only keep an index from being read backwards
+		if t.nullable || t.shown != "" { // omit it otherwise, because it prevents a backward index scan
 			st.add(" NULLS LAST")
 		}
 		st.add(", ")
@@ -182,7 +185,8 @@ func (r *snapshotRead) selectAll(ctx context.Context, p *plan, c *conditions) (*
 	return st, nil
 }
 
-// addBetween adds the condition that a row of any part lies between two sort keys. A key is nil if that end is open.
+// addBetween adds the SQL condition that a row sorts between the keys after and before, with one alternative for each of
+// s.parts. A nil key leaves that end of the range open.
 func (s *sorting) addBetween(st *statement, after, before geo.SortKey) {
 	st.add("(false")
 	for _, part := range between(s.parts(), after, before) {
@@ -223,7 +227,8 @@ func (r *snapshotRead) fetchAll(ctx context.Context, p *plan, declare *statement
 		if time.Since(begun) < quickFetch {
 			size = min(2*size, largestFetch)
 		}
-		// The session checks for itself too: the pool may have no other connection, or only one to another server.
+		// Check on the download's own connection too, because watch may get no connection from the pool, or only one to
+		// a different server.
 		if time.Since(checked) >= blockingInterval {
 			blocking, err := r.blocks(ctx, r.conn)
 			if err != nil {
@@ -237,10 +242,11 @@ func (r *snapshotRead) fetchAll(ctx context.Context, p *plan, declare *statement
 	}
 }
 
-// watch stops a download that blocks another session during a long fetch, such as the one that sorts the table.
+// watch stops the download if it blocks another session. It covers long fetches, such as one that has to sort the table, during
+// which fetchAll cannot check.
 func (r *snapshotRead) watch(ctx context.Context, stop context.CancelCauseFunc) {
 	for clock.Sleep(ctx, 2*blockingInterval) {
-		// A check that fails says nothing about the download, and is repeated.
+		// Ignore errors: a failed check does not mean that the download blocks anybody, and the next round checks again.
 		_ = r.source.borrow(ctx, blockingQueue, func(conn *pgxpool.Conn) error {
 			if blocking, _ := r.blocks(ctx, conn); blocking {
 				stop(errGaveWay)
