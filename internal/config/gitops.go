@@ -190,7 +190,7 @@ func (l *Limits) describe(t *table) {
 	one(t, "MaxFiles", count(1_000_000), &l.MaxFiles, defaultsTo("10000"), "Maximum number of files in an environment.")
 	one(t, "FetchTimeout", span(), &l.FetchTimeout, defaultsTo("00:01:00"), "Timeout for a fetch that makes no progress. One that does is limited to 30 times as long.")
 	one(t, "FetchMemoryBytes", whole(16*mib, maxBytes), &l.FetchMemoryBytes, preset{"536870912", "536870912 (512 MiB)"},
-		"Memory limit of the fetch process, in bytes.")
+		"Memory for a fetch, in bytes. The fetch process is limited to three quarters of it.")
 	one(t, "MaxDataFileBytes", whole(1, maxBytes), &l.MaxDataFileBytes, derived("536870912 (512 MiB), or a changed MaxFileBytes"), "Maximum size of a data file, in bytes.")
 	one(t, "MaxMirrorBytes", whole(1, maxBytes), &l.MaxMirrorBytes, derived("4294967296 (4 GiB)"), "Maximum disk space for the clone of one branch, in bytes.")
 	one(t, "MaxHistoryBytes", whole(1, maxBytes), &l.MaxHistoryBytes, derived("34359738368 (32 GiB)"), "Maximum unpacked size of one fetch, in bytes.")

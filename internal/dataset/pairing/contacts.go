@@ -26,8 +26,10 @@ func (r *Result) FirstContacts(ctx context.Context) Evidence {
 	search.visit(ctx, m.next.rowsOf(m.next.unpaired))
 
 	// In paired features, only the columns that changed or that are newly published as text can have new values.
+	wasText := newContactSearch(m.old.Side).open
+	wasText[m.old.idName()] = wasText[m.old.idName()] || m.old.HasIDs
 	isNew := func(name string) bool {
-		return !m.old.publishesText(name) || (name == m.next.idName() && r.Change.Renumbered > 0)
+		return !wasText[name] || (name == m.next.idName() && r.Change.Renumbered > 0)
 	}
 	if search.narrow(func(name string) bool { return isNew(name) || columns.Changed[name] > 0 }) {
 		search.visit(ctx, m.next.rowsOf(r.tally.revalued))
@@ -47,7 +49,9 @@ func (r *Result) FirstContacts(ctx context.Context) Evidence {
 	had, _ := ContactColumns(ctx, m.old.Side) // the only error is a cancellation, which the caller checks
 	found = slices.DeleteFunc(found, func(name string) bool {
 		oldName, renamed := oldNames[name]
-		return slices.Contains(had, name) || (renamed && slices.Contains(had, oldName))
+		_, hadSome := slices.BinarySearch(had, name)
+		_, hadSomeBeforeRename := slices.BinarySearch(had, oldName)
+		return hadSome || (renamed && hadSomeBeforeRename)
 	})
 	if len(found) == 0 {
 		return Evidence{}
@@ -66,11 +70,6 @@ func (s Side) idName() string {
 }
 
 func holdsText(p model.Property) bool { return p.Type == "string" || p.Type == "json" }
-
-func (s Side) publishesText(name string) bool {
-	isText := func(p model.Property) bool { return p.Name == name && holdsText(p) }
-	return (s.HasIDs && name == s.idName()) || slices.ContainsFunc(s.Columns, isText)
-}
 
 // published returns the value of feature i in the column name. If the feature has no such property and name is idName, it
 // returns the feature's id.
