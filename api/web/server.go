@@ -12,8 +12,6 @@ import (
 	"strings"
 	"time"
 
-	"golang.org/x/net/netutil"
-
 	"github.com/honua-io/honua-gitops/internal/network/origin"
 )
 
@@ -147,7 +145,7 @@ func (s *Server) ServeMetrics(l net.Listener) error { return s.serve(s.metrics, 
 func (s *Server) ServeConsole(l net.Listener) error { return s.serve(s.console, l) }
 
 func (s *Server) serve(server *http.Server, l net.Listener) error {
-	l = netutil.LimitListener(l, s.limit)
+	l = newLimitListener(l, s.limit)
 	serve := server.Serve
 	if server.TLSConfig != nil {
 		serve = func(l net.Listener) error { return server.ServeTLS(l, "", "") }

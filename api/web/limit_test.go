@@ -1,0 +1,113 @@
+package web
+
+import (
+	"errors"
+	"io"
+	"net"
+	"net/http"
+	"os"
+	"path/filepath"
+	"sync/atomic"
+	"testing"
+
+	"github.com/honua-io/honua-gitops/test/wait"
+)
+
+// fileListener counts the bytes that its connections are given as a bare file, which is what sendfile needs.
+type fileListener struct {
+	net.Listener
+
+	fromFiles atomic.Int64
+}
+
+func (l *fileListener) Accept() (net.Conn, error) {
+	conn, err := l.Listener.Accept()
+	if err != nil {
+		return nil, err
+	}
+	return &fileConn{Conn: conn, listener: l}, nil
+}
+
+type fileConn struct {
+	net.Conn
+
+	listener *fileListener
+}
+
+func (c *fileConn) ReadFrom(source io.Reader) (int64, error) {
+	if limited, ok := source.(*io.LimitedReader); ok {
+		if _, isFile := limited.R.(*os.File); isFile {
+			c.listener.fromFiles.Add(limited.N)
+		}
+	}
+	return io.Copy(c.Conn, source)
+}
+
+func listenOnLoopback(t *testing.T) net.Listener {
+	t.Helper()
+	l, err := new(net.ListenConfig).Listen(t.Context(), "tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	return l
+}
+
+func TestFileReachesTheConnectionWithoutBeingCopied(t *testing.T) {
+	const size = 1 << 20
+	path := filepath.Join(t.TempDir(), "layer.gpkg")
+	if err := os.WriteFile(path, make([]byte, size), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	node, _ := serving(t)
+	server, _ := newTestServer(t, node, after(0), func(c *Config) {
+		c.Features = http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { http.ServeFile(w, r, path) })
+	})
+	l := &fileListener{Listener: listenOnLoopback(t)}
+	served := make(chan error, 1)
+	go func() { served <- server.Serve(l) }()
+
+	request, err := http.NewRequestWithContext(t.Context(), http.MethodGet, "http://"+l.Addr().String()+"/ogc/layer.gpkg", nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	request.Close = true
+	answer, err := http.DefaultClient.Do(request)
+	if err != nil {
+		t.Fatal(err)
+	}
+	received, err := io.Copy(io.Discard, answer.Body)
+	if err := errors.Join(err, answer.Body.Close(), server.Shutdown(t.Context()), <-served); err != nil {
+		t.Fatal(err)
+	}
+	// net/http copies the first 512 bytes, from which it could detect the content type.
+	if received != size || l.fromFiles.Load() < size-512 {
+		t.Errorf("of %d bytes, %d reached the connection as a file", received, l.fromFiles.Load())
+	}
+}
+
+// acceptAll is a listener that always has a connection ready.
+type acceptAll struct{ net.Listener }
+
+func (acceptAll) Accept() (net.Conn, error) {
+	conn, peer := net.Pipe()
+	return conn, peer.Close()
+}
+
+func (acceptAll) Close() error { return nil }
+
+func TestListenerWaitsAtItsLimitUntilAConnectionOrItselfIsClosed(t *testing.T) {
+	l := newLimitListener(acceptAll{}, 1)
+	wait.Done(t, func() {
+		first, err := l.Accept()
+		if err := errors.Join(err, first.Close(), first.Close()); err != nil {
+			t.Error(err)
+		}
+		_, err = l.Accept() // it has the slot of the first
+		if err := errors.Join(err, l.Close()); err != nil {
+			t.Error(err)
+		}
+		if _, err := l.Accept(); !errors.Is(err, net.ErrClosed) {
+			t.Errorf("at the limit, Accept returns %v", err)
+		}
+	})
+}
