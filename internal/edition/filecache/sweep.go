@@ -22,7 +22,7 @@ const (
 // Run deletes the files of editions that have ended, and makes room on a disk that fills up. When ctx ends, it cancels
 // the builds and waits for them.
 func (c *Cache) Run(ctx context.Context) error {
-	for clock.Sleep(ctx, sweepInterval) {
+	for clock.Tick(ctx, sweepInterval) {
 		c.sweep(ctx)
 		_ = c.emptyTrash() // the next sweep retries, and Erase reports the error
 	}
