@@ -21,7 +21,8 @@ var (
 // lossesPerRun is the number of leaders that one cluster loses.
 const lossesPerRun = 50
 
-// firstRoundStream is the random stream of the first round. It is high enough to differ from the streams of the disks and clients.
+// firstRoundStream is the PCG stream number of the first round's random generator. It is high enough to differ from the stream
+// numbers of the simulated disks and clients.
 const firstRoundStream = 1000
 
 // Clusters of three and five nodes lose one leader after the other: by crashes, network cuts, power cuts, failing or slow

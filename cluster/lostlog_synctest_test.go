@@ -12,7 +12,7 @@ import (
 	"github.com/honua-io/honua-gitops/cluster/internal/storage"
 )
 
-// withoutPeers configures a single node that bootstraps a cluster at its first start, without needing a marker file.
+// withoutPeers configures a single node that bootstraps a cluster at its first start, without needing the new-cluster marker file.
 func withoutPeers(c *Config) {
 	c.BootstrapExpect = 1
 	c.Join = nil
@@ -56,7 +56,8 @@ func TestNodeThatLostItsLogFoundsNoCluster(t *testing.T) {
 	}
 }
 
-// The node whose name sorts first bootstraps the cluster. After a wipe, only its peers can tell it that a log was lost.
+// The node whose name sorts first bootstraps the cluster. Once its data directory is wiped, it looks like a new node, so only its
+// peers can tell it that a Raft log was lost.
 func TestWipedFounderWaitsForPeersThatLostTheirLogs(t *testing.T) {
 	bubble(t, func(l *lab) {
 		ms := l.three()
@@ -79,7 +80,8 @@ func TestWipedFounderWaitsForPeersThatLostTheirLogs(t *testing.T) {
 	})
 }
 
-// I3: what was acknowledged before and after the deletion survives a restart.
+// I3: commands that were acknowledged after the Raft log file was deleted survive a restart, even if the node had not
+// noticed the deletion yet.
 func TestRunningNodeWritesADeletedLogAgain(t *testing.T) {
 	bubble(t, func(l *lab) {
 		m := l.machine("a", withoutPeers).start()

@@ -21,7 +21,7 @@ func (l *lab) awaitOtherLeader(than *machine) *machine {
 	return l.leader()
 }
 
-// threeWith is like three, but applies change to each node's configuration.
+// threeWith starts a cluster of three nodes, after applying change to each node's configuration.
 func (l *lab) threeWith(change func(*Config)) (ms []*machine) {
 	l.t.Helper()
 	for _, id := range []string{"a", "b", "c"} {
@@ -63,7 +63,8 @@ func TestYieldsShareAGrowingPause(t *testing.T) {
 		if count := handoversIn(25 * time.Second); count != 2 {
 			l.t.Errorf("%d handovers before the first pause has ended, want 2", count)
 		}
-		// Each node yields after pauses of 30, 60 and 120 seconds. Without the doubling, it would do so eight times.
+		// After yielding, a node is not chosen as a successor for 30, then 60, then 120 seconds. Without that doubling, each node
+		// would yield eight times in four minutes.
 		if count := handoversIn(4 * time.Minute); count < 3 || count > 9 {
 			l.t.Errorf("%d handovers in the next four minutes, want 3 to 9", count)
 		}
@@ -179,7 +180,7 @@ func TestStopNamesATaskThatDoesNotEnd(t *testing.T) {
 	})
 }
 
-// I3: raft's pipeline would bypass the wait for the leader's own disk.
+// I3: raft's pipelined replication would let an entry be acknowledged before it is durable on the leader's own disk.
 func TestTransportRefusesPipelining(t *testing.T) {
 	bubble(t, func(l *lab) {
 		l.three()

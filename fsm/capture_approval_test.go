@@ -63,8 +63,8 @@ func (l captureLab) recompare(comparison *pb.CaptureComparison) {
 	l.ok(l.lead(&pb.RecompareCapture{Fence: l.tableFence(), Comparison: comparison}))
 }
 
-// announces runs step, and reports whether it announced a capture. It detects that by the audit record that each
-// announcement writes.
+// announces runs step, and reports whether it notified approvers of a capture. It detects a notification by the audit
+// record that each one writes.
 func (l captureLab) announces(step func()) bool {
 	before := l.state.Meta().AuditSequence
 	step()
@@ -99,7 +99,7 @@ func TestI27CaptureOfARenamedSourceNeedsApprovalAfterARefusal(t *testing.T) {
 
 func TestI27RejectionReachesThePredecessorsOfATable(t *testing.T) {
 	for name, test := range map[string]struct {
-		// wait returns the id of the predecessor's waiting capture.
+		// wait creates a waiting capture of the table under its old name, and returns the capture's id.
 		wait func(captureLab) string
 		want fsm.CaptureState
 	}{

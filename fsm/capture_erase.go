@@ -22,8 +22,8 @@ func (t *tables) erased(c *Capture) bool {
 	return slices.ContainsFunc(t.erasuresOf(c), func(e *Erasure) bool { return c.Taken <= e.Through })
 }
 
-// erasuresOf returns the erasures that are recorded for any origin of capture. Most clusters have no erasures, so the outer
-// loop runs at most once, and only serves to avoid parsing the capture's scope in that case.
+// erasuresOf returns the erasures that are recorded for any origin of capture. The outer loop runs at most once. It only avoids
+// parsing the capture's scope in the usual case that the cluster has no erasures.
 func (t *tables) erasuresOf(capture *Capture) (found []*Erasure) {
 	for range t.erasures.all("") {
 		for _, key := range erasureKeys(capture) {
@@ -39,8 +39,9 @@ func (t *tables) erasuresOf(capture *Capture) (found []*Erasure) {
 // Erasures yields the erasures, sorted by origin.
 func (s *State) Erasures() iter.Seq[*Erasure] { return tablesOf(s).erasures.all("") }
 
-// CapturesFrom returns the captures, in all environments, that were read from any of origins. A capture whose file was released
-// has lost its scope, which named its origin. It is therefore matched against every origin that its table has ever had.
+// CapturesFrom returns the captures, in all environments, that were read from any of origins. An origin names a table of a
+// database. Once a capture's file is released, its own origin is no longer known, so the capture is matched against every origin
+// that its table has ever had.
 func (s *State) CapturesFrom(origins []string) []*Capture { return tablesOf(s).capturesFrom(origins) }
 
 func (t *tables) capturesFrom(origins []string) (found []*Capture) {
@@ -160,9 +161,10 @@ func (c *change) dropErased(t *CapturedTable) {
 	c.decideTable(t)
 }
 
-// readTime returns the value of Capture.Taken for a new read of the table that source came from: taken, moved past any erasure
-// of that table. It refuses a read that began before such an erasure. To be independent of clocks, it decides that by ordinal,
-// the state's ordinal that the leader saw when the read began.
+// readTime returns the Capture.Taken for a new read of the database table that source was captured from. The result is the
+// argument taken, advanced if necessary so that no erasure of the table covers it. readTime refuses a read that began before
+// such an erasure. To be independent of clocks, it decides this by ordinal, the value of the state's Ordinal counter when the
+// leader began the read.
 func (c *change) readTime(source *Capture, taken int64, ordinal uint64) (int64, error) {
 	for _, e := range c.erasuresOf(source) {
 		if ordinal < e.Ordinal {

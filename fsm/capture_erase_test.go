@@ -82,7 +82,8 @@ func roadsIn(database string) string { return fsm.CaptureOrigin("roads", databas
 
 func scopeIn(database string) []byte { return fmt.Appendf(nil, `{"database": %q}`, database) }
 
-// readFrom records a Low risk capture from database, whose read began after all erasures so far. It returns the capture's id.
+// readFrom records a Low risk capture of the table roads in database, as if the leader had read it after all erasures so far. It
+// returns the capture's id.
 func (l captureLab) readFrom(database, rows string, taken int64) string {
 	l.t.Helper()
 	return l.ok(l.propose(roads, rows, &pb.CreateCapture{
@@ -96,7 +97,8 @@ func (l captureLab) loadFrom(database, rows string, taken int64) string {
 	return l.ok(l.publishCapture(l.readFrom(database, rows, taken))).Message
 }
 
-// findServedRows records a read that began after all erasures, and found the published rows.
+// findServedRows records that the leader read the table again after all erasures, and found the same rows as
+// in the published capture.
 func (l captureLab) findServedRows() {
 	l.t.Helper()
 	l.ok(l.lead(&pb.RecordRead{
@@ -219,7 +221,8 @@ func TestI30ErasureRequestsAReadOnlyForCapturesInUse(t *testing.T) {
 	}
 }
 
-// If the erasure changed the sequence of an unrelated table, the result of a read in progress would be refused as stale.
+// An erasure must not advance the Sequence of an unrelated table. If the leader were reading that table meanwhile, its result
+// would be refused as stale.
 func TestErasureLeavesOtherTablesUntouched(t *testing.T) {
 	l := newErasureLab(t)
 	sequence := l.table().Sequence
@@ -328,7 +331,8 @@ func TestI30RestoreKeepsTheWiderOfTwoErasures(t *testing.T) {
 	}
 }
 
-// I30: a backup can still contain a capture after the cluster has dropped its file and record, so its origin must stay erasable.
+// I30: a backup can still contain a capture after the cluster has dropped the capture's file and record. A table must therefore
+// remember every database that it was captured from, so that an erasure can still cover such a capture.
 func TestTableRemembersTheOriginsOfReleasedCaptures(t *testing.T) {
 	l := newErasureLab(t)
 	l.loadFrom("gis", "second rows", l.now)

@@ -8,7 +8,8 @@ import (
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
-// guards are the reasons, remembered from a table's past, for which any capture that changes its rows needs approval.
+// guards are the events in a table's past, such as a rejected capture, after which any capture that changes the
+// table's rows needs approval.
 type guards struct {
 	rejection, rollback, removal, approveAlways bool
 }
@@ -31,8 +32,8 @@ func (g guards) with(other guards) guards {
 	}
 }
 
-// guardsAgainst returns the guards of t that apply to capture. A rejection or a rollback does not apply to a capture that has
-// the accepted rows, unless its effect is CHANGED.
+// guardsAgainst returns the guards of t that apply to capture. The guards of a rejection or a rollback do not apply if capture
+// has the rows that t.accepts, unless publishing it would change what readers get now.
 func (t *CapturedTable) guardsAgainst(capture *Capture) guards {
 	g := t.guards()
 	if t.accepts(capture.Content) && capture.Comparison.effect() != pb.CaptureEffect_CAPTURE_EFFECT_CHANGED {
@@ -109,9 +110,9 @@ func (t *CapturedTable) inheritGuards(former *CapturedTable) {
 	}
 }
 
-// spreadGuard calls begin to set a guard on t, and on each related record that is being served, because the next read of
-// that record would find the same rows. The caller stores t. A related record that is not served now inherits the guard
-// once it is served.
+// spreadGuard calls begin to set a guard on t. It does the same for each related table that the active version uses, such as the
+// same database table under another name, because capturing that table would find the same rows. The caller stores t. A related
+// table that is not in use now inherits the guard when a version starts to use it.
 func (c *change) spreadGuard(t *CapturedTable, begin func(*CapturedTable)) {
 	guard := func(record *CapturedTable) {
 		if last := c.lastPublished(record); last != nil && record.Rejected == "" && !record.AfterRollback {
@@ -129,8 +130,8 @@ func (c *change) spreadGuard(t *CapturedTable, begin func(*CapturedTable)) {
 	}
 }
 
-// noteRejection makes the changed captures of a table need approval. Otherwise a slightly smaller copy of the rejected
-// load would pass.
+// noteRejection sets a guard, so that a capture that changes the table's rows needs approval. Otherwise a slightly smaller
+// variant of the rejected load could be published without review.
 func (c *change) noteRejection(t *CapturedTable, capture *Capture) {
 	reject := func(record *CapturedTable) {
 		record.Rejected = capture.ID
@@ -162,7 +163,8 @@ func (c *change) rejectInPredecessors(t *CapturedTable, capture *Capture) {
 	}
 }
 
-// noteRollback makes the changed captures of a table need approval, once a rollback is published.
+// noteRollback runs when a rollback of a capture is published. It sets a guard, so that a capture that changes the
+// table's rows needs approval.
 func (c *change) noteRollback(t *CapturedTable, rollback *Capture) {
 	if c.meta.Format < format.TableIdentities {
 		t.AfterRollback = true
@@ -187,8 +189,8 @@ func (c *change) settleGuards(t *CapturedTable, capture *Capture) {
 // reviewed reports whether the capture needed approval, and is not a rollback.
 func (c *Capture) reviewed() bool { return c.Required > 0 && c.RollbackTo == "" }
 
-// noteReturnOfRows ends the rejection of t if published shows that the table has returned to its rows from before the
-// rejection. Before format 9, any read that changes nothing for readers ends it.
+// noteReturnOfRows ends the rejection of t if published shows that the table has returned to its rows from before the rejection.
+// Before format 9, the rejection ends whenever the leader reads the table and finds no change that clients would see.
 func (c *change) noteReturnOfRows(t *CapturedTable, published *Capture) {
 	if c.meta.Format < format.TableIdentities {
 		t.forgetRejection()
@@ -209,9 +211,9 @@ func (c *change) noteReturnOfRows(t *CapturedTable, published *Capture) {
 	t.forgetRejection()
 }
 
-// settleFormerNames runs when a capture is published. If the capture was approved, it ends the guards on the table's other
-// records that no layer uses any more, but only if those guards made the capture wait. Other guards stay, because they may
-// concern columns that a different role or layer showed, and that the approvers did not see.
+// settleFormerNames runs when a capture is published. The table may have records under former names, which no layer uses any
+// more. If the guards of such a record made the capture wait, the capture's approval ends them. Other guards stay, because they
+// may concern columns that a different role or layer showed, and that the approvers did not see.
 func (c *change) settleFormerNames(t *CapturedTable, capture *Capture) {
 	if c.meta.Format < format.TableIdentities || !capture.reviewed() {
 		return

@@ -8,8 +8,8 @@ import (
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
-// maxDormantTables limits how many records of dormant tables an environment keeps. Records that have a guard do not count, and
-// are never dropped.
+// maxDormantTables limits how many CapturedTable records an environment keeps for tables that no version needs. A record with a
+// guard, such as a rejection that is still in effect, does not count and is never dropped.
 const maxDormantTables = 500
 
 // TableHistory is what an environment remembers of one database table. A table has a record for each name under which it was
@@ -18,7 +18,7 @@ type TableHistory struct {
 	// Same has the records of the table itself, under any name and database role. The record with the requested name comes
 	// first, if it exists.
 	Same []*CapturedTable
-	// Former has the records of other tables, from which this table's layers were last read.
+	// Former has the records of the other tables that this table's layers read before they moved to this one.
 	Former []*CapturedTable
 
 	// sharing has the records of any further tables that share a base table with this one, such as a view of it.
@@ -127,8 +127,8 @@ func newSuccession(before *State, uses []*pb.CaptureUse) succession {
 	return s
 }
 
-// succeed returns t as it must be once the new version is active: with its new layers, and with the guards and the history of
-// the tables that it takes over from.
+// succeed returns t as it must be once the new version is active: with its new layers, and with the guards and the history of the
+// tables that those layers read before.
 func (c *change) succeed(s succession, t CapturedTable) CapturedTable {
 	use := s.uses[t.Name]
 	predecessors := use.GetPredecessors()
@@ -153,8 +153,8 @@ func (c *change) succeed(s succession, t CapturedTable) CapturedTable {
 	relatives := tablesOf(s.before).relativesOf(&t)
 	for _, other := range relatives.Records() {
 		hadLayer := intersect(other.Layers, use.GetLayers())
-		// If t was already in use, spreadGuard gave it the guards of other when they began, and an approval may have ended them
-		// for t since. Do not inherit them again, unless t takes over a layer from other.
+		// If t was already in use, it got each guard of other from spreadGuard when that guard was set, and an approval may have
+		// ended the guard for t since. Do not inherit the guards again, unless t takes over a layer from other.
 		if !hadLayer && t.Use != nil {
 			continue
 		}

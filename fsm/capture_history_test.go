@@ -9,7 +9,8 @@ import (
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
-// withTables returns a change in format 9 that contains the given table records. Their environment defaults to production.
+// withTables returns a pending state change, in format.TableIdentities, that contains the given tables. Their
+// environment defaults to production.
 func withTables(tables ...CapturedTable) *change {
 	c := newChange(New(), Entry{Index: 1}, nil)
 	c.meta.Format = format.TableIdentities
@@ -43,7 +44,8 @@ func TestHistoryFindsATableByItsRelationAndItsLayers(t *testing.T) {
 	}
 }
 
-// I27: two data sources read one table, for example with two roles.
+// I27: two data sources read the table roads, for example with different database roles. A rejection must make captures need
+// approval under both names, and an approval must end that only for the name that was approved.
 func TestRejectionGuardsEveryServedNameOfATableUntilItsOwnApproval(t *testing.T) {
 	roads := []string{"public.roads@/1"}
 	c := withTables(

@@ -36,7 +36,8 @@ func erasureKeys(capture *Capture) []string {
 	return append([]string{origin, anyTableOf(capture.Relation)}, capture.BaseTables...)
 }
 
-// anyTableOf returns the wildcard origin that matches every table in the same database as origin, which may also be a relation.
+// anyTableOf returns the wildcard origin that matches every table in the same database as origin. The argument may
+// also be a Capture.Relation.
 func anyTableOf(origin string) string {
 	return CaptureOrigin("*", origin[strings.LastIndex(origin, "@")+1:])
 }
@@ -82,8 +83,8 @@ func (s *State) asSuccessor(t CapturedTable, predecessors []string) CapturedTabl
 	return s.withProtection(t, predecessors)
 }
 
-// moveHistory reassigns the capture records of t to the table that has taken over its layers, if there is one. It is used only
-// before format 9, which keeps the record of t instead.
+// moveHistory reassigns the capture records of t to the table that has taken over its layers, if there is one. It is not used
+// from format 9 on, where t is kept as a dormant table instead.
 func (c *change) moveHistory(t *CapturedTable) {
 	for successor := range c.capturedTables.all(t.Environment + "\x00") {
 		if !slices.Contains(successor.Predecessors, t.Name) {

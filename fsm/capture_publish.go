@@ -33,8 +33,8 @@ func (c *change) recordCaptureImports(command *pb.RecordCaptureImports) (Result,
 	return Result{}, nil
 }
 
-// CaptureCurrent reports whether the comparison of a waiting capture is still up to date. It must have been made against the
-// capture that is published now, under the current policy and guards, and for the layers that definition identifies.
+// CaptureCurrent reports whether the comparison of a waiting capture is still up to date. It must have been made against the capture
+// that is published now, under the current policy and guards, and for the layer definitions that the argument definition identifies.
 func (s *State) CaptureCurrent(capture *Capture, definition string) bool {
 	return newChange(s, Entry{}, nil).captureCurrent(capture, definition)
 }
@@ -47,7 +47,7 @@ func (c *change) captureCurrent(capture *Capture, definition string) bool {
 }
 
 // missesGuard reports whether capture now needs approval for a reason that it did not have when it was judged. That happens if
-// a guard has begun since, possibly under another name of its table.
+// the table has got a guard since, for example because a capture was rejected under another of the table's names.
 func (c *change) missesGuard(t *CapturedTable, capture *Capture) bool {
 	if c.meta.Format < format.TableIdentities {
 		return false

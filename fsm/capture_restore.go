@@ -72,8 +72,8 @@ func (c *change) wasForgotten(before *State, t *CapturedTable) bool {
 }
 
 // keepGuardsOfBackup adjusts the record t during a restore. before is the state that the restore replaces, and c.base is the
-// backup. If only the backup has the table, t loses a waiting capture that is no longer waiting. If both states have it, t
-// comes from before, and also inherits the guards of a backup that was made by a different cluster.
+// backup. If only the backup has the table, t.Waiting is cleared unless that capture still waits. If both states have the table,
+// t comes from before. It then also inherits the backup's guards, provided that a different cluster made the backup.
 func (c *change) keepGuardsOfBackup(before *State, t *CapturedTable) {
 	saved := c.base.CapturedTable(t.Environment, t.Name)
 	switch {

@@ -69,7 +69,8 @@ func TestGuardsComeBeforeExemptions(t *testing.T) {
 	}
 }
 
-// The old order of the rules must stay in format 8, so that replaying an old Raft log produces the same state.
+// Clusters that are still in state format 8 (format.Erasures) must keep the old order of the approval rules, so that replaying an
+// old Raft log produces the same state.
 func TestDeploymentCoversAGuardedCaptureOnlyInFormat8(t *testing.T) {
 	covered := &Capture{Comparison: CaptureComparison{Risk: High, Covered: true}}
 	c := captureCase{policy: &Policy{}, guards: guards{approveAlways: true, rollback: true}, capture: covered}
@@ -141,8 +142,8 @@ func TestReasonsToKeepACapture(t *testing.T) {
 	}
 }
 
-// I27: a renamed data source keeps the guards of its tables, because it would otherwise publish rows that
-// somebody has just refused.
+// I27: when a data source is renamed, the rejections and rollbacks of its tables stay in effect. Otherwise the rename would
+// publish rows that somebody has just refused.
 func TestTableInheritsTheProtectionOfItsPredecessors(t *testing.T) {
 	rolledBack := CapturedTable{AfterRollback: true}
 	rejected := CapturedTable{Rejected: "theirs", RejectedAt: 1}

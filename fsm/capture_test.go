@@ -30,7 +30,8 @@ func newCaptureLabWith(t testing.TB, policy *pb.PolicyValue) captureLab {
 	return l
 }
 
-// activateCapture completes the deployment owner, whose only table is served from the capture id.
+// activateCapture takes the deployment with the id owner through all its phases. The deployment has one captured table, which it
+// serves from the capture with the given id.
 func (l captureLab) activateCapture(owner, id string, predecessors ...string) {
 	l.t.Helper()
 	l.ok(l.begin("production", owner))
@@ -65,8 +66,8 @@ func (l captureLab) readTable(owner, rows string, comparison *pb.CaptureComparis
 	return l.propose(roads, rows, &pb.CreateCapture{DeploymentId: owner, Comparison: comparison})
 }
 
-// propose stores the string rows as a data file on two nodes, fills in the file and the fence of m, and proposes m
-// as a capture of table.
+// propose stores the string rows as a data file on two nodes, and proposes m as a capture of table. It first fills in m's file
+// hash, size, voters and Fence.
 func (l captureLab) propose(table, rows string, m *pb.CreateCapture) fsm.Result {
 	l.t.Helper()
 	m.Sha256 = hashOf([]byte(rows))

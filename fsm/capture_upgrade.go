@@ -60,7 +60,7 @@ func (c *change) identifyTable(command *pb.IdentifyTable) (Result, error) {
 	return Result{Environment: t.Environment}, nil
 }
 
-// tablesThatHad returns the tables that have a capture on record whose file has the given hash.
+// tablesThatHad returns the table of each recorded capture whose file has the given hash.
 func (c *change) tablesThatHad(hash string) (found []*CapturedTable) {
 	for capture := range c.captures.all("") {
 		if t := c.capturedTables.get(join(capture.Environment, capture.Table)); capture.SHA256 == hash && t != nil {
@@ -85,8 +85,8 @@ func (c *change) mayHaveHad(f *DataFile) []*CapturedTable {
 }
 
 // noteRemovedRows records the content digest of the removed file f, so that the same rows are refused in any other file too. If
-// the digest is unknown, it fails closed: in all environments, each table with the same bare name as one in concerned needs
-// approval for its next changed capture.
+// the digest is unknown, it fails closed: the tables in concerned need approval for their next changed capture, as do all tables
+// with the same bareName in any environment.
 func (c *change) noteRemovedRows(f *DataFile, concerned []*CapturedTable) {
 	if f.RemovedRows != "" {
 		return

@@ -47,16 +47,18 @@ type CapturedTable struct {
 	// Unidentified means that the record predates format 9, and the leader has yet to fill in its identity and the
 	// Content of its captures.
 	Unidentified bool
-	// Dormant means that no version needs the table. The record is kept so that the table's identity, guards and
-	// history are not lost.
+	// Dormant means that no version needs the table. The record is kept so that the table's identity and history are not lost,
+	// and a rejection or rollback stays in effect.
 	Dormant bool
 	// AfterApproveAlways means that the table had approval: always when the last layer stopped reading it. AfterRemoval means
 	// that an operator removed a capture whose content digest is unknown, so its rows could return unnoticed. Either flag makes
 	// changed captures need approval, until one is approved.
 	AfterApproveAlways, AfterRemoval bool
-	// AcceptedContent is the Content of the capture that was published when the current rejection or rollback guard began.
+	// AcceptedContent is the content digest (Capture.Content) of the capture that was being served when Rejected
+	// or AfterRollback was set.
 	AcceptedContent string
-	// RefusedFor is the id of a deployment that is still without a capture, because its read found exactly the rejected rows.
+	// RefusedFor is the id of a deployment that is still without a capture, because the leader read the table for it and found
+	// exactly the rejected rows.
 	RefusedFor string
 	// Unrefreshed lists the materialized views that must be refreshed before an erasure is complete, because a read after the
 	// erasure found the same rows as before. RefreshConfirmed means that the operator has confirmed their refresh with

@@ -7,8 +7,8 @@ import (
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
-// A 0.7.0 node stores no changes for the first report of a settings file. To keep all replicas equal, newer nodes must do the
-// same until format.UnappliedSettings is enabled.
+// When a node reports its settings file for the first time, the state machine of 0.7.0 does not store the Changes in that report.
+// To keep all replicas equal, newer nodes must not store them either until format.UnappliedSettings is enabled.
 func TestFirstReportOfAFileHasChangesOnlyFromItsFormatOn(t *testing.T) {
 	for name, test := range map[string]struct {
 		format  uint32

@@ -133,8 +133,9 @@ func (o *objects) walkGraph(ctx context.Context, head, known string) (*history, 
 	return h, h.walk(ctx, maxGraphWalk)
 }
 
-// topological returns head and its newest ancestors that the known commit does not have, children before parents. Commit dates
-// alone cannot order them, because dates have a resolution of one second, and clocks can be wrong.
+// topological returns head and its newest ancestors, children before parents. It omits the commits that are reachable
+// from the head of the caller's graph. Commit dates alone cannot order commits, because dates have a resolution of one
+// second, and clocks can be wrong.
 func (h *history) topological(head plumbing.Hash) (commits []commit) {
 	children := map[plumbing.Hash]int{}
 	for _, n := range h.order {
@@ -161,8 +162,8 @@ func (h *history) topological(head plumbing.Hash) (commits []commit) {
 }
 
 // fingerprint identifies the files of an environment at commit c, given the patterns of its data files. It reads only tree
-// objects, which even a partial clone has. The patterns are hashed too, so a commit whose configuration names other data files
-// never matches a version that was read.
+// objects, which even a partial clone has. The patterns are hashed too, so two fingerprints that were computed with
+// different patterns never match.
 func (o *objects) fingerprint(ctx context.Context, c commit, folders trees, patterns []string, limits Limits) string {
 	root, err := o.root(c.tree)
 	if err != nil {

@@ -13,7 +13,8 @@ import (
 	"testing"
 )
 
-// standInGo replaces go in test.sh. It compiles nothing, and fails each go test after recording its arguments.
+// standInGo is a script that replaces the go command while test.sh runs. For each `go test`, it records the arguments and fails
+// without compiling anything.
 const standInGo = `#!/bin/sh
 case "$1 $2" in
   "test "*) echo "$@" >>"$CALLS"; exit 1 ;;
@@ -22,7 +23,8 @@ esac
 exec "$GO" "$@"
 `
 
-// goTestCalls returns the arguments of each go test in a run of test.sh, in which they all fail.
+// goTestCalls runs test.sh with the argument run, such as "slow", and returns the arguments of each `go test` that the script
+// starts. The stand-in for go makes all of those fail.
 func goTestCalls(t *testing.T, run string) (calls [][]string) {
 	t.Helper()
 	realGo, err := exec.LookPath("go")
@@ -89,7 +91,8 @@ func TestTaggedTestsAreRun(t *testing.T) {
 	}
 }
 
-// The slow run selects its tests by name. Without this check, a renamed slow test would silently move back into .ci/run.
+// `test.sh slow` selects its tests by name. Without this check, a slow test that was renamed would silently drop out of that
+// list, and slow down .ci/run instead.
 func TestSlowRunHasEveryTestThatItNames(t *testing.T) {
 	call := goTestCalls(t, "slow")[0]
 	pattern := call[slices.Index(call, "-run")+1]

@@ -12,7 +12,8 @@ import (
 	"testing"
 )
 
-// standInMake replaces make in the stages of .ci/run and test-release. It records each stage with its seeds, and fails those in FAILING.
+// standInMake is a script that replaces make in the stages of .ci/run and `make test-release`. It records each stage with its
+// seeds, and fails the stages that $FAILING lists.
 const standInMake = `#!/bin/sh
 echo "$2 $3 HONUA_TEST_SEED=$HONUA_TEST_SEED" >>"$CALLS"
 case " $FAILING " in *" $2 "*) exit 2 ;; esac

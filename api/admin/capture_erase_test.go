@@ -94,7 +94,8 @@ func (a erasureAPI) deployLayer(environment string, layer databaseLayer, rows st
 	}}})
 }
 
-// read records a capture for a deployment, or for the active version if owner is empty.
+// read simulates the leader reading table: it records a capture for the deployment whose id is owner, or for the active
+// version if owner is empty.
 func (a erasureAPI) read(environment string, table *capture.Table, owner, rows string) {
 	a.t.Helper()
 	hash := bundle.Digest([]byte(rows))
@@ -192,7 +193,8 @@ func TestErasureCoversItsTableInOtherEnvironments(t *testing.T) {
 	}
 }
 
-// I30. Production reads the same table with another database role, so only the layer's data source shows that the tables match.
+// I30. Production reads the same table with another database role. The erasure must cover production's captures too, because the
+// data sources of both environments name the same database.
 func TestErasureFindsThePresentAndFormerTablesOfALayer(t *testing.T) {
 	const inProduction = "production db:people reading"
 	for name, test := range map[string]struct {
@@ -310,8 +312,8 @@ func TestErasureNeedsItsFormatAndADatabaseLayer(t *testing.T) {
 	wantCode(t, err, codes.NotFound, "UNKNOWN_ENVIRONMENT")
 }
 
-// I30. Production still retains a capture of db:roads from its previous version, which shares a view but no base table
-// with the erased layer.
+// I30. Production's view people_and_roads reads the erased table people, so the erasure covers the view. Production also retains
+// a capture of roads, the view's other base table, which the erasure covers only with allTables.
 func TestErasureCoversSharedBaseTablesAndNamesTheOthers(t *testing.T) {
 	for name, test := range map[string]struct {
 		allTables           bool

@@ -22,8 +22,8 @@ type limitedLayer struct {
 	inEffect bool
 }
 
-// limitedLayers returns the layer of the table active whose id is name, or all its layers if name is the table's own
-// name. active may be nil.
+// limitedLayers returns layers of the captured table in active, which may be nil, together with their change limits. name is
+// either a layer id, which selects that layer, or the table's name, which selects all its layers.
 func limitedLayers(active *capture.Table, name string) (layers []limitedLayer) {
 	if active == nil {
 		return nil

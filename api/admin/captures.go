@@ -115,8 +115,9 @@ func (s *captures) tableMessages(state *fsm.State, env *fsm.Environment) (list [
 	return list
 }
 
-// isOfInterest reports whether to list a table that no layer reads any more. It is listed if it has a retained capture, or a
-// rejection or rollback is still in effect, unless its layers now read it under another name.
+// isOfInterest reports whether to list a table that no layer reads any more. The table is listed if it has a retained capture,
+// or if a rejection or rollback is still in effect. It is not listed if its layers have moved to another captured table, as
+// after a data source is renamed.
 func isOfInterest(state *fsm.State, t *fsm.CapturedTable) bool {
 	retained := t.Previous != nil && state.Capture(t.Previous.CaptureID) != nil && state.Capture(t.Previous.CaptureID).Retained
 	return len(t.Layers) > 0 && (retained || t.Rejected != "" || t.AfterRollback)

@@ -29,7 +29,8 @@ func knownCommits(state *fsm.State, env *fsm.Environment, prefix string) []strin
 	for d := range state.Deployments(env.Name) {
 		consider(d.Commit, d.PreviousCommit)
 	}
-	// If the commit graph is still empty, or the commit is too old to be in it, the plan of a served deployment may list the commit.
+	// If the commit graph is still empty, or the commit is too old to be in it, the commit may still be listed in the plan of the
+	// deployment that delivered it.
 	if len(found) == 0 {
 		if d := broughtBy(state, env, prefix); d != nil {
 			plan, _ := storedPlan(d)

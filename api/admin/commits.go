@@ -14,7 +14,7 @@ const (
 	// defaultCommitWait and maxCommitWait stay below the timeouts of common proxies.
 	defaultCommitWait = 20 * time.Second
 	maxCommitWait     = 30 * time.Second
-	// commitAnswerTime is reserved before the caller's deadline, for the last read and for sending the response.
+	// commitAnswerTime is how long before the caller's deadline a wait ends, to leave time for reading the state and responding.
 	commitAnswerTime = time.Second
 	// laggingPoll is how often lagging nodes are polled. Their own reports reach the leader only once a second.
 	laggingPoll = 100 * time.Millisecond
@@ -115,7 +115,7 @@ func (s *commits) awaitEnvironment(ctx context.Context, known *fsm.Environment, 
 }
 
 func (s *commits) commitAnswer(ctx context.Context, state *fsm.State, env *fsm.Environment, prefix string) (*pb.WaitForCommitResponse, error) {
-	// The reasons quote from visible, so first remove everything that the caller may not see.
+	// The reasons in the answer quote the environment's status, so first remove from it everything that the caller may not see.
 	visible := s.withoutOtherEnvironments(identityOf(ctx), environmentStatus(state, env)).(*pb.Environment)
 	answer := &pb.WaitForCommitResponse{Environment: visible, AppliedIndex: state.Index()}
 	matches := knownCommits(state, env, prefix)

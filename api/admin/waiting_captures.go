@@ -96,7 +96,7 @@ func waitOfTable(state *fsm.State, d *fsm.Deployment, t *fsm.CapturedTable) wait
 	case t.RefusedFor == d.ID:
 		return held("it needs a capture of table %s, which still has rows that were rejected: correct the table, and run %s", t.Name, take)
 	case wasRejected && !state.FormatEnabled(format.TableIdentities):
-		// This format does not record whether the rejected rows are still there.
+		// Before format.TableIdentities, the state does not record whether the table still has the rejected rows.
 		return wait{words: fmt.Sprintf("it needs a capture of table %s, whose last one was rejected: if the table still has "+
 			"those rows, correct it, and run %s", t.Name, take)}
 	}

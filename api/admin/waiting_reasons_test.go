@@ -37,7 +37,8 @@ func TestDeploymentNamesAllThatItWaitsFor(t *testing.T) {
 	}
 }
 
-// A deployment on hold must have no waiting code, because the code would tell clients that it starts when the pause ends.
+// A deployment on hold must have no waiting code. The code for a pause would wrongly tell clients that the deployment starts
+// automatically when the pause ends.
 func TestHoldComesBeforeAPauseAndAGate(t *testing.T) {
 	g, id := atGateAndPaused(t)
 	state := g.Store().State()

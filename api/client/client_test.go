@@ -239,7 +239,8 @@ func TestMessage(t *testing.T) {
 	}
 }
 
-// I3: a request id that the client generated cannot have been sent before, so only such a request is certain to be NotExecuted.
+// I3: without a quorum, the outcome is NotExecuted only if the client generated the request id itself. An id from the caller may
+// have been sent and executed before, so that outcome is Unknown.
 func TestOnlyANewRequestIsNotExecutedWithoutAQuorum(t *testing.T) {
 	released := answer(codes.Unavailable, "no_quorum", "no quorum; nothing was changed, reads go on", map[string]string{"outcome": "not_executed"})
 	node := startNode(t, &fakeNode{approve: func(context.Context, *pb.ApproveDeploymentRequest) (*pb.ApproveDeploymentResponse, error) {

@@ -224,7 +224,7 @@ func (a *attempts) unreachableFor(ctx context.Context) error {
 
 func (a *attempts) failure(reason error) error {
 	failure := &Error{Method: a.call.method, RequestID: a.call.requestID, Reason: reason, Cause: a.last}
-	// Unless the cluster refused the call, nobody has checked whether an earlier call with the same request id was executed (I3).
+	// Unless the cluster refused the call, no node has checked whether an earlier call with the same request id was executed (I3).
 	unresolved := a.call.repeated && !errors.Is(reason, ErrRefused)
 	if a.unknown || unresolved {
 		failure.Outcome = Unknown

@@ -174,7 +174,7 @@ func TestDownloadIsOneQuery(t *testing.T) {
 	}
 }
 
-// I31: when a read loses its snapshot and restarts, the file must keep no rows of the failed attempt.
+// I31: when the data source loses its database snapshot and the download restarts, the file must keep no rows of the failed attempt.
 func TestDownloadStartsAgainAfterALostSnapshot(t *testing.T) {
 	h := townBench(t, nil).handler
 	for losses, wantErr := range map[int]error{maxRestarts: nil, maxRestarts + 1: geo.ErrRestart} {

@@ -18,9 +18,9 @@ const (
 	maxAttempts = 3
 )
 
-// editionsEnabled reports whether every node of the cluster supports editions. A version with Ogc.ConsistentPaging proves that
-// they do, because that setting needs the new configuration dialect. This helps a node that has just restarted, whose state may
-// not show the finished upgrade yet.
+// editionsEnabled reports whether every node of the cluster supports editions. If the served version sets Ogc.ConsistentPaging,
+// they all do, because that setting can be deployed only after every node has been upgraded. This helps a node that has just
+// restarted, whose state may not show the finished upgrade yet.
 func (x *exchange) editionsEnabled() bool {
 	if x.h.config.Upgrading() {
 		return false

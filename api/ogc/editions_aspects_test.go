@@ -14,7 +14,7 @@ import (
 	"github.com/honua-io/honua-gitops/internal/model"
 )
 
-// effect is the expected effect of changing a field on the edition and on the features that readers get.
+// effect is what the test expects to happen to a layer's edition id and to its features when one configuration field changes.
 type effect int
 
 const (

@@ -20,7 +20,7 @@ import (
 
 const townItems = "/ogc/collections/towns/items"
 
-// commit stores a file of the repository, and returns a data source that reads it.
+// commit stores content as if it had been committed to the repository at path, and returns a data source that reads it.
 func (b *bench) commit(kind, path, content string) model.DataSource {
 	b.t.Helper()
 	file := model.DataFile{Path: path, SHA256: fmt.Sprintf("%x", sha256.Sum256([]byte(content))), Size: int64(len(content))}
@@ -70,8 +70,8 @@ func (r response) expect(t *testing.T, status int, control string) response {
 
 const cacheable = "public, max-age=60"
 
-// I31: the links of pinned pages return an error once their edition is replaced, and a reader who starts again
-// gets pinned pages again.
+// I31: the paging links of an edition return an error once that edition is replaced. A client that starts again from the first
+// page gets links that are pinned to the new edition.
 func TestPinnedPagesExpireWithTheirEdition(t *testing.T) {
 	for name, test := range map[string]struct {
 		query   string

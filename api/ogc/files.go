@@ -81,7 +81,8 @@ func (x *exchange) file(ctx context.Context, layer *registry.Layer) {
 	}
 }
 
-// varyOnlyByReader removes the content negotiation headers from Vary, so that a cache stores each file only once.
+// varyOnlyByReader removes the content negotiation headers from Vary, so that a cache stores each file only once. Headers that
+// identify the client, such as Authorization, stay in Vary.
 func (x *exchange) varyOnlyByReader() {
 	header := x.w.Header()
 	rest := strings.TrimPrefix(header.Get("Vary"), varyByFormat)
@@ -182,7 +183,7 @@ func (x *exchange) serveFile(out *transfer, chosen format, content io.ReadSeeker
 // fileKey returns the cache key for the layer's current edition in the chosen format. It fails if the layer's data were removed.
 func fileKey(ctx context.Context, environment string, layer *registry.Layer, chosen format) (filecache.Key, error) {
 	definition := layer.Definition()
-	// Rebuilding a damaged index changes the version, which discards the files built from that index.
+	// layer.Version changes when a damaged index is rebuilt, so files that were built from the damaged index are discarded.
 	variant, err := layer.Version(ctx)
 	if chosen.mediaType == typeGeoPackage {
 		variant += " " + strconv.FormatInt(lastChange(layer).UnixMilli(), 10) + " " + definition.Description

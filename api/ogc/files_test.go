@@ -31,7 +31,7 @@ const townFiles = "/ogc/collections/towns/files/"
 
 var bothFiles = []string{townFiles + "towns.gpkg", townFiles + "towns.parquet"}
 
-// fileBench is a bench that serves the files of editions, and the portal.
+// fileBench returns a test server that also serves the portal, and the GeoPackage and GeoParquet files of editions.
 func fileBench(t *testing.T, change func(*Config)) *bench {
 	t.Helper()
 	folder := t.TempDir()
@@ -63,7 +63,8 @@ func (b *bench) editionFiles() []string {
 	return paths
 }
 
-// countBuilds makes a bench count how often it builds a file. It counts calls of FreeBytes, which every build makes first.
+// countBuilds returns a Config option that counts in builds how often the server builds a file. It counts calls of FreeBytes,
+// which every build makes first.
 func countBuilds(builds *atomic.Int64) func(*Config) {
 	return func(c *Config) {
 		c.FreeBytes = func() int64 {

@@ -19,7 +19,7 @@ const (
 
 // pinning says which page-version the paging links of a response carry.
 type pinning struct {
-	// all is the edition to put in every paging link, or empty. offsets is the version to put in links that page by offset,
+	// all is the edition to put in every paging link, or empty. offsets is the page-version to put in links that page by offset,
 	// because an offset is meaningless once the data change.
 	all, offsets string
 	// optional means that the request has no page-version. Its response starts a series of pinned pages if it has a pinned link.
@@ -46,15 +46,15 @@ func pinnedLayers(m *model.Model) map[string]bool {
 	return pinned
 }
 
-// exemptFromConsistentPaging reports whether a layer changes so often that a slow reader could never finish an edition.
-// capture is nil unless its table is captured.
+// exemptFromConsistentPaging reports whether a layer changes so often that a slow client could never fetch all pages of one
+// edition. capture is nil unless its table is captured.
 func exemptFromConsistentPaging(layer *model.Layer, capture *model.Capture) bool {
 	hasBounds := layer.ChangeLimits != nil && layer.ChangeLimits.Bounds != nil
 	return hasBounds || (capture != nil && capture.Every > 0 && capture.Every < time.Hour)
 }
 
-// choosePinning sets x.pin from the page-version parameter. If this node cannot serve that version, it handles the request
-// itself and returns false.
+// choosePinning sets x.pin from the page-version parameter. If this node cannot serve the requested page-version, it handles the
+// request itself and returns false.
 func (x *exchange) choosePinning(ctx context.Context, layer *registry.Layer) bool {
 	asked, given := x.params.lookup(pageVersionParameter)
 	edition := layer.Edition()

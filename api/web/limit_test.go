@@ -13,7 +13,7 @@ import (
 	"github.com/honua-io/honua-gitops/test/wait"
 )
 
-// fileListener counts the bytes that its connections are given as a bare file, which is what sendfile needs.
+// fileListener counts the bytes that reach its connections' ReadFrom method directly from an *os.File, as sendfile requires.
 type fileListener struct {
 	net.Listener
 

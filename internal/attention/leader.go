@@ -56,7 +56,7 @@ func nameLeader(c Cluster, entries []*pb.AttentionEntry) []*pb.AttentionEntry {
 	return entries
 }
 
-// nameNodesWithoutGit adds to the entry of a failed poll the nodes that got the same error.
+// nameNodesWithoutGit extends entry, which reports a failed poll of Git, with the ids of the nodes that got the same error.
 func nameNodesWithoutGit(c Cluster, entry *pb.AttentionEntry) {
 	isConcerned := func(environment string) bool { return slices.Contains(entry.GetEnvironments(), environment) }
 	for _, n := range c.Nodes {

@@ -13,7 +13,7 @@ import (
 	"github.com/honua-io/honua-gitops/api/admin/admintest"
 )
 
-// export returns the lines of an export whose hashes come from the state machine.
+// export returns the lines of an audit log export. The real state machine computes their hashes.
 func export(t testing.TB) (lines []string) {
 	cluster := admintest.New(t)
 	cluster.Deploy("roads")

@@ -17,8 +17,9 @@ type Erasure struct {
 	NotCovered []*fsm.CapturedTable
 }
 
-// Erasure returns what erasing the subject covers in all environments: every capture that shares a base table with its present
-// or former tables, or with allTables every capture of their databases. When in doubt, it errs on the side of erasing too much.
+// Erasure returns what erasing the subject covers in all environments: every capture that shares a base table with the subject's
+// present or former tables. If allTables is set, it covers every capture from the same databases. When in doubt, it errs on the
+// side of erasing too much.
 func (s *Subject) Erasure(versions *planning.Versions, state *fsm.State, allTables bool) Erasure {
 	origins, relations := s.sources(versions, state)
 	var databases []string
@@ -83,7 +84,7 @@ func (s *Subject) lacksBaseTables() bool {
 	return s.WasCaptured() && !slices.ContainsFunc(s.Records, hasThem)
 }
 
-// ownOrigins returns the origins of a record without those that it has inherited from other tables.
+// ownOrigins returns the origins that name record's own table. It omits those that record has inherited from other tables.
 func ownOrigins(state *fsm.State, record *fsm.CapturedTable) []string {
 	_, table, _ := strings.Cut(record.Name, ":")
 	return slices.DeleteFunc(state.CaptureOrigins(record), func(origin string) bool {

@@ -9,11 +9,13 @@ import (
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
-// I30: an erasure of the table homes must also cover captures that read it with another role, host or spelling.
+// I30: an erasure of the table homes must also cover captures that were taken with another database role, from another host, or
+// with the table's name spelled differently.
 func TestRelationIsTheSameForOtherRolesAndSpellings(t *testing.T) {
 	const usual = "Host=db;Database=gis;Username=web"
 	for name, test := range map[string]struct {
-		// table and connection describe the captured table. erased is the connection string with which homes is erased.
+		// table and connection describe the captured table. erased is the connection string of the data source
+		// whose table homes is erased.
 		table, connection, erased string
 		want                      bool
 	}{
@@ -55,7 +57,8 @@ func (l *lab) erase() {
 	}}})
 }
 
-// I30. The served capture was taken for the first version, so without the erasure a rollback or a restore would choose it.
+// I30. The served capture was taken for the first version, so a rollback or a restore to that version would normally reuse it.
+// After an erasure, it may be reused only if readers would see no more rows or columns than they do now.
 func TestErasedCaptureIsChosenOnlyIfNoAudienceGains(t *testing.T) {
 	for name, test := range map[string]struct {
 		active     version
@@ -84,8 +87,8 @@ func TestErasedCaptureIsChosenOnlyIfNoAudienceGains(t *testing.T) {
 	}
 }
 
-// I30. The capture of the active version lacks the column that the backup's version filters by, so only the backup's own
-// capture could serve the restore.
+// I30. The version in the backup filters by the column status, which the active version's capture lacks. Only the capture in the
+// backup could therefore be used for the restore, and it has been erased.
 func TestRestoreSkipsACaptureThatWasErasedSince(t *testing.T) {
 	l := newErasureLab(t)
 	l.deploy(version{columns: "name", more: `filter: "status = 'open'"`})
@@ -109,7 +112,7 @@ func TestRestoreSkipsACaptureThatTheBackupHasErased(t *testing.T) {
 	l.wantChosen(l.forRestore(old.state()), "")
 }
 
-// I30: if the active version is unknown, there is no proof that readers would not see more than they do now.
+// I30: if the active version is unknown, an erased capture must not be reused, because it might show readers more than they see now.
 func TestErasedCaptureIsNotChosenIfItsAudienceIsUnknown(t *testing.T) {
 	l := newErasureLab(t)
 	l.deploy(version{})

@@ -135,8 +135,8 @@ type Subject struct {
 	// Records has the records of the layer's current and former tables, under all of their names.
 	Records []*fsm.CapturedTable
 
-	// own are the records under which this layer itself was captured. latest is the subset that is not just a predecessor
-	// of another record.
+	// own are the records under which this layer itself was captured, including those of its earlier tables. latest omits the
+	// records that were found only through another record's Predecessors.
 	own, latest []*fsm.CapturedTable
 	// spellings are the names of the layer's tables in the active version, or else in the retained versions.
 	spellings []spelling

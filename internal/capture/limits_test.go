@@ -33,7 +33,7 @@ func TestTableIsLimitedIfAnyLayerIs(t *testing.T) {
 	}
 }
 
-// I29: a limit on a misspelled column would limit nothing.
+// I29: a change limit on a misspelled column would limit nothing, so a capture that lacks the column must not fit the layer.
 func TestCaptureServesOnlyLimitsOnItsColumns(t *testing.T) {
 	for column, want := range map[string]Mismatch{"phone": NoMismatch, "id": NoMismatch, "fone": MissingColumns} {
 		table := tableOf(t, version{limited: true, more: "changeLimits: {columns: {" + column + ": any}}"})

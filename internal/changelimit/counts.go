@@ -43,7 +43,7 @@ type ColumnCount struct {
 	Changed int    `json:"changed"`
 	// Routine are those of Changed in which a date moves forward, or a coordinate follows its geometry.
 	Routine int `json:"routine,omitempty"`
-	// Future counts the Routine changes whose new date is more than a day after the read or the commit.
+	// Future counts the Routine changes whose new date is more than a day after the table was read or the file was committed.
 	Future int `json:"future,omitempty"`
 }
 

@@ -14,7 +14,8 @@ const (
 	fewFeatures = 10
 )
 
-// Load describes the features that a layer shows of one version of its data. It is stored as a part of Counts.
+// Load describes the features that a layer publishes from one capture, or from one commit of its file. It is
+// stored as a part of Counts.
 type Load struct {
 	Features int `json:"features"`
 	// Located counts the features that have a geometry.

@@ -41,8 +41,9 @@ func (u Usage) resizes() bool {
 	return u.Measure == Removed || u.Measure == NetLoss || u.Measure == Added
 }
 
-// raised returns a limit that allows u with 10% to spare. If the current limit is a count, so is the result, unless that count
-// would let more than half of the features be removed, moved or changed. smallest is the layer size for that test.
+// raised returns a limit that allows u with 10% to spare. If the current limit is a count, so is the result, unless that
+// count would let more than half of the features be removed, moved or changed. For that check, the layer's size is taken
+// from the parameter smallest.
 func (u Usage) raised(smallest int) Limit {
 	const step = 5 // percent
 	count := u.Count + (u.Count+9)/10

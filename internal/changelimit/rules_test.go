@@ -60,7 +60,8 @@ func TestUsagesCountDoubtfulFeatures(t *testing.T) {
 		Before: 1000, After: 1000, Compared: true, Removed: 10, Added: 10, Moved: 30, Unrecognized: 5, IDs: 2,
 		Columns: []ColumnCount{{Name: "name", Changed: 40}},
 	}
-	// The expected counts are for removed, added, moved, the ids and the column name, in that order.
+	// The expected counts are for the limits on removed, added and moved features, on changed ids, and on the
+	// column "name", in that order.
 	trusted := []int{10, 10, 30, 2, 40}
 	doubted := []int{15, 15, 40, 2, 55}
 	for name, test := range map[string]struct {

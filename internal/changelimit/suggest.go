@@ -103,7 +103,8 @@ func (l Limits) comeAndGo(changes []Change) bool {
 			resizings++
 		}
 	}
-	// A layer of long-lived features has such loads too, but rarely, so they must be frequent to indicate a feed.
+	// A layer of long-lived features also has loads that replace many features or change its size, but rarely. Such loads
+	// therefore indicate a feed only if they are frequent.
 	return unfit > 1 || (turnovers > 0 && 2*turnovers >= len(changes)) || (resizings > 1 && 3*resizings >= len(changes))
 }
 

@@ -7,7 +7,8 @@ import (
 	"github.com/honua-io/honua-gitops/test/seed"
 )
 
-// step returns a published change of a layer with stable ids, whose extent is always the same box.
+// step returns a published load that removes and adds the given numbers of features, in a layer that had before features. The ids
+// are stable, and the extent never changes.
 func step(before, removed, added int) Change {
 	at := func(features int) *Load {
 		if features == 0 {

@@ -149,8 +149,8 @@ func (j *job) run(ctx context.Context, to destination) (err error) {
 	return j.invalid("every feature has a fault: %v", err)
 }
 
-// surveyRecords scans all JSON files of a layer, and returns a reader that uses the same records path and geometry members for
-// all of them, if it can.
+// surveyRecords scans all JSON files of a layer, and returns a parsing function that uses the same records path and geometry
+// members for all of them, if it can.
 func (j *job) surveyRecords(groups [][]int, to destination) (reader.Func, error) {
 	var survey jsonfile.Survey
 	for _, group := range groups {

@@ -17,7 +17,8 @@ func TestAllJSONFilesOfALayerAreReadInTheSameWay(t *testing.T) {
 	const doors = `"doors":[{"lon":1,"lat":1},{"lon":2,"lat":2}]`
 	for name, test := range map[string]struct {
 		files []string
-		// earlier has the positions that dialect 8 serves, if they differ from the expected positions.
+		// earlier has the positions that are expected before format.DialectSharedDetection, which made all files be read alike.
+		// It is needed only if they differ from positions.
 		positions, earlier string
 		detected, warning  string
 	}{

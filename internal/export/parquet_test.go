@@ -16,8 +16,8 @@ import (
 	"github.com/honua-io/honua-gitops/internal/model"
 )
 
-// madeParquet writes features to a Parquet file and opens it. Like the server, it starts again with a wider
-// column type after a Misfit.
+// madeParquet writes features to a Parquet file and opens it. Like the server, it starts again with a wider column type if a
+// value does not fit its column (a Misfit error).
 func madeParquet(t *testing.T, l Layer, features ...string) *parquet.File {
 	t.Helper()
 	var out bytes.Buffer

@@ -116,8 +116,8 @@ func (a *advisor) ownLimits() changelimit.Limits {
 	return own
 }
 
-// changes converts the records to the input of Limits.Suggest. It marks the loads that pass only if the layer states
-// removed or bounds.
+// changes converts the records to the input of Limits.Suggest. It marks the loads that pass only if the layer sets
+// changeLimits.removed or changeLimits.bounds.
 func (a *advisor) changes() []changelimit.Change {
 	own := a.ownLimits()
 	movesFreely := own.Expects.MostMoved || own.Moved != ""

@@ -81,7 +81,8 @@ func (r Request) lastCapturesNote(layers []*model.Layer, hadLimits bool) string 
 	return ". The last capture of " + ListNames(wouldWait) + " would have waited: see honua capture list LAYER, and set changeLimits"
 }
 
-// ReviewsLastCaptures reports whether the plan between two models compares the last captures again, which can take long.
+// ReviewsLastCaptures reports whether planning the change from before to after checks the layers' last captures against new
+// change limits. That compares the captures again, which can take long.
 func ReviewsLastCaptures(before, after *model.Model) bool {
 	return len(newlyLimited(before, after))+len(gainingNewestRules(before, after)) > 0
 }

@@ -29,9 +29,9 @@ func (r Request) judgeLosses(changes []catalog.LayerData) {
 
 // hasOwnLossRule reports whether the policy states removedFeaturesRisk, which then replaces the sign count-dropped.
 //
-// Before dialect 9, a normalised policy omits the rule if it equals the default. Such a rule is therefore looked up in
-// the new commit's policy file. It counts at once, because stating the default does not appear in a plan, so nobody
-// could approve it first.
+// Before dialect 9, a normalised policy omits the rule if it equals the default. Such a rule is therefore looked up in the
+// new commit's policy file. That rule takes effect with the same commit, because a plan does not show it as a change, so
+// nobody could approve it first.
 func (r Request) hasOwnLossRule() bool {
 	return statesLossRule(r.policyOf(r.Before)) || statesDefaultLossRule(r.After.PolicyFile.For(r.Environment))
 }
@@ -47,9 +47,9 @@ func statesDefaultLossRule(entry *policy.Override) bool {
 	return entry != nil && entry.RemovedFeaturesRisk != nil && entry.RemovedFeaturesRisk.IsDefault()
 }
 
-// WithStatedLossRule returns the policy normalised in the form that dialect 9 stores. That form keeps removedFeaturesRisk
-// if entry states it, even with the default value. The difference matters, because a layer's limits replace the default
-// rule, but not a stated one.
+// WithStatedLossRule converts a normalised policy to the form that versions store from format.DialectOneLossRule on. That form
+// keeps removedFeaturesRisk if entry states it, even with the default value. The difference matters, because a layer's limits
+// replace the default rule, but not a stated one.
 func WithStatedLossRule(normalised []byte, entry *policy.Override) []byte {
 	if !statesDefaultLossRule(entry) {
 		return normalised

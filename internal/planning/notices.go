@@ -27,9 +27,14 @@ func NewNotices(state *fsm.State, versions *Versions, visible func(environment s
 	return &Notices{state: state, versions: versions, visible: visible}
 }
 
-// Of returns the notices for the waiting deployment d. They tell approvers that its data are already public elsewhere, that
-// data which it withdraws stay public while it waits, that data could not be searched for contact details, or that a rollback
-// could serve the same files at once. Notices are informational, and never remove the need for approval.
+// Of returns the notices for the waiting deployment d. Each tells approvers one of the following:
+//
+//   - The data that d publishes are already public in another environment.
+//   - Data that d withdraws stay public while d waits.
+//   - Some data could not be searched for contact details.
+//   - A rollback could serve the same files at once.
+//
+// Notices are informational, and never remove the need for approval.
 func (n *Notices) Of(d *fsm.Deployment) (found []health.Finding) {
 	env := n.state.Environment(d.Environment)
 	if env == nil || !d.State.Waiting() {

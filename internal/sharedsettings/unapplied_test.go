@@ -7,7 +7,8 @@ import (
 	"github.com/honua-io/honua-gitops/internal/format"
 )
 
-// A 0.7.0 leader would mistake the recorded key for an edit of the file, and apply it to the shared settings.
+// A node's settings file has a key that differs from the cluster's settings, and that does not take effect. Before
+// format.UnappliedSettings the key must not be recorded, because a 0.7.0 leader would mistake it for an edit and apply it.
 func TestUnappliedKeyIsRecordedOnlyFromItsFormatOn(t *testing.T) {
 	for enabled, want := range map[uint32]bool{format.SettingsByKey: false, format.UnappliedSettings: true} {
 		node := admintest.New(t)

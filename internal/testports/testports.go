@@ -82,7 +82,7 @@ func Listen(t testing.TB) net.Listener {
 	return listener
 }
 
-// Port returns the block's port number i. It panics unless 0 <= i < Size.
+// Port returns the port at index i of the block. It panics unless 0 <= i < Size.
 func (b *Block) Port(i int) int {
 	if i < 0 || i >= Size {
 		panic("testports: a block has no port " + strconv.Itoa(i))

@@ -57,7 +57,8 @@ func replacedGuards(before, after changelimit.Set) (effects []string) {
 			effects = append(effects, "the limit moved replaces the sign "+model.SignMostMoved)
 		}
 	}
-	// Add this only if the layer already stated removed. Otherwise it has one of the reasons above, whose wording must not change.
+	// Add this only if the layer already had a limit on removed features. Otherwise one of the messages above already applies,
+	// and their wording must not change.
 	if after.ReplacesLossRule() && !before.ReplacesLossRule() && before.StatesRemoved() {
 		effects = append(effects, "from now on the limit removed also replaces the policy's default rule, which holds the loss of more than half of the features")
 	}

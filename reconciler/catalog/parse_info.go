@@ -161,7 +161,8 @@ func (p *parser) contact(v value) *datasetinfo.Contact {
 // internationalPhone matches a phone number as the schema of OGC API - Records requires it.
 var internationalPhone = lazyregexp.New(`^\+[1-9]\d{3,14}$`)
 
-// checkContact warns of a contact that is served as written, but that strict clients may refuse.
+// checkContact warns if a contact is not valid in OGC API - Records. Honua still serves it as written, but
+// strict clients may refuse it.
 func checkContact(v value, c datasetinfo.Contact) {
 	if c.Name == "" && c.Organization == "" {
 		v.warn(model.CodeMissing, "needs a name or an organization to be valid in OGC API - Records")

@@ -100,8 +100,8 @@ func (p *parser) property(v value, rules columnRules) model.Property {
 	return property
 }
 
-// describeProperty reads the description of a column. If the description is null or empty, the key is stored in p.Extra, as in
-// the dialects that do not know it.
+// describeProperty reads the description of a column. If the description is null or empty, the key is stored in p.Extra, as it is
+// by earlier releases, which do not know the key.
 func describeProperty(p *model.Property, v value) {
 	if v.kind() != kindNull {
 		p.Description = optionalText(v)

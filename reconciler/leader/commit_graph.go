@@ -28,7 +28,7 @@ func (w *BranchWatcher) graphRequest(state *fsm.State, environment, head string)
 
 // needsGraph reports whether head must be read again just to update the commit graph, although it has already been processed.
 // That happens after an upgrade, or if the previous leader failed before it recorded the graph. Each graphStep is tried only
-// once, because a read may return no graph, and would then be repeated forever.
+// once, because reading the commit from Git may yield no graph, and would then be repeated forever.
 func (w *BranchWatcher) needsGraph(state *fsm.State, environment, head string) bool {
 	request := w.graphRequest(state, environment, head)
 	if !request.Wanted {
@@ -38,7 +38,7 @@ func (w *BranchWatcher) needsGraph(state *fsm.State, environment, head string) b
 	return w.graphSteps[environment] != graphStep{request.Known, head}
 }
 
-// graphValue returns the commits that were read for found as a message for RecordCommits, or nil if there are none.
+// graphValue converts the commit graph in found to a message for the RecordCommits command. It returns nil if found has no commits.
 func graphValue(found Finding) *pb.CommitGraphValue {
 	if found.Reading == nil || found.Reading.Graph == nil || len(found.Reading.Graph.Commits) == 0 {
 		return nil
@@ -51,8 +51,8 @@ func graphValue(found Finding) *pb.CommitGraphValue {
 	return value
 }
 
-// graphQueue has the graphs that wait to be recorded, in the order of their reads. No decision depends on them, so they do
-// not go through the planner.
+// graphQueue has the commit graphs that wait to be recorded, in the order in which they were read from Git. No deployment
+// decision depends on them, so they do not go through the planner.
 type graphQueue struct {
 	mu      sync.Mutex
 	waiting []*pb.CommitGraphValue

@@ -195,8 +195,9 @@ func TestWarningsAreBounded(t *testing.T) {
 	}
 }
 
-// Dialect 9 stores removedFeaturesRisk even if it equals the default, which changes the digest. That must happen only with the
-// next commit that changes the files, and not through the upgrade alone.
+// From format.DialectOneLossRule on, a version's stored policy keeps removedFeaturesRisk even if it equals the default, which
+// changes the version's digest. An upgrade alone must not change that digest. The key is stored only with the next commit that
+// changes the environment's files.
 func TestStatedDefaultLossRuleIsStoredFromTheNextChangeOn(t *testing.T) {
 	commit := func(trees int) *gitsync.Reading {
 		reading := treesOf("c1", trees)

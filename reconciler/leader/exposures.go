@@ -5,8 +5,8 @@ import (
 	"github.com/honua-io/honua-gitops/internal/model"
 )
 
-// exposures returns the warnings of model.Model.Exposures that after has and before does not. It checks after both by itself
-// and against what the other environments serve. before may be nil.
+// exposures returns the warnings about exposed private data (see model.Model.Exposures) that are new in the model after. It
+// checks that model both by itself and against what the other environments serve. before may be nil.
 func (w *BranchWatcher) exposures(state *fsm.State, before, after *model.Model) []model.Problem {
 	var served, following []*model.Model
 	hasPrivate := after.FirstPrivateLayer() != nil

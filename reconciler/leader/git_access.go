@@ -164,7 +164,7 @@ func (c Config) tryRepository(ctx context.Context, branch string, fetch bool) (f
 	return fetched, err
 }
 
-// noDataFiles keeps a read from downloading anything but the configuration.
+// noDataFiles selects no data files, so that fetching a commit downloads only its configuration.
 type noDataFiles struct{}
 
 func (noDataFiles) Select(string, []gitsync.File) gitsync.Selection { return gitsync.Selection{} }

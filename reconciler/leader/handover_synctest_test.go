@@ -20,8 +20,8 @@ import (
 	"github.com/honua-io/honua-gitops/test/wait"
 )
 
-// gitLab runs the Leader of three nodes on one shared state. Each node has its own access to Git, which a test can break. Node
-// "a" is the leader.
+// gitLab is a test fixture with three nodes, each with its own Leader value, that share one state. Each node has its own access
+// to Git, which a test can break. Node "a" is the leader.
 type gitLab struct {
 	*fakes
 	halves map[string]*Leader
@@ -145,7 +145,7 @@ func (g *gitLab) withoutGit() (nodes []string) {
 	return nodes
 }
 
-// inGitLab runs a test once the first commit is deployed, just before the second poll.
+// inGitLab sets up a gitLab, and runs test once the first commit is deployed, just before the leader polls Git for the second time.
 func inGitLab(t *testing.T, adjust func(*Config), test func(*testing.T, *gitLab)) {
 	synctest.Test(t, func(t *testing.T) {
 		g := &gitLab{fakes: &fakes{rig: newRig(t), head: "c1", text: emptyCatalog}, halves: map[string]*Leader{}, ways: map[string]*gitWay{}}

@@ -51,7 +51,7 @@ func (p *poller) Found(ctx context.Context, c *Candidate) {
 	p.tell(ctx, func() { p.planner.Found([]*Candidate{c}) })
 }
 
-// judged logs and traces the result of a read, and queues its commits for the commit graph.
+// judged logs and traces the result of reading a commit from Git, and queues the commit graph that came with it.
 func (p *poller) judged(ctx context.Context, found Finding, begun, ended time.Time) {
 	if ctx.Err() == nil {
 		p.announceFinding(ctx, found)

@@ -16,7 +16,8 @@ import (
 	"github.com/honua-io/honua-gitops/test/harness"
 )
 
-// randomHistory is a cluster whose branch gets random commits. Git is the oracle for what is served.
+// randomHistory is a cluster whose branch gets random commits. The test asks Git itself which commits the
+// cluster should report as served.
 type randomHistory struct {
 	*harness.Cluster
 	t      *testing.T
@@ -29,7 +30,8 @@ type randomHistory struct {
 
 const (
 	historyEnvironment = "development"
-	// historyData is a data file outside the environment's folder. Its folder also holds a file that no layer refers to.
+	// historyData is a data file outside the environment's folder. The test also changes another file in data/,
+	// to which no layer refers.
 	historyData = "data/places.geojson"
 )
 
@@ -69,7 +71,8 @@ func (h *randomHistory) emptyCommits(count int) {
 	}
 }
 
-// commits adds a batch of random commits. It chooses among only a few contents, so that different commits often have the same files.
+// commits adds a batch of random commits. It chooses among only a few file contents, so that different commits
+// often have the same files.
 func (h *randomHistory) commits() {
 	for range 1 + h.random.IntN(4) {
 		switch h.random.IntN(6) {

@@ -58,7 +58,8 @@ func (r *tableRun) compareRowCounts(ctx context.Context) error {
 	return r.compareWithRelease(ctx)
 }
 
-// compareWithRelease records the CPU time of capturing the same load with this build and with 0.8.0, which does not hash the rows.
+// compareWithRelease records the CPU time of capturing the same load with this build and with 0.8.0, which computes no
+// digest of the captured rows.
 func (r *tableRun) compareWithRelease(ctx context.Context) error {
 	folder, err := released.Prepare(released.Eighth)
 	if err != nil {

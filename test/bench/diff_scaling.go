@@ -25,8 +25,8 @@ type diffRun struct {
 	args         []string
 }
 
-// diffScaling measures the CPU time of `honua diff` as three kinds of ratio: JSON records against GeoJSON, this build against
-// 0.8.0, and a tenfold input against the original one.
+// diffScaling compares the CPU time of `honua diff` in three ways: JSON records against GeoJSON, this build against 0.8.0, and
+// each input against one that is ten times as large.
 func diffScaling(ctx context.Context, b *bench) error {
 	defer os.RemoveAll(b.scratch)
 	prepare := func(name string, input diffInput, size int) (diffRun, error) {

@@ -24,7 +24,7 @@ const (
 	repeatFor = 2 * time.Second
 )
 
-// editions measures the files of an edition and its pinned pages, on one node.
+// editions measures, on one node, how fast clients can download a layer's edition as files, and page through it with page-version.
 func editions(ctx context.Context, b *bench) error {
 	r, err := newParcelRepository(ctx, b, "editions")
 	if err != nil {
@@ -86,7 +86,7 @@ func (b *bench) firstFiles(ctx context.Context, c *running, source string) error
 	return nil
 }
 
-// peakMemory samples largestMemory while work runs, and returns the highest value.
+// peakMemory samples the memory use of the nodes while work runs, and returns the highest value of any node, in megabytes.
 func (c *running) peakMemory(ctx context.Context, work func() error) (peak float64, err error) {
 	ctx, stop := context.WithCancel(ctx)
 	var sampler sync.WaitGroup

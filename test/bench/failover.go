@@ -77,7 +77,7 @@ func (b *bench) smallRelease(ctx context.Context, commit string, pollSeconds int
 	return earlier.small(ctx, pollSeconds)
 }
 
-// withRelease returns a bench that starts the binary of a released commit, in a folder of its own.
+// withRelease returns a copy of b that runs the honua binary of the release at commit, and has its own scratch folder.
 func (b *bench) withRelease(commit string) (*bench, error) {
 	release, err := released.Prepare(commit)
 	if err != nil {

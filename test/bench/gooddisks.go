@@ -14,8 +14,8 @@ import (
 // idleSample is the length of one measurement of idle CPU time.
 const idleSample = 20 * time.Second
 
-// goodDisks checks that monitoring the leader and the disks costs nothing while they are healthy. It alternates its measurements
-// with those of 0.8.0 and etcd.
+// goodDisks checks that monitoring the leader and the disks costs nothing while they are healthy. It measures this build,
+// release 0.8.0 and etcd in turn.
 func goodDisks(ctx context.Context, b *bench) error {
 	if err := b.writesBesideRelease(ctx); err != nil {
 		return err
@@ -83,7 +83,7 @@ func (b *bench) lossesOnGoodDisks(ctx context.Context, name string, signal sysca
 	return nil
 }
 
-// writesBesideRelease measures the median time of a write, from one client and from many.
+// writesBesideRelease compares this build's median latency of a write request with that of 0.8.0, for one client and for many.
 func (b *bench) writesBesideRelease(ctx context.Context) error {
 	earlier, err := b.withRelease(released.Eighth)
 	if err != nil {

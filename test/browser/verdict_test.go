@@ -167,7 +167,8 @@ func TestNewLayerListsEveryColumn(t *testing.T) {
 	p.await("the plan's line, uncut", "document.querySelector('.changes').innerText.includes('column_090')")
 }
 
-// The review of a first deployment starts with its layers. The review of a change to a few values starts with those values.
+// In the console, the review page of a first deployment lists the new layers first. If a deployment changes only a few values,
+// the page shows those values without scrolling.
 func TestReviewStartsWithWhatMatters(t *testing.T) {
 	c := harness.Start(t, harness.Options{Nodes: 1, Environments: []string{"production"}, Policies: approved, Idle: true})
 	c.Repo.Write("environments/production/appsettings.json", `{"ResponseCaching": {"Enabled": true}}`)
@@ -222,7 +223,8 @@ func TestConfirmationGroupsReasonsAndNamesUnopenedLayers(t *testing.T) {
 	p.await("no unopened layer", `document.querySelector('dialog')?.innerText.includes('not opened') === false`)
 }
 
-// The warning about a phone number must be shown even though another layer is selected, and another reason has a higher risk.
+// The console must warn about a phone number in the layer valves, even though the page has the layer hydrants selected, and the
+// plan has another reason with a higher risk.
 func TestContactDetailsOfEveryLayerAreAboveTheMapAndInTheConfirmation(t *testing.T) {
 	c := startApproved(t, 1)
 	commit := func(valves string) string {

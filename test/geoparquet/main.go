@@ -21,7 +21,8 @@ type table struct {
 	Columns []column        `json:"columns"`
 }
 
-// column has the values of all rows. Dates and timestamps are in RFC 3339, and binary values in hexadecimal.
+// column describes one Parquet column, with its value in every row. Dates and timestamps are in RFC 3339, and
+// binary values in hexadecimal.
 type column struct {
 	Name     string `json:"name"`
 	Type     string `json:"type"`

@@ -8,7 +8,7 @@ import (
 	"github.com/honua-io/honua-gitops/internal/testports"
 )
 
-// The layout of a cluster in its block of ports.
+// These constants divide a cluster's block of reserved ports among its nodes.
 const (
 	portsPerNode = 10
 	maxNodes     = 9

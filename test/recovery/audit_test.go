@@ -35,7 +35,7 @@ func wantText(t *testing.T, text string, parts ...string) {
 	}
 }
 
-// I16: an append either leaves the archive with every record, or fails without changing it.
+// I16: `honua audit export --append` either leaves the archive file with every audit record, or fails without changing the file.
 func TestAuditArchiveAcrossRestores(t *testing.T) {
 	t.Parallel()
 	c := harness.Start(t, harness.Options{Nodes: 1})
@@ -76,7 +76,8 @@ func TestAuditArchiveAcrossRestores(t *testing.T) {
 	wantText(t, readFile(t, archive), "after the backup", "before the restore", "the first restore", "after the restore")
 	c.CLI("audit", "export", "--append", archive, "-e", "development").Expect(t, 1)
 
-	// A new cluster that is restored from the backup can continue an archive that ended before the backup, but not a later one.
+	// A new cluster that is restored from the backup can append to an archive that ends before the backup was taken. It must
+	// refuse an archive that has later records.
 	replacement := harness.Start(t, harness.Options{Nodes: 1, Unready: true, Adjust: func(_ *harness.Node, s harness.Section) {
 		s["GitOps"].(harness.Section)["StartPaused"] = true
 	}})

@@ -46,8 +46,8 @@ func Count(all int) int {
 	return all
 }
 
-// Run runs Count(runs) numbered subtests, each with its own random generator, and stops at the first that fails.
-// The logged command repeats the whole test, because runs may share state, or be checked together.
+// Run runs Count(runs) numbered subtests, each with its own random generator, and stops at the first that fails. It logs a
+// command that repeats all subtests and not just the failed one, because subtests may share state, or be checked together.
 func Run(t *testing.T, runs int, test func(t *testing.T, random *rand.Rand)) {
 	t.Helper()
 	seed := Get(t)

@@ -81,8 +81,8 @@ func pauseWithClient(t *testing.T, n *harness.Node, reason string) (claims []cla
 	return claims
 }
 
-// pauseWithGRPC interprets errors as the API reference says: the outcome not_executed covers only that one call, whereas decided
-// covers every call with the request id.
+// pauseWithGRPC is a caller that uses plain gRPC, and interprets the metadata of errors as the API reference says.
+// outcome=not_executed means that this one call was not executed. decided=true means that no call with this request id was.
 func pauseWithGRPC(t *testing.T, n *harness.Node, reason string) (claims []claim) {
 	request := &pb.PauseEnvironmentRequest{Environment: "development", Reason: reason, RequestId: client.NewRequestID(time.Now())}
 	conn, err := n.Conn()
@@ -106,7 +106,7 @@ func pauseWithGRPC(t *testing.T, n *harness.Node, reason string) (claims []claim
 	return claims
 }
 
-// writeStep makes the leader fail at one step of its next write. undo ends the fault.
+// writeStep makes the leader fail at one step of replicating its next command. undo ends the fault.
 type writeStep func(t *testing.T, leader *harness.Node) (undo func())
 
 func failpointOf(n *harness.Node) string { return filepath.Join(n.Dir, "failpoint") }
@@ -119,8 +119,8 @@ func killedAt(window failpoint.Window) writeStep {
 	}
 }
 
-// onLog injects effect into a system call on the leader's Raft log. It also delays the call, so that the followers
-// store the entry first.
+// onLog uses strace to inject a fault (effect) into the given system call on the leader's Raft log file. It also delays the call,
+// so that the followers store the entry first.
 func onLog(call, effect string) writeStep {
 	return func(t *testing.T, leader *harness.Node) func() {
 		fault := faults.Fault{Calls: call, Path: filepath.Join(leader.Dir, "cluster", "raft.db"), Effect: effect + ":delay_enter=200ms"}

@@ -8,8 +8,8 @@ import (
 	"github.com/honua-io/honua-gitops/internal/geo/wkb"
 )
 
-// recordLeftovers adds the parts of feature f that are not served to the remainder: the values that the reader skipped, and the
-// parts of the geometry that the index does not store. altered means that the geometry was repaired or dropped.
+// recordLeftovers adds the parts of feature f that are not served to the remainder: the values that the file parser skipped, and
+// the parts of the geometry that the index does not store. altered means that the geometry was repaired or dropped.
 func (w *Writer) recordLeftovers(f *reader.Feature, altered bool) {
 	if w.options.Remainder == nil {
 		return

@@ -25,7 +25,8 @@ func (r *Result) FirstContacts(ctx context.Context) Evidence {
 	search := newContactSearch(m.next.Side)
 	search.visit(ctx, m.next.rowsOf(m.next.unpaired))
 
-	// In paired features, only the columns that changed or that are newly published as text can have new values.
+	// In features that exist in both versions, new contact details can only be in columns that changed, or that were not
+	// published as text before.
 	wasText := newContactSearch(m.old.Side).open
 	wasText[m.old.idName()] = wasText[m.old.idName()] || m.old.HasIDs
 	isNew := func(name string) bool {

@@ -27,7 +27,8 @@ type reading struct {
 	at    [][2]float64
 }
 
-// side returns twenty wells. The first has the position of r, and the value of r in a column of the type columnType.
+// side returns one version of a layer with twenty wells, whose column "value" has the type columnType. The first well takes its
+// position and its value from r.
 func (r reading) side(columnType string) Side {
 	features := wells(20)
 	for _, f := range features {
@@ -40,7 +41,8 @@ func (r reading) side(columnType string) Side {
 	return s
 }
 
-// I29: change limits ignore routine changes, so no other change may be classified as routine.
+// I29: change limits ignore routine changes, which are dates that move forward and coordinates that follow their geometry. No
+// other change may be classified as routine.
 func TestOnlyLaterDatesAndFollowingCoordinatesAreRoutine(t *testing.T) {
 	here := [][2]float64{{7, 47}}
 	there := [][2]float64{{7.5, 47.5}}

@@ -9,7 +9,7 @@ import (
 	"github.com/honua-io/honua-gitops/internal/model"
 )
 
-// raises reports whether the change from before to after has the sign code in the given dialect.
+// raises reports whether comparing before with after finds the sign of a broken export that code names, under the rules of dialect.
 func raises(t *testing.T, code string, dialect model.Dialect, before, after Side) bool {
 	t.Helper()
 	after.Table = dialectTable{after.Table, dialect}

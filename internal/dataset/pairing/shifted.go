@@ -45,7 +45,7 @@ func (s *evenSample) add(i int32) {
 
 // inflow counts the values that one column takes from another.
 type inflow struct {
-	// count is the number of values taken. moved is how many of them are no longer in their original column.
+	// count is the number of values that came from the other column. moved is how many of them are no longer in that column.
 	count, moved int
 	distinct     []uint64 // up to minShiftedValues hashes
 }

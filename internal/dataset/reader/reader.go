@@ -78,7 +78,7 @@ type Options struct {
 	SRID int
 	// Types are the types that the layer lists, by column. They win over detected ones, if the values fit.
 	Types map[string]string
-	// Epochs has the columns that the importer converts to dates. A reader passes their values on as they are written.
+	// Epochs has the columns that the importer converts to dates. The parser of a file format passes their values on unconverted.
 	Epochs map[string]Epoch `json:",omitempty"`
 	// Records is the path of the records in a JSON file.
 	Records string `json:",omitempty"`
@@ -175,7 +175,7 @@ type Feature struct {
 	Flaws []string
 	// Defects are those that the reader found.
 	Defects Defect
-	// Leftovers are the values that the reader left out. They are ignored unless Input.Remainder is set.
+	// Leftovers are the values of this feature that the file's parser left out. They are ignored unless Input.Remainder is set.
 	Leftovers []remainder.Leftover
 }
 

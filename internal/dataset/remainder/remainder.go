@@ -2,8 +2,8 @@
 // that too. Examples are the members beside a list of records, the notes above a CSV header, and a position that cannot
 // be read.
 //
-// Readers and the importer record everything that they do not pass on, without filtering. It is up to the comparison to ignore
-// differences that do not matter.
+// The file parsers and the importer record everything that they do not pass on, without filtering. It is up to the comparison to
+// ignore differences that do not matter.
 package remainder
 
 import (

@@ -39,7 +39,7 @@ func (b *blob) open() (*os.File, error) {
 	return file, nil
 }
 
-// attach registers the reader of an entry's blob. The caller holds the lock.
+// attach registers r as a reader of e's cached file. The caller holds c.mu.
 func (c *Cache) attach(r *Reader, e *entry) {
 	r.Info = e.info
 	r.entry = e

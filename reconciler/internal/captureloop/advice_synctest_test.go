@@ -61,7 +61,7 @@ func (c *cluster) review() []catalog.Suggestion {
 	return plan.Suggestions
 }
 
-// listed returns the suggestions that capture list prints.
+// listed returns the suggestions that `honua capture list` prints for layer "a".
 func (c *cluster) listed() []catalog.Suggestion {
 	state := c.store.State()
 	tables, err := capture.Active(c.versions, state, c.environment())

@@ -61,7 +61,7 @@ type version struct {
 	legacy bool
 	// ownLimits is the value of changeLimits for layer "a" only, or "".
 	ownLimits string
-	// released puts the version in the dialect of 0.8.0.
+	// released makes the version use the configuration rules (dialect) of release 0.8.0.
 	released bool
 	// private restricts the layers to the readers of their service.
 	private bool
@@ -71,7 +71,7 @@ type version struct {
 	swapped bool
 	// check is a check of both layers, as JSON, or "".
 	check string
-	// expected is a sign that both layers expect, or "".
+	// expected is the code of a sign of a broken export that both layers list in expectedChanges, or "".
 	expected string
 	// projected gives the layers another CRS than WGS 84.
 	projected bool
@@ -167,7 +167,7 @@ func (v version) files(environment string) []catalog.File {
 	}
 }
 
-// serialOf returns the serial of the version that layer belongs to. The tests store the serial in the layer's title.
+// serialOf returns the serial number of the test version that layer belongs to. The tests store that number in the layer's title.
 func serialOf(layer *model.Layer) int {
 	serial, _ := strconv.Atoi(layer.Title)
 	return serial
@@ -558,7 +558,7 @@ func (c *cluster) backup() []byte {
 
 func (c *cluster) restore(file []byte) fsm.Result { return c.restoreWith(file, &pb.RestoreBackup{}) }
 
-// restoreWithoutCaptures does what the admin API does for --without-captures.
+// restoreWithoutCaptures restores the backup in file without its captures, as the admin API does for --without-captures.
 func (c *cluster) restoreWithoutCaptures(file []byte) fsm.Result {
 	saved, err := fsm.ReadSnapshot(bytes.NewReader(file))
 	c.must(err)

@@ -78,7 +78,8 @@ func (l *layerComparison) chooseBase() {
 	}
 }
 
-// repeatsServedRows reports whether a read for the active version has found the served rows, possibly in another layout.
+// repeatsServedRows reports whether the table was read for the active version, and still has the rows of the served capture. The
+// layout of the file may differ.
 func (l *layerComparison) repeatsServedRows() bool {
 	return l.on.owner == "" && l.rows.upgrades(l.served, l.layer)
 }

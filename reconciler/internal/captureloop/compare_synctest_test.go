@@ -60,9 +60,9 @@ func TestCommitPublishesNoUnlistedColumnWithoutApproval(t *testing.T) {
 	}
 }
 
-// I30: a filter on the id can hide a feature without a new read only if the capture stores the id as a property. Versions in
-// the dialect of 0.7.0 must not store it, because the extra column would change the file hashes by which their rejected
-// captures are recognised.
+// I30: a capture stores each id as a property too, so that a later filter on the id can hide a feature without a new capture.
+// Versions that 0.7.0 deployed (legacy) must not store that extra column. It would change the file hashes by which their
+// rejected captures are recognised.
 func TestOnlyVersionsWithLimitsCaptureIDsAsProperties(t *testing.T) {
 	for _, legacy := range []bool{false, true} {
 		inCluster(t, func(c *cluster) {

@@ -9,7 +9,7 @@ import (
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
-// withPhones returns a hundred places. The places with the given ids have a phone number in their name.
+// withPhones returns a hundred table rows. The rows with the given ids have a phone number in their name.
 func withPhones(ids ...int) []row {
 	rows := places(100)
 	for _, id := range ids {
@@ -79,7 +79,8 @@ func TestCaptureOfADeploymentAwaitsItsOwnApprovalForContactDetails(t *testing.T)
 	}
 }
 
-// I30: if a read finds the rows that readers had before a rollback, their contact details need no second approval.
+// I30: a rollback brings back an older capture, and the leader then captures the table again. The phone number that it finds was
+// approved before the rollback, so it needs no second approval.
 func TestContactDetailsFromBeforeARollbackAreNoSign(t *testing.T) {
 	inCluster(t, func(c *cluster) {
 		c.deploy(version{serial: 1, capture: `{}`})

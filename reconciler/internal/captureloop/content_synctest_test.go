@@ -11,8 +11,8 @@ import (
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
-// A decision is made about one capture file, but must still apply when a later read writes the same rows to a file
-// with different bytes.
+// A decision such as a rejection is made about one capture file. It must still apply when a later capture has the same rows in a
+// file with different bytes.
 func TestDecisionsHoldForTheSameRowsInOtherBytes(t *testing.T) {
 	rewrites := map[string]struct{ wasVersion2, version2, recompress bool }{
 		"another compression": {recompress: true},
@@ -96,7 +96,8 @@ func TestDecisionsHoldForTheSameRowsInOtherBytes(t *testing.T) {
 	}
 }
 
-// removeFirstCapture publishes places(99) in table "a" in place of places(100), and then removes the file of the old capture.
+// removeFirstCapture publishes a second capture of table "a", with 99 instead of 100 rows. It then removes the first capture's
+// file, as `honua data remove` does.
 func (c *cluster) removeFirstCapture() {
 	c.t.Helper()
 	removed := c.published("a").SHA256
@@ -104,8 +105,8 @@ func (c *cluster) removeFirstCapture() {
 	c.must(c.ask("ann", &pb.RemoveData{Sha256: removed, Reason: "personal data"}).Err())
 }
 
-// upgradeFrom runs test once for each earlier format that has captures. The upgrade function that it passes to test enables the
-// newest format, and also changes the compression level of later reads.
+// upgradeFrom runs test once for each earlier state format that supports captures. test receives an upgrade function, which
+// enables the newest format and changes the compression level of later captures.
 func upgradeFrom(t *testing.T, test func(c *cluster, upgrade func())) {
 	t.Helper()
 	for _, earlier := range []uint32{format.Captures, format.Erasures} {
@@ -178,7 +179,8 @@ func TestRollbackOfAnEarlierReleaseOutlivesItsLayer(t *testing.T) {
 	})
 }
 
-// I30: the table's record was dropped before the upgrade, so only the backup still has it.
+// I30: the cluster forgot the table before the upgrade, so only the backup knows it. The restored capture may have rows that were
+// deleted since, so the table must be captured again.
 func TestRestoreOfAForgottenTableReadsItAgain(t *testing.T) {
 	upgradeFrom(t, func(c *cluster, upgrade func()) {
 		backup := c.backup()
@@ -191,7 +193,8 @@ func TestRestoreOfAForgottenTableReadsItAgain(t *testing.T) {
 	})
 }
 
-// I30: a capture from before format 9 has no base tables, so it could be a view of the erased table.
+// I30: a capture that was taken before the upgrade does not record its base tables. It could come from a view of the erased
+// table, so the erasure must cover it.
 func TestErasureCoversTheOlderCapturesOfItsDatabase(t *testing.T) {
 	upgradeFrom(t, func(c *cluster, upgrade func()) {
 		c.db.load("b", withoutPerson()[:90])

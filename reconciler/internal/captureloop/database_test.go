@@ -71,7 +71,7 @@ type database struct {
 	// definition stands for the SQL of a view.
 	definition string
 	// effects simulates the row-level security policies that apply. lockedBelow simulates a lock on an underlying table, which
-	// prevents printing the definition.
+	// keeps the driver from getting the SQL of a view.
 	effects     string
 	lockedBelow bool
 	// materialized is the entry of view "v" in capturefile.Source.Materialized, or "" if "v" is a plain view.
@@ -85,8 +85,8 @@ type database struct {
 	reads    map[string]int
 	// files has the rows of each file that was written.
 	files map[string][]row
-	// readsByFile lists the reads that produced each file, keyed by the hash of its uncompressed bytes. uncompressed maps the
-	// hash of a file to that key.
+	// readsByFile lists the table reads that produced each capture file, keyed by the hash of the file's uncompressed bytes.
+	// uncompressed maps the hash of the compressed file to that key.
 	readsByFile  map[[sha256.Size]byte][]tableRead
 	uncompressed map[string][sha256.Size]byte
 	// lastRequest is the request of the latest read.
@@ -136,7 +136,7 @@ func (d *database) file(hash string) (rows []row) {
 	return rows
 }
 
-// gave reports whether the file with the given hash was produced by a read for which condition is true.
+// gave reports whether condition is true for any of the table reads that produced the capture file with the given hash.
 func (d *database) gave(hash string, condition func(tableRead) bool) (found bool) {
 	d.locked(func() { found = slices.ContainsFunc(d.readsByFile[d.uncompressed[hash]], condition) })
 	return found
@@ -195,8 +195,8 @@ func (d *database) Capture(_ context.Context, request capturefile.Request, to io
 	return result, err
 }
 
-// compress returns the capture file written, compressed again with other settings if d.recompress is set. It also returns the
-// uncompressed bytes.
+// compress takes a capture file, and returns it unchanged or, if d.recompress is set, compressed with other settings. It also
+// returns the uncompressed bytes.
 func (d *database) compress(written []byte) (file, raw []byte, err error) {
 	decoder, err := zstd.NewReader(nil, zstd.WithDecoderConcurrency(1))
 	if err != nil {
@@ -226,7 +226,8 @@ func (d *database) sourceOf(table string) capturefile.Source {
 	return source
 }
 
-// definitionFor returns the definition for a read. It handles request.Known and request.SkipLockedSQL as the PostGIS driver does.
+// definitionFor returns the digests of the simulated view and its row-level security policies. It handles request.Known and
+// request.SkipLockedSQL as the PostGIS driver does.
 func (d *database) definitionFor(request capturefile.Request) (capturefile.Definition, error) {
 	definition := capturefile.Definition{
 		SQL: "digest of " + d.definition, Catalog: "catalog of " + d.definition, Effects: "effects of " + d.effects,

@@ -93,8 +93,8 @@ func TestErasureRenewsACaptureWithTheSameRows(t *testing.T) {
 	})
 }
 
-// The erasure arrives through a restore, so no read is requested for it. A scheduled read that finds no new rows must still be
-// recorded, to renew the capture.
+// The cluster learns of the erasure from a restored backup, so nothing asks the leader to read the table again. When the next
+// scheduled read finds the same rows, the leader must still record that, so that the capture no longer counts as erased.
 func TestScheduledReadRenewsAnErasedCapture(t *testing.T) {
 	var backup []byte
 	inCluster(t, func(c *cluster) {

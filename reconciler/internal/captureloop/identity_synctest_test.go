@@ -12,8 +12,8 @@ import (
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
-// deployAll deploys versions in order, each with a new serial. Unless a version has capture settings, its tables are
-// read only on request.
+// deployAll deploys versions in order, each with a new serial number. Unless a version has capture settings, its tables are
+// captured only on request, and not on a schedule.
 func (c *cluster) deployAll(versions ...version) {
 	c.t.Helper()
 	for _, v := range versions {
@@ -52,7 +52,7 @@ func (c *cluster) approveOwn(table string) {
 	c.settle()
 }
 
-// detour is a series of commits, of which the last needs a new capture of table "a".
+// detour is a series of commits that, for example, remove or rename layer "a". The last commit needs a new capture of its table.
 type detour struct {
 	between []version
 	last    version
@@ -71,7 +71,8 @@ func detours() map[string]detour {
 	}
 }
 
-// I27: the load is within the change limits, so it waits for approval only if the table's guard has survived.
+// I27: after a rejection or a rollback, a table's changed rows need approval, even if its layer was removed or renamed meanwhile.
+// The test's load is within the change limits, so nothing else would make it wait.
 func TestGuardsOutliveTheirLayer(t *testing.T) {
 	for reason, refuse := range refusals() {
 		for name, d := range detours() {
@@ -182,7 +183,8 @@ func TestRejectionHoldsANewViewButNoServedOne(t *testing.T) {
 	})
 }
 
-// I27: the commit's capture was judged before the rollback happened, so it has to be judged again.
+// I27: a commit renames the data source, and its capture of table "a" needs no approval at first. While the commit waits,
+// somebody rolls the table back under its old name. The commit's capture must then need approval.
 func TestRollbackUnderTheOldNameHoldsAPendingCapture(t *testing.T) {
 	inCluster(t, func(c *cluster) {
 		c.deployAll(version{})

@@ -33,9 +33,9 @@ func (t *tenure) knownCapture(state *fsm.State, on *target, m *pb.CreateCapture,
 	return cmp.Or(state.CaptureObstacle(m, t.config.Now().UnixMilli()), t.version1Obstacle(state, m, rows))
 }
 
-// repeats reports whether rows has the same rows, layout and view definition as the capture published, so that no new capture
-// is needed. If the definition has changed, even equal rows need a review. A capture from 0.7.0 has no definition, so it is
-// replaced once in order to record one.
+// repeats reports whether rows has the same rows, layout and view definition as the published capture, so that no new capture is
+// needed. If the definition has changed, even equal rows need a review. A capture from 0.7.0 has no definition, so it is replaced
+// once in order to record one.
 func repeats(published *fsm.Capture, on *target, rows rowSet) bool {
 	scope := capture.ScopeOf(published)
 	sameFile := published.SHA256 == rows.file.SHA256
@@ -48,9 +48,9 @@ func repeats(published *fsm.Capture, on *target, rows rowSet) bool {
 	return sameRows && (!on.Limited() || (recorded && !scope.Changed(definition)))
 }
 
-// unrefreshedViews returns the materialized views that must still be refreshed before an erasure is complete. A materialized
-// view keeps a deleted row until it is refreshed, so finding the same rows again proves nothing. The erasure completes once
-// each view has been refreshed since an earlier read listed it here, or the operator confirms the refresh.
+// unrefreshedViews returns the materialized views that must still be refreshed before an erasure is complete. A materialized view
+// keeps a deleted row until it is refreshed, so finding the same rows again proves nothing. The erasure completes once each view
+// has been refreshed since it was recorded in CapturedTable.Unrefreshed, or once the operator confirms the refresh.
 func unrefreshedViews(state *fsm.State, on *target, rows rowSet) []string {
 	record := on.record(state)
 	published := state.Capture(record.Published())
@@ -64,8 +64,8 @@ func unrefreshedViews(state *fsm.State, on *target, rows rowSet) []string {
 	return slices.DeleteFunc(slices.Clone(rows.source.Materialized), isRefreshed)
 }
 
-// recordKnown proposes a RecordRead for a read whose rows the capture known already has. It proposes nothing if the entry would
-// not change the state.
+// recordKnown proposes a RecordRead command, which says that the table was read and has the same rows as an existing capture,
+// known. It proposes nothing if the command would not change the state.
 func (t *tenure) recordKnown(ctx context.Context, state *fsm.State, on *target, read *pb.CreateCapture, rows rowSet, known *fsm.Capture) error {
 	record := on.record(state)
 	identified := state.FormatEnabled(format.TableIdentities)
@@ -109,8 +109,8 @@ func addAmendment(m *pb.RecordRead, on *target, read *pb.CreateCapture, rows row
 	}
 }
 
-// endsTrouble reports whether a read that found the rows of the capture known is worth recording, because it resolves
-// something: a waiting capture or a rejection, a reported failure, or the table being behind its database.
+// endsTrouble reports whether it is worth recording that the table has the same rows as known, an existing capture. It is if that
+// ends a capture's wait or a rejection, clears a reported failure, or shows that the served rows are up to date again.
 func endsTrouble(state *fsm.State, record *fsm.CapturedTable, known *fsm.Capture) bool {
 	isPublished := known.ID == record.Published()
 	accepted := !state.FormatEnabled(format.TableIdentities) || (known.Content != "" && known.Content == record.AcceptedContent)

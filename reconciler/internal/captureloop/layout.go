@@ -99,8 +99,8 @@ func (rows rowSet) areThoseOf(c *fsm.Capture) bool {
 	return c.SHA256 == rows.file.SHA256 || c.SHA256 == rows.Version1SHA256 || (c.Content != "" && c.Content == rows.content)
 }
 
-// upgrades reports whether rows can replace the capture c without readers of layers noticing. The rows must be the same, and a
-// different layout must not change what any layer's filter selects. c may be nil.
+// upgrades reports whether rows can replace the capture c without any change for the clients of the given layers. The rows must
+// be the same, and a different layout must not change what any layer's filter selects. c may be nil.
 func (rows rowSet) upgrades(c *fsm.Capture, layers ...*model.Layer) bool {
 	if !rows.areThoseOf(c) {
 		return false

@@ -257,7 +257,8 @@ func TestCaptureRecordsItsCountsFromTheirFormatOn(t *testing.T) {
 	}
 }
 
-// Only the view's definition changes, and not its rows. A commit that starts to expect this sign must not exempt its own capture.
+// Only the view's definition changes, and not its rows. A commit that adds definition-changed to expectedChanges must not thereby
+// exempt its own capture from approval.
 func TestChangedDefinitionPassesOnlyIfItWasExpectedBefore(t *testing.T) {
 	for expected, want := range map[string]fsm.DeploymentState{model.SignDefinitionChanged: fsm.Completed, "": fsm.Pending} {
 		inCluster(t, func(c *cluster) {

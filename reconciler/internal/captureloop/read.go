@@ -19,7 +19,7 @@ type rowSet struct {
 	file  capture.File
 	count uint64
 	taken time.Time
-	// content and source are known from format 9 on.
+	// content is the digest of the rows, and source names the relations that they came from. Both are set from format 9 on.
 	content string
 	source  capturefile.Source
 	// misfits say why the table does not fit its layers. There is no file then.

@@ -90,8 +90,8 @@ func pickAction(random *rand.Rand, from []action) action {
 	return from[at]
 }
 
-// perform runs the action a on the layer at. After a load or a commit, it often goes on to approve or reject the result,
-// because independent random actions would rarely get that far.
+// perform runs action a on the layer that at identifies. After loading a table or making a commit, it often goes on to approve or
+// reject the resulting capture, because independent random actions would rarely get that far.
 func (s *simulation) perform(a action, at layerKey) {
 	s.note("%v: %s", at, a.name)
 	switch {
@@ -266,7 +266,8 @@ func changeEverything(s *simulation, v *version) {
 	changeLimits(s, v)
 }
 
-// addCheck adds a check that the tables pass now, although their published captures may not.
+// addCheck adds a data check to v that requires a minimum number of rows. The database tables pass it now, although their
+// published captures may not.
 func addCheck(s *simulation, v *version) {
 	count := func(layer string) int { return len(visible(s.db.rows(v.table(layer)), true)) }
 	s.requireRows(v, max(1, min(count("a"), count("b"))))
@@ -279,7 +280,8 @@ func (s *simulation) requireRows(v *version, minimum int) {
 
 func (s *simulation) requestCapture(at layerKey) { s.in(at.env).take(at.id) }
 
-// decideCaptures randomly approves or rejects each waiting capture of any table that the layer at can read.
+// decideCaptures randomly approves or rejects the waiting captures of the layer that at identifies, whichever of the
+// layer's tables they come from.
 func (s *simulation) decideCaptures(at layerKey) {
 	for waiting := range s.store.State().CapturesInUse() {
 		if !waiting.State.Waiting() || waiting.Environment != at.env || !mayRead(at.id, tableOf(waiting)) {
@@ -337,8 +339,8 @@ func (s *simulation) decideDeployments(at layerKey) {
 	}
 }
 
-// thenMaybeRest wraps an action that may bring deleted rows back. Half of the time, it then calls rest, which checks that the
-// cluster has removed those rows again.
+// thenMaybeRest wraps an action that may bring deleted rows back. Half of the time, it then calls simulation.rest, which lets the
+// cluster finish its work and checks that the cluster has removed those rows again.
 func thenMaybeRest(do func(*simulation, layerKey)) func(*simulation, layerKey) {
 	return func(s *simulation, at layerKey) {
 		do(s, at)

@@ -21,7 +21,7 @@ type check struct {
 
 	// atEntry runs after each log entry is applied, but before the oracle is updated with its changes.
 	atEntry func(m *oracle, e *entry) error
-	// atRead runs when the database is read for a layer.
+	// atRead runs whenever the leader queries the database to capture a layer's table.
 	atRead func(m *oracle, layer *model.Layer) error
 	// atRest runs after the cluster has run for several minutes without faults or pauses.
 	atRest func(m *oracle, state *fsm.State) error
@@ -60,7 +60,8 @@ func checks() []check {
 	}
 }
 
-// eachChange returns an atEntry check that calls rule for each layer whose version or capture the entry changes.
+// eachChange adapts rule to check.atEntry. After each Raft log entry, it calls rule for every layer that got
+// a new version or capture.
 func eachChange(rule func(*oracle, change) error) func(*oracle, *entry) error {
 	return func(m *oracle, e *entry) error {
 		for _, c := range e.changes {
@@ -72,8 +73,8 @@ func eachChange(rule func(*oracle, change) error) func(*oracle, *entry) error {
 	}
 }
 
-// eachNewRow returns an atEntry check that calls rule for each row that a read or a commit makes visible. It skips rollbacks
-// and restores, which are allowed to bring back any row.
+// eachNewRow adapts rule to check.atEntry. It calls rule for each table row that becomes visible to clients through a new capture
+// or a deployed Git commit. It skips rollbacks and restores, which are allowed to bring back any row.
 func eachNewRow(rule func(*oracle, change, rowKey) error) func(*oracle, *entry) error {
 	return eachChange(func(m *oracle, c change) error {
 		if c.cause != byRead && c.cause != byCommit {
@@ -88,8 +89,8 @@ func eachNewRow(rule func(*oracle, change, rowKey) error) func(*oracle, *entry) 
 	})
 }
 
-// eachUnapprovedChange returns an atEntry check that calls rule whenever a new capture with different rows replaces another one
-// without approval. The old layer's filter is applied to both sets of rows, because the approval of a commit covers what the
+// eachUnapprovedChange adapts rule to check.atEntry. It calls rule whenever a new capture with different rows replaces another
+// one without approval. The old layer's filter is applied to both sets of rows, because the approval of a commit covers what the
 // commit itself hides or reveals.
 func eachUnapprovedChange(rule func(c change, old, next []row) error) func(*oracle, *entry) error {
 	return eachChange(func(m *oracle, c change) error {
@@ -245,7 +246,7 @@ func checkOwedReads(m *oracle, state *fsm.State) error {
 }
 
 // checkWaitsHaveReasons checks that the API reports a reason for everything that still waits. Short waits have no reason code,
-// but this check runs at rest, when they are over.
+// but they are over by now, because this check runs after the cluster has finished its work.
 func checkWaitsHaveReasons(_ *oracle, state *fsm.State) error {
 	for env := range state.Environments() {
 		for _, id := range env.Waiting {

@@ -22,7 +22,7 @@ type limitChoice struct {
 	bounded bool
 }
 
-// simulatedBounds has a box so tight that a row at the eastern edge of the table leaves it by moving twice.
+// simulatedBounds has a bounding box so tight that the easternmost test rows leave it once they have been moved twice.
 const simulatedBounds = `"bounds": {"min": 60, "max": 115, "bbox": [9, 49, 10.12015, 51]}`
 
 func exceedsBounds(rows []row) bool {

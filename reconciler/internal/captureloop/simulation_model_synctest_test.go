@@ -20,11 +20,11 @@ type oracle struct {
 	// clock is a logical clock that orders deletions, approvals and publications.
 	clock     int
 	deletedAt map[rowKey]int
-	// versions has every committed version, indexed by serial.
+	// versions has every committed version, indexed by version.serial.
 	versions []committedVersion
 	captures map[string]*captureHistory
 	layers   []*layerHistory
-	// erasedReads maps each table to the number of times it had been read when it was last erased.
+	// erasedReads maps each table to the number of times that the leader had read it before its latest erasure.
 	erasedReads map[string]int
 	// erasedRows has an entry for each erased row. The value becomes true when the erasure is complete, that is, when the
 	// cluster no longer uses any erased capture.
@@ -57,7 +57,7 @@ type committedVersion struct {
 	approvedAt int
 }
 
-// captureHistory records the decisions about a capture that the cluster has accepted.
+// captureHistory records what happened to one capture: who approved it, whether it is a rollback, and when it was first served.
 type captureHistory struct {
 	approvers  map[string]bool
 	isRollback bool
@@ -67,7 +67,7 @@ type captureHistory struct {
 
 func (h *captureHistory) approved() bool { return len(h.approvers) >= 2 }
 
-// view is what the readers of a layer get.
+// view is what the clients of a layer get at one moment: a version and the rows of a capture. It is not a database view.
 type view struct {
 	version version
 	table   string
@@ -103,7 +103,7 @@ type layerHistory struct {
 	layerKey
 	view
 
-	// lastCaptured is the last view that had a capture.
+	// lastCaptured is what the layer's clients got when it was last served from a capture.
 	lastCaptured view
 	// gone has the rows that went away because a read did not find them.
 	gone map[rowKey]bool
@@ -112,11 +112,12 @@ type layerHistory struct {
 	// approveAlways means that every change needs approval.
 	approveAlways bool
 	limits        limitModel
-	// displaced is the view that the last activation replaced with an older capture of the same table, or nil.
+	// displaced is what clients got before the last activation, if that activation went back to an older capture of the same
+	// table. Otherwise it is nil.
 	displaced *view
 }
 
-// entry is a log entry that was not refused.
+// entry is a Raft log entry that the state machine accepted, with the states before and after it.
 type entry struct {
 	before, after *fsm.State
 	payload       *pb.Payload
@@ -125,7 +126,8 @@ type entry struct {
 	changes       []change
 }
 
-// change is a new version or capture for the readers of a layer. While the checks run, layer still has the earlier view.
+// change describes how one log entry gives a layer a new version or capture. While the checks run, the field layer still
+// describes what was served before the entry.
 type change struct {
 	entry *entry
 	layer *layerHistory
@@ -136,7 +138,7 @@ type change struct {
 	isNew, revives bool
 }
 
-// cause is why the view of a layer changes.
+// cause is why a layer gets a new version or capture.
 type cause string
 
 const (
@@ -161,7 +163,7 @@ func (c change) renames() bool {
 	return c.layer.version.id(c.layer.id) != c.next.version.id(c.layer.id)
 }
 
-// newRows returns the rows that readers begin to get.
+// newRows returns the rows that the layer shows after c, but did not show before.
 func (c change) newRows() (rows []rowKey) {
 	shown := idsOf(c.layer.shown())
 	for _, r := range c.next.shown() {
@@ -223,7 +225,8 @@ func mayRead(layer, table string) bool {
 	return table == version{}.table(layer) || table == version{swapped: true}.table(layer)
 }
 
-// viewOf returns the view of a table, and baseTableOf the table of a view. Both return other names unchanged.
+// viewOf returns the name of the database view on a table, and baseTableOf the name of the table below a view. Both
+// return other names unchanged.
 func viewOf(table string) string      { return cmp.Or(map[string]string{"a": "v"}[table], table) }
 func baseTableOf(table string) string { return cmp.Or(map[string]string{"v": "a"}[table], table) }
 
@@ -278,7 +281,7 @@ func (m *oracle) erasedTables(env, layer string) (tables []string) {
 	return tables
 }
 
-// noteErasedRow records that layer was erased in order to remove the row id from all captures.
+// noteErasedRow records that the captures of layer were erased in order to get rid of the row with the given id.
 func (m *oracle) noteErasedRow(env, layer string, id int) {
 	for _, table := range m.erasedTables(env, layer) {
 		m.erasedRows[rowKey{table, id}] = false
@@ -353,7 +356,7 @@ func (m *oracle) causeOf(e *entry, env string, next view) cause {
 	return byRollback
 }
 
-// follow updates the oracle after the checks of an entry.
+// follow updates the oracle with the effects of log entry e. It is called after the checks have run for e.
 func (m *oracle) follow(e *entry, byDigest map[string]version) {
 	for env := range e.after.Environments() {
 		for _, id := range env.Waiting {
@@ -406,7 +409,7 @@ func (m *oracle) followChange(c change) {
 	m.followLostRows(layer, earlier, c.cause)
 }
 
-// displacedBy returns the layer's current view if c replaces it with an older capture of the same table, and nil otherwise.
+// displacedBy returns what the layer serves before c, if c goes back to an older capture of the same table. Otherwise it returns nil.
 func (m *oracle) displacedBy(c change) *view {
 	if !c.replacesCapture() || c.layer.capture == nil || c.layer.table != c.next.table {
 		return nil
@@ -432,7 +435,7 @@ func (m *oracle) followNewRows(c change) {
 	}
 }
 
-// followLostRows adds to layer.gone the rows that the view earlier showed, and that the new capture lacks because they were
+// followLostRows adds to layer.gone each row that was visible in earlier, but is missing from the new capture because it was
 // deleted from the database.
 func (m *oracle) followLostRows(layer *layerHistory, earlier view, why cause) {
 	if why == byCaptureRollback || why.goesBack() || earlier.table != layer.table {

@@ -5,7 +5,7 @@ import (
 )
 
 // The actions in this file are fixed sequences of simpler actions on layer "a". If the steps were picked at random, an approval
-// would almost always end the table's guards before the sequence was complete.
+// would almost always end the effect of a rejection or rollback before the sequence was complete.
 
 // series performs steps in one environment, and lets the cluster settle after each.
 type series struct {
@@ -41,8 +41,8 @@ func (s series) takeAndReject() {
 	}
 }
 
-// refuseLoad loads new rows, and then either rolls their capture back or rejects it, so that the database table contains
-// refused values. This is best effort: a fault or a pause from an earlier action can prevent it.
+// refuseLoad loads new rows, and then either rolls their capture back or rejects it, so that the database table contains rows
+// that must not be published without approval. This is best effort: a fault or a pause from an earlier action can prevent it.
 func (s series) refuseLoad() {
 	if s.random.IntN(2) == 0 {
 		s.loadChange(addFewRows)

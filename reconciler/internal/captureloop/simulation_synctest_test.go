@@ -26,9 +26,9 @@ func environments() []string   { return []string{production, staging} }
 func layerIDs() []string       { return []string{"a", "b", "c", "v"} }
 func databaseTables() []string { return []string{"a", "a2", "b"} }
 
-// I27 to I30. Two environments capture the same tables, while random actions (see [actions]) change rows and versions, approve
-// or reject captures, and cause faults. An [oracle] tracks what readers get, and [checks] verifies the invariants against it.
-// Half of the runs begin in format 8.
+// I27 to I30. Two environments capture the same tables, while random actions (see [actions]) change rows and versions, approve or
+// reject captures, and cause faults. An [oracle] tracks what readers get, and [checks] verifies the invariants against it. Half
+// of the runs begin in the state format of 0.8.0, and upgrade along the way.
 func TestCapturesAgainstModel(t *testing.T) {
 	seed.Run(t, simulationRuns, func(t *testing.T, random *rand.Rand) {
 		first := setup{format: seed.Pick[uint32](random, format.Erasures, format.Newest)}
@@ -73,7 +73,7 @@ type simulation struct {
 	minimum int
 	backups [][]byte
 
-	// oracle and trace are guarded by cluster.mu, the mutex of the log; see locked.
+	// oracle and trace are guarded by cluster.mu, the mutex of the simulated Raft log; see simulation.locked.
 	oracle *oracle
 	trace  []string
 }

@@ -18,9 +18,10 @@ type tableKey struct{ env, table string }
 type tableHistory struct {
 	// refused has the row values that were rejected or rolled back, and that still need approval to be published.
 	refused map[row]bool
-	// shown has all values that readers have had.
+	// shown has every row value that the table's layers have ever served.
 	shown map[row]bool
-	// last is the view that was served last. approveAlways says whether approval: always was in effect for it.
+	// last is the version and capture with which the table was last served. approveAlways says whether `approval:
+	// always` was in effect then.
 	last          view
 	approveAlways bool
 }
@@ -77,8 +78,8 @@ func (m *oracle) endRefusalsOfCorrectedTables() {
 	}
 }
 
-// noteUpgrade runs when format 9 is enabled. It drops the refusals and history that format 8 was allowed to forget. Everything
-// else must still be enforced after the upgrade.
+// noteUpgrade runs when the cluster upgrades from state format 8 to 9. It makes the oracle forget the rejections, rollbacks and
+// table history that format 8 did not have to remember. Everything else must still be enforced after the upgrade.
 func (m *oracle) noteUpgrade(state *fsm.State) {
 	m.upgraded = true
 	for key, table := range m.tables {
@@ -99,7 +100,7 @@ func (m *oracle) noteUpgrade(state *fsm.State) {
 	}
 }
 
-// refusedFor returns the values that a change must not show without approval.
+// refusedFor returns the rejected or rolled-back row values that c must not publish without approval.
 func (m *oracle) refusedFor(c change) map[row]bool {
 	refused := maps.Clone(m.table(c.layer.env, c.next.table).refused)
 	if last := c.layer.lastCaptured; last.capture != nil && last.version.id(c.layer.id) == c.next.version.id(c.layer.id) {
@@ -150,8 +151,8 @@ func (m *oracle) followTables(e *entry) {
 	}
 }
 
-// eachUnreviewedCapture returns an atEntry check that calls rule for each new capture that is published without approval,
-// except for rollbacks.
+// eachUnreviewedCapture adapts rule to check.atEntry. It calls rule for each new capture that is published without
+// approval, except for rollbacks.
 func eachUnreviewedCapture(rule func(*oracle, change) error) func(*oracle, *entry) error {
 	return eachChange(func(m *oracle, c change) error {
 		if history := m.capture(c.next.captureID()); !c.isNew || history.isRollback || history.approved() {
@@ -179,11 +180,11 @@ func checkNoValueIsRefused(m *oracle, c change) error {
 	return nil
 }
 
-// checkRevivedTable checks a table that is served again after no layer used it. Its unapproved changes since it was last served
-// must obey the limits and approval: always.
+// checkRevivedTable checks a table that is served again after no layer used it. If its rows have changed meanwhile without
+// approval, the change must be within the limits, and the table must not have had `approval: always`.
 func checkRevivedTable(m *oracle, c change) error {
 	table := m.table(c.layer.env, c.next.table)
-	// Skip a layer that comes from another table, because it is compared with that table's capture instead.
+	// Skip a layer that last read another table, because the new capture is compared with that table's capture instead.
 	if !c.revives || table.last.capture == nil || c.layer.capture != nil || c.layer.lastCaptured.captureID() != table.last.captureID() {
 		return nil
 	}

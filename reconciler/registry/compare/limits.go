@@ -52,8 +52,8 @@ func unknownLimitColumns(model *model.Model, v *view) (problems []model.Problem)
 	return problems
 }
 
-// asOf returns when the data of a model were committed or read. m may be nil. An author can forge the time of a commit, so a
-// time in the future is replaced by the current time.
+// asOf returns when the data files of m were committed, or its captured table was read. m may be nil. An author can forge the
+// time of a commit, so a time in the future is replaced by the current time.
 func asOf(m *model.Model) time.Time {
 	now := time.Now()
 	if m == nil || m.AsOf.IsZero() || m.AsOf.After(now) {

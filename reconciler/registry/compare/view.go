@@ -26,7 +26,7 @@ type view struct {
 	kind     viewKind
 	// limited means that change limits apply to the change that leads to this view.
 	limited bool
-	// asOf is when the data were committed or read.
+	// asOf is when the data file was committed, or the captured table was read.
 	asOf time.Time
 	// coordinateColumns are the columns of a CSV file from which its geometry is read. Only a review sets them.
 	coordinateColumns []string
@@ -120,8 +120,8 @@ func (v *view) key() string {
 	return string(text)
 }
 
-// dateKey returns the part of a comparison's cache key that depends on asOf, which decides whether a date lies in the future.
-// It is empty unless the layer is counted and has date columns, so that most results can be reused at any time.
+// dateKey returns the part of a comparison's cache key that depends on asOf, which decides whether a date lies in the future. It
+// is empty unless v.isCounted is true and the layer has date columns, so that most results can be reused at any time.
 func (v *view) dateKey() string {
 	isDate := func(p model.Property) bool { return p.Type == "date" || p.Type == "datetime" }
 	if !v.isCounted() || !slices.ContainsFunc(v.side.Columns, isDate) {
@@ -130,8 +130,8 @@ func (v *view) dateKey() string {
 	return v.asOf.UTC().Format(time.RFC3339)
 }
 
-// isCounted reports whether the comparison with this view as its new side computes Counts. A capture is counted even if its
-// layer has no limits, so that a plan can warn when it would exceed the default limits.
+// isCounted reports whether changelimit.Counts are computed when v is the new side of a comparison. For a capture they are
+// computed even if its layer has no limits, so that a plan can warn when it would exceed the default limits.
 func (v *view) isCounted() bool { return v.limited || v.kind == captureView }
 
 // extent returns the box around the features, or nil if it is not known.

@@ -2,8 +2,8 @@ package check
 
 import "github.com/honua-io/honua-gitops/test/chaos/history"
 
-// copies checks I31: every finished copy is complete and comes from a single edition, and all copies of an edition in the
-// same form are identical.
+// copies checks I31 for the copies of a layer that clients finished downloading. Each copy must be complete and come from a
+// single edition. All copies of an edition that were fetched in the same way (as pages or as byte ranges) must be identical.
 func copies(v *Verdict, e *Evidence) {
 	type key struct{ form, edition string }
 	checksums := map[key]string{}

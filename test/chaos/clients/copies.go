@@ -19,14 +19,15 @@ import (
 
 const (
 	tablePath = "/environments/" + history.TableEnvironment + "/ogc/collections/" + history.TableLayer
-	// partPause is the pause between the parts of a copy, which gives new editions a chance to be published in the middle of it.
+	// partPause is the pause between a client's requests for pages or byte ranges. It gives the cluster a chance to publish a new
+	// edition in the middle of the download.
 	partPause = 200 * time.Millisecond
-	// rangeBytes divides the file of the table into a few ranges.
+	// rangeBytes is the size of each range request. It is small enough that the layer's file takes several requests.
 	rangeBytes = 8 << 10
 )
 
-// copyTable copies the captured layer as pinned pages or as byte ranges, each part from a random node. It records the
-// copy only if it finishes.
+// copyTable downloads the whole captured layer, as pages that are pinned to one edition or as byte ranges of its file. Each
+// request goes to a random node. Only a download that finishes is recorded in the history.
 func (w *worker) copyTable(ctx context.Context) error {
 	call := history.Call{Client: w.number, Kind: history.CopyTable, Called: time.Since(w.Begun), Outcome: history.OK}
 	if w.random.IntN(2) == 0 {

@@ -22,7 +22,7 @@ import (
 )
 
 const (
-	// goesOnWithin is how long I32 allows for deployments and rollbacks to resume.
+	// goesOnWithin is how soon deployments and rollbacks must work again after the leader is disabled (I32).
 	goesOnWithin = time.Minute
 	// outageLasts is how long Git is down for all nodes.
 	outageLasts = 5 * time.Minute

@@ -1,16 +1,16 @@
 package history
 
-// CopyTable is a finished copy of the captured layer, whose parts came from random nodes.
+// CopyTable is a call in which a client downloaded the whole captured layer, with each request going to a random node.
 const CopyTable Kind = "copy table"
 
-// Copy is what a reader has copied.
+// Copy describes the data that a client received in a CopyTable call.
 type Copy struct {
 	// Form is "pages" or "ranges".
 	Form string `json:"form"`
-	// Editions are the distinct edition ids in the responses for the parts.
+	// Editions are the distinct edition ids in the responses to the client's page or range requests.
 	Editions []string `json:"editions"`
-	// Announced is the feature count or the checksum that the first response stated for the whole copy. Received is the count or
-	// checksum of the data that arrived.
+	// Announced is the feature count or the checksum that the first response stated for the whole download. Received is the count
+	// or checksum of the data that arrived.
 	Announced string `json:"announced"`
 	Received  string `json:"received"`
 	SHA256    string `json:"sha256"`

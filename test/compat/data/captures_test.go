@@ -39,8 +39,8 @@ func TestCapturesOfTheReleasedBuildKeepTheirEffect(t *testing.T) {
 	wantFeatures(t, c, "trees", 40)
 }
 
-// The captures, limits and erasure recorded with 0.8.0 keep their effect without the database (I27, I29, I30). The expected
-// counts come from test/compat/record/captured.go.
+// This build opens a data directory that 0.8.0 wrote. The captures, change limits and erasure in it must keep their effect, even
+// though the database is not available (I27, I29, I30). The expected counts come from test/compat/record/captured.go.
 func TestLimitsAndErasureOfTheReleasedBuildKeepTheirEffect(t *testing.T) {
 	t.Parallel()
 	c := data.Open(t, data.Limited)

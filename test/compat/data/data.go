@@ -46,7 +46,8 @@ const (
 	Limited = "limited"
 )
 
-// DatabaseVariable is the environment variable with the connection string of the recorded clusters that capture tables.
+// DatabaseVariable names the environment variable from which the recorded clusters take the connection string
+// for their captured tables.
 const DatabaseVariable = "RECORDED_DATABASE"
 
 // CapturedLayers returns the captured layers of a cluster. Each reads the table of the same name.

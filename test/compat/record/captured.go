@@ -56,8 +56,8 @@ func captured(t testing.TB) *harness.Cluster {
 	return c.Cluster
 }
 
-// limited starts a cluster of one node that uses the features of format 8. The table parcels is so large that the bytes
-// of its captures depend on the version of the compression library.
+// limited starts a cluster of one node that uses what 0.8.0 introduced, such as change limits. The table parcels is so large that
+// the bytes of its captures depend on the version of the compression library.
 func limited(t testing.TB) *harness.Cluster {
 	c := publishTables(t, data.Limited,
 		table{name: "owners", rows: 40},
@@ -73,7 +73,7 @@ func limited(t testing.TB) *harness.Cluster {
 	c.CLI("data", "remove", removed.SHA256, "--reason", "personal data").Expect(t, 0)
 	c.load("parcels", "DELETE FROM parcels WHERE id > 4950", "Published")
 
-	// Both loads are within the default limits, and exceed those of the layer.
+	// Both of the following loads are within the default change limits, but exceed the limits that the layer parcels sets.
 	rejected := c.load("parcels", "DELETE FROM parcels WHERE id > 4800", "AwaitingApproval")
 	c.CLI("capture", "reject", rejected.ID, "--approver", "operator", "--reason", "the load was cut off").Expect(t, 0)
 	c.load("parcels", "UPDATE parcels SET name = 'lot ' || id WHERE id <= 300", "AwaitingApproval")
@@ -95,7 +95,7 @@ type capturingCluster struct {
 	database *postgres.Server
 }
 
-// publishTables creates the tables, and starts a cluster whose production serves their first captures.
+// publishTables creates the tables, and starts a cluster whose production environment serves their first captures.
 func publishTables(t testing.TB, name string, tables ...table) *capturingCluster {
 	c := &capturingCluster{t: t, database: postgres.ForTest(t)}
 	c.sql("CREATE EXTENSION postgis")
@@ -130,7 +130,7 @@ func (c *capturingCluster) sql(statement string) {
 	must(c.t, c.database.Run(c.t.Context(), "postgres", statement))
 }
 
-// load changes a table, and returns the capture of its new rows, which has to be in the given state.
+// load runs an SQL statement, captures the layer's table, and returns the new capture, which must be in the given state.
 func (c *capturingCluster) load(layer, statement, state string) *view.Capture {
 	c.sql(statement)
 	var answer struct {

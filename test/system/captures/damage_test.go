@@ -48,7 +48,8 @@ type damagedTable struct {
 	damage []string
 }
 
-// tableBounds are a layer's bounds. They are set close to the table's first load, so that some kinds of damage exceed them.
+// tableBounds are a layer's changeLimits.bounds: its lowest and highest feature count, and its bounding box. They fit the table's
+// first load tightly, so that some kinds of damage exceed them.
 type tableBounds struct {
 	least, most              int
 	west, south, east, north float64

@@ -54,8 +54,8 @@ func TestErasureFollowsTheRowsIntoViews(t *testing.T) {
 	m.serves("owners", 99, "place 18")
 }
 
-// Only the roles change, not the views or the row-level security policies. Each change reveals fewer rows than the change limits
-// allow, so the limits alone would not hold it back.
+// Only the database roles change, not the views or the row-level security policies. Each change reveals fewer rows than the
+// change limits allow, so the limits alone would not make the capture wait for approval.
 func TestChangedRolesAwaitApproval(t *testing.T) {
 	t.Parallel()
 	m := newScenario(t, harness.Options{Nodes: 1})

@@ -57,7 +57,8 @@ func TestPrintedConfigurationLetsATableFluctuate(t *testing.T) {
 	}
 }
 
-// I29: the bounds that capture list suggests let a feed's normal loads through, and hold back a damaged one.
+// I29: for a feed, a layer whose features are replaced all the time, `honua capture list` suggests bounds. They must let normal
+// loads through, and hold back a damaged one.
 func TestListedBoundsFitAFeed(t *testing.T) {
 	t.Parallel()
 	m := newScenario(t, harness.Options{Nodes: 1})

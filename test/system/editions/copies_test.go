@@ -23,7 +23,7 @@ import (
 	"github.com/honua-io/honua-gitops/test/wait"
 )
 
-// event is something that happens to the cluster while readers are in the middle of their copies.
+// event is something that happens to the cluster while clients are in the middle of downloading a layer.
 type event struct {
 	name    string
 	prepare func()
@@ -75,8 +75,9 @@ func (p *publisher) events(random *rand.Rand, replica *harness.Node) []event {
 	}
 }
 
-// I31: whatever happens to a cluster, each copy that a reader finishes equals one published load, and a reader who starts again
-// succeeds. Some readers pause in the middle of their copies while each event happens, and others copy continuously.
+// I31: whatever happens to a cluster, each download of a layer that finishes has exactly the rows of one published load. A client
+// whose download has expired succeeds when it starts again. Some clients pause in the middle of a download while each event
+// happens, and others download continuously.
 func TestEveryFinishedCopyIsOnePublication(t *testing.T) {
 	random := rand.New(rand.NewPCG(seed.Get(t), 0))
 	p := newPublisher(t)
@@ -132,7 +133,7 @@ func TestEveryFinishedCopyIsOnePublication(t *testing.T) {
 	}
 }
 
-// awaitOneEdition waits until the cluster has settled, and all nodes serve the same files.
+// awaitOneEdition waits until the cluster has settled, and all nodes serve the same GeoPackage for each layer.
 func (p *publisher) awaitOneEdition(hosts []string) {
 	p.T.Helper()
 	p.AwaitSettled(production)
@@ -154,7 +155,7 @@ func (p *publisher) awaitOneEdition(hosts []string) {
 	})
 }
 
-// copyWithoutPause makes random copies until ctx ends, and returns how many it has finished.
+// copyWithoutPause downloads random layers by random methods until ctx ends, and returns how many downloads it has finished.
 func copyWithoutPause(ctx context.Context, t *testing.T, random *rand.Rand, hosts []string) (finished int64) {
 	for {
 		r := &reader{t: t, layer: seed.Pick(random, capturedLayer, fileLayer), hosts: hosts, turn: random.IntN(len(hosts))}
@@ -172,7 +173,8 @@ func copyWithoutPause(ctx context.Context, t *testing.T, random *rand.Rand, host
 	}
 }
 
-// waitingReaders has a reader for each combination of layer, route and way of copying. Each pauses after the first part of its copy.
+// waitingReaders has a client for each combination of layer, route (direct or through the cache) and download method. Each client
+// pauses after the first page or byte range of its download.
 type waitingReaders struct {
 	t       *testing.T
 	all     []*waitingReader
@@ -187,7 +189,7 @@ type waitingReader struct {
 	err error
 }
 
-// startReaders starts the readers, and returns once each has paused, or has finished because its copy had only one part.
+// startReaders starts the readers, and returns once each has paused, or has finished because its download needed only one request.
 func startReaders(ctx context.Context, t *testing.T, routes [][]string) *waitingReaders {
 	readers := &waitingReaders{t: t, resumed: make(chan struct{})}
 	for _, layer := range []string{capturedLayer, fileLayer} {
@@ -215,7 +217,7 @@ func startReaders(ctx context.Context, t *testing.T, routes [][]string) *waiting
 	return readers
 }
 
-// resume lets the readers finish, and returns how many copies of each layer expired.
+// resume lets the paused readers finish. It returns, by layer, how many downloads failed because their edition was replaced.
 func (readers *waitingReaders) resume() (expired map[string]int) {
 	close(readers.resumed)
 	wait.Done(readers.t, readers.ended.Wait)
@@ -232,8 +234,9 @@ func (readers *waitingReaders) resume() (expired map[string]int) {
 	return expired
 }
 
-// startAgain repeats the copies that expired. It allows a few attempts, because the link in a 410 response may come from a node
-// that was still behind. The retries cannot hide a stale response in the cache, which would stay there for an hour.
+// startAgain repeats the downloads whose edition was replaced. It allows a few attempts, because the link in a 410 response
+// may come from a node that was still behind. A stale response in the nginx cache would still fail the test, because it
+// would outlast all attempts.
 func (readers *waitingReaders) startAgain(ctx context.Context) {
 	for _, r := range readers.all {
 		for attempt := 0; errors.Is(r.err, errExpired) && attempt < 3; attempt++ {

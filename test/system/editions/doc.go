@@ -1,2 +1,3 @@
-// Package editions tests that a reader's copy of a layer is one publication (I31), with real nodes, PostGIS, nginx and GDAL.
+// Package editions tests that a client's download of a layer never mixes two editions (I31), with real
+// nodes, PostGIS, nginx and GDAL.
 package editions

@@ -17,7 +17,7 @@ import (
 
 const forgotten = "a-name-to-be-forgotten"
 
-// editionFiles returns the files of a layer's editions that a node has on its disk, or has deleted but still open.
+// editionFiles returns the paths of the edition files that node n has on its disk, or has deleted but still holds open.
 func (p *publisher) editionFiles(n *harness.Node) (paths []string) {
 	p.T.Helper()
 	folder := filepath.Join(n.Dir, "cluster", "editions")

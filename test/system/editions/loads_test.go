@@ -24,15 +24,15 @@ const (
 	fileLayer     = "stops"
 )
 
-// row is a feature as a reader has copied it.
+// row is one feature as a client has downloaded it.
 type row struct {
 	ID   int64  `parquet:"id,optional"`
 	Name string `parquet:"name,optional"`
 	Rank int64  `parquet:"rank,optional"`
 }
 
-// rowsOf returns the rows of a load, ordered by id. Loads differ in their size, their ids and the order of their ranks, so
-// that a mixture of two equals neither.
+// rowsOf returns the rows of the load with the given number, ordered by id. Loads differ in their size, their ids and the order
+// of their ranks, so that a mixture of two loads equals neither.
 func rowsOf(load int) (rows []row) {
 	for i := range int64(200 + load%7) {
 		rows = append(rows, row{ID: 1 + i + int64(load%3), Name: fmt.Sprint("load ", load), Rank: i * int64(load+3) % 50})
@@ -57,7 +57,7 @@ var (
 	}}
 )
 
-// loadOf returns the number of the load that copied equals, or an error if it matches no load exactly.
+// loadOf returns the number of the load whose rows equal the downloaded rows in copied, or an error if no load matches exactly.
 func (s selection) loadOf(copied []row) (load int, err error) {
 	if len(copied) == 0 {
 		return 0, fmt.Errorf("I31: the copy is empty")
@@ -119,14 +119,14 @@ func (p *publisher) writeFile(rows []row) {
 	p.Repo.Write("data/stops.geojson", `{"type":"FeatureCollection","features":[`+strings.Join(features, ",\n")+"]}")
 }
 
-// deploy publishes the next load of the file.
+// deploy commits the next set of rows to fileLayer's file, and waits until that commit is deployed.
 func (p *publisher) deploy() {
 	p.T.Helper()
 	p.writeFile(p.nextLoad())
 	p.Deploy("Publish a load")
 }
 
-// capture publishes the next load of the table, and approves it if that is needed.
+// capture loads the next set of rows into capturedLayer's table, and publishes a capture of them, approving it if necessary.
 func (p *publisher) capture() {
 	p.T.Helper()
 	p.writeTable(p.nextLoad())

@@ -30,22 +30,22 @@ import (
 // requestTimeout is how long a reader waits for a node, which may be frozen, before it asks the next one.
 const requestTimeout = 3 * time.Second
 
-// errExpired means that a server refused to continue a copy, because its edition was replaced.
+// errExpired means that a server refused to continue a download, because the layer's edition was replaced.
 var errExpired = errors.New("the edition has ended")
 
-// reader copies a layer. It sends each request to the next of its hosts.
+// reader is an HTTP client that downloads all features of a layer. It sends its requests to each of hosts in turn.
 type reader struct {
 	t     *testing.T
 	layer string
 	hosts []string
 	turn  int
-	// midway is called after each part of a copy except the last.
+	// midway is called after each page or byte range of a download, except the last.
 	midway func()
-	// fixed is the file URL, with a checksum, to which the last 410 response linked.
+	// fixed is the link from the last 410 response: the URL of the current file, including its checksum.
 	fixed string
 }
 
-// way is one method of copying a layer, such as by pinned pages or by byte ranges.
+// way is one method of downloading a layer, such as paging with page-version, or fetching byte ranges of its file.
 type way struct {
 	name      string
 	selection selection
@@ -73,7 +73,7 @@ func ways() []way {
 	return all
 }
 
-// copyOnce copies the layer once, and returns the number of the load that the copy equals. An error that wraps errExpired is
+// copyOnce downloads the layer once, and returns the number of the load whose rows it received. An error that wraps errExpired is
 // expected when the edition changes. Any other error is a defect.
 func (r *reader) copyOnce(ctx context.Context, w way) (load int, err error) {
 	rows, err := w.copy(r, ctx, w.selection)
@@ -192,7 +192,7 @@ func (r *reader) rangesIfUnchanged(ctx context.Context, path string) ([]byte, er
 	return r.ranges(ctx, path, true)
 }
 
-// ranges reads a file in about four parts.
+// ranges downloads a file in about four range requests.
 func (r *reader) ranges(ctx context.Context, target string, ifRange bool) (content []byte, err error) {
 	var etag string
 	for step := 1000; ; r.midway() {

@@ -31,7 +31,7 @@ type snapshotReader interface {
 	ReadSnapshot(ctx context.Context, layer *model.Layer, q geo.Query, emit func([]byte) error) error
 }
 
-// loadTowns returns SQL that inserts count rows, each with load as its name. Every seventh row has no rank.
+// loadTowns returns SQL that inserts count rows, and sets the name column of each to the string load. Every seventh row has no rank.
 func loadTowns(table, load string, from, count int) string {
 	return fmt.Sprintf(`INSERT INTO %s SELECT i, '%s', NULLIF(i %% 7, 0), ST_Point(i %% 180, i %% 80, 4326) FROM generate_series(%d, %d) i;`,
 		table, load, from, from+count-1)
@@ -156,8 +156,8 @@ func TestReloadsFinishBesideVisitorsWhoDownloadWithoutPause(t *testing.T) {
 	wait.Done(t, visitors.Wait)
 }
 
-// Both downloads would take minutes, and must give way to a TRUNCATE. The sorted one spends that time in its first fetch. The
-// other has a pool of one connection, so it has no second connection on which to watch for waiting locks.
+// Both downloads would take minutes, and must abort when a TRUNCATE waits for their table. The sorted one spends that time in its
+// first fetch. The other has a pool of one connection, so it has no second connection on which to watch for waiting locks.
 func TestDownloadGivesWayToATruncate(t *testing.T) {
 	d := newDatabase(t, postgres.ForTest(t), "giveway", townsSchema("towns", 100_000)+`
 CREATE FUNCTION slow(int) RETURNS int LANGUAGE sql VOLATILE AS 'SELECT $1 FROM pg_sleep(0.001)';

@@ -34,7 +34,7 @@ END LOOP; END $$;
 CREATE TABLE delay AS SELECT 0 AS seconds;
 CREATE VIEW report AS WITH w AS MATERIALIZED (SELECT pg_sleep(seconds) FROM delay) SELECT id, name, geom FROM t60, w`
 
-// scenario is a team with three nodes, and a standby of its database. Production follows staging through a gate.
+// scenario is a three-node test cluster with a database and a standby of that database. Production follows staging through a gate.
 type scenario struct {
 	*team.Team
 
@@ -72,7 +72,7 @@ func (m *scenario) prints(want string, args ...string) {
 	}
 }
 
-// publish writes a layer that lists no properties.
+// publish defines a layer on table. The layer lists no properties, so it publishes every column.
 func (m *scenario) publish(id, table, more string) {
 	m.Define(id, "gis:"+table, "idColumn: id, "+more)
 }

@@ -50,7 +50,8 @@ func TestBothVersionsTakeTheGeometryFromTheSameMembers(t *testing.T) {
 	expect(t, diffTexts(t, "a.json", list(axes, places(12)), list(`{"name":%q,"x":%.4f,"y":%.4f}`, places(12)), Options{}),
 		`the old geometry is read from x "lon" and y "lat", and the new one from x "x" and y "y"`)
 
-	// Only the new features show that the longitude comes first.
+	// The axis order is ambiguous in the old version. Only the added features, with values above 90, show that
+	// the longitude comes first.
 	const pair = `{"name":%q,"location":[%.4f,%.4f]}`
 	grown := append(places(2), place{"Tokyo", 139.7, 35.6}, place{"Osaka", 135.5, 34.7}, place{"Kyoto", 135.8, 35})
 	expect(t, diffTexts(t, "a.json", list(pair, places(2)), list(pair, grown), Options{}), ": 3 added, of 2\n")

@@ -85,7 +85,7 @@ type run struct {
 	alone bool
 
 	visit Visitor
-	// fatal ends the comparison. It is an error of visit, or of this machine.
+	// fatal ends the comparison. It is an error from visit, or a local failure such as being unable to create a workspace.
 	fatal error
 	// remaining counts the pairs and tables after the current one.
 	remaining int

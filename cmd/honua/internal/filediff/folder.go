@@ -21,7 +21,7 @@ type Folder struct {
 	// Signs are the signs of the group as a whole, which appear in no single file's entry.
 	Signs []datachange.Sign `json:"signs,omitempty"`
 
-	// members are the compared files, and total is their sum.
+	// members are the results of the group's files, and total sums up those results.
 	members []*File
 	total   *File
 }

@@ -13,7 +13,7 @@ import (
 
 // This file finds the lists of records in the versions of a JSON file.
 
-// recordOptions returns the options of the reader of JSON records.
+// recordOptions converts o to the options for parsing a JSON file as a list of records.
 func (o Options) recordOptions() reader.Options {
 	return reader.Options{Dialect: format.DialectNewest, Records: o.Records, X: o.X, Y: o.Y, WKT: o.WKT, SRID: o.SRID}
 }

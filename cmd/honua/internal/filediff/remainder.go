@@ -136,7 +136,7 @@ type fileRemainder struct {
 // featureCounts are the numbers of features in the old and the new version.
 type featureCounts struct{ before, after int }
 
-// addTable records a table's feature counts, and the content that its reader did not turn into features.
+// addTable records a table's feature counts, and the content that the parser did not turn into features.
 func (r *fileRemainder) addTable(before, after *side) {
 	counts := featureCounts{before.count(), after.count()}
 	if r.counts == nil {

@@ -16,7 +16,8 @@ import (
 	"github.com/honua-io/honua-gitops/test/seed"
 )
 
-// A template is a file in which each {{old|new}} is one value that can change. In {{old|new|exempt}}, the change must not count.
+// A template is the text of a file with slots. A slot, written {{old|new}}, is one value that the test changes. The diff must
+// report that change, unless the slot is written {{old|new|exempt}}.
 type template struct {
 	name, text string
 }
@@ -49,8 +50,8 @@ func (t template) fill(changed int) (text string, slots []slot) {
 	}
 }
 
-// oddTemplates returns templates with a slot in every place that a reader does not turn into a geometry or a property. The
-// ordinary features come before the odd ones.
+// oddTemplates returns file templates with a slot ({{old|new}}) in each part of a file that the parser imports as neither
+// geometry nor property, such as foreign members. The features in ordinary come before the unusual ones.
 func oddTemplates(ordinary []place) []template {
 	const ring = "[[4.1,52.1],[4.2,52.1],[4.2,52.2],[4.1,52.1]]"
 	feature := func(name, geometry, more string) string {
@@ -98,7 +99,8 @@ func oddTemplates(ordinary []place) []template {
 	}
 }
 
-// checkSlots changes each value of a template in turn. toFile turns the text into the content of the file.
+// checkSlots changes each slot of a template in turn, and checks that the diff reports the change unless the slot is exempt.
+// toFile turns the filled-in template into the content of the file.
 func checkSlots(t *testing.T, source template, toFile func(string) string) {
 	t.Helper()
 	original, slots := source.fill(-1)
@@ -214,7 +216,8 @@ func TestNoValueOfAGeoPackageChangesInSilence(t *testing.T) {
 }
 
 func TestNoValueOfAShapefileChangesInSilence(t *testing.T) {
-	// The text has the day of the export, the measure of the first point, its name, a licence, and a spatial index.
+	// The template's five slots are the day of the export, the point's measure (M value), the point's name, the content of a
+	// licence file, and the content of a spatial index file.
 	checkSlots(t, template{"a.zip", "{{29|30|exempt}} {{7|8}} {{A|B}} {{CC0|ODbL}} {{a|b|exempt}}"}, func(text string) string {
 		var day byte
 		var measure float64

@@ -40,7 +40,7 @@ type workspace struct {
 	outlines map[string]*jsonfile.Outline
 
 	seed maphash.Seed
-	// remainders holds the content that each import did not turn into features, keyed by the key of the import's index.
+	// remainders holds, by index key, the content that each import did not turn into features.
 	remainders map[string]*remainder.Set
 }
 

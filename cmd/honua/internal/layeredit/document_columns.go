@@ -10,7 +10,8 @@ import (
 
 // This file edits the places in a layer's definition that refer to a column, and individual keys of a column's entry.
 
-// columnReference is a place in a layer that names columns. In its path, * stands for every member or element.
+// columnReference locates a key of a layer's definition that refers to columns by name. In its path, * stands
+// for every member or element.
 type columnReference struct {
 	path []string
 	// inKeys means that the column names are the keys of the object at path, rather than the value at path.

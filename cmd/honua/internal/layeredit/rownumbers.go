@@ -27,7 +27,8 @@ type rowNumbers struct {
 	idColumn string
 	// idsCountUp means that the features' own ids number the rows.
 	idsCountUp bool
-	// almostKey is a column that would be a key, but for some missing or repeated values. gaps counts those.
+	// almostKey is a column that could identify the rows, except that some of its values are missing or repeated.
+	// gaps counts those values.
 	almostKey string
 	gaps      int
 }

@@ -198,7 +198,8 @@ func (c columnEdit) edits(layer string) (edits []func(document) ([]byte, error))
 	return edits
 }
 
-// record notes the change of a column from listed to now. now.Type is empty if the column is gone.
+// record notes how a column changes. listed is the column as the layer lists it, and now is the column as it must be listed to
+// fit the data. now.Type is empty if the column is gone.
 func (c *columnEdit) record(listed, now model.Property) {
 	say := func(format string, args ...any) { c.sentences = append(c.sentences, fmt.Sprintf(format, args...)) }
 	if now.Type == "" {

@@ -39,7 +39,8 @@
 //     use them to detect a data directory that was restored from an old copy. They are recreated if lost.
 //   - new-cluster: an empty marker from honua node install --new-cluster. The node deletes it when it creates or joins
 //     a cluster.
-//   - lost-log: the incarnation whose log was lost. The node serves its versions, and founds no cluster without new-cluster.
+//   - lost-log: a marker with the incarnation whose Raft log was lost. The node keeps serving that incarnation's versions,
+//     and bootstraps a cluster only if the marker new-cluster exists too.
 //   - removed: an empty marker of a removed node (I26).
 //   - skip.json: log entries that an operator chose to skip.
 //   - rejoin, before-rejoin-…/, quarantine, quarantined/: logs that the node does not use any more. Only an operator

@@ -34,7 +34,7 @@ func (srv *Server) beforeEditions() bool {
 	return state.Settings() != nil && !state.FormatEnabled(format.Editions)
 }
 
-// publishedEdition implements ogc.Config.PublishedEdition. Concurrent calls share one read index.
+// publishedEdition implements ogc.Config.PublishedEdition. Concurrent calls share one request for the leader's Raft read index.
 func (srv *Server) publishedEdition(ctx context.Context, environment, id string) string {
 	ctx, cancel := context.WithTimeout(ctx, readIndexTimeout)
 	defer cancel()

@@ -1,6 +1,6 @@
 package capturefile
 
-// Source says where the rows of a read come from. Relations are written as "schema.name".
+// Source says which database relations the rows of a capture come from. Relations are written as "schema.name".
 type Source struct {
 	// Database is the name of the database, and Relation the table or view that was read.
 	Database, Relation string
@@ -12,9 +12,9 @@ type Source struct {
 	Materialized []string
 }
 
-// Definition has digests of the views and row-level security policies that determine which rows a read returns. It is not
-// stored in the capture's file, because it is not part of the rows. The replicated state stores it as JSON, so the names of its
-// fields must never change.
+// Definition has digests of the views and row-level security policies that determine which rows a query of the table returns. It
+// is not stored in the capture's file, because it is not part of the rows. The replicated state stores it as JSON, so the names
+// of its fields must never change.
 type Definition struct {
 	// SQL is a digest of the views and policies as the database prints them. It is empty if printing them would have had to
 	// wait for a lock, and in captures that 0.7.0 took.
@@ -27,8 +27,8 @@ type Definition struct {
 	Effects string `json:"effects,omitempty"`
 }
 
-// Changed reports whether later differs from d in a way that could change which rows a read returns. A digest that d lacks,
-// because an earlier release did not record it, does not count as a change.
+// Changed reports whether later differs from d in a way that could change which rows a query of the table returns. A digest that
+// d lacks, because an earlier release did not record it, does not count as a change.
 func (d Definition) Changed(later Definition) bool {
 	switch {
 	case d.Effects != "" && d.Effects != later.Effects:

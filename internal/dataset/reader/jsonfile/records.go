@@ -208,8 +208,8 @@ func (r *recordReader) keyedRecords(depth int) {
 	}
 }
 
-// leaveOutMember consumes the next value, and adds it to the remainder. It is called for a member of an object of records whose
-// value is not an object, and so cannot be a record.
+// leaveOutMember consumes the next value, and adds it to the remainder. It is called when the records are the members of an
+// object, and the member key cannot be a record because its value is not an object.
 func (r *recordReader) leaveOutMember(key []byte, depth int) {
 	r.leftOut++
 	if r.remainder == nil {
@@ -299,7 +299,8 @@ func (r *recordReader) readGeometry(value []byte) {
 	}
 }
 
-// leaveOutGeometry records value, the raw geometry member of record, as a leftover if the feature may not represent all of it.
+// leaveOutGeometry records value as a leftover if the feature's geometry may not represent all of it. value is the raw JSON of
+// the geometry member in record.
 func (r *recordReader) leaveOutGeometry(record, value []byte) {
 	isProperty := len(r.properties) == len(record) // true for a nested member, which stays in the properties
 	switch {

@@ -14,7 +14,7 @@ import (
 	"github.com/honua-io/honua-gitops/test/postgres"
 )
 
-// readerPassword is the password of the role honua, as which the nodes connect.
+// readerPassword is the password of the database role honua, which the nodes use to connect.
 const readerPassword = "pw-of-the-reader"
 
 // schema creates the read-only role from the PostGIS guide, which may select from every table that is created later.
@@ -23,14 +23,14 @@ CREATE EXTENSION postgis;
 CREATE ROLE honua LOGIN PASSWORD '` + readerPassword + `';
 ALTER DEFAULT PRIVILEGES GRANT SELECT ON TABLES TO honua`
 
-// Team is a cluster in front of a database. Its methods fail the test on any error.
+// Team is a test cluster together with the PostGIS database that it reads. Its methods fail the test on any error.
 type Team struct {
 	*harness.Cluster
 
 	T *testing.T
 	// Database is the server on which the SQL method runs statements. A test that promotes a standby replaces it.
 	Database *postgres.Server
-	// Password is a reference to the reader's password, for use in a connection string.
+	// Password is a ${file:…} reference to readerPassword, for use in a connection string.
 	Password string
 
 	webhook *webhook

@@ -67,7 +67,8 @@ func writeAuditAfter(ctx context.Context, s *cli.Session, out io.Writer, known a
 	case known.Sequence+1 < first:
 		return fmt.Errorf("the records %d to %d are not kept any more: %s", known.Sequence+1, first-1, keepAndStartAnew)
 	default:
-		// Read the known record again if it is still retained, because there may be no newer record to verify its hash against.
+		// Fetch the file's last record again if the cluster still retains it. If there is no newer record, that is the only way
+		// to check that the file's last hash matches the cluster's.
 		request.AfterSequence = max(known.Sequence, first) - 1
 	}
 	listed := uint64(0)

@@ -41,7 +41,8 @@ func NewServerCommand(s *cli.Session) *cobra.Command {
 	return command
 }
 
-// serve runs a node. Its last error goes through the buffer too, so that a blocked stderr cannot keep the process alive.
+// serve runs a node. The error that ends the node is printed through the log buffer too, so that a blocked stderr
+// cannot keep the process alive.
 func serve(ctx context.Context, s *cli.Session, file string) error {
 	log := logging.NewBuffer(s.Err)
 	defer log.Flush(server.LastWords)
@@ -55,7 +56,7 @@ func serve(ctx context.Context, s *cli.Session, file string) error {
 }
 
 // CatchSignals keeps SIGHUP and SIGPIPE from ending the process, from now until its exit, if the arguments start a node. It
-// does not ignore them, because child processes would inherit that.
+// catches the signals instead of ignoring them, because child processes would then ignore them too.
 func CatchSignals(args []string) {
 	if slices.Contains(args, "server") && slices.ContainsFunc(args, func(arg string) bool { return strings.HasPrefix(arg, "--config") }) {
 		signal.Notify(make(chan os.Signal, 1), syscall.SIGHUP, syscall.SIGPIPE)
