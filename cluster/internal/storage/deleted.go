@@ -32,11 +32,12 @@ func (d *Disk) KeepLogFile(intact func() bool) (rewritten bool, err error) {
 
 // hasNewestSnapshot reports whether the snapshot on which the log builds is still there, if there is one.
 func (d *Disk) hasNewestSnapshot() bool {
-	if end := d.snapshots.ended.Load(); end == nil || end.index == 0 {
+	end := d.snapshots.ended.Load()
+	if end == nil || end.index == 0 {
 		return true
 	}
-	snapshots, err := d.Snapshots.List()
-	return err == nil && len(snapshots) > 0
+	snapshots, err := d.Snapshots.List() // the newest first
+	return err == nil && len(snapshots) > 0 && snapshots[0].Index >= end.index
 }
 
 // inPlace returns an error unless f.path still refers to the open file.
