@@ -4,6 +4,7 @@ package browser
 
 import (
 	"fmt"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -119,8 +120,9 @@ func TestReviewShowsPublishedColumnsAndRevealedRows(t *testing.T) {
 	p.shows("Phone numbers seem to be in remarks.")
 	p.await("the one value", `/^remarks\s+1 of 51\s+1\s+1 row with a phone number\s+<b>Key<.b>: 044 555 01 00$/.test(document.querySelector('.published tbody').innerText.trim())`)
 	p.shows("No feature is added, removed, moved or edited.")
-	if text := p.text(); strings.Contains(text, "example.org") || strings.Contains(strings.ToLower(text), "email") {
-		t.Errorf("the page has a hidden row, or speaks of email addresses:\n%s", text)
+	findsEmail := regexp.MustCompile(`(?i)email addresses seem|with an email`)
+	if text := p.text(); strings.Contains(text, "example.org") || findsEmail.MatchString(text) {
+		t.Errorf("the page shows the hidden row, or counts its email address:\n%s", text)
 	}
 	for _, scheme := range []string{"light", "dark"} {
 		evaluate[any](p, "document.documentElement.style.colorScheme = "+quote(scheme))

@@ -73,7 +73,7 @@ func TestSamplesOfALayerRun(t *testing.T) {
 	p.open(address(c.Nodes[0]) + "/ui/layers/development/cities")
 	p.await("the texts", "(() => { const box = document.querySelector('details.use'); if (box) box.open = true; return box; })()")
 	p.shows("OpenLayers")
-	inConsole := evaluate[map[string]string](p, `Object.fromEntries([...document.querySelectorAll('.use dt')].map((e) => [e.textContent, e.nextElementSibling.textContent]))`)
+	inConsole := evaluate[map[string]string](p, `Object.fromEntries([...document.querySelectorAll('.use dt')].map((e) => [e.textContent, e.nextElementSibling.querySelector('pre').textContent]))`)
 	if len(onPage) != 7 || len(inConsole) != len(onPage) {
 		t.Fatalf("the page has %d texts, the console %d", len(onPage), len(inConsole))
 	}
