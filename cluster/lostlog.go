@@ -43,7 +43,8 @@ func openDisk(cfg Config, end func(error)) (*storage.Disk, error) {
 	if term > 0 || !disk.HasState {
 		return disk, nil
 	}
-	// Only snapshots are left. Raft would resume from one, without the decisions that came after it.
+	// The log is lost, but snapshots remain. Move them aside: Raft would otherwise resume from the newest snapshot, and
+	// silently lose everything that was committed after it.
 	if err := disk.Close(); err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrDataDirectory, err)
 	}
@@ -55,7 +56,8 @@ func openDisk(cfg Config, end func(error)) (*storage.Disk, error) {
 	return storage.Open(cfg.DataDirectory, cfg.Logger, end)
 }
 
-// LostIncarnation returns the earlier incarnation of this data directory if its log was lost, and otherwise "".
+// LostIncarnation returns the incarnation (identity) that this data directory had when its Raft log was lost, or "" if
+// the log was not lost.
 func (n *Node) LostIncarnation() string { return n.lostIncarnation }
 
 // explainLostLog returns the message that says why no cluster is bootstrapped, if this node or a peer has lost its Raft log.

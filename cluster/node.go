@@ -60,8 +60,8 @@ type Node struct {
 	// lostLog means that this node once had a Raft log, but found none at startup.
 	lostLog         bool
 	lostIncarnation string
-	// replacesLostCluster means that this node or a peer had lost its log when it looked for a cluster. A new cluster then
-	// begins paused.
+	// replacesLostCluster means that, while looking for a cluster to join, this node found that it or a peer had lost its
+	// Raft log. If this node then bootstraps a new cluster, deployments start out paused.
 	replacesLostCluster atomic.Bool
 	// logRewritten is when the log was last written again after a deletion, in Unix nanoseconds.
 	logRewritten atomic.Int64

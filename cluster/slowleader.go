@@ -61,7 +61,7 @@ func fasterVoter(survey diskSurvey, own time.Duration) (successor voterDisk, fou
 	if write, found := survey.quorumWrite(own); !found || write > maxVoterWrite {
 		return voterDisk{}, false
 	}
-	// A slow leader is also better than one that cannot deploy.
+	// Skip impaired voters too: a slow leader is better than one that cannot deploy.
 	return survey.only(func(v voterDisk) bool {
 		return v.measured && !v.heldDown && !v.impaired && fasterBy*v.write < own
 	}).best()

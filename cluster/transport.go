@@ -17,9 +17,10 @@ import (
 const (
 	rpcTimeout  = 5 * time.Second
 	pooledConns = 3
-	// oneAtATime turns pipelining off, and safety depends on that (I3). Raft's pipeline bypasses AppendEntries below, which
-	// holds a follower's answer back until the leader's own copy is durable. An entry could then be acknowledged while it is on
-	// one disk only. The pipeline also hangs for ever if an answer is lost while the next request is sent
+	// oneAtATime limits the RPCs in flight to a peer to one, which turns Raft's pipelining off. Safety depends on that
+	// (I3). transport.AppendEntries holds a follower's answer back until the leader's own copy of the entries is durable,
+	// but the pipeline bypasses that method. With pipelining, an entry could be acknowledged while it is on only one
+	// disk. The pipeline also hangs for ever if an answer is lost while the next request is sent
 	// (https://github.com/hashicorp/raft/issues/612). Batching entries makes up for the lost throughput.
 	oneAtATime = 1
 	// awaitPeerPoll is how often a waiting replication checks whether its peer has answered.

@@ -21,7 +21,7 @@ const (
 	// A node that has yielded is held down for minHoldDown, and twice as long each further time, up to maxHoldDown.
 	minHoldDown = 30 * time.Second
 	maxHoldDown = 30 * time.Minute
-	// taskEndLimit is how long the leader's task may take to end after its term.
+	// taskEndLimit is how long the leader task may keep running after its term has ended before it is considered stuck.
 	taskEndLimit = 10 * time.Second
 )
 
@@ -62,8 +62,9 @@ func (n *Node) impaired() bool {
 	return n.taskStuck.Load() || (n.cfg.Impaired != nil && n.cfg.Impaired())
 }
 
-// awaitTaskEnd waits until the leader task of tenure t has returned. While that task is stuck, no new one can start, so the node
-// hands over the leadership whenever it wins an election, rather than block the cluster.
+// awaitTaskEnd waits until the leader task that was started for the past term t has returned. While that task is stuck,
+// this node cannot start the task of a new term, and would block the cluster as its leader. So if the node wins an
+// election in the meantime, awaitTaskEnd hands the leadership over.
 func (n *Node) awaitTaskEnd(ctx context.Context, r *raft.Raft, t *tenure) {
 	defer n.taskStuck.Store(false)
 	timer := time.NewTimer(taskEndLimit)
@@ -87,8 +88,10 @@ func (n *Node) awaitTaskEnd(ctx context.Context, r *raft.Raft, t *tenure) {
 	}
 }
 
-// passOn hands over a leadership that this node cannot use at all. Unlike Yield, it therefore accepts a successor that is held
-// down. It keeps the leadership only if every other voter is both held down and impaired, as a stuck node is.
+// passOn transfers the leadership away from this node, whose stuck task keeps it from doing any of a leader's work.
+// Almost any successor is better, so unlike Yield, passOn accepts a voter that recently yielded (heldDown). It skips only
+// voters that are both heldDown and impaired, because their own task may be stuck too. If no voter is left, this node
+// stays the leader.
 func (n *Node) passOn(ctx context.Context, r *raft.Raft) {
 	survey := n.surveyDisks(ctx, r, nil)
 	successor, found := survey.only(func(v voterDisk) bool { return !v.impaired || !v.heldDown }).best()

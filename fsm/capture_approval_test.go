@@ -30,7 +30,8 @@ func (l captureLab) changePolicy() {
 	l.ok(l.ask("admin", &pb.SetSettings{Settings: settings(environment("production", reviewPolicy("second")))}))
 }
 
-// hold records a High risk capture with the given rows and signs, and returns its id.
+// hold records a High risk capture, which has to await approval, and returns its id. signs are the codes of the signs of
+// a broken export that the capture shows.
 func (l captureLab) hold(rows string, signs ...string) string {
 	l.t.Helper()
 	return l.ok(l.readTable("", rows, limited(fsm.High, signs...))).Message

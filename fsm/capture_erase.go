@@ -22,8 +22,10 @@ func (t *tables) erased(c *Capture) bool {
 	return slices.ContainsFunc(t.erasuresOf(c), func(e *Erasure) bool { return c.Taken <= e.Through })
 }
 
-// erasuresOf returns the erasures that are recorded for any origin of capture. The outer loop runs at most once. It only avoids
-// parsing the capture's scope in the usual case that the cluster has no erasures.
+// erasuresOf returns the erasures that are recorded for any database table from which capture got its rows.
+//
+// The outer loop runs at most once, and only tests whether the cluster has any erasures. Usually it has none, and
+// erasureKeys then need not parse the JSON in capture.Scope.
 func (t *tables) erasuresOf(capture *Capture) (found []*Erasure) {
 	for range t.erasures.all("") {
 		for _, key := range erasureKeys(capture) {
@@ -39,9 +41,9 @@ func (t *tables) erasuresOf(capture *Capture) (found []*Erasure) {
 // Erasures yields the erasures, sorted by origin.
 func (s *State) Erasures() iter.Seq[*Erasure] { return tablesOf(s).erasures.all("") }
 
-// CapturesFrom returns the captures, in all environments, that were read from any of origins. An origin names a table of a
-// database. Once a capture's file is released, its own origin is no longer known, so the capture is matched against every origin
-// that its table has ever had.
+// CapturesFrom returns the captures, in all environments, that were read from any of origins. An origin names a table of
+// a database; see CaptureOrigin. A capture whose file is no longer retained has lost the Scope that says which database
+// it came from. Such a capture is matched against every origin that its table has ever had.
 func (s *State) CapturesFrom(origins []string) []*Capture { return tablesOf(s).capturesFrom(origins) }
 
 func (t *tables) capturesFrom(origins []string) (found []*Capture) {
@@ -57,8 +59,9 @@ func (t *tables) capturesFrom(origins []string) (found []*Capture) {
 	return found
 }
 
-// possibleKeys is like erasureKeys, but also works for a released capture, which has lost its scope. For such a capture it
-// falls back on ofTable, the list of all origins that the capture's table has had.
+// possibleKeys returns the origins whose erasure may apply to capture. For a retained capture, those are its erasureKeys.
+// Any other capture has lost the Scope that erasureKeys needs, so possibleKeys falls back on ofTable, the list of all
+// origins that the capture's table has had.
 func possibleKeys(capture *Capture, ofTable []string) []string {
 	if capture.Retained {
 		return erasureKeys(capture)
@@ -161,10 +164,12 @@ func (c *change) dropErased(t *CapturedTable) {
 	c.decideTable(t)
 }
 
-// readTime returns the Capture.Taken for a new read of the database table that source was captured from. The result is the
-// argument taken, advanced if necessary so that no erasure of the table covers it. readTime refuses a read that began before
-// such an erasure. To be independent of clocks, it decides this by ordinal, the value of the state's Ordinal counter when the
-// leader began the read.
+// readTime returns the value of Capture.Taken for a new read of the database table that source was captured from. It
+// returns an error if the read began before an erasure of that table, because the read may have seen the erased rows.
+//
+// Clocks can be wrong, so the order of read and erasure is decided by ordinal: the value of the state's Ordinal counter
+// when the leader began the read. taken is the time of the read by the leader's clock. It is moved past Erasure.Through
+// if necessary, so that the new capture does not look erased.
 func (c *change) readTime(source *Capture, taken int64, ordinal uint64) (int64, error) {
 	for _, e := range c.erasuresOf(source) {
 		if ordinal < e.Ordinal {

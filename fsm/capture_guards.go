@@ -32,8 +32,9 @@ func (g guards) with(other guards) guards {
 	}
 }
 
-// guardsAgainst returns the guards of t that apply to capture. The guards of a rejection or a rollback do not apply if capture
-// has the rows that t.accepts, unless publishing it would change what readers get now.
+// guardsAgainst returns the guards of t that apply to capture. The rejection and rollback guards are waived if both of
+// these hold: capture has the same rows as were served when the guard was set (see accepts), and its comparison does not
+// report changed rows for readers.
 func (t *CapturedTable) guardsAgainst(capture *Capture) guards {
 	g := t.guards()
 	if t.accepts(capture.Content) && capture.Comparison.effect() != pb.CaptureEffect_CAPTURE_EFFECT_CHANGED {
@@ -43,7 +44,8 @@ func (t *CapturedTable) guardsAgainst(capture *Capture) guards {
 	return g
 }
 
-// accepts reports whether content is the digest of the rows that were published when the table's rejection or rollback began.
+// accepts reports whether content is the digest of the rows that were being served when the table's rejection or rollback
+// guard was set.
 func (t *CapturedTable) accepts(content string) bool {
 	return content != "" && content == t.AcceptedContent
 }
@@ -110,9 +112,12 @@ func (t *CapturedTable) inheritGuards(former *CapturedTable) {
 	}
 }
 
-// spreadGuard calls begin to set a guard on t. It does the same for each related table that the active version uses, such as the
-// same database table under another name, because capturing that table would find the same rows. The caller stores t. A related
-// table that is not in use now inherits the guard when a version starts to use it.
+// spreadGuard calls begin to set a guard on t, so that the table's next captures need approval. It also sets the guard on
+// each related table that the active version uses, such as the same database table under another name, because capturing
+// that table would find the same rows. A related table that is not in use inherits the guard later, when a version starts
+// to use it.
+//
+// spreadGuard writes the related tables to the state, but the caller must write t.
 func (c *change) spreadGuard(t *CapturedTable, begin func(*CapturedTable)) {
 	guard := func(record *CapturedTable) {
 		if last := c.lastPublished(record); last != nil && record.Rejected == "" && !record.AfterRollback {
@@ -145,8 +150,9 @@ func (c *change) noteRejection(t *CapturedTable, capture *Capture) {
 	c.rejectInPredecessors(t, capture)
 }
 
-// rejectInPredecessors is the format 8 equivalent of spreadGuard. Format 8 has no table identities, so it can pass the
-// rejection only to the capture's predecessors: the tables from which its layers are still served.
+// rejectInPredecessors is the equivalent of spreadGuard for state format 8, which cannot tell that two names refer to the
+// same database table. It copies the rejection only to the capture's predecessors: the tables from which the capture's
+// layers are still served, such as the same table before its data source was renamed.
 func (c *change) rejectInPredecessors(t *CapturedTable, capture *Capture) {
 	for _, name := range capture.Comparison.Predecessors {
 		known := c.capturedTables.get(join(t.Environment, name))
@@ -189,15 +195,16 @@ func (c *change) settleGuards(t *CapturedTable, capture *Capture) {
 // reviewed reports whether the capture needed approval, and is not a rollback.
 func (c *Capture) reviewed() bool { return c.Required > 0 && c.RollbackTo == "" }
 
-// noteReturnOfRows ends the rejection of t if published shows that the table has returned to its rows from before the rejection.
-// Before format 9, the rejection ends whenever the leader reads the table and finds no change that clients would see.
+// noteReturnOfRows clears the rejection guard of t if the published capture shows that the table again has the rows that
+// were served before the rejection. Before format 9, the guard is cleared whenever the leader reads the table and finds
+// no change that clients would see.
 func (c *change) noteReturnOfRows(t *CapturedTable, published *Capture) {
 	if c.meta.Format < format.TableIdentities {
 		t.forgetRejection()
 		return
 	}
-	// The content must match. It is not enough that readers see no change, because a commit may have hidden the rejected
-	// values, and a later commit could reveal them again.
+	// Compare the digests of the rows, not what readers see. A commit may have hidden the rejected values while they are
+	// still in the table, and a later commit could reveal them again.
 	if t.Rejected == "" || !t.accepts(published.Content) {
 		return
 	}
@@ -211,9 +218,12 @@ func (c *change) noteReturnOfRows(t *CapturedTable, published *Capture) {
 	t.forgetRejection()
 }
 
-// settleFormerNames runs when a capture is published. The table may have records under former names, which no layer uses any
-// more. If the guards of such a record made the capture wait, the capture's approval ends them. Other guards stay, because they
-// may concern columns that a different role or layer showed, and that the approvers did not see.
+// settleFormerNames runs when an approved capture of t is published. The same database table may also have records under
+// former names that no layer uses any more, for example after a data source was renamed.
+//
+// If such a record's guards are why the capture needed approval, the approval clears them. The guards of the other
+// records stay. They may concern columns that only another database role or layer exposed, which the approvers did not
+// see.
 func (c *change) settleFormerNames(t *CapturedTable, capture *Capture) {
 	if c.meta.Format < format.TableIdentities || !capture.reviewed() {
 		return
@@ -244,8 +254,8 @@ func (t *CapturedTable) forgetRejection() {
 	}
 }
 
-// effect returns what the capture means for readers. Before format 9, the Effect field is unset, so the result is derived from
-// Covered and Invisible.
+// effect returns how publishing the capture would affect readers, such as CHANGED, UNCHANGED or FIRST (the table's first
+// capture). Before format 9, the Effect field is unset, so the result is derived from Covered and Invisible.
 func (c *CaptureComparison) effect() pb.CaptureEffect {
 	effect := pb.CaptureEffect_CAPTURE_EFFECT_CHANGED
 	switch {

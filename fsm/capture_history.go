@@ -12,8 +12,11 @@ import (
 // guard, such as a rejection that is still in effect, does not count and is never dropped.
 const maxDormantTables = 500
 
-// TableHistory is what an environment remembers of one database table. A table has a record for each name under which it was
-// captured, because the name includes the id of the data source, and the table as the layer spells it.
+// TableHistory holds an environment's CapturedTable records for one database table and the tables related to it.
+//
+// One database table can have several records, because a record's name, such as "gis:roads", consists of the data
+// source's id and the table as the layer spells it. Renaming the data source, or writing "public.roads", creates a new
+// record.
 type TableHistory struct {
 	// Same has the records of the table itself, under any name and database role. The record with the requested name comes
 	// first, if it exists.
@@ -26,9 +29,9 @@ type TableHistory struct {
 	tables  *tables
 }
 
-// TableHistory returns the records of the table that has the given name or identity, and those of related tables. Either name
-// or id may be empty. Approvals, erasures, rollbacks and commands that take a layer all use it, so that they agree on which
-// records belong to a table.
+// TableHistory returns the records of the table that has the given name or identity, and the records of related tables.
+// Either name or id may be empty. Approvals, erasures, rollbacks and commands that take a layer all call this method, so
+// that they agree on which records belong to a table.
 func (s *State) TableHistory(environment, name string, id *pb.TableIdentity) TableHistory {
 	return tablesOf(s).history(environment, name, id)
 }
@@ -65,7 +68,8 @@ func (t *tables) relativesOf(table *CapturedTable) TableHistory {
 // Records returns the records of the table, and those of its layers' former tables.
 func (h TableHistory) Records() []*CapturedTable { return slices.Concat(h.Same, h.Former) }
 
-// LastPublished returns the most recently published capture among Records, or nil. The capture's file may have been released.
+// LastPublished returns the most recently published capture of the tables in h.Records, or nil. The cluster may no longer
+// retain that capture's file.
 func (h TableHistory) LastPublished() (last *Capture) {
 	for _, record := range h.Records() {
 		published := h.tables.lastPublished(record)
@@ -127,8 +131,8 @@ func newSuccession(before *State, uses []*pb.CaptureUse) succession {
 	return s
 }
 
-// succeed returns t as it must be once the new version is active: with its new layers, and with the guards and the history of the
-// tables that those layers read before.
+// succeed returns the record t, updated for the switch to the new version. The result lists the layers that read t in
+// that version. It also inherits the guards and the history of the tables that those layers read before.
 func (c *change) succeed(s succession, t CapturedTable) CapturedTable {
 	use := s.uses[t.Name]
 	predecessors := use.GetPredecessors()
@@ -143,8 +147,8 @@ func (c *change) succeed(s succession, t CapturedTable) CapturedTable {
 		t.AfterApproveAlways = t.guards().approveAlways
 		return t
 	}
-	// The table was not read while no layer used it, so its old capture may contain rows that have been deleted since.
-	// Request a new read (I30).
+	// The new version starts to use a table that the old one did not. The leader does not read unused tables, so the
+	// table's existing capture may contain rows that have been deleted since. Request a new read (I30).
 	if t.Use == nil && use.GetCaptureId() != t.Waiting {
 		c.requestRead(&t)
 	}
@@ -153,8 +157,9 @@ func (c *change) succeed(s succession, t CapturedTable) CapturedTable {
 	relatives := tablesOf(s.before).relativesOf(&t)
 	for _, other := range relatives.Records() {
 		hadLayer := intersect(other.Layers, use.GetLayers())
-		// If t was already in use, it got each guard of other from spreadGuard when that guard was set, and an approval may have
-		// ended the guard for t since. Do not inherit the guards again, unless t takes over a layer from other.
+		// While t is in use, spreadGuard copies every new guard of other to t. An approval may have cleared t's copy
+		// since, and inheriting the guard here would undo that approval. So a table that was already in use inherits
+		// guards only if it takes over a layer from other.
 		if !hadLayer && t.Use != nil {
 			continue
 		}
@@ -168,7 +173,8 @@ func (c *change) succeed(s succession, t CapturedTable) CapturedTable {
 	return t
 }
 
-// retireTable releases the captures of a table that no version needs, and keeps its record.
+// retireTable marks a table that no version needs as Dormant. The cluster stops retaining the table's capture files, but
+// keeps its record.
 func (c *change) retireTable(t *CapturedTable) {
 	t.Dormant = true
 	for _, capture := range slices.Collect(c.capturesOf(t.Environment, t.Name)) {

@@ -44,8 +44,9 @@ func TestHistoryFindsATableByItsRelationAndItsLayers(t *testing.T) {
 	}
 }
 
-// I27: two data sources read the table roads, for example with different database roles. A rejection must make captures need
-// approval under both names, and an approval must end that only for the name that was approved.
+// I27: two data sources read the table roads, for example with different database roles, so the table has two names.
+// After a rejection, captures under both names must need approval. Approving a capture must lift that requirement only
+// for the name under which it was captured.
 func TestRejectionGuardsEveryServedNameOfATableUntilItsOwnApproval(t *testing.T) {
 	roads := []string{"public.roads@/1"}
 	c := withTables(

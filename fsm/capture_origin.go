@@ -27,7 +27,9 @@ func (c *Capture) SameOrigin(other *Capture) bool {
 	return sameRelation || originOf(c.Table, c.Scope) == originOf(other.Table, other.Scope)
 }
 
-// erasureKeys returns the origins under which an erasure covers capture. The capture must still have its scope.
+// erasureKeys returns the origins (see CaptureOrigin) whose erasure applies to capture: its own table, its base tables,
+// and the wildcard for its whole database. The capture must still be retained, because its Scope is dropped with its
+// file.
 func erasureKeys(capture *Capture) []string {
 	origin := originOf(capture.Table, capture.Scope)
 	if capture.Relation == "" { // it predates format 9, so its base tables are unknown
@@ -83,8 +85,8 @@ func (s *State) asSuccessor(t CapturedTable, predecessors []string) CapturedTabl
 	return s.withProtection(t, predecessors)
 }
 
-// moveHistory reassigns the capture records of t to the table that has taken over its layers, if there is one. It is not used
-// from format 9 on, where t is kept as a dormant table instead.
+// moveHistory reassigns the capture records of t to the table that has taken over its layers, if there is one, so that
+// they survive when t is dropped. It is not used from format 9 on, where t is marked as Dormant instead of being dropped.
 func (c *change) moveHistory(t *CapturedTable) {
 	for successor := range c.capturedTables.all(t.Environment + "\x00") {
 		if !slices.Contains(successor.Predecessors, t.Name) {

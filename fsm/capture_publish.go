@@ -33,8 +33,9 @@ func (c *change) recordCaptureImports(command *pb.RecordCaptureImports) (Result,
 	return Result{}, nil
 }
 
-// CaptureCurrent reports whether the comparison of a waiting capture is still up to date. It must have been made against the capture
-// that is published now, under the current policy and guards, and for the layer definitions that the argument definition identifies.
+// CaptureCurrent reports whether the comparison of a waiting capture is still up to date. It is out of date if another
+// capture has been published since, or if the policy, the table's guards or the layer definitions have changed.
+// definition identifies the current layer definitions.
 func (s *State) CaptureCurrent(capture *Capture, definition string) bool {
 	return newChange(s, Entry{}, nil).captureCurrent(capture, definition)
 }
@@ -46,8 +47,9 @@ func (c *change) captureCurrent(capture *Capture, definition string) bool {
 		capture.Comparison.Definition == definition && !c.missesGuard(t, capture)
 }
 
-// missesGuard reports whether capture now needs approval for a reason that it did not have when it was judged. That happens if
-// the table has got a guard since, for example because a capture was rejected under another of the table's names.
+// missesGuard reports whether capture needs approval for a reason that is missing from capture.ApprovalReasons. That
+// happens if a guard was set on the table after those reasons were recorded, for example because a capture of the same
+// database table was rejected under another name.
 func (c *change) missesGuard(t *CapturedTable, capture *Capture) bool {
 	if c.meta.Format < format.TableIdentities {
 		return false

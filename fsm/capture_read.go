@@ -100,8 +100,9 @@ func (c *change) recordKnownRows(t *CapturedTable, command *pb.RecordRead) {
 	}
 }
 
-// amendCapture updates the published capture with the relation, base tables and scope from a later read of the same rows. It
-// does not update an erased capture, because with different base tables the erasure might no longer cover it.
+// amendCapture runs when a new read of a table finds the same rows as in the published capture. It updates where that
+// capture says its rows came from: its Relation, BaseTables and Scope. An erased capture is not updated, because erasures
+// are matched by those fields, and the capture might stop matching its erasure.
 func (c *change) amendCapture(t *CapturedTable, command *pb.RecordRead) {
 	known := c.captures.get(t.Published())
 	if known == nil || command.GetIdentity() == nil {
@@ -115,8 +116,9 @@ func (c *change) amendCapture(t *CapturedTable, command *pb.RecordRead) {
 	amended.Relation = command.GetRelation()
 	amended.BaseTables = union(known.BaseTables, command.GetIdentity().GetBaseTables())
 	amended.Scope = command.GetScope()
-	// The new base tables may bring the capture under an erasure of another table. If this read began after that erasure, the
-	// rows are still valid, so the capture gets the time of this read. Otherwise the capture is left unchanged.
+	// With its new base tables, the capture may match an earlier erasure of one of those tables. If this read began
+	// before that erasure, readTime fails and the capture is left unchanged. Otherwise the read proves that the rows
+	// still exist after the erasure, so the capture gets the time of this read and is not treated as erased.
 	taken, err := c.readTime(&amended, command.GetTakenMs(), command.GetOrdinal())
 	if err != nil {
 		return

@@ -63,22 +63,27 @@ func (c *change) useRestoredTables(before *State, environment string, command *p
 	}
 }
 
-// wasForgotten reports whether the restore brings back table t into a running environment that had already dropped its record.
-// The table has not been read since, so the restored capture may contain rows that have been deleted (I30).
+// wasForgotten reports whether the restore brings back a table that the cluster had no record of any more, although the
+// table's environment has an active version. The leader has not been reading such a table, so the backup's capture may
+// contain rows that have since been deleted from the database (I30).
 func (c *change) wasForgotten(before *State, t *CapturedTable) bool {
 	env := before.Environment(t.Environment)
 	running := env != nil && env.Active != nil
 	return c.meta.Format >= format.TableIdentities && running && before.CapturedTable(t.Environment, t.Name) == nil
 }
 
-// keepGuardsOfBackup adjusts the record t during a restore. before is the state that the restore replaces, and c.base is the
-// backup. If only the backup has the table, t.Waiting is cleared unless that capture still waits. If both states have the table,
-// t comes from before. It then also inherits the backup's guards, provided that a different cluster made the backup.
+// keepGuardsOfBackup reconciles the table record t with the backup during a restore. before is the state that the restore
+// replaces, and c.base is the backup.
+//
+// If both have the table, t is the record from before. It inherits the backup's guards only if a different cluster made
+// the backup. If only the backup has the table, t is the backup's record, and t.Waiting is cleared unless that capture
+// still waits.
 func (c *change) keepGuardsOfBackup(before *State, t *CapturedTable) {
 	saved := c.base.CapturedTable(t.Environment, t.Name)
 	switch {
 	case before.CapturedTable(t.Environment, t.Name) == nil:
-		// The capture that was waiting in the backup may have been decided since, under another name of the table.
+		// The capture that was waiting in the backup may have been published or rejected since, under another name of the
+		// table.
 		if waiting := c.captures.get(t.Waiting); waiting == nil || !waiting.State.Waiting() {
 			t.Waiting = ""
 		}
@@ -87,8 +92,9 @@ func (c *change) keepGuardsOfBackup(before *State, t *CapturedTable) {
 	}
 }
 
-// matchRestoredCaptures makes sure that the rows of removed files are still refused after a restore, by applying the removals
-// in before to the backup's captures. A backup from before format 9 is upgraded instead, which has the same effect.
+// matchRestoredCaptures makes sure that a restore does not allow rows back in that an operator has removed with `honua
+// data remove`. before is the state that the restore replaces. Each file that is marked as removed there is matched
+// against the backup's captures. For a backup from before format 9, upgradeCaptures does this as part of the upgrade.
 func (c *change) matchRestoredCaptures(before *State) {
 	if c.base.meta.Format < format.TableIdentities {
 		c.upgradeCaptures()
@@ -142,9 +148,9 @@ func (c *change) adoptTables(from *State) {
 			c.capturedTables.put(t)
 		}
 		for capture := range tablesOf(from).capturesOf(t.Environment, t.Name) {
-			// Format 8 reassigns captures when a table is renamed, so the current state and the backup can have the same
-			// capture under two table names. Overwriting the current record would undo the decisions about it, and leak the
-			// reference to its file.
+			// Do not adopt a capture whose id is already present. Format 8 moves captures to the new name when a table is
+			// renamed, so the current state and the backup can have the same capture under two table names. Overwriting
+			// the record would undo the decisions about the capture, and leak a reference to its file.
 			present := c.meta.Format >= format.TableIdentities && c.captures.get(capture.ID) != nil
 			if !present && (known == nil || !capture.State.Waiting()) {
 				c.adoptCapture(from, *capture)

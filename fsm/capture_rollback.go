@@ -94,8 +94,9 @@ func (c *change) captureRollbackTarget(t *CapturedTable, id string) (*Capture, e
 	return nil, refuse(ClassPrecondition, "no_target", "table %s has no earlier capture that is retained and serves its layers", t.Name)
 }
 
-// hashesOfRows returns the hashes that identify the rows of capture: the hash of its file, the digest of its content and, if
-// its scope records one, the hash that the file would have in the layout of 0.7.0. capture may be nil.
+// hashesOfRows returns the hashes by which the rows of capture can be recognized: the SHA-256 of its file, and its
+// Content digest. If capture.Scope records it, the result also has the SHA-256 that the same rows would have in the
+// capture file format of 0.7.0. capture may be nil.
 func hashesOfRows(capture *Capture) []string {
 	if capture == nil {
 		return nil

@@ -28,8 +28,8 @@ type approvalRule struct {
 	reason  string
 }
 
-// approvalRules lists the rules in the order in which they are evaluated. Each guard must come before any exemption that would
-// otherwise let the guarded rows through.
+// approvalRules lists the rules in the order in which they are evaluated. An exemption skips all later rules, so a rule
+// such as afterRejection must come before every exemption that must not override it.
 var approvalRules = []approvalRule{
 	{captureCase.isReviewedRollback, reasonRollback},
 	{captureCase.isRollback, ""},  // these rows were published before

@@ -27,8 +27,9 @@ func (c *change) upgradeCaptures() {
 	c.recountCaptureFiles()
 }
 
-// identifyTable records the identity of a table and the content digests of its retained captures. The command carries them,
-// because the state machine cannot parse versions or read files.
+// identifyTable completes a record from before format 9 with the table's identity (its layers and its names in the
+// database), and with the content digests of its retained captures. The leader computes both and sends them in the
+// command, because the state machine cannot parse versions or read files.
 func (c *change) identifyTable(command *pb.IdentifyTable) (Result, error) {
 	_, t, err := c.fencedTable(command.GetFence())
 	if err != nil {
@@ -70,8 +71,8 @@ func (c *change) tablesThatHad(hash string) (found []*CapturedTable) {
 	return found
 }
 
-// mayHaveHad returns the tables that f may have been a capture of. f was removed before format 9, so the records can be
-// incomplete. If nothing is known about f, the result is all tables.
+// mayHaveHad returns the tables that the removed file f may have been a capture of. f was removed before format 9, so the
+// state may not record which table it belonged to. If nothing is known about f, the result is all tables.
 func (c *change) mayHaveHad(f *DataFile) []*CapturedTable {
 	found := c.tablesThatHad(f.SHA256)
 	name, isCapture := strings.CutPrefix(f.Path, capturePath)
@@ -84,9 +85,12 @@ func (c *change) mayHaveHad(f *DataFile) []*CapturedTable {
 	return found
 }
 
-// noteRemovedRows records the content digest of the removed file f, so that the same rows are refused in any other file too. If
-// the digest is unknown, it fails closed: the tables in concerned need approval for their next changed capture, as do all tables
-// with the same bareName in any environment.
+// noteRemovedRows records the content digest of the removed file f, so that the same rows are refused in any other file
+// too.
+//
+// If the digest is unknown, the rows cannot be recognized, so it fails closed and requires approval for the next changed
+// capture. That applies to concerned, the tables that f may have come from, and to all tables with the same bareName in
+// any environment.
 func (c *change) noteRemovedRows(f *DataFile, concerned []*CapturedTable) {
 	if f.RemovedRows != "" {
 		return
@@ -112,8 +116,9 @@ func (c *change) noteRemovedRows(f *DataFile, concerned []*CapturedTable) {
 	}
 }
 
-// bareName returns the name of a captured table without its data source, schema and quotes. Records from before format 9 can be
-// matched only by this name, until the leader has identified them.
+// bareName returns the name of a captured table without its data source, schema and quotes, such as roads for
+// gis:public."roads". Records from before format 9 can be matched only by this name, until identifyTable has completed
+// them.
 func bareName(name string) string {
 	return strings.Trim(name[strings.LastIndexAny(name, ":.")+1:], `"`)
 }

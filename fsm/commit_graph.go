@@ -85,8 +85,8 @@ func ancestors(commits []Commit, id string) map[string]bool {
 	return found
 }
 
-// recordCommits adds the reported commits to the graphs of their environments. This is not a decision about a deployment, so it
-// does not advance the environments' sequences.
+// recordCommits adds the commits that a poll found to the graphs of their environments. It does not advance
+// Environment.Sequence, which counts only decisions about deployments.
 func (c *change) recordCommits(command *pb.RecordCommits) (Result, error) {
 	for _, news := range command.GetGraphs() {
 		known := c.environments.get(news.GetEnvironment())
@@ -119,8 +119,8 @@ func (g CommitGraph) extended(news *pb.CommitGraphValue) CommitGraph {
 			next.Branch = append(next.Branch, commit)
 			continue
 		}
-		// A partial report omits commits, so the head may still descend from this one. Only a complete report proves
-		// that it was dropped.
+		// The commit is not reachable from the new head. That proves a force push only if news is complete: a partial
+		// report may omit the commits that link the head to this one.
 		if wasOnBranch[commit.ID] && !news.GetPartial() {
 			commit.Dropped = true
 		}

@@ -78,8 +78,8 @@ func auditFrom(state *fsm.State, after uint64, ascending bool) (iter.Seq[*fsm.Au
 	return state.Audit(after + 1), nil
 }
 
-// hashBefore returns the hash of the audit record that precedes sequence, or "" if sequence is 1. If that record is no longer
-// retained, its hash is the anchor of the chain.
+// hashBefore returns the hash of the audit record that precedes sequence, or "" if sequence is 1. If that record has been
+// pruned, it returns AuditAnchor, which holds the hash of the last pruned record.
 func hashBefore(state *fsm.State, sequence uint64) string {
 	if sequence == 1 {
 		return ""

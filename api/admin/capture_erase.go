@@ -16,8 +16,8 @@ type erasures struct {
 	*captures
 }
 
-// EraseCaptures removes the captures of a layer's present and former tables, and the captures of every other table that shares
-// rows with them, such as a view (I30).
+// EraseCaptures removes the captures of the table that a layer reads, and of the tables that it read earlier. It also
+// removes the captures of every other table that shares rows with those tables, such as a view of one (I30).
 func (s *erasures) EraseCaptures(ctx context.Context, r *pb.EraseCapturesRequest) (*pb.EraseCapturesResponse, error) {
 	var c check
 	c.requestID(r.GetRequestId())
@@ -71,8 +71,8 @@ func (s *erasures) EraseCaptures(ctx context.Context, r *pb.EraseCapturesRequest
 	return answer, nil
 }
 
-// describeErasure lists the tables that an erasure covers. It also lists what the operator might wrongly assume to be covered:
-// other tables of the same database, and other environments that have a layer with the same id.
+// describeErasure lists the tables whose captures an erasure removes. It also lists what the operator might wrongly
+// assume to be erased too: other tables of the same database, and other environments that have a layer with the same id.
 func describeErasure(state *fsm.State, r *pb.EraseCapturesRequest, erasure capture.Erasure) *pb.EraseCapturesResponse {
 	answer := &pb.EraseCapturesResponse{AppliedIndex: state.Index()}
 	covered := []string{r.GetEnvironment()}

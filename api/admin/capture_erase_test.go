@@ -312,8 +312,9 @@ func TestErasureNeedsItsFormatAndADatabaseLayer(t *testing.T) {
 	wantCode(t, err, codes.NotFound, "UNKNOWN_ENVIRONMENT")
 }
 
-// I30. Production's view people_and_roads reads the erased table people, so the erasure covers the view. Production also retains
-// a capture of roads, the view's other base table, which the erasure covers only with allTables.
+// I30. Production's view people_and_roads reads the erased table people, so the view's captures are erased too.
+// Production also retains a capture of roads, the view's other base table. That capture is erased only if allTables is
+// set.
 func TestErasureCoversSharedBaseTablesAndNamesTheOthers(t *testing.T) {
 	for name, test := range map[string]struct {
 		allTables           bool

@@ -22,8 +22,9 @@ type limitedLayer struct {
 	inEffect bool
 }
 
-// limitedLayers returns layers of the captured table in active, which may be nil, together with their change limits. name is
-// either a layer id, which selects that layer, or the table's name, which selects all its layers.
+// limitedLayers returns the layers that name selects from a captured table, each with its change limits. name is either a
+// layer id, which selects that layer, or the table's name, which selects all its layers. active is the table as the
+// active version defines it, and may be nil.
 func limitedLayers(active *capture.Table, name string) (layers []limitedLayer) {
 	if active == nil {
 		return nil

@@ -248,8 +248,9 @@ func (s *captures) GetCapture(ctx context.Context, r *pb.GetCaptureRequest) (*pb
 	return answer, nil
 }
 
-// renewAdvice recomputes the suggestions in plan if c is the published capture. The stored suggestions date from before c was
-// approved, so the bounds that they suggest do not take c into account.
+// renewAdvice recomputes the configuration suggestions in plan, such as new bounds for a layer's feature count, if c is
+// the published capture. Suggestions are derived from the published captures. The stored ones were computed while c was
+// still waiting, so they do not take c into account.
 func (s *captures) renewAdvice(state *fsm.State, c *fsm.Capture, plan *pb.Plan) {
 	record := state.CapturedTable(c.Environment, c.Table)
 	if record == nil || record.Published() != c.ID || len(c.Comparison.Signs) == 0 {

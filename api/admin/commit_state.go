@@ -11,7 +11,8 @@ import (
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
-// knownCommits returns the sorted ids of the environment's known commits that begin with prefix.
+// knownCommits returns the sorted ids of the commits that begin with prefix. It searches the commits that the state
+// records for env, such as those in its commit graph and its deployments.
 func knownCommits(state *fsm.State, env *fsm.Environment, prefix string) []string {
 	found := map[string]bool{}
 	consider := func(ids ...string) {
@@ -146,8 +147,8 @@ func (c commitCase) activeBefore() bool {
 	return false
 }
 
-// mayBeUndone returns a reason to keep waiting although the commit is active: its verification can still fail, or a rollback
-// is about to remove it.
+// mayBeUndone returns a reason to keep waiting although the active version contains the commit. Either that version is
+// still being verified and may fail, or a rollback is about to replace it with a version without the commit.
 func (c commitCase) mayBeUndone() []*pb.CommitReason {
 	op := c.env.Operation
 	switch {
@@ -270,7 +271,8 @@ func (c commitCase) lastDeploymentFailed() []*pb.CommitReason {
 	return nil
 }
 
-// beyondTheGraph returns a reason if the commit graph does not show whether the commit is on the branch.
+// beyondTheGraph returns the reason unknown_commit if the commit is not among the branch's recent commits in the commit
+// graph, for example because it is too old.
 func (c commitCase) beyondTheGraph() []*pb.CommitReason {
 	if c.onBranch || c.id == c.env.KnownHead() {
 		return nil

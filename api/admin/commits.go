@@ -16,7 +16,8 @@ const (
 	maxCommitWait     = 30 * time.Second
 	// commitAnswerTime is how long before the caller's deadline a wait ends, to leave time for reading the state and responding.
 	commitAnswerTime = time.Second
-	// laggingPoll is how often lagging nodes are polled. Their own reports reach the leader only once a second.
+	// laggingPoll is how often to ask the nodes that do not serve the commit yet for their status. Waiting for their
+	// regular status reports would be slower, because those reach the leader only once a second.
 	laggingPoll = 100 * time.Millisecond
 
 	minCommitDigits = 4

@@ -12,8 +12,8 @@ import (
 )
 
 const (
-	// waitCapture is the code for a deployment that waits for a capture, which needs a person's action or is
-	// blocked by a database lock.
+	// waitCapture is the waiting code of a deployment that is held up by a capture: either a person must act, for example
+	// by approving the capture, or the table is locked in the database.
 	waitCapture = "capture"
 	// namedTables is the maximum number of tables named in one deployment's waiting reasons.
 	namedTables = 5
@@ -22,8 +22,8 @@ const (
 	slowRead = 30 * time.Second
 )
 
-// waitsForCaptures lists the tables that hold d back. unblocked means that d waits for nothing else, in which case the leader is
-// already reading its tables.
+// waitsForCaptures returns the waits for tables that d needs a capture of. unblocked means that d waits for nothing else,
+// in which case the leader is already reading those tables.
 func waitsForCaptures(state *fsm.State, d *fsm.Deployment, unblocked bool) []wait {
 	missing := sync.OnceValue(func() []*capture.Table {
 		choice, _ := capture.ForDeployment(nil, state, d) // a version that cannot be read fails at staging
@@ -103,7 +103,8 @@ func waitOfTable(state *fsm.State, d *fsm.Deployment, t *fsm.CapturedTable) wait
 	return wait{}
 }
 
-// readsOf returns a wait that names the tables being read. The wait has no code, so that clients keep waiting.
+// readsOf returns a wait that names the tables that the leader is reading. The wait has no code, because the CLI would
+// take a code to mean a long delay, such as a pause, and stop waiting for the deployment.
 func readsOf(tables []*capture.Table) []wait {
 	if len(tables) == 0 {
 		return nil

@@ -74,7 +74,8 @@ func newProvider(t *testing.T) *provider {
 		}
 		p.answer(w, p.exchange(r.PostForm))
 	})
-	// The port is reserved because a test closes the server, and keeps sending requests to it.
+	// One test closes the server and keeps sending requests to its port. Reserve the port, so that no other test's server
+	// can take it over and receive them.
 	p.server = &httptest.Server{Listener: testports.Listen(t), Config: &http.Server{Handler: mux}}
 	p.server.Start()
 	t.Cleanup(p.server.Close)

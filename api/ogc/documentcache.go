@@ -20,7 +20,8 @@ const (
 	pageShare = 20
 )
 
-// varyByFormat is the start of the Vary header of every resource that has several representations.
+// varyByFormat lists the content negotiation headers. The Vary header of every resource that has several representations
+// begins with them.
 const varyByFormat = "Accept, Accept-Encoding"
 
 // documentCache holds the headers and rendered documents that are made once for a catalog.

@@ -18,9 +18,10 @@ const (
 	maxAttempts = 3
 )
 
-// editionsEnabled reports whether every node of the cluster supports editions. If the served version sets Ogc.ConsistentPaging,
-// they all do, because that setting can be deployed only after every node has been upgraded. This helps a node that has just
-// restarted, whose state may not show the finished upgrade yet.
+// editionsEnabled reports whether every node of the cluster supports editions.
+//
+// Just after a restart, this node's state may be too old to show that the upgrade has finished. So it also checks whether
+// the served version sets Ogc.ConsistentPaging, which can be deployed only once every node supports editions.
 func (x *exchange) editionsEnabled() bool {
 	if x.h.config.Upgrading() {
 		return false
@@ -53,12 +54,13 @@ func (x *exchange) servesOtherEdition(layer *registry.Layer) bool {
 	return now == nil || now.Edition() != layer.Edition()
 }
 
-// answeredByCatchingUp handles a request for an edition that layer does not have. The link may come from a node that is ahead of
-// this one, so it waits briefly for this node to catch up. wanted is the requested edition, or empty if the request does not
-// name one. It returns false if the caller must refuse the request.
+// answeredByCatchingUp handles a request for an edition other than the one that layer has. The client may have got its
+// link from a node that is ahead of this one, so the method waits briefly for this node to catch up, and then has the
+// request retried. wanted is the requested edition, or empty if the request does not name one. The result is false if
+// there is nothing to catch up with, and the caller must then refuse the request.
 //
-// It answers 503 only if this node knows that it is behind. Otherwise a made-up edition id could make a proxy treat
-// the node as unhealthy.
+// If the wait times out, the response is 503. The method waits only if this node is certain to be behind, because a proxy
+// may treat a node that answers 503 as unhealthy, and a made-up edition id must not be able to cause that.
 func (x *exchange) answeredByCatchingUp(ctx context.Context, layer *registry.Layer, wanted string) bool {
 	published := x.h.config.PublishedEdition(ctx, x.at.environment, layer.Definition().ID)
 	isWanted := published != "" && (wanted == "" || wanted == published)

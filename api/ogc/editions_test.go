@@ -180,7 +180,8 @@ func TestLayerWithoutEditionsRefusesAPin(t *testing.T) {
 	b.get(townItems+"?page-version=latest").expect(t, http.StatusBadRequest, "no-store").shows(t, "no editions")
 }
 
-// Nodes of 0.8.0 compare page-version with a hash of their own, not with the edition id, and do not serve the files of editions.
+// During an upgrade, a client may follow a link to a node that still runs 0.8.0. Such a node would reject an edition id
+// in page-version, and does not serve the files of editions, so links must use neither.
 func TestLinksDuringAnUpgradeHaveNoEditions(t *testing.T) {
 	var before atomic.Bool
 	before.Store(true)
@@ -254,7 +255,8 @@ func TestNodeThatIsBehindCatchesUp(t *testing.T) {
 	}
 }
 
-// The version that brings the awaited edition may also make the layer private.
+// A request can wait for the node to catch up with a newer edition. The version that brings that edition may also make
+// the layer private, so access must be checked again after the wait.
 func TestAccessIsCheckedAgainAfterCatchingUp(t *testing.T) {
 	var activate func()
 	b := newBench(t, func(c *Config) {

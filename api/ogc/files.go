@@ -22,7 +22,8 @@ import (
 // fileHeaders describe the content of a file, so they must be removed from an error response.
 var fileHeaders = []string{"Content-Disposition", "Content-Location", "Last-Modified", "Repr-Digest"}
 
-// offersFiles reports whether documents link to the files of editions. Nodes of earlier releases would answer 404.
+// offersFiles reports whether responses may link to the GeoPackage and GeoParquet files of editions. They may not during
+// an upgrade, because a node of an earlier release would answer such a link with 404.
 func (x *exchange) offersFiles() bool { return x.h.config.Files != nil && x.editionsEnabled() }
 
 // fileLinks returns the links to the files of a layer's edition, if it has one.
@@ -147,8 +148,9 @@ func (x *exchange) describeFile(ctx context.Context, layer *registry.Layer, chos
 	return true
 }
 
-// gone answers 410 to a request for a checksum that the current file does not have. The response links to the current file by
-// its checksum, if known, because a cache may still serve the old file at the URL without a checksum.
+// gone answers 410 to a request whose URL has the checksum of a file other than the current one. The response links to
+// the current file. checksum is that file's checksum, or empty if unknown. The link includes it if possible, because an
+// HTTP cache may still serve the old file at the URL without a checksum.
 func (x *exchange) gone(layer *registry.Layer, chosen format, checksum string) {
 	current := fileURL(x.base, layer.Definition().ID, checksum, chosen.extension)
 	x.problemWith(http.StatusGone, "The current edition has no file with this checksum, and earlier editions are not kept. "+
@@ -183,7 +185,8 @@ func (x *exchange) serveFile(out *transfer, chosen format, content io.ReadSeeker
 // fileKey returns the cache key for the layer's current edition in the chosen format. It fails if the layer's data were removed.
 func fileKey(ctx context.Context, environment string, layer *registry.Layer, chosen format) (filecache.Key, error) {
 	definition := layer.Definition()
-	// layer.Version changes when a damaged index is rebuilt, so files that were built from the damaged index are discarded.
+	// layer.Version is part of the key because it changes when a damaged index is rebuilt. Cached files that were built
+	// from the damaged index are then no longer used.
 	variant, err := layer.Version(ctx)
 	if chosen.mediaType == typeGeoPackage {
 		variant += " " + strconv.FormatInt(lastChange(layer).UnixMilli(), 10) + " " + definition.Description

@@ -130,7 +130,8 @@ func (h *Handler) writeFile(ctx context.Context, job fileJob, path string, room 
 	return err
 }
 
-// writeUntilItFits writes a file, and begins again if a column needs another type or the source has lost its snapshot.
+// writeUntilItFits writes the file of job to path. It starts over if a value does not fit the type that was chosen for
+// its column, or if the data source loses its database snapshot in the middle of the read.
 func (h *Handler) writeUntilItFits(ctx context.Context, job fileJob, path string, limit int64) error {
 	for restarts := 0; ; {
 		err := h.writeOnce(ctx, job, path, limit)

@@ -17,12 +17,14 @@ const (
 	latestEdition = "latest"
 )
 
-// pinning says which page-version the paging links of a response carry.
+// pinning says which page-version parameter the paging links of a response carry. A link with that parameter is "pinned":
+// it works only as long as the layer's data stay the same.
 type pinning struct {
-	// all is the edition to put in every paging link, or empty. offsets is the page-version to put in links that page by offset,
-	// because an offset is meaningless once the data change.
+	// all is the edition to put in every paging link, or empty. If it is empty, offsets is the page-version to put in
+	// just the links that page by offset. Those need one because an offset points to other features once the data change.
 	all, offsets string
-	// optional means that the request has no page-version. Its response starts a series of pinned pages if it has a pinned link.
+	// optional means that the request itself has no page-version, so it is not pinned. The response may still have pinned
+	// links.
 	optional bool
 	// linked means that the response has a link with a page-version.
 	linked bool
@@ -46,8 +48,9 @@ func pinnedLayers(m *model.Model) map[string]bool {
 	return pinned
 }
 
-// exemptFromConsistentPaging reports whether a layer changes so often that a slow client could never fetch all pages of one
-// edition. capture is nil unless its table is captured.
+// exemptFromConsistentPaging reports whether a layer changes so often that a slow client could never fetch all pages of
+// one edition. That is assumed if its change limits have bounds, which are meant for features that come and go, or if it
+// is captured more than once an hour. capture is nil unless the layer's table is captured.
 func exemptFromConsistentPaging(layer *model.Layer, capture *model.Capture) bool {
 	hasBounds := layer.ChangeLimits != nil && layer.ChangeLimits.Bounds != nil
 	return hasBounds || (capture != nil && capture.Every > 0 && capture.Every < time.Hour)
@@ -100,8 +103,9 @@ func (x *exchange) choosePinning(ctx context.Context, layer *registry.Layer) boo
 	return true
 }
 
-// fileVersion returns the page-version for offset links when no edition id can be used: for a file in the nodes' data directory,
-// and while nodes of 0.8.0 may receive the links. It returns "" unless the layer is an indexed file.
+// fileVersion returns a hash of the layer's file and filter, which offset links use as their page-version in place of an
+// edition id. That is necessary for a file in the nodes' data directory, which has no editions, and during an upgrade,
+// when a link may reach a 0.8.0 node. It returns "" unless the layer is an indexed file.
 func fileVersion(ctx context.Context, layer *registry.Layer) (string, error) {
 	if !layer.InMemory() {
 		return "", nil
@@ -110,8 +114,9 @@ func fileVersion(ctx context.Context, layer *registry.Layer) (string, error) {
 	return versionOf(version, layer.Definition().Filter), err
 }
 
-// firstPageQuery returns the query string with which a reader starts again from the first page. It adds page-version=latest if
-// the reader's pages were pinned, and would not be pinned without that parameter.
+// firstPageQuery returns the query string with which a client starts again from the first page. If the client had opted
+// in to pinned pages with page-version, the query has page-version=latest, so that the new pages are pinned too. The
+// parameter is left out where links are pinned by default.
 func (x *exchange) firstPageQuery() string {
 	first := x.params.fromStart()
 	layer := x.view.layer
@@ -139,11 +144,13 @@ func (x *exchange) pinnedParams(counts bool) params {
 	return p.with(pageVersionParameter, version)
 }
 
-// expectPinnedLinks returns the ETag for a page that may start a series of pinned pages, and makes caches revalidate that page.
-// A stale copy would send a reader who starts again to the same expired link.
+// expectPinnedLinks prepares the response to a request without page-version whose paging links may be pinned to an
+// edition. It returns the ETag to use, and makes caches revalidate the response. Otherwise a client that starts again
+// after its link has expired could get the cached first page, with the same expired link.
 //
-// Whether the page has a pinned link is known only after its query has run. Pages with and without one get different ETags, so
-// that a conditional request can be answered with 304 without running the query.
+// Whether the page really has a pinned link is known only after its query has run. A page with such a link gets the
+// suffix -pinned in its ETag. The ETag in a conditional request thus shows which kind of page the client has, and the
+// request can be answered with 304 without running the query.
 func (x *exchange) expectPinnedLinks(etag string) string {
 	mayPin := x.pin.all != "" || x.pin.offsets != ""
 	if !x.pin.optional || !mayPin || x.clientHas(etag) {

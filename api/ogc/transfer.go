@@ -47,7 +47,8 @@ func (t *transfer) Write(part []byte) (int, error) {
 	return t.ResponseWriter.Write(part)
 }
 
-// ReadFrom sends the body that io.CopyN passes to it.
+// ReadFrom sends a file in pieces, and extends the write deadline before each piece. It expects the *io.LimitedReader
+// that io.CopyN passes, and copies any other source in one go.
 func (t *transfer) ReadFrom(source io.Reader) (sent int64, err error) {
 	body, isLimited := source.(*io.LimitedReader)
 	if !isLimited {

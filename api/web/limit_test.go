@@ -79,7 +79,7 @@ func TestFileReachesTheConnectionWithoutBeingCopied(t *testing.T) {
 	if err := errors.Join(err, answer.Body.Close(), server.Shutdown(t.Context()), <-served); err != nil {
 		t.Fatal(err)
 	}
-	// net/http copies the first 512 bytes, from which it could detect the content type.
+	// net/http reads the first 512 bytes itself to sniff the content type, so those do not go through ReadFrom.
 	if received != size || l.fromFiles.Load() < size-512 {
 		t.Errorf("of %d bytes, %d reached the connection as a file", received, l.fromFiles.Load())
 	}

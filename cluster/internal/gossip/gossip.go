@@ -186,8 +186,9 @@ func (t *trouble) begins(err error) bool {
 	return bool(*t && !before)
 }
 
-// join exchanges member lists with a seed. memberlist cannot cancel the exchange, which takes up to twice gossipTimeout for each
-// IP address of a seed that is stopping or starting. So join returns as soon as ctx is done, to avoid delaying a shutdown.
+// join exchanges member lists with a seed. It returns as soon as ctx is done, even if the exchange is still running, so
+// that it does not delay a shutdown. memberlist cannot cancel an exchange, and a seed that is stopping or starting can
+// stall it for up to twice gossipTimeout per IP address.
 func (g *Members) join(ctx context.Context, seed string) error {
 	done := make(chan error, 1)
 	go func() {

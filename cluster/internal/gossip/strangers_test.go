@@ -105,7 +105,7 @@ func TestContactWithSeeds(t *testing.T) {
 	}
 }
 
-// A seed that is stopping or starting accepts a connection and says nothing.
+// A seed that is stopping or starting accepts connections but never replies. That must not delay this node's shutdown.
 func TestStopDoesNotWaitForASilentSeed(t *testing.T) {
 	own := testports.Address(t)
 	g := newMembers(t, func(c *Config) { c.Bind, c.Self.Gossip = own, own })

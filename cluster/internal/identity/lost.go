@@ -11,8 +11,9 @@ import (
 	"github.com/honua-io/honua-gitops/internal/platform/durable"
 )
 
-// lostLogMarker is the file that records the loss of the Raft log. It stays when the data directory gets a new incarnation
-// (identity). It is a separate file because earlier releases treat an unknown field in the incarnation's file as corruption.
+// lostLogMarker is the name of the file that records the loss of the Raft log. The file stays when the data directory
+// gets a new incarnation (identity). The loss is not recorded in the incarnation's own file, because earlier releases
+// treat an unknown field there as corruption.
 const lostLogMarker = "lost-log"
 
 // MarkLogLost records that the given incarnation once had a Raft log and has lost it.

@@ -11,9 +11,11 @@ import (
 
 var errOtherFile = errors.New("another file has taken its place")
 
-// KeepLogFile makes sure that a restart would find the Raft log that is being written. If the open file was deleted, it is
-// recreated from the open handle, provided that intact returns true and the snapshots are still there. Otherwise, or if another
-// file has replaced it, the disk is marked as failed.
+// KeepLogFile checks that the open Raft log file still exists at its path, where a restart would look for it.
+//
+// If the file was deleted, KeepLogFile recreates it from the open handle. That requires the rest of the data directory to
+// have survived: intact must return true, and the newest snapshot must still exist. If the file cannot be recreated, or
+// another file has replaced it, the disk is marked as failed.
 func (d *Disk) KeepLogFile(intact func() bool) (rewritten bool, err error) {
 	if d.file == nil || d.Failure() != nil {
 		return false, nil //nolint:nilerr // the failure is known already
@@ -30,7 +32,8 @@ func (d *Disk) KeepLogFile(intact func() bool) (rewritten bool, err error) {
 	return false, d.checked.failStop.fail(fmt.Errorf("%w: %s was deleted or replaced: %w", failure.ErrDiskFailed, LogFile, err))
 }
 
-// hasNewestSnapshot reports whether the snapshot on which the log builds is still there, if there is one.
+// hasNewestSnapshot reports whether the newest snapshot, which a restart needs along with the log, is still on disk. It
+// also returns true if the node has never had a snapshot.
 func (d *Disk) hasNewestSnapshot() bool {
 	end := d.snapshots.ended.Load()
 	if end == nil || end.index == 0 {

@@ -9,7 +9,8 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// I3: an older snapshot cannot stand in for the one on which the log builds, because the entries between them may be gone.
+// I3: a deleted log may be recreated only if the newest snapshot still exists. An older snapshot is not enough, because
+// the log entries between the two snapshots may have been compacted away.
 func TestDeletedLogIsWrittenAgainOnlyIfItsNewestSnapshotIsLeft(t *testing.T) {
 	for deleted, wantRewritten := range map[uint64]bool{3: true, 5: false} {
 		dir := t.TempDir()

@@ -120,6 +120,6 @@ func (w *WriteFlags) RegisterApproval(flags *pflag.FlagSet, overrideEffect strin
 	w.RegisterWait(flags)
 }
 
-// ID returns the request id that the user passed to repeat a change. For a new change it returns "", and the client generates an
-// id. This lets the client tell whether an earlier attempt may have been executed.
+// ID returns the request id that the user passed to repeat a change, or "" for a new change. It leaves generating a new
+// id to the API client, which then knows that no earlier call can have used that id.
 func (w *WriteFlags) ID() string { return w.RequestID }

@@ -9,8 +9,9 @@ import (
 // ErrSettled ends a watch when the expected state is reached.
 var ErrSettled = errors.New("settled")
 
-// WatchError converts the error that ended a watch to the error that decides the exit code. state is used in the message: it
-// describes the last known state of the work, which continues after the command exits.
+// WatchError converts the error that ended a watch to the error that the command returns, which decides its exit code.
+// state describes how far the watched work, such as a deployment, had got. After an interrupt or a timeout, the message
+// quotes state and says that the work continues.
 func WatchError(ctx context.Context, s *Session, err error, state string) error {
 	return WaitError(ctx, s, err, state+", and it continues")
 }

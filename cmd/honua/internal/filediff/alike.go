@@ -12,10 +12,11 @@ import (
 	"github.com/honua-io/honua-gitops/internal/model"
 )
 
-// This file makes the old and the new version of a file take their geometry from the same columns or members, in the same axis
-// order. Detecting those separately for each version could hide a change, such as swapping every pair of coordinates.
+// This file makes the old and the new version of a file take their geometry from the same CSV columns or JSON keys, in
+// the same axis order. Detecting the geometry separately for each version could hide a change. For example, if an export
+// swapped every pair of coordinates, the detected axis order would swap too, and the geometries would look unchanged.
 
-// geometrySource names the columns or members that have the geometry: x and y, or wkt.
+// geometrySource names the CSV columns or JSON keys that hold the geometry: either x and y, or wkt.
 type geometrySource struct{ x, y, wkt string }
 
 func (g geometrySource) String() string {
@@ -36,8 +37,8 @@ func (g geometrySource) pairMember() string {
 	return g.x[:len(g.x)-len(".0")]
 }
 
-// geometrySource returns the columns or members from which s read its geometry. It returns the zero value if s was not read, or
-// if its format has a fixed place for the geometry, as GeoJSON does.
+// geometrySource returns the CSV columns or JSON keys from which s read its geometry. It returns the zero value if s was
+// not read, or if its format has a fixed place for the geometry, as GeoJSON does.
 func (s *side) geometrySource() geometrySource {
 	if s.index == nil {
 		return geometrySource{}
@@ -46,8 +47,9 @@ func (s *side) geometrySource() geometrySource {
 	return geometrySource{cmp.Or(stated.X, detected["x"]), cmp.Or(stated.Y, detected["y"]), cmp.Or(stated.WKT, detected["wkt"])}
 }
 
-// readAlike makes both versions use the same geometry source, and reads them again if necessary. It tries the source of the
-// other files in the folder, then the old version's, then the new version's, and warns if none fits both versions.
+// readAlike makes both versions use the same geometrySource, and reads them again if necessary. It first tries the
+// geometrySource of the other files in the folder, then the old version's, then the new version's. It warns if none fits
+// both versions.
 func (c *comparison) readAlike(ctx context.Context) {
 	old, next := c.before.geometrySource(), c.after.geometrySource()
 	if inFolder := c.pairOrderInFolder(ctx, cmp.Or(next, old)); inFolder != (geometrySource{}) {
@@ -71,8 +73,9 @@ func (c *comparison) readAlike(ctx context.Context) {
 	}
 }
 
-// pairOrderInFolder returns the axis order that the other files in the folder use for their coordinate pairs, or the zero value.
-// A small file has too few positions to detect the order from its own content.
+// pairOrderInFolder helps with a small file whose coordinates are in an array, such as "location": [52.1, 4.3]. Such a
+// file has too few points to tell whether the longitude comes first. The result is own, with x and y in the order that
+// the other files in the folder use. It is the zero value for any other file, or if the folder gives no answer.
 func (c *comparison) pairOrderInFolder(ctx context.Context, own geometrySource) geometrySource {
 	isSmall := max(c.before.count(), c.after.count()) <= maxSmallFeatures
 	if !isSmall || c.hasSeveral || own.pairMember() == "" || c.options.X != "" {

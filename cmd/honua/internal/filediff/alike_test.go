@@ -44,7 +44,8 @@ func TestSwappedAxesFailOnEveryContinent(t *testing.T) {
 func TestBothVersionsTakeTheGeometryFromTheSameMembers(t *testing.T) {
 	const axes = `{"name":%q,"lon":%.4f,"lat":%.4f}`
 	list := func(form string, all []place) string { return "[" + each(all, form, ",") + "]" }
-	// On its own, the new version would take its geometry from the added member "geometry".
+	// If it were read on its own, the new version would take its geometry from the added key "geometry", not from lon and
+	// lat.
 	const withCentre = `{"name":%q,"lon":%.4f,"lat":%.4f,"geometry":"POINT (4 52)"}`
 	expect(t, diffTexts(t, "a.json", list(axes, places(12)), list(withCentre, places(12)), Options{}), ": adds 1 column: geometry\n", "!moved")
 	expect(t, diffTexts(t, "a.json", list(axes, places(12)), list(`{"name":%q,"x":%.4f,"y":%.4f}`, places(12)), Options{}),
@@ -71,7 +72,8 @@ func TestRecordWithAListOfPointsStaysARecord(t *testing.T) {
 	r.commit(files)
 	expect(t, r.change(map[string]string{"stations/0.json": station(place{"Central", 4.1, 16}, 2)}), "1 moved (4,000 km)", "(outliers)")
 
-	// A file is also read as one record if its other version can only be read that way.
+	// With entrances, the file could be one station or a list of entrances. The old version has none and can only be one
+	// station, so the new version is read that way too.
 	expect(t, diffTexts(t, "a.json", station(all[1], 0), station(all[1], 2), Options{}), ": 1 changed, of 1; changes in entrances")
 }
 

@@ -18,7 +18,8 @@ type Options struct {
 	layeredit.Options
 	// Tables are the only ones to compare in files that have several.
 	Tables []string
-	// Expected lists the codes of the signs that the user accepts (--expect). Those signs are still reported.
+	// Expected lists the codes of the signs of a broken export that the user accepts (--expect), such as "outliers".
+	// Those signs are still reported, but HasSigns ignores them.
 	Expected []string
 }
 
@@ -79,7 +80,8 @@ type run struct {
 	selection *Selection
 	report    *Report
 	options   Options
-	// seed is the hash seed of every remainder.Set in this run, because only sets with the same seed can be compared.
+	// seed is the hash seed of every remainder.Set in this run. A Set stores hashes of values, so two Sets can be
+	// compared only if they use the same seed.
 	seed maphash.Seed
 	// alone means that there is only one pair, for which the options are certainly meant.
 	alone bool

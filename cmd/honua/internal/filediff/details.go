@@ -77,8 +77,9 @@ func (f Feature) details(wide bool) string {
 	return strings.Join(clauses, "; ")
 }
 
-// innerChanges splits the change of a long object or array into changes of its members, with names such as address.city. The
-// whole value would otherwise be truncated around its first difference, which hides any later ones.
+// innerChanges splits the change of a long JSON object or array into one change for each key or element that differs,
+// with names such as address.city. Shown as a whole, the value would be truncated around its first difference, which
+// would hide any later differences.
 func (v Value) innerChanges(depth int) (changes []Value) {
 	const maxDepth = 8
 	before, after := children(v.Before), children(v.After)
@@ -109,7 +110,7 @@ func (v Value) innerChanges(depth int) (changes []Value) {
 	return changes
 }
 
-// child is a member of an object, or an element of an array, whose name is then its index.
+// child is a key and value of a JSON object, or an element of a JSON array. An element's name is its index.
 type child struct {
 	name  string
 	value []byte
@@ -140,7 +141,8 @@ func changeText(before, after []byte, wide bool) string {
 	return string(was) + " -> " + string(is)
 }
 
-// readable returns a JSON value for display. Its strings are quoted again, so that only invisible characters are escaped.
+// readable formats a JSON value for display. It decodes each string and quotes it again, so that an escape such as \u00e9
+// is shown as é, and only unprintable characters stay escaped.
 func readable(value []byte) string {
 	var out strings.Builder
 	for {

@@ -14,7 +14,7 @@ import (
 // This file recognizes the changes outside the features that are ignored because every export makes them: bounding boxes,
 // feature counts and export times. When in doubt, a change is reported.
 
-// isBoundingBox reports whether d is a change of a bbox member, which is derived from the features.
+// isBoundingBox reports whether d is a change of a JSON "bbox" value, which is derived from the features.
 func isBoundingBox(d remainder.Difference) bool {
 	if d.Name != "bbox" && !strings.HasSuffix(d.Name, ".bbox") {
 		return false
@@ -31,7 +31,8 @@ func isBoundingBox(d remainder.Difference) bool {
 	})
 }
 
-// isFeatureCount reports whether the old and the new value of d equal the number of features in the old and the new version.
+// isFeatureCount reports whether d is a change of a number that merely counts the features, such as "totalFeatures". Its
+// old and new values must equal the feature counts of the old and the new version.
 func (r *fileRemainder) isFeatureCount(d remainder.Difference) bool {
 	if len(d.Before) != 1 || len(d.After) != 1 {
 		return false
@@ -57,8 +58,9 @@ const (
 	timeOfDay = `\d\d?:\d\d(:\d\d(\.\d+)?)?( ?[ap]m)?(Z|[+-]\d\d:?\d\d)?`
 )
 
-// isExportTime reports whether d only changes a timestamp that says when the file was written. The value's name or text must say
-// so, so that a change of another date, such as an opening date, is still reported.
+// isExportTime reports whether d only changes a timestamp that says when the file was written. The value's name or text
+// must contain a word such as "generated" or "updated" (see exportWord). A change of any other date, such as an opening
+// date, is still reported.
 func isExportTime(d remainder.Difference) bool {
 	return slices.EqualFunc(d.Before, d.After, func(before, after remainder.Part) bool {
 		was, is := rawjson.Plain(before.Value), rawjson.Plain(after.Value)

@@ -18,7 +18,7 @@ type Folder struct {
 	// Files are the paths of the group's changed files. Each also has its own entry in the Report.
 	Files   []string `json:"files"`
 	Summary string   `json:"summary"`
-	// Signs are the signs of the group as a whole, which appear in no single file's entry.
+	// Signs are the signs of a broken export that concern the group as a whole. They appear in no single file's entry.
 	Signs []datachange.Sign `json:"signs,omitempty"`
 
 	// members are the results of the group's files, and total sums up those results.
@@ -26,7 +26,7 @@ type Folder struct {
 	total   *File
 }
 
-// newFolder sums up the comparison results of members.
+// newFolder returns the Folder for a group of files, with the totals of their comparison results.
 func newFolder(pattern string, members []*File) *Folder {
 	total := &File{Path: pattern, Status: statusModified}
 	sum := datachange.Summary{Compared: true, Before: new(0), After: new(0), Columns: &datachange.ColumnChanges{Changed: map[string]int{}}}
@@ -86,8 +86,9 @@ func appendNew[T comparable](list, elements []T) []T {
 	return append(list, slices.DeleteFunc(slices.Clone(elements), func(element T) bool { return listed[element] })...)
 }
 
-// largestChanges returns up to maxFeatures changed features from files, each named after its file, and the number of changed
-// features that it left out. Files with signs come first, then those with the largest moves.
+// largestChanges returns up to maxFeatures changed features from files, each named after its file, and the number of
+// changed features that it left out. It prefers the files with the most signs of a broken export, and then the files
+// whose features moved farthest.
 func largestChanges(files []*File) (features []Feature, unlisted int) {
 	files = slices.Clone(files)
 	slices.SortStableFunc(files, func(a, b *File) int {
@@ -145,7 +146,8 @@ func (f *Folder) asFile() *File {
 	return &entry
 }
 
-// mergeSigns merges signs that differ only in their Rows into one sign, which lists those rows.
+// mergeSigns merges the signs of a broken export that differ only in their Rows field. The Rows of a merged sign list the
+// rows of the originals.
 func mergeSigns(signs []datachange.Sign) (merged []datachange.Sign) {
 	const maxRows = 3
 	rows := map[datachange.Sign][]string{}

@@ -12,8 +12,8 @@ import (
 	"github.com/honua-io/honua-gitops/reconciler/registry/compare"
 )
 
-// WriteGeoJSON compares the files, and streams every changed feature into one FeatureCollection. Its foreign
-// members say what else changed, and what was not compared.
+// WriteGeoJSON compares the files, and streams every changed feature into one FeatureCollection. Additional top-level
+// keys (GeoJSON "foreign members") say what else changed, and what was not compared.
 func (s *Selection) WriteGeoJSON(ctx context.Context, w io.Writer, options Options) (*Report, error) {
 	out := bufio.NewWriter(w) // Flush returns the first error
 	fmt.Fprint(out, `{"type":"FeatureCollection","features":[`)

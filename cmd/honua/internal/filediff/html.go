@@ -38,8 +38,9 @@ func (r *Report) asPlan() catalog.Plan {
 	if r.Warning != "" {
 		plan.Warnings = append(plan.Warnings, r.Warning)
 	}
-	// Each file of a folder has its own map, so the files keep their entries, with their own signs and warnings. The folder gets
-	// an additional entry for its summary and the signs of the whole group.
+	// The HTML report draws a map for each file. So unlike the text output, it does not replace a folder's files with one
+	// entry. It adds an entry for the folder, with the summary and the signs of a broken export that concern the whole
+	// group.
 	var entries []*File
 	for _, folder := range r.Folders {
 		entries = append(entries, &File{

@@ -48,9 +48,10 @@ func (c *comparison) listRecords(ctx context.Context, old, next *staged) (oldTab
 	return old.outline(c.options, oldLists.Paths, newLists.Paths), next.outline(c.options, newLists.Paths, oldLists.Paths)
 }
 
-// isOneRecord reports whether to read an ambiguous file as a single record. Such a file is an object with both a geometry and a
-// list of objects with geometries, such as a station with its entrances. It is one record if its other version, or the other
-// files in its folder, can only be read that way.
+// isOneRecord reports whether to read an ambiguous JSON file as a single record. A file is ambiguous if it is an object
+// that has both a geometry and a list of objects with geometries. A station with its entrances, for example, could be one
+// station or a list of entrances. The file is one record if its other version, or the other files in its folder, can only
+// be read that way.
 func (c *comparison) isOneRecord(ctx context.Context, versions ...jsonfile.Lists) bool {
 	isWhole := func(l jsonfile.Lists) bool { return slices.Equal(l.Paths, []string{jsonfile.WholeFile}) }
 	isAmbiguous := func(l jsonfile.Lists) bool { return l.MayBeRecord }
@@ -61,8 +62,9 @@ func (c *comparison) isOneRecord(ctx context.Context, versions ...jsonfile.Lists
 	return slices.ContainsFunc(versions, isWhole) || c.folderOptions(ctx, c.name()).Records == jsonfile.WholeFile
 }
 
-// outline returns a table for each list in own, and records the rest of the file in s.rest. others are the lists of the other
-// version. They are left out of s.rest too, because this version may have the same lists, only empty.
+// outline returns a table for each list of records in a JSON file, and stores everything outside those lists in s.rest.
+// own has the JSON paths of the lists in this version, and others has those of the other version. The paths in others are
+// kept out of s.rest too: this version may have an empty list there, which is not detected as a list of records.
 func (s *staged) outline(o Options, own, others []string) (tables []reader.Table) {
 	for _, path := range own {
 		tables = append(tables, reader.Table{Name: path})

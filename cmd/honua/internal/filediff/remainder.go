@@ -15,11 +15,12 @@ import (
 
 // OtherChange is a change outside the geometries and properties of the features.
 type OtherChange struct {
-	// Name is the name of the changed member, column or table, or a description of the changed lines.
+	// Name is the name of the changed JSON key, column or table, or a description of the changed lines.
 	Name string `json:"name"`
 	// Features counts the features that have this change. It is 0 for a value that belongs to no feature.
 	Features int `json:"features,omitempty"`
-	// Before and After are the old and the new form of the first value that changes. Each is omitted if it is absent or too long.
+	// Before and After show an example: the first value that changes, in the old and the new version. Each is omitted if
+	// that version lacks the value, or if the value is too long.
 	Before json.RawMessage `json:"before,omitempty"`
 	After  json.RawMessage `json:"after,omitempty"`
 
@@ -58,7 +59,8 @@ func (o *otherChanges) add(change OtherChange) {
 	o.list = append(o.list, change)
 }
 
-// compareLeftovers compares, for each matched pair of features, the values that Honua does not serve, such as foreign members.
+// compareLeftovers compares the parts of each feature that Honua does not serve, such as nonstandard keys of a GeoJSON
+// feature. It looks only at features that exist in both versions.
 func (c *comparison) compareLeftovers(review *compare.Review) []OtherChange {
 	if c.before.index == nil || c.after.index == nil || len(c.options.Columns) > 0 {
 		return nil
@@ -88,8 +90,8 @@ func (c *comparison) compareLeftovers(review *compare.Review) []OtherChange {
 	return changes.list
 }
 
-// diffCoordinates compares the measures of two geometries that have the same positions and heights. A GeoJSON position can have
-// more than three numbers, and the comparison of features ignores the extra ones.
+// diffCoordinates compares the measures (M values) of two geometries whose x, y and z coordinates are equal. A GeoJSON
+// position can have more than three numbers, and the regular comparison of features ignores the extra ones.
 func diffCoordinates(seed maphash.Seed, before, after []byte) []remainder.Difference {
 	partsOf := func(geometry []byte) []remainder.Part {
 		set := remainder.NewSet(seed)

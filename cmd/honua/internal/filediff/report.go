@@ -99,8 +99,8 @@ type File struct {
 	change   datachange.Summary
 	sizes    geometrySizes
 	counters []string
-	// readingSigns are the signs in Data.Signs that come from reading the two versions differently, such as with swapped axes.
-	// Comparing the features would not reveal them.
+	// readingSigns are the entries of Data.Signs that were raised because the two versions had to be read differently,
+	// for example with swapped axes. They are kept separately because comparing the features would not find them again.
 	readingSigns []datachange.Sign
 	// folder is set for an entry that stands for several files.
 	folder *Folder
@@ -197,7 +197,8 @@ func (r *Report) notCompared() (labels []string) {
 	return slices.Compact(labels)
 }
 
-// unexamined names a few of the OtherFiles, or returns "". Documents and images come last.
+// unexamined returns the first few paths of r.NotExamined as text, or "". Files that cannot hold map data, such as
+// documents and images, come last.
 func (r *Report) unexamined() string {
 	const maxNames = 5
 	documents := slices.DeleteFunc(slices.Clone(r.NotExamined), func(path string) bool { return !cannotHoldMapData(path) })

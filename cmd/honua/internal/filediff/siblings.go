@@ -37,8 +37,8 @@ func (r *run) filesBeside(name string) []version {
 	return append(r.selection.unchanged(name), r.changedByPattern[patternOf(name)]...)
 }
 
-// sampleFiles yields up to limit files, spread evenly over versions. Each is valid until the iteration ends. It silently skips
-// files that cannot be staged, because they are only context and not under review.
+// sampleFiles yields up to limit files, spread evenly over versions. Each is valid until the iteration ends. It silently
+// skips files that cannot be copied into a workspace, because the sample is only context and not under review.
 func (r *run) sampleFiles(ctx context.Context, versions []version, limit int) iter.Seq[*staged] {
 	return func(yield func(*staged) bool) {
 		if len(versions) == 0 {

@@ -31,7 +31,8 @@ type side struct {
 	// index is nil if the table does not exist, or if err says why it cannot be read.
 	index *index.Index
 	err   error
-	// remainder is the table's content that is not in the index, such as foreign members.
+	// remainder is the table's content that was not imported into index, such as nonstandard GeoJSON keys or notes above
+	// a CSV header.
 	remainder *remainder.Set
 	// lacksCRS means that err is about coordinates that fit no known CRS.
 	lacksCRS bool

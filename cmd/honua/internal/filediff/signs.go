@@ -9,7 +9,8 @@ import (
 	"github.com/honua-io/honua-gitops/internal/model"
 )
 
-// spellSigns validates the sign codes from Options.Expected, and returns them in their canonical spelling.
+// spellSigns validates the codes in Options.Expected, each of which must name a sign of a broken export. It returns them
+// in their canonical spelling.
 func spellSigns(codes []string) (spelled []string, err error) {
 	for _, code := range codes {
 		if column, isContact := model.ContactColumn(code); isContact && column != "" {
@@ -25,7 +26,7 @@ func spellSigns(codes []string) (spelled []string, err error) {
 	return spelled, nil
 }
 
-// allSigns returns the signs of the files and folders.
+// allSigns returns the signs of a broken export from all files and folders of the report.
 func (r *Report) allSigns() (signs []*datachange.Sign) {
 	add := func(list []datachange.Sign) {
 		for i := range list {

@@ -104,8 +104,9 @@ func featuresOf(name string, x *index.Index) (features []reader.Feature) {
 	return features
 }
 
-// judgeSmallFiles groups the small files by folder and structure, and replaces each file's signs with those found in its group.
-// A group with several changed files also gets one summary.
+// judgeSmallFiles looks for signs of a broken export in files that have too few features to be checked alone. It groups
+// them by folder and structure, and checks each group as if it were one layer. The result replaces those signs of each
+// file that are meaningful only for a group (see needsGroup). A group with several changed files also gets one summary.
 func (r *run) judgeSmallFiles(ctx context.Context) error {
 	for _, pattern := range slices.Sorted(maps.Keys(r.small.byPattern)) {
 		changed := r.small.byPattern[pattern]

@@ -125,7 +125,8 @@ func (s *staged) unknownFormatAdvice() string {
 	return "it is not GeoJSON, JSON, CSV, a Shapefile or a GeoPackage; convert it to one of them"
 }
 
-// followsFromFeatures reports whether a file is a spatial index, or the metadata of a file manager.
+// followsFromFeatures reports whether changes to a file in a Shapefile archive can be ignored. That is true of a spatial
+// index, which is derived from the features, and of macOS's .DS_Store.
 func followsFromFeatures(name string) bool {
 	return slices.Contains([]string{".qix", ".sbn", ".sbx", ".ds_store"}, fileformat.Extension(name))
 }

@@ -98,7 +98,8 @@ func (c *comparison) noteUnreadable() {
 	c.unreadable[pattern] = append(c.unreadable[pattern], unreadableFile{path: c.file.Path, form: s.form(), isDamaged: isDamaged})
 }
 
-// judgeUnreadable raises the sign new-defects for each folder in which unreadable files resemble readable ones.
+// judgeUnreadable reports a sign of a broken export, with the code new-defects, for each folder in which unreadable files
+// resemble readable ones.
 func (r *run) judgeUnreadable(ctx context.Context) {
 	for _, pattern := range slices.Sorted(maps.Keys(r.unreadable)) {
 		files := r.unreadable[pattern]
@@ -123,8 +124,8 @@ func (r *run) judgeUnreadable(ctx context.Context) {
 	}
 }
 
-// readableForms samples the other files in the folder of the unreadable files. It returns the forms of those that may be similar
-// and have features, and the size of the sample.
+// readableForms samples the other files in the folder of the unreadable files. It returns the form (rough structure) of
+// each sampled file that has features and may resemble an unreadable file. total is the size of the sample.
 func (r *run) readableForms(ctx context.Context, unreadable []unreadableFile) (forms []form, total int) {
 	isUnreadable := map[string]bool{}
 	for _, file := range unreadable {
@@ -150,9 +151,9 @@ func (r *run) readableForms(ctx context.Context, unreadable []unreadableFile) (f
 
 func (u unreadableFile) hasNoForm() bool { return u.isDamaged && len(u.form.names) == 0 }
 
-// isLike reports whether u resembles enough readable files to count as broken map data. readable holds the forms of the
-// readable files in a sample of total files. A file without a form, such as an empty file or a web page, counts if most of
-// the sample is readable.
+// isLike reports whether u resembles enough readable files to be treated as broken map data. readable holds the forms of
+// the readable files in a sample of total files. If u has no recognizable structure, like an empty file or a web page,
+// there is nothing to compare. It is then treated as broken if most of the sample is readable.
 func (u unreadableFile) isLike(readable []form, total int) bool {
 	if u.hasNoForm() {
 		return len(readable) >= minReadableFiles && 2*len(readable) > total

@@ -10,8 +10,8 @@ import (
 
 // This file edits the places in a layer's definition that refer to a column, and individual keys of a column's entry.
 
-// columnReference locates a key of a layer's definition that refers to columns by name. In its path, * stands
-// for every member or element.
+// columnReference locates a key of a layer's definition that refers to columns by name. In path, * is a wildcard that
+// matches every key of an object, or every element of an array.
 type columnReference struct {
 	path []string
 	// inKeys means that the column names are the keys of the object at path, rather than the value at path.
@@ -142,7 +142,7 @@ func yamlAt(node *yaml.Node, path []string) (found []*yaml.Node) {
 	return found
 }
 
-// yamlKey returns the key of a mapping with exactly this text, or nil.
+// yamlKey returns the node of the key in mapping that equals text (case-sensitive), or nil.
 func yamlKey(mapping *yaml.Node, text string) *yaml.Node {
 	for i := 0; mapping.Kind == yaml.MappingNode && i < len(mapping.Content); i += 2 {
 		if mapping.Content[i].Value == text {

@@ -27,7 +27,8 @@ type inspection struct {
 	geometryType string
 	// doubtfulDates are the columns that look like dates on too little evidence.
 	doubtfulDates []string
-	// epochs holds the columns whose values look like Unix times. It is only set if the layer lists no properties.
+	// epochs maps each column whose values look like Unix times to their unit, seconds or milliseconds. It is only set if
+	// the layer lists no properties.
 	epochs     map[string]reader.Epoch
 	rowNumbers rowNumbers
 }

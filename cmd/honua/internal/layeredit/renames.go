@@ -69,7 +69,8 @@ func (e *Editor) findRenames(ctx context.Context, s *subject, source model.DataS
 		}
 	}
 	if !isKnown && len(gone) == 1 && len(given.Add) == 1 {
-		// With no earlier data to compare, one lost and one added column are taken for a rename.
+		// There are no earlier data to compare. If exactly one column is gone and the user adds exactly one, assume a
+		// rename.
 		adopt(gone[0], given.Add[0])
 	}
 	return renames, nil

@@ -156,7 +156,8 @@ func TestNumbersSince1970BecomeDates(t *testing.T) {
 		t.Errorf("got %s, want %s: %v", got, want, err)
 	}
 
-	// Text such as "spring" is not a date, so the column must get another type and lose its epoch.
+	// Text such as "spring" is not a date, so the column must get another type and lose its epoch setting (the unit of
+	// its Unix times).
 	r.write("wells.csv", "code,install_date,edited,serial,lon,lat\nW7,spring,1767225600,1,8.1,50.1\n")
 	r.update("wells", nil)
 	if served, err := r.served("wells"); err != nil || served[0]["install_date"] != "spring" {

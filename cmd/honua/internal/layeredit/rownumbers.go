@@ -23,9 +23,10 @@ var positionName = lazyregexp.New(`^(id|gid|index|row|row (no|nr|num|number)|unn
 type rowNumbers struct {
 	// columns are the columns that hold nothing but row numbers.
 	columns []string
-	// idColumn is the column with the same values as the features' own ids, such as the primary key of a GeoPackage.
+	// idColumn is the row-number column that repeats the feature ids stored in the file, such as the primary key of a
+	// GeoPackage.
 	idColumn string
-	// idsCountUp means that the features' own ids number the rows.
+	// idsCountUp means that the feature ids stored in the file are just row numbers, such as 1, 2, 3.
 	idsCountUp bool
 	// almostKey is a column that could identify the rows, except that some of its values are missing or repeated.
 	// gaps counts those values.
@@ -83,7 +84,8 @@ func almostKey(x *index.Index, subjects []string) (name string, gaps int) {
 	return name, gaps
 }
 
-// warnOfNumberedIDs adds a warning if the layer's ids are the features' own, and only number the rows.
+// warnOfNumberedIDs adds a warning if the layer has no idColumn, and the feature ids that it takes from the file instead
+// are just row numbers.
 func (i *inspection) warnOfNumberedIDs() {
 	if !i.rowNumbers.idsCountUp || i.Layer.IDColumn != "" {
 		return

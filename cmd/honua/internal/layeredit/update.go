@@ -21,16 +21,19 @@ type columnEdit struct {
 	renamed map[string]string
 	removed map[string]bool
 	retyped map[string]string
-	// epochs maps each column whose epoch changes to its new epoch. An empty value removes the epoch.
+	// epochs has the columns whose epoch setting changes, each with the new value: "seconds" or "milliseconds" for a
+	// column of Unix times, or "" to remove the setting.
 	epochs    map[string]string
 	added     []model.Property
 	sentences []string
 }
 
-// Update makes a layer fit its data and the given settings, in each file that defines it. Settings that were detected from an
-// earlier export are detected again if they no longer work. Update follows renamed columns, removes columns that are gone,
-// changes types that no longer fit, and adds only the columns in columns.Add. A layer without a column list gets one that lists
-// the columns it publishes.
+// Update edits a layer's definition to match its current data and the given settings, in each file that defines the
+// layer. Settings that were detected from an earlier export are detected again if they no longer work.
+//
+// In the layer's column list, Update renames the columns that the data have renamed, removes those that are gone, and
+// changes types that no longer fit. It adds only the columns in columns.Add. If the layer has no column list, Update
+// writes one with the columns that the layer publishes.
 func (e *Editor) Update(ctx context.Context, id string, given Settings, columns Columns) ([]Result, error) {
 	files := map[string][]byte{}
 	var results []Result

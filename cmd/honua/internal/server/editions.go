@@ -17,7 +17,8 @@ const (
 	editionFolder = "editions"
 	// editionReserve is the free disk space that the files of editions must leave for Raft.
 	editionReserve = 128 << 20
-	// readIndexTimeout is how long a request for an edition that this node does not serve waits for the leader's read index.
+	// readIndexTimeout limits the wait for the leader's Raft read index. The node needs that index to find out whether it
+	// is behind when a client requests an edition that it does not serve.
 	readIndexTimeout = 500 * time.Millisecond
 )
 
@@ -28,7 +29,8 @@ func (srv *Server) newEditionFiles() *filecache.Cache {
 	})
 }
 
-// beforeEditions reports whether the cluster may have members older than 0.9.0. A node that has no state yet assumes that it does not.
+// beforeEditions reports whether the cluster may have nodes older than 0.9.0, which do not support editions. It returns
+// false if this node has no state yet.
 func (srv *Server) beforeEditions() bool {
 	state := srv.cluster.Store().State()
 	return state.Settings() != nil && !state.FormatEnabled(format.Editions)

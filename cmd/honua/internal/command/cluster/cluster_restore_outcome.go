@@ -14,8 +14,10 @@ type sentError struct{ error }
 
 func (e *sentError) Unwrap() error { return e.error }
 
-// restoreFailure marks the outcome of a restore as unknown, unless err shows that no attempt was executed (I3). The client does
-// this for unary calls, but a restore is a stream. repeated means that the user supplied the request id.
+// restoreFailure returns the error to report for a failed restore. If the restore may have been executed despite err, the
+// result is a client.Error with the outcome Unknown (I3). The API client makes this distinction itself for unary calls,
+// but a restore is a streaming call. repeated means that the user supplied the request id, so an earlier run of the
+// command may have executed the restore.
 func restoreFailure(err error, requestID string, repeated bool) error {
 	code := status.Code(err)
 	hasReason := client.ReasonOf(err) != "" // the error of a broken connection has no reason

@@ -51,7 +51,8 @@ one, and fails if the cluster's log does not continue from that record.`,
 // exportedRecord is one line of an export.
 type exportedRecord struct {
 	view.AuditRecord
-	// PreviousHash is set on the first record of an export that starts in the middle of the audit log, so that it can be verified.
+	// PreviousHash is the hash of the preceding audit record. It is set only on the first record of an export that starts
+	// in the middle of the audit log, where it is needed to verify that record's hash.
 	PreviousHash string `json:"previousHash,omitempty"`
 }
 
@@ -107,7 +108,8 @@ func listAudit(ctx context.Context, s *cli.Session, request *pb.ListAuditRecords
 
 // retainedAudit returns the sequence numbers of the oldest and the newest audit record that the cluster retains.
 func retainedAudit(ctx context.Context, s *cli.Session, consistency pb.Consistency) (first, last uint64, err error) {
-	// List first, with the requested consistency: VerifyAuditChain only sees what the answering node has applied, which may be stale.
+	// VerifyAuditChain reads the answering node's local state, which may be stale. So first get the newest record from
+	// ListAuditRecords, which honours the requested consistency.
 	newest, err := listAudit(ctx, s, &pb.ListAuditRecordsRequest{PageSize: 1, Consistency: consistency})
 	if err != nil {
 		return 0, 0, err

@@ -67,8 +67,8 @@ func writeAuditAfter(ctx context.Context, s *cli.Session, out io.Writer, known a
 	case known.Sequence+1 < first:
 		return fmt.Errorf("the records %d to %d are not kept any more: %s", known.Sequence+1, first-1, keepAndStartAnew)
 	default:
-		// Fetch the file's last record again if the cluster still retains it. If there is no newer record, that is the only way
-		// to check that the file's last hash matches the cluster's.
+		// Start at the file's last record, if the cluster still retains it, to check that its hash matches the cluster's.
+		// A newer record would also reveal a mismatch, by breaking the hash chain, but there may be no newer record.
 		request.AfterSequence = max(known.Sequence, first) - 1
 	}
 	listed := uint64(0)

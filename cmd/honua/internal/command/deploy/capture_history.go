@@ -70,7 +70,7 @@ func (h captureHistoryView) layers() (ids []string) {
 // printChanges prints the limits of one layer, and below them what each capture changed.
 func (h captureHistoryView) printChanges(w io.Writer, layer string) error {
 	fmt.Fprintf(w, "\nChanges of %s (! exceeds a limit):\n", terminal.Sanitize(layer))
-	// The last column is left out for a layer without bounds.
+	// Show the FEATURES column only if the layer's change limits have bounds, such as a minimum number of features.
 	columns := 5
 	if slices.ContainsFunc(h.Limits, func(l view.LayerLimits) bool { return l.Layer == layer && l.Bounds != nil }) {
 		columns++

@@ -41,8 +41,8 @@ func NewServerCommand(s *cli.Session) *cobra.Command {
 	return command
 }
 
-// serve runs a node. The error that ends the node is printed through the log buffer too, so that a blocked stderr
-// cannot keep the process alive.
+// serve runs a node. If the node exits with an error, serve prints it through the non-blocking log buffer. Writing it
+// directly to stderr could block for ever, for example on a full pipe, and keep the process from exiting.
 func serve(ctx context.Context, s *cli.Session, file string) error {
 	log := logging.NewBuffer(s.Err)
 	defer log.Flush(server.LastWords)
@@ -55,8 +55,8 @@ func serve(ctx context.Context, s *cli.Session, file string) error {
 	return errors.Join(err, cli.ErrReported)
 }
 
-// CatchSignals keeps SIGHUP and SIGPIPE from ending the process, from now until its exit, if the arguments start a node. It
-// catches the signals instead of ignoring them, because child processes would then ignore them too.
+// CatchSignals keeps SIGHUP and SIGPIPE from ever terminating the process, if args are those of `honua server --config`.
+// It uses signal.Notify rather than signal.Ignore, because child processes inherit ignored signals.
 func CatchSignals(args []string) {
 	if slices.Contains(args, "server") && slices.ContainsFunc(args, func(arg string) bool { return strings.HasPrefix(arg, "--config") }) {
 		signal.Notify(make(chan os.Signal, 1), syscall.SIGHUP, syscall.SIGPIPE)
