@@ -55,7 +55,8 @@ func TestRunsContinueAfterAFailure(t *testing.T) {
 	}
 }
 
-// Nothing else runs the tests behind these build tags.
+// A plain `go test ./...` skips the tests with the build tag system or oldreleases, so some make target must run each of
+// them.
 func TestTaggedTestsAreRun(t *testing.T) {
 	calls := map[string][][]string{
 		"system":      slices.Concat(goTestCalls(t, "system"), goTestCalls(t, "slow")),
@@ -91,8 +92,8 @@ func TestTaggedTestsAreRun(t *testing.T) {
 	}
 }
 
-// `test.sh slow` selects its tests by name. Without this check, a slow test that was renamed would silently drop out of that
-// list, and slow down .ci/run instead.
+// Every test that `test.sh slow` selects by name must exist. Otherwise a slow test that was renamed would silently drop
+// out of that list, and slow down .ci/run instead.
 func TestSlowRunHasEveryTestThatItNames(t *testing.T) {
 	call := goTestCalls(t, "slow")[0]
 	pattern := call[slices.Index(call, "-run")+1]

@@ -11,7 +11,8 @@ import (
 	"testing"
 )
 
-// Once a listener on port 0 is closed, any process can get its port, so a test that still uses the port is flaky.
+// Tests must not find a free port by listening on port 0 and closing the listener. Once the listener is closed, any other
+// process can get that port, so a test that goes on to use it is flaky.
 func TestNoPortIsPickedByListeningAndClosing(t *testing.T) {
 	positions := token.NewFileSet()
 	checked := 0
@@ -140,7 +141,8 @@ func isServed(code ast.Node, listener *ast.Ident) (served bool) {
 	return served
 }
 
-// isClosedEarly reports whether a server is closed by a plain statement of the block that started it.
+// isClosedEarly reports whether the block that declares server also calls server.Close() directly, instead of deferring
+// the call or registering it as a cleanup.
 func isClosedEarly(code ast.Node, server *ast.Ident) bool {
 	var statements []ast.Stmt
 	for node := range ast.Preorder(code) {

@@ -52,7 +52,8 @@ func TestCITemplatesForRequestsNeedNoVariablesAndKeepOtherJobs(t *testing.T) {
 	}
 }
 
-// GitLab starts a pipeline for each push to a branch, and another one for its merge request.
+// By default, GitLab starts two pipelines for a push to a branch with an open merge request: one for the branch, and one
+// for the merge request. The templates must skip the first.
 func TestGitLabTemplatesRunNoJobTwice(t *testing.T) {
 	const skipsPush = `(?m)^    - if: .*"push".*\$CI_OPEN_MERGE_REQUESTS\n      when: never.*\n    - when: always$`
 	for _, name := range []string{"gitlab.yml", "gitlab-diff.yml"} {

@@ -89,7 +89,8 @@ func TestReleaseReportsEveryFailingStageAndRepeatsEachAlone(t *testing.T) {
 	checkFailuresAreReported(t, "make test-release", "test", "sim")
 }
 
-// The failing stages cover both cases: test and test-race run in the foreground, and lint runs in the background.
+// .ci/run runs test and test-race in the foreground, and lint in the background. Failing these three checks that it
+// reports both kinds of stage.
 func TestCIReportsEveryFailingStageAndRepeatsEachAlone(t *testing.T) {
 	checkFailuresAreReported(t, ".ci/run", "test", "test-race", "lint")
 }

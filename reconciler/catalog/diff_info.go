@@ -68,8 +68,9 @@ func infoValues(fields map[string]string, info datasetinfo.Info) {
 	}
 }
 
-// translationText formats t for a plan. It omits the column texts that a layer inherits from its service, because the plan
-// lists changes of the service separately.
+// translationText formats the translated texts in t as one line for a plan. For a layer, t holds only the layer's own
+// texts. Column texts that the layer inherits from its service are not shown, because the plan lists changes of the
+// service separately.
 func translationText(t datasetinfo.Translation) string {
 	texts := []string{t.Title, t.Description, strings.Join(t.Keywords, ", ")}
 	for _, c := range t.Columns {

@@ -43,7 +43,9 @@ func (l *fieldList) changeLimits(p DataPair) {
 	*l = append(*l, change)
 }
 
-// replacedGuards describes the signs and policy rules that the limits in after turn off, and that still applied under before.
+// replacedGuards returns a sentence for each safeguard that is turned off when a layer's change limits go from before to
+// after. An explicit limit replaces the built-in check for the same kind of change. For example, setting the limit
+// "removed" turns off the sign count-dropped.
 func replacedGuards(before, after changelimit.Set) (effects []string) {
 	if after.StatesBounds() {
 		if !before.StatesBounds() {
@@ -57,8 +59,8 @@ func replacedGuards(before, after changelimit.Set) (effects []string) {
 			effects = append(effects, "the limit moved replaces the sign "+model.SignMostMoved)
 		}
 	}
-	// Add this only if the layer already had a limit on removed features. Otherwise one of the messages above already applies,
-	// and their wording must not change.
+	// Mention the policy's rule only if the layer already had an explicit limit on removed features. If that limit is
+	// new, one of the sentences above reports it, and the text for that case must not change.
 	if after.ReplacesLossRule() && !before.ReplacesLossRule() && before.StatesRemoved() {
 		effects = append(effects, "from now on the limit removed also replaces the policy's default rule, which holds the loss of more than half of the features")
 	}

@@ -35,8 +35,8 @@ func (p *parser) serviceAccess(service, access value) {
 	}
 }
 
-// readFilter sets the layer's filter from v. Two different keys can specify the filter, so it reports an error if the layer
-// already has a different one.
+// readFilter sets the layer's filter from v. A layer can specify its filter as "filter" or as "autoFilter.cql". If it has
+// both and they differ, readFilter reports an error.
 func readFilter(l *model.Layer, v value) {
 	text := strings.TrimSpace(v.text())
 	switch {

@@ -8,7 +8,8 @@ import (
 
 const epochKey = "epoch"
 
-// isEpoch reports whether member is the epoch key of a property, and the dialect supports that key.
+// isEpoch reports whether member, a key of a property definition, is "epoch", which marks a column as holding Unix
+// timestamps. It returns false if the configuration's dialect does not support that key.
 func (p *parser) isEpoch(member value) bool {
 	return p.problems.dialect >= format.DialectEpochDates && model.Spelled(member.name(), []string{epochKey}) != ""
 }

@@ -25,8 +25,8 @@ func (p *parser) expectedChanges(v value, l *model.Layer) {
 	}
 }
 
-// expectsContactDetails reports whether v, an element of expectedChanges, is a contact-details entry. If so, it also
-// validates the entry.
+// expectsContactDetails reports whether v, an element of expectedChanges, allows contact details in a column, as
+// "contact-details:phone" does. If so, it also validates the element.
 func expectsContactDetails(v value) bool {
 	if v.kind() != kindString {
 		return false

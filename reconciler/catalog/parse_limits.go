@@ -89,7 +89,8 @@ func changeLimit(v value) changelimit.Limit {
 	return limit
 }
 
-// bounds reads the bounds of a layer. All three keys are required, because bounds turn off all default limits.
+// bounds parses a layer's changeLimits.bounds. Setting bounds turns off all default change limits, so min, max and bbox
+// are all required: without one of them, nothing would catch that kind of damage.
 func bounds(v value) *changelimit.Bounds {
 	const maxFeatures = 999_999_999
 	if !v.expectKind(kindObject) {

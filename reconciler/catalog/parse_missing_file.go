@@ -17,8 +17,9 @@ type missingFile struct {
 	path    string
 }
 
-// noteMissingFile must be called just before the error about a missing file is added. It remembers the error's index, so that
-// adviseOnMissingFile can extend the message once the source's layer is known.
+// noteMissingFile records that the file name of a data source does not exist, so that adviseOnMissingFile can extend the
+// error message once the source's layer has been parsed. Call it just before adding that error, because it stores the
+// index that the next error will get.
 func (p *parser) noteMissingFile(source, name string) {
 	if p.missingFiles == nil {
 		p.missingFiles = map[string]missingFile{}

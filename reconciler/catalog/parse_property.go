@@ -20,7 +20,7 @@ type columnRules struct {
 	// geometry is the layer's geometry column if the list may have it, like the fields of Honua.Server.
 	geometry string
 	fields   bool
-	// inRepository means that the layer reads files of the repository.
+	// inRepository means that the layer's data source is a file in the Git repository.
 	inRepository bool
 }
 
@@ -100,8 +100,9 @@ func (p *parser) property(v value, rules columnRules) model.Property {
 	return property
 }
 
-// describeProperty reads the description of a column. If the description is null or empty, the key is stored in p.Extra, as it is
-// by earlier releases, which do not know the key.
+// describeProperty sets p.Description from v, the value of a property's "description" key. A null or empty value is kept
+// in p.Extra like an unknown key. Earlier releases, which do not know the key, keep it there too, so all releases parse
+// such a file into the same model.
 func describeProperty(p *model.Property, v value) {
 	if v.kind() != kindNull {
 		p.Description = optionalText(v)

@@ -10,8 +10,8 @@ import (
 	"github.com/honua-io/honua-gitops/internal/syntax/quantity"
 )
 
-// columnRisks returns a change for each column that readers gain or lose. listed means that the new layer lists its properties
-// explicitly, so any added column was published on purpose.
+// columnRisks returns a change for each column that is added, retyped, renamed or removed. listed means that the new
+// layer lists its properties explicitly, so any added column was published on purpose.
 func columnRisks(c *datachange.ColumnChanges, listed bool) (changes []fieldChange) {
 	if c == nil {
 		return nil

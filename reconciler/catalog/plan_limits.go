@@ -19,8 +19,8 @@ type Suggestion struct {
 	// Place says where it belongs, such as "layer roads in layers/roads.yaml".
 	Place string   `json:"place"`
 	Lines []string `json:"lines"`
-	// Notes are sentences that explain what Lines allow, and what they do not. Unlike Lines, they are not meant to be pasted
-	// into the configuration.
+	// Notes are sentences for the user that explain which changes the configuration in Lines would let through, and which
+	// it would not. Notes are not meant to be pasted into the configuration.
 	Notes []string `json:"notes,omitempty"`
 }
 
@@ -46,7 +46,8 @@ func (l *LayerData) counts() changelimit.Counts {
 	return counts
 }
 
-// boundedSigns returns the codes of the signs that bounds replace.
+// boundedSigns returns the codes of the signs of a broken export that are not checked for a layer with
+// changeLimits.bounds.
 func boundedSigns() []string {
 	return []string{model.SignCountDropped, model.SignMostMoved, model.SignMostReplaced, model.SignOutliers}
 }
@@ -67,7 +68,7 @@ func (l *LayerData) limitReplaces(code string) bool {
 	return false
 }
 
-// limits adds a reason for each limit that a change exceeds.
+// limits adds a High risk reason to the plan for each change limit that c exceeds.
 func (d *differ) limits(s subject, c *LayerData) {
 	for _, violation := range c.Limits().Violations(c.counts()) {
 		d.raise(s, reasonChangeLimit, model.RiskHigh, violation)

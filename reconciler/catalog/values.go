@@ -159,8 +159,8 @@ func plainText(value json.RawMessage) string {
 	return text.String()
 }
 
-// writeMembers writes the members of a decoded JSON object or array to text. It returns false if value is empty, or is neither
-// an object nor an array.
+// writeMembers writes the key-value pairs of a decoded JSON object, or the elements of an array, to text. It returns
+// false if value is empty, or is neither an object nor an array.
 func writeMembers(text *strings.Builder, value any) bool {
 	object, _ := value.(map[string]any)
 	members, _ := value.([]any)

@@ -13,11 +13,12 @@ import (
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
-// graphStep is the range of commits between the recorded head of a commit graph and the new head of the branch.
+// graphStep is a range of commits to add to an environment's fsm.CommitGraph. from is the newest commit that the graph
+// has, and to is the new head of the branch.
 type graphStep struct{ from, to string }
 
-// graphRequest returns the history that Git must report when head is read, in order to bring the environment's
-// commit graph up to date.
+// graphRequest returns the request for the commits that the environment's fsm.CommitGraph lacks, up to head. It returns
+// the zero request if commit graphs are not recorded.
 func (w *BranchWatcher) graphRequest(state *fsm.State, environment, head string) gitsync.GraphRequest {
 	if w.graphSteps == nil || !state.FormatEnabled(format.CommitGraphs) {
 		return gitsync.GraphRequest{}
@@ -26,9 +27,10 @@ func (w *BranchWatcher) graphRequest(state *fsm.State, environment, head string)
 	return gitsync.GraphRequest{Wanted: known != head, Known: known}
 }
 
-// needsGraph reports whether head must be read again just to update the commit graph, although it has already been processed.
-// That happens after an upgrade, or if the previous leader failed before it recorded the graph. Each graphStep is tried only
-// once, because reading the commit from Git may yield no graph, and would then be repeated forever.
+// needsGraph reports whether the commit head, which has already been processed, must be read from Git again because the
+// commit graph lacks it. That happens after an upgrade, or if the previous leader failed before it recorded the graph.
+// Each range of commits is requested only once. A read may return no graph, and without this limit every poll would then
+// repeat it.
 func (w *BranchWatcher) needsGraph(state *fsm.State, environment, head string) bool {
 	request := w.graphRequest(state, environment, head)
 	if !request.Wanted {

@@ -195,9 +195,9 @@ func TestWarningsAreBounded(t *testing.T) {
 	}
 }
 
-// From format.DialectOneLossRule on, a version's stored policy keeps removedFeaturesRisk even if it equals the default, which
-// changes the version's digest. An upgrade alone must not change that digest. The key is stored only with the next commit that
-// changes the environment's files.
+// From format.DialectOneLossRule on, a version's stored policy includes a configured removedFeaturesRisk even if it
+// equals the default. That gives the same files another version digest, which an upgrade alone must not do. So
+// removedFeaturesRisk is stored only with the next commit that changes the environment's files.
 func TestStatedDefaultLossRuleIsStoredFromTheNextChangeOn(t *testing.T) {
 	commit := func(trees int) *gitsync.Reading {
 		reading := treesOf("c1", trees)

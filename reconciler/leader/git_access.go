@@ -13,8 +13,9 @@ import (
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
-// checkTimeout bounds one attempt to read the repository. It is half the timeout of a poll, so that a Git server that is slow
-// for all nodes cannot fail the leader's poll, and yet narrowly pass the check on another node.
+// checkTimeout limits one test of whether a node can read the repository. It is half the timeout of a poll. With equal
+// timeouts, a Git server that is slow for all nodes could just miss the leader's deadline and just meet another node's,
+// and cause a pointless handover.
 const checkTimeout = 10 * time.Second
 
 // gitFault is a failure to read a branch that may affect only this node.
@@ -25,8 +26,9 @@ type gitFault struct {
 	text  string
 }
 
-// mayBeLocal reports whether another node, with its own credentials, network and processes, might not get the error with this
-// code. A branch that does not exist or a commit that is too large fails everywhere.
+// mayBeLocal reports whether a Git error with this code may be specific to this node, for example because of its
+// credentials, network or disk. Other errors, such as a missing branch or a commit that is too large, would occur on
+// every node.
 func mayBeLocal(code string) bool {
 	local := []error{
 		gitsync.ErrAuth, gitsync.ErrHostKey, gitsync.ErrConfig, gitsync.ErrKeys, gitsync.ErrWorker, gitsync.ErrStorage,
@@ -120,8 +122,8 @@ func (l *Leader) CheckRepository(ctx context.Context, r *pb.CheckRepositoryReque
 	return answer, nil
 }
 
-// faultOf returns the gitFault for an error code, or nil if the error does not indicate a problem with this node. A fetch that
-// timed out does not, because a first clone can be slow on any node.
+// faultOf returns the gitFault for an error code, or nil if the error does not indicate a problem with this node. It
+// returns nil for a fetch that timed out too, because a first clone can be slow on any node.
 func faultOf(branch string, fetch bool, code, text string) *gitFault {
 	slowFetch := fetch && code == gitsync.Code(gitsync.ErrTimeout)
 	if !mayBeLocal(code) || slowFetch {

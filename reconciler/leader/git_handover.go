@@ -15,16 +15,18 @@ const (
 	// firstGitPause is the time between a failed poll and the attempt that confirms the fault. Further pauses double, up to
 	// gitsync.MaxBackoff.
 	firstGitPause = 5 * time.Second
-	// lastGitTry is the timeout of the leader's final attempt before it hands over. It is short, because if packets are being
-	// dropped, the earlier attempts have already used most of the minute that I32 allows.
+	// lastGitTry is the timeout of the leader's final attempt to reach Git before it hands over. I32 requires deployments
+	// to resume within a minute. If packets are being dropped, the earlier attempts have each run into their timeout and
+	// used most of that minute, so this one must be short.
 	lastGitTry = 3 * time.Second
-	// maxRecheckPause is the longest pause between two rechecks of a node. It limits how long honua status keeps reporting a
-	// node whose access to Git has been repaired.
+	// maxRecheckPause is the longest pause before the leader again asks a follower that could not read Git to retry. It
+	// limits how long `honua status` keeps reporting a node whose access to Git has been repaired.
 	maxRecheckPause = time.Minute
 )
 
-// notePoll records whether poll shows a fault in this node's access to Git. The first poll with a fault starts the search for a
-// successor, and the first poll without one stops it. err is nil if the poll found the head.
+// notePoll records whether poll shows a fault in this node's access to Git. The first poll with a fault starts the search
+// for a voter that can take over as leader, and the first poll without a fault stops that search. err is the error of
+// looking up the head of the branch.
 func (p *poller) notePoll(ctx context.Context, poll Poll, err error) {
 	var fault *gitFault
 	if poll.Code != "" && !asksForPause(err) {
@@ -132,8 +134,8 @@ func (t *tenure) recheckGit(ctx context.Context, id string, status *pb.GetNodeSt
 		*r = recheck{}
 		return
 	}
-	// While the leader has a fault too, searchSuccessor already makes the other voters retry. Reset the backoff, because they
-	// will probably recover when the leader does.
+	// While the leader cannot read Git either, searchSuccessor already makes the other voters retry. Reset the backoff,
+	// so that the node is rechecked as soon as the leader recovers. Its own access has probably returned by then too.
 	if len(t.access.current(t.Store.State().Settings())) > 0 {
 		*r = recheck{}
 		return

@@ -70,8 +70,9 @@ func (w *stepWatch) stuck() string {
 // Stuck reports whether a step of this node's control loop has been running for too long.
 func (l *Leader) Stuck() bool { return l.steps.stuck() != "" }
 
-// yieldWhenStuck tries to hand the leadership over for as long as a step of the control loop is stuck (I32). It never exits the
-// process: if the cause is in the replicated state, every new leader would exit in turn, and stop serving its layers.
+// yieldWhenStuck tries to hand the leadership over for as long as a step of the control loop is stuck (I32). It does not
+// exit the process instead, because the cause of the hang may be in the replicated state. Each new leader would then hang
+// and exit in turn, until no node was left to serve the layers.
 func (t *tenure) yieldWhenStuck(ctx context.Context) {
 	reported := false
 	for clock.Sleep(ctx, stuckTick) {

@@ -46,8 +46,8 @@ func (t *tenure) transferIfUnable(ctx context.Context) {
 	}
 }
 
-// successors returns the responsive voters that have more free disk space than the leader, or more than ampleRoom. The voter
-// with the most space comes first.
+// successors returns the voters to which a leader that cannot store a commit may hand over, those with the most free disk
+// space first. A voter qualifies if it responds, and has more free space than the leader or more than ampleRoom bytes.
 func successors(self string, voters []string, peers map[string]Peer) (found []string) {
 	if peers[self].Status == nil {
 		return nil

@@ -39,8 +39,8 @@ type Config struct {
 	Version string
 	// Incarnation identifies the data directory.
 	Incarnation string
-	// LostIncarnation is the previous incarnation of the data directory, if its Raft log was lost. The node keeps serving the
-	// versions of that incarnation until it is part of a cluster again.
+	// LostIncarnation is the Incarnation that the data directory had before its Raft log was lost, or "". The node keeps
+	// serving the versions that it activated under that id until it is part of a cluster again.
 	LostIncarnation string
 	// DataDirectory holds the bundles and the journal.
 	DataDirectory string

@@ -92,8 +92,8 @@ func (l *Layer) Query(ctx context.Context, q geo.Query, emit func(feature []byte
 	return page, err
 }
 
-// snapshotReader is implemented by a Source whose Query may use several snapshots of the data for one long page.
-// ReadSnapshot uses only one.
+// snapshotReader is an optional interface of a Source. The source's Query may read a large result in several steps, each
+// of which sees a different state of the data. ReadSnapshot reads the whole result from one snapshot.
 type snapshotReader interface {
 	ReadSnapshot(ctx context.Context, layer *model.Layer, q geo.Query, emit func(feature []byte) error) error
 }

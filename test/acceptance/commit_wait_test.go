@@ -23,7 +23,8 @@ type randomHistory struct {
 	t      *testing.T
 	random *rand.Rand
 	server *gitserver.Server
-	// made lists every commit that was ever on the branch. files identifies, by commit, the files that apply to the environment.
+	// made lists every commit that was ever on the branch. files caches, by commit, the `git ls-tree` output for the
+	// environment's files.
 	made  []string
 	files map[string]string
 }
@@ -121,7 +122,8 @@ func (h *randomHistory) step(kind string) {
 	}
 }
 
-// settle makes the cluster read the head of the branch, and applies decision to any deployment that awaits approval.
+// settle makes the cluster read the head of the branch, and waits until it is idle. If decision is "approve" or "reject",
+// settle does that to every deployment that awaits approval.
 func (h *randomHistory) settle(decision string) {
 	head := h.Repo.Git("rev-parse", "HEAD")
 	_, err := h.Client().Environments().SyncEnvironment(h.t.Context(), &pb.SyncEnvironmentRequest{Environment: historyEnvironment})
@@ -175,8 +177,8 @@ func (h *randomHistory) filesOf(commit string) string {
 	return h.files[commit]
 }
 
-// check asks n about every commit that was ever on the branch, and compares the answers with Git. Only a commit that was
-// dropped, or is not among the last 200, may be unknown.
+// check asks node n whether each commit that was ever on the branch is served, and compares the answers with Git. The
+// node may answer "unknown" only for a commit that is no longer on the branch, or is not among its last 200 commits.
 func (h *randomHistory) check(n *harness.Node) (states map[pb.CommitState]int) {
 	h.t.Helper()
 	recent := strings.Fields(h.Repo.Git("rev-list", "-200", "HEAD"))

@@ -24,7 +24,8 @@ const (
 	repeatFor = 2 * time.Second
 )
 
-// editions measures, on one node, how fast clients can download a layer's edition as files, and page through it with page-version.
+// editions measures, on one node, how fast clients can download a whole layer as a file, and how fast they can page
+// through it with page-version, which pins all pages to one edition.
 func editions(ctx context.Context, b *bench) error {
 	r, err := newParcelRepository(ctx, b, "editions")
 	if err != nil {

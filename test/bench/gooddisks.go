@@ -14,8 +14,9 @@ import (
 // idleSample is the length of one measurement of idle CPU time.
 const idleSample = 20 * time.Second
 
-// goodDisks checks that monitoring the leader and the disks costs nothing while they are healthy. It measures this build,
-// release 0.8.0 and etcd in turn.
+// goodDisks checks that the detection of a stuck leader or a hung disk does not slow down a cluster whose disks are
+// healthy. It compares write latency, failover time and idle CPU use with those of release 0.8.0, and also measures etcd
+// for reference.
 func goodDisks(ctx context.Context, b *bench) error {
 	if err := b.writesBesideRelease(ctx); err != nil {
 		return err
@@ -116,7 +117,8 @@ func (b *bench) writesBesideRelease(ctx context.Context) error {
 	return nil
 }
 
-// addBesideRelease records the times of this build and of 0.8.0, in milliseconds. Differences of up to 20 ms count as noise.
+// addBesideRelease records the times of this build (times[0]) and of 0.8.0 (times[1]), in milliseconds. This build misses
+// its goal if it is slower than 0.8.0 by more than the factor noWorse, and by more than 20 ms.
 func (b *bench) addBesideRelease(name string, times [2][]float64) {
 	before := median(times[1])
 	b.add(name+"/"+thisBuild, "ms", atMost(max(noWorse*before, before+20)), times[0]...)

@@ -13,13 +13,15 @@ import (
 	"github.com/honua-io/honua-gitops/internal/syntax/shell"
 )
 
-// LogCommand logs the shell command that repeats a test with the same environment variables, build tags and flags. The given
-// flags come last, so they override those of this run. Get, Run and Each log the command themselves. Any other randomized test
-// must call LogCommand first, such as one that takes its seeds from flags, or one that uses the rapid library, which reads
+// LogCommand logs the shell command that repeats a test with the same environment variables, build tags and flags. The
+// given flags come last, so they override those of this run.
+//
+// Get, Run and Each log the command themselves. A randomized test that uses none of them must call LogCommand at its
+// start. Examples are tests that take their seeds from flags, and tests that use the rapid library, which reads
 // RAPID_SEED or replays its own failure file.
 //
-// The command is logged immediately, and go test shows it if the test fails. Logging it in a cleanup would miss panics and data
-// races, which mark a test as failed only after its cleanups have run.
+// The command is logged immediately, and go test shows it if the test fails. A cleanup that logged it only on failure
+// would miss panics and data races, which mark a test as failed only after its cleanups have run.
 func LogCommand(t testing.TB, flags ...string) {
 	t.Helper()
 	logCommand(t, variables(), flags)

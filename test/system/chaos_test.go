@@ -63,7 +63,8 @@ func TestChaosLeadersStayWithoutGit(t *testing.T) {
 	chaos(t, "--minutes", "0.1", "--faults", "outage")
 }
 
-// Faults that take minutes are left out here. They have their own tests, which make test-system runs.
+// This test injects every kind of fault except those that take minutes. Those have their own tests, which are run by
+// `make test-system`.
 func TestChaosEverything(t *testing.T) {
 	long := []plan.Kind{plan.Degrade, plan.BlockedLog, plan.ClosedLog, plan.HungDisk, plan.NoGit, plan.Outage}
 	kinds := slices.DeleteFunc(plan.Kinds(), func(k plan.Kind) bool { return slices.Contains(long, k) })

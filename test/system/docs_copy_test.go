@@ -12,7 +12,8 @@ import (
 	"github.com/honua-io/honua-gitops/test/pages"
 )
 
-// The guide's commands mirror, compare, archive and page through a layer, and GDAL opens its GeoPackage in place.
+// This test runs the documented commands that mirror, compare, archive and page through a layer. It also checks that GDAL
+// can open the layer's GeoPackage over HTTP, without downloading it first.
 func TestDocumentedCopies(t *testing.T) {
 	t.Parallel()
 	const environment = "development"

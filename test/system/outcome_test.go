@@ -82,7 +82,8 @@ func pauseWithClient(t *testing.T, n *harness.Node, reason string) (claims []cla
 }
 
 // pauseWithGRPC is a caller that uses plain gRPC, and interprets the metadata of errors as the API reference says.
-// outcome=not_executed means that this one call was not executed. decided=true means that no call with this request id was.
+// outcome=not_executed means that this call was not executed, although an earlier attempt may have been. decided=true
+// means that the cluster refused the request, so no attempt with this request id was executed.
 func pauseWithGRPC(t *testing.T, n *harness.Node, reason string) (claims []claim) {
 	request := &pb.PauseEnvironmentRequest{Environment: "development", Reason: reason, RequestId: client.NewRequestID(time.Now())}
 	conn, err := n.Conn()

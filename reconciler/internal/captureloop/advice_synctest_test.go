@@ -17,7 +17,8 @@ import (
 	"github.com/honua-io/honua-gitops/test/seed"
 )
 
-// paster simulates a user who approves each good load of table "a", and pastes every suggestion into the configuration.
+// paster simulates a user who approves each good load of table "a", and pastes every setting that Honua suggests, such as
+// a higher change limit, into the configuration.
 type paster struct {
 	*cluster
 
@@ -54,7 +55,7 @@ func (p *paster) paste(suggestions []catalog.Suggestion) {
 	}
 }
 
-// review returns the suggestions of the waiting capture.
+// review returns the settings that are suggested in the plan of table "a"'s waiting capture.
 func (c *cluster) review() []catalog.Suggestion {
 	plan, err := content.DecodePlan(c.waiting("a").Comparison.Plan)
 	c.must(err)
@@ -101,7 +102,8 @@ func (p *paster) publish(rows []row) {
 	p.wasEmpty = p.wasEmpty || len(rows) == 0
 }
 
-// wantHeld loads damaged rows, and checks that their capture still waits after the user has pasted the suggestions from its review.
+// wantHeld loads damaged rows, and pastes the settings that the plan of their capture suggests into the configuration. It
+// checks that the capture still waits for approval afterwards.
 func (p *paster) wantHeld(name string, rows []row) {
 	p.t.Helper()
 	p.loadAndTake("a", rows)

@@ -71,7 +71,7 @@ type version struct {
 	swapped bool
 	// check is a check of both layers, as JSON, or "".
 	check string
-	// expected is the code of a sign of a broken export that both layers list in expectedChanges, or "".
+	// expected is a sign code, such as "count-dropped", that both layers list in expectedChanges, or "".
 	expected string
 	// projected gives the layers another CRS than WGS 84.
 	projected bool

@@ -32,7 +32,7 @@ type layerComparison struct {
 	change catalog.LayerData
 }
 
-// compareLayer checks and compares one layer.
+// compareLayer compares the new rows with an earlier capture as layer would show them, and runs the layer's data checks.
 func (c *tableComparison) compareLayer(ctx context.Context, layer *model.Layer) *layerComparison {
 	l := &layerComparison{tableComparison: c, layer: layer}
 	l.findServedCapture()
@@ -62,29 +62,31 @@ func (l *layerComparison) chooseBase() {
 	newer := servedBeforeRollback(l.state, l.on)
 	switch {
 	case l.servedBy == nil && l.last != nil && l.last.Retained && sharesColumns(l.layer, l.last, l.rows):
-		// The layer is new, renamed or enabled again, but its table was published before. Compare with that capture, because
-		// renaming a layer would otherwise bypass its limits.
+		// The layer is new, renamed or enabled again, but its table was published before. Compare with the table's last
+		// published capture. Otherwise renaming a layer would bypass its change limits.
 		l.base = l.last
 		l.old = l.layer
 		l.oldTable = l.on.Table
 	case l.served == nil:
 		// There is no base: this is the layer's first capture, or its last capture is no longer retained.
 	case newer != nil && !l.repeatsServedRows() && sharesColumns(l.layer, newer, l.rows):
-		// A rollback has brought deleted rows back. Compare with the capture from before the rollback, so that removing those
-		// rows again needs no approval (I30).
+		// A rollback has brought back an older capture, with rows that have since been deleted from the table. Compare
+		// with the newer capture that was served before the rollback, so that removing those rows again needs no approval
+		// (I30).
 		l.base = newer
 	default:
 		l.base = l.served
 	}
 }
 
-// repeatsServedRows reports whether the table was read for the active version, and still has the rows of the served capture. The
-// layout of the file may differ.
+// repeatsServedRows reports whether the new rows equal those of the served capture, even if the two files have different
+// layouts. It returns false if the table was read for an upcoming deployment instead of the active version.
 func (l *layerComparison) repeatsServedRows() bool {
 	return l.on.owner == "" && l.rows.upgrades(l.served, l.layer)
 }
 
-// compareFeatures pairs the features of the base with the new ones, and runs the layer's checks.
+// compareFeatures sets l.change. It matches the features of the base capture with the new features to find what changed,
+// and runs the layer's data checks.
 func (l *layerComparison) compareFeatures(ctx context.Context) {
 	before := func(layer *model.Layer) *model.Model {
 		return l.oldTable.Model(l.on.environment, capture.FileOf(l.base), layer)
@@ -99,13 +101,14 @@ func (l *layerComparison) compareFeatures(ctx context.Context) {
 		l.change = l.models(ctx, nil, after(l.rows.file, l.layer))
 		l.takeContactSigns(ctx, l.change)
 	case l.repeatsServedRows():
-		// The rows are unchanged, so compare the base with itself. That skips the pairing, which could fail for a very large layer.
+		// The rows are unchanged, so compare the base with itself. The comparer does not match up the features of
+		// identical files, a step that could fail for a very large layer.
 		l.change = l.models(ctx, before(l.old), after(capture.FileOf(l.base), l.layer))
 	case l.on.owner == "" && l.base == l.served:
 		l.change = l.models(ctx, before(l.old), after(l.rows.file, l.layer))
 	default:
-		// The two captures were taken for different versions. The commit's own plan rates the rows and columns that it hides or
-		// reveals, so compare only those that both versions show.
+		// The layer may be defined differently for the two captures. If a commit hides or reveals rows or columns, the
+		// commit's own plan already rates that risk. So compare only the rows and columns that both definitions show.
 		baseHeader := capture.ScopeOf(l.base).Header
 		was, is := alignLayers(l.old, l.layer, &baseHeader, &l.rows.Header)
 		l.change = l.models(ctx, before(was), after(l.rows.file, is))
@@ -129,9 +132,10 @@ func (l *layerComparison) nameIDColumn() {
 	}
 }
 
-// keepExpectedChanges fills in change.Expected if the old and the new file are identical, because the comparer does not set it
-// in that case. A sign counts as expected only if the old layer expected it too. Otherwise a commit could exempt its own
-// capture from review.
+// keepExpectedChanges sets change.Expected, the signs that the layer allows in expectedChanges, when the old and the new
+// file are identical. The comparer leaves the field empty in that case, but addSigns can still add a sign, such as a
+// changed view definition. Only entries that the old layer lists too are kept. Otherwise a commit could exempt its own
+// capture from review by adding an entry.
 func (l *layerComparison) keepExpectedChanges() {
 	if l.base != nil && !l.change.Replaced {
 		isNew := func(code string) bool { return !slices.Contains(l.old.ExpectedChanges(), code) }
@@ -158,8 +162,9 @@ func sharesColumns(layer *model.Layer, earlier *fsm.Capture, rows rowSet) bool {
 	return header.Has(was)
 }
 
-// takeChecks copies the results of the checks and bounds from checked into change. change was computed for the layer as
-// alignLayers narrowed it, whereas checked was computed for the real layer.
+// takeChecks copies the results of the data checks and bounds from checked into change. change comes from comparing a
+// reduced copy of the layer, without its checks and with only the rows and columns that both captures show (see
+// alignLayers). checked was computed for the full layer.
 func takeChecks(change *catalog.LayerData, checked catalog.LayerData) {
 	change.Problems = checked.Problems
 	change.FailedChecks = checked.FailedChecks

@@ -60,9 +60,9 @@ func TestCommitPublishesNoUnlistedColumnWithoutApproval(t *testing.T) {
 	}
 }
 
-// I30: a capture stores each id as a property too, so that a later filter on the id can hide a feature without a new capture.
-// Versions that 0.7.0 deployed (legacy) must not store that extra column. It would change the file hashes by which their
-// rejected captures are recognised.
+// I30: a capture stores each feature id a second time, as a property column, so that a later filter on the id can hide a
+// feature without a new capture. Versions that 0.7.0 deployed (legacy) must not store that extra column. Their rejected
+// captures are recognised by file hash, and the extra column would give the same rows another hash.
 func TestOnlyVersionsWithLimitsCaptureIDsAsProperties(t *testing.T) {
 	for _, legacy := range []bool{false, true} {
 		inCluster(t, func(c *cluster) {

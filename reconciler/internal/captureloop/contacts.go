@@ -12,9 +12,10 @@ import (
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
-// takeContactSigns recomputes the contact-details signs of a layer whose new rows were not compared with exactly what readers
-// get now. alone is the result of checking the new rows without a base, so it has a sign for every column with contact details.
-// Only the columns in which readers do not already get contact details keep their sign.
+// takeContactSigns replaces the layer's contact-details signs, which flag columns that newly show data such as phone
+// numbers. It is needed when the comparison did not cover exactly what readers get now, for example because there is no
+// earlier capture. alone is the result of checking the new rows on their own, so it flags every column with contact
+// details. takeContactSigns drops the columns in which readers already get contact details, and keeps the rest.
 func (l *layerComparison) takeContactSigns(ctx context.Context, alone catalog.LayerData) {
 	gained := contactSigns(alone)
 	if len(gained) > 0 {
@@ -57,8 +58,9 @@ func (l *layerComparison) knownContactColumns(ctx context.Context) (columns []st
 	return append(columns, l.liveColumns()...)
 }
 
-// liveColumns handles a layer that switches from a live table to captures. It returns the columns that the same readers already
-// get from the live table, or nil if the new layer shows other rows or has new readers.
+// liveColumns returns the columns that the layer's readers already get from the live table, when the layer switches from
+// a live table to captures. It returns nil if there is no such switch, or if the new layer shows other rows or has new
+// readers.
 func (l *layerComparison) liveColumns() []string {
 	active := l.state.Environment(l.on.environment).Active
 	if l.servedBy != nil || active == nil {

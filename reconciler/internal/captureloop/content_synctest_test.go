@@ -168,7 +168,9 @@ func TestRemovalAfterTheUpgradeKnowsTheRowsOfAnEarlierCapture(t *testing.T) {
 	})
 }
 
-// I27: the layer has already been removed at the time of the upgrade, so its table can be identified only from a retained version.
+// I27: a capture that was rolled back before the upgrade still makes the table's next capture wait for approval. The
+// table's layer is removed before the upgrade, so the leader has to identify the table from an older version that the
+// cluster still retains.
 func TestRollbackOfAnEarlierReleaseOutlivesItsLayer(t *testing.T) {
 	upgradeFrom(t, func(c *cluster, upgrade func()) {
 		refusals()["after_rollback"](c)
@@ -179,8 +181,8 @@ func TestRollbackOfAnEarlierReleaseOutlivesItsLayer(t *testing.T) {
 	})
 }
 
-// I30: the cluster forgot the table before the upgrade, so only the backup knows it. The restored capture may have rows that were
-// deleted since, so the table must be captured again.
+// I30: the table's layer is removed, and the cluster drops its record of the table before the upgrade, so only the backup
+// has that record. The restored capture may have rows that were deleted since, so the table must be captured again.
 func TestRestoreOfAForgottenTableReadsItAgain(t *testing.T) {
 	upgradeFrom(t, func(c *cluster, upgrade func()) {
 		backup := c.backup()
@@ -193,8 +195,8 @@ func TestRestoreOfAForgottenTableReadsItAgain(t *testing.T) {
 	})
 }
 
-// I30: a capture that was taken before the upgrade does not record its base tables. It could come from a view of the erased
-// table, so the erasure must cover it.
+// I30: a capture that was taken before the upgrade does not record its base tables. Any such capture from the same
+// database could come from a view of the erased table, so the erasure must delete it too.
 func TestErasureCoversTheOlderCapturesOfItsDatabase(t *testing.T) {
 	upgradeFrom(t, func(c *cluster, upgrade func()) {
 		c.db.load("b", withoutPerson()[:90])

@@ -110,8 +110,9 @@ func (t *target) request(state *fsm.State) capturefile.Request {
 	request.AllowVersion2 = state.FormatEnabled(format.StorageGeometries)
 	if state.FormatEnabled(format.DefinitionEffects) {
 		request.Known = capture.ScopeOf(t.lastPublished(state)).Definition
-		// 0.8.0 recorded only the SQL digest, without a Catalog digest. To compare with such a definition, the read needs the
-		// printed SQL, even if it has to wait for a lock.
+		// Getting the SQL text of a view can block on a lock, so the read may normally skip it and compare the Catalog
+		// digest instead. A capture from 0.8.0 has only the SQL digest. To compare with such a capture, the read must
+		// wait for the lock.
 		request.SkipLockedSQL = request.Known.SQL == "" || request.Known.Catalog != ""
 	}
 	for _, layer := range t.Layers {

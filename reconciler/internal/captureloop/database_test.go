@@ -74,7 +74,8 @@ type database struct {
 	// keeps the driver from getting the SQL of a view.
 	effects     string
 	lockedBelow bool
-	// materialized is the entry of view "v" in capturefile.Source.Materialized, or "" if "v" is a plain view.
+	// materialized makes "v" a materialized view if it is not empty. It is reported in capturefile.Source.Materialized,
+	// so changing it simulates a REFRESH.
 	materialized string
 	// recompress compresses the same rows to different bytes, as another version of the compression library would.
 	recompress bool

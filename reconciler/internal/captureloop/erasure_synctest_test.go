@@ -93,8 +93,9 @@ func TestErasureRenewsACaptureWithTheSameRows(t *testing.T) {
 	})
 }
 
-// The cluster learns of the erasure from a restored backup, so nothing asks the leader to read the table again. When the next
-// scheduled read finds the same rows, the leader must still record that, so that the capture no longer counts as erased.
+// A capture counts as erased if it was read before an erasure of its table. Here the erasure arrives with a restored
+// backup, so it triggers no immediate read of the table. When the next scheduled read finds the same rows, the leader
+// must record that read, so that the capture no longer counts as erased.
 func TestScheduledReadRenewsAnErasedCapture(t *testing.T) {
 	var backup []byte
 	inCluster(t, func(c *cluster) {
@@ -259,8 +260,9 @@ func TestUnchangedMaterializedViewKeepsAnErasureOpen(t *testing.T) {
 	}
 }
 
-// I20, I30. When a table is renamed, format 8 moves its captures to the new name. The two backups therefore list the same
-// capture under different tables.
+// I20, I30: an erasure must delete a capture's file even if two restored backups list that capture under different table
+// names. The backups differ in that way because state format 8 moves a table's captures to the new name when its data
+// source is renamed.
 func TestErasureReleasesAFileThatTwoBackupsNameDifferently(t *testing.T) {
 	for name, upgradeFirst := range map[string]bool{"restored in format 9": true, "leaked in format 8": false} {
 		t.Run(name, func(t *testing.T) {
@@ -289,7 +291,8 @@ func TestErasureReleasesAFileThatTwoBackupsNameDifferently(t *testing.T) {
 	}
 }
 
-// I30: a new cluster does not know of earlier erasures, so it must not get any rows from the backup.
+// I30: a new cluster does not know which rows were erased after a backup was taken. A restore with --without-captures
+// must therefore take no rows from the backup, and read the tables again.
 func TestRestoreWithoutCapturesReadsTheTablesAgain(t *testing.T) {
 	var backup []byte
 	withPersonOnlyInA(t, func(c *cluster) {

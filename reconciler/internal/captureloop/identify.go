@@ -10,8 +10,9 @@ import (
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
-// identifyTables starts background work that adds identities and content digests to the table records of env that predate
-// format 9. It reports whether any such records remain.
+// identifyTables starts background work that upgrades the table records of env that predate state format 9. Each record
+// gets the names by which its database table is recognised (pb.TableIdentity), and a digest of the rows of each retained
+// capture. identifyTables reports whether any record still has to be upgraded.
 func (t *tenure) identifyTables(ctx context.Context, state *fsm.State, env *fsm.Environment) bool {
 	var names []string
 	for record := range state.CapturedTables(env.Name) {
@@ -55,9 +56,9 @@ func (t *tenure) identify(ctx context.Context, state *fsm.State, env *fsm.Enviro
 	return nil
 }
 
-// contentsOf computes the content digests of the table's retained captures that lack one. It skips a file that cannot be
-// read, which is then recognised only by its hash. Failing instead would leave the table unidentified, and block all
-// further reads of it.
+// contentsOf computes the digest of the rows for each retained capture of the table that lacks one. It skips a capture
+// whose file cannot be read, so that capture can later be matched only by its file hash. Returning an error instead would
+// keep the table's record from being upgraded, and the leader does not read a table until then.
 func (t *tenure) contentsOf(ctx context.Context, state *fsm.State, environment, table string) (contents []*pb.FileContent) {
 	for c := range state.Captures(environment, table) {
 		if !c.Retained || c.Content != "" {

@@ -52,7 +52,8 @@ func (c *cluster) approveOwn(table string) {
 	c.settle()
 }
 
-// detour is a series of commits that, for example, remove or rename layer "a". The last commit needs a new capture of its table.
+// detour is a series of commits that, for example, remove or rename layer "a". The last commit makes the cluster capture
+// the layer's table again.
 type detour struct {
 	between []version
 	last    version
@@ -95,7 +96,8 @@ func TestGuardsOutliveTheirLayer(t *testing.T) {
 	}
 }
 
-// I27: the capture needs approval even though its own commit no longer sets approval: always.
+// I27: if a table was last served with `approval: always`, its next changed capture needs approval. That holds even if
+// the layer was removed or its data source renamed, and the commit that needs the capture no longer has that setting.
 func TestApproveAlwaysOutlivesItsLayer(t *testing.T) {
 	gone := version{removed: true}
 	for name, d := range map[string]detour{

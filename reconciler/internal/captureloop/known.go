@@ -14,7 +14,8 @@ import (
 
 // This file handles reads that do not create a capture, because an existing capture already has their rows.
 
-// knownCapture returns the capture that makes a comparison of new rows needless, or nil.
+// knownCapture returns an existing capture that already has the rows just read, such as the published capture or a
+// rejected one. It returns nil if the rows have to be compared and recorded as a new capture.
 func (t *tenure) knownCapture(state *fsm.State, on *target, m *pb.CreateCapture, rows rowSet) *fsm.Capture {
 	record := on.record(state)
 	published := state.Capture(record.Published())
@@ -33,9 +34,10 @@ func (t *tenure) knownCapture(state *fsm.State, on *target, m *pb.CreateCapture,
 	return cmp.Or(state.CaptureObstacle(m, t.config.Now().UnixMilli()), t.version1Obstacle(state, m, rows))
 }
 
-// repeats reports whether rows has the same rows, layout and view definition as the published capture, so that no new capture is
-// needed. If the definition has changed, even equal rows need a review. A capture from 0.7.0 has no definition, so it is replaced
-// once in order to record one.
+// repeats reports whether the read found the same rows, file layout and view definition as the published capture, so that
+// no new capture is needed. If the view definition has changed, even equal rows need a review. A capture from 0.7.0 has
+// no recorded definition, so repeats returns false for it, and the capture that replaces it records one. Definitions are
+// ignored if the layers have no change limits.
 func repeats(published *fsm.Capture, on *target, rows rowSet) bool {
 	scope := capture.ScopeOf(published)
 	sameFile := published.SHA256 == rows.file.SHA256
@@ -48,9 +50,10 @@ func repeats(published *fsm.Capture, on *target, rows rowSet) bool {
 	return sameRows && (!on.Limited() || (recorded && !scope.Changed(definition)))
 }
 
-// unrefreshedViews returns the materialized views that must still be refreshed before an erasure is complete. A materialized view
-// keeps a deleted row until it is refreshed, so finding the same rows again proves nothing. The erasure completes once each view
-// has been refreshed since it was recorded in CapturedTable.Unrefreshed, or once the operator confirms the refresh.
+// unrefreshedViews returns the materialized views that must still be refreshed before an erasure is complete. A
+// materialized view keeps a deleted row until it is refreshed, so a read that finds the same rows as the erased capture
+// may still contain that row. The first such read records the state of each view in CapturedTable.Unrefreshed. The
+// erasure completes once every view has been refreshed since then, or once the operator confirms the refresh.
 func unrefreshedViews(state *fsm.State, on *target, rows rowSet) []string {
 	record := on.record(state)
 	published := state.Capture(record.Published())
@@ -64,8 +67,8 @@ func unrefreshedViews(state *fsm.State, on *target, rows rowSet) []string {
 	return slices.DeleteFunc(slices.Clone(rows.source.Materialized), isRefreshed)
 }
 
-// recordKnown proposes a RecordRead command, which says that the table was read and has the same rows as an existing capture,
-// known. It proposes nothing if the command would not change the state.
+// recordKnown proposes a RecordRead command, which says that the table was read and still has the rows of the existing
+// capture passed as known. It proposes nothing if the command would not change the state.
 func (t *tenure) recordKnown(ctx context.Context, state *fsm.State, on *target, read *pb.CreateCapture, rows rowSet, known *fsm.Capture) error {
 	record := on.record(state)
 	identified := state.FormatEnabled(format.TableIdentities)
@@ -93,8 +96,9 @@ func (t *tenure) recordKnown(ctx context.Context, state *fsm.State, on *target, 
 	return t.propose(ctx, &pb.Payload{Command: &pb.Payload_RecordRead{RecordRead: m}})
 }
 
-// addAmendment adds the read's identity and definition to m, if the published capture has the same rows but lacks that
-// information. That happens if the capture predates format 9, or if a view was recreated.
+// addAmendment fills in the fields of m that update the published capture's metadata, after a read found the same rows.
+// It does so only if the read found base tables or view definition digests that the capture does not have. That happens
+// if the capture predates state format 9, or if a view was recreated.
 func addAmendment(m *pb.RecordRead, on *target, read *pb.CreateCapture, rows rowSet, published *fsm.Capture) {
 	known := capture.ScopeOf(published).Definition
 	definition := known
@@ -109,8 +113,9 @@ func addAmendment(m *pb.RecordRead, on *target, read *pb.CreateCapture, rows row
 	}
 }
 
-// endsTrouble reports whether it is worth recording that the table has the same rows as known, an existing capture. It is if that
-// ends a capture's wait or a rejection, clears a reported failure, or shows that the served rows are up to date again.
+// endsTrouble reports whether a read is worth a Raft log entry, although it only found the rows of an existing capture
+// (known). That is the case if the entry would make a waiting capture obsolete, lift a rejection, clear a reported
+// failure, or show that the served rows are up to date again.
 func endsTrouble(state *fsm.State, record *fsm.CapturedTable, known *fsm.Capture) bool {
 	isPublished := known.ID == record.Published()
 	accepted := !state.FormatEnabled(format.TableIdentities) || (known.Content != "" && known.Content == record.AcceptedContent)

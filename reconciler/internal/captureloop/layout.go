@@ -17,12 +17,14 @@ import (
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
-// From format 9 on, rows are identified by the digest of their content. Rejections and removals from earlier formats may have
-// only the hash of a file, which changes with the layout and the compression. To match those, each read also computes the hash
-// that its file would have in layout version 1. This extra hash can only cause more refusals. If it fails to match, the table's
-// guards still make the rows wait for approval.
+// From state format 9 on, two captures are recognised as equal by a digest of their rows (the content digest). A capture
+// that was rejected or removed in an earlier format may have only the hash of its file. That hash depends on the
+// compression, and on the version of the file format (the layout). To recognise the rows of such a capture, a read also
+// computes the hash that its own file would have in layout version 1. Missing a match with a rejected capture is safe,
+// because after a rejection any changed rows of the table wait for approval.
 
-// digestRows sets the content digest and the version 1 hash of rows, by which equal rows are recognised.
+// digestRows sets rows.content and rows.Version1SHA256, the two hashes by which an earlier capture with the same rows is
+// recognised.
 func (t *tenure) digestRows(on *target, rows *rowSet) (err error) {
 	state := t.config.Store.State()
 	if state.FormatEnabled(format.ContentDigests) && rows.file.SHA256 != "" {
@@ -91,7 +93,8 @@ func mayKnowVersion1(state *fsm.State, on *target, rows rowSet) bool {
 	return false
 }
 
-// areThoseOf reports whether the capture c has the same rows, in any layout. c may be nil.
+// areThoseOf reports whether the capture c has the same rows, even if its file has another layout or compression. c may
+// be nil.
 func (rows rowSet) areThoseOf(c *fsm.Capture) bool {
 	if c == nil || c.SHA256 == "" {
 		return false
@@ -99,8 +102,9 @@ func (rows rowSet) areThoseOf(c *fsm.Capture) bool {
 	return c.SHA256 == rows.file.SHA256 || c.SHA256 == rows.Version1SHA256 || (c.Content != "" && c.Content == rows.content)
 }
 
-// upgrades reports whether rows can replace the capture c without any change for the clients of the given layers. The rows must
-// be the same, and a different layout must not change what any layer's filter selects. c may be nil.
+// upgrades reports whether rows can replace the capture c without any change for the clients of the given layers. That
+// requires the same rows. If the two files have different layouts, each layer's filter must also select the same rows
+// from both, which may not hold for a filter on a space-padded column. c may be nil.
 func (rows rowSet) upgrades(c *fsm.Capture, layers ...*model.Layer) bool {
 	if !rows.areThoseOf(c) {
 		return false

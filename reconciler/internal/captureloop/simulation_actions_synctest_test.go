@@ -172,7 +172,8 @@ func (s *simulation) withoutRows(rows []row, count int) []row {
 	return rows
 }
 
-// share returns a random fraction of len(rows), chosen to lie just below or above one of the default change limits.
+// share returns a number of rows: 2, 8, 15 or 30% of len(rows), at random. These percentages lie on either side of the
+// default change limits of 5% and 20%.
 func (s *simulation) share(rows []row) int {
 	return len(rows) * seed.Pick(s.random, 2, 8, 15, 30) / 100
 }
@@ -266,8 +267,8 @@ func changeEverything(s *simulation, v *version) {
 	changeLimits(s, v)
 }
 
-// addCheck adds a data check to v that requires a minimum number of rows. The database tables pass it now, although their
-// published captures may not.
+// addCheck adds a data check to v that requires a minimum number of rows. It chooses the minimum so that the current rows
+// in the database pass. The published captures may have fewer rows, and fail.
 func addCheck(s *simulation, v *version) {
 	count := func(layer string) int { return len(visible(s.db.rows(v.table(layer)), true)) }
 	s.requireRows(v, max(1, min(count("a"), count("b"))))
@@ -314,7 +315,8 @@ func (s *simulation) rejectCapture(c *fsm.Capture) {
 	s.ask("ann", &pb.RejectCaptureCommand{CaptureId: c.ID, Reason: "wrong"})
 }
 
-// shrinkLoad deletes all but two of the rows that a rejected load added, so that the rest is within the limits.
+// shrinkLoad deletes all but two of the rows that a rejected load added, so that the table differs from its served
+// capture by less than the change limits.
 func (s *simulation) shrinkLoad(at layerKey) {
 	table := baseTableOf(s.activeVersion(at.env).table(at.id))
 	served := idsOf(s.in(at.env).served(at.id))

@@ -89,9 +89,10 @@ func eachNewRow(rule func(*oracle, change, rowKey) error) func(*oracle, *entry) 
 	})
 }
 
-// eachUnapprovedChange adapts rule to check.atEntry. It calls rule whenever a new capture with different rows replaces another
-// one without approval. The old layer's filter is applied to both sets of rows, because the approval of a commit covers what the
-// commit itself hides or reveals.
+// eachUnapprovedChange adapts rule to check.atEntry. It calls rule whenever a new capture with different rows replaces a
+// layer's capture without approval. It applies the old layer's filter to both the old and the new rows. Rows that a
+// commit hides or reveals by changing the filter then do not count as changes, because they were approved with the
+// commit.
 func eachUnapprovedChange(rule func(c change, old, next []row) error) func(*oracle, *entry) error {
 	return eachChange(func(m *oracle, c change) error {
 		history := m.capture(c.next.captureID())
@@ -245,8 +246,9 @@ func checkOwedReads(m *oracle, state *fsm.State) error {
 	return nil
 }
 
-// checkWaitsHaveReasons checks that the API reports a reason for everything that still waits. Short waits have no reason code,
-// but they are over by now, because this check runs after the cluster has finished its work.
+// checkWaitsHaveReasons checks that the API reports a reason for every deployment or rollback that still waits. The API
+// gives no reason for the brief waits between normal steps, but those are over, because this check runs after the cluster
+// has finished its work.
 func checkWaitsHaveReasons(_ *oracle, state *fsm.State) error {
 	for env := range state.Environments() {
 		for _, id := range env.Waiting {

@@ -47,7 +47,8 @@ type limitModel struct {
 	inEffect, previous []limitChoice
 }
 
-// ownLimits returns the limits that v's version states, without any that a rollback has kept in effect.
+// ownLimits returns the change limits that are configured in v's version. It omits the limits of other versions that are
+// still in effect after a rollback.
 func (v view) ownLimits() *limitModel {
 	return &limitModel{inEffect: slices.DeleteFunc(limitChoices(), func(choice limitChoice) bool {
 		return v.absent || v.version.capture == notCaptured || choice.text != v.version.limits

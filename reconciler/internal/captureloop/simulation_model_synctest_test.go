@@ -12,9 +12,9 @@ import (
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
-// oracle is the reference model of the simulation. It tracks each row from the database to the readers, and records what people
-// approved or rejected. To stay independent of the code under test, it reads from the state which versions and files are
-// served, but ignores the leader's comparisons.
+// oracle is the reference model of the simulation. It tracks each row from the database to the readers, and records what
+// people approved or rejected. It takes from the cluster's state which versions and files are served. It does not use the
+// results of the leader's comparisons, because those come from the code under test.
 type oracle struct {
 	db *database
 	// clock is a logical clock that orders deletions, approvals and publications.
@@ -112,8 +112,8 @@ type layerHistory struct {
 	// approveAlways means that every change needs approval.
 	approveAlways bool
 	limits        limitModel
-	// displaced is what clients got before the last activation, if that activation went back to an older capture of the same
-	// table. Otherwise it is nil.
+	// displaced is what clients got until a rollback or a restore brought back an older capture of the same table. It is
+	// nil unless the layer's latest change did that.
 	displaced *view
 }
 
@@ -126,8 +126,8 @@ type entry struct {
 	changes       []change
 }
 
-// change describes how one log entry gives a layer a new version or capture. While the checks run, the field layer still
-// describes what was served before the entry.
+// change describes how one log entry gives a layer a new version or capture. While the checks run, change.layer still
+// describes what was served before the entry, and change.next what is served after it.
 type change struct {
 	entry *entry
 	layer *layerHistory
@@ -269,8 +269,9 @@ func (m *oracle) noteRead(read *model.Layer) {
 	}
 }
 
-// erasedTables returns the tables that the erasure of a layer has to cover. Format 8 does not link views to their base tables,
-// so those are included only after the upgrade.
+// erasedTables returns the tables whose captures must be deleted when a layer is erased. These are the tables that the
+// layer has read and, after the upgrade to state format 9, their views and base tables. Format 8 does not record which
+// tables a view reads.
 func (m *oracle) erasedTables(env, layer string) (tables []string) {
 	for table := range m.tablesOfLayer[layerKey{env, layer}] {
 		tables = append(tables, table)

@@ -41,8 +41,9 @@ func (m *oracle) readersOf(env, table string) []*layerHistory {
 	})
 }
 
-// noteRejection marks as refused the row values that the rejected capture c would have shown for the first time. If c belongs
-// to a commit that swaps a layer's table, the values are also refused for the table that the layer still reads.
+// noteRejection adds to tableHistory.refused the row values that the rejected capture c would have shown for the first
+// time. If c was taken for a commit that switches a layer to another table, the values are refused for the layer's
+// current table too.
 func (m *oracle) noteRejection(state *fsm.State, c *fsm.Capture, byDigest map[string]version) {
 	v := byDigest[state.Environment(c.Environment).Base().Digest]
 	if owner := state.Deployment(c.DeploymentID); owner != nil {
@@ -78,8 +79,9 @@ func (m *oracle) endRefusalsOfCorrectedTables() {
 	}
 }
 
-// noteUpgrade runs when the cluster upgrades from state format 8 to 9. It makes the oracle forget the rejections, rollbacks and
-// table history that format 8 did not have to remember. Everything else must still be enforced after the upgrade.
+// noteUpgrade runs when the cluster upgrades from state format 8 to 9. Format 8 remembers less than the oracle does: for
+// example, it forgets the rejections of a table that no layer reads. noteUpgrade makes the oracle forget the same
+// rejections, rollbacks and table history. Everything else must still be enforced after the upgrade.
 func (m *oracle) noteUpgrade(state *fsm.State) {
 	m.upgraded = true
 	for key, table := range m.tables {
@@ -141,7 +143,8 @@ func (m *oracle) followTables(e *entry) {
 			clear(table.refused)
 		}
 		if c.cause == byCaptureRollback {
-			// The rolled-back rows were published too, but finding them in the database again must not clear the refused values.
+			// Remove the rolled-back rows from m.published. Otherwise endRefusalsOfCorrectedTables would find that the
+			// database has the rows of a published capture, and clear the refused values.
 			undone := func(rows []row) bool { return slices.Equal(rows, c.layer.rows) }
 			m.published[c.layer.env] = slices.DeleteFunc(m.published[c.layer.env], undone)
 			for _, r := range c.next.rows {

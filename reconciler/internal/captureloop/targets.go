@@ -139,8 +139,9 @@ func newOwnedTarget(state *fsm.State, environment string, table *capture.Table, 
 	return on
 }
 
-// lastPublished returns the table's most recently published capture, under any of its names, or nil. The capture's file may
-// have been released. Before format 9, the state has no such history, so the result is nil.
+// lastPublished returns the table's most recently published capture, or nil. It also finds a capture that was published
+// under another name, for example before the data source was renamed. The capture's file may no longer be retained.
+// Before state format 9, the state has no such history, so the result is nil.
 func (t *target) lastPublished(state *fsm.State) *fsm.Capture {
 	if !state.FormatEnabled(format.TableIdentities) {
 		return nil

@@ -17,9 +17,9 @@ import (
 // namedReferences is the maximum number of layers that a foreign key warning names.
 const namedReferences = 3
 
-// foreignKeyWarnings returns a warning for each newly captured layer whose table has a foreign key to the table of another
-// captured layer. The result is keyed by layer id. live has the layers whose tables may be queried. Errors are ignored here,
-// because captureWarnings reports a layer that cannot be read.
+// foreignKeyWarnings returns a warning for each newly captured layer whose table has a foreign key to the table of
+// another captured layer. The result is keyed by layer id. Only the tables of the layers in live are queried for their
+// foreign keys. Errors are ignored here, because captureWarnings reports a layer that cannot be read.
 func foreignKeyWarnings(
 	ctx context.Context, budget *scanBudget, after *model.Model, pairs []catalog.DataPair, live map[string]*registry.Layer,
 ) map[string][]string {

@@ -13,8 +13,9 @@ import (
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
-// addContactSigns adds the contact-details signs to found, which has one result for each element of pairs. It also appends a
-// result for each layer that keeps its data, but gets new readers.
+// addContactSigns adds a contact-details sign for each column in which readers would get data such as phone numbers for
+// the first time. found has the comparison result for each element of pairs, and is updated in place. addContactSigns
+// also appends a result for each layer whose data is unchanged, but that gets new readers.
 func (c *Comparer) addContactSigns(
 	ctx context.Context, from *files, before, after *model.Model, pairs []catalog.DataPair, found []catalog.LayerData,
 ) []catalog.LayerData {
@@ -93,8 +94,9 @@ func (s *contactSearch) complete(ctx context.Context, p catalog.DataPair, data *
 	data.Change.Signs = signs
 }
 
-// dialectOf returns the dialect that decides which signs apply to the new layer of p. Capture files are always read in the same
-// dialect, so for a captured layer it takes the dialect from the layer's change limits.
+// dialectOf returns the dialect that decides which signs of a broken export apply to the new layer of p. Normally that is
+// the dialect of the layer's data source. A capture's data source always has the same fixed dialect, so for a captured
+// layer dialectOf uses the newest dialect that is recorded in the layer's change limits.
 func dialectOf(p catalog.DataPair) model.Dialect {
 	if p.NewSource.Type != fileformat.Capture {
 		return p.NewSource.Dialect

@@ -120,8 +120,9 @@ func (v *view) key() string {
 	return string(text)
 }
 
-// dateKey returns the part of a comparison's cache key that depends on asOf, which decides whether a date lies in the future. It
-// is empty unless v.isCounted is true and the layer has date columns, so that most results can be reused at any time.
+// dateKey returns the part of a comparison's cache key that depends on asOf. The counts for change limits depend on
+// whether a date in the data lies in the future, that is, after asOf. The key is empty unless such counts are computed
+// and the layer has date columns, so that most cached results can be reused at any time.
 func (v *view) dateKey() string {
 	isDate := func(p model.Property) bool { return p.Type == "date" || p.Type == "datetime" }
 	if !v.isCounted() || !slices.ContainsFunc(v.side.Columns, isDate) {
@@ -130,8 +131,9 @@ func (v *view) dateKey() string {
 	return v.asOf.UTC().Format(time.RFC3339)
 }
 
-// isCounted reports whether changelimit.Counts are computed when v is the new side of a comparison. For a capture they are
-// computed even if its layer has no limits, so that a plan can warn when it would exceed the default limits.
+// isCounted reports whether changelimit.Counts are computed when v is the new side of a comparison. For a capture they
+// are computed even if its layer has no limits, so that the plan can warn that the capture would exceed the default
+// limits.
 func (v *view) isCounted() bool { return v.limited || v.kind == captureView }
 
 // extent returns the box around the features, or nil if it is not known.
@@ -155,7 +157,8 @@ type outcome struct {
 	// Counts is nil unless the new view is limited, or a capture.
 	Counts *changelimit.Counts
 
-	// contactColumns is the cached result of a contactSearch, which sets no other field.
+	// contactColumns are the columns with contact details. contactSearch uses an outcome with only this field to cache
+	// them.
 	contactColumns []string
 }
 

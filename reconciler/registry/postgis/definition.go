@@ -28,12 +28,13 @@ WITH RECURSIVE relations(oid) AS (
   SELECT c.*, pg_catalog.bool_or(c.relrowsecurity) OVER () AS secured FROM relations JOIN pg_catalog.pg_class c USING (oid)
 )`
 
-// selectSQL prints the views, and the row-level security of the tables. It leaves out the names of views and policies, and
-// tables without row-level security, so that a load can recreate them without changing the result. Clusters store a digest of
-// the result, so it must not change. Printing a view locks every table that it references, even for a materialized view.
+// selectSQL returns the SQL text of the views, and the row-level security settings of the tables, that withTree finds. It
+// omits the names of views and policies, and omits tables without row-level security, so a load can drop and recreate
+// those objects without changing the result. Clusters store a digest of the result, so the query's output format must not
+// change. pg_get_viewdef locks every table that a view references, even for a materialized view.
 //
-// A view reads with the privileges of its owner, unless it has security_invoker set. That affects the rows only under row-level
-// security, so the owner and this option are printed only in that case.
+// A view reads with the privileges of its owner, unless it has security_invoker set. That affects the rows only under
+// row-level security, so the owner and this option are included only if one of the tables has row-level security.
 const selectSQL = withTree + `, parts(part) AS (
   SELECT pg_catalog.concat('view ', pg_catalog.pg_get_viewdef(oid), CASE WHEN secured THEN pg_catalog.concat(
            ' owner ', pg_catalog.pg_get_userbyid(relowner), ' invoker ', EXISTS (
@@ -119,8 +120,8 @@ func printDefinition(ctx context.Context, conn *pgxpool.Conn, t *table, skipLock
 	return digest, err
 }
 
-// digestOf returns the SHA-256 of parts encoded as JSON, which must stay the same as in 0.8.0. TestDigestOfADefinitionIsPinned
-// fails if the encoding changes.
+// digestOf returns the SHA-256 of parts encoded as JSON. Clusters compare it with stored digests, so the encoding must
+// stay the same as in 0.8.0. TestDigestOfADefinitionIsPinned checks that.
 func digestOf(parts []string) string {
 	sum := sha256.New()
 	_ = json.NewEncoder(sum).Encode(parts) // strings always have JSON

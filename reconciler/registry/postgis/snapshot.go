@@ -19,8 +19,9 @@ import (
 )
 
 const (
-	// downloadQueue is the limiter's key for all downloads. Together they can use only as many connections as the requests for
-	// one table, which leaves a connection for other readers.
+	// downloadQueue is the key under which all downloads wait for a database connection. The connection limiter normally
+	// uses one key per table, and never lets one key take the whole pool. Sharing one key therefore keeps downloads from
+	// using up the connections that other requests need.
 	downloadQueue = "downloads"
 	// blockingQueue is the limiter's key for the queries that check whether a download blocks another session.
 	blockingQueue = "checks of downloads"
@@ -185,8 +186,9 @@ func (r *snapshotRead) selectAll(ctx context.Context, p *plan, c *conditions) (*
 	return st, nil
 }
 
-// addBetween adds the SQL condition that a row sorts between the keys after and before, with one alternative for each of
-// s.parts. A nil key leaves that end of the range open.
+// addBetween adds the SQL condition that a row sorts between the keys after and before. Rows with and without a value in
+// the first sort column need different conditions (see s.parts), which are joined with OR. A nil key leaves that end of
+// the range open.
 func (s *sorting) addBetween(st *statement, after, before geo.SortKey) {
 	st.add("(false")
 	for _, part := range between(s.parts(), after, before) {
@@ -227,8 +229,8 @@ func (r *snapshotRead) fetchAll(ctx context.Context, p *plan, declare *statement
 		if time.Since(begun) < quickFetch {
 			size = min(2*size, largestFetch)
 		}
-		// Check on the download's own connection too, because watch may get no connection from the pool, or only one to
-		// a different server.
+		// watch makes the same check on a second connection, but the pool may have none free, or that connection may lead
+		// to a different server. So check on the download's own connection too.
 		if time.Since(checked) >= blockingInterval {
 			blocking, err := r.blocks(ctx, r.conn)
 			if err != nil {
@@ -242,8 +244,9 @@ func (r *snapshotRead) fetchAll(ctx context.Context, p *plan, declare *statement
 	}
 }
 
-// watch stops the download if it blocks another session. It covers long fetches, such as one that has to sort the table, during
-// which fetchAll cannot check.
+// watch regularly checks, on a second connection, whether the download blocks another session, and stops the download if
+// so. fetchAll makes the same check, but only between fetches, and a single fetch can take long if it has to sort the
+// table.
 func (r *snapshotRead) watch(ctx context.Context, stop context.CancelCauseFunc) {
 	for clock.Sleep(ctx, 2*blockingInterval) {
 		// Ignore errors: a failed check does not mean that the download blocks anybody, and the next round checks again.

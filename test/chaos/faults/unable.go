@@ -96,8 +96,9 @@ func (d *Doer) disable(n *harness.Node, kind plan.Kind) (undo func() error, err 
 	}, nil
 }
 
-// filesOf returns all directories of a node, and the files directly in its data directory. That is enough to hang the writes of
-// new files too, because creating a file syncs its directory.
+// filesOf returns the paths on which to inject a hung disk: all directories of a node, and the files directly in its data
+// directory. Files that are created later need not be listed. The node syncs the directory whenever it creates a file,
+// and that sync hangs.
 func filesOf(n *harness.Node) (paths []string) {
 	_ = filepath.WalkDir(n.Dir, func(path string, entry fs.DirEntry, err error) error {
 		if err != nil {
@@ -178,7 +179,7 @@ func (d *Doer) outage(ctx context.Context, a *history.Applied) error {
 	if _, now := d.Leader(); now != term {
 		return fmt.Errorf("I32: without Git on any node, the term went from %d to %d", term, now)
 	}
-	// Sync explicitly, because the failed polls have backed off to intervals of minutes.
+	// Ask for a poll of Git right away. After the failed polls, the backoff would delay the next one by minutes.
 	_, err = d.Cluster.Client().Environments().SyncEnvironment(ctx, &pb.SyncEnvironmentRequest{Environment: d.Environment, Actor: "gina"})
 	return err
 }

@@ -41,8 +41,8 @@ const (
 	Watched = "watched"
 	// Captured has one node of 0.7.0, with captures that are published, waiting, rejected, rolled back and erased.
 	Captured = "captured"
-	// Limited has one node of 0.8.0, with change limits, an erasure, and a table of 5,000 rows whose captures are
-	// published, waiting, rejected and removed.
+	// Limited has one node of 0.8.0, with change limits, an erasure, and a table of 5,000 rows. That table has a capture
+	// in each of these states: published, awaiting approval, rejected, and deleted with `honua data remove`.
 	Limited = "limited"
 )
 

@@ -23,9 +23,9 @@ var harmless = map[string]string{
 	"api/web.Config: comparable":              "it is filled in and passed on, and has always held functions behind its interfaces",
 }
 
-// A program that was written for the packages of the latest release must build with the current ones. Checking that
-// release is enough, because it exports every name of the earlier ones. If a name moved, keep the old one as an alias
-// that is marked Deprecated.
+// A program that was written for the packages of the latest release must build with the current packages. Checking the
+// latest release is enough, because it still exports every identifier of the earlier releases. If you move an identifier,
+// keep an alias at the old place, and mark it Deprecated.
 func TestReleasedNamesStay(t *testing.T) {
 	checkNamesStay(t, released.Newest)
 }

@@ -48,8 +48,8 @@ type damagedTable struct {
 	damage []string
 }
 
-// tableBounds are a layer's changeLimits.bounds: its lowest and highest feature count, and its bounding box. They fit the table's
-// first load tightly, so that some kinds of damage exceed them.
+// tableBounds are a layer's changeLimits.bounds: its lowest and highest allowed feature count, and its bounding box. The
+// test sets them close to the size and extent of the table's first load, so that some of the damaged loads exceed them.
 type tableBounds struct {
 	least, most              int
 	west, south, east, north float64

@@ -75,9 +75,9 @@ func (p *publisher) events(random *rand.Rand, replica *harness.Node) []event {
 	}
 }
 
-// I31: whatever happens to a cluster, each download of a layer that finishes has exactly the rows of one published load. A client
-// whose download has expired succeeds when it starts again. Some clients pause in the middle of a download while each event
-// happens, and others download continuously.
+// I31: whatever happens to a cluster, each download of a layer that finishes has exactly the rows of one published load.
+// If a download fails because its edition was replaced, the client must succeed when it starts again. Some clients pause
+// in the middle of a download while each event happens, and others download continuously.
 func TestEveryFinishedCopyIsOnePublication(t *testing.T) {
 	random := rand.New(rand.NewPCG(seed.Get(t), 0))
 	p := newPublisher(t)
@@ -234,9 +234,9 @@ func (readers *waitingReaders) resume() (expired map[string]int) {
 	return expired
 }
 
-// startAgain repeats the downloads whose edition was replaced. It allows a few attempts, because the link in a 410 response
-// may come from a node that was still behind. A stale response in the nginx cache would still fail the test, because it
-// would outlast all attempts.
+// startAgain repeats the downloads whose edition was replaced. A 410 response links to the current file, but a lagging
+// node may link to an edition that has already been replaced too, so startAgain allows a few attempts. The retries cannot
+// hide a stale response in the nginx cache, because every attempt would get that response.
 func (readers *waitingReaders) startAgain(ctx context.Context) {
 	for _, r := range readers.all {
 		for attempt := 0; errors.Is(r.err, errExpired) && attempt < 3; attempt++ {

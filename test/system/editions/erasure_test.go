@@ -33,8 +33,8 @@ func (p *publisher) editionFiles(n *harness.Node) (paths []string) {
 	return paths
 }
 
-// beginDownloads makes each node build both files of a layer. It returns one GeoPackage response from each node with its body
-// unread, so that the transfer stalls.
+// beginDownloads makes each node build the Parquet file and the GeoPackage of a layer. It returns one GeoPackage response
+// from each node with its body unread, so that the transfer stalls.
 func (p *publisher) beginDownloads(layer string) (stalled []*http.Response) {
 	p.T.Helper()
 	for _, n := range p.Nodes {

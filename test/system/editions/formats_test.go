@@ -46,7 +46,7 @@ func (t table) column(name string) *column {
 	return nil
 }
 
-// readTable runs a program that prints a table.
+// readTable runs a program that prints the content of a file as JSON, and decodes its output.
 func readTable(t *testing.T, program string, args ...string) (read table) {
 	t.Helper()
 	command := exec.CommandContext(t.Context(), program, args...)
@@ -87,8 +87,9 @@ func ownFiles() map[string]string {
 	}
 }
 
-// Apache Arrow reads the same ids, values, types and geometries from the Parquet file as GDAL does from the GeoPackage, which
-// it opens through /vsicurl/. HONUA_TEST_FILES can name further files, one on each line, each with its flags for layer add.
+// Apache Arrow must read the same ids, values, types and geometries from a layer's Parquet file as GDAL reads from its
+// GeoPackage through /vsicurl/. To test further input files, list them in HONUA_TEST_FILES, one on each line. Each path
+// may be followed by flags for `honua layer add`.
 func TestArrowAndGDALReadTheSameFeatures(t *testing.T) {
 	arrow := filepath.Join(t.TempDir(), "geoparquet")
 	if out, err := exec.CommandContext(t.Context(), "go", "build", "-C", "../../geoparquet", "-o", arrow).CombinedOutput(); err != nil {

@@ -123,7 +123,7 @@ func send(ctx context.Context, method, target string, headers []string) (harness
 	return harness.Response{Code: response.StatusCode, Header: response.Header, Body: body}, err
 }
 
-// document is the body of a response: a page of features, or a problem.
+// document is the body of a response: a page of features, or an error (application/problem+json).
 type document struct {
 	Features []struct {
 		ID         int64

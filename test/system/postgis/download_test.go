@@ -123,7 +123,8 @@ func (s *serving) csvOfCities(ctx context.Context) (status int, names []string, 
 	return response.StatusCode, names, nil
 }
 
-// A TRUNCATE is not MVCC-safe, so a download that waited for one could see an empty table.
+// Every download must have all rows of one load, while the table is repeatedly truncated and reloaded. TRUNCATE is not
+// MVCC-safe: a download that took its snapshot and then waited for the TRUNCATE's lock would see an empty table.
 func TestReloadsFinishBesideVisitorsWhoDownloadWithoutPause(t *testing.T) {
 	const rows = 3000
 	d := newDatabase(t, postgres.ForTest(t), "reload", townsSchema("cities", rows))
@@ -156,8 +157,9 @@ func TestReloadsFinishBesideVisitorsWhoDownloadWithoutPause(t *testing.T) {
 	wait.Done(t, visitors.Wait)
 }
 
-// Both downloads would take minutes, and must abort when a TRUNCATE waits for their table. The sorted one spends that time in its
-// first fetch. The other has a pool of one connection, so it has no second connection on which to watch for waiting locks.
+// A download must abort when a TRUNCATE waits for its table. Both test downloads would otherwise take minutes. The sorted
+// download spends that time in its first fetch, so only a second connection can notice the TRUNCATE. The unsorted
+// download has a pool of one connection, so it has to notice the TRUNCATE itself, between fetches.
 func TestDownloadGivesWayToATruncate(t *testing.T) {
 	d := newDatabase(t, postgres.ForTest(t), "giveway", townsSchema("towns", 100_000)+`
 CREATE FUNCTION slow(int) RETURNS int LANGUAGE sql VOLATILE AS 'SELECT $1 FROM pg_sleep(0.001)';

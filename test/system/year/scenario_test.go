@@ -34,7 +34,8 @@ END LOOP; END $$;
 CREATE TABLE delay AS SELECT 0 AS seconds;
 CREATE VIEW report AS WITH w AS MATERIALIZED (SELECT pg_sleep(seconds) FROM delay) SELECT id, name, geom FROM t60, w`
 
-// scenario is a three-node test cluster with a database and a standby of that database. Production follows staging through a gate.
+// scenario is a three-node test cluster with a database and a standby of that database. A promotion gate lets a change
+// into production only after staging has served it.
 type scenario struct {
 	*team.Team
 

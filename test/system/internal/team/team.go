@@ -28,7 +28,8 @@ type Team struct {
 	*harness.Cluster
 
 	T *testing.T
-	// Database is the server on which the SQL method runs statements. A test that promotes a standby replaces it.
+	// Database is the server on which Team.SQL runs statements. A test that promotes a standby sets this field to the new
+	// primary.
 	Database *postgres.Server
 	// Password is a ${file:…} reference to readerPassword, for use in a connection string.
 	Password string
