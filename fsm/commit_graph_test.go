@@ -10,7 +10,8 @@ import (
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
-// recordCommits records commits that are written as "id<parent,parent", the head first.
+// recordCommits records commits in the graph of production, the head first. Each is written as "id<parents": "m<b,s" is
+// the commit m with the parents b and s.
 func (l *lab) recordCommits(partial bool, commits ...string) {
 	l.t.Helper()
 	graph := &pb.CommitGraphValue{Environment: "production", Partial: partial}
@@ -21,8 +22,8 @@ func (l *lab) recordCommits(partial bool, commits ...string) {
 	l.ok(l.lead(&pb.RecordCommits{Graphs: []*pb.CommitGraphValue{{Environment: "unknown", Commits: graph.GetCommits()}, graph}}))
 }
 
-// wantGraph checks the graph against want, which lists the ids on the branch, then "|", then the detached ids. The id of a
-// dropped commit has the prefix "-".
+// wantGraph checks the graph against want, which lists the ids of the commits on the branch, then "|", then the ids of
+// the commits that are not reachable from the head. A commit that a force push removed has the prefix "-".
 func (l *lab) wantGraph(want string) {
 	l.t.Helper()
 	graph := l.state.CommitGraph("production")

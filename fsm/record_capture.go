@@ -41,27 +41,31 @@ type CapturedTable struct {
 
 	// The remaining fields exist from format 9 on.
 
-	// Layers are the layers that last read the table, Relations are all its names in the database, and BaseTables are the base
-	// tables of its newest capture. All three are sorted, and use the notation of the protobuf message TableIdentity.
+	// Layers are the ids of the layers that last read the table. Relations are the table's names, both as the layers
+	// spell it and as the database resolves it. BaseTables are the tables and views from which the rows of its newest
+	// capture came. All three are sorted, and use the notation of the protobuf message TableIdentity.
 	Layers, Relations, BaseTables []string
-	// Unidentified means that the record predates format 9, and the leader has yet to fill in its identity and the
-	// Content of its captures.
+	// Unidentified means that the record predates format 9, and the leader has yet to fill in the three fields above and
+	// the Content of the table's captures.
 	Unidentified bool
-	// Dormant means that no version needs the table. The record is kept so that the table's identity and history are not lost,
-	// and a rejection or rollback stays in effect.
+	// Dormant means that no version needs the table. The record is kept in case a layer reads the table again: the table
+	// then still has its history, and its captures still need approval after an earlier rejection or rollback.
 	Dormant bool
-	// AfterApproveAlways means that the table had approval: always when the last layer stopped reading it. AfterRemoval means
-	// that an operator removed a capture whose content digest is unknown, so its rows could return unnoticed. Either flag makes
-	// changed captures need approval, until one is approved.
+	// AfterApproveAlways means that the table had the setting "approval: always" when the last layer stopped reading it.
+	// AfterRemoval means that an operator removed a capture whose content digest is unknown, so the cluster would not
+	// notice if a new capture had the same rows. While either flag is set, a capture with changed rows needs approval.
+	// Approving one clears the flags.
 	AfterApproveAlways, AfterRemoval bool
-	// AcceptedContent is the content digest (Capture.Content) of the capture that was being served when Rejected
-	// or AfterRollback was set.
+	// AcceptedContent is the content digest (Capture.Content) of the capture that was being served when Rejected or
+	// AfterRollback was set. Those two fields do not force an approval for a capture that has this digest and changes
+	// nothing for readers.
 	AcceptedContent string
-	// RefusedFor is the id of a deployment that is still without a capture, because the leader read the table for it and found
-	// exactly the rejected rows.
+	// RefusedFor is the id of a deployment that still waits for a capture of the table. The leader read the table for
+	// that deployment, but did not use the result, because the rows were exactly those of a rejected capture.
 	RefusedFor string
-	// Unrefreshed lists the materialized views that must be refreshed before an erasure is complete, because a read after the
-	// erasure found the same rows as before. RefreshConfirmed means that the operator has confirmed their refresh with
+	// Unrefreshed lists the materialized views that must be refreshed before an erasure is complete. It is set if a read
+	// after the erasure found the same rows as before: such a view keeps a deleted row until it is refreshed, so the
+	// capture may still contain that row. RefreshConfirmed means that the operator has confirmed the refresh with
 	// --confirm-refreshed.
 	Unrefreshed      []string
 	RefreshConfirmed bool

@@ -2,7 +2,8 @@ package fsm
 
 // Erasure says that a table's captures up to a time must be forgotten (I30). It outlives layers, environments and restores.
 type Erasure struct {
-	// Origin names what was erased. The erasure covers the captures whose erasureKeys include it.
+	// Origin names the erased table as "table@digest", where the digest identifies the database, and the table "*" means
+	// all of its tables. The erasure applies to each capture for which erasureKeys returns this string.
 	Origin string
 	// Through is the newest Capture.Taken that it covers.
 	Through int64

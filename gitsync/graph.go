@@ -17,14 +17,15 @@ const (
 	maxGraphEdges = 4 * maxGraph
 	// maxGraphWalk limits how many commits are read in order to sort the newest ones topologically.
 	maxGraphWalk = 4 * maxGraph
-	// fingerprintBytes is the length of a fingerprint, which only has to tell a few hundred versions apart.
+	// fingerprintBytes is the length of the hash in GraphCommit.Files, which only has to tell a few hundred versions
+	// apart.
 	fingerprintBytes = 10
 )
 
-// GraphRequest asks for the commits that the caller does not know yet.
+// GraphRequest asks for the part of the commit graph that the caller does not have yet.
 type GraphRequest struct {
 	Wanted bool
-	// Known is the head of the caller's graph, or "".
+	// Known is the SHA of the newest commit that the caller already has in its graph, or "".
 	Known string
 }
 
@@ -45,7 +46,8 @@ type GraphCommit struct {
 	Files string
 }
 
-// graphOrder is a Graph without the fingerprints. Only the fingerprints depend on the environment, so all environments share it.
+// graphOrder is a Graph without the fingerprints (GraphCommit.Files). Nothing else in a Graph depends on the environment,
+// so all environments share one graphOrder.
 type graphOrder struct {
 	commits []commit
 	partial bool
@@ -58,8 +60,9 @@ func (o *objects) graph(ctx context.Context, head commit, files *collector) (*Gr
 	if err != nil {
 		return nil, err
 	}
-	// The patterns of the data files are known for only two configurations, the head's and the deployed one, so each commit is
-	// fingerprinted with one of those.
+	// A fingerprint includes the data files, which the configuration selects with path patterns. Those patterns are
+	// available for only two commits: the head and the deployed commit. A commit whose configuration equals the deployed
+	// one, and differs from the head's, uses the deployed patterns. Every other commit uses the head's.
 	headTrees, _ := o.treesOf(head, request.Environment) // cannot fail, because these trees were just read
 	deployedTrees := headTrees
 	if deployed, err := o.commit(plumbing.NewHash(request.Deployed)); err == nil {
@@ -90,8 +93,9 @@ func (o *objects) graph(ctx context.Context, head commit, files *collector) (*Gr
 	return graph, nil
 }
 
-// newCommits returns the commits from head back to known. If head does not descend from known, as after a force push, it returns
-// all recent ancestors of head instead, because the caller may have pruned older commits that are now recent again.
+// newCommits returns the commits from head back to, but not including, known. If head does not descend from known, as
+// after a force push, it returns all recent ancestors of head instead. The caller keeps only a limited number of commits,
+// so it may already have discarded the older ones to which the branch has been reset.
 func (o *objects) newCommits(ctx context.Context, head, known string) (graphOrder, error) {
 	pair := [2]string{head, known}
 	if order, found := o.graphs[pair]; found {

@@ -1,5 +1,6 @@
-// Package aspect answers "did this layer change?". One table says which aspect of a layer each field of model.Layer
-// and model.DataSource affects, and a caller names the aspects that it depends on:
+// Package aspect answers "did this layer change?". An aspect is a group of related fields, such as those that decide who
+// may read the layer (Access) or where its rows come from (Origin). One table assigns the fields of model.Layer and
+// model.DataSource to aspects, and a caller names the aspects that it depends on:
 //
 //	changed := aspect.Changed(before, after) | aspect.Changed(oldSource, newSource)
 //	if changed.Any(aspect.Origin | aspect.Geometry) {

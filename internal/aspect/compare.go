@@ -78,9 +78,9 @@ func deepEqual(a, b reflect.Value) bool {
 	}
 }
 
-// Only returns a copy of value, a layer or a data source, in which every field outside the aspects in kept is zero. Use it
-// to compute a digest of just those aspects. The connection string counts as the aspect Connection. T must be model.Layer
-// or model.DataSource.
+// Only returns a copy of value in which every field is zero, except the fields of the aspects in kept. Use it to compute
+// a digest of just those aspects. The connection string is kept only if kept includes Connection; Database alone is not
+// enough. T must be model.Layer or model.DataSource.
 func Only[T any](value T, kept Set) T {
 	keep(tableOf(reflect.TypeFor[T]()), reflect.ValueOf(&value).Elem(), kept)
 	return value

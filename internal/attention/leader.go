@@ -9,7 +9,7 @@ import (
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
-// hasOtherVoters reports whether the leadership could move.
+// hasOtherVoters reports whether the cluster has a voter other than the leader, to which leadership could be transferred.
 func (c Cluster) hasOtherVoters() bool {
 	return slices.ContainsFunc(c.Nodes, func(n Node) bool { return n.GetVoter() && n.GetId() != c.Status.GetLeaderId() })
 }
@@ -37,8 +37,9 @@ func gitAccess(c Cluster, n Node) []health.Finding {
 	return []health.Finding{health.NoGitAccess.With(n.RepositoryError)}
 }
 
-// nameLeader adds the leader's id to the entries about work that only the leader does. The leader's machine may be the cause,
-// and these entries would not otherwise say which node it is.
+// nameLeader extends the remedy of each entry about work that only the leader does: polling Git, capturing tables and
+// sending notifications. The cause may lie in the leader's machine, so the added text names the leader and suggests a
+// leadership transfer.
 func nameLeader(c Cluster, entries []*pb.AttentionEntry) []*pb.AttentionEntry {
 	leader := c.Status.GetLeaderId()
 	if leader == "" || !c.hasOtherVoters() {

@@ -10,14 +10,15 @@
 //  1. A table becomes due: its interval has passed, somebody ran honua capture take, or an approved deployment has no
 //     capture that serves it. The rule is nextRead in captureloop.
 //  2. The leader reads the table in one transaction, and writes the rows to a file. If these are the rows of the published
-//     capture, nothing more happens, except that a file in a newer layout replaces the published one without approval.
-//     A scheduled read that finds fewer rows, or that would need approval, is used only if the table is unchanged a
-//     minute later, because a load may be in progress.
+//     capture, the process ends here. (If only the file layout is newer, the new file replaces the published one without
+//     approval.) A scheduled read may catch the table in the middle of an import. So if such a read finds fewer rows, or
+//     would need approval, it is used only if the table is unchanged a minute later.
 //  3. The leader compares the new rows with the published ones, layer by layer, as it would compare two versions of a
 //     file. A change beyond a layer's limits has the risk High (I29, package changelimit). Once a majority of the voters
 //     has the file (I20), the leader proposes the capture together with that comparison and its [Scope].
-//  4. The state machine applies the policy to the comparison. The capture is Failed if it does not fit its layers or fails
-//     a check. Otherwise it is AwaitingApproval or Pending. The rules are approvalRules in fsm.
+//  4. The state machine applies the policy to the comparison. The capture is Failed if it fails a check, or does not fit
+//     its layers, for example because a column is missing. Otherwise it is AwaitingApproval or Pending. The rules are
+//     approvalRules in fsm.
 //  5. The capture waits while people decide and the nodes import it. A table has at most one waiting capture. It can be
 //     Superseded by a newer one, or Rejected, after which the next one needs approval too. If the published capture,
 //     the policy or a layer changes meanwhile, the leader compares the waiting capture again. If that finds a new reason
@@ -28,13 +29,13 @@
 //     [Choice] applies that rule to a deployment, a rollback or a restore.
 //  8. A newer capture replaces it, or honua capture rollback marks it RolledBack and proposes earlier rows as a new
 //     capture. Its file is retained for a while so that a rollback can use it, and its record is kept longer. The rule is
-//     keepReasons in fsm. After an erasure, the file is released as soon as the capture is no longer served, unless a
-//     later read finds the same rows (I30).
+//     keepReasons in fsm. After honua capture erase, the file is released as soon as the capture is no longer served.
+//     A capture is exempt if a later read finds the same rows, which shows that it holds no deleted row (I30).
 //
-// A table has a record for each name under which it was captured. [Table.Identity] returns the names by which a table is
-// recognised, and [Find] resolves the layer argument of a command. In both cases, fsm.State.TableHistory decides which records
-// belong to the table.
+// The state has one fsm.CapturedTable record for each name under which a table was captured, so renaming a data source
+// leaves one table with two records. fsm.State.TableHistory finds all records of a table from the identifiers that
+// [Table.Identity] returns. [Find] uses it to look up the records for the layer that a command names.
 //
 // The state machine cannot parse a version, so it cannot apply step 7. The command that activates a version therefore carries
-// the captures that the leader chose, and the state machine checks that the table has not changed since (I10).
+// the captures that the leader chose, and the state machine checks that the table's record has not changed since (I10).
 package capture

@@ -9,25 +9,27 @@ import (
 	"github.com/honua-io/honua-gitops/internal/planning"
 )
 
-// Erasure describes which captures an erasure of a [Subject] covers (I30).
+// Erasure describes which captures are deleted when a [Subject] is erased (I30).
 type Erasure struct {
-	// Origins are the origins to erase, for EraseCapturesCommand.
+	// Origins name the tables to erase, for EraseCapturesCommand. Each has the form "table@digest"; see
+	// fsm.Erasure.Origin.
 	Origins []string
 	// NotCovered are the other tables of the same databases that would still have retained captures afterwards.
 	NotCovered []*fsm.CapturedTable
 }
 
-// Erasure returns what erasing the subject covers in all environments: every capture that shares a base table with the subject's
-// present or former tables. If allTables is set, it covers every capture from the same databases. When in doubt, it errs on the
-// side of erasing too much.
+// Erasure works out which captures, in all environments, have to be deleted in order to erase s. These are the captures
+// that share a base table with any table that the layer of s reads now or read earlier. If allTables is set, they are all
+// captures from the same databases. When in doubt, it errs on the side of erasing too much.
 func (s *Subject) Erasure(versions *planning.Versions, state *fsm.State, allTables bool) Erasure {
 	origins, relations := s.sources(versions, state)
 	var databases []string
 	for _, relation := range relations {
 		databases = sortedSet(databases, []string{databaseOf(relation)})
 	}
-	// Captures of formats 7 and 8 have no relation, only an origin, which depends on the database role and on how the table is
-	// spelled. So collect the origins of every record of the same tables, in all environments.
+	// A capture taken in format 7 or 8 has no Relation. It can be matched only by its origin (see originOf), and one
+	// table has a different origin for each database role and each spelling of its name. To match all such captures,
+	// collect the origins of every record that refers to one of the subject's tables, in all environments.
 	var neighbours []*fsm.CapturedTable
 	var neighbourOrigins []string
 	for env := range state.Environments() {
@@ -55,7 +57,8 @@ func (s *Subject) Erasure(versions *planning.Versions, state *fsm.State, allTabl
 	return e
 }
 
-// sources returns the origins of the subject's tables, and the relations from which their rows have come.
+// sources returns the two kinds of identifier under which the subject's captures may be recorded: the origins of its
+// tables (see originOf), and the relations from which their rows have come (see relationIn).
 func (s *Subject) sources(versions *planning.Versions, state *fsm.State) (origins, relations []string) {
 	for _, one := range s.spellings {
 		origins = append(origins, one.origin)
@@ -84,7 +87,8 @@ func (s *Subject) lacksBaseTables() bool {
 	return s.WasCaptured() && !slices.ContainsFunc(s.Records, hasThem)
 }
 
-// ownOrigins returns the origins that name record's own table. It omits those that record has inherited from other tables.
+// ownOrigins returns the origins (see originOf) that name record's own table. If a layer was switched from another table
+// to this one, the record also lists the origins of that earlier table, which ownOrigins omits.
 func ownOrigins(state *fsm.State, record *fsm.CapturedTable) []string {
 	_, table, _ := strings.Cut(record.Name, ":")
 	return slices.DeleteFunc(state.CaptureOrigins(record), func(origin string) bool {
@@ -92,8 +96,9 @@ func ownOrigins(state *fsm.State, record *fsm.CapturedTable) []string {
 	})
 }
 
-// anyTableOf returns, for each of origins, the wildcard origin that matches all tables of its database. The wildcard of a
-// format 8 origin matches only the captures that have no recorded base tables.
+// anyTableOf replaces the table in each "table@digest" of origins with the wildcard "*", which matches all tables of that
+// database. If the input came from originOf, the wildcard matches only captures taken before format 9. If it came from
+// relationIn, the wildcard matches only captures taken from format 9 on.
 func anyTableOf(origins []string) (wildcards []string) {
 	for _, origin := range origins {
 		wildcards = append(wildcards, fsm.CaptureOrigin("*", databaseOf(origin)))
@@ -101,7 +106,7 @@ func anyTableOf(origins []string) (wildcards []string) {
 	return wildcards
 }
 
-// uncovered filters tables down to those with a retained capture that an erasure of origins would not cover.
+// uncovered returns the elements of tables that would still have a retained capture after an erasure of origins.
 func uncovered(state *fsm.State, tables []*fsm.CapturedTable, origins []string) []*fsm.CapturedTable {
 	covered := map[string]bool{}
 	for _, c := range state.CapturesFrom(origins) {

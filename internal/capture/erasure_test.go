@@ -48,7 +48,8 @@ func TestRelationIsTheSameForOtherRolesAndSpellings(t *testing.T) {
 	}
 }
 
-// erase erases the table homes. Like the admin API, it derives the table's origin from the configuration.
+// erase erases the captures of the table "homes". Like the admin API, it derives the table's identifier from the
+// configuration.
 func (l *lab) erase() {
 	l.t.Helper()
 	origin := originOf(tableOf(l.t, version{}).Source, "homes")
@@ -87,8 +88,9 @@ func TestErasedCaptureIsChosenOnlyIfNoAudienceGains(t *testing.T) {
 	}
 }
 
-// I30. The version in the backup filters by the column status, which the active version's capture lacks. Only the capture in the
-// backup could therefore be used for the restore, and it has been erased.
+// I30. The version in the backup filters by the column "status", which the capture of the active version lacks. The
+// restore could therefore use only the capture in the backup. Once that capture has been erased, the restore must choose
+// none.
 func TestRestoreSkipsACaptureThatWasErasedSince(t *testing.T) {
 	l := newErasureLab(t)
 	l.deploy(version{columns: "name", more: `filter: "status = 'open'"`})

@@ -11,11 +11,12 @@ import (
 	"github.com/honua-io/honua-gitops/internal/model"
 )
 
-// recentLoads is the number of published loads on which suggested change limits are based.
+// recentLoads is the number of published captures on which suggested change limits are based.
 const recentLoads = 30
 
-// History returns the recent published loads of layer, omitting any that were rolled back. Both captures and the result are
-// sorted newest first. header describes the table's current columns.
+// History returns what each recent published capture changed in layer, as input for suggesting change limits. It omits
+// captures that were rolled back. Both captures and the result are sorted newest first. header describes the table's
+// current columns.
 func History(captures []*fsm.Capture, layer *model.Layer, header *capturefile.Header) (records []changelimit.Record) {
 	// Keep only the columns that the layer publishes now, because a suggested limit on any other column would fail the deployment.
 	columns := append(model.PropertyNames(header.Published(layer)), cmp.Or(layer.IDColumn, header.Key))

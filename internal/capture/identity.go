@@ -18,15 +18,15 @@ import (
 
 // This file builds the strings that identify a table. fsm.State.TableHistory compares them to find the records of one table.
 
-// relationIn returns the identifier of a relation in a database. Only the database's name counts, because the same database may
-// be read with another role or move to other hosts. The slash distinguishes the result from a format 8 origin, whose digest
-// includes the role.
+// relationIn returns the identifier of a table or view, in the form "schema.name@/digest". The digest is computed from
+// the database's name alone, because the same database may be read with another role or move to other hosts. The slash
+// distinguishes the result from that of originOf, whose digest includes the role.
 func relationIn(database, relation string) string {
 	return fmt.Sprintf("%s@/%.8x", relation, sha256.Sum256([]byte(database)))
 }
 
-// relationOf returns the identifier of table in source, derived from the configuration alone. The database may resolve
-// the name differently.
+// relationOf is like relationIn, but derives the identifier of table from the configuration alone. It has to guess the
+// schema of an unqualified name, so the database may resolve the name to a different relation.
 func relationOf(source *model.DataSource, table string) string {
 	name := strings.ReplaceAll(table, `"`, "")
 	if !strings.Contains(name, ".") {
@@ -35,12 +35,13 @@ func relationOf(source *model.DataSource, table string) string {
 	return relationIn(connstring.DatabaseName(source.ConnectionString), name)
 }
 
-// originOf returns the origin under which format 8 records the captures of table in source.
+// originOf returns the origin of table in source: the identifier under which format 8 records the table's captures. It
+// has the form "table@digest", where the digest is computed from the connection string without its hosts.
 func originOf(source *model.DataSource, table string) string {
 	return fsm.CaptureOrigin(table, connstring.DigestWithoutHosts(source.ConnectionString))
 }
 
-// databaseOf returns the part of a relation or an origin that names its database.
+// databaseOf returns the part after the "@" in a result of relationIn or originOf, which identifies the database.
 func databaseOf(name string) string { return name[strings.LastIndex(name, "@")+1:] }
 
 func (t *Table) layerIDs() (ids []string) {
@@ -50,14 +51,14 @@ func (t *Table) layerIDs() (ids []string) {
 	return ids
 }
 
-// Identity returns the table's layers and relation as the configuration names them. It has no base tables, which
-// only a read can find.
+// Identity returns the table's layers and relation as the configuration names them. The result has no base tables,
+// because only a query of the database can find those.
 func (t *Table) Identity() *pb.TableIdentity {
 	return &pb.TableIdentity{Layers: t.layerIDs(), Relations: []string{relationOf(t.Source, t.Layers[0].Table)}}
 }
 
-// Identify returns the table's Identity, extended by the relation and the base tables that a read has found. It also returns
-// that relation by itself.
+// Identify returns the table's Identity, extended by the relation and the base tables that the database reported in read.
+// The second result is the identifier of that relation.
 func (t *Table) Identify(read capturefile.Source) (id *pb.TableIdentity, relation string) {
 	id = t.Identity()
 	if read.Relation == "" { // the table does not fit its layers
@@ -71,7 +72,8 @@ func (t *Table) Identify(read capturefile.Source) (id *pb.TableIdentity, relatio
 	return id, relation
 }
 
-// spelling holds the names by which one version refers to the table of a PostgreSQL layer, whether captured or live.
+// spelling holds the identifiers of one PostgreSQL layer's table, as derived from the configuration of one version. The
+// table may be captured or live. name is the result of Name, relation of relationOf, and origin of originOf.
 type spelling struct {
 	layer, name, relation, origin string
 	active                        bool
@@ -135,8 +137,9 @@ type Subject struct {
 	// Records has the records of the layer's current and former tables, under all of their names.
 	Records []*fsm.CapturedTable
 
-	// own are the records under which this layer itself was captured, including those of its earlier tables. latest omits the
-	// records that were found only through another record's Predecessors.
+	// own are the records under which this layer itself was captured, including the records of tables that it read
+	// earlier. latest is the subset of own that matches the layer or its table's name directly, and not just through
+	// another record's Predecessors.
 	own, latest []*fsm.CapturedTable
 	// spellings are the names of the layer's tables in the active version, or else in the retained versions.
 	spellings []spelling
@@ -188,7 +191,7 @@ func (s *Subject) addOwn(state *fsm.State, record *fsm.CapturedTable) {
 	}
 }
 
-// WasCaptured reports whether the layer has ever been read for a capture, as far as the environment remembers.
+// WasCaptured reports whether the state has a record of a table that was captured for this layer.
 func (s *Subject) WasCaptured() bool { return len(s.own) > 0 }
 
 // Captures returns the history of the subject, the newest capture first.

@@ -11,11 +11,12 @@ import (
 	"github.com/honua-io/honua-gitops/internal/planning"
 )
 
-// LastChanges returns what the newest capture of each active table changes, by the layer's id in lower case. It skips
-// rollbacks and failed captures.
+// LastChanges returns what the newest capture of each table in the active version changed, keyed by layer id in lower
+// case. It skips rollbacks and failed captures.
 //
-// Earlier releases did not record contact details or dates in the future. To find those, a capture that adds features or changes
-// values is compared again with its predecessor (Capture.Base), provided that both files are retained and compare is not nil.
+// A capture that an earlier release recorded does not say whether it added contact details or dates in the future. To
+// find out, LastChanges compares a capture again with its predecessor (Capture.Base) if the capture adds features or
+// changes values. This requires that both files are retained and that compare is not nil.
 func LastChanges(state *fsm.State, environment string, compare planning.Compare) map[string]planning.LastCapture {
 	byLayer := map[string]planning.LastCapture{}
 	tables, _ := Active(nil, state, state.Environment(environment)) // if the version cannot be read, there is no plan to warn in

@@ -33,7 +33,8 @@ func TestTableIsLimitedIfAnyLayerIs(t *testing.T) {
 	}
 }
 
-// I29: a change limit on a misspelled column would limit nothing, so a capture that lacks the column must not fit the layer.
+// I29: a change limit on a misspelled column would limit nothing. So if a layer has a limit on a column that a capture
+// lacks, Mismatch must report MissingColumns.
 func TestCaptureServesOnlyLimitsOnItsColumns(t *testing.T) {
 	for column, want := range map[string]Mismatch{"phone": NoMismatch, "id": NoMismatch, "fone": MissingColumns} {
 		table := tableOf(t, version{limited: true, more: "changeLimits: {columns: {" + column + ": any}}"})

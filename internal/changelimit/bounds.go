@@ -6,8 +6,8 @@ import (
 	"github.com/honua-io/honua-gitops/internal/syntax/quantity"
 )
 
-// Bounds are absolute limits on a load: unlike the other limits, they do not compare it with the previous load. They suit
-// layers whose features are replaced all the time.
+// Bounds are absolute limits on a load (one update of a layer's data). Unlike the other limits, they do not compare the
+// load with the previous one. They suit layers whose features are replaced all the time, such as vehicle positions.
 type Bounds struct {
 	// Min is the lowest allowed number of features with a geometry. Max is the highest allowed number of all features.
 	Min int `json:"min"`
@@ -38,7 +38,8 @@ func (b *Bounds) admits(load *Load) bool {
 	return true
 }
 
-// raises describes each way in which the bounds next are wider than b. Both b and next may be nil.
+// raises returns a phrase for each way in which changing the bounds from b to next could allow more, such as "bounds.max
+// from 100 to 200". Both b and next may be nil.
 func (b *Bounds) raises(next *Bounds) (raised []string) {
 	switch {
 	case b == nil && next == nil:

@@ -49,7 +49,7 @@ func (b Box) padded(longitudes, latitudes float64) Box {
 
 // rounded rounds each edge of b outwards to a multiple of 1/steps degrees.
 func (b Box) rounded(steps float64) Box {
-	// Adding 0 turns a negative zero into one that prints without a sign.
+	// Adding 0 turns a negative zero, which would print as "-0", into a positive zero.
 	down := func(degrees float64) float64 { return math.Floor((degrees+slack)*steps)/steps + 0 }
 	up := func(degrees float64) float64 { return math.Ceil((degrees-slack)*steps)/steps + 0 }
 	if b.width()+2/steps >= fullCircle { // rounding could make the west and east edges overlap
@@ -78,7 +78,7 @@ func narrowest(boxes []Box) Box {
 		around[north] = max(around[north], b[north])
 		reach = max(reach, b[west]+b.width()-fullCircle)
 	}
-	// The result leaves out the widest gap between the boxes.
+	// Longitudes form a circle, so the narrowest box is the whole circle minus the widest gap between the boxes.
 	widestGap := 0.0
 	for _, b := range boxes {
 		if gap := b[west] - reach; gap > widestGap {

@@ -43,7 +43,8 @@ type ColumnCount struct {
 	Changed int    `json:"changed"`
 	// Routine are those of Changed in which a date moves forward, or a coordinate follows its geometry.
 	Routine int `json:"routine,omitempty"`
-	// Future counts the Routine changes whose new date is more than a day after the table was read or the file was committed.
+	// Future is the part of Routine in which the new date lies in the future: more than a day after the table was read or
+	// the file was committed.
 	Future int `json:"future,omitempty"`
 }
 
@@ -91,7 +92,7 @@ func (c Counts) reversed() Counts {
 	}
 }
 
-// Record is what remains known about one load of a layer after its comparison. Suggested limits are based on it.
+// Record summarises how one load changed a layer. Suggested limits are computed from the records of recent loads.
 type Record struct {
 	Counts Counts
 	// Reasons are the codes of the risk reasons in the load's plan.

@@ -18,8 +18,9 @@ type Limit string
 // Any allows every change.
 const Any Limit = "any"
 
-// The allowance is the number of features that a percentage limit always permits, so that a small layer can still be edited. It
-// is a fifth of the layer, clamped to this range. In the dialect of 0.8.0, it is always mostAllowance.
+// A percentage limit always permits a minimum number of features to change, so that a small layer can still be edited.
+// This number, the allowance, is a fifth of the layer's features, clamped to the range below. Under the rules of 0.8.0,
+// it is always mostAllowance.
 const (
 	leastAllowance = 1
 	mostAllowance  = 4

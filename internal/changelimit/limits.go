@@ -24,7 +24,7 @@ type Limits struct {
 	Changed Limit `json:"changed,omitempty"`
 	// Columns replace Changed for single columns.
 	Columns map[string]Limit `json:"columns,omitempty"`
-	// Bounds turn off all default limits if they are set. Limits that the layer states still apply.
+	// Bounds, if set, turn off all default limits. Limits that the layer sets explicitly still apply.
 	Bounds *Bounds `json:"bounds,omitempty"`
 
 	Expects Expectations `json:"expects,omitzero"`
@@ -55,14 +55,14 @@ const (
 	Changed Measure = "changed"
 	// NetLoss is how much a layer shrinks. It matters if most-replaced has lifted the default of Removed.
 	NetLoss Measure = "net loss"
-	// These measures belong to Bounds. They count the features that a load lacks to reach Min, that it has beyond Max, and
-	// that lie outside Box.
+	// These measures belong to Bounds. BelowMin counts how many features a load is short of Min, AboveMax how many it has
+	// in excess of Max, and OutsideBox how many lie outside Box.
 	BelowMin   Measure = "min"
 	AboveMax   Measure = "max"
 	OutsideBox Measure = "bbox"
 )
 
-// stated returns the limit that the layer states for a measure, or "".
+// stated returns the limit that the layer's configuration sets explicitly for measure, or "".
 func (l Limits) stated(measure Measure) Limit {
 	switch measure {
 	case Removed, NetLoss:
@@ -89,7 +89,7 @@ func (l Limits) Of(measure Measure) Limit {
 	return defaultOther
 }
 
-// lift reports whether the layer's expected changes turn off the default limit for measure.
+// lift reports whether the layer's expectedChanges turn off the default limit for measure.
 func (e Expectations) lift(measure Measure) bool {
 	switch measure {
 	case Removed:
@@ -107,7 +107,8 @@ func (e Expectations) lift(measure Measure) bool {
 
 func (l Limits) ofColumn(name string) Limit { return cmp.Or(l.Columns[name], l.Of(Changed)) }
 
-// allowance returns the number of features that any percentage limit permits in a layer with the given number of features.
+// allowance returns how many features may always change under a percentage limit, however low the percentage is. features
+// is the size of the layer.
 func (l Limits) allowance(features int) int {
 	if l.Dialect < format.DialectTighterLimits {
 		return mostAllowance

@@ -5,9 +5,9 @@ import (
 	"slices"
 )
 
-// A stored extent is rounded outwards to a grid with fineSteps or coarseSteps per degree. The coarse grid is for loads with
-// fewer than fewFeatures geometries. A precise extent would reveal their positions, even after an erasure, and would say little
-// about where later features will be.
+// A stored extent is rounded outwards to a grid with fineSteps or coarseSteps per degree. The coarse grid is for loads
+// with fewer than fewFeatures geometries. A precise extent of so few features would reveal where they are, and would
+// remain in the state after their rows have been erased. It would also say little about where later features will be.
 const (
 	fineSteps   = 100
 	coarseSteps = 1
@@ -22,7 +22,7 @@ type Load struct {
 	Located int `json:"located"`
 	// Extent is the narrowest box around the geometries, rounded outwards. It is nil if no feature has a geometry.
 	Extent *Box `json:"extent,omitempty"`
-	// Outside has one entry for each bounding box that the layer's limits specify.
+	// Outside counts the geometries outside each bounds.bbox that applied to the layer when the load was recorded.
 	Outside []Outside `json:"outside,omitempty"`
 }
 

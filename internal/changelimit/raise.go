@@ -41,9 +41,12 @@ func (u Usage) resizes() bool {
 	return u.Measure == Removed || u.Measure == NetLoss || u.Measure == Added
 }
 
-// raised returns a limit that allows u with 10% to spare. If the current limit is a count, so is the result, unless that
-// count would let more than half of the features be removed, moved or changed. For that check, the layer's size is taken
-// from the parameter smallest.
+// raised returns a limit that allows u.Count with 10% to spare. The result is a count if u.Limit is a count, and
+// otherwise a percentage, with two exceptions:
+//
+//   - For added features, a count is used instead of a percentage above 100.
+//   - For the other measures, a percentage is used instead of a count above half of smallest, which is the smaller
+//     of the layer's sizes before and after the load. A percentage of 100 or more becomes Any.
 func (u Usage) raised(smallest int) Limit {
 	const step = 5 // percent
 	count := u.Count + (u.Count+9)/10

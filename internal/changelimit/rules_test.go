@@ -54,7 +54,8 @@ func TestRaisesNamesEachLimitThatAllowsMore(t *testing.T) {
 	}
 }
 
-// I29: without stable ids, it can be unclear how a feature changed, so it counts against every limit that might apply.
+// I29: without stable ids, a moved feature cannot always be told from one that was removed and another that was added.
+// Such a feature counts against every limit that might apply.
 func TestUsagesCountDoubtfulFeatures(t *testing.T) {
 	counts := Counts{
 		Before: 1000, After: 1000, Compared: true, Removed: 10, Added: 10, Moved: 30, Unrecognized: 5, IDs: 2,

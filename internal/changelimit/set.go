@@ -51,7 +51,8 @@ func (s Set) StatesBounds() bool {
 	return s.all(func(l Limits) bool { return l.Bounds != nil })
 }
 
-// ReplacesLossRule reports whether the limits take the place of the policy's default rule for removed features.
+// ReplacesLossRule reports whether s takes the place of the default of the policy's removedFeaturesRisk, which rates a
+// load by the share of features that it removes.
 func (s Set) ReplacesLossRule() bool {
 	return s.StatesRemoved() && s.all(func(l Limits) bool { return l.Dialect >= format.DialectOneLossRule })
 }

@@ -5,25 +5,26 @@ import (
 	"slices"
 )
 
-// Change is one of a layer's recent loads.
+// Change is one recent load (an update of a layer's data), as input to Suggest.
 type Change struct {
 	Counts
 
 	// Published is false for a load that awaits its review. Only the newest load can be in that state.
 	Published bool
-	// NeedsRemoved means that the policy's default rule for removed features holds the load for approval. The layer can replace
-	// that rule by stating Limits.Removed or bounds.
+	// NeedsRemoved means that the load removes so many features that the default of the policy's removedFeaturesRisk
+	// requires approval. To avoid that, the layer must set Limits.Removed or Limits.Bounds, which replace that default.
 	NeedsRemoved bool
-	// NeedsBounds means that the load has the sign most-moved or most-replaced, so it passes only if the layer has bounds.
+	// NeedsBounds means that the load moves or replaces most features (model.SignMostMoved or model.SignMostReplaced).
+	// Such a load passes only if the layer has bounds.
 	NeedsBounds bool
 }
 
-// Suggest returns limits under which the loads in changes, sorted newest first, would need no approval. It returns l if they
-// all pass already. It never raises a limit so far that one load could remove or move all features. Such loads need bounds,
-// which it suggests only if withBounds is set.
+// Suggest returns limits under which the loads in changes, sorted newest first, would need no approval. It returns l if
+// they all pass already. It never raises a limit so far that one load could remove or move all features. A layer whose
+// loads do that needs Bounds instead, which Suggest proposes only if withBounds is set.
 //
-// A load that awaits its review may be damaged. Suggest therefore never widens the bounds for it, and ignores it if no safe
-// limits would let it pass.
+// The newest load may still await review, and may then be a broken export. Suggest never widens the bounds to fit that
+// load. It ignores the load if letting it pass would take unsafe limits, as defined by the method covering.
 func (l Limits) Suggest(changes []Change, withBounds bool) Limits {
 	if !slices.ContainsFunc(changes, func(c Change) bool { return !l.Passes(c) }) {
 		return l
@@ -47,8 +48,8 @@ func (l Limits) Suggest(changes []Change, withBounds bool) Limits {
 	return l.fitted(changes)
 }
 
-// Passes reports whether the load c stays within l, and l states the limits or bounds that c needs. The load may still need
-// approval for other reasons.
+// Passes reports whether the load c stays within l, and l also sets what c.NeedsRemoved and c.NeedsBounds ask for. The
+// load may still need approval for other reasons.
 func (l Limits) Passes(c Change) bool {
 	set := Set{l}
 	return len(set.Exceeded(c.Counts)) == 0 && (!c.NeedsRemoved || set.StatesRemoved()) && (!c.NeedsBounds || set.StatesBounds())
@@ -60,8 +61,9 @@ func (c Change) multiplies() bool {
 	return c.After > factor*max(c.Before, mostAllowance)
 }
 
-// boundsFor returns the bounds to suggest. If l has no bounds, they are derived from the published loads, and are nil if none
-// of those has a geometry. If l has bounds that one of changes exceeds, they are widened to fit the published loads.
+// boundsFor returns the bounds to suggest. If l has no bounds, it derives them from the published loads, and returns nil
+// if none of those loads has a geometry. If l has bounds, it returns them, widened to fit the published loads if any
+// element of changes exceeds them.
 func (l Limits) boundsFor(changes []Change) *Bounds {
 	var published []*Load
 	for _, c := range changes {
@@ -103,12 +105,13 @@ func (l Limits) comeAndGo(changes []Change) bool {
 			resizings++
 		}
 	}
-	// A layer of long-lived features also has loads that replace many features or change its size, but rarely. Such loads
-	// therefore indicate a feed only if they are frequent.
+	// Even a layer that is not a feed has an occasional load that replaces many features (a turnover) or changes the
+	// layer's size (a resizing). Such loads therefore indicate a feed only if they are frequent.
 	return unfit > 1 || (turnovers > 0 && 2*turnovers >= len(changes)) || (resizings > 1 && 3*resizings >= len(changes))
 }
 
-// within returns l with its bounds set to bounds. If l had no bounds before, they replace its Removed, Added and Moved limits.
+// within returns l with its Bounds set to bounds. If l had no bounds, it also clears Removed, Added and Moved, because
+// the bounds take their place.
 func (l Limits) within(bounds *Bounds) Limits {
 	if l.Bounds == nil {
 		l.Removed = ""
@@ -119,8 +122,8 @@ func (l Limits) within(bounds *Bounds) Limits {
 	return l
 }
 
-// fitted returns l with its limits raised so that each of changes passes. It skips a change that would need unsafe
-// limits: see covering.
+// fitted returns l with its limits raised so that each of changes passes. It skips a change that could pass only if one
+// load were allowed to remove or move all features; see the method covering.
 func (l Limits) fitted(changes []Change) Limits {
 	if l.Removed.allowsAll() {
 		l.Removed = ""
@@ -128,8 +131,9 @@ func (l Limits) fitted(changes []Change) Limits {
 	if l.Added.isPercent() && l.Added.number() > 100 {
 		l.Added = ""
 	}
-	// One round is not enough. Raising a limit for one load can make another load exceed it, because a stated limit counts more
-	// kinds of changes than its default, or because a percentage has become a count.
+	// One round is not enough, because raising a limit for one load can make another load fail. An explicit limit on a
+	// column also counts routine changes, such as a date that moves forward, which the default limit ignores. And if a
+	// percentage is replaced by a count, the count may be too low for a load from a time when the layer was larger.
 	const rounds = 3
 	for range rounds {
 		for _, c := range changes {
@@ -148,8 +152,9 @@ func (l Limits) fitted(changes []Change) Limits {
 	return l
 }
 
-// covering returns l with its limits raised so that c passes with some room to spare. It does not change the bounds. fits is
-// false if the result is unsafe: it would let one load remove or move all features, and there are no bounds to restrict that.
+// covering returns l with its limits raised so that c passes with some room to spare. It does not change the bounds. fits
+// is false if the result is unsafe and must not be suggested. That is the case if l has no bounds, and either
+// c.NeedsBounds is set or the raised limits would let one load remove or move all features.
 func (l Limits) covering(c Change) (raised Limits, fits bool) {
 	raised = l
 	raised.Columns = map[string]Limit{}

@@ -60,7 +60,7 @@ func (u Usage) String() string {
 	return text + "; the limit is " + u.Limit.String()
 }
 
-// Usages returns, for each limit and bound, how many features of the change c count against it.
+// Usages returns, for each limit and bound in l, how many of the features in c count against that limit or bound.
 func (l Limits) Usages(c Counts) []Usage {
 	var usages []Usage
 	if !c.First {
@@ -83,8 +83,9 @@ func (l Limits) allowed(u Usage, c Counts) int {
 	return u.Limit.allowed(c.Before, allowance)
 }
 
-// differences returns a usage for each limit that compares two loads. If the features were not compared one by one, it returns
-// only the net loss and the net gain, which follow from the totals.
+// differences returns a Usage for each limit that compares a load with the previous one, which is every limit except
+// Bounds. If the features were not compared one by one, only the totals before and after are available. It then returns
+// just the net loss and the net gain.
 func (l Limits) differences(c Counts) []Usage {
 	usage := func(measure Measure, count int) Usage {
 		return Usage{Measure: measure, Count: count, Features: c.Before, Limit: l.Of(measure)}

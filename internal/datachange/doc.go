@@ -1,7 +1,8 @@
-// Package datachange describes how the data of a layer differ between two versions: a Summary counts the features that change,
-// ColumnChanges names the columns, and each Sign is evidence of a broken export. None of these types contains a feature's
-// values, because plans store them as JSON and show them to reviewers.
+// Package datachange describes how the data of a layer differ between two versions. A Summary counts the features that
+// change, and ColumnChanges names the columns that change. A Sign is a pattern that suggests a broken export, such as
+// features that suddenly lie at 0,0. None of these types contains a feature's values, because plans store them as JSON
+// and show them to reviewers.
 //
-// Package internal/dataset/pairing computes these values, and reconciler/catalog judges their risk. The codes of the signs
-// are in internal/model, because layers list them in expectedChanges.
+// Package internal/dataset/pairing computes these types, and reconciler/catalog rates their risk. The codes of the signs,
+// such as "count-dropped", are in internal/model, because a layer's configuration lists them in expectedChanges.
 package datachange

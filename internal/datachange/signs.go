@@ -12,16 +12,17 @@ type Sign struct {
 	Code string `json:"code"`
 	// Message has counts, distances and column names, and never a feature's values, id or position.
 	Message string `json:"message"`
-	// Status is SignRaised, SignExpected or SignWarning, and is set by catalog.Plan.AddData. If the sign of a file already has
-	// the status SignWarning, AddData does not change that to SignRaised.
+	// Status says how the sign affects the risk: SignRaised, SignExpected or SignWarning. catalog.Plan.AddData sets it.
+	// The comparison of a file presets SignWarning if the file's dialect predates the check for this sign, and AddData
+	// then does not escalate it to SignRaised.
 	Status string `json:"status,omitempty"`
-	// Rows names the first affected rows, as in catalog.Reason.
+	// Rows names the first affected rows, such as "lines 12, 17 of stops.csv".
 	Rows string `json:"rows,omitempty"`
 	// Column is set only for the sign contact-details, which is reported separately for each column.
 	Column string `json:"column,omitempty"`
 }
 
-// Entry returns the entry of expectedChanges that accepts the sign.
+// Entry returns the string that a layer has to list in expectedChanges so that this sign does not raise the risk.
 func (s Sign) Entry() string {
 	if s.IsContactDetails() {
 		return model.ContactEntry(s.Column)
@@ -32,8 +33,8 @@ func (s Sign) Entry() string {
 // IsContactDetails reports whether the sign is contact-details.
 func (s Sign) IsContactDetails() bool { return s.Code == model.SignContactDetails }
 
-// ContactDetails returns the sign contact-details for a column. The message reveals nothing about the values that were found,
-// because everybody who gets a notification can read it.
+// ContactDetails returns the Sign that reports phone numbers or email addresses in column. Its message reveals nothing
+// about the values that were found, because everybody who gets a notification can read it.
 func ContactDetails(column string) Sign {
 	message := "readers gain values that look like phone numbers or email addresses, in the column " + column
 	return Sign{Code: model.SignContactDetails, Message: message, Column: column}
@@ -46,8 +47,9 @@ const (
 	SignWarning  = "warning"  // it will make the risk High once the upgrade is finished
 )
 
-// EstablishedSigns returns the signs that already made the risk High before format 5. They are derived from the counts, so they
-// are also available for plans that earlier releases stored.
+// EstablishedSigns returns the signs of a broken export whose checks predate format 5, and which therefore make the risk
+// High even if that format is not enabled. They are derived from the counts in c, so they are also available for plans
+// that earlier releases stored.
 func (c Summary) EstablishedSigns() (signs []Sign) {
 	add := func(code, template string, args ...any) {
 		signs = append(signs, Sign{Code: code, Message: fmt.Sprintf(template, args...)})

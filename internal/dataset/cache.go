@@ -34,8 +34,8 @@ type Config struct {
 	Verified bool
 	// Readers replace those of some types of data source, for imports in this process.
 	Readers map[string]reader.Func
-	// NewRemainder returns the set in which an import records the parts of the file that it does not index. It is used only for
-	// imports in this process, and is called again if an import restarts.
+	// NewRemainder returns the set in which an import records the content of the file that is not served, such as notes
+	// above a CSV header. It is not used for imports in a child process. It is called again if an import restarts.
 	NewRemainder func(Spec) *remainder.Set
 	Logger       *slog.Logger
 	// Jobs admits imports. If it is nil, the cache has a scheduler of its own.

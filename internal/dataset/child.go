@@ -93,7 +93,7 @@ func (c *child) connect() error {
 	return nil
 }
 
-// stop tells an idle child process to exit, and waits until it has.
+// stop kills an idle child process, and waits for it to exit.
 func (c *child) stop() { c.process.Dismiss() }
 
 // run sends a job, passes on the index, and returns the last message.

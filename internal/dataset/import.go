@@ -149,8 +149,9 @@ func (j *job) run(ctx context.Context, to destination) (err error) {
 	return j.invalid("every feature has a fault: %v", err)
 }
 
-// surveyRecords scans all JSON files of a layer, and returns a parsing function that uses the same records path and geometry
-// members for all of them, if it can.
+// surveyRecords samples all JSON files of a layer, and returns a function that parses any one of them. Where the files
+// allow it, that function reads them all in the same way: it takes the records from the same path, and the geometry from
+// the same keys.
 func (j *job) surveyRecords(groups [][]int, to destination) (reader.Func, error) {
 	var survey jsonfile.Survey
 	for _, group := range groups {
@@ -165,8 +166,8 @@ func (j *job) surveyRecords(groups [][]int, to destination) (reader.Func, error)
 	return survey.Read, nil
 }
 
-// withInput opens the file and the sidecars whose indexes are in group, and calls use with them. If reading from the disk
-// failed, it returns that error instead of the one from use.
+// withInput opens one data file and its sidecars, and calls use with them. group has their indexes in j.Spec.Files, the
+// main file first. If reading from the disk failed, withInput returns that error instead of the error from use.
 func (j *job) withInput(group []int, to destination, use func(reader.Input) error) error {
 	var opened []*input
 	defer func() {

@@ -17,8 +17,9 @@ func TestAllJSONFilesOfALayerAreReadInTheSameWay(t *testing.T) {
 	const doors = `"doors":[{"lon":1,"lat":1},{"lon":2,"lat":2}]`
 	for name, test := range map[string]struct {
 		files []string
-		// earlier has the positions that are expected before format.DialectSharedDetection, which made all files be read alike.
-		// It is needed only if they differ from positions.
+		// positions are the expected coordinates of the features. earlier are the coordinates expected in dialects before
+		// format.DialectSharedDetection, which detect the structure of each file separately. It is empty if they are the
+		// same.
 		positions, earlier string
 		detected, warning  string
 	}{

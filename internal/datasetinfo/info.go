@@ -40,13 +40,14 @@ type Translation struct {
 	Language, Title, Description string
 	Keywords                     []string
 	Columns                      []ColumnText
-	// Shared has the column texts that a layer inherits from its service. They apply to each column that has no entry in Columns.
+	// Shared has the translated column aliases and descriptions that a layer inherits from its service. They apply to
+	// each column that has no entry in Columns.
 	Shared SharedColumns `json:",omitzero"`
 }
 
-// SharedColumns are the column texts of a service, which all its layers share by reference. Copying or encoding them for
-// each layer would take memory proportional to layers × columns. Their JSON therefore contains only Digest, which changes
-// whenever the texts do.
+// SharedColumns holds a service's translated column aliases and descriptions, which all layers of the service share by
+// reference. Copying or encoding them for each layer would take memory proportional to layers × columns. The JSON
+// encoding therefore contains only Digest, a hash of Columns.
 type SharedColumns struct {
 	Digest  string
 	Columns []ColumnText `json:"-"`

@@ -1,5 +1,6 @@
-// Package edition names the editions of layers. An edition is one state of a layer on repository files or on a captured
-// table: its data, and the parts of its definition that affect its features (I31).
+// Package edition computes the ids of editions. An edition is one state of a layer's features. A new edition begins when
+// the layer's data change, or when a part of its definition that affects the features changes, such as its filter (I31).
+// Only layers that read repository files or a captured table have editions.
 package edition
 
 import (
@@ -19,14 +20,15 @@ const (
 	idBytes = 8
 )
 
-// ID returns the id of a layer's edition, which is the same on every node. A captured layer must be bound to its capture.
-// The id is empty if the source can change without a deployment or a capture, as a live table can.
+// ID returns the id of a layer's edition, which is the same on every node. For a captured table, source and layer must
+// refer to the capture's file, as they do after capture.Binding.Apply. The id is empty if the data can change without a
+// deployment or a capture, as in a table that is queried live.
 func ID(source model.DataSource, layer *model.Layer) string {
 	if source.Data.SHA256 == "" {
 		return ""
 	}
-	// The index key covers the files, their options and the version of the importer. layer.Time is added because it is not one
-	// of featureAspects, although it decides which features the datetime parameter selects.
+	// The key of the dataset.Spec depends on the files, their options and the version of the importer. layer.Time decides
+	// which features the datetime parameter selects, but is not in featureAspects, so it is added separately.
 	parts := []any{dataset.SpecOf(source, layer).Key(), aspect.Only(*layer, featureAspects), layer.Time}
 	hash := sha256.New()
 	_ = json.NewEncoder(hash).Encode(parts) // encoding strings and numbers cannot fail

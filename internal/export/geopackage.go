@@ -31,9 +31,9 @@ var ErrTooLarge = errors.New("the file gets too large")
 var ErrColumns = errors.New("too many columns")
 
 const (
-	// pageBytes is the SQLite page size, and therefore the size of each write. Linux caches a file in pieces as large as the
-	// writes that created it, so a file written with SQLite's default of 4 KiB is sent about a third more slowly. GDAL also
-	// fetches ranges of 16 KiB.
+	// pageBytes is the SQLite page size, and therefore the size of each write. Linux's page cache holds a file in chunks
+	// as large as the writes that created it, and small chunks are slower to send: with SQLite's default of 4 KiB, a
+	// download is about a third slower. 16 KiB is also the size of GDAL's HTTP range requests.
 	pageBytes = 16 << 10
 	// minPages is enough pages for the tables of a GeoPackage without features.
 	minPages = 16

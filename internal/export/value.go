@@ -16,9 +16,11 @@ import (
 type Misfit struct {
 	// Property is the name of the property.
 	Property string
-	// Type is the type that the column needs: number, datetime or string. If it is empty, the property cannot be the key.
+	// Type is the type that the column needs: number, datetime or string. If it is empty, the type is not the problem:
+	// the property's values are unsuitable as the primary key, so Layer.Key must be cleared.
 	Type string
-	// TextIDs means that the misfit is in the feature ids rather than in a property: they need a string column.
+	// TextIDs means that the problem is not in a property, but in the feature ids: some are not integers, so the ids need
+	// a string column.
 	TextIDs bool
 }
 

@@ -1,8 +1,9 @@
-// Package fileformat describes the formats of the data files in a repository: their extensions, sidecar files and options. The
-// parser, the exposure model, the importer and the CLI all use this package's single table of formats.
+// Package fileformat describes the formats of the data files in a repository: their extensions, sidecar files and
+// options. It has the only table of these formats, which the configuration parser, the access checks, the importer and
+// the CLI all use.
 //
-// Files are classified by name only, and extensions are case-insensitive. Dialects are passed as plain numbers, with the
-// values of model.Dialect.
+// Files are classified by name only, and extensions are case-insensitive. A parameter named dialect is a model.Dialect
+// (the version of the rules for reading a repository), passed as a plain int.
 package fileformat
 
 import (

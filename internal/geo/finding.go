@@ -15,8 +15,9 @@ type Finding struct {
 	Warning bool   // it is shown, but does not prevent anything
 	// Redacted must be set if Message quotes values, ids or positions of features. It says the same without them.
 	Redacted string
-	// Topic and Count have the same meaning as in model.Problem. A warning about a data file needs a Topic, because every plan
-	// would otherwise report it as new.
+	// Topic distinguishes warnings that have the same Code and Field, and Count is the number of occurrences, as in
+	// model.Problem. A plan uses both to find the warnings that are new or worse. A warning about a data file needs a
+	// Topic, because every plan would otherwise report it as new.
 	Topic string `json:",omitempty"`
 	Count int    `json:",omitempty"`
 }

@@ -103,7 +103,7 @@ func MissingChecks(checks, other []Check) []Check {
 	return slices.DeleteFunc(slices.Clone(checks), func(c Check) bool { return keys[c.key()] })
 }
 
-// AddsOrRewordsCheck reports whether next has a check that is not in old, or that has a different message there.
+// AddsOrRewordsCheck reports whether next has a check that old lacks, or a check whose Message differs from that in old.
 func AddsOrRewordsCheck(old, next []Check) bool {
 	return slices.ContainsFunc(next, func(c Check) bool {
 		return !slices.ContainsFunc(old, func(was Check) bool { return was.Message == c.Message && was.key() == c.key() })

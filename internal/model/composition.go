@@ -64,7 +64,8 @@ func (m *Model) Composition() Composition {
 	return c
 }
 
-// OriginOf returns the origin of a value that is defined at source. The zero Position means that the value is a default.
+// OriginOf reports where a value that is defined at source comes from: the environment's own files, the files that all
+// environments share, or, for the zero Position, the defaults.
 func OriginOf(source Position) Origin {
 	switch {
 	case source.File == "":

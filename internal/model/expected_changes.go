@@ -60,16 +60,18 @@ var knownSigns = []knownSign{
 	{SignContactDetails, format.DialectContactDetails},
 }
 
-// GuardsPrivateData reports whether the sign code warns that private data may be published. Suggestions never propose adding
-// such a sign to expectedChanges.
+// GuardsPrivateData reports whether code, one of the Sign constants, warns that private data may be published. A plan
+// never suggests adding such a code to expectedChanges, which would silence the warning.
 func GuardsPrivateData(code string) bool {
 	return slices.Contains([]string{SignHiddenRowsAppear, SignDefinitionChanged, SignColumnsShifted, SignContactDetails}, code)
 }
 
-// ContactEntry returns the entry of expectedChanges that accepts contact details in a column.
+// ContactEntry returns the entry of expectedChanges that allows email addresses and phone numbers in column, such as
+// "contact-details:phone".
 func ContactEntry(column string) string { return SignContactDetails + ":" + column }
 
-// ContactColumn returns the column that an entry of expectedChanges names. ok is false if the entry is about another sign.
+// ContactColumn is the inverse of ContactEntry: it returns "phone" for "contact-details:phone". ok is false if entry has
+// another code.
 func ContactColumn(entry string) (column string, ok bool) {
 	code, column, _ := strings.Cut(entry, ":")
 	return strings.TrimSpace(column), strings.EqualFold(code, SignContactDetails)
@@ -78,7 +80,7 @@ func ContactColumn(entry string) (column string, ok bool) {
 // SignCodes returns the codes of all signs of a broken export.
 func SignCodes() []string { return SignCodesIn(NewestDialect) }
 
-// SignCodesIn returns the codes of the signs that exist in dialect.
+// SignCodesIn returns the Sign constants that expectedChanges can list in dialect.
 func SignCodesIn(dialect Dialect) (codes []string) {
 	for _, sign := range knownSigns {
 		if sign.since <= dialect {
@@ -98,20 +100,22 @@ func SignDialect(code string) Dialect {
 	return 0
 }
 
-// ExpectsSign reports whether the entries in expected cover the sign code. An entry for column-emptied also covers
-// cells-emptied, its milder form.
+// ExpectsSign reports whether expected, a layer's expectedChanges, declares the sign of a broken export with the given
+// code to be normal. Listing column-emptied also declares cells-emptied, its milder form.
 func ExpectsSign(expected []string, code string) bool {
 	return slices.Contains(expected, code) || (code == SignCellsEmptied && slices.Contains(expected, SignColumnEmptied))
 }
 
-// ExpectedChangesKey is the property in which a layer lists the signs that it expects.
+// ExpectedChangesKey is the configuration key under which a layer lists the signs of a broken export that are normal for
+// its data, and so should not raise the risk.
 const ExpectedChangesKey = "expectedChanges"
 
-// ExpectedChanges returns the signs of a broken export that are normal for the layer, sorted. Each entry is one of SignCodes,
-// or a ContactEntry.
+// ExpectedChanges returns the signs of a broken export that are normal for the layer, sorted. Each entry is one of
+// SignCodes, or a ContactEntry.
 //
-// The list is kept in Layer.Extra instead of a field of its own, because that is where releases without this key store it. As a
-// result, it takes effect even before format 5 is enabled, and the digests that gates compare are the same in all releases.
+// The list is kept in Layer.Extra instead of a field of its own, because older releases, which do not know the key, store
+// it there. All releases therefore compute the same digest for the layer, which promotion gates compare. It also lets the
+// list take effect before format 5 is enabled.
 func (l *Layer) ExpectedChanges() (codes []string) {
 	for name, raw := range l.Extra {
 		if !IsExpectedChangesKey(name) {

@@ -10,7 +10,7 @@ import (
 	"github.com/honua-io/honua-gitops/internal/syntax/levenshtein"
 )
 
-// DefaultLimits returns the change limits of a captured layer that states none, in the newest dialect.
+// DefaultLimits returns the change limits that apply, in the newest dialect, to a captured layer without changeLimits.
 func (l *Layer) DefaultLimits() changelimit.Limits {
 	expected := l.ExpectedChanges()
 	return changelimit.Limits{Dialect: changelimit.NewestRules, Expects: changelimit.Expectations{

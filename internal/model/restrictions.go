@@ -205,7 +205,8 @@ func (m *Model) keysOf(selected func(*Layer) bool) map[string]bool {
 	return all
 }
 
-// LayerKeys yields each layer with the restriction keys that can match it: first the key of its id, and then the keys of its data.
+// LayerKeys yields each layer with the keys under which a restriction could apply to it. The first key names the layer,
+// as in "layer wells". The others name the files or the table that the layer reads.
 func (m *Model) LayerKeys() iter.Seq2[*Layer, []string] {
 	return func(yield func(*Layer, []string) bool) {
 		sources := SourcesByID(m)

@@ -8,8 +8,8 @@ import (
 	"github.com/honua-io/honua-gitops/internal/model/modeltest"
 )
 
-// extractAndWhole describes two layers on one file: a public layer with some rows and columns, and a private
-// layer with all of them.
+// extractAndWhole describes two layers on the file h, in the notation of modeltest.FromText. The public layer "homes"
+// shows some of the rows and columns, and the private layer "all" shows all of them.
 const extractAndWhole = "homes h=1 name where status = 'open'; all@staff h=1"
 
 // Restrictions are stored, and are part of digests.

@@ -59,7 +59,8 @@ func DefaultSettings() Settings {
 	}
 }
 
-// ConsistentPagingSetting is the name of the setting that pins paging links.
+// ConsistentPagingSetting is the name of the setting that makes all pages of a result come from the same state of the
+// data.
 const ConsistentPagingSetting = "Ogc.ConsistentPaging"
 
 // AccessSetting is the name of the setting that makes all layers of an environment private.

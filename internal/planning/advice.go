@@ -13,8 +13,8 @@ import (
 	"github.com/honua-io/honua-gitops/reconciler/policy"
 )
 
-// Advice suggests changeLimits and expectedChanges under which the published loads of a captured layer would need no approval.
-// published is sorted newest first. It returns nil if it has no change to suggest.
+// Advice suggests changeLimits and expectedChanges under which the recent captures of a layer would have needed no
+// approval. published describes those captures, newest first. Advice returns nil if it has no change to suggest.
 func Advice(state *fsm.State, environment string, layer *model.Layer, published []changelimit.Record) []catalog.Suggestion {
 	a := captureRequest(state, environment).advisor(layer, false)
 	a.records = published
@@ -47,7 +47,7 @@ func (r Request) addAdvice(plan *catalog.Plan, changes []catalog.LayerData) {
 	}
 }
 
-// The codes of the risk reasons, other than signs, that a layer can avoid by changing its limits.
+// The codes of the risk reasons that a layer can avoid by changing its limits, apart from the model.Sign constants.
 const (
 	reasonChangeLimit     = "change-limit"
 	reasonFeaturesRemoved = "features-removed"
@@ -65,7 +65,8 @@ type advisor struct {
 	// upgraded means that the cluster's dialect applies limits by changelimit.NewestRules, and supports bounds.
 	upgraded bool
 	lossRule policy.RemovedFeatures
-	// keepsLossRule means that lossRule, the policy's rule for removed features, applies whatever limits the layer states.
+	// keepsLossRule means that lossRule, the policy's removedFeaturesRisk, still applies if the layer sets its own limit
+	// on removed features.
 	keepsLossRule bool
 }
 
@@ -77,7 +78,8 @@ func (r Request) advisor(layer *model.Layer, isFeed bool) *advisor {
 	}
 }
 
-// advise returns at most one suggestion. passes says whether the newest load stays within the resulting limits.
+// advise returns at most one suggestion. passes says whether the newest load would stay within the layer's limits after
+// the suggestion, if any, has been applied.
 func (a *advisor) advise() (suggestions []catalog.Suggestion, passes bool) {
 	if len(a.records) == 0 {
 		return nil, true
@@ -139,11 +141,12 @@ func (a *advisor) tripsLossRule(record changelimit.Record) bool {
 	return a.lossRule.Of(max(c.Removed, c.Before-c.After), c.Before) > model.RiskLow
 }
 
-// signsToExpect returns the signs to add to expectedChanges: any sign that at least two earlier loads had and, if newestPasses
-// is set, the signs of the newest load.
+// signsToExpect returns the signs of a broken export that appear to be normal for the layer, and should be added to its
+// expectedChanges. These are the signs that at least two earlier loads had and, if newestPasses is set, those of the
+// newest load.
 func (a *advisor) signsToExpect(newestPasses bool) (signs []string) {
-	// Never suggest these signs, because expecting one would let a load empty the layer or move it anywhere. Limits and bounds
-	// are suggested instead.
+	// Never suggest these codes. Listing one in expectedChanges would let a load remove all features, or move them
+	// anywhere, without approval. Limits and bounds are suggested instead.
 	replaced := []string{model.SignCountDropped, model.SignMostMoved, model.SignMostReplaced, model.SignOutliers}
 	expected := a.layer.ExpectedChanges()
 	for _, code := range model.SignCodes() {
@@ -183,7 +186,8 @@ func (a *advisor) lines(limits changelimit.Limits, signs []string) []string {
 	return append(lines, syntax.Quote(model.ExpectedChangesKey)+": ["+strings.Join(entries, ", ")+"]"+separator)
 }
 
-// notes returns sentences that say what limits would allow without review, and why loads could still need approval.
+// notes returns sentences for the user. They say what a load could do without review under the suggested limits, and why
+// a load could still need approval.
 func (a *advisor) notes(limits changelimit.Limits, passes bool) []string {
 	newest := a.records[0]
 	served := newest.Counts.After

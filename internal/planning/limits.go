@@ -10,8 +10,9 @@ import (
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
-// RetainedLimits returns the encoded change limits that a rollback or a restore has kept in effect, for model.Model.WithLimits.
-// After a normal deployment it returns "", because only the active version's own limits apply then.
+// RetainedLimits returns the encoded change limits that apply in addition to the active version's own, for
+// model.Model.WithLimits. A rollback or a restore keeps the limits that were in effect before it, so that returning to an
+// older version cannot relax them. After a normal deployment, the result is "".
 func RetainedLimits(env *fsm.Environment) string {
 	if env.Active == nil || env.Active.Kind == fsm.Deploy {
 		return ""
@@ -81,8 +82,8 @@ func (r Request) lastCapturesNote(layers []*model.Layer, hadLimits bool) string 
 	return ". The last capture of " + ListNames(wouldWait) + " would have waited: see honua capture list LAYER, and set changeLimits"
 }
 
-// ReviewsLastCaptures reports whether planning the change from before to after checks the layers' last captures against new
-// change limits. That compares the captures again, which can take long.
+// ReviewsLastCaptures reports whether the plan from before to after will check each layer's last capture against new
+// change limits. Such a plan can take long, because it compares those captures with their predecessors again.
 func ReviewsLastCaptures(before, after *model.Model) bool {
 	return len(newlyLimited(before, after))+len(gainingNewestRules(before, after)) > 0
 }

@@ -11,9 +11,12 @@ import (
 	"github.com/honua-io/honua-gitops/reconciler/policy"
 )
 
-// judgeLosses applies the policy's rule for removed features to changes. A layer's own limit replaces the default rule, but not
-// a rule that the policy states explicitly. The policy is taken from the earlier version, and the limit must exist in both
-// versions, so that a commit cannot relax the rule for its own data.
+// judgeLosses sets the risk of each element of changes by the policy's removedFeaturesRisk, which rates the share of
+// features that are removed. If the policy leaves that rule at its default, a layer's own limit on removed features
+// replaces it. If the policy sets the rule explicitly, it always applies.
+//
+// A commit must not be able to relax the rule for its own data. The policy is therefore taken from the earlier version,
+// and a layer's limit replaces the rule only if both versions have such a limit.
 func (r Request) judgeLosses(changes []catalog.LayerData) {
 	policy.LossIn(r.policyOf(r.Before)).JudgeAll(changes)
 	if r.hasOwnLossRule() {
@@ -27,11 +30,13 @@ func (r Request) judgeLosses(changes []catalog.LayerData) {
 	}
 }
 
-// hasOwnLossRule reports whether the policy states removedFeaturesRisk, which then replaces the sign count-dropped.
+// hasOwnLossRule reports whether the policy sets removedFeaturesRisk explicitly. That rule then replaces the built-in
+// check for a shrinking layer (model.SignCountDropped).
 //
-// Before dialect 9, a normalised policy omits the rule if it equals the default. Such a rule is therefore looked up in the
-// new commit's policy file. That rule takes effect with the same commit, because a plan does not show it as a change, so
-// nobody could approve it first.
+// It normally looks at the policy of the earlier version. But before dialect 9, a stored policy omits a
+// removedFeaturesRisk that has the default value, so that case is looked up in the new commit's policy file. Such a rule
+// thus applies to the very commit that adds it. Waiting for the next commit would gain nothing, because a plan does not
+// list the addition as a change, so there is nothing to approve first.
 func (r Request) hasOwnLossRule() bool {
 	return statesLossRule(r.policyOf(r.Before)) || statesDefaultLossRule(r.After.PolicyFile.For(r.Environment))
 }
@@ -47,9 +52,9 @@ func statesDefaultLossRule(entry *policy.Override) bool {
 	return entry != nil && entry.RemovedFeaturesRisk != nil && entry.RemovedFeaturesRisk.IsDefault()
 }
 
-// WithStatedLossRule converts a normalised policy to the form that versions store from format.DialectOneLossRule on. That form
-// keeps removedFeaturesRisk if entry states it, even with the default value. The difference matters, because a layer's limits
-// replace the default rule, but not a stated one.
+// WithStatedLossRule adds removedFeaturesRisk to a normalised policy if entry sets that rule explicitly to its default
+// value, which normalisation omits. Versions store the policy in this form from format.DialectOneLossRule on. The
+// difference matters, because a layer's limits replace the rule only if the policy does not set it explicitly.
 func WithStatedLossRule(normalised []byte, entry *policy.Override) []byte {
 	if !statesDefaultLossRule(entry) {
 		return normalised
@@ -62,8 +67,10 @@ func defaultLossRuleSuffix() []byte {
 	return fmt.Appendf(nil, `,"removedFeaturesRisk":{"share":%g,"risk":%q}}`, rule.Share, rule.Risk)
 }
 
-// withoutNewDefaultLossRule returns the new policy, but omits a removedFeaturesRisk with the default value if the old policy
-// has no such key. That difference arises from the upgrade to dialect 9, and must not appear as a change of the policy.
+// withoutNewDefaultLossRule returns r.After.Policy, prepared for a comparison with the old policy. From dialect 9 on, a
+// stored policy includes a removedFeaturesRisk that is explicitly set to its default value, whereas earlier dialects omit
+// it. The upgrade alone must not appear as a change of the policy, so such a rule is removed if the old policy has no
+// removedFeaturesRisk.
 func (r Request) withoutNewDefaultLossRule() []byte {
 	rest, statesDefault := bytes.CutSuffix(r.After.Policy, defaultLossRuleSuffix())
 	if !statesDefault || statesLossRule(r.policyOf(r.Before)) {
@@ -72,10 +79,12 @@ func (r Request) withoutNewDefaultLossRule() []byte {
 	return append(bytes.Clone(rest), '}')
 }
 
-// earlierModel returns the model that the new configuration is compared with, which is normally r.Before.Model. Switching a
-// layer's limits to the newest rules can be a risk, because the limits then replace the policy's default rule for removed
-// features. If the policy states its own rule, nothing is replaced. In that case, earlierModel returns a copy whose limits
-// already have the newest rules, so that the plan does not report the switch.
+// earlierModel returns the model that the new configuration is compared with, which is normally r.Before.Model.
+//
+// The exception is a deployment that switches change limits to changelimit.NewestRules. A plan can report that switch as
+// a risk, because under those rules a layer's limits replace the default of the policy's removedFeaturesRisk. If the
+// policy sets removedFeaturesRisk explicitly, nothing is replaced, and there is no such risk. earlierModel then returns a
+// copy whose limits already have the newest rules, so that the plan shows no switch.
 func (r Request) earlierModel() *model.Model {
 	if r.Before.Model == nil || len(gainingNewestRules(r.Before.Model, r.After.Model)) == 0 || !r.hasOwnLossRule() {
 		return r.Before.Model

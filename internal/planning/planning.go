@@ -36,7 +36,8 @@ type Version struct {
 	PolicyFile *policy.Document
 	// Warnings are those about the configuration files.
 	Warnings []model.Problem
-	// Exposures are the result of model.Model.Exposures. A plan reports only the exposures that the earlier version did not have.
+	// Exposures are the warnings of model.Model.Exposures about data that the configuration may reveal by mistake. A plan
+	// reports only those that the earlier version did not have.
 	Exposures []model.Problem
 	// Dialect is that of its bundle, if it has one.
 	Dialect model.Dialect
@@ -97,8 +98,8 @@ func Make(r Request) (catalog.Plan, []model.Problem) {
 // diff compares the two configurations. For a first deployment, the settings and the catalog's description are listed but do
 // not raise the risk, because no client depends on earlier values, and most settings are just what `honua init` wrote.
 func (r Request) diff(changes []catalog.LayerData) catalog.Plan {
-	// Wait until every node supports this rule. Otherwise an older leader would find a new risk when it plans again, and
-	// drop the approvals.
+	// Exempt the settings from the risk only once every node supports the exemption. Otherwise an older node could become
+	// the leader and plan the deployment again. It would find a new risk, and discard the approvals given so far.
 	isEnabled := r.ClusterDialect == 0 || r.ClusterDialect >= format.DialectFirstSettings
 	if r.Before.Model != nil || r.After.Model == nil || !isEnabled {
 		return catalog.DiffWithData(r.earlierModel(), r.After.Model, changes)
@@ -194,7 +195,7 @@ func (r Request) complete(plan catalog.Plan, changes []catalog.LayerData) (catal
 	return plan, errs
 }
 
-// addData judges the changes of the data, and adds them to a plan.
+// addData rates the risk of the changes to the layers' data, and adds them to plan, together with any suggested limits.
 func (r Request) addData(plan *catalog.Plan, changes []catalog.LayerData) {
 	for i := range changes {
 		changes[i].Unlimited = r.Signs.IgnoreLimits

@@ -7,8 +7,9 @@ import (
 	"github.com/honua-io/honua-gitops/internal/format"
 )
 
-// A node's settings file has a key that differs from the cluster's settings, and that does not take effect. Before
-// format.UnappliedSettings the key must not be recorded, because a 0.7.0 leader would mistake it for an edit and apply it.
+// A node's settings file sets HistoryLimit to a value that differs from the cluster's, and the cluster does not adopt
+// that value. Changes may report the difference only from format.UnappliedSettings on, because a 0.7.0 leader would
+// mistake it for an edit of the file and apply it.
 func TestUnappliedKeyIsRecordedOnlyFromItsFormatOn(t *testing.T) {
 	for enabled, want := range map[uint32]bool{format.SettingsByKey: false, format.UnappliedSettings: true} {
 		node := admintest.New(t)

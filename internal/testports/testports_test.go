@@ -5,7 +5,8 @@ import (
 	"testing"
 )
 
-// Without the lock, 60 random choices among 200 blocks would almost certainly repeat one.
+// The test reserves 60 of the 200 blocks, which Reserve picks at random. If a reservation did not lock its block, some
+// block would almost certainly be picked twice.
 func TestBlocksDoNotOverlap(t *testing.T) {
 	reserved := map[int]bool{}
 	for range 60 {

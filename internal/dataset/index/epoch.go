@@ -88,9 +88,9 @@ func (x *Index) isNear1970(column string) bool {
 	return found
 }
 
-// LikelyEpoch reports whether the values of column look like Unix timestamps, and in which unit. It proposes the type date only
-// if all values are at midnight UTC, because their day would otherwise depend on the time zone. The result is a guess, to be
-// used for advice and never for serving.
+// LikelyEpoch reports whether the values of column look like Unix timestamps, and in which unit. It proposes the type
+// "date" if all values are at midnight UTC. Otherwise it proposes "datetime", because the day of such a value depends on
+// the time zone. The result is a guess, to be used for advice and never for serving.
 func (x *Index) LikelyEpoch(column string) (epoch reader.Epoch, ok bool) {
 	// Plausible timestamps lie between the years 1973 and 2200. Smaller numbers are more likely to be years, or
 	// dates such as 20301231.

@@ -13,8 +13,8 @@ import (
 // hilbertBits is the resolution of the Hilbert curve, in bits per axis.
 const hilbertBits = 16
 
-// ReadByLocation passes all features that a layer shows to emit, in CRS84. They come in the order of a Hilbert curve, so
-// consecutive features lie close together. Features without a position come last. Call it inside Index.Guard.
+// ReadByLocation calls emit with each feature that layer shows, in CRS84. The features come in the order of a Hilbert
+// curve, so consecutive ones lie close together. Features without a geometry come last. Call it inside Index.Guard.
 func (x *Index) ReadByLocation(ctx context.Context, layer *model.Layer, emit func([]byte) error) error {
 	v, err := x.view(layer, geo.CRS{})
 	if err != nil {

@@ -8,8 +8,9 @@ import (
 	"github.com/honua-io/honua-gitops/internal/geo/wkb"
 )
 
-// recordLeftovers adds the parts of feature f that are not served to the remainder: the values that the file parser skipped, and
-// the parts of the geometry that the index does not store. altered means that the geometry was repaired or dropped.
+// recordLeftovers adds the parts of feature f that are not served to Options.Remainder, so that a review can compare them
+// too. These are the values that the file parser skipped, and the parts of the geometry that the index does not store.
+// altered means that the geometry was repaired or dropped.
 func (w *Writer) recordLeftovers(f *reader.Feature, altered bool) {
 	if w.options.Remainder == nil {
 		return
@@ -31,8 +32,8 @@ func (w *Writer) leaveOut(leftover remainder.Leftover) {
 	w.options.Remainder.AddToFeature(w.meta.Count, leftover)
 }
 
-// leaveOutRepeated handles duplicate keys in properties. Only the last value of a key is served, so it adds the earlier
-// values to the remainder.
+// leaveOutRepeated looks for duplicate keys in the JSON object properties. Only the last value of a key is served, so it
+// adds the earlier values to Options.Remainder.
 func (w *Writer) leaveOutRepeated(properties []byte) {
 	if w.options.Remainder == nil {
 		return
@@ -46,8 +47,9 @@ func (w *Writer) leaveOutRepeated(properties []byte) {
 	}
 }
 
-// leaveOutForeignMembers adds the non-standard members of a GeoJSON geometry to the remainder. The geometry must have been
-// parsed successfully, which bounds the depth of the recursion into collections.
+// leaveOutForeignMembers adds the keys of a GeoJSON geometry that the standard does not define, with their values, to
+// Options.Remainder. It recurses into geometry collections without a depth limit, so the geometry must already have
+// passed the parser, which has such a limit.
 func (w *Writer) leaveOutForeignMembers(geometry []byte) {
 	isCollection := string(rawjson.Member(geometry, "type")) == `"GeometryCollection"`
 	for key, value := range rawjson.Members(geometry) {

@@ -10,15 +10,17 @@ import (
 	"github.com/honua-io/honua-gitops/internal/model"
 )
 
-// ContactColumns returns the published columns of s that contain contact details. The feature ids count as a column.
+// ContactColumns returns the published columns of s that contain email addresses or phone numbers. It searches the
+// feature ids too, and reports them under the name of the id column.
 func ContactColumns(ctx context.Context, s Side) ([]string, error) {
 	search := newContactSearch(s)
 	search.visit(ctx, s.Rows)
 	return search.found(), ctx.Err()
 }
 
-// FirstContacts returns the evidence for the sign contact-details: the columns that contain contact details now, and did not
-// before. To save time, it searches only new and changed values, and reads the old side only if it finds a match.
+// FirstContacts finds the columns that contain email addresses or phone numbers in the new version, but contained none in
+// the old version. It returns them as the evidence for model.SignContactDetails. To save time, it searches only new and
+// changed values, and searches the old version only after it has found a match.
 func (r *Result) FirstContacts(ctx context.Context) Evidence {
 	m := r.matcher
 	columns := r.Change.Columns

@@ -17,7 +17,7 @@ type Difference struct {
 	Moved, Rounded, Renumbered bool
 	// Columns are those that get another value, by their new names.
 	Columns []string
-	// Edited means that the feature is counted in datachange.Summary.Edited.
+	// Edited means that a reviewer should look at the feature, so it is counted in datachange.Summary.Edited.
 	Edited bool
 }
 

@@ -24,7 +24,7 @@ func gridCellOf(p orb.Point) gridCell {
 // footprint approximates where a layer has features, by the box around their vertices in each grid cell. Unlike an extent,
 // it stays tight if a few features are far from the others.
 type footprint struct {
-	// features is the number of features that have a position.
+	// features is the number of features that have a geometry.
 	features int
 	boxes    []orb.Bound
 	// occupied has the index of each cell's box. nearest caches that of the box which is closest to a cell.

@@ -15,12 +15,13 @@ import (
 const maxStrayIDs = 4
 
 // LimitCounts returns the counts that are checked against change limits (I29). srid is the CRS of the layer's source,
-// which is needed to recognise columns that hold coordinates. asOf is when the new side was read or committed. It fails
-// only if ctx is cancelled.
+// which is needed to recognise columns that hold coordinates. asOf is when the new version was read or committed.
+// LimitCounts fails only if ctx is cancelled.
 //
-// A plan shows the pairing with the fewest differences, but limits must not rely on that pairing. For example, if a table loses
-// 15 % of its rows and gains as many with the same values, the rows appear to have moved. So features with stable ids are
-// always counted by id.
+// For a plan, old and new features are matched in whichever way gives the fewest differences, which can hide removals.
+// For example, if a table loses 15 % of its rows, and gains as many with the same values in other places, the rows appear
+// to have moved. The limit on removed features would then miss the loss. So if the ids are stable, LimitCounts always
+// matches features by id.
 func (r *Result) LimitCounts(ctx context.Context, srid int, asOf time.Time) (changelimit.Counts, error) {
 	counted := r
 	stable := r.matcher.by == datachange.MatchedByID

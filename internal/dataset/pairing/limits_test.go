@@ -21,7 +21,7 @@ func limitCounts(t *testing.T, before, after Side, srid int) changelimit.Counts 
 	return counts
 }
 
-// reading is the value and the position of one feature.
+// reading is the property value and the coordinates of one feature.
 type reading struct {
 	value any
 	at    [][2]float64
@@ -41,8 +41,8 @@ func (r reading) side(columnType string) Side {
 	return s
 }
 
-// I29: change limits ignore routine changes, which are dates that move forward and coordinates that follow their geometry. No
-// other change may be classified as routine.
+// I29: change limits ignore two kinds of routine change: a date that moves forward, and a coordinate column (such as "x")
+// that changes together with the feature's geometry. No other change may be classified as routine.
 func TestOnlyLaterDatesAndFollowingCoordinatesAreRoutine(t *testing.T) {
 	here := [][2]float64{{7, 47}}
 	there := [][2]float64{{7.5, 47.5}}
@@ -118,8 +118,8 @@ func TestDateColumnMakesNoOtherColumnRoutine(t *testing.T) {
 	}
 }
 
-// I29: a load may give a new row the id of a deleted one, so a moved feature counts as recognised only if it also keeps a
-// unique value other than its id.
+// I29: a load may give a new row the id of a deleted one, so an equal id does not prove that a feature has merely moved.
+// Unless the feature also keeps a unique value other than its id, it must be counted in Counts.Unrecognized.
 func TestMovedFeatureIsRecognizedOnlyByAValueBesideItsID(t *testing.T) {
 	for name, test := range map[string]struct {
 		key  func(id int) any
@@ -200,8 +200,9 @@ func TestLimitsCountFeaturesByStableIDs(t *testing.T) {
 	}
 }
 
-// I29: a feature counts against the limit on ids only if its id is all that changed. Every case includes one such feature,
-// number 50, in addition to its own edit.
+// I29: a feature counts against the limit on changed ids only if nothing but its id has changed. Columns that change in
+// nearly every feature, or that repeat the id, are ignored for this. In addition to its own edit, every test case changes
+// the id of feature 50, so want is at least 1.
 func TestOnlyUnchangedFeaturesCountAsStrayIDs(t *testing.T) {
 	setAll := func(features []feature, column string, value func(feature) any) {
 		for _, f := range features {

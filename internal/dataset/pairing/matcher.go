@@ -107,7 +107,8 @@ type matcher struct {
 	differing []int
 	// tolerantForms means that format.DialectTolerantForms applies.
 	tolerantForms bool
-	// quietSigns means that format.DialectQuietSigns applies.
+	// quietSigns means that the checks for outliers and for shifted columns need more evidence before they report a
+	// broken export (format.DialectQuietSigns).
 	quietSigns bool
 }
 

@@ -19,8 +19,8 @@ const (
 	oneDegree        = math.Pi / 180 * orb.EarthRadius
 )
 
-// minExtentFeatures is the minimum number of old features for reporting new ones as far outside their extent. The extent of
-// fewer features says too little about where new ones belong.
+// minExtentFeatures is how many features the old version must have before a new feature can be reported as far outside
+// the old extent. The extent of fewer features says too little about where new ones belong.
 const minExtentFeatures = 10
 
 // outliers finds the added and moved features that newly lie at 0,0, far outside the old extent, or at a mirror image

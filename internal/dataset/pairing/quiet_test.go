@@ -9,7 +9,8 @@ import (
 	"github.com/honua-io/honua-gitops/internal/model"
 )
 
-// raises reports whether comparing before with after finds the sign of a broken export that code names, under the rules of dialect.
+// raises reports whether comparing before with after, under the rules of dialect, finds evidence of a broken export with
+// the given code, such as model.SignOutliers.
 func raises(t *testing.T, code string, dialect model.Dialect, before, after Side) bool {
 	t.Helper()
 	after.Table = dialectTable{after.Table, dialect}

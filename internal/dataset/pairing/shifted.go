@@ -16,9 +16,10 @@ const (
 	minShiftedValues = 5
 	// maxHolders limits the columns of a feature that have one value. Beyond it, the value identifies none of them.
 	maxHolders = 16
-	// minCopies applies when a column receives values that also remain in their original column. That is a sign if at least
-	// minCopies features change, and they are a tenth of the layer. Fewer copies are usually corrections, such as a city that
-	// gets the spelling of its province.
+	// minCopies is the threshold for values that were copied to another column, and also remain in their original one.
+	// Copying is reported as a broken export if the receiving column changes in at least minCopies features, and in at
+	// least a tenth of the layer; see isShift. Fewer copies are usually corrections, such as a city that gets the
+	// spelling of its province.
 	minCopies = 20
 )
 
@@ -97,8 +98,8 @@ func (r *Result) shiftedColumns(t *tally) Evidence {
 	}
 }
 
-// isShift reports whether the inflow f means that values ended up in the wrong column, as opposed to a few values that somebody
-// copied on purpose.
+// isShift reports whether the values that the column target took from another column, as counted in f, ended up there by
+// mistake. It returns false if they look like a few values that somebody copied on purpose.
 func (r *Result) isShift(f inflow, target columnCount) bool {
 	if !r.matcher.quietSigns || 2*f.moved > f.count {
 		return true
@@ -131,8 +132,9 @@ func (m *matcher) inflows(t *tally) []map[string]inflow {
 			hash := m.hashUntyped(value)
 			holders[hash] = append(holders[hash], string(name))
 		}
-		// stays reports whether the value is still in its original column, so that it was copied and not moved. It is false for
-		// a hidden column, because copying even a few hidden values discloses them.
+		// stays reports whether the value is still in its original column, so that it was copied and not moved. A few
+		// copied values are tolerated, but not if they come from a hidden column, because publishing even a few of those
+		// discloses them. So for a hidden column, stays returns false.
 		stays := func(name string, hash uint64) bool {
 			column, isPublished := published[name]
 			if !isPublished {

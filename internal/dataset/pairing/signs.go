@@ -20,7 +20,8 @@ type Evidence struct {
 	Since model.Dialect
 	// Rows yields the affected rows of the new table in ascending order. It may read both tables.
 	Rows iter.Seq[int]
-	// Columns is set instead of Message for contact-details, because that sign is reported separately for each column.
+	// Columns is set instead of Message if Code is model.SignContactDetails, because the caller creates a separate
+	// datachange.Sign for each of these columns.
 	Columns []string
 }
 

@@ -11,12 +11,14 @@ import (
 	"github.com/honua-io/honua-gitops/internal/geo/rawjson"
 )
 
-// LeaveOut records a JSON value that belongs to the feature in the file, but is not served.
+// LeaveOut adds to f.Leftovers a JSON value that the feature has in the file, but that is not served. A review compares
+// such values too.
 func (f *Feature) LeaveOut(name string, value []byte) {
 	f.Leftovers = append(f.Leftovers, remainder.Leftover{Name: name, Value: value})
 }
 
-// LeaveOutGeometry records the original geometry from the file, as JSON. Call it if some part of that geometry is not served.
+// LeaveOutGeometry is like LeaveOut, for the feature's geometry as the file has it, encoded as JSON. Call it if some part
+// of that geometry is not served.
 func (f *Feature) LeaveOutGeometry(name string, value []byte) {
 	f.Leftovers = append(f.Leftovers, remainder.Leftover{Name: name, Value: value, IsGeometry: true})
 }

@@ -63,7 +63,8 @@ type Input struct {
 
 	// Sidecars are the files beside this one that belong to it, by their ending in lower case, such as ".dbf" or ".csvt".
 	Sidecars map[string]File
-	// Remainder collects the parts of the file that belong to no feature. It is nil unless the file is read for a review.
+	// Remainder collects the parts of the file that belong to no feature, such as notes above a CSV header. It is nil
+	// unless the file is read in order to compare it with another version for a review.
 	Remainder *remainder.Set
 }
 
@@ -78,7 +79,8 @@ type Options struct {
 	SRID int
 	// Types are the types that the layer lists, by column. They win over detected ones, if the values fit.
 	Types map[string]string
-	// Epochs has the columns that the importer converts to dates. The parser of a file format passes their values on unconverted.
+	// Epochs has the columns of Unix timestamps, by name. The importer converts them to dates, so the parser of a file
+	// format leaves their values as they are.
 	Epochs map[string]Epoch `json:",omitempty"`
 	// Records is the path of the records in a JSON file.
 	Records string `json:",omitempty"`

@@ -1,7 +1,7 @@
 package remainder
 
-// Difference lists the parts with one name that differ between two versions. Before has the parts that only the old version
-// has, and After those that only the new version has. One of the two lists may be empty.
+// Difference describes how the values that a Set has under Name differ between two versions of a file. Before has the
+// values that only the old version has, and After those that only the new version has. One of the two lists may be empty.
 type Difference struct {
 	Name          string
 	Before, After []Part
@@ -12,8 +12,8 @@ func (d Difference) IsGeometry() bool {
 	return (len(d.Before) > 0 && d.Before[0].IsGeometry) || (len(d.After) > 0 && d.After[0].IsGeometry)
 }
 
-// Diff compares two lists of parts, ignoring their order. The result starts with the names that have new parts, in
-// the order of after.
+// Diff compares two lists of parts, ignoring their order, and returns one Difference for each name whose values differ.
+// Names with a new value come first, in the order of the list after. Names that only lost values follow.
 func Diff(before, after []Part) []Difference {
 	if len(before)+len(after) == 0 {
 		return nil

@@ -1,9 +1,10 @@
-// Package remainder records what is left of a data file once its features are taken out, so that a review can compare
-// that too. Examples are the members beside a list of records, the notes above a CSV header, and a position that cannot
-// be read.
+// Package remainder records the content of a data file that is not served as features, so that a review of a change to
+// the file can compare that content too. Examples are a "metadata" object next to the list of records in a JSON file, the
+// notes above a CSV header, and coordinates that cannot be parsed.
 //
-// The file parsers and the importer record everything that they do not pass on, without filtering. It is up to the comparison to
-// ignore differences that do not matter.
+// The file parsers and the importer record nearly everything that they skip, and leave it to the comparison to ignore
+// differences that do not matter. They omit only null values, and values that say nothing new about the data, such as the
+// bbox of a GeoJSON feature or the export time of a GeoPackage.
 package remainder
 
 import (
@@ -15,11 +16,11 @@ import (
 )
 
 const (
-	// To bound memory, a Part keeps its value only if that is at most maxValueBytes long, and the part is among the first
-	// maxValues. Values are needed only for messages, because comparisons use the hash.
+	// To bound memory, Part.Value is kept only for values of at most maxValueBytes, and only for the first maxValues
+	// parts in each of a Set's two lists. Values are needed only for messages, because comparisons use the hash.
 	maxValueBytes = 4 << 10
 	maxValues     = 10_000
-	// maxPathDepth limits how many levels of nested objects AddToFile splits into their members.
+	// maxPathDepth limits how many levels of nested objects AddToFile splits into one part per key.
 	maxPathDepth = 4
 )
 
@@ -43,8 +44,8 @@ type Part struct {
 	Value []byte
 }
 
-// Set is the remainder of one version of a file, or of one of its tables. AddToFile and AddToFeature may be called from two
-// different goroutines. Both do nothing on a nil Set.
+// Set holds the content that is not served from one version of a file, or from one table in the file. One goroutine may
+// call AddToFile while another calls AddToFeature. Both methods do nothing on a nil Set.
 type Set struct {
 	seed maphash.Seed
 	file []Part
@@ -56,8 +57,8 @@ type Set struct {
 // NewSet returns an empty set. Only sets with the same seed can be compared.
 func NewSet(seed maphash.Seed) *Set { return &Set{seed: seed} }
 
-// AddToFile adds a JSON value that belongs to no feature. The members of an object are added one by one, under names such
-// as "metadata.title".
+// AddToFile adds a JSON value that belongs to no feature. An object is split into one part per key, with names such as
+// "metadata.title".
 func (s *Set) AddToFile(name string, value []byte) {
 	if s != nil {
 		s.addToFile(name, value, 1)

@@ -15,8 +15,8 @@ import (
 	"github.com/honua-io/honua-gitops/internal/network/admission"
 )
 
-// A failure that may be temporary is remembered for backoffFactor times as long as the build took, and for at least minBackoff,
-// so that repeated requests cannot keep a node busy.
+// After a build fails for a reason that may be temporary, requests get the same error without a new build, so that they
+// cannot keep a node busy. This lasts backoffFactor times as long as the build took, and at least minBackoff.
 const (
 	minBackoff    = 2 * time.Second
 	backoffFactor = 10

@@ -1,8 +1,9 @@
-// Package filecache keeps the files of editions on a node's disk.
+// Package filecache caches the files in which clients download a whole layer, such as GeoPackages, on a node's disk. Each
+// file holds one edition: one state of the layer's features. An edition ends when the node no longer serves that state.
 //
-// A file is built when it is first requested, and concurrent requests share that build. It is deleted when its edition ends, or
-// evicted when other files need the space. Its checksum, or the reason why it cannot be built, is remembered until the edition
-// ends. Nothing survives a restart: the next request builds the same bytes again.
+// A file is built when it is first requested, and concurrent requests share that build. It is deleted when its edition
+// ends, or evicted when other files need the space. Its checksum, or the reason why it cannot be built, is remembered
+// until the edition ends. Nothing survives a restart: the next request builds the same bytes again.
 package filecache
 
 import (
@@ -35,15 +36,15 @@ type Config struct {
 	Directory string
 	// Budget limits the size of all finished files, in bytes. Default 4 GiB.
 	Budget int64
-	// Available returns the free disk space in bytes. The cached files never use more space than they leave free. If it is nil,
-	// the disk counts as unlimited.
+	// Available returns the free disk space in bytes. The cache evicts files so that their total size does not exceed the
+	// space that remains free. If Available is nil, only Budget limits the cache.
 	Available func() int64
 }
 
-// Key names a file. It covers everything that the file's bytes depend on.
+// Key identifies a file. Two files with the same Key have the same bytes.
 type Key struct {
 	Environment, Layer, Edition, Format string
-	// Variant covers anything else that the file's bytes depend on, such as the layer's description.
+	// Variant identifies any other input that the file's bytes depend on, such as the layer's description.
 	Variant string
 }
 
@@ -91,7 +92,8 @@ type entry struct {
 	ended   bool
 }
 
-// blob is a finished file on disk. A dropped blob still counts as used space until its last reader has closed it.
+// blob is a finished file on disk. After it has been dropped from the cache, its size stays in Cache.used until its last
+// reader has closed it.
 type blob struct {
 	path    string
 	size    int64
@@ -129,8 +131,8 @@ func (c *Cache) Stat(ctx context.Context, file File) (info Info, err error) {
 	return info, err
 }
 
-// Open opens a file, and builds it first if necessary. The caller closes the Reader. Until then, Erase may call abort, which
-// must make the transfer end soon, and must not block.
+// Open opens a file, and builds it first if necessary. The caller must close the Reader. While the Reader is open, Erase
+// may call abort to interrupt the download. abort must make the caller close the Reader soon, and must not block.
 func (c *Cache) Open(ctx context.Context, file File, abort func()) (*Reader, error) {
 	reader := &Reader{cache: c, abort: abort, closed: make(chan struct{})}
 	var openErr error
@@ -157,8 +159,8 @@ func (c *Cache) Open(ctx context.Context, file File, abort func()) (*Reader, err
 	return reader, nil
 }
 
-// maxBuilds limits how many builds one call waits for. It may need several, because other requests can evict a file between its
-// build and its opening.
+// maxBuilds limits how many builds one call of await waits for. One build may not be enough, because other requests can
+// evict the finished file before this call has opened it.
 const maxBuilds = 3
 
 // await builds file, repeatedly if necessary, until ready returns true for its entry. It calls ready with c.mu held.

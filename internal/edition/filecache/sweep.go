@@ -105,8 +105,9 @@ func (c *Cache) sweep(ctx context.Context) {
 	c.evict(available)
 }
 
-// evict drops the least recently used files until the rest fit, and reports whether they do. The files fit if they are within
-// the budget, and use no more disk space than they leave free for deployments and the Raft log. The caller holds c.mu.
+// evict drops the least recently used files that have no readers until the cache is small enough, and reports whether it
+// succeeded. The cache is small enough if it is within the budget, and no larger than the disk space that remains free.
+// That free space is needed for deployments and the Raft log. The caller holds c.mu.
 func (c *Cache) evict(available int64) bool {
 	limit := min(c.config.Budget, c.used/2+available/2)
 	if c.used <= limit {

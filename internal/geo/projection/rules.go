@@ -15,13 +15,14 @@ type Rules struct {
 	strict bool
 	// spellings accepts further names of the datum of WGS 84.
 	spellings bool
-	// extrapolates means that a position outside the areas of all shifts of a datum is converted with the nearest shift.
+	// extrapolates means that a point that lies outside the area of use of every datum shift is converted with the
+	// nearest shift.
 	extrapolates bool
 }
 
-// Extrapolating returns the rules for answering requests. Like PROJ, they convert a position outside a datum's area of use
-// with reduced accuracy, instead of dropping it. Imports must not use these rules, because in an import such a position
-// indicates a wrong CRS.
+// Extrapolating returns the rules for answering requests. Like PROJ, these rules convert a point outside a datum's area
+// of use with reduced accuracy, instead of dropping it. Imports must not use them: in a source file, such a point
+// suggests that the CRS is wrong, and converting it would hide that mistake.
 func (r Rules) Extrapolating() Rules {
 	r.extrapolates = true
 	return r

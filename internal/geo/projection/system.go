@@ -145,8 +145,9 @@ func (s *System) fromWGS84(lon, lat float64) (x, y float64) {
 
 func wgs84() ellipsoid { return newEllipsoid(radius, 298.257223563) }
 
-// shiftAt returns the most accurate datum shift for a position, or nil if there is none that the rules allow. The areas of the
-// shifts are slightly enlarged if necessary, because data often extend beyond a border.
+// shiftAt returns the most accurate datum shift whose area of use contains the point. If there is none, it tries again
+// with slightly enlarged areas, because data often extend beyond a border. Finally it falls back to nearestShift, which
+// may return nil.
 func (s *System) shiftAt(lon, lat float64) *shift {
 	lon, lat = degrees(lon), degrees(lat)
 	for _, margin := range []float64{s.rules.tolerance(), borderMargin} {

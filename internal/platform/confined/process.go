@@ -81,8 +81,8 @@ func (p *Process) End() error {
 // State says how the process ended. It is nil before End has returned.
 func (p *Process) State() *os.ProcessState { return p.cmd.ProcessState }
 
-// Dismiss ends a process that has no job, and waits for its exit. It kills the process, because one that is still starting
-// or is stopped would not notice that its input was closed.
+// Dismiss kills an idle process, and waits for it to exit. Closing its input is not enough, because a process that is
+// still starting or is suspended would not notice that.
 func (p *Process) Dismiss() {
 	in, _, err := p.Pipes()
 	if err != nil {

@@ -119,8 +119,8 @@ func (b *Buffer) written(err error) (report func(uint64), lost uint64) {
 		b.countDrop()
 		return nil, 0
 	}
-	// Delay the report until the buffer is at most half full. In a full buffer, each report would displace a line, and
-	// so cause another report.
+	// Delay the report until the buffer is at most half full. The report is itself a log line, so in a full buffer it
+	// would push out another line, which would cause another report, and so on.
 	if b.onDrop == nil || b.size > bufferBytes/2 {
 		return nil, 0
 	}

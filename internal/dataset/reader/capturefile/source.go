@@ -27,8 +27,8 @@ type Definition struct {
 	Effects string `json:"effects,omitempty"`
 }
 
-// Changed reports whether later differs from d in a way that could change which rows a query of the table returns. A digest that
-// d lacks, because an earlier release did not record it, does not count as a change.
+// Changed reports whether later differs from d in a way that could change which rows a query of the table returns. If a
+// field of d is empty, as when an earlier release did not record it, that field is not compared.
 func (d Definition) Changed(later Definition) bool {
 	switch {
 	case d.Effects != "" && d.Effects != later.Effects:

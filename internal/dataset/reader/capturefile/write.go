@@ -30,10 +30,12 @@ type Request struct {
 	OmitStorageGeometry bool
 	// MaxIndexBytes is as in NewWriter.
 	MaxIndexBytes int64
-	// Known is the definition that an earlier read found. If its Catalog digest is still current, the driver reuses its SQL
-	// digest, and avoids the locks that printing the SQL needs.
+	// Known is the Definition that an earlier read of the table found. If Known.Catalog still matches the database, the
+	// driver reuses Known.SQL. It then need not ask the database for the SQL text of the views and policies, which takes
+	// locks.
 	Known Definition
-	// SkipLockedSQL tells the driver to leave Definition.SQL empty, instead of waiting for a lock to print the SQL.
+	// SkipLockedSQL tells the driver to leave Definition.SQL empty if it would have to wait for a lock to get the SQL
+	// text.
 	SkipLockedSQL bool
 }
 

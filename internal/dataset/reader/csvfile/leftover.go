@@ -6,7 +6,8 @@ import (
 	"github.com/honua-io/honua-gitops/internal/dataset/reader"
 )
 
-// skipRow records a row that does not become a feature, such as a note or a line above the header.
+// skipRow handles a row that does not become a feature, such as a note or a line above the header. It adds the row's text
+// to Input.Remainder, so that a review can compare that text too.
 func (t *table) skipRow(r row) {
 	name := "notes between the rows"
 	switch {
@@ -23,7 +24,8 @@ func (t *table) skipRow(r row) {
 	}
 }
 
-// leaveOutPosition records the raw cells of a row's position as leftovers of f, unless f's geometry represents them completely.
+// leaveOutPosition adds the original text of a row's coordinate or WKT cells to f.Leftovers, if the conversion to f's
+// geometry may have lost information, for example because the text could not be parsed.
 func (t *table) leaveOutPosition(f *reader.Feature, cells [][]byte) {
 	switch {
 	case t.lacksPosition(cells):

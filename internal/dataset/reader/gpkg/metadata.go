@@ -70,7 +70,8 @@ func readMetadata(ctx context.Context, db *sql.DB, table string, fileSize int64)
 		}
 		return targets
 	}
-	// Limit the number of rows by the size of the file, because a corrupt file can refer to the same page many times.
+	// Limit the number of rows by the size of the file. In a corrupt file, a B-tree can refer to the same page many
+	// times, so a small file could otherwise yield a huge number of rows.
 	statement := "SELECT " + strings.Join(selected, ", ") + " FROM " + stored.Quote(table) + " NOT INDEXED LIMIT ?"
 	rows, err := query(ctx, db, fields, statement, fileSize/4)
 	return columns, rows, err

@@ -7,8 +7,8 @@ import (
 	"github.com/honua-io/honua-gitops/internal/geo/rawjson"
 )
 
-// leaveOutRest records the members of element that featureOf did not put into f. isWholeFile means that element is the file's
-// top-level object, so its crs member was already used as the CRS of the file.
+// leaveOutRest adds to f.Leftovers the keys of the GeoJSON feature element that featureOf did not use, except bbox.
+// isWholeFile means that element is the file's top-level object, so its "crs" was already used as the CRS of the file.
 func leaveOutRest(f *reader.Feature, element []byte, isWholeFile bool) {
 	if element[0] != '{' {
 		f.LeaveOut("feature", element)
@@ -36,7 +36,8 @@ func leaveOutRest(f *reader.Feature, element []byte, isWholeFile bool) {
 	}
 }
 
-// leaveOutCollection adds the members of a FeatureCollection other than type, crs and features to the remainder.
+// leaveOutCollection records the keys of a FeatureCollection other than type, crs and features, with their values, in
+// d.remainder. They are not served, but a review compares them.
 func (d *document) leaveOutCollection() {
 	for key, value := range rawjson.Members(d.root) {
 		if name := string(key); name != "type" && name != "crs" && name != "features" {
@@ -52,8 +53,8 @@ func (d *document) hashSkipped(element []byte) {
 	d.skippedFeatures.Write(element)
 }
 
-// leaveOutSkipped adds a hash of the "features" member to the remainder, if that member was skipped because its object is not a
-// FeatureCollection.
+// leaveOutSkipped handles a top-level object that has a "features" array, but is not a FeatureCollection. The array is
+// then not served, so its hash is added to d.remainder, which lets a review see whether it changed.
 func (d *document) leaveOutSkipped() {
 	if d.skippedFeatures != nil {
 		d.remainder.AddToFile("features", reader.BinaryValue(d.skippedFeatures.Sum(nil)))

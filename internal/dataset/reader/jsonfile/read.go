@@ -96,8 +96,9 @@ type document struct {
 	sink    reader.Sink
 	buffer  []byte
 	marks   int // how often the file has crsMark
-	// remainder collects the parts of the file that are not served, and may be nil. skippedFeatures hashes the elements of a
-	// "features" member that is skipped, in case its object turns out not to be a FeatureCollection.
+	// remainder collects the parts of the file that are not served, and may be nil. skippedFeatures is the hash of a
+	// "features" array that the parser skipped. It is added to remainder if the file turns out not to be a
+	// FeatureCollection.
 	remainder       *remainder.Set
 	skippedFeatures hash.Hash
 

@@ -39,8 +39,8 @@ func explainRecords(file reader.File, err error, buffer []byte) error {
 	return err
 }
 
-// openRecords locates the records and their geometry in a file, and passes the schema to out. agreed has the choices that a
-// Survey made for all files of the layer. Whatever it leaves open is detected from this file.
+// openRecords locates the records and their geometry in a file, and passes the schema to out. agreed has the choices that
+// a Survey made for all files of the layer. Any choice that is missing from agreed is detected from this file.
 func openRecords(in reader.Input, out reader.Sink, buffer []byte, agreed *reading) (*recordReader, error) {
 	search := in
 	search.Records = cmp.Or(in.Records, agreed.path)
@@ -113,7 +113,8 @@ func newRecordReader(in reader.Input, chosen list, out reader.Sink) *recordReade
 	}
 }
 
-// begin chooses the members that hold the geometry, unless agreed names them, and passes the schema to the sink. agreed may be nil.
+// begin chooses the keys of a record that hold its geometry, unless agreed already names them, and passes the schema to
+// the sink. agreed may be nil.
 func (r *recordReader) begin(agreed *reading) (err error) {
 	agreed = cmp.Or(agreed, &reading{})
 	switch {
@@ -157,8 +158,8 @@ func (r *recordReader) read() error {
 	return r.finish()
 }
 
-// finish is called after the last record. It fails if no record had the geometry members, and warns of records that were
-// skipped or have no position.
+// finish is called after the last record. It fails if no record had the keys that should hold the geometry. It warns of
+// entries that were skipped, and of records without coordinates.
 func (r *recordReader) finish() error {
 	if r.count > 0 && r.withMembers == 0 {
 		return fmt.Errorf("no record has %s; %s; if the file has changed, run %s", r.at, r.sample.describe(), reader.UpdateCommand)
@@ -208,8 +209,9 @@ func (r *recordReader) keyedRecords(depth int) {
 	}
 }
 
-// leaveOutMember consumes the next value, and adds it to the remainder. It is called when the records are the members of an
-// object, and the member key cannot be a record because its value is not an object.
+// leaveOutMember skips an entry that cannot be a record, and adds it to r.remainder. It is for files whose records are
+// the values of an object, as in {"a": {…}, "b": {…}, "count": 2}. There, "count" is skipped, because its value is not an
+// object.
 func (r *recordReader) leaveOutMember(key []byte, depth int) {
 	r.leftOut++
 	if r.remainder == nil {
@@ -299,8 +301,8 @@ func (r *recordReader) readGeometry(value []byte) {
 	}
 }
 
-// leaveOutGeometry records value as a leftover if the feature's geometry may not represent all of it. value is the raw JSON of
-// the geometry member in record.
+// leaveOutGeometry adds value to the feature's Leftovers if converting it to a geometry may have lost information, such
+// as a height. value is the raw JSON of the geometry in record.
 func (r *recordReader) leaveOutGeometry(record, value []byte) {
 	isProperty := len(r.properties) == len(record) // true for a nested member, which stays in the properties
 	switch {

@@ -98,8 +98,8 @@ func findLists(in reader.Input, buffer []byte) (result found, err error) {
 	return result, nil
 }
 
-// outerRecord treats the top-level object, which was just read, as a list with a single record. It returns nil unless that
-// object has a geometry of its own, outside the lists that were found in it.
+// outerRecord returns the top-level object, which was just read, as a list with a single record. It returns nil unless
+// that object has a geometry of its own. Geometries inside the object's lists (f.found) do not count.
 func (f *listFinder) outerRecord() *list {
 	s := newSample(slices.Values([][]byte{f.out}), f.options)
 	s.locations = slices.DeleteFunc(s.locations, func(at location) bool {

@@ -61,7 +61,7 @@ type member struct {
 	coordinates, fractions, geometries, arrayPairs, textPairs int
 	// beyondPole counts the pairs whose first, and whose second number can be no latitude.
 	beyondPole [2]int
-	// files is set in a merged sample. It counts the files in which this member holds a position.
+	// files counts the files that have a coordinate or a geometry at this path. It is set only by sample.merge.
 	files int
 }
 
@@ -169,10 +169,11 @@ func (m *member) add(other *member) {
 	}
 }
 
-// mayHavePositions reports whether the sample has members that the options x and y, or wkt, could select as the geometry.
+// mayHavePositions reports whether the sampled records have values that look like coordinates or geometries, so that the
+// user could select them with the options x and y, or wkt.
 func (s *sample) mayHavePositions() bool {
-	// An object with more coordinate pairs than this is probably not a record, but a map from names to positions, such as {"a":
-	// [4.1, 52.3], "b": …}.
+	// An object in which more than maxPairMembers keys hold a coordinate pair is probably not a record. It is more likely
+	// a map from names to points, such as {"a": [4.1, 52.3], "b": [4.2, 52.4], "c": [4.3, 52.5]}.
 	const maxPairMembers = 2
 	coordinates, pairs := 0, 0
 	for _, m := range s.members {

@@ -12,14 +12,14 @@ import (
 	"github.com/honua-io/honua-gitops/internal/geo/rawjson"
 )
 
-// WholeFile is the records path that selects the top level of the file.
+// WholeFile is the value of the option records that selects the top level of the file, and not a list nested in it.
 const WholeFile = rootPath
 
 // Lists describes the lists in a JSON file that could hold its records.
 type Lists struct {
 	// Paths are the paths of the lists, sorted.
 	Paths []string
-	// MayBeRecord means that the object around the lists has a geometry of its own.
+	// MayBeRecord means that the top-level object has a geometry of its own, so the whole file could also be one record.
 	MayBeRecord bool
 }
 
@@ -42,8 +42,8 @@ type Outline struct {
 	decoded []byte
 }
 
-// NewOutline locates the lists named in paths, and adds the rest of the file to in.Remainder or to Unreadable. paths must not
-// contain WholeFile.
+// NewOutline locates the lists named in paths. Other lists of objects or arrays are reported in Unreadable, unless
+// in.Records is set. Everything else in the file is added to in.Remainder. paths must not contain WholeFile.
 func NewOutline(in reader.Input, paths []string) (*Outline, error) {
 	o := &Outline{offsets: map[string][]int64{}}
 	if isUTF16(in.File) {
@@ -139,8 +139,9 @@ func (w *outlineWalker) visit(path string, depth int) {
 	}
 }
 
-// leaveOut adds a value outside the requested lists to the remainder. If the value is itself a list of objects or arrays, it is
-// reported as an unreadable table instead, unless the user has set the records option.
+// leaveOut handles a value outside the requested lists, and normally adds it to w.remainder. A list of objects or arrays
+// may hold records that were not recognised, so it is reported in Outline.Unreadable instead, unless the user has chosen
+// a list with the option records.
 func (w *outlineWalker) leaveOut(path string, value []byte) {
 	isNestedList := bytes.HasPrefix(value, []byte("[{")) || bytes.HasPrefix(value, []byte("[["))
 	if w.options.Records != "" || !isNestedList {

@@ -9,17 +9,21 @@ import (
 	"github.com/honua-io/honua-gitops/internal/dataset/reader"
 )
 
-// Survey chooses one way to read all JSON files of a layer: which list holds the records, which members hold the geometry, and
-// the axis order of coordinate pairs. Detecting these per file would give inconsistent results. For example, a station that has
-// a list of entrances would be read as those entrances, and files east of 90° would get a different axis order from the rest.
+// Survey chooses one way to read all JSON files of a layer: which list holds the records, which keys hold the geometry,
+// and the axis order of coordinate pairs. Detecting these per file would give inconsistent results. For example, with one
+// file per station, a file that also lists the station's entrances would yield the entrances instead of the station. And
+// a number beyond ±90 can only be a longitude, so files that have one could get a different axis order from the rest.
+//
 // The zero value is ready for use.
 type Survey struct {
 	// pools has, by path, the merged samples of the lists that occur in every file added so far. It is nil before the first file.
 	pools map[string]*pool
-	// innerList is the path of a list with coordinates, in an object that could also be read as one record.
+	// innerList is set if some file can be read in two ways: as one record, or as a container for a list of records with
+	// coordinates. It is the path of that list.
 	innerList string
 
-	// agreed is set by the first call of Read. first describes how the first file with records was read.
+	// agreed has the choices for all files, and is set by the first call of Read. first is a phrase for warnings that
+	// says where the records and their geometry were found in the first file that had records.
 	agreed *reading
 	first  string
 	// firstPath is the path of the first file. hasWarned is set once a later file has been reported as read differently.
@@ -40,7 +44,7 @@ type reading struct {
 	path string
 	// isOuterRecord means that each file is read as a single record, although some files contain a list with coordinates.
 	isOuterRecord bool
-	// at names the members that hold the geometry. It is nil if the files have no such members in common, or if the options
+	// at names the keys that hold the geometry. It is nil if the files have no such keys in common, or if the options
 	// already name them.
 	at *location
 	// warnings explain ambiguous choices. They are reported once, with the first file.
@@ -76,7 +80,7 @@ func (s *Survey) Add(in reader.Input) {
 	s.pools = shared
 }
 
-// Options returns o, with the records path and the geometry members filled in if all files agree on them.
+// Options returns o, with Records and the geometry options (X and Y, or WKT) filled in if all files agree on them.
 func (s *Survey) Options(o reader.Options) reader.Options {
 	r := s.agree(o)
 	if r.path != "" {

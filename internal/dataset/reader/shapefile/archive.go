@@ -13,11 +13,12 @@ import (
 	"github.com/honua-io/honua-gitops/internal/dataset/reader/cell"
 )
 
-// archive is the directory of a ZIP archive. The names of its members are only compared, and never used as file system paths.
+// archive is the directory of a ZIP archive. The names of the files in it are only compared, and never used as file
+// system paths.
 type archive struct {
 	*zip.Reader
 
-	// byStem groups the members by their case-folded names without the extension.
+	// byStem groups the files in the archive by their case-folded names without the extension.
 	byStem map[string][]*zip.File
 }
 

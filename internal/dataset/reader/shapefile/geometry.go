@@ -150,8 +150,8 @@ func (c *converter) parse(shape []byte) (kind int64, err error) {
 	return kind, nil
 }
 
-// hasValues reports whether any of the float64 values in numbers is a real measure. Many programs fill the measures with the
-// Shapefile "no data" value instead.
+// hasValues reports whether numbers, the M values (measures) of a shape as little-endian float64s, has any actual value.
+// Many programs write M values that are all the Shapefile "no data" value.
 func hasValues(numbers []byte) bool {
 	for ; len(numbers) >= 8; numbers = numbers[8:] {
 		if math.Abs(math.Float64frombits(binary.LittleEndian.Uint64(numbers))) < 1e38 {
