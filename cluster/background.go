@@ -38,7 +38,8 @@ func (b *backgroundTasks) ended(name string) {
 	delete(b.running, name)
 }
 
-// wait blocks until all tasks have ended. It ignores their error, because the node has already received it through the context.
+// wait blocks until all tasks have ended. It ignores their error: the first error cancels the tasks' context, and the
+// node gets it from context.Cause.
 func (b *backgroundTasks) wait() { _ = b.group.Wait() }
 
 // unfinished returns the names of the tasks that still run, sorted.

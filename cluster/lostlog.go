@@ -23,7 +23,8 @@ import (
 // logRewriteNotice is how long status reports that the log was deleted and written again.
 const logRewriteNotice = 24 * time.Hour
 
-// openDisk opens the Raft log and the snapshots. If the data directory once had a log and has lost it, it writes the lost-log marker.
+// openDisk opens the Raft log and the snapshots. It writes the lost-log marker file if the data directory once had a log
+// and has none now.
 func openDisk(cfg Config, end func(error)) (*storage.Disk, error) {
 	disk, err := storage.Open(cfg.DataDirectory, cfg.Logger, end)
 	if err != nil {
@@ -60,8 +61,8 @@ func openDisk(cfg Config, end func(error)) (*storage.Disk, error) {
 // the log was not lost.
 func (n *Node) LostIncarnation() string { return n.lostIncarnation }
 
-// explainLostLog returns the message that says why no cluster is bootstrapped, if this node or a peer has lost its Raft log.
-// Otherwise it returns "".
+// explainLostLog returns "" unless this node or a peer has lost its Raft log. In that case, it returns a message that
+// tells the operator why no new cluster is bootstrapped.
 func (n *Node) explainLostLog(replies map[string]*pb.GetPeerStateResponse) string {
 	if !n.lostLog {
 		for _, id := range slices.Sorted(maps.Keys(replies)) {
@@ -103,7 +104,8 @@ func (n *Node) watchLogFile(ctx context.Context) error {
 	return nil
 }
 
-// Warnings returns what operators should know about this node's part in the cluster, each with its remedy.
+// Warnings returns messages for the operator, each with a remedy, if this node's LeaderTask is stuck or its Raft log was
+// recently deleted.
 func (n *Node) Warnings() (warnings []string) {
 	if n.taskStuck.Load() {
 		warnings = append(warnings, health.LoopStuck.With().String())

@@ -12,7 +12,8 @@ import (
 	"github.com/honua-io/honua-gitops/cluster/internal/storage"
 )
 
-// withoutPeers configures a single node that bootstraps a cluster at its first start, without needing the new-cluster marker file.
+// withoutPeers configures a single node that bootstraps a cluster at its first start. The operator does not have to
+// request that by creating the file "new-cluster".
 func withoutPeers(c *Config) {
 	c.BootstrapExpect = 1
 	c.Join = nil
@@ -56,8 +57,8 @@ func TestNodeThatLostItsLogFoundsNoCluster(t *testing.T) {
 	}
 }
 
-// The node whose name sorts first bootstraps the cluster. Once its data directory is wiped, it looks like a new node, so only its
-// peers can tell it that a Raft log was lost.
+// The node whose name sorts first is the one that bootstraps a cluster. With a wiped data directory, it cannot tell that
+// a cluster existed before. It learns that only from its peers, which report that they have lost their Raft logs.
 func TestWipedFounderWaitsForPeersThatLostTheirLogs(t *testing.T) {
 	bubble(t, func(l *lab) {
 		ms := l.three()

@@ -61,7 +61,7 @@ func fasterVoter(survey diskSurvey, own time.Duration) (successor voterDisk, fou
 	if write, found := survey.quorumWrite(own); !found || write > maxVoterWrite {
 		return voterDisk{}, false
 	}
-	// Skip impaired voters too: a slow leader is better than one that cannot deploy.
+	// A slow leader is better than one that cannot deploy, so an impaired voter is not chosen even if it is faster.
 	return survey.only(func(v voterDisk) bool {
 		return v.measured && !v.heldDown && !v.impaired && fasterBy*v.write < own
 	}).best()

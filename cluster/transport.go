@@ -17,10 +17,13 @@ import (
 const (
 	rpcTimeout  = 5 * time.Second
 	pooledConns = 3
-	// oneAtATime limits the RPCs in flight to a peer to one, which turns Raft's pipelining off. Safety depends on that
-	// (I3). transport.AppendEntries holds a follower's answer back until the leader's own copy of the entries is durable,
-	// but the pipeline bypasses that method. With pipelining, an entry could be acknowledged while it is on only one
-	// disk. The pipeline also hangs for ever if an answer is lost while the next request is sent
+	// oneAtATime limits the RPCs in flight to a peer to one, which turns Raft's pipelining off.
+	//
+	// Pipelining could lose an acknowledged entry (I3). Raft counts the leader's copy of an entry before that copy is
+	// durable, so transport.AppendEntries waits for the leader's disk before it passes a follower's answer to Raft. The
+	// pipeline bypasses that method, so an entry could be acknowledged while it is on only one disk.
+	//
+	// The pipeline also hangs for ever if an answer is lost while the next request is sent
 	// (https://github.com/hashicorp/raft/issues/612). Batching entries makes up for the lost throughput.
 	oneAtATime = 1
 	// awaitPeerPoll is how often a waiting replication checks whether its peer has answered.

@@ -13,15 +13,16 @@ import (
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
-// A leader that cannot do its job yields to another voter (I32). Whatever the cause, the former leader is then held down:
-// other leaders do not yield to it for a while. Without that, a fault that affects whichever node leads would pass the
-// leadership around for ever.
+// A leader that cannot do its job yields: it transfers the leadership to another voter (I32). The former leader is then
+// "held down" for a while, which means that other leaders do not yield to it. Without the hold-down, a fault that affects
+// whichever node leads would pass the leadership around for ever.
 
 const (
 	// A node that has yielded is held down for minHoldDown, and twice as long each further time, up to maxHoldDown.
 	minHoldDown = 30 * time.Second
 	maxHoldDown = 30 * time.Minute
-	// taskEndLimit is how long the leader task may keep running after its term has ended before it is considered stuck.
+	// taskEndLimit is how long Config.LeaderTask may take to return once its term has ended. After that, it counts as
+	// stuck.
 	taskEndLimit = 10 * time.Second
 )
 
@@ -45,7 +46,8 @@ func (n *Node) Yield(ctx context.Context, reason string, candidates []string) er
 	return n.yieldTo(ctx, lead.raft, successor, survey)
 }
 
-// yieldTo starts this node's hold-down period, and transfers the leadership to successor.
+// yieldTo transfers the leadership to successor. It also starts this node's holdDown, so that the leadership does not
+// come straight back.
 func (n *Node) yieldTo(ctx context.Context, r *raft.Raft, successor voterDisk, survey diskSurvey) error {
 	ctx, cancel := context.WithTimeout(ctx, n.stallLimit())
 	defer cancel()
@@ -62,9 +64,9 @@ func (n *Node) impaired() bool {
 	return n.taskStuck.Load() || (n.cfg.Impaired != nil && n.cfg.Impaired())
 }
 
-// awaitTaskEnd waits until the leader task that was started for the past term t has returned. While that task is stuck,
-// this node cannot start the task of a new term, and would block the cluster as its leader. So if the node wins an
-// election in the meantime, awaitTaskEnd hands the leadership over.
+// awaitTaskEnd waits for the LeaderTask of t, a term that has ended, to return. Until it returns, this node cannot start
+// the task for a new term, and so cannot work as leader. If the task is stuck and the node wins another election,
+// awaitTaskEnd therefore hands the leadership over.
 func (n *Node) awaitTaskEnd(ctx context.Context, r *raft.Raft, t *tenure) {
 	defer n.taskStuck.Store(false)
 	timer := time.NewTimer(taskEndLimit)
@@ -89,9 +91,9 @@ func (n *Node) awaitTaskEnd(ctx context.Context, r *raft.Raft, t *tenure) {
 }
 
 // passOn transfers the leadership away from this node, whose stuck task keeps it from doing any of a leader's work.
-// Almost any successor is better, so unlike Yield, passOn accepts a voter that recently yielded (heldDown). It skips only
-// voters that are both heldDown and impaired, because their own task may be stuck too. If no voter is left, this node
-// stays the leader.
+// Almost any successor is better, so unlike Yield, passOn accepts a voter that recently yielded (heldDown). The exception
+// is a voter that also reports that it cannot deploy (impaired): it may have yielded because its own task is stuck, and
+// would hand the leadership straight back. If no voter is left, this node stays the leader.
 func (n *Node) passOn(ctx context.Context, r *raft.Raft) {
 	survey := n.surveyDisks(ctx, r, nil)
 	successor, found := survey.only(func(v voterDisk) bool { return !v.impaired || !v.heldDown }).best()

@@ -63,8 +63,8 @@ func TestYieldsShareAGrowingPause(t *testing.T) {
 		if count := handoversIn(25 * time.Second); count != 2 {
 			l.t.Errorf("%d handovers before the first pause has ended, want 2", count)
 		}
-		// After yielding, a node is not chosen as a successor for 30, then 60, then 120 seconds. Without that doubling, each node
-		// would yield eight times in four minutes.
+		// After yielding, a node is not chosen as a successor for 30, then 60, then 120 seconds. With a constant 30
+		// seconds, each of the three nodes would yield eight times in four minutes, which makes about 24 handovers.
 		if count := handoversIn(4 * time.Minute); count < 3 || count > 9 {
 			l.t.Errorf("%d handovers in the next four minutes, want 3 to 9", count)
 		}

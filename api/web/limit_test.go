@@ -13,7 +13,8 @@ import (
 	"github.com/honua-io/honua-gitops/test/wait"
 )
 
-// fileListener counts the bytes that reach its connections' ReadFrom method directly from an *os.File, as sendfile requires.
+// fileListener counts the bytes that its connections' ReadFrom method reads directly from an *os.File. Only those bytes
+// can be sent with sendfile.
 type fileListener struct {
 	net.Listener
 

@@ -11,12 +11,13 @@ import (
 	"github.com/honua-io/honua-gitops/internal/platform/durable"
 )
 
-// lostLogMarker is the name of the file that records the loss of the Raft log. The file stays when the data directory
-// gets a new incarnation (identity). The loss is not recorded in the incarnation's own file, because earlier releases
-// treat an unknown field there as corruption.
+// lostLogMarker is the name of the file that records the loss of the Raft log. After such a loss the data directory gets
+// a new incarnation (its unique id), but this file stays. It is a separate file, and not a field of Directory, because
+// earlier releases treat an unknown field in the stored Directory as corruption.
 const lostLogMarker = "lost-log"
 
-// MarkLogLost records that the given incarnation once had a Raft log and has lost it.
+// MarkLogLost writes the lost-log marker into directory. incarnation is the id that the data directory had when it lost
+// its Raft log.
 func MarkLogLost(directory, incarnation string) error {
 	if err := durable.WriteFile(filepath.Join(directory, lostLogMarker), []byte(incarnation)); err != nil {
 		return fmt.Errorf("%w: %w", failure.ErrDataDirectory, err)

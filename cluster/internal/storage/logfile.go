@@ -27,7 +27,7 @@ type logFile struct {
 	// mu is locked while the file is replaced.
 	mu    sync.RWMutex
 	store *raftboltdb.BoltStore
-	// opened identifies the file that store has open, so that inPlace can detect a replacement.
+	// opened identifies the file that the BoltStore has open, so that inPlace can detect another file at the same path.
 	opened fs.FileInfo
 }
 

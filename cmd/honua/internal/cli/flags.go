@@ -120,6 +120,7 @@ func (w *WriteFlags) RegisterApproval(flags *pflag.FlagSet, overrideEffect strin
 	w.RegisterWait(flags)
 }
 
-// ID returns the request id that the user passed to repeat a change, or "" for a new change. It leaves generating a new
-// id to the API client, which then knows that no earlier call can have used that id.
+// ID returns the request id that the user passed to retry an earlier command, or "" if there is none. For "", the API
+// client generates the id itself. The client then knows that the request is not a retry, so no earlier run can have
+// executed it.
 func (w *WriteFlags) ID() string { return w.RequestID }

@@ -9,14 +9,15 @@ import (
 // ErrSettled ends a watch when the expected state is reached.
 var ErrSettled = errors.New("settled")
 
-// WatchError converts the error that ended a watch to the error that the command returns, which decides its exit code.
-// state describes how far the watched work, such as a deployment, had got. After an interrupt or a timeout, the message
-// quotes state and says that the work continues.
+// WatchError returns the error, and so the exit code, of a command that was watching the progress of some work, such as a
+// deployment. err is why the watching ended, and state describes how far the work had got. After an interrupt or a
+// timeout, the message quotes state and says that the work continues.
 func WatchError(ctx context.Context, s *Session, err error, state string) error {
 	return WaitError(ctx, s, err, state+", and it continues")
 }
 
-// WaitError is like WatchError, but does not say that the work continues, because none may be in progress.
+// WaitError is like WatchError, but does not say that the work continues. It is for commands that wait for work that
+// might not have started.
 func WaitError(ctx context.Context, s *Session, err error, state string) error {
 	switch {
 	case err == nil, errors.Is(err, ErrSettled):

@@ -73,9 +73,10 @@ func (c *comparison) readAlike(ctx context.Context) {
 	}
 }
 
-// pairOrderInFolder helps with a small file whose coordinates are in an array, such as "location": [52.1, 4.3]. Such a
-// file has too few points to tell whether the longitude comes first. The result is own, with x and y in the order that
-// the other files in the folder use. It is the zero value for any other file, or if the folder gives no answer.
+// pairOrderInFolder finds the axis order for a small file whose coordinates are in an array, such as
+// "location": [52.1, 4.3]. Such a file has too few points to tell whether the longitude comes first. The argument own is
+// the geometrySource detected for the file alone. The result has the same x and y, in the order that the other files in
+// the folder use. It is the zero value for any other kind of file, or if the folder gives no answer.
 func (c *comparison) pairOrderInFolder(ctx context.Context, own geometrySource) geometrySource {
 	isSmall := max(c.before.count(), c.after.count()) <= maxSmallFeatures
 	if !isSmall || c.hasSeveral || own.pairMember() == "" || c.options.X != "" {
@@ -112,7 +113,8 @@ func (c *comparison) readBothFrom(ctx context.Context, source geometrySource) bo
 	return fits
 }
 
-// rereadFrom reads the same table again, with its geometry taken from source, and returns it as a new side. The caller closes it.
+// rereadFrom reads the table of s again, with its geometry taken from source. It leaves s unchanged, and the caller
+// closes the result.
 func (s *side) rereadFrom(ctx context.Context, source geometrySource) *side {
 	options := s.options
 	options.X = source.x
@@ -132,5 +134,5 @@ func (s *side) countLocated() (count int) {
 	return count
 }
 
-// isJSON reports whether a version is read as JSON records.
+// isJSON reports whether the file exists and is read as plain JSON records, as opposed to GeoJSON or another format.
 func (s *staged) isJSON(o Options) bool { return s.exists() && s.format(o) == fileformat.JSON }

@@ -9,10 +9,11 @@ import (
 	"github.com/honua-io/honua-gitops/reconciler/registry/compare"
 )
 
-// maxColumnValues limits File.ColumnValues.
+// maxColumnValues is the maximum number of entries in File.ColumnValues.
 const maxColumnValues = 10
 
-// ColumnValues describes the values of a column that is added or removed. These values do not make a feature count as changed.
+// ColumnValues describes the values of a column that is added or removed. A feature is not reported as changed merely
+// because it gains or loses such a value.
 type ColumnValues struct {
 	// Change is "added" or "removed".
 	Change string `json:"change"`
@@ -22,7 +23,8 @@ type ColumnValues struct {
 	First    json.RawMessage `json:"first"`
 }
 
-// columnValues describes the values in up to maxColumnValues of columns. It omits columns that have only null values.
+// columnValues describes the values in the given columns. It looks at no more than maxColumnValues columns, and omits
+// those that have only null values.
 func (s *side) columnValues(change string, columns []string) []ColumnValues {
 	if len(columns) == 0 {
 		return nil

@@ -80,14 +80,15 @@ type run struct {
 	selection *Selection
 	report    *Report
 	options   Options
-	// seed is the hash seed of every remainder.Set in this run. A Set stores hashes of values, so two Sets can be
-	// compared only if they use the same seed.
+	// seed is shared by every remainder.Set in this run. A Set stores hashes of the file content that was not imported as
+	// features, so two Sets can be compared only if they use the same seed.
 	seed maphash.Seed
 	// alone means that there is only one pair, for which the options are certainly meant.
 	alone bool
 
 	visit Visitor
-	// fatal ends the comparison. It is an error from visit, or a local failure such as being unable to create a workspace.
+	// fatal is an error that aborts the whole run, not just one file's comparison. It comes from the visit callback or
+	// from a local failure, such as being unable to create a temporary directory.
 	fatal error
 	// remaining counts the pairs and tables after the current one.
 	remaining int
@@ -177,7 +178,8 @@ func (r *run) comparePair(ctx context.Context, p pair) error {
 	return nil
 }
 
-// reportRest reports the file's changes that belong to no feature, such as its metadata, under the first table that was compared.
+// reportRest reports the file's changes that belong to no feature, such as changes to its metadata. The report has one
+// entry per table, so reportRest adds them to the entry of the first table that could be compared.
 func (c *comparison) reportRest(old, next *staged, tables []*File) {
 	at := slices.IndexFunc(tables, func(f *File) bool { return f.Error == "" && f.Unreadable == "" })
 	if at < 0 || !old.exists() || !next.exists() || len(c.options.Columns) > 0 {

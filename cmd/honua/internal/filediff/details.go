@@ -12,7 +12,7 @@ import (
 	"github.com/honua-io/honua-gitops/reconciler/registry/compare"
 )
 
-// This file formats the changed values of a file as human-readable lines.
+// This file formats the lines below a file's summary in human-readable output, which show the values that changed.
 
 // Unless an output is wide, it shows this many values of a feature, and this many characters of each.
 const (
@@ -25,7 +25,7 @@ type detail struct {
 	label, name, text string
 }
 
-// details returns the lines for the columns, the other changes and the features, in that order.
+// details returns the lines for f.ColumnValues, f.AlsoChanged and f.Features, in that order.
 func (f *File) details(wide bool) (lines []detail) {
 	for _, v := range f.ColumnValues {
 		text := valueText(v.First, wide) + andMore(v.Features-1, "more value", "more values")

@@ -11,7 +11,7 @@ import (
 	"github.com/honua-io/honua-gitops/internal/syntax/lazyregexp"
 )
 
-// This file recognizes the changes outside the features that are ignored because every export makes them: bounding boxes,
+// This file recognizes the changes that are not reported because every export makes them: changes to bounding boxes,
 // feature counts and export times. When in doubt, a change is reported.
 
 // isBoundingBox reports whether d is a change of a JSON "bbox" value, which is derived from the features.
@@ -44,7 +44,8 @@ func (r *fileRemainder) isFeatureCount(d remainder.Difference) bool {
 }
 
 var (
-	// exportWord matches a name or a sentence that says when a file was written.
+	// exportWord matches the words that mark a timestamp as the time of the export, as in the key "generatedAt" or the
+	// text "Exported on 2024-05-01".
 	exportWord = lazyregexp.New(`(?i)generat|export|updat|modif|creat|fetch|retriev|download|scrap|refresh|timestamp`)
 	// writtenTime matches dates with an optional time of day, and times of day alone.
 	writtenTime = lazyregexp.New(`(?i)(\d{4}[-/]\d\d[-/]\d\d|\d\d?[./]\d\d?[./]\d{4}|(\b[a-z]{3}, )?\d\d? ` + monthName + ` \d{4}|` +
@@ -58,9 +59,9 @@ const (
 	timeOfDay = `\d\d?:\d\d(:\d\d(\.\d+)?)?( ?[ap]m)?(Z|[+-]\d\d:?\d\d)?`
 )
 
-// isExportTime reports whether d only changes a timestamp that says when the file was written. The value's name or text
-// must contain a word such as "generated" or "updated" (see exportWord). A change of any other date, such as an opening
-// date, is still reported.
+// isExportTime reports whether d only changes a timestamp that says when the file was written. A word such as "generated"
+// or "updated" (see exportWord) must occur in d's name or in the value itself. A change of any other date, such as an
+// opening date, is still reported.
 func isExportTime(d remainder.Difference) bool {
 	return slices.EqualFunc(d.Before, d.After, func(before, after remainder.Part) bool {
 		was, is := rawjson.Plain(before.Value), rawjson.Plain(after.Value)

@@ -10,8 +10,8 @@ import (
 	"github.com/honua-io/honua-gitops/internal/syntax/quantity"
 )
 
-// Folder is the result for a group of files in one folder that are judged together: either small files with the same structure,
-// or files that cannot be read.
+// Folder is the combined result for a group of files in one folder. The group consists either of small files with the
+// same structure, which are checked as if they were one layer, or of files that cannot be read.
 type Folder struct {
 	// Path is a pattern such as stops/*.json.
 	Path string `json:"path"`
@@ -112,7 +112,7 @@ func largestChanges(files []*File) (features []Feature, unlisted int) {
 	return features, unlisted
 }
 
-// mergeWarnings returns each warning once, with the files that have it.
+// mergeWarnings returns the distinct warnings of files. Each is prefixed with the names of the files that it applies to.
 func mergeWarnings(files []*File) (warnings []string) {
 	const maxWarnings, maxNames = 10, 3
 	names := map[string][]string{}
@@ -146,8 +146,8 @@ func (f *Folder) asFile() *File {
 	return &entry
 }
 
-// mergeSigns merges the signs of a broken export that differ only in their Rows field. The Rows of a merged sign list the
-// rows of the originals.
+// mergeSigns merges the signs of a broken export that differ only in Rows, the text that says where the problem is, such
+// as "in a.json". A merged sign's Rows lists the first few of those texts.
 func mergeSigns(signs []datachange.Sign) (merged []datachange.Sign) {
 	const maxRows = 3
 	rows := map[datachange.Sign][]string{}

@@ -11,7 +11,8 @@ import (
 	"github.com/honua-io/honua-gitops/internal/format"
 )
 
-// This file finds the lists of records in the versions of a JSON file.
+// This file finds the arrays in a JSON file whose objects (records) are read as features. Each such list of records is
+// compared as a separate table.
 
 // recordOptions converts o to the options for parsing a JSON file as a list of records.
 func (o Options) recordOptions() reader.Options {
@@ -31,7 +32,8 @@ func (s *staged) lists(o Options) (lists jsonfile.Lists) {
 	return lists
 }
 
-// listRecords returns one table for each list of records in the old and the new version of a JSON file.
+// listRecords finds the lists of records in the old and the new version of a JSON file. It returns each list as a table
+// whose name is the list's JSON path.
 func (c *comparison) listRecords(ctx context.Context, old, next *staged) (oldTables, newTables []reader.Table) {
 	oldLists, newLists := old.lists(c.options), next.lists(c.options)
 	if c.isOneRecord(ctx, oldLists, newLists) {
@@ -63,8 +65,9 @@ func (c *comparison) isOneRecord(ctx context.Context, versions ...jsonfile.Lists
 }
 
 // outline returns a table for each list of records in a JSON file, and stores everything outside those lists in s.rest.
-// own has the JSON paths of the lists in this version, and others has those of the other version. The paths in others are
-// kept out of s.rest too: this version may have an empty list there, which is not detected as a list of records.
+// The argument own holds the JSON paths of the lists found in this version of the file, and others holds the paths found
+// in the version that it is compared with. The content at the paths in others is not stored in s.rest either, because it
+// may be the same list, which was not detected here only because it is empty.
 func (s *staged) outline(o Options, own, others []string) (tables []reader.Table) {
 	for _, path := range own {
 		tables = append(tables, reader.Table{Name: path})
@@ -88,7 +91,8 @@ func (s *staged) outline(o Options, own, others []string) (tables []reader.Table
 	return tables
 }
 
-// withoutAncestors returns paths without those that are an ancestor of a path in others, as "a" is of "a.b".
+// withoutAncestors returns a copy of paths, omitting each path that is an ancestor of one in others. For example, it
+// omits "a" if others contains "a.b".
 func withoutAncestors(paths, others []string) []string {
 	ancestors := map[string]bool{jsonfile.WholeFile: true}
 	for _, path := range others {
@@ -99,8 +103,9 @@ func withoutAncestors(paths, others []string) []string {
 	return slices.DeleteFunc(slices.Clone(paths), func(path string) bool { return ancestors[path] })
 }
 
-// folderOptions returns the reader options that fit the small JSON files with the same folder and extension as name. They are
-// detected as if those files formed one layer.
+// folderOptions detects where the records and their geometry are in the small JSON files that have the same folder and
+// extension as name. It examines those files together, as if they formed one layer, and returns the options for reading
+// them.
 func (r *run) folderOptions(ctx context.Context, name string) reader.Options {
 	const maxFiles = 200
 	pattern := patternOf(name)

@@ -90,8 +90,8 @@ func (c *comparison) compareLeftovers(review *compare.Review) []OtherChange {
 	return changes.list
 }
 
-// diffCoordinates compares the measures (M values) of two geometries whose x, y and z coordinates are equal. A GeoJSON
-// position can have more than three numbers, and the regular comparison of features ignores the extra ones.
+// diffCoordinates compares the measures (M values) of two geometries whose x, y and z coordinates are equal. The measures
+// are the numbers after the third in a GeoJSON position, which the regular comparison of features ignores.
 func diffCoordinates(seed maphash.Seed, before, after []byte) []remainder.Difference {
 	partsOf := func(geometry []byte) []remainder.Part {
 		set := remainder.NewSet(seed)
@@ -130,7 +130,7 @@ func furtherNumbers(geometry []byte) (array []byte) {
 // fileRemainder collects, for the old and the new version of a file, the content that belongs to no feature.
 type fileRemainder struct {
 	before, after []remainder.Part
-	// counts holds the feature counts of each table, and total is their sum over all tables.
+	// counts is the set of the feature counts of the file's tables, and total is the sum over all tables.
 	counts map[featureCounts]bool
 	total  featureCounts
 }

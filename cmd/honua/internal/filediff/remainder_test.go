@@ -28,8 +28,8 @@ type slot struct {
 	isExempt  bool
 }
 
-// fill returns the template's text, and all its slots. The slot with the index changed gets its new value, and the others their
-// old one. Pass -1 to change no slot.
+// fill returns the template's text with its slots filled in, and the list of all slots. The argument changed is the index
+// of the one slot that gets its new value; the others get their old value. Pass -1 to change no slot.
 func (t template) fill(changed int) (text string, slots []slot) {
 	var out strings.Builder
 	for rest := t.text; ; {
@@ -51,7 +51,8 @@ func (t template) fill(changed int) (text string, slots []slot) {
 }
 
 // oddTemplates returns file templates with a slot ({{old|new}}) in each part of a file that the parser imports as neither
-// geometry nor property, such as foreign members. The features in ordinary come before the unusual ones.
+// geometry nor property, such as GeoJSON foreign members. The argument ordinary supplies normal point features, which
+// precede the unusual ones.
 func oddTemplates(ordinary []place) []template {
 	const ring = "[[4.1,52.1],[4.2,52.1],[4.2,52.2],[4.1,52.1]]"
 	feature := func(name, geometry, more string) string {

@@ -19,7 +19,7 @@ type Report struct {
 	// OtherFiles counts the changed files in which no features are recognized, and NotExamined lists their paths.
 	OtherFiles  int      `json:"otherFiles"`
 	NotExamined []string `json:"notExamined,omitempty"`
-	// Folders has one result for each group of files that are judged together.
+	// Folders has one combined result for each group of small or unreadable files that share a folder.
 	Folders []*Folder `json:"folders,omitempty"`
 
 	// onlyFile is the name of the changed file if there is just one.
@@ -71,7 +71,8 @@ type File struct {
 	// Table is set if the file has several tables, or lists of records.
 	Table  string `json:"table,omitempty"`
 	Status string `json:"status"`
-	// Differs is false if only the formatting, the order or the time of the export changes, or if there is an Error.
+	// Differs means that the content changed. Changes to the formatting, the order or the time of the export do not
+	// count. It is false if Error is set.
 	Differs bool   `json:"differs"`
 	Summary string `json:"summary,omitempty"`
 	// Data is as in a plan.
@@ -95,14 +96,15 @@ type File struct {
 	Error      string `json:"error,omitempty"`
 	Unreadable string `json:"unreadable,omitempty"`
 
-	// Summary is built from change, sizes and counters. counters are the columns that hold row numbers.
+	// Summary is built from the next three fields. counters names the columns that merely number the rows, such as fid.
 	change   datachange.Summary
 	sizes    geometrySizes
 	counters []string
-	// readingSigns are the entries of Data.Signs that were raised because the two versions had to be read differently,
-	// for example with swapped axes. They are kept separately because comparing the features would not find them again.
+	// readingSigns are the signs of a broken export that were found while reading the two versions, such as swapped axes.
+	// They are also in Data.Signs. judgeGroup replaces most of a small file's signs by comparing the features again, and
+	// must keep these, because that comparison cannot find them.
 	readingSigns []datachange.Sign
-	// folder is set for an entry that stands for several files.
+	// folder is set if this File is not a real file, but the summary of a Folder.
 	folder *Folder
 	// unlisted counts the changed features that are not among Features.
 	unlisted int
@@ -220,7 +222,8 @@ func (r *Report) forPeople() (files []*File) {
 	return files
 }
 
-// changedTables returns r.Files with the unchanged tables of each file merged into one entry.
+// changedTables returns r.Files with fewer entries: all unchanged tables of one file, such as a GeoPackage, share a
+// single entry that lists their names.
 func (r *Report) changedTables() (files []*File) {
 	const maxNames = 20
 	unchanged := map[string][]string{}

@@ -16,8 +16,8 @@ func patternOf(name string) string {
 	return path.Join(path.Dir(name), "*"+fileformat.Extension(name))
 }
 
-// filesBeside returns the files that match patternOf(name), whether they changed or not. For a changed file it returns the old
-// version, if there is one. Outside a Git repository it returns nil.
+// filesBeside returns the files that match patternOf(name), whether they changed or not. Each changed file among them is
+// represented by its old version, or by its new version if the file was added. Outside a Git repository it returns nil.
 func (r *run) filesBeside(name string) []version {
 	if r.selection.unchanged == nil {
 		return nil
@@ -37,8 +37,9 @@ func (r *run) filesBeside(name string) []version {
 	return append(r.selection.unchanged(name), r.changedByPattern[patternOf(name)]...)
 }
 
-// sampleFiles yields up to limit files, spread evenly over versions. Each is valid until the iteration ends. It silently
-// skips files that cannot be copied into a workspace, because the sample is only context and not under review.
+// sampleFiles yields temporary copies of up to limit files, picked at even intervals from the list versions. The copies
+// are deleted when the iteration ends. It silently skips files that cannot be copied, because the sample is only context
+// and not under review.
 func (r *run) sampleFiles(ctx context.Context, versions []version, limit int) iter.Seq[*staged] {
 	return func(yield func(*staged) bool) {
 		if len(versions) == 0 {
@@ -65,8 +66,8 @@ func (r *run) sampleFiles(ctx context.Context, versions []version, limit int) it
 	}
 }
 
-// readAlone reads a file that is not being compared, with the options that were detected for its folder, if any. The
-// caller must call release.
+// readAlone reads a file that is not being compared. For a JSON file, it first tries the options that folderOptions has
+// detected for the file's folder, if any. The caller must call release.
 func (r *run) readAlone(ctx context.Context, file *staged) (s *side, release func()) {
 	s = &side{staged: file, indexes: file.workspace.newCache(file.size())}
 	if inFolder, found := r.optionsByPattern[patternOf(file.files[0].Path)]; found && file.isJSON(r.options) {

@@ -31,8 +31,8 @@ type side struct {
 	// index is nil if the table does not exist, or if err says why it cannot be read.
 	index *index.Index
 	err   error
-	// remainder is the table's content that was not imported into index, such as nonstandard GeoJSON keys or notes above
-	// a CSV header.
+	// remainder is the part of the table that did not become a geometry or a property, such as nonstandard GeoJSON keys
+	// or notes above a CSV header.
 	remainder *remainder.Set
 	// lacksCRS means that err is about coordinates that fit no known CRS.
 	lacksCRS bool
@@ -90,7 +90,7 @@ func (s *side) open(ctx context.Context, spec dataset.Spec) {
 	}
 }
 
-// count returns the number of features, which is 0 for a side that was not read.
+// count returns the number of features, or 0 if the table does not exist or could not be read.
 func (s *side) count() int {
 	if s.index == nil {
 		return 0

@@ -51,7 +51,8 @@ func (r *Report) accept(codes []string) {
 	}
 }
 
-// HasSigns reports whether any file shows a sign of a broken export that is neither expected nor a warning.
+// HasSigns reports whether any file shows a sign of a broken export. It ignores the signs that the user accepted with
+// --expect, and signs of contact details in a column, which are only warnings.
 func (r *Report) HasSigns() bool {
 	return slices.ContainsFunc(r.allSigns(), func(sign *datachange.Sign) bool { return isRaised(*sign) })
 }

@@ -121,8 +121,8 @@ func (f *File) listFeatures(review *compare.Review) {
 	f.unlisted = total - len(f.Features)
 }
 
-// summarize sets f.Summary. The text is like a plan's summary, but distinguishes more kinds of geometry changes, and avoids
-// wording that only makes sense for a server.
+// summarize sets f.Summary. The text is like the summary in a deployment's plan, but distinguishes more kinds of geometry
+// changes, and does not assume that the file is served as a layer.
 func (f *File) summarize() {
 	const maxNames = 10
 	change := f.change

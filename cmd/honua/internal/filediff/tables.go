@@ -188,8 +188,9 @@ func (c *comparison) listTables(ctx context.Context, old, next *staged) ([]table
 	return matchTables(oldNames, newNames), nil
 }
 
-// describe records in s.rest what a GeoPackage or an archive contains apart from its tables, such as metadata. own are the
-// tables of this version, and others those of the other version.
+// describe records in s.rest what a GeoPackage or an archive contains apart from its tables, such as metadata. The
+// argument own lists the tables in this version of the file, and others lists the tables in the version that it is
+// compared with.
 func (s *staged) describe(ctx context.Context, o Options, own, others []reader.Table) error {
 	if len(own) == 0 || len(others) == 0 {
 		return nil
@@ -211,8 +212,8 @@ func (s *staged) describe(ctx context.Context, o Options, own, others []reader.T
 	return nil
 }
 
-// renaming returns a change if the file's only table was renamed, and otherwise nil. Renaming the Shapefile in an archive is not
-// reported, because it is an ordinary file rename.
+// renaming returns an OtherChange with the old and the new name if the file's only table was renamed, and otherwise nil.
+// Renaming the Shapefile in an archive is not reported, because it is an ordinary file rename.
 func (c *comparison) renaming(table tablePair) []OtherChange {
 	kind := c.after.source.Type
 	isRenamed := table.hasOld && table.hasNext && table.old != table.next && kind == c.before.source.Type

@@ -13,7 +13,7 @@ import (
 
 const noFiles = "No GeoJSON, JSON, CSV, Shapefile or GeoPackage features change."
 
-// maxUncompared limits the names in the list of what was not compared.
+// maxUncompared is the maximum number of names shown after "Not compared:".
 const maxUncompared = 50
 
 // WriteText writes the report for a terminal. It names what was not compared, and leaves the reasons to Errors and Notices.

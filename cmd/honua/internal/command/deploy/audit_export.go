@@ -108,8 +108,8 @@ func listAudit(ctx context.Context, s *cli.Session, request *pb.ListAuditRecords
 
 // retainedAudit returns the sequence numbers of the oldest and the newest audit record that the cluster retains.
 func retainedAudit(ctx context.Context, s *cli.Session, consistency pb.Consistency) (first, last uint64, err error) {
-	// VerifyAuditChain reads the answering node's local state, which may be stale. So first get the newest record from
-	// ListAuditRecords, which honours the requested consistency.
+	// VerifyAuditChain reads the answering node's local state, so it may miss the newest records. ListAuditRecords
+	// honours the requested consistency, so ask it for the newest record too, and take the higher sequence number.
 	newest, err := listAudit(ctx, s, &pb.ListAuditRecordsRequest{PageSize: 1, Consistency: consistency})
 	if err != nil {
 		return 0, 0, err

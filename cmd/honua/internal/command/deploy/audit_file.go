@@ -17,8 +17,9 @@ import (
 
 const keepAndStartAnew = "keep the file, and start a new one"
 
-// appendAudit appends to the archive at path the audit records that follow its last record. It writes only records that continue
-// the file's hash chain, so either the file has no gaps or the command fails.
+// appendAudit brings the export file at path up to date, by appending the audit records that are newer than the file's
+// last record. It writes only records that continue the file's hash chain, so either the file has no gaps or the command
+// fails.
 func appendAudit(ctx context.Context, s *cli.Session, path string, consistency pb.Consistency) (err error) {
 	file, err := os.OpenFile(path, os.O_RDWR|os.O_CREATE, 0o600)
 	if err != nil {
@@ -50,7 +51,8 @@ func appendAudit(ctx context.Context, s *cli.Session, path string, consistency p
 	return nil
 }
 
-// writeAuditAfter writes the records that follow known, which is the file's last record. known.Sequence is 0 for a new file.
+// writeAuditAfter writes to out the audit records that are newer than known, the last record of the export file that is
+// being continued. known.Sequence is 0 for a new file.
 func writeAuditAfter(ctx context.Context, s *cli.Session, out io.Writer, known auditlog.Record, consistency pb.Consistency) error {
 	first, last, err := retainedAudit(ctx, s, consistency)
 	if err != nil {
@@ -67,8 +69,8 @@ func writeAuditAfter(ctx context.Context, s *cli.Session, out io.Writer, known a
 	case known.Sequence+1 < first:
 		return fmt.Errorf("the records %d to %d are not kept any more: %s", known.Sequence+1, first-1, keepAndStartAnew)
 	default:
-		// Start at the file's last record, if the cluster still retains it, to check that its hash matches the cluster's.
-		// A newer record would also reveal a mismatch, by breaking the hash chain, but there may be no newer record.
+		// Fetch the file's last record again, if the cluster still retains it, and compare the hashes. This detects a
+		// file from a different audit log even when there are no newer records whose hash chain could be checked.
 		request.AfterSequence = max(known.Sequence, first) - 1
 	}
 	listed := uint64(0)

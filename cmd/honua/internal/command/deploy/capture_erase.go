@@ -42,7 +42,8 @@ type erasureView struct {
 	StillServed []*view.Capture `json:"stillServed"`
 	// OtherEnvironments have a layer of the same id that the erasure does not cover.
 	OtherEnvironments []string `json:"otherEnvironments"`
-	// NotCovered are the other captured tables of the same database.
+	// NotCovered are the captured tables that are in the same database as Tables, but whose captures are not erased. They
+	// may contain copies of the deleted rows.
 	NotCovered []erasedTable `json:"notCovered"`
 
 	warnings []string
@@ -53,7 +54,8 @@ type erasedTable struct {
 	Environment string `json:"environment"`
 	Table       string `json:"table"`
 	Message     string `json:"message"`
-	// AwaitsRefresh means that the table is, or reads from, a materialized view whose rows have not changed since the erasure.
+	// AwaitsRefresh means that the table is, or reads from, a materialized view whose rows have not changed since
+	// `capture erase` was run. The view may therefore still contain the deleted rows.
 	AwaitsRefresh bool `json:"awaitsRefresh,omitempty"`
 }
 
@@ -178,7 +180,8 @@ func (v *erasureView) follow(ctx context.Context, s *cli.Session, erasure *pb.Er
 	return nil
 }
 
-// warning tells the user what to do about served, a capture from before the erasure that readers still get.
+// warning returns advice for the user when readers still get a capture that should have been erased. served is that
+// capture.
 func (t erasedTable) warning(served *pb.Capture) string {
 	if !t.AwaitsRefresh {
 		return cli.ServedAfterErasure(served)

@@ -70,7 +70,8 @@ func (h captureHistoryView) layers() (ids []string) {
 // printChanges prints the limits of one layer, and below them what each capture changed.
 func (h captureHistoryView) printChanges(w io.Writer, layer string) error {
 	fmt.Fprintf(w, "\nChanges of %s (! exceeds a limit):\n", terminal.Sanitize(layer))
-	// Show the FEATURES column only if the layer's change limits have bounds, such as a minimum number of features.
+	// Show the FEATURES column only if the layer's change limits include bounds: a minimum and a maximum number of
+	// features, and a bounding box.
 	columns := 5
 	if slices.ContainsFunc(h.Limits, func(l view.LayerLimits) bool { return l.Layer == layer && l.Bounds != nil }) {
 		columns++
@@ -101,7 +102,8 @@ func boundsCell(limits view.LayerLimits) string {
 	return fmt.Sprintf("%s to %s in %s", cli.Number(uint64(b.Min)), cli.Number(uint64(b.Max)), b.Box)
 }
 
-// loadCell formats the FEATURES cell of a capture: its feature count, followed by each bound that it exceeds.
+// loadCell formats the FEATURES cell of a capture: its feature count, followed by the limits that it violates ("min",
+// "max" or "bbox"), as in "12 ! min".
 func loadCell(c view.LayerChanges) string {
 	text := cli.Number(c.FeaturesAfter)
 	if c.Located != nil && *c.Located != c.FeaturesAfter {

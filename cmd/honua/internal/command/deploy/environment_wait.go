@@ -102,7 +102,8 @@ func waitFor(ctx context.Context, s *cli.Session, name, commit string) error {
 	})
 }
 
-// commitFailure says who stopped the deployment of a commit, if somebody did, and otherwise why it failed.
+// commitFailure returns the error to report when the deployment of a commit did not succeed. If somebody stopped the
+// deployment, the error says who. Otherwise it is err.
 func commitFailure(e *pb.Environment, err error) error {
 	d := view.NewDeployment(e.GetCurrentDeployment())
 	concerned := true

@@ -64,7 +64,8 @@ func syncOutcome(e *pb.Environment, polled, asked uint64) (syncResult, string) {
 	return syncRunning, fmt.Sprintf("%s: %s is on its way%s", e.GetName(), view.Short(latest), reasonsOf(current))
 }
 
-// reasonsOf returns what d waits for as a clause to append to a message, starting with "; ", or "" if there is nothing. d may be nil.
+// reasonsOf returns a suffix for a message: "; " followed by what d is waiting for. It returns "" if d is nil or is not
+// waiting.
 func reasonsOf(d *pb.Deployment) string {
 	if d.GetWaitingFor() == "" {
 		return ""

@@ -69,7 +69,7 @@ type overview struct {
 	CapturesAwaitingApproval []*view.Capture    `json:"capturesAwaitingApproval,omitempty"`
 	// BeginsByItself are the deployments that need no more decision, and wait for a time or another deployment.
 	BeginsByItself []view.Deployment `json:"beginsByItself"`
-	// Waiting are the other deployments that cannot go on, such as those on hold.
+	// Waiting are the blocked deployments that are in neither AwaitingApproval nor BeginsByItself, such as those on hold.
 	Waiting []view.Deployment `json:"waiting,omitempty"`
 	// Stale means that the environments are shown as one node knows them, for example because there is no leader.
 	Stale bool `json:"stale"`
