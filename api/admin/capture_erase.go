@@ -16,8 +16,8 @@ type erasures struct {
 	*captures
 }
 
-// EraseCaptures removes the captures of the table that a layer reads, and of the tables that it read earlier. It also
-// removes the captures of every other table that shares rows with those tables, such as a view of one (I30).
+// EraseCaptures removes the captures of every table that a layer reads or has ever read. It also removes the captures of
+// any other table or view that shares rows with those tables, such as a view that selects from one of them (I30).
 func (s *erasures) EraseCaptures(ctx context.Context, r *pb.EraseCapturesRequest) (*pb.EraseCapturesResponse, error) {
 	var c check
 	c.requestID(r.GetRequestId())
@@ -71,8 +71,9 @@ func (s *erasures) EraseCaptures(ctx context.Context, r *pb.EraseCapturesRequest
 	return answer, nil
 }
 
-// describeErasure lists the tables whose captures an erasure removes. It also lists what the operator might wrongly
-// assume to be erased too: other tables of the same database, and other environments that have a layer with the same id.
+// describeErasure lists the tables whose captures an erasure removes. So that the operator does not assume that more was
+// erased, it also lists what the erasure leaves alone: other tables of the same database, and other environments that
+// have a layer with the requested id.
 func describeErasure(state *fsm.State, r *pb.EraseCapturesRequest, erasure capture.Erasure) *pb.EraseCapturesResponse {
 	answer := &pb.EraseCapturesResponse{AppliedIndex: state.Index()}
 	covered := []string{r.GetEnvironment()}

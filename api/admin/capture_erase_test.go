@@ -20,7 +20,8 @@ import (
 	"github.com/honua-io/honua-gitops/reconciler/content"
 )
 
-// databaseLayer describes a version with one database layer. The zero value is the layer "owners", which captures the table db:people.
+// databaseLayer describes the only layer of a test version. The zero value is the layer "owners", which captures the
+// table "people" from the data source "db".
 type databaseLayer struct {
 	id, source, connection, table string
 	live                          bool
@@ -57,8 +58,8 @@ func serveErasures(t *testing.T) erasureAPI {
 	return a
 }
 
-// deployLayer deploys and activates a version with the given layer. Unless the layer is live, it also records a capture, whose
-// file hash is derived from rows.
+// deployLayer deploys and activates a version with the given layer. Unless the layer reads a live table, it also records
+// a capture. The string rows stands in for the content of the capture's file.
 func (a erasureAPI) deployLayer(environment string, layer databaseLayer, rows string) {
 	a.t.Helper()
 	encoded, digest, err := content.Encode(layer.bundle(environment))
@@ -157,8 +158,8 @@ func TestErasureCoversItsTableInOtherEnvironments(t *testing.T) {
 	for name, test := range map[string]struct {
 		production  databaseLayer
 		wantCovered string
-		// wantNamed means that the answer lists production in OtherEnvironments: it has a layer with the same id, which the
-		// erasure does not cover.
+		// wantNamed means that the answer lists production in OtherEnvironments, because production has its own layer
+		// "owners" whose captures are not erased.
 		wantNamed bool
 	}{
 		"the same table":    {wantCovered: "db:people"},
@@ -193,8 +194,8 @@ func TestErasureCoversItsTableInOtherEnvironments(t *testing.T) {
 	}
 }
 
-// I30. Production reads the same table with another database role. The erasure must cover production's captures too, because the
-// data sources of both environments name the same database.
+// I30. The test erases a layer in development. Production reads the table db:people too, but connects as a different
+// database user. Its captures of that table must also be erased, because both environments connect to the same database.
 func TestErasureFindsThePresentAndFormerTablesOfALayer(t *testing.T) {
 	const inProduction = "production db:people reading"
 	for name, test := range map[string]struct {

@@ -22,9 +22,9 @@ type limitedLayer struct {
 	inEffect bool
 }
 
-// limitedLayers returns the layers that name selects from a captured table, each with its change limits. name is either a
-// layer id, which selects that layer, or the table's name, which selects all its layers. active is the table as the
-// active version defines it, and may be nil.
+// limitedLayers returns layers of a captured table, each with its change limits. If name is a layer id, it returns only
+// that layer. If name is the table's name, it returns all of the table's layers. active is the table as the active
+// version defines it, and may be nil.
 func limitedLayers(active *capture.Table, name string) (layers []limitedLayer) {
 	if active == nil {
 		return nil
@@ -60,8 +60,8 @@ func (l limitedLayer) messages() (list []*pb.LayerLimits) {
 	return list
 }
 
-// suggestionMessages suggests changes to each layer's configuration, such as its change limits, that would fit the layer's
-// history of published captures.
+// suggestionMessages suggests configuration changes for each layer, such as different change limits. The suggestions are
+// based on the layer's history of published captures.
 func suggestionMessages(state *fsm.State, environment string, layers []limitedLayer, captures []*fsm.Capture) []*pb.PlanSuggestion {
 	var suggestions []catalog.Suggestion
 	for _, layer := range layers {

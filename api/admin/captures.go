@@ -115,9 +115,10 @@ func (s *captures) tableMessages(state *fsm.State, env *fsm.Environment) (list [
 	return list
 }
 
-// isOfInterest reports whether to list a table that no layer reads any more. The table is listed if it has a retained capture,
-// or if a rejection or rollback is still in effect. It is not listed if its layers have moved to another captured table, as
-// after a data source is renamed.
+// isOfInterest reports whether to list a table that no layer reads any more. The table is listed if the cluster still
+// keeps the file of its last capture, or if its next capture would need approval because of a rejection or rollback. As
+// an exception, it is never listed once its layers have moved to another captured table, for example because their data
+// source was renamed.
 func isOfInterest(state *fsm.State, t *fsm.CapturedTable) bool {
 	retained := t.Previous != nil && state.Capture(t.Previous.CaptureID) != nil && state.Capture(t.Previous.CaptureID).Retained
 	return len(t.Layers) > 0 && (retained || t.Rejected != "" || t.AfterRollback)
@@ -151,7 +152,7 @@ func (s *captures) addNodeFacts(ctx context.Context, state *fsm.State, tables []
 	}
 }
 
-// findSubject resolves the layer argument of a command to the layer's present and former tables. It also accepts a table's name.
+// findSubject looks up the tables that a layer reads or has ever read. layer is a layer id or the name of a table.
 func (s *captures) findSubject(state *fsm.State, environment, layer string) (*capture.Subject, error) {
 	defer s.versions.Prune(state)
 	if subject := capture.Find(s.versions, state, state.Environment(environment), layer); subject != nil {
@@ -248,9 +249,9 @@ func (s *captures) GetCapture(ctx context.Context, r *pb.GetCaptureRequest) (*pb
 	return answer, nil
 }
 
-// renewAdvice recomputes the configuration suggestions in plan, such as new bounds for a layer's feature count, if c is
-// the published capture. Suggestions are derived from the published captures. The stored ones were computed while c was
-// still waiting, so they do not take c into account.
+// renewAdvice recomputes the configuration suggestions in c's plan, such as a new minimum for a layer's feature count, if
+// c is the published capture. Suggestions are based only on published captures. The plan was stored before c was
+// published, so its suggestions do not take c into account.
 func (s *captures) renewAdvice(state *fsm.State, c *fsm.Capture, plan *pb.Plan) {
 	record := state.CapturedTable(c.Environment, c.Table)
 	if record == nil || record.Published() != c.ID || len(c.Comparison.Signs) == 0 {

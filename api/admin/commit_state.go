@@ -12,7 +12,7 @@ import (
 )
 
 // knownCommits returns the sorted ids of the commits that begin with prefix. It searches the commits that the state
-// records for env, such as those in its commit graph and its deployments.
+// records for env, such as those of its deployments and those in its commit graph (the recent history of its branch).
 func knownCommits(state *fsm.State, env *fsm.Environment, prefix string) []string {
 	found := map[string]bool{}
 	consider := func(ids ...string) {
@@ -30,8 +30,8 @@ func knownCommits(state *fsm.State, env *fsm.Environment, prefix string) []strin
 	for d := range state.Deployments(env.Name) {
 		consider(d.Commit, d.PreviousCommit)
 	}
-	// If the commit graph is still empty, or the commit is too old to be in it, the commit may still be listed in the plan of the
-	// deployment that delivered it.
+	// The commit graph may still be empty, or the requested commit may be too old to be in it. In that case, look in the
+	// plan of the deployment that introduced the commit: a plan lists the commits that it deploys.
 	if len(found) == 0 {
 		if d := broughtBy(state, env, prefix); d != nil {
 			plan, _ := storedPlan(d)
@@ -51,7 +51,8 @@ type commitCase struct {
 	visible *pb.Environment
 	id      string
 	graph   fsm.CommitGraph
-	// known holds the commits of graph by id. onBranch reports whether the commit is the head of the branch or one of its ancestors.
+	// known indexes the commits of graph by their ids. onBranch reports whether graph shows c.id as the head of the
+	// branch or as an ancestor of the head.
 	known    map[string]fsm.Commit
 	onBranch bool
 }
@@ -134,12 +135,13 @@ func (c commitCase) active() bool {
 	if c.id == c.env.SyncedCommit || c.in(a.Commit, a.Digest) {
 		return true
 	}
-	// The graph is conclusive if it holds both this commit and the active one. Otherwise, fall back on the deployment history.
+	// If the graph holds both this commit and the active one, the check above was enough. Otherwise, search the
+	// deployment history.
 	_, knowsActive := c.known[a.Commit]
 	return (!knowsActive || !c.onBranch) && !c.known[c.id].Dropped && broughtBy(c.state, c.env, c.id) != nil
 }
 
-// activeBefore reports whether the version of the previous activation already contained the commit.
+// activeBefore reports whether the previously active version already contained the commit.
 func (c commitCase) activeBefore() bool {
 	for before := range c.state.ActivationsBefore(c.env.Name, c.env.Active.Index) {
 		return c.in(before.Commit, before.Digest)
@@ -197,7 +199,8 @@ func (c commitCase) deploymentsOnTheWay() (reasons []*pb.CommitReason) {
 	return reasons
 }
 
-// operationWaits returns a reason if the environment's current operation cannot begin because captures are missing.
+// operationWaits returns a reason if the environment's current deployment or rollback cannot begin because captures are
+// missing.
 func (c commitCase) operationWaits() []*pb.CommitReason {
 	d := c.state.Deployment(c.env.Operation.DeploymentID)
 	if d == nil {
@@ -232,8 +235,8 @@ func (c commitCase) dropped() []*pb.CommitReason {
 	return commitReason("not_on_branch", "", "commit %.7s is no longer on %s", c.id, c.env.Branch)
 }
 
-// headNotPlanned returns a reason to wait if the head of the branch contains the commit and the leader has not planned it yet,
-// because the head's deployment may still deliver the commit.
+// headNotPlanned returns a reason to wait if the leader has not planned the head of the branch yet, and the commit is
+// that head or one of its ancestors. The commit may still go live when the head is deployed.
 func (c commitCase) headNotPlanned() []*pb.CommitReason {
 	head := c.env.KnownHead()
 	if head == c.env.LatestCommit || (!c.onBranch && c.id != head) {
@@ -271,8 +274,8 @@ func (c commitCase) lastDeploymentFailed() []*pb.CommitReason {
 	return nil
 }
 
-// beyondTheGraph returns the reason unknown_commit if the commit is not among the branch's recent commits in the commit
-// graph, for example because it is too old.
+// beyondTheGraph returns a reason with the code "unknown_commit" if the commit graph does not show the commit on the
+// branch. The graph holds only recent commits, so the commit may just be too old.
 func (c commitCase) beyondTheGraph() []*pb.CommitReason {
 	if c.onBranch || c.id == c.env.KnownHead() {
 		return nil
@@ -288,8 +291,8 @@ func (c commitCase) unseen() []*pb.CommitReason {
 	return reasons
 }
 
-// nothingToDeploy returns a reason if the head of the branch will not be deployed, because it is on hold or its
-// files are already served.
+// nothingToDeploy returns a reason if the head of the branch will not be deployed: either the head is on hold, or the
+// active version already has the same files as the head.
 func (c commitCase) nothingToDeploy() []*pb.CommitReason {
 	env := c.env
 	head := env.LatestCommit

@@ -14,7 +14,8 @@ const (
 	// defaultCommitWait and maxCommitWait stay below the timeouts of common proxies.
 	defaultCommitWait = 20 * time.Second
 	maxCommitWait     = 30 * time.Second
-	// commitAnswerTime is how long before the caller's deadline a wait ends, to leave time for reading the state and responding.
+	// commitAnswerTime is the time reserved for reading the state and responding. WaitForCommit stops waiting this long
+	// before the caller's deadline.
 	commitAnswerTime = time.Second
 	// laggingPoll is how often to ask the nodes that do not serve the commit yet for their status. Waiting for their
 	// regular status reports would be slower, because those reach the leader only once a second.
@@ -94,7 +95,8 @@ func commitWait(ctx context.Context, r *pb.WaitForCommitRequest) time.Duration {
 	return wait
 }
 
-// awaitEnvironment blocks until the environment has changed since known was read, or until wait has elapsed.
+// awaitEnvironment blocks until the environment changes or wait has elapsed. known is the environment as the caller last
+// saw it.
 func (s *commits) awaitEnvironment(ctx context.Context, known *fsm.Environment, wait time.Duration) error {
 	timer := time.NewTimer(wait)
 	defer timer.Stop()

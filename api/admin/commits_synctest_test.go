@@ -34,8 +34,8 @@ func (a *api) wantCommit(t *testing.T, environment, word, want string) {
 	}
 }
 
-// recordBranch records a linear history for development, with one commit for each word, the head first. Commits whose words have
-// the same first letter have the same files.
+// recordBranch records a linear Git history for development. Each argument names one commit, starting with the head.
+// Commits whose names begin with the same letter, such as "a1" and "a2", have the same files.
 func (a *api) recordBranch(words ...string) {
 	a.node.Raise(format.CommitGraphs)
 	graph := &pb.CommitGraphValue{Environment: "development"}

@@ -22,8 +22,8 @@ const (
 	slowRead = 30 * time.Second
 )
 
-// waitsForCaptures returns the waits for tables that d needs a capture of. unblocked means that d waits for nothing else,
-// in which case the leader is already reading those tables.
+// waitsForCaptures returns the waits caused by captures that d needs but does not have yet. unblocked means that d waits
+// for nothing else, in which case the leader is already reading the tables to capture them.
 func waitsForCaptures(state *fsm.State, d *fsm.Deployment, unblocked bool) []wait {
 	missing := sync.OnceValue(func() []*capture.Table {
 		choice, _ := capture.ForDeployment(nil, state, d) // a version that cannot be read fails at staging
@@ -36,8 +36,8 @@ func waitsForCaptures(state *fsm.State, d *fsm.Deployment, unblocked bool) []wai
 	return waits
 }
 
-// waitOfOperation says which captures are missing for d's current operation, such as its rollback. The result has no code,
-// because only Pending deployments have waiting codes.
+// waitOfOperation says which missing captures keep the environment's current operation on d, such as a rollback of d,
+// from beginning. The result has no code, because only Pending deployments have waiting codes.
 func waitOfOperation(state *fsm.State, env *fsm.Environment, d *fsm.Deployment) wait {
 	op := env.Operation
 	if op == nil || op.DeploymentID != d.ID || op.Gated || op.Phase != fsm.PhaseNone || state.Deployment(op.TargetID) == nil {
@@ -96,15 +96,16 @@ func waitOfTable(state *fsm.State, d *fsm.Deployment, t *fsm.CapturedTable) wait
 	case t.RefusedFor == d.ID:
 		return held("it needs a capture of table %s, which still has rows that were rejected: correct the table, and run %s", t.Name, take)
 	case wasRejected && !state.FormatEnabled(format.TableIdentities):
-		// Before format.TableIdentities, the state does not record whether the table still has the rejected rows.
+		// Until the cluster enables format.TableIdentities (0.9.0), the state does not record whether the table still has
+		// the rejected rows.
 		return wait{words: fmt.Sprintf("it needs a capture of table %s, whose last one was rejected: if the table still has "+
 			"those rows, correct it, and run %s", t.Name, take)}
 	}
 	return wait{}
 }
 
-// readsOf returns a wait that names the tables that the leader is reading. The wait has no code, because the CLI would
-// take a code to mean a long delay, such as a pause, and stop waiting for the deployment.
+// readsOf returns a wait that names the tables that the leader is reading. Its code is empty on purpose. When the CLI
+// sees a code, it expects a long delay, such as a pause, and exits instead of following the deployment.
 func readsOf(tables []*capture.Table) []wait {
 	if len(tables) == 0 {
 		return nil

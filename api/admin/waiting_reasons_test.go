@@ -10,8 +10,8 @@ import (
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
-// atGateAndPaused creates a production deployment that waits at its gate for development, and returns its id. Development is
-// paused indefinitely, and production for an hour.
+// atGateAndPaused creates a production deployment, and returns its id. Production's gate blocks the deployment until
+// development has served the change. Development is paused indefinitely, and production for an hour.
 func atGateAndPaused(t *testing.T) (gated, string) {
 	g := gated{admintest.New(t)}
 	g.Gate("main", 2*time.Hour)

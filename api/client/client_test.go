@@ -239,8 +239,8 @@ func TestMessage(t *testing.T) {
 	}
 }
 
-// I3: without a quorum, the outcome is NotExecuted only if the client generated the request id itself. An id from the caller may
-// have been sent and executed before, so that outcome is Unknown.
+// I3: a call that fails for lack of a quorum is NotExecuted only if the client generated the request id itself. If the
+// caller supplied the id, an earlier call with that id may have been executed, so the outcome is Unknown.
 func TestOnlyANewRequestIsNotExecutedWithoutAQuorum(t *testing.T) {
 	released := answer(codes.Unavailable, "no_quorum", "no quorum; nothing was changed, reads go on", map[string]string{"outcome": "not_executed"})
 	node := startNode(t, &fakeNode{approve: func(context.Context, *pb.ApproveDeploymentRequest) (*pb.ApproveDeploymentResponse, error) {

@@ -18,9 +18,11 @@ import (
 type effect int
 
 const (
-	// keepsEdition is for fields that cannot affect features, and so must not expire any link.
+	// keepsEdition is for fields that cannot affect features. The edition id must stay the same, so that pinned links
+	// keep working.
 	keepsEdition effect = iota
-	// changesFeatures is for changes that must alter the features of at least one file format, or the test would prove nothing.
+	// changesFeatures is for fields that affect features. The test fails unless the change alters the features of at
+	// least one file format, because a change without effect would not exercise the edition id.
 	changesFeatures
 	// eitherWay is for fields that can affect features, but need not do so for the files in this test.
 	eitherWay
@@ -108,7 +110,8 @@ func fieldChanges(b *bench) map[string]fieldChange {
 	}
 }
 
-// aspectFiles holds the same towns in each file format that has its own data source options.
+// aspectFiles maps a file format to a test file. All files contain the same towns. There is one file for each format that
+// has format-specific data source options.
 var aspectFiles = map[string]string{
 	model.TypeCSV: "name,size,opened,closed,lon,lat,east,shape,seen\n" +
 		"Aalst,1,2001-01-01,2005-01-01,4,50,5,POINT (6 52),31536000000\nLi\xe8ge,2,2005-01-01,2009-01-01,5,51,6,POINT (7 53),\n",

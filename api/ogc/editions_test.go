@@ -38,7 +38,7 @@ func (b *bench) committedTowns(content string) *model.Model {
 	return m
 }
 
-// publish serves a file of the repository as the layer towns.
+// publish serves content as the layer towns, as if it were a GeoJSON file committed to the repository.
 func (b *bench) publish(content string, changes ...func(*model.Model)) {
 	b.t.Helper()
 	m := b.committedTowns(content)

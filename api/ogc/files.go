@@ -46,7 +46,7 @@ func fileURL(base, id, checksum, extension string) string {
 	return collectionURL(base, id) + "/files/" + checksum + url.PathEscape(id) + extension
 }
 
-// file answers with a file of the layer's edition.
+// file answers a request for the GeoPackage or GeoParquet file of the layer's edition.
 func (x *exchange) file(ctx context.Context, layer *registry.Layer) {
 	x.varyOnlyByReader()
 	chosen, exists := x.requestedFile(layer)
@@ -114,8 +114,8 @@ func isChecksum(text string) bool {
 	return err == nil && len(decoded) == sha256.Size
 }
 
-// describeFile sets the response headers for the file that info describes. If err is not nil, or the URL names a different
-// checksum, it handles the request itself and returns false.
+// describeFile sets the response headers for the file that info describes. If err is not nil, or the checksum in the URL
+// is not the file's, it returns false. It has then already sent an error response or marked the request for a retry.
 func (x *exchange) describeFile(ctx context.Context, layer *registry.Layer, chosen format, info filecache.Info, err error) bool {
 	header := x.w.Header()
 	for _, name := range fileHeaders {
@@ -149,8 +149,8 @@ func (x *exchange) describeFile(ctx context.Context, layer *registry.Layer, chos
 }
 
 // gone answers 410 to a request whose URL has the checksum of a file other than the current one. The response links to
-// the current file. checksum is that file's checksum, or empty if unknown. The link includes it if possible, because an
-// HTTP cache may still serve the old file at the URL without a checksum.
+// the current file. checksum is the current file's checksum, or empty if unknown. A link with the checksum is better,
+// because at the plain URL an HTTP cache may still serve the old file.
 func (x *exchange) gone(layer *registry.Layer, chosen format, checksum string) {
 	current := fileURL(x.base, layer.Definition().ID, checksum, chosen.extension)
 	x.problemWith(http.StatusGone, "The current edition has no file with this checksum, and earlier editions are not kept. "+
@@ -185,8 +185,9 @@ func (x *exchange) serveFile(out *transfer, chosen format, content io.ReadSeeker
 // fileKey returns the cache key for the layer's current edition in the chosen format. It fails if the layer's data were removed.
 func fileKey(ctx context.Context, environment string, layer *registry.Layer, chosen format) (filecache.Key, error) {
 	definition := layer.Definition()
-	// layer.Version is part of the key because it changes when a damaged index is rebuilt. Cached files that were built
-	// from the damaged index are then no longer used.
+	// The node reads the layer's features from a local index. If that index is damaged and has to be rebuilt,
+	// layer.Version changes. Including it in the key ensures that files built from the damaged index are no longer
+	// served.
 	variant, err := layer.Version(ctx)
 	if chosen.mediaType == typeGeoPackage {
 		variant += " " + strconv.FormatInt(lastChange(layer).UnixMilli(), 10) + " " + definition.Description

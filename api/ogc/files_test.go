@@ -63,8 +63,8 @@ func (b *bench) editionFiles() []string {
 	return paths
 }
 
-// countBuilds returns a Config option that counts in builds how often the server builds a file. It counts calls of FreeBytes,
-// which every build makes first.
+// countBuilds returns a Config option that increments builds each time the server builds a file. It hooks into FreeBytes,
+// which every build calls first.
 func countBuilds(builds *atomic.Int64) func(*Config) {
 	return func(c *Config) {
 		c.FreeBytes = func() int64 {
@@ -164,8 +164,8 @@ func (b *bench) publishAt(content string, updated time.Time, changes ...func(*mo
 	b.registry.Swap("production", built)
 }
 
-// Two nodes must serve identical files, even though the first cached its files before the layer's description changed, and the
-// second gets the request from a browser that prefers French.
+// Two nodes must serve byte-identical files despite two differences. The first node already cached its files before the
+// layer's description changed. The second node gets the request from a browser that prefers French.
 func TestNodesMakeTheSameBytes(t *testing.T) {
 	updated := time.Date(2026, 3, 4, 5, 6, 7, 0, time.UTC)
 	translated := func(m *model.Model) {
@@ -391,7 +391,8 @@ func TestPagesOfOtherSitesMayReadRanges(t *testing.T) {
 	}
 }
 
-// The points are in random order, so without spatial sorting each row group would cover the whole square.
+// The test's points are scattered over a unit square in random order. Without spatial sorting, the bounding box of each
+// Parquet row group would cover the whole square.
 func TestRowGroupsHaveNearbyFeatures(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 2))
 	features := make([]string, 80_000)

@@ -19,7 +19,8 @@ import (
 	"github.com/honua-io/honua-gitops/reconciler/registry/geojson"
 )
 
-// maxRestarts limits how often writing a file is restarted because the data source lost its snapshot.
+// maxRestarts limits how often writing a file starts over after geo.ErrRestart, for example because the database
+// connection broke in the middle of the read.
 const maxRestarts = 2
 
 var (
@@ -29,7 +30,8 @@ var (
 	errWriting = errors.New("the file cannot be written")
 )
 
-// fileJob describes the format and the content of a download, or of a file of an edition.
+// fileJob describes the format and the content of a file to write: either a download for one request, or the cached
+// GeoPackage or GeoParquet file of an edition.
 type fileJob struct {
 	format  format
 	content export.Layer
@@ -78,8 +80,8 @@ func newFileJob(
 	return job, nil
 }
 
-// lastChange returns the last_change time for a GeoPackage. For an edition without an update time, it returns the Unix epoch:
-// the writer would otherwise use the current time, and no two builds of the file would have the same bytes.
+// lastChange returns the last_change time for a GeoPackage. For an edition without an update time, it returns the Unix
+// epoch. The writer would otherwise use the current time, so the file's bytes would differ each time it is built.
 func lastChange(layer *registry.Layer) time.Time {
 	updated := updatedOf(layer)
 	if updated.IsZero() && layer.Edition() != "" {
@@ -97,7 +99,7 @@ func isIndexed(ctx context.Context, layer *registry.Layer) bool {
 	return index != nil
 }
 
-// readByLocation passes the features of an edition to emit, nearby ones together.
+// readByLocation passes the features of an edition to emit, sorted spatially so that nearby features follow each other.
 func readByLocation(ctx context.Context, layer *registry.Layer, emit func([]byte) error) error {
 	index, err := geojson.IndexOf(ctx, layer)
 	if err != nil {
@@ -110,7 +112,8 @@ func readByLocation(ctx context.Context, layer *registry.Layer, emit func([]byte
 	return index.Guard(func() error { return index.ReadByLocation(ctx, layer.Definition(), emit) })
 }
 
-// writeFile writes the file of job to path. The file is limited by DownloadTime, by DownloadBytes, and to room bytes of disk space.
+// writeFile writes the file that job describes to path. It fails if that takes longer than DownloadTime, or if the file
+// would exceed DownloadBytes or room. room is the disk space available for the file, in bytes.
 func (h *Handler) writeFile(ctx context.Context, job fileJob, path string, room int64) error {
 	ctx, cancel := context.WithTimeoutCause(ctx, h.config.DownloadTime, errDownloadTime)
 	defer cancel()
@@ -130,8 +133,8 @@ func (h *Handler) writeFile(ctx context.Context, job fileJob, path string, room 
 	return err
 }
 
-// writeUntilItFits writes the file of job to path. It starts over if a value does not fit the type that was chosen for
-// its column, or if the data source loses its database snapshot in the middle of the read.
+// writeUntilItFits writes the file that job describes to path. It starts over if a value does not fit the type that was
+// chosen for its column, or if the data source loses its database snapshot in the middle of the read.
 func (h *Handler) writeUntilItFits(ctx context.Context, job fileJob, path string, limit int64) error {
 	for restarts := 0; ; {
 		err := h.writeOnce(ctx, job, path, limit)
@@ -207,7 +210,7 @@ func (job fileJob) fill(ctx context.Context, writer export.Writer) error {
 	return nil
 }
 
-// limited is a writer that fails once more than left bytes are written.
+// limited is a writer with a size limit. left is the number of bytes that it still accepts; a longer write fails.
 type limited struct {
 	out  io.Writer
 	left int64

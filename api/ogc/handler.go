@@ -69,7 +69,7 @@ type exchange struct {
 	status         int
 	aborted        bool
 	release        func() // frees the slot; nil without one
-	// revalidate means that no cache may use the response without asking this node.
+	// revalidate means that HTTP caches must revalidate the response before each reuse.
 	revalidate bool
 	// again means that the request must be retried on the current catalog, because the layer changed before a response was
 	// written. attempt counts these retries.
@@ -112,7 +112,8 @@ func (x *exchange) answer(ctx context.Context) {
 	}
 }
 
-// isCatalogHeader reports whether a header of a response depends on the catalog from which it is answered.
+// isCatalogHeader reports whether a response header depends on the catalog. Such headers are removed before a request is
+// retried on a newer catalog.
 func isCatalogHeader(name string) bool {
 	return strings.HasPrefix(name, "Honua-") || strings.HasPrefix(name, "Access-Control-") ||
 		slices.Contains([]string{"Cache-Control", "Content-Language", "Etag", "Vary"}, name)

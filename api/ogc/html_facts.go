@@ -7,12 +7,13 @@ import (
 	"github.com/honua-io/honua-gitops/internal/datasetinfo"
 )
 
-// This file provides the facts that the HTML page of a layer or catalog shows in a card.
+// This file provides the metadata for the summary card on the HTML page of a layer or catalog, such as links, CRSs and
+// time period.
 
 // TermsLinks returns the publisher's links to the terms of use.
 func (d pageData) TermsLinks() []datasetinfo.Link { return termsIn(d.Info.Links) }
 
-// OtherLinks returns the publisher's remaining links.
+// OtherLinks returns the publisher's links, except those to the terms of use.
 func (d pageData) OtherLinks() []datasetinfo.Link {
 	return slices.DeleteFunc(slices.Clone(d.Info.Links), isTermsLink)
 }

@@ -80,7 +80,8 @@ func (l pageLanguage) Of(text string) string {
 	return l.original
 }
 
-// Current returns the choice for the page's own language. Its Tag is empty if the publisher did not declare that language.
+// Current returns the entry of Choices for the language in which the page is shown. If the publisher does not offer that
+// language, it returns a placeholder with an empty Tag.
 func (l pageLanguage) Current() languageChoice {
 	for _, choice := range l.Choices {
 		if choice.Current {

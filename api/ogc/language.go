@@ -126,7 +126,7 @@ func (x *exchange) translatedLanguages() []string {
 	return tags
 }
 
-// lookUpLanguage returns the offered language that fits a value of Accept-Language best, or "".
+// lookUpLanguage returns the tag in offered that best matches an Accept-Language header, or "" if none matches.
 func lookUpLanguage(header, original string, offered []string) string {
 	for _, wanted := range languageRanges(header) {
 		if wanted == "*" {
@@ -139,9 +139,10 @@ func lookUpLanguage(header, original string, offered []string) string {
 	return ""
 }
 
-// bestVariant returns the offered tag that best matches the language wanted, or "". It prefers tags in the same
-// script as wanted, so that zh-TW matches zh-Hant. Among those, it prefers wanted itself, then a prefix of wanted
-// (RFC 4647, 3.4), then original.
+// bestVariant returns the tag in offered that best matches the tag wanted, or "" if none has the same language. It
+// prefers tags with the same script (writing system) as wanted, so that zh-TW matches zh-Hant. Among those, it prefers an
+// exact match, then a prefix of wanted (RFC 4647, 3.4), then original, which is the language of the publisher's
+// untranslated texts.
 func bestVariant(wanted, original string, offered []string) string {
 	variants := slices.DeleteFunc(slices.Clone(offered), func(tag string) bool {
 		return !strings.EqualFold(primarySubtag(tag), primarySubtag(wanted))
@@ -174,7 +175,8 @@ func primarySubtag(tag string) string {
 	return primary
 }
 
-// scriptOf returns the script that a tag states, or else the most likely one.
+// scriptOf returns the script (writing system) of a language tag, such as Hant for zh-Hant. If the tag names no script,
+// it returns the most likely one.
 func scriptOf(tag string) language.Script {
 	script, _ := language.Make(tag).Script()
 	return script

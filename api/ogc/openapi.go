@@ -199,7 +199,7 @@ func itemsReply() object {
 	return answer
 }
 
-// filePaths returns the OpenAPI paths for the files of editions.
+// filePaths returns the OpenAPI paths for the GeoPackage and GeoParquet files of a layer's edition.
 func filePaths() object {
 	binary := object{"schema": object{"type": "string", "format": "binary"}}
 	file := func(description string) object {

@@ -11,7 +11,8 @@ import (
 )
 
 const (
-	// pageVersionParameter pins a request for items, and its paging links, to one edition (I31).
+	// pageVersionParameter is the query parameter that ties a request for items, and the paging links in its response, to
+	// one edition of the layer (I31).
 	pageVersionParameter = "page-version"
 	// latestEdition is the value of page-version that selects the current edition.
 	latestEdition = "latest"
@@ -20,11 +21,11 @@ const (
 // pinning says which page-version parameter the paging links of a response carry. A link with that parameter is "pinned":
 // it works only as long as the layer's data stay the same.
 type pinning struct {
-	// all is the edition to put in every paging link, or empty. If it is empty, offsets is the page-version to put in
-	// just the links that page by offset. Those need one because an offset points to other features once the data change.
+	// all is the page-version for every paging link. If all is empty, only links with an offset parameter are pinned, and
+	// offsets is their page-version. They need pinning because the same offset selects different features once the data
+	// change.
 	all, offsets string
-	// optional means that the request itself has no page-version, so it is not pinned. The response may still have pinned
-	// links.
+	// optional means that the request has no page-version parameter. The links in the response may still be pinned.
 	optional bool
 	// linked means that the response has a link with a page-version.
 	linked bool
@@ -49,15 +50,16 @@ func pinnedLayers(m *model.Model) map[string]bool {
 }
 
 // exemptFromConsistentPaging reports whether a layer changes so often that a slow client could never fetch all pages of
-// one edition. That is assumed if its change limits have bounds, which are meant for features that come and go, or if it
-// is captured more than once an hour. capture is nil unless the layer's table is captured.
+// one edition. That is assumed in two cases: the layer is captured more than once an hour, or its change limits use
+// bounds (a minimum and maximum feature count), which are meant for short-lived features. capture is nil unless the
+// layer's table is captured.
 func exemptFromConsistentPaging(layer *model.Layer, capture *model.Capture) bool {
 	hasBounds := layer.ChangeLimits != nil && layer.ChangeLimits.Bounds != nil
 	return hasBounds || (capture != nil && capture.Every > 0 && capture.Every < time.Hour)
 }
 
-// choosePinning sets x.pin from the page-version parameter. If this node cannot serve the requested page-version, it handles the
-// request itself and returns false.
+// choosePinning sets x.pin from the page-version parameter. It returns false if this node cannot serve the requested
+// page-version. It has then already sent an error response or marked the request for a retry.
 func (x *exchange) choosePinning(ctx context.Context, layer *registry.Layer) bool {
 	asked, given := x.params.lookup(pageVersionParameter)
 	edition := layer.Edition()
@@ -103,9 +105,10 @@ func (x *exchange) choosePinning(ctx context.Context, layer *registry.Layer) boo
 	return true
 }
 
-// fileVersion returns a hash of the layer's file and filter, which offset links use as their page-version in place of an
-// edition id. That is necessary for a file in the nodes' data directory, which has no editions, and during an upgrade,
-// when a link may reach a 0.8.0 node. It returns "" unless the layer is an indexed file.
+// fileVersion returns a hash of the layer's file and filter. Links that page by offset use this hash as their
+// page-version when they cannot use an edition id. There are two such cases: a file that is stored on the nodes instead
+// of in Git has no editions, and during an upgrade a link may reach a 0.8.0 node, which rejects edition ids. fileVersion
+// returns "" unless the layer reads a file that the node has indexed (see registry.Layer.InMemory).
 func fileVersion(ctx context.Context, layer *registry.Layer) (string, error) {
 	if !layer.InMemory() {
 		return "", nil
@@ -116,7 +119,7 @@ func fileVersion(ctx context.Context, layer *registry.Layer) (string, error) {
 
 // firstPageQuery returns the query string with which a client starts again from the first page. If the client had opted
 // in to pinned pages with page-version, the query has page-version=latest, so that the new pages are pinned too. The
-// parameter is left out where links are pinned by default.
+// query omits page-version if the new paging links will be pinned even without it.
 func (x *exchange) firstPageQuery() string {
 	first := x.params.fromStart()
 	layer := x.view.layer
@@ -144,13 +147,13 @@ func (x *exchange) pinnedParams(counts bool) params {
 	return p.with(pageVersionParameter, version)
 }
 
-// expectPinnedLinks prepares the response to a request without page-version whose paging links may be pinned to an
-// edition. It returns the ETag to use, and makes caches revalidate the response. Otherwise a client that starts again
-// after its link has expired could get the cached first page, with the same expired link.
+// expectPinnedLinks handles caching for a request that has no page-version, but whose response may have pinned links. It
+// returns the ETag to use, and makes caches revalidate the response. Without revalidation, a client that starts again
+// after a pinned link has expired could get the first page from a cache, with the same expired link.
 //
-// Whether the page really has a pinned link is known only after its query has run. A page with such a link gets the
-// suffix -pinned in its ETag. The ETag in a conditional request thus shows which kind of page the client has, and the
-// request can be answered with 304 without running the query.
+// Whether the page really has a pinned link is known only after its query has run, but a 304 should not need the query.
+// So the ETag records the answer: it has the suffix -pinned if the page has a pinned link. If-None-Match then shows which
+// kind of page the client has.
 func (x *exchange) expectPinnedLinks(etag string) string {
 	mayPin := x.pin.all != "" || x.pin.offsets != ""
 	if !x.pin.optional || !mayPin || x.clientHas(etag) {

@@ -50,7 +50,7 @@ func (x *exchange) problemWith(status int, detail string, links ...link) {
 	_, _ = x.w.Write(body)
 }
 
-// outdatedCursor answers 400 for a link to a page that was made before the layer's order or edition changed.
+// outdatedCursor answers 400 to a request whose paging link was issued before the layer's sort order or edition changed.
 func (x *exchange) outdatedCursor(layer *model.Layer) {
 	start := collectionURL(x.base, layer.ID) + "/items" + x.firstPageQuery()
 	x.problemWith(http.StatusBadRequest, "This link to a page is from an earlier state of the collection. Begin again at "+start,

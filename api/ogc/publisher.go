@@ -73,8 +73,8 @@ func (x *exchange) withCatalogTerms(links []datasetinfo.Link) []datasetinfo.Link
 	return slices.Concat(links, termsIn(x.documents.languages.about.Links))
 }
 
-// bestLink returns the link in the language wanted, or else the one in the language original, or else the first link. A link
-// without hreflang is taken to be in the original language.
+// bestLink picks a link by language. It prefers the language tag wanted, then the tag original, and otherwise returns the
+// first link. A link without hreflang is taken to be in the original language.
 func bestLink(links []datasetinfo.Link, wanted, original string) datasetinfo.Link {
 	languages := make([]string, len(links))
 	for i, l := range links {

@@ -31,7 +31,7 @@ type bench struct {
 	handler   *Handler
 	logger    *slog.Logger // a test that fails prints what was logged
 	server    *httptest.Server
-	// editionFolder has the files of editions, if the bench serves any.
+	// editionFolder is the directory that caches the GeoPackage and GeoParquet files, if this test server serves them.
 	editionFolder string
 
 	mu       sync.Mutex

@@ -39,7 +39,8 @@ func (t *transfer) WriteHeader(status int) {
 	}
 }
 
-// Write discards the body of an error response. The content of a file is sent through ReadFrom instead.
+// Write discards the body of an error response, and passes any other data on. A file's content normally goes through
+// ReadFrom, not Write.
 func (t *transfer) Write(part []byte) (int, error) {
 	if t.refused() {
 		return len(part), nil
@@ -85,6 +86,7 @@ func (t *transfer) abort() {
 }
 
 func (t *transfer) setDeadline(deadline time.Time) {
-	// This fails only if the ResponseWriter does not support deadlines, in which case there is none to extend.
+	// This fails only if the ResponseWriter does not support deadlines. The response then has no deadline to change, so
+	// the error is ignored.
 	_ = http.NewResponseController(t.ResponseWriter).SetWriteDeadline(deadline)
 }

@@ -6,8 +6,8 @@ import (
 	"sync"
 )
 
-// limitListener accepts no further connection while its limit is reached. Unlike netutil.LimitListener, it returns
-// connections that keep their ReadFrom method, without which net/http copies a file instead of using sendfile.
+// limitListener limits the number of open connections. Unlike netutil.LimitListener, it returns connections that
+// implement io.ReaderFrom, which net/http needs in order to send files with sendfile.
 type limitListener struct {
 	net.Listener
 
@@ -50,7 +50,7 @@ type limitedConn struct {
 	release func()
 }
 
-// ReadFrom passes a file on to the underlying connection.
+// ReadFrom copies source directly to the underlying connection, which can then use sendfile.
 func (c *limitedConn) ReadFrom(source io.Reader) (int64, error) { return io.Copy(c.Conn, source) }
 
 // Close closes the connection, and frees its slot.

@@ -10,7 +10,8 @@ import (
 
 var (
 	blankLines = lazyregexp.New(`\n\s*\n`)
-	// webAddress matches a URL, up to white space, a quotation mark, or the punctuation of scripts that use no spaces.
+	// webAddress matches a URL. The match ends at white space, a quotation mark, or CJK punctuation, because Chinese and
+	// Japanese text has no space after a URL.
 	webAddress = lazyregexp.New(`\b(?i:https?)://[^\s\pZ\pC\p{Pi}\p{Pf}<>"„\x60\x{3001}-\x{303F}（），；！？]+`)
 )
 
