@@ -30,8 +30,8 @@ func (l captureLab) changePolicy() {
 	l.ok(l.ask("admin", &pb.SetSettings{Settings: settings(environment("production", reviewPolicy("second")))}))
 }
 
-// hold records a High risk capture, which has to await approval, and returns its id. signs are the codes of the signs of
-// a broken export that the capture shows.
+// hold records a High risk capture, which has to await approval, and returns its id. signs lists the codes of the
+// broken-export warnings that the capture raises.
 func (l captureLab) hold(rows string, signs ...string) string {
 	l.t.Helper()
 	return l.ok(l.readTable("", rows, limited(fsm.High, signs...))).Message

@@ -22,10 +22,10 @@ func (t *tables) erased(c *Capture) bool {
 	return slices.ContainsFunc(t.erasuresOf(c), func(e *Erasure) bool { return c.Taken <= e.Through })
 }
 
-// erasuresOf returns the erasures that are recorded for any database table from which capture got its rows.
+// erasuresOf returns the erasures (see Erasure) of all database tables from which capture got its rows.
 //
-// The outer loop runs at most once, and only tests whether the cluster has any erasures. Usually it has none, and
-// erasureKeys then need not parse the JSON in capture.Scope.
+// The outer loop runs at most once, and only tests whether the cluster has any erasures. Usually it has none, and the
+// loop then avoids the call to erasureKeys, which parses JSON.
 func (t *tables) erasuresOf(capture *Capture) (found []*Erasure) {
 	for range t.erasures.all("") {
 		for _, key := range erasureKeys(capture) {
@@ -41,9 +41,11 @@ func (t *tables) erasuresOf(capture *Capture) (found []*Erasure) {
 // Erasures yields the erasures, sorted by origin.
 func (s *State) Erasures() iter.Seq[*Erasure] { return tablesOf(s).erasures.all("") }
 
-// CapturesFrom returns the captures, in all environments, that were read from any of origins. An origin names a table of
-// a database; see CaptureOrigin. A capture whose file is no longer retained has lost the Scope that says which database
-// it came from. Such a capture is matched against every origin that its table has ever had.
+// CapturesFrom returns the captures, in all environments, that were read from any of origins. An origin names a table and
+// its database, as in "roads@<hash of the database>".
+//
+// Once the cluster stops retaining a capture's file, it also drops Capture.Scope, which identifies the database. Such a
+// capture is returned if any capture of the same CapturedTable was ever read from one of origins.
 func (s *State) CapturesFrom(origins []string) []*Capture { return tablesOf(s).capturesFrom(origins) }
 
 func (t *tables) capturesFrom(origins []string) (found []*Capture) {
@@ -59,9 +61,9 @@ func (t *tables) capturesFrom(origins []string) (found []*Capture) {
 	return found
 }
 
-// possibleKeys returns the origins whose erasure may apply to capture. For a retained capture, those are its erasureKeys.
-// Any other capture has lost the Scope that erasureKeys needs, so possibleKeys falls back on ofTable, the list of all
-// origins that the capture's table has had.
+// possibleKeys returns the origins (table and database, see CaptureOrigin) whose erasure may apply to capture. If the
+// capture's file is retained, erasureKeys gives the exact answer. Otherwise Capture.Scope, which identifies the database,
+// is gone. possibleKeys then falls back on ofTable: all origins from which the capture's CapturedTable was ever read.
 func possibleKeys(capture *Capture, ofTable []string) []string {
 	if capture.Retained {
 		return erasureKeys(capture)
@@ -164,12 +166,15 @@ func (c *change) dropErased(t *CapturedTable) {
 	c.decideTable(t)
 }
 
-// readTime returns the value of Capture.Taken for a new read of the database table that source was captured from. It
-// returns an error if the read began before an erasure of that table, because the read may have seen the erased rows.
+// readTime returns the time to store in Capture.Taken for a new read of a database table. source is a capture of that
+// table. readTime returns an error if the read began before an erasure of the table, because the read may have seen the
+// erased rows.
 //
-// Clocks can be wrong, so the order of read and erasure is decided by ordinal: the value of the state's Ordinal counter
-// when the leader began the read. taken is the time of the read by the leader's clock. It is moved past Erasure.Through
-// if necessary, so that the new capture does not look erased.
+// Clocks can be wrong, so a counter decides which came first. Each erasure increments Meta.Ordinal, and ordinal is the
+// value that the leader saw when it began the read.
+//
+// taken is the time of the read by the leader's clock. An erasure covers all captures taken up to Erasure.Through, so
+// readTime moves taken past that time if necessary.
 func (c *change) readTime(source *Capture, taken int64, ordinal uint64) (int64, error) {
 	for _, e := range c.erasuresOf(source) {
 		if ordinal < e.Ordinal {

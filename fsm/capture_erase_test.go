@@ -77,7 +77,8 @@ func TestI30RestoreRefusesAnErasedCapture(t *testing.T) {
 		fsm.ClassAborted, fsm.ReasonErased)
 }
 
-// roadsIn returns the origin of the table roads in the given database. The lab's first capture has an empty database name.
+// roadsIn returns the name by which an erasure refers to the table roads in the given database. The lab's first capture
+// has an empty database name.
 func roadsIn(database string) string { return fsm.CaptureOrigin("roads", database) }
 
 func scopeIn(database string) []byte { return fmt.Appendf(nil, `{"database": %q}`, database) }
@@ -221,8 +222,8 @@ func TestI30ErasureRequestsAReadOnlyForCapturesInUse(t *testing.T) {
 	}
 }
 
-// An erasure must not advance the Sequence of an unrelated table. If the leader were reading that table meanwhile, its result
-// would be refused as stale.
+// An erasure must not advance the Sequence of an unrelated table. The state machine refuses the result of a read if the
+// table's Sequence has changed since the read began, so a read in progress would be wasted.
 func TestErasureLeavesOtherTablesUntouched(t *testing.T) {
 	l := newErasureLab(t)
 	sequence := l.table().Sequence

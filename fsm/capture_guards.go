@@ -8,8 +8,9 @@ import (
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
-// guards are the events in a table's past, such as a rejected capture, after which any capture that changes the
-// table's rows needs approval.
+// guards says which guards a table has. A guard makes every capture that changes the table's rows need approval, even
+// within the change limits. A table gets a guard when a capture is rejected, rolled back or removed, or from the setting
+// "approval: always".
 type guards struct {
 	rejection, rollback, removal, approveAlways bool
 }
@@ -32,9 +33,9 @@ func (g guards) with(other guards) guards {
 	}
 }
 
-// guardsAgainst returns the guards of t that apply to capture. The rejection and rollback guards are waived if both of
-// these hold: capture has the same rows as were served when the guard was set (see accepts), and its comparison does not
-// report changed rows for readers.
+// guardsAgainst returns the guards of t that apply to capture. The rejection and rollback guards are waived if the
+// capture has the rows that were being served when the guard was set, unless publishing it would change the features that
+// clients get.
 func (t *CapturedTable) guardsAgainst(capture *Capture) guards {
 	g := t.guards()
 	if t.accepts(capture.Content) && capture.Comparison.effect() != pb.CaptureEffect_CAPTURE_EFFECT_CHANGED {
@@ -50,7 +51,8 @@ func (t *CapturedTable) accepts(content string) bool {
 	return content != "" && content == t.AcceptedContent
 }
 
-// guardsOf returns all guards that apply to a capture of table t, including those of related tables.
+// guardsOf returns the guards that apply to a capture of table t. They include the guards of related tables (see
+// TableHistory), such as the same database table under another name.
 func (c *change) guardsOf(t *CapturedTable, capture *Capture) guards {
 	if c.meta.Format < format.TableIdentities {
 		protected := c.base.withProtection(*t, capture.Comparison.Predecessors)
@@ -112,10 +114,12 @@ func (t *CapturedTable) inheritGuards(former *CapturedTable) {
 	}
 }
 
-// spreadGuard calls begin to set a guard on t, so that the table's next captures need approval. It also sets the guard on
-// each related table that the active version uses, such as the same database table under another name, because capturing
-// that table would find the same rows. A related table that is not in use inherits the guard later, when a version starts
-// to use it.
+// spreadGuard sets a guard on t, so that the table's next captures need approval. The callback begin sets the guard on
+// one record.
+//
+// spreadGuard also sets the guard on each related table that the active version uses, such as the same database table
+// under another name, because capturing that table would find the same rows. A related table that is not in use inherits
+// the guard later, when a version starts to use it.
 //
 // spreadGuard writes the related tables to the state, but the caller must write t.
 func (c *change) spreadGuard(t *CapturedTable, begin func(*CapturedTable)) {
@@ -135,8 +139,8 @@ func (c *change) spreadGuard(t *CapturedTable, begin func(*CapturedTable)) {
 	}
 }
 
-// noteRejection sets a guard, so that a capture that changes the table's rows needs approval. Otherwise a slightly smaller
-// variant of the rejected load could be published without review.
+// noteRejection sets a guard, so that a capture that changes the table's rows needs approval. Otherwise a load with
+// almost the same damage as the rejected one, but just within the change limits, would be published without review.
 func (c *change) noteRejection(t *CapturedTable, capture *Capture) {
 	reject := func(record *CapturedTable) {
 		record.Rejected = capture.ID
@@ -150,9 +154,10 @@ func (c *change) noteRejection(t *CapturedTable, capture *Capture) {
 	c.rejectInPredecessors(t, capture)
 }
 
-// rejectInPredecessors is the equivalent of spreadGuard for state format 8, which cannot tell that two names refer to the
-// same database table. It copies the rejection only to the capture's predecessors: the tables from which the capture's
-// layers are still served, such as the same table before its data source was renamed.
+// rejectInPredecessors stands in for spreadGuard before state format 9 (0.9.0), when the state cannot tell that two names
+// refer to the same database table. It copies the rejection only to the capture's predecessors, which are the tables that
+// the capture's layers read in the active version. For example, if a waiting deployment renames the data source gis to
+// db, then "gis:roads" is the predecessor of "db:roads".
 func (c *change) rejectInPredecessors(t *CapturedTable, capture *Capture) {
 	for _, name := range capture.Comparison.Predecessors {
 		known := c.capturedTables.get(join(t.Environment, name))
@@ -180,7 +185,8 @@ func (c *change) noteRollback(t *CapturedTable, rollback *Capture) {
 	t.AcceptedContent = rollback.Content
 }
 
-// settleGuards ends the guards of t that are no longer needed once capture is published.
+// settleGuards runs when capture is published, and clears the guards of t that this makes unnecessary. For example, an
+// approved capture clears the guards from earlier rejections, rollbacks and removals.
 func (c *change) settleGuards(t *CapturedTable, capture *Capture) {
 	switch {
 	case capture.reviewed():
@@ -195,16 +201,16 @@ func (c *change) settleGuards(t *CapturedTable, capture *Capture) {
 // reviewed reports whether the capture needed approval, and is not a rollback.
 func (c *Capture) reviewed() bool { return c.Required > 0 && c.RollbackTo == "" }
 
-// noteReturnOfRows clears the rejection guard of t if the published capture shows that the table again has the rows that
-// were served before the rejection. Before format 9, the guard is cleared whenever the leader reads the table and finds
-// no change that clients would see.
+// noteReturnOfRows clears the rejection guard of t if the database table is back to the rows that were served before the
+// rejection. published is the published capture, which has the table's current rows. Before state format 9 (0.9.0), the
+// rows are not compared, and every call clears the guard.
 func (c *change) noteReturnOfRows(t *CapturedTable, published *Capture) {
 	if c.meta.Format < format.TableIdentities {
 		t.forgetRejection()
 		return
 	}
-	// Compare the digests of the rows, not what readers see. A commit may have hidden the rejected values while they are
-	// still in the table, and a later commit could reveal them again.
+	// Compare the digests of the rows, not what clients see. A commit may have unpublished the column with the rejected
+	// values. Those values are then still in the table, and a later commit could publish them.
 	if t.Rejected == "" || !t.accepts(published.Content) {
 		return
 	}
@@ -221,9 +227,9 @@ func (c *change) noteReturnOfRows(t *CapturedTable, published *Capture) {
 // settleFormerNames runs when an approved capture of t is published. The same database table may also have records under
 // former names that no layer uses any more, for example after a data source was renamed.
 //
-// If such a record's guards are why the capture needed approval, the approval clears them. The guards of the other
-// records stay. They may concern columns that only another database role or layer exposed, which the approvers did not
-// see.
+// If the capture needed approval because of such a record's guards, settleFormerNames clears those guards. The other
+// records keep theirs. They may have been read with another database role or for another layer, so their guards may be
+// about columns that the approvers of this capture did not see.
 func (c *change) settleFormerNames(t *CapturedTable, capture *Capture) {
 	if c.meta.Format < format.TableIdentities || !capture.reviewed() {
 		return
@@ -254,8 +260,9 @@ func (t *CapturedTable) forgetRejection() {
 	}
 }
 
-// effect returns how publishing the capture would affect readers, such as CHANGED, UNCHANGED or FIRST (the table's first
-// capture). Before format 9, the Effect field is unset, so the result is derived from Covered and Invisible.
+// effect returns how publishing the capture would affect clients, such as CHANGED, UNCHANGED or FIRST (the table's first
+// capture). A comparison from before state format 9 (0.9.0) has no Effect. It has the flags Covered, which stands for
+// FIRST, and Invisible, which stands for UNCHANGED.
 func (c *CaptureComparison) effect() pb.CaptureEffect {
 	effect := pb.CaptureEffect_CAPTURE_EFFECT_CHANGED
 	switch {
@@ -267,7 +274,8 @@ func (c *CaptureComparison) effect() pb.CaptureEffect {
 	return cmp.Or(pb.CaptureEffect(c.Effect), effect)
 }
 
-// keepsFeatures reports whether readers keep exactly the features that they had.
+// keepsFeatures reports whether the capture leaves unchanged everything that clients could already read. Its deployment
+// may still show them more, such as another column (WIDENED).
 func (c *CaptureComparison) keepsFeatures() bool {
 	effect := c.effect()
 	return c.Invisible || effect == pb.CaptureEffect_CAPTURE_EFFECT_UNCHANGED || effect == pb.CaptureEffect_CAPTURE_EFFECT_WIDENED

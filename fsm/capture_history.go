@@ -8,8 +8,9 @@ import (
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
-// maxDormantTables limits how many CapturedTable records an environment keeps for tables that no version needs. A record with a
-// guard, such as a rejection that is still in effect, does not count and is never dropped.
+// maxDormantTables limits how many CapturedTable records an environment keeps for tables that are no longer in use (see
+// CapturedTable.Dormant). A record with a guard, such as a rejection that is still in effect, does not count and is never
+// dropped.
 const maxDormantTables = 500
 
 // TableHistory holds an environment's CapturedTable records for one database table and the tables related to it.
@@ -21,17 +22,18 @@ type TableHistory struct {
 	// Same has the records of the table itself, under any name and database role. The record with the requested name comes
 	// first, if it exists.
 	Same []*CapturedTable
-	// Former has the records of the other tables that this table's layers read before they moved to this one.
+	// Former has the records of other tables that this table's layers used to read.
 	Former []*CapturedTable
 
-	// sharing has the records of any further tables that share a base table with this one, such as a view of it.
+	// sharing has the records of any further tables that get rows from the same underlying table as this one, such as a
+	// view of it.
 	sharing []*CapturedTable
 	tables  *tables
 }
 
-// TableHistory returns the records of the table that has the given name or identity, and the records of related tables.
-// Either name or id may be empty. Approvals, erasures, rollbacks and commands that take a layer all call this method, so
-// that they agree on which records belong to a table.
+// TableHistory returns the records of a table and of the tables related to it. The table is given by its record's name,
+// by id (its layers and its names in the database), or by both. Approvals, erasures, rollbacks and the commands that look
+// up a table by layer all call this method, so that they agree on which records belong to a table.
 func (s *State) TableHistory(environment, name string, id *pb.TableIdentity) TableHistory {
 	return tablesOf(s).history(environment, name, id)
 }
@@ -57,7 +59,8 @@ func (t *tables) history(environment, name string, id *pb.TableIdentity) TableHi
 	return h
 }
 
-// relativesOf returns the history of table, but omits the stored record of table itself, because the caller has a newer copy.
+// relativesOf returns the TableHistory of table. It omits the stored record of table itself, because the caller has a
+// newer copy.
 func (t *tables) relativesOf(table *CapturedTable) TableHistory {
 	id := &pb.TableIdentity{Layers: table.Layers, Relations: table.Relations, BaseTables: table.BaseTables}
 	h := t.history(table.Environment, table.Name, id)
@@ -102,7 +105,8 @@ func intersect(sorted, other []string) bool {
 	})
 }
 
-// noteIdentity adds the layers and relations of id to the record. If id has base tables, they replace the recorded ones.
+// noteIdentity adds the layers and the table names (Relations) in id to the record. If id has BaseTables, they replace
+// the recorded ones.
 func (t *CapturedTable) noteIdentity(id *pb.TableIdentity) {
 	t.Layers = union(t.Layers, id.GetLayers())
 	t.Relations = union(t.Relations, id.GetRelations())
@@ -132,7 +136,8 @@ func newSuccession(before *State, uses []*pb.CaptureUse) succession {
 }
 
 // succeed returns the record t, updated for the switch to the new version. The result lists the layers that read t in
-// that version. It also inherits the guards and the history of the tables that those layers read before.
+// that version. If those layers used to read other tables, the result inherits the guards, Origins and Predecessors of
+// those tables.
 func (c *change) succeed(s succession, t CapturedTable) CapturedTable {
 	use := s.uses[t.Name]
 	predecessors := use.GetPredecessors()
@@ -147,8 +152,8 @@ func (c *change) succeed(s succession, t CapturedTable) CapturedTable {
 		t.AfterApproveAlways = t.guards().approveAlways
 		return t
 	}
-	// The new version starts to use a table that the old one did not. The leader does not read unused tables, so the
-	// table's existing capture may contain rows that have been deleted since. Request a new read (I30).
+	// If the old version did not use the table, the leader has not been reading it. The table's existing capture may then
+	// contain rows that have since been deleted from the database, so request a new read (I30).
 	if t.Use == nil && use.GetCaptureId() != t.Waiting {
 		c.requestRead(&t)
 	}
@@ -157,9 +162,9 @@ func (c *change) succeed(s succession, t CapturedTable) CapturedTable {
 	relatives := tablesOf(s.before).relativesOf(&t)
 	for _, other := range relatives.Records() {
 		hadLayer := intersect(other.Layers, use.GetLayers())
-		// While t is in use, spreadGuard copies every new guard of other to t. An approval may have cleared t's copy
-		// since, and inheriting the guard here would undo that approval. So a table that was already in use inherits
-		// guards only if it takes over a layer from other.
+		// If t was already in use, it has received each new guard of other through spreadGuard. An approval may then have
+		// cleared the guard on t, and inheriting it again would undo that approval. So in that case t inherits guards
+		// only if it takes over one of other's layers.
 		if !hadLayer && t.Use != nil {
 			continue
 		}
@@ -173,8 +178,8 @@ func (c *change) succeed(s succession, t CapturedTable) CapturedTable {
 	return t
 }
 
-// retireTable marks a table that no version needs as Dormant. The cluster stops retaining the table's capture files, but
-// keeps its record.
+// retireTable marks a table as Dormant when neither the active nor the previous version reads it. The cluster stops
+// retaining the table's capture files, but keeps its record.
 func (c *change) retireTable(t *CapturedTable) {
 	t.Dormant = true
 	for _, capture := range slices.Collect(c.capturesOf(t.Environment, t.Name)) {

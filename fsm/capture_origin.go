@@ -27,9 +27,9 @@ func (c *Capture) SameOrigin(other *Capture) bool {
 	return sameRelation || originOf(c.Table, c.Scope) == originOf(other.Table, other.Scope)
 }
 
-// erasureKeys returns the origins (see CaptureOrigin) whose erasure applies to capture: its own table, its base tables,
-// and the wildcard for its whole database. The capture must still be retained, because its Scope is dropped with its
-// file.
+// erasureKeys returns the values of Erasure.Origin that apply to capture. They name the captured table, the tables behind
+// it if it is a view (Capture.BaseTables), and the wildcard for all tables of its database. The capture's file must still
+// be retained, because Capture.Scope, which identifies the database, is dropped with the file.
 func erasureKeys(capture *Capture) []string {
 	origin := originOf(capture.Table, capture.Scope)
 	if capture.Relation == "" { // it predates format 9, so its base tables are unknown
@@ -86,7 +86,8 @@ func (s *State) asSuccessor(t CapturedTable, predecessors []string) CapturedTabl
 }
 
 // moveHistory reassigns the capture records of t to the table that has taken over its layers, if there is one, so that
-// they survive when t is dropped. It is not used from format 9 on, where t is marked as Dormant instead of being dropped.
+// they survive when t is dropped. It is used only before state format 9 (0.9.0). Later formats keep t, and mark it as
+// Dormant.
 func (c *change) moveHistory(t *CapturedTable) {
 	for successor := range c.capturedTables.all(t.Environment + "\x00") {
 		if !slices.Contains(successor.Predecessors, t.Name) {

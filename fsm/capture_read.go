@@ -100,9 +100,10 @@ func (c *change) recordKnownRows(t *CapturedTable, command *pb.RecordRead) {
 	}
 }
 
-// amendCapture runs when a new read of a table finds the same rows as in the published capture. It updates where that
-// capture says its rows came from: its Relation, BaseTables and Scope. An erased capture is not updated, because erasures
-// are matched by those fields, and the capture might stop matching its erasure.
+// amendCapture runs when a new read of a table finds the same rows as in the published capture. It updates the fields
+// that say which database and tables the capture's rows came from: Relation, BaseTables and Scope. It does not update a
+// capture that an erasure covers, because those fields decide which erasures apply, and the capture might escape its
+// erasure.
 func (c *change) amendCapture(t *CapturedTable, command *pb.RecordRead) {
 	known := c.captures.get(t.Published())
 	if known == nil || command.GetIdentity() == nil {
@@ -116,9 +117,10 @@ func (c *change) amendCapture(t *CapturedTable, command *pb.RecordRead) {
 	amended.Relation = command.GetRelation()
 	amended.BaseTables = union(known.BaseTables, command.GetIdentity().GetBaseTables())
 	amended.Scope = command.GetScope()
-	// With its new base tables, the capture may match an earlier erasure of one of those tables. If this read began
-	// before that erasure, readTime fails and the capture is left unchanged. Otherwise the read proves that the rows
-	// still exist after the erasure, so the capture gets the time of this read and is not treated as erased.
+	// An earlier erasure may cover a table that this read added to BaseTables, so the capture would count as erased.
+	// If the read began before that erasure, readTime fails and the capture is left unchanged. If it began afterwards, it
+	// proves that the rows are still in the database. The capture then gets the time of this read, which the erasure does
+	// not cover.
 	taken, err := c.readTime(&amended, command.GetTakenMs(), command.GetOrdinal())
 	if err != nil {
 		return

@@ -63,21 +63,21 @@ func (c *change) useRestoredTables(before *State, environment string, command *p
 	}
 }
 
-// wasForgotten reports whether the restore brings back a table that the cluster had no record of any more, although the
-// table's environment has an active version. The leader has not been reading such a table, so the backup's capture may
-// contain rows that have since been deleted from the database (I30).
+// wasForgotten reports whether t is new to a running environment: before the restore, the environment had an active
+// version but no record of t. The leader has not been reading such a table, so the backup's capture may contain rows that
+// have since been deleted from the database (I30).
 func (c *change) wasForgotten(before *State, t *CapturedTable) bool {
 	env := before.Environment(t.Environment)
 	running := env != nil && env.Active != nil
 	return c.meta.Format >= format.TableIdentities && running && before.CapturedTable(t.Environment, t.Name) == nil
 }
 
-// keepGuardsOfBackup reconciles the table record t with the backup during a restore. before is the state that the restore
-// replaces, and c.base is the backup.
+// keepGuardsOfBackup reconciles the table record t with the backup during a restore. The parameter before is the state
+// that the restore replaces, and c.base is the backup.
 //
-// If both have the table, t is the record from before. It inherits the backup's guards only if a different cluster made
-// the backup. If only the backup has the table, t is the backup's record, and t.Waiting is cleared unless that capture
-// still waits.
+// If both states have the table, t comes from the replaced state, and inherits the backup's guards only if a different
+// cluster made the backup. If only the backup has the table, t comes from the backup, and t.Waiting is cleared unless the
+// capture that it names is still waiting.
 func (c *change) keepGuardsOfBackup(before *State, t *CapturedTable) {
 	saved := c.base.CapturedTable(t.Environment, t.Name)
 	switch {
@@ -92,9 +92,10 @@ func (c *change) keepGuardsOfBackup(before *State, t *CapturedTable) {
 	}
 }
 
-// matchRestoredCaptures makes sure that a restore does not allow rows back in that an operator has removed with `honua
-// data remove`. before is the state that the restore replaces. Each file that is marked as removed there is matched
-// against the backup's captures. For a backup from before format 9, upgradeCaptures does this as part of the upgrade.
+// matchRestoredCaptures keeps rows that an operator removed with `honua data remove` from being published again after a
+// restore. The parameter before is the state that the restore replaces. For each file that this state marks as removed,
+// matchRestoredCaptures looks for the restored captures that had the file (see noteRemovedRows). For a backup older than
+// state format 9 (0.9.0), upgradeCaptures does this instead.
 func (c *change) matchRestoredCaptures(before *State) {
 	if c.base.meta.Format < format.TableIdentities {
 		c.upgradeCaptures()
@@ -148,9 +149,9 @@ func (c *change) adoptTables(from *State) {
 			c.capturedTables.put(t)
 		}
 		for capture := range tablesOf(from).capturesOf(t.Environment, t.Name) {
-			// Do not adopt a capture whose id is already present. Format 8 moves captures to the new name when a table is
-			// renamed, so the current state and the backup can have the same capture under two table names. Overwriting
-			// the record would undo the decisions about the capture, and leak a reference to its file.
+			// Do not copy a capture whose id is already present. In state format 8 (0.8.0), captures move to the new name
+			// when a table is renamed, so the current state and the backup can have the same capture under two table
+			// names. Overwriting the record would undo the decisions about the capture, and leak a reference to its file.
 			present := c.meta.Format >= format.TableIdentities && c.captures.get(capture.ID) != nil
 			if !present && (known == nil || !capture.State.Waiting()) {
 				c.adoptCapture(from, *capture)

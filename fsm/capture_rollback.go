@@ -95,8 +95,8 @@ func (c *change) captureRollbackTarget(t *CapturedTable, id string) (*Capture, e
 }
 
 // hashesOfRows returns the hashes by which the rows of capture can be recognized: the SHA-256 of its file, and its
-// Content digest. If capture.Scope records it, the result also has the SHA-256 that the same rows would have in the
-// capture file format of 0.7.0. capture may be nil.
+// Content digest. Some captures also record, in Scope, the SHA-256 of the file that 0.7.0 would have written for the same
+// rows. The result then includes that hash too. capture may be nil.
 func hashesOfRows(capture *Capture) []string {
 	if capture == nil {
 		return nil

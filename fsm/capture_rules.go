@@ -28,8 +28,9 @@ type approvalRule struct {
 	reason  string
 }
 
-// approvalRules lists the rules in the order in which they are evaluated. An exemption skips all later rules, so a rule
-// such as afterRejection must come before every exemption that must not override it.
+// approvalRules lists the rules in the order in which they are evaluated. An exemption skips all later rules, so the
+// order matters. For example, afterRejection comes before the exemption isFirst, so that a first capture still needs
+// approval after a rejection.
 var approvalRules = []approvalRule{
 	{captureCase.isReviewedRollback, reasonRollback},
 	{captureCase.isRollback, ""},  // these rows were published before
@@ -47,8 +48,8 @@ var approvalRules = []approvalRule{
 	{captureCase.isRisky, ReasonRisk},
 }
 
-// approvalRulesOfFormat8 lists the rules of formats 7 and 8. Unlike approvalRules, they exempt a first capture before
-// they check the guards.
+// approvalRulesOfFormat8 lists the rules of state formats 7 and 8 (0.7.0 and 0.8.0). Unlike approvalRules, they exempt a
+// table's first capture before they check for an earlier rejection or any other guard.
 var approvalRulesOfFormat8 = []approvalRule{
 	{captureCase.isReviewedRollback, reasonRollback},
 	{captureCase.isRollback, ""},

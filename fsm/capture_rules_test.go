@@ -49,7 +49,8 @@ func TestI27ReasonsForTheApprovalOfACapture(t *testing.T) {
 	}
 }
 
-// I27. In every case of this test, the capture has the risk High, and its version sets approval: always.
+// I27. In every case of this test, the capture has the risk High, and is taken for a version that sets
+// "approval: always".
 func TestGuardsComeBeforeExemptions(t *testing.T) {
 	all := guards{rejection: true, rollback: true, removal: true, approveAlways: true}
 	for effect, want := range map[pb.CaptureEffect]struct{ guarded, unguarded string }{

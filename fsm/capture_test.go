@@ -66,8 +66,8 @@ func (l captureLab) readTable(owner, rows string, comparison *pb.CaptureComparis
 	return l.propose(roads, rows, &pb.CreateCapture{DeploymentId: owner, Comparison: comparison})
 }
 
-// propose stores the string rows as a data file on two nodes, and proposes m as a capture of table. It first fills in m's file
-// hash, size, voters and Fence.
+// propose stores the string rows as a data file on two nodes, and proposes m as a capture of table. It first fills in m's
+// file hash, size, voters and Fence (which lets the state machine refuse a stale command).
 func (l captureLab) propose(table, rows string, m *pb.CreateCapture) fsm.Result {
 	l.t.Helper()
 	m.Sha256 = hashOf([]byte(rows))

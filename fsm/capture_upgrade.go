@@ -11,8 +11,8 @@ import (
 // capturePath is the prefix of DataFile.Path for the file of a capture. The rest of the path is the name of the table.
 const capturePath = "capture of "
 
-// upgradeCaptures migrates the records of formats 7 and 8 to format 9. It runs when format 9 is enabled, and when a backup in
-// an older format is restored.
+// upgradeCaptures migrates the capture records of state formats 7 and 8 to format 9 (0.9.0). It runs when the cluster
+// enables format 9, and when a backup in an older format is restored.
 func (c *change) upgradeCaptures() {
 	for known := range c.capturedTables.all("") {
 		t := *known
@@ -27,9 +27,9 @@ func (c *change) upgradeCaptures() {
 	c.recountCaptureFiles()
 }
 
-// identifyTable completes a record from before format 9 with the table's identity (its layers and its names in the
-// database), and with the content digests of its retained captures. The leader computes both and sends them in the
-// command, because the state machine cannot parse versions or read files.
+// identifyTable completes a record from before state format 9 (0.9.0). It adds the table's layers, its names in the
+// database, and the content digests of its retained captures. The leader computes these and sends them in the command,
+// because the state machine cannot parse layer definitions or read files.
 func (c *change) identifyTable(command *pb.IdentifyTable) (Result, error) {
 	_, t, err := c.fencedTable(command.GetFence())
 	if err != nil {
@@ -71,8 +71,8 @@ func (c *change) tablesThatHad(hash string) (found []*CapturedTable) {
 	return found
 }
 
-// mayHaveHad returns the tables that the removed file f may have been a capture of. f was removed before format 9, so the
-// state may not record which table it belonged to. If nothing is known about f, the result is all tables.
+// mayHaveHad returns the tables from which the removed file f may have been captured. f was removed before state format 9
+// (0.9.0), so the state may not record its table. If nothing is known about f, the result is all tables.
 func (c *change) mayHaveHad(f *DataFile) []*CapturedTable {
 	found := c.tablesThatHad(f.SHA256)
 	name, isCapture := strings.CutPrefix(f.Path, capturePath)
@@ -85,12 +85,12 @@ func (c *change) mayHaveHad(f *DataFile) []*CapturedTable {
 	return found
 }
 
-// noteRemovedRows records the content digest of the removed file f, so that the same rows are refused in any other file
-// too.
+// noteRemovedRows records the digest of the rows in the removed file f, so that the cluster also refuses any other file
+// with the same rows. concerned lists the tables from which f may have been captured.
 //
-// If the digest is unknown, the rows cannot be recognized, so it fails closed and requires approval for the next changed
-// capture. That applies to concerned, the tables that f may have come from, and to all tables with the same bareName in
-// any environment.
+// If the digest is unknown, the cluster cannot recognize the rows. noteRemovedRows then fails closed, and requires
+// approval for the next capture with changed rows. It does so for each table in concerned, and for every table with the
+// same bareName in any environment.
 func (c *change) noteRemovedRows(f *DataFile, concerned []*CapturedTable) {
 	if f.RemovedRows != "" {
 		return
@@ -117,8 +117,8 @@ func (c *change) noteRemovedRows(f *DataFile, concerned []*CapturedTable) {
 }
 
 // bareName returns the name of a captured table without its data source, schema and quotes, such as roads for
-// gis:public."roads". Records from before format 9 can be matched only by this name, until identifyTable has completed
-// them.
+// gis:public."roads". A record from before state format 9 (0.9.0) can be matched only by this name, until identifyTable
+// has completed it.
 func bareName(name string) string {
 	return strings.Trim(name[strings.LastIndexAny(name, ":.")+1:], `"`)
 }
@@ -136,8 +136,8 @@ func (s *State) RefusesRows(content, path string) error {
 	return nil
 }
 
-// recountCaptureFiles corrects the reference counts of capture files. A restore in format 8 could leak references, which kept a
-// file on disk even after its erasure.
+// recountCaptureFiles corrects the reference counts of capture files. A restore in state format 8 (0.8.0) can leak
+// references, and a leaked reference keeps a file on disk even after `honua capture erase`.
 func (c *change) recountCaptureFiles() {
 	users := map[string]uint32{}
 	for capture := range c.captures.all("") {

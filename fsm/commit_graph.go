@@ -10,13 +10,14 @@ import (
 // 200 commits. The extra 100 leave room for the older commits that a merge brings into the history.
 const commitMemory = 300
 
-// CommitGraph has the recent commits of an environment's branch, so that every node can tell without Git whether a
-// given commit is served.
+// CommitGraph has the recent commits of an environment's branch. It lets every node tell, without access to Git, whether
+// the version that is served includes a given commit.
 type CommitGraph struct {
 	Environment string
 	// Branch lists the commits of the branch, starting with the head. Each commit comes before its parents.
 	Branch []Commit
-	// Detached lists the known commits that are not reachable from the head within this graph. One of them may still be served.
+	// Detached lists the known commits that are not reachable from the head within this graph, for example after a force
+	// push. They are kept because the active version may come from one of them.
 	Detached []Commit
 }
 
@@ -24,10 +25,11 @@ type CommitGraph struct {
 type Commit struct {
 	ID      string
 	Parents []string
-	// Files is a fingerprint of the environment's files in this commit: commits with the same files have the same value. It is
-	// empty if the files could not be compared.
+	// Files is a fingerprint of the environment's files in this commit: commits with the same files have the same value.
+	// It is empty if it could not be computed.
 	Files string
-	// Digest identifies the commit's version. It is set only if a poll read the commit while it was the head.
+	// Digest is the hash of the environment's version at this commit. It is set only if the commit was the head of the
+	// branch when the leader polled Git.
 	Digest string
 	// Dropped means that a force push removed the commit from the branch.
 	Dropped bool
@@ -104,7 +106,7 @@ func (c *change) recordCommits(command *pb.RecordCommits) (Result, error) {
 	return Result{}, nil
 }
 
-// extended returns a copy of g that also has the commits in news. The first commit in news becomes the head.
+// extended returns a copy of g that also has the commits in news, a poll's report. The first of them becomes the head.
 func (g CommitGraph) extended(news *pb.CommitGraphValue) CommitGraph {
 	all := mergeCommits(news.GetCommits(), slices.Concat(g.Branch, g.Detached))
 	onBranch := ancestors(all, all[0].ID)
@@ -119,8 +121,8 @@ func (g CommitGraph) extended(news *pb.CommitGraphValue) CommitGraph {
 			next.Branch = append(next.Branch, commit)
 			continue
 		}
-		// The commit is not reachable from the new head. That proves a force push only if news is complete: a partial
-		// report may omit the commits that link the head to this one.
+		// The commit is not reachable from the new head. That proves a force push only if the poll reported all new
+		// commits. A partial report may omit the commits that link the head to this one.
 		if wasOnBranch[commit.ID] && !news.GetPartial() {
 			commit.Dropped = true
 		}

@@ -39,17 +39,19 @@ type CapturedTable struct {
 	// CheckedFor is the last deployment whose new checks the published capture has passed.
 	CheckedFor string
 
-	// The remaining fields exist from format 9 on.
+	// The remaining fields exist from state format 9 (0.9.0) on.
 
-	// Layers are the ids of the layers that last read the table. Relations are the table's names, both as the layers
-	// spell it and as the database resolves it. BaseTables are the tables and views from which the rows of its newest
-	// capture came. All three are sorted, and use the notation of the protobuf message TableIdentity.
+	// Layers are the lower-case ids of the layers that last read the table. Relations are the table's names, both as the
+	// layers spell it and as the database resolves it. BaseTables are the tables and views from which the rows of its
+	// newest capture came. All three are sorted. Relations and BaseTables have the form
+	// "schema.table@<hash of the database's name>".
 	Layers, Relations, BaseTables []string
-	// Unidentified means that the record predates format 9, and the leader has yet to fill in the three fields above and
-	// the Content of the table's captures.
+	// Unidentified means that the record predates state format 9, and the leader has yet to fill in the three fields
+	// above and the Content of the table's captures.
 	Unidentified bool
-	// Dormant means that no version needs the table. The record is kept in case a layer reads the table again: the table
-	// then still has its history, and its captures still need approval after an earlier rejection or rollback.
+	// Dormant means that neither the active nor the previous version reads the table. The record is kept in case a layer
+	// reads the table again: the table then still has its history, and its captures still need approval after an earlier
+	// rejection or rollback.
 	Dormant bool
 	// AfterApproveAlways means that the table had the setting "approval: always" when the last layer stopped reading it.
 	// AfterRemoval means that an operator removed a capture whose content digest is unknown, so the cluster would not
@@ -57,16 +59,16 @@ type CapturedTable struct {
 	// Approving one clears the flags.
 	AfterApproveAlways, AfterRemoval bool
 	// AcceptedContent is the content digest (Capture.Content) of the capture that was being served when Rejected or
-	// AfterRollback was set. Those two fields do not force an approval for a capture that has this digest and changes
-	// nothing for readers.
+	// AfterRollback was set. A later capture with this digest needs no approval on account of that rejection or rollback,
+	// unless it changes the features that clients get.
 	AcceptedContent string
-	// RefusedFor is the id of a deployment that still waits for a capture of the table. The leader read the table for
-	// that deployment, but did not use the result, because the rows were exactly those of a rejected capture.
+	// RefusedFor is the id of a deployment that is blocked because the table still has the rows of a rejected capture.
+	// The deployment needs a capture of the table, but the leader creates none from those rows.
 	RefusedFor string
-	// Unrefreshed lists the materialized views that must be refreshed before an erasure is complete. It is set if a read
-	// after the erasure found the same rows as before: such a view keeps a deleted row until it is refreshed, so the
-	// capture may still contain that row. RefreshConfirmed means that the operator has confirmed the refresh with
-	// --confirm-refreshed.
+	// Unrefreshed lists the materialized views that must be refreshed before `honua capture erase` can finish. Normally,
+	// a read after the erasure that finds the published rows again proves that the capture has no deleted rows. A
+	// materialized view keeps a deleted row until it is refreshed, so reading it proves nothing until then.
+	// RefreshConfirmed means that the operator has confirmed the refresh with --confirm-refreshed.
 	Unrefreshed      []string
 	RefreshConfirmed bool
 }
@@ -165,9 +167,12 @@ type Capture struct {
 	SHA256 string
 	Size   int64
 	Rows   uint64
-	// Content is the digest of the rows, independent of the file's compression and layout. Relation and BaseTables say where
-	// the rows were read, in the notation of the protobuf message TableIdentity. All three exist from format 9 on, and are kept
-	// after the file is released. An older capture gets a Content only if its file is still retained at the upgrade.
+	// Content is the digest of the rows, independent of the file's compression and layout. Relation is the table or view
+	// that was read, and BaseTables are all tables and views from which its rows came. Both have the form
+	// "schema.table@<hash of the database's name>". All three fields are kept when the cluster stops retaining the file.
+	//
+	// They exist from state format 9 (0.9.0) on. An older capture gets a Content only if its file is still retained when
+	// the cluster upgrades to that format.
 	Content, Relation string
 	BaseTables        []string
 	// Scope describes the database, the columns and the audiences for which the table was read. The state machine reads only the database.

@@ -36,8 +36,8 @@ type DataFile struct {
 	Reservations uint32
 	// Since is the raft index from which on the file has been on record, or 0 if it came through the log.
 	Since uint64
-	// RemovedRows is the content digest (Capture.Content) of the file, if it is a capture that was removed. It
-	// exists from format 9 on.
+	// RemovedRows is set if an operator removed the file, and the file held a capture. It is the digest of that capture's
+	// rows (Capture.Content). It exists from state format 9 (0.9.0) on.
 	RemovedRows string
 }
 

@@ -2,8 +2,8 @@ package fsm
 
 // Erasure says that a table's captures up to a time must be forgotten (I30). It outlives layers, environments and restores.
 type Erasure struct {
-	// Origin names the erased table as "table@digest", where the digest identifies the database, and the table "*" means
-	// all of its tables. The erasure applies to each capture for which erasureKeys returns this string.
+	// Origin names the erased table and its database, as in "roads@<hash of the database>". The table name "*" stands for
+	// all tables of the database. The erasure applies to each capture whose erasureKeys include this string.
 	Origin string
 	// Through is the newest Capture.Taken that it covers.
 	Through int64

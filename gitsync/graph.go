@@ -29,9 +29,9 @@ type GraphRequest struct {
 	Known string
 }
 
-// Graph holds the commit that was read and its most recent ancestors.
+// Graph holds the requested commit (Request.Commit) and its most recent ancestors.
 type Graph struct {
-	// Commits starts with the commit that was read, and lists every commit before its ancestors.
+	// Commits starts with the requested commit, and lists every commit before its ancestors.
 	Commits []GraphCommit
 	// Partial means that Commits was truncated, and lacks some of the new commits.
 	Partial bool
@@ -53,16 +53,17 @@ type graphOrder struct {
 	partial bool
 }
 
-// graph returns the commits that are new to the caller. files must already have collected the files of head.
+// graph returns the commits that the caller's graph does not have yet. files must be the collector that has already read
+// the environment's files at head.
 func (o *objects) graph(ctx context.Context, head commit, files *collector) (*Graph, error) {
 	request := files.task.Request
 	order, err := o.newCommits(ctx, request.Commit, request.Graph.Known)
 	if err != nil {
 		return nil, err
 	}
-	// A fingerprint includes the data files, which the configuration selects with path patterns. Those patterns are
-	// available for only two commits: the head and the deployed commit. A commit whose configuration equals the deployed
-	// one, and differs from the head's, uses the deployed patterns. Every other commit uses the head's.
+	// A fingerprint covers the data files too, and finding those takes the path patterns from the commit's configuration.
+	// The patterns are known only for the head and for the deployed commit. So a commit uses the deployed patterns if its
+	// configuration equals the deployed one and differs from the head's. Otherwise it uses the head's patterns.
 	headTrees, _ := o.treesOf(head, request.Environment) // cannot fail, because these trees were just read
 	deployedTrees := headTrees
 	if deployed, err := o.commit(plumbing.NewHash(request.Deployed)); err == nil {
@@ -94,8 +95,8 @@ func (o *objects) graph(ctx context.Context, head commit, files *collector) (*Gr
 }
 
 // newCommits returns the commits from head back to, but not including, known. If head does not descend from known, as
-// after a force push, it returns all recent ancestors of head instead. The caller keeps only a limited number of commits,
-// so it may already have discarded the older ones to which the branch has been reset.
+// after a force push, it returns all recent ancestors of head instead. That includes the ancestors that head shares with
+// known, because the caller keeps only a limited number of commits and may have discarded them.
 func (o *objects) newCommits(ctx context.Context, head, known string) (graphOrder, error) {
 	pair := [2]string{head, known}
 	if order, found := o.graphs[pair]; found {
@@ -129,7 +130,7 @@ func (o *objects) walkGraph(ctx context.Context, head, known string) (*history, 
 		return nil, err
 	}
 	if known != "" {
-		// A clone that was made after a force push lacks the earlier head.
+		// known may be missing from the clone, if a force push dropped that commit before the clone was made.
 		if err := h.reach(plumbing.NewHash(known), fromDeployed); err != nil && !errors.Is(err, ErrMissingObject) {
 			return nil, err
 		}
@@ -165,9 +166,9 @@ func (h *history) topological(head plumbing.Hash) (commits []commit) {
 	return commits
 }
 
-// fingerprint identifies the files of an environment at commit c, given the patterns of its data files. It reads only tree
-// objects, which even a partial clone has. The patterns are hashed too, so two fingerprints that were computed with
-// different patterns never match.
+// fingerprint returns a hash of an environment's configuration and data files at commit c. patterns selects the data
+// files. fingerprint reads only Git tree objects, which even a partial clone has. The patterns are hashed too, so two
+// fingerprints that were computed with different patterns never match.
 func (o *objects) fingerprint(ctx context.Context, c commit, folders trees, patterns []string, limits Limits) string {
 	root, err := o.root(c.tree)
 	if err != nil {

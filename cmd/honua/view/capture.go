@@ -29,8 +29,8 @@ type CapturedTable struct {
 	BehindSince  *Time  `json:"behindSince,omitempty"`
 	// ErasurePending means that the published capture was read before an erasure.
 	ErasurePending bool `json:"erasurePending,omitempty"`
-	// AwaitsRefresh means that an erasure is incomplete until a materialized view is refreshed: the view still has the
-	// same rows as before the erasure.
+	// AwaitsRefresh means that `honua capture erase` cannot finish until a materialized view is refreshed. Until then,
+	// the view may still contain the rows that were deleted from its source table.
 	AwaitsRefresh bool `json:"awaitsRefresh,omitempty"`
 	// Unused means that no active layer reads the table. Layers then lists the layers that last read it.
 	Unused bool `json:"unused,omitempty"`

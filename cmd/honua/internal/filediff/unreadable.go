@@ -19,8 +19,9 @@ import (
 	"github.com/honua-io/honua-gitops/internal/syntax/quantity"
 )
 
-// This file finds files that cannot be read although similar files in the same folder can. On its own, a station without a
-// longitude looks like any other JSON file. In a folder of stations, it is a defect.
+// This file detects unreadable files in a folder whose other, similar files are readable. Take a folder with one JSON
+// file per weather station, where one file lacks its longitude. On its own, that file looks like JSON that is not map
+// data. Next to the other stations, it is evidently broken.
 
 const (
 	// minReadableFiles is how many similar files must be readable before an unreadable file counts as broken map data.
@@ -73,8 +74,8 @@ func (s *staged) form() (f form) {
 	return f
 }
 
-// resembles reports whether two files open with the same character and share at least half of their combined names. An index
-// file that only lists the stations' names therefore does not resemble a station.
+// resembles reports whether two files start with the same character and share at least half of their combined member or
+// column names. For example, {"name": …} does not resemble {"name": …, "lon": …, "lat": …}.
 func (f form) resembles(other form) bool {
 	shared := 0
 	for name := range f.names {
@@ -98,8 +99,8 @@ func (c *comparison) noteUnreadable() {
 	c.unreadable[pattern] = append(c.unreadable[pattern], unreadableFile{path: c.file.Path, form: s.form(), isDamaged: isDamaged})
 }
 
-// judgeUnreadable reports a sign of a broken export, with the code new-defects, for each folder in which unreadable files
-// resemble readable ones.
+// judgeUnreadable adds a warning to the report for each folder in which unreadable files resemble readable ones. The
+// warning is a sign of a broken export, with the code new-defects.
 func (r *run) judgeUnreadable(ctx context.Context) {
 	for _, pattern := range slices.Sorted(maps.Keys(r.unreadable)) {
 		files := r.unreadable[pattern]

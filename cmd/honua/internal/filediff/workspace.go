@@ -40,7 +40,8 @@ type workspace struct {
 	outlines map[string]*jsonfile.Outline
 
 	seed maphash.Seed
-	// remainders holds, by index key, the content that each import did not turn into features.
+	// remainders holds the content that each import skipped, such as notes above a CSV header. It is keyed by
+	// dataset.Spec.Key.
 	remainders map[string]*remainder.Set
 }
 

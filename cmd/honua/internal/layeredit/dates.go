@@ -58,7 +58,8 @@ func (i *inspection) forListing(column model.Property) model.Property {
 	return column
 }
 
-// timeName matches the name of a column whose numbers are probably times. The name must first be split into lower-case words.
+// timeName matches the name of a column whose numbers are probably times. It expects the lower-case words that wordsOf
+// returns, such as "created at" for createdAt.
 var timeName = lazyregexp.New(`date|datum|time|created|updated|edited|modified|\bat$`)
 
 // likelyEpochs returns the columns whose values look like seconds or milliseconds since 1970.

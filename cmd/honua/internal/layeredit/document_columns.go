@@ -20,8 +20,8 @@ type columnReference struct {
 	isOptional bool
 }
 
-// columnReferences lists the places to update when a column is renamed. It omits filters and check conditions, which are CQL2
-// text, and idColumn, which is updated as one of the Settings.
+// columnReferences lists the places to update when a column is renamed. It omits filters and check conditions, which are
+// CQL2 text. It also omits idColumn, which planUpdate renames separately.
 func columnReferences() []columnReference {
 	return []columnReference{
 		{path: []string{"properties", "*", "name"}},
@@ -198,7 +198,8 @@ func (d *yamlDocument) setInColumn(layer, column, key, value string) ([]byte, er
 	return d.setMember(items[at], key, value)
 }
 
-// setInFlow is setMember for a column in YAML flow style, such as { name: built, type: date }. It inserts a new key after the type.
+// setInFlow sets or removes a key of a column entry that is written in YAML flow style, such as
+// { name: built, type: date }. It inserts a new key after the entry's "type" key.
 func (d *yamlDocument) setInFlow(mapping *yaml.Node, key, value string) ([]byte, error) {
 	old, kind := yamlMember(mapping, key), yamlMember(mapping, "type", "dataType")
 	at := slices.Index(mapping.Content, old)

@@ -27,7 +27,8 @@ func placeholders(version *checkout.Version) (files []model.DataFile) {
 	}
 	ownFolder := "environments/" + version.Environment + "/"
 	for _, name := range named {
-		// named has two candidates for each relative path: one in the environment's folder, and one in the common folder.
+		// A relative path appears twice in named: resolved against the environment's folder, and against the common
+		// folder. twin is the other path of that pair.
 		twin := strings.Replace(name, ownFolder, model.CommonFolder, 1)
 		if isCommon(name) {
 			twin = strings.Replace(name, model.CommonFolder, ownFolder, 1)

@@ -23,9 +23,10 @@ import (
 // so looking at HEAD is not enough.
 const maxEarlierCommits = 10
 
-// Columns are the changes to a layer's column list that the user asks for, in addition to those that the data require.
+// Columns holds the changes to a layer's column list that the user asks for. Update applies them in addition to the
+// changes that it detects in the data.
 type Columns struct {
-	// Add are further columns to publish.
+	// Add lists further columns to publish.
 	Add []string
 	// Rename maps old column names to new ones. Renames that are not listed here are detected from the data.
 	Rename map[string]string
@@ -105,7 +106,8 @@ func (e *Editor) renamesByValues(ctx context.Context, s *subject, source model.D
 	return renames, err == nil
 }
 
-// earlierData returns the index of the layer's newest committed data that has any of columns, or nil. The caller closes the index.
+// earlierData searches recent commits, newest first, for a version of the layer's data that has any of columns. It
+// returns that data, imported as an index.Index which the caller must close, or nil if there is none.
 func (e *Editor) earlierData(ctx context.Context, s *subject, columns []string) *index.Index {
 	for back := range maxEarlierCommits {
 		commit, err := gitsync.ResolveRevision(ctx, e.dir, fmt.Sprint("HEAD~", back))
@@ -139,8 +141,9 @@ func withAllColumns(layer model.Layer) *model.Layer {
 	return &model.Layer{Table: layer.Table, GeometryColumn: layer.GeometryColumn, SRID: layer.SRID}
 }
 
-// lostTextWarnings warns about each removed column that has a description, alias or translation. It warns only if the data have
-// unlisted columns, because one of those may be the same column under a new name.
+// lostTextWarnings warns about each removed column that has a description, alias or translation. unlisted names the
+// columns that are in the data but not in the layer's column list. Without such a column there is no warning, because the
+// removed column cannot have been renamed.
 func lostTextWarnings(layer model.Layer, edit columnEdit, unlisted []string) (warnings []string) {
 	for _, p := range layer.Properties {
 		if edit.removed[p.Name] && len(unlisted) > 0 && hasTexts(layer, p) {

@@ -95,8 +95,8 @@ func TestRenamedFilesAreRepairedOneAfterTheOther(t *testing.T) {
 	}
 }
 
-// numberedWells returns 20 features with the ids 1, 2, 3 and so on. properties is a format string that gets the row
-// number and other(row).
+// numberedWells returns 20 features with the ids 1, 2, 3 and so on. properties is a format string for each feature's
+// properties, in which %[1]d is the row number and %[2]d is other(row).
 func numberedWells(properties string, other func(row int) int) string {
 	var features []string
 	for row := 1; row <= 20; row++ {

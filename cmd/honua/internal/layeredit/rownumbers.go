@@ -19,12 +19,12 @@ import (
 // taken for a row number only if its values count up row by row.
 var positionName = lazyregexp.New(`^(id|gid|index|row|row (no|nr|num|number)|unnamed 0|field ?1)$`)
 
-// rowNumbers is what a file says about the numbering of its rows.
+// rowNumbers describes which of a file's columns and feature ids are just row numbers.
 type rowNumbers struct {
 	// columns are the columns that hold nothing but row numbers.
 	columns []string
-	// idColumn is the row-number column that repeats the feature ids stored in the file, such as the primary key of a
-	// GeoPackage.
+	// idColumn is the row-number column whose values equal the feature ids stored in the file, such as the primary key of
+	// a GeoPackage.
 	idColumn string
 	// idsCountUp means that the feature ids stored in the file are just row numbers, such as 1, 2, 3.
 	idsCountUp bool
@@ -63,8 +63,9 @@ func isCounter(column model.Property) bool {
 	return column.Type == "integer" && IsCounterName(column.Name)
 }
 
-// almostKey returns the id-like column with the fewest gaps, which are missing or repeated values. It returns no name if every
-// such column has gaps in more than a tenth of the rows. Columns without gaps are ignored.
+// almostKey looks for an id-like column that would be a key if it had no gaps, which are missing or repeated values. It
+// ignores columns without gaps, and columns with gaps in more than a tenth of the rows. Of the rest, it returns the one
+// with the fewest gaps, or "" if none is left.
 func almostKey(x *index.Index, subjects []string) (name string, gaps int) {
 	gaps = x.Len()/10 + 1
 	for _, column := range keyCandidates(x, subjects) {

@@ -6,8 +6,9 @@
 // other, because most of them need an earlier one. The types in adapters.go and
 // view.go translate between packages that do not import each other.
 //
-// The settings in a node's file that belong to the whole cluster are only a
-// proposal: the replicated state has the settings in force. See settings.go.
+// Some settings in a node's configuration file apply to the whole cluster. The
+// file only proposes values for those. The values in effect are in the replicated
+// state. See settings.go.
 //
 // # Files on disk
 //
@@ -17,10 +18,10 @@
 //   - bundles/<digest>.bundle: versions, compressed.
 //   - data/<SHA-256>, data-partial/: data files of the repository, and resumable downloads.
 //   - index/<key>.index: data files in the form that is served. The key is a hash of the files, their options and the
-//     version of the importer. They are never replicated, and can be deleted.
+//     version of the importer. Indexes are never replicated, and can be deleted.
 //   - index/<key>.<hash>.column: the features of an index, sorted by one column. They are built on demand, and can be
 //     deleted.
-//   - editions/: the GeoPackage and GeoParquet files of the editions that are served. They are built on demand, are
+//   - editions/: GeoPackage and GeoParquet downloads of the layers that are served. They are built on demand, are
 //     deleted at startup, and can be deleted at any time.
 //   - journal.jsonl: the activations that the node performed, as one JSON object on each line: Intent before an
 //     activation, Active after it, Resumed for a version that was loaded at startup, Removed for a removed environment.
@@ -29,22 +30,26 @@
 //   - captures.json: the captures that the node serves, for a start without a leader. Without it, the node serves no
 //     environment that has captured tables until it has a leader.
 //   - layer-times.json: when each served layer last changed, for a start without a leader. It is recreated if lost.
-//   - layer-keys.json: the primary keys that layers without idColumn keep, for a start without a leader. It is
-//     recreated if lost.
+//   - layer-keys.json: the primary key that the cluster has recorded for each database layer without idColumn, for a
+//     start without a leader. It is recreated if lost.
 //   - has-restrictions: an empty marker. It shows that restrictions.json must exist; without that file, the node
 //     answers 503 until it has a leader.
-//   - incarnation, lineage.json: the identity of this data directory: its node, its cluster, and the recoveries that it
-//     has seen.
-//   - peers.json, starts.json: the newest votes, entries and processes that this node knows of every other node. Nodes
-//     use them to detect a data directory that was restored from an old copy. They are recreated if lost.
+//   - incarnation: a random id that tells this data directory from any earlier or later one of the same node.
+//   - lineage.json: the node and the cluster to which this data directory belongs, and how many disaster recoveries
+//     that cluster has been through.
+//   - peers.json, starts.json: the newest Raft term and log index, and the newest process start, that this node has
+//     seen of every other node. Nodes use them to detect a data directory that was restored from an old copy. They are
+//     recreated if lost.
 //   - new-cluster: an empty marker from honua node install --new-cluster. The node deletes it when it creates or joins
 //     a cluster.
-//   - lost-log: a marker with the incarnation whose Raft log was lost. The node keeps serving that incarnation's versions,
-//     and bootstraps a cluster only if the marker new-cluster exists too.
+//   - lost-log: a marker that the Raft log was lost, with the incarnation id that the directory had then. The node
+//     keeps serving the versions that it had, and bootstraps a cluster only if the marker new-cluster exists too.
 //   - removed: an empty marker of a removed node (I26).
 //   - skip.json: log entries that an operator chose to skip.
-//   - rejoin, before-rejoin-…/, quarantine, quarantined/: logs that the node does not use any more. Only an operator
-//     deletes them, but honua data remove empties the entries with the removed file.
+//   - rejoin, quarantine: markers that make the node move its Raft log aside at the next start.
+//   - before-rejoin-…/, quarantined/: Raft logs that were moved aside. A new quarantine replaces quarantined/.
+//     Otherwise only an operator deletes them, although `honua data remove` empties the log entries that contain the
+//     removed file.
 //   - mirror/, mirrors/: the leader's clones of the repository, which can be deleted.
 //
 // command.proto and snapshot.proto define the commands and records. fsm/testdata/snapshot has a snapshot of each

@@ -13,12 +13,13 @@ import (
 )
 
 const (
-	// editionFolder is the folder below Cluster.DataDirectory with the files of editions.
+	// editionFolder is the folder below Cluster.DataDirectory that caches the GeoPackage and GeoParquet files of
+	// editions. An edition is one state of a layer's features, identified by a hash.
 	editionFolder = "editions"
-	// editionReserve is the free disk space that the files of editions must leave for Raft.
+	// editionReserve is the disk space that the cache in editionFolder must leave free for Raft.
 	editionReserve = 128 << 20
-	// readIndexTimeout limits the wait for the leader's Raft read index. The node needs that index to find out whether it
-	// is behind when a client requests an edition that it does not serve.
+	// readIndexTimeout limits the wait for the leader's Raft read index. When a client requests an edition other than the
+	// one that this node serves, the node uses the read index to find out whether it is lagging.
 	readIndexTimeout = 500 * time.Millisecond
 )
 
@@ -36,7 +37,9 @@ func (srv *Server) beforeEditions() bool {
 	return state.Settings() != nil && !state.FormatEnabled(format.Editions)
 }
 
-// publishedEdition implements ogc.Config.PublishedEdition. Concurrent calls share one request for the leader's Raft read index.
+// publishedEdition implements ogc.Config.PublishedEdition. If this node is lagging, it returns the id of the edition that
+// the cluster has published for the layer. It returns "" if the node is up to date, or cannot find out. Concurrent
+// calls share one request for the leader's Raft read index.
 func (srv *Server) publishedEdition(ctx context.Context, environment, id string) string {
 	ctx, cancel := context.WithTimeout(ctx, readIndexTimeout)
 	defer cancel()
@@ -55,7 +58,8 @@ func (srv *Server) publishedEdition(ctx context.Context, environment, id string)
 	return editionIn(version.Model, id, capture.Published(state, environment))
 }
 
-// editionIn returns the edition of one layer of a version, or "" if it has none.
+// editionIn returns the id of the edition that version serves for one layer, or "" if there is none, as for a live
+// table.
 func editionIn(version *model.Model, id string, captures capture.Binding) string {
 	layer, found := version.Layer(id)
 	if !found {

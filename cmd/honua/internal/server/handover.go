@@ -28,11 +28,12 @@ func (srv *Server) repositoryClient(id string) (pb.RepositoryServiceClient, erro
 	return pb.NewRepositoryServiceClient(conn), nil
 }
 
-// repositoryError returns srv.leader's last error in reading the repository. It is a method because srv.node and srv.cluster
-// need it as a callback, and are created before srv.leader.
+// repositoryError returns srv.leader's last error in reading the repository. srv.node and srv.cluster get this wrapper as
+// a callback, because srv.leader does not exist yet when they are created.
 func (srv *Server) repositoryError() string { return srv.leader.RepositoryError() }
 
-// dutyWarnings returns the problems that keep this node from leading or from logging, each with its remedy.
+// dutyWarnings returns the problems that keep this node from working as the leader or from writing log messages, each
+// with its remedy.
 func (srv *Server) dutyWarnings() []string {
 	found := srv.cluster.Warnings()
 	if stuck := health.LoopStuck.With().String(); srv.leader.Stuck() && !slices.Contains(found, stuck) {
