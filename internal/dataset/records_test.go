@@ -17,9 +17,9 @@ func TestAllJSONFilesOfALayerAreReadInTheSameWay(t *testing.T) {
 	const doors = `"doors":[{"lon":1,"lat":1},{"lon":2,"lat":2}]`
 	for name, test := range map[string]struct {
 		files []string
-		// positions are the expected coordinates of the features. earlier are the coordinates expected in dialects before
-		// format.DialectSharedDetection, which detect the structure of each file separately. It is empty if they are the
-		// same.
+		// positions lists the expected coordinates of the features. earlier lists them for a version deployed by 0.8.0 or
+		// earlier (before format.DialectSharedDetection), where the structure of each file is detected separately.
+		// earlier is empty if it would equal positions.
 		positions, earlier string
 		detected, warning  string
 	}{

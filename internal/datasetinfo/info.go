@@ -56,7 +56,7 @@ type SharedColumns struct {
 // Defaults is what the layers of a service inherit from it.
 type Defaults struct {
 	service Info
-	// columns has one entry for each element of service.Translations.
+	// columns[i] holds the column texts of service.Translations[i].
 	columns []SharedColumns
 }
 

@@ -14,21 +14,22 @@ import (
 )
 
 const (
-	// featureAspects are the aspects of a layer's definition that can change its features.
+	// featureAspects selects the fields of a layer's definition that can change its features.
 	featureAspects = aspect.Table | aspect.Geometry | aspect.Shape | aspect.Filter | aspect.Columns
 
 	idBytes = 8
 )
 
-// ID returns the id of a layer's edition, which is the same on every node. For a captured table, source and layer must
-// refer to the capture's file, as they do after capture.Binding.Apply. The id is empty if the data can change without a
-// deployment or a capture, as in a table that is queried live.
+// ID returns the id of a layer's edition, which is the same on every node. The id is empty if the data can change without
+// a deployment or a capture, as in a table that is queried live. For a captured table, pass the source and layer from the
+// model that capture.Binding.Apply returns, because those refer to the capture's file instead of the database.
 func ID(source model.DataSource, layer *model.Layer) string {
 	if source.Data.SHA256 == "" {
 		return ""
 	}
-	// The key of the dataset.Spec depends on the files, their options and the version of the importer. layer.Time decides
-	// which features the datetime parameter selects, but is not in featureAspects, so it is added separately.
+	// The first part, Spec.Key, is a hash of the data files, the options for reading them and the version of the
+	// importer. layer.Time decides which features the datetime parameter selects, but is not in featureAspects, so it is
+	// added separately.
 	parts := []any{dataset.SpecOf(source, layer).Key(), aspect.Only(*layer, featureAspects), layer.Time}
 	hash := sha256.New()
 	_ = json.NewEncoder(hash).Encode(parts) // encoding strings and numbers cannot fail

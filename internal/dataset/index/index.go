@@ -225,7 +225,8 @@ func (x *Index) Extent() *geo.BBox {
 	return new(*x.meta.Extent)
 }
 
-// GeometryType returns the most specific of model.GeometryTypes that fits all geometries in the index.
+// GeometryType returns the most specific type in model.GeometryTypes that covers all geometries in the index. For
+// example, a mix of Polygon and MultiPolygon gives "MultiPolygon", and a mix of Point and Polygon gives "Geometry".
 func (x *Index) GeometryType() string {
 	found := slices.SortedFunc(maps.Keys(x.meta.Types), func(a, b string) int { return len(b) - len(a) })
 	if len(found) == 1 || (len(found) == 2 && found[0] == "Multi"+found[1]) {

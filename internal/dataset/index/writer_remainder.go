@@ -8,9 +8,9 @@ import (
 	"github.com/honua-io/honua-gitops/internal/geo/wkb"
 )
 
-// recordLeftovers adds the parts of feature f that are not served to Options.Remainder, so that a review can compare them
-// too. These are the values that the file parser skipped, and the parts of the geometry that the index does not store.
-// altered means that the geometry was repaired or dropped.
+// recordLeftovers finds the parts of feature f that are not served, and adds them to Options.Remainder so that a review
+// can compare them too. These are the values that the file parser skipped, and the parts of the geometry that the index
+// does not store. altered means that the geometry was repaired or dropped.
 func (w *Writer) recordLeftovers(f *reader.Feature, altered bool) {
 	if w.options.Remainder == nil {
 		return

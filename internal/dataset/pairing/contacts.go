@@ -19,16 +19,16 @@ func ContactColumns(ctx context.Context, s Side) ([]string, error) {
 }
 
 // FirstContacts finds the columns that contain email addresses or phone numbers in the new version, but contained none in
-// the old version. It returns them as the evidence for model.SignContactDetails. To save time, it searches only new and
-// changed values, and searches the old version only after it has found a match.
+// the old version. It returns them as Evidence with the code model.SignContactDetails. To save time, it searches only new
+// and changed values, and searches the old version only if one of them contains contact details.
 func (r *Result) FirstContacts(ctx context.Context) Evidence {
 	m := r.matcher
 	columns := r.Change.Columns
 	search := newContactSearch(m.next.Side)
 	search.visit(ctx, m.next.rowsOf(m.next.unpaired))
 
-	// In features that exist in both versions, new contact details can only be in columns that changed, or that were not
-	// published as text before.
+	// Next, search the features that exist in both versions. Their unchanged values can be skipped, unless the old
+	// version did not publish the column with a type that can hold contact details (string or json).
 	wasText := newContactSearch(m.old.Side).open
 	wasText[m.old.idName()] = wasText[m.old.idName()] || m.old.HasIDs
 	isNew := func(name string) bool {
@@ -74,8 +74,8 @@ func (s Side) idName() string {
 
 func holdsText(p model.Property) bool { return p.Type == "string" || p.Type == "json" }
 
-// published returns the value of feature i in the column name. If the feature has no such property and name is idName, it
-// returns the feature's id.
+// published returns feature i's value in the named column. For the id column (see idName), it returns the feature's id,
+// unless the feature has a property of that name.
 func (s *side) published(i int32, name string) []byte {
 	if value := rawjson.Member(s.properties(i), name); value != nil || name != s.idName() {
 		return value
@@ -96,7 +96,8 @@ func (s *side) rowsOf(features []int32) []int32 {
 // contactSearch finds the columns that contain contact details. It stops searching a column at the first match.
 type contactSearch struct {
 	side Side
-	// open has the properties that are still being searched. openIDs means that the feature ids are still being searched too.
+	// open is the set of columns that are still being searched. openIDs is true while the feature ids are still being
+	// searched.
 	open    map[string]bool
 	openIDs bool
 	hits    []string

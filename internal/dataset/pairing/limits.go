@@ -18,10 +18,10 @@ const maxStrayIDs = 4
 // which is needed to recognise columns that hold coordinates. asOf is when the new version was read or committed.
 // LimitCounts fails only if ctx is cancelled.
 //
-// For a plan, old and new features are matched in whichever way gives the fewest differences, which can hide removals.
-// For example, if a table loses 15 % of its rows, and gains as many with the same values in other places, the rows appear
-// to have moved. The limit on removed features would then miss the loss. So if the ids are stable, LimitCounts always
-// matches features by id.
+// The counts can differ from those in a plan. A plan pairs old and new features so as to show the fewest differences,
+// which can hide removals. Suppose that a load deletes 15% of the rows, and inserts as many rows with the same attributes
+// but with new ids and positions. The plan shows these as moved, so the limit on removed features would miss the loss.
+// LimitCounts therefore pairs features by id, provided that the ids have not been renumbered.
 func (r *Result) LimitCounts(ctx context.Context, srid int, asOf time.Time) (changelimit.Counts, error) {
 	counted := r
 	stable := r.matcher.by == datachange.MatchedByID

@@ -109,8 +109,8 @@ func TestDateColumnMakesNoOtherColumnRoutine(t *testing.T) {
 		s.Columns[0].Type = "date"
 		return s
 	}
-	// The changed date makes routineChanges examine every feature. The new x is still close to the longitude, but the geometry
-	// has not moved, so the change of x is not routine.
+	// If a date changes, routineChanges examines all features with changed values, and not only those that moved. Here
+	// the new x is still close to the longitude, but the geometry has not moved, so the change of x is not routine.
 	got := limitCounts(t, side("2020-01-01", 0), side("2020-01-02", 0.0001), geo.WGS84).Columns
 	want := []changelimit.ColumnCount{{Name: "day", Changed: 20, Routine: 20}, {Name: "text", Changed: 20}, {Name: "x", Changed: 20}}
 	if diff := cmp.Diff(want, got); diff != "" {
@@ -119,7 +119,8 @@ func TestDateColumnMakesNoOtherColumnRoutine(t *testing.T) {
 }
 
 // I29: a load may give a new row the id of a deleted one, so an equal id does not prove that a feature has merely moved.
-// Unless the feature also keeps a unique value other than its id, it must be counted in Counts.Unrecognized.
+// A moved feature is recognised as the same feature only if it also keeps another unique value, such as a reference
+// number. Otherwise it is counted in Counts.Unrecognized.
 func TestMovedFeatureIsRecognizedOnlyByAValueBesideItsID(t *testing.T) {
 	for name, test := range map[string]struct {
 		key  func(id int) any
@@ -200,9 +201,9 @@ func TestLimitsCountFeaturesByStableIDs(t *testing.T) {
 	}
 }
 
-// I29: a feature counts against the limit on changed ids only if nothing but its id has changed. Columns that change in
-// nearly every feature, or that repeat the id, are ignored for this. In addition to its own edit, every test case changes
-// the id of feature 50, so want is at least 1.
+// I29: a feature counts against the limit on changed ids only if nothing but its id has changed. That comparison ignores
+// columns that change in nearly every feature, such as a load time, and columns that hold a copy of the id. In addition
+// to its own edit, every test case changes the id of feature 50, so want is at least 1.
 func TestOnlyUnchangedFeaturesCountAsStrayIDs(t *testing.T) {
 	setAll := func(features []feature, column string, value func(feature) any) {
 		for _, f := range features {

@@ -107,8 +107,9 @@ type matcher struct {
 	differing []int
 	// tolerantForms means that format.DialectTolerantForms applies.
 	tolerantForms bool
-	// quietSigns means that the checks for outliers and for shifted columns need more evidence before they report a
-	// broken export (format.DialectQuietSigns).
+	// quietSigns makes two checks for broken exports require more evidence: the check for features far outside the old
+	// extent, and the check for values that ended up in the wrong column. It is set for versions deployed by 0.9.0 or
+	// later (format.DialectQuietSigns).
 	quietSigns bool
 }
 

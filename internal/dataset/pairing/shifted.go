@@ -16,10 +16,9 @@ const (
 	minShiftedValues = 5
 	// maxHolders limits the columns of a feature that have one value. Beyond it, the value identifies none of them.
 	maxHolders = 16
-	// minCopies is the threshold for values that were copied to another column, and also remain in their original one.
-	// Copying is reported as a broken export if the receiving column changes in at least minCopies features, and in at
-	// least a tenth of the layer; see isShift. Fewer copies are usually corrections, such as a city that gets the
-	// spelling of its province.
+	// minCopies is how many values of a column must change before copying from another column counts as a broken export.
+	// At least a tenth of the features must change too. The minimum does not apply if most features change; see isShift.
+	// A few copies are usually corrections, as when a city is respelled to match the province of the same name.
 	minCopies = 20
 )
 
@@ -46,7 +45,8 @@ func (s *evenSample) add(i int32) {
 
 // inflow counts the values that one column takes from another.
 type inflow struct {
-	// count is the number of values that came from the other column. moved is how many of them are no longer in that column.
+	// count is the number of values that the receiving column took from the source column. moved is how many of them are
+	// no longer in the source column.
 	count, moved int
 	distinct     []uint64 // up to minShiftedValues hashes
 }
@@ -98,8 +98,9 @@ func (r *Result) shiftedColumns(t *tally) Evidence {
 	}
 }
 
-// isShift reports whether the values that the column target took from another column, as counted in f, ended up there by
-// mistake. It returns false if they look like a few values that somebody copied on purpose.
+// isShift reports whether the values counted in f probably ended up in the wrong column by mistake. target has the
+// changes of the column that received them. isShift returns false if somebody seems to have copied a few values on
+// purpose.
 func (r *Result) isShift(f inflow, target columnCount) bool {
 	if !r.matcher.quietSigns || 2*f.moved > f.count {
 		return true
@@ -132,9 +133,9 @@ func (m *matcher) inflows(t *tally) []map[string]inflow {
 			hash := m.hashUntyped(value)
 			holders[hash] = append(holders[hash], string(name))
 		}
-		// stays reports whether the value is still in its original column, so that it was copied and not moved. A few
-		// copied values are tolerated, but not if they come from a hidden column, because publishing even a few of those
-		// discloses them. So for a hidden column, stays returns false.
+		// stays reports whether the value is still in its original column, which means that it was copied and not moved.
+		// isShift tolerates a few copied values. But copying even a few values from an unpublished column discloses them,
+		// so for such a column stays returns false, and the values count as moved.
 		stays := func(name string, hash uint64) bool {
 			column, isPublished := published[name]
 			if !isPublished {

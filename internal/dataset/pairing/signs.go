@@ -20,8 +20,8 @@ type Evidence struct {
 	Since model.Dialect
 	// Rows yields the affected rows of the new table in ascending order. It may read both tables.
 	Rows iter.Seq[int]
-	// Columns is set instead of Message if Code is model.SignContactDetails, because the caller creates a separate
-	// datachange.Sign for each of these columns.
+	// Columns lists the columns that contain contact details. It is set, instead of Message, only if Code is
+	// model.SignContactDetails, because the caller reports each of these columns separately.
 	Columns []string
 }
 

@@ -2,8 +2,8 @@ package profile
 
 import "bytes"
 
-// HasContactDetails reports whether a value, encoded as JSON, contains an email address or a phone number. It recognises
-// them in the same way as the type Column does. It rules out most values without copying them.
+// HasContactDetails reports whether a value, encoded as JSON, contains an email address or a phone number. It uses the
+// same detection rules as [Column]. It rules out most values without copying them.
 func HasContactDetails(encoded []byte) bool {
 	isText := len(encoded) > 0 && (encoded[0] == '"' || encoded[0] == '{' || encoded[0] == '[')
 	if !isText || !mayHaveContactDetails(encoded) {

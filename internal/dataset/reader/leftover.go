@@ -17,14 +17,15 @@ func (f *Feature) LeaveOut(name string, value []byte) {
 	f.Leftovers = append(f.Leftovers, remainder.Leftover{Name: name, Value: value})
 }
 
-// LeaveOutGeometry is like LeaveOut, for the feature's geometry as the file has it, encoded as JSON. Call it if some part
-// of that geometry is not served.
+// LeaveOutGeometry is like LeaveOut, but value is the feature's original geometry from the file, encoded as JSON. Call it
+// if some part of that geometry is not served.
 func (f *Feature) LeaveOutGeometry(name string, value []byte) {
 	f.Leftovers = append(f.Leftovers, remainder.Leftover{Name: name, Value: value, IsGeometry: true})
 }
 
-// LeaveOutGeometryText is like LeaveOutGeometry, for a geometry that the file stores as text and the reader converts to WKB. It
-// records text only if the conversion failed, or if text is GeoJSON, which can have members that WKB cannot represent.
+// LeaveOutGeometryText is like LeaveOutGeometry, for a geometry that the file stores as text and the reader converts to
+// WKB. It adds a leftover in only two cases: the conversion failed, or the text is GeoJSON, which can have members that
+// WKB cannot represent.
 func (f *Feature) LeaveOutGeometryText(name string, text []byte) {
 	var compact bytes.Buffer
 	switch {

@@ -79,8 +79,8 @@ type Options struct {
 	SRID int
 	// Types are the types that the layer lists, by column. They win over detected ones, if the values fit.
 	Types map[string]string
-	// Epochs has the columns of Unix timestamps, by name. The importer converts them to dates, so the parser of a file
-	// format leaves their values as they are.
+	// Epochs describes the columns that hold Unix timestamps, keyed by column name. File parsers leave these values as
+	// they are, and index.Writer converts them to dates.
 	Epochs map[string]Epoch `json:",omitempty"`
 	// Records is the path of the records in a JSON file.
 	Records string `json:",omitempty"`

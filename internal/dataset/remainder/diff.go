@@ -1,7 +1,8 @@
 package remainder
 
-// Difference describes how the values that a Set has under Name differ between two versions of a file. Before has the
-// values that only the old version has, and After those that only the new version has. One of the two lists may be empty.
+// Difference describes how the parts with one name, such as "metadata.title", differ between two versions of a file.
+// Before lists the parts that are only in the old version, and After those that are only in the new one. Either list may
+// be empty.
 type Difference struct {
 	Name          string
 	Before, After []Part
@@ -13,7 +14,8 @@ func (d Difference) IsGeometry() bool {
 }
 
 // Diff compares two lists of parts, ignoring their order, and returns one Difference for each name whose values differ.
-// Names with a new value come first, in the order of the list after. Names that only lost values follow.
+// Names that gained a value come first, in the order in which they occur in the new list. Names that only lost values
+// follow.
 func Diff(before, after []Part) []Difference {
 	if len(before)+len(after) == 0 {
 		return nil

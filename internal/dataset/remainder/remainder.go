@@ -3,8 +3,8 @@
 // notes above a CSV header, and coordinates that cannot be parsed.
 //
 // The file parsers and the importer record nearly everything that they skip, and leave it to the comparison to ignore
-// differences that do not matter. They omit only null values, and values that say nothing new about the data, such as the
-// bbox of a GeoJSON feature or the export time of a GeoPackage.
+// differences that do not matter. Only two kinds of value are not recorded: nulls, and values that say nothing new about
+// the data, such as the bbox of a GeoJSON feature or the export time of a GeoPackage.
 package remainder
 
 import (
@@ -17,7 +17,7 @@ import (
 
 const (
 	// To bound memory, Part.Value is kept only for values of at most maxValueBytes, and only for the first maxValues
-	// parts in each of a Set's two lists. Values are needed only for messages, because comparisons use the hash.
+	// parts in each of Set.file and Set.features. Values are needed only for messages, because comparisons use the hash.
 	maxValueBytes = 4 << 10
 	maxValues     = 10_000
 	// maxPathDepth limits how many levels of nested objects AddToFile splits into one part per key.
@@ -44,12 +44,13 @@ type Part struct {
 	Value []byte
 }
 
-// Set holds the content that is not served from one version of a file, or from one table in the file. One goroutine may
-// call AddToFile while another calls AddToFeature. Both methods do nothing on a nil Set.
+// Set holds the unserved content of one version of a file, or of one table in that file. One goroutine may call AddToFile
+// while another calls AddToFeature. Both methods do nothing on a nil Set.
 type Set struct {
 	seed maphash.Seed
 	file []Part
-	// rows is parallel to features, and has the row to which each part belongs. It is sorted in ascending order.
+	// features holds the parts that belong to features, and rows[i] is the row of the feature to which features[i]
+	// belongs. rows is sorted in ascending order.
 	rows     []int
 	features []Part
 }

@@ -15,8 +15,9 @@ import (
 	"github.com/honua-io/honua-gitops/internal/network/admission"
 )
 
-// After a build fails for a reason that may be temporary, requests get the same error without a new build, so that they
-// cannot keep a node busy. This lasts backoffFactor times as long as the build took, and at least minBackoff.
+// After a build fails for a reason that may be temporary, the cache backs off: it returns the same error without building
+// again, so that repeated requests cannot keep a node busy. The backoff lasts backoffFactor times as long as the failed
+// build took, and at least minBackoff.
 const (
 	minBackoff    = 2 * time.Second
 	backoffFactor = 10

@@ -36,8 +36,8 @@ type Config struct {
 	Directory string
 	// Budget limits the size of all finished files, in bytes. Default 4 GiB.
 	Budget int64
-	// Available returns the free disk space in bytes. The cache evicts files so that their total size does not exceed the
-	// space that remains free. If Available is nil, only Budget limits the cache.
+	// Available returns the free disk space in bytes. The cache evicts files until it leaves at least as much space free
+	// as it uses itself. If Available is nil, only Budget limits the cache.
 	Available func() int64
 }
 
@@ -53,7 +53,7 @@ type File struct {
 	Key Key
 	// Write creates the file at a path. It returns ErrEnded if the key is no longer current.
 	Write func(ctx context.Context, path string) error
-	// Current reports whether the key is still served, and its data can be read.
+	// Current reports whether the node still serves the file that Key identifies, and can still read the layer's data.
 	Current func(ctx context.Context) bool
 }
 
@@ -67,7 +67,8 @@ type Info struct {
 type Cache struct {
 	config  Config
 	workers sync.WaitGroup
-	// deleting is held while the trash is emptied, so that Erase cannot return while another goroutine is still deleting files.
+	// deleting is held while the files listed in trash are deleted, so that Erase cannot return while another goroutine
+	// is still deleting files.
 	deleting sync.Mutex
 
 	mu      sync.Mutex

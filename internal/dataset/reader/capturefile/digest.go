@@ -8,12 +8,12 @@ import (
 	"slices"
 )
 
-// Digest returns the digest of the rows of a capture. It is the same for every compression and layout, whereas the hash
-// of the file changes with both.
+// Digest returns a hash of the rows of a capture. Unlike the hash of the file, it does not depend on the compression or
+// on Header.Version.
 //
 // Clusters store the digest, so its definition must never change. It is the SHA-256 of the number of content columns (see
-// contentColumns), their names and types, and their cells row by row. Numbers are encoded as varints, and each name, type and
-// cell is prefixed with its length.
+// contentColumns), their names and types, and their cells row by row. Numbers are encoded as varints, and each name, type
+// and cell is prefixed with its length.
 func Digest(from io.Reader) (string, error) {
 	in, err := open(from)
 	if err != nil {
@@ -57,8 +57,8 @@ func (h *Header) contentColumns() (positions []int) {
 	return positions
 }
 
-// SameLayout reports whether h and other have the same version, columns and settings, so that two captures of the same rows
-// would give every layer the same responses.
+// SameLayout reports whether two headers are equal. If they are, and the two captures also have the same rows, then every
+// layer serves the same responses from either capture.
 func (h *Header) SameLayout(other *Header) bool {
 	return h.Version == other.Version && h.Key == other.Key && h.All == other.All && h.RowSecurity == other.RowSecurity &&
 		slices.Equal(h.Columns, other.Columns)

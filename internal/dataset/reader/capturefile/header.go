@@ -1,15 +1,16 @@
 // Package capturefile reads and writes captures: copies of the rows of a database table.
 //
-// A capture is one Zstandard stream. It starts with the Header as a line of JSON. Each row follows as one cell for each column:
-// a varint length, and that many bytes. An empty cell is null. A geometry is WKB, and any other value is the JSON that the live
-// table would serve. The compressed bytes depend on the version of the compression library, so use [Digest] to test whether two
-// captures have the same rows.
+// A capture is one Zstandard stream. It starts with the Header as a line of JSON. Each row follows as one cell for each
+// column: a varint length, and that many bytes. An empty cell is null. A geometry is WKB, and any other value is the JSON
+// that the live table would serve. The compressed bytes depend on the version of the compression library, so use [Digest]
+// to test whether two captures have the same rows.
 //
-// Version 2 adds the geometries as the table stores them, and the column traits that are needed to answer queries as the
-// live table would (Column.Padded and Column.UUID). A table that needs neither is written in version 1, so that the hash of
-// its file does not change.
+// The file layout has two versions. Version 2 adds the geometries in the table's own CRS, and two flags that are needed
+// to answer queries as the live table would (Column.Padded and Column.UUID). A table that needs none of these is written
+// in version 1, so that upgrading Honua does not change the hash of its file.
 //
-// Clusters store these files, so a change of the layout needs a new version and a new format.
+// Clusters store these files, so any change to the layout needs a new Header.Version. It also needs a new cluster format
+// (see package format), so that it is not written until all nodes can read it.
 package capturefile
 
 import (

@@ -4,26 +4,27 @@ package capturefile
 type Source struct {
 	// Database is the name of the database, and Relation the table or view that was read.
 	Database, Relation string
-	// BaseTables lists Relation itself, every relation that it reads through views, and the parents of any partitions or child
-	// tables among them.
+	// BaseTables lists Relation itself, and every relation that it reads through views. If one of these is a partition or
+	// inherits from another table, its parent tables are listed too.
 	BaseTables []string
 	// Materialized has one opaque value for each materialized view in BaseTables. The value changes when the view is refreshed,
 	// unless the refresh is concurrent.
 	Materialized []string
 }
 
-// Definition has digests of the views and row-level security policies that determine which rows a query of the table returns. It
-// is not stored in the capture's file, because it is not part of the rows. The replicated state stores it as JSON, so the names
-// of its fields must never change.
+// Definition identifies, by their hashes, the views and row-level security policies that determine which rows a query of
+// the table returns. It is not stored in the capture's file, because it is not part of the rows. The replicated state
+// stores it as JSON, so the names of its fields must never change.
 type Definition struct {
-	// SQL is a digest of the views and policies as the database prints them. It is empty if printing them would have had to
-	// wait for a lock, and in captures that 0.7.0 took.
+	// SQL is a hash of the SQL text of the views and policies, as returned by functions such as pg_get_viewdef. It is
+	// empty if getting that text would have meant waiting for a lock, or if release 0.7.0 took the capture.
 	SQL string `json:"definition,omitempty"`
-	// Catalog is a digest of the views and policies as the system catalog stores them. Unlike SQL, it can be read without a
-	// lock, but it changes whenever a view is recreated, even with the same text. Catalog and Effects exist from format 9 on.
+	// Catalog is a hash of the views and policies as the system catalog stores them. Unlike the field SQL, it can be
+	// computed without a lock, but it changes whenever a view is recreated, even with the same text. Catalog and Effects
+	// are empty in captures taken before the cluster finished its upgrade to 0.9.0 (format.DefinitionEffects).
 	Catalog string `json:"catalog,omitempty"`
-	// Effects is a digest of which policies apply to the reading role and to the owners of views, and of which of these roles
-	// bypass row-level security.
+	// Effects is a hash of how row-level security affects the role that reads the table, and the owners of the views. For
+	// each of these roles, it covers whether the role bypasses row-level security, or else which policies apply to it.
 	Effects string `json:"effects,omitempty"`
 }
 
@@ -39,7 +40,8 @@ func (d Definition) Changed(later Definition) bool {
 	return d.Catalog != "" && d.Catalog != later.Catalog
 }
 
-// ForeignKeys lists the base tables of a table, as in Source, and the tables that their foreign keys reference.
+// ForeignKeys lists the relations behind a table or view (see Source.BaseTables), and the tables that their foreign keys
+// reference.
 type ForeignKeys struct {
 	BaseTables, Referenced []string
 }

@@ -31,8 +31,8 @@ type Request struct {
 	// MaxIndexBytes is as in NewWriter.
 	MaxIndexBytes int64
 	// Known is the Definition that an earlier read of the table found. If Known.Catalog still matches the database, the
-	// driver reuses Known.SQL. It then need not ask the database for the SQL text of the views and policies, which takes
-	// locks.
+	// database driver reuses Known.SQL. This avoids the locks that are needed to get the SQL text of the views and
+	// policies.
 	Known Definition
 	// SkipLockedSQL tells the driver to leave Definition.SQL empty if it would have to wait for a lock to get the SQL
 	// text.

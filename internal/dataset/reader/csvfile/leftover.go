@@ -24,8 +24,9 @@ func (t *table) skipRow(r row) {
 	}
 }
 
-// leaveOutPosition adds the original text of a row's coordinate or WKT cells to f.Leftovers, if the conversion to f's
-// geometry may have lost information, for example because the text could not be parsed.
+// leaveOutPosition keeps the original text of a row's coordinate or WKT cells in f.Leftovers, so that a review can
+// compare it. It does so only if f's geometry may lack some of that information, for example because the text could not
+// be parsed.
 func (t *table) leaveOutPosition(f *reader.Feature, cells [][]byte) {
 	switch {
 	case t.lacksPosition(cells):

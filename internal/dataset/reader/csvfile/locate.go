@@ -68,8 +68,8 @@ func (t *table) findLocation(names, declared []string) error {
 	return nil
 }
 
-// optionsMayHelp reports whether the user could make the file readable by setting the options x and y, or wkt. That requires a
-// header row, and either two numeric columns or one column of coordinate pairs.
+// optionsMayHelp reports whether the user could make the file readable by naming its geometry columns with --x and --y,
+// or with --wkt. That requires a header row, and either two numeric columns or one column of coordinate pairs.
 func (t *table) optionsMayHelp() bool {
 	if t.hasValues || t.hasCoordinates() {
 		return false

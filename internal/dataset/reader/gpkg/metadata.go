@@ -21,8 +21,8 @@ var derivedTables = []string{"gpkg_geometry_columns", "gpkg_ogr_contents", "gpkg
 // extent of the features.
 var derivedColumns = []string{"last_change", "timestamp", "min_x", "min_y", "max_x", "max_y"}
 
-// AddMetadata adds the rows of the GeoPackage's metadata tables, such as titles, descriptions and CRSs, to the given
-// remainder.Set. It skips rows that describe a table not listed in tables.
+// AddMetadata records the rows of the GeoPackage's metadata tables, such as titles, descriptions and CRSs, so that a
+// review can compare them. A row that describes a particular table is recorded only if that table's name is in tables.
 func (f *Files) AddMetadata(ctx context.Context, file reader.File, tables map[string]bool, to *remainder.Set) error {
 	db, err := f.open(file)
 	if err != nil {

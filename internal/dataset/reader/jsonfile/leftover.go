@@ -7,8 +7,9 @@ import (
 	"github.com/honua-io/honua-gitops/internal/geo/rawjson"
 )
 
-// leaveOutRest adds to f.Leftovers the keys of the GeoJSON feature element that featureOf did not use, except bbox.
-// isWholeFile means that element is the file's top-level object, so its "crs" was already used as the CRS of the file.
+// leaveOutRest adds to f.Leftovers the members of a GeoJSON feature that featureOf did not use, except bbox. element is
+// the feature's JSON. isWholeFile means that element is the file's top-level object, so its "crs" was already used as the
+// CRS of the file.
 func leaveOutRest(f *reader.Feature, element []byte, isWholeFile bool) {
 	if element[0] != '{' {
 		f.LeaveOut("feature", element)
@@ -53,8 +54,8 @@ func (d *document) hashSkipped(element []byte) {
 	d.skippedFeatures.Write(element)
 }
 
-// leaveOutSkipped handles a top-level object that has a "features" array, but is not a FeatureCollection. The array is
-// then not served, so its hash is added to d.remainder, which lets a review see whether it changed.
+// leaveOutSkipped handles a top-level object that has a "features" array, but is not a FeatureCollection. Such an array
+// is not served. Its hash is added to d.remainder, so that a review can see whether it changed.
 func (d *document) leaveOutSkipped() {
 	if d.skippedFeatures != nil {
 		d.remainder.AddToFile("features", reader.BinaryValue(d.skippedFeatures.Sum(nil)))

@@ -39,8 +39,8 @@ func explainRecords(file reader.File, err error, buffer []byte) error {
 	return err
 }
 
-// openRecords locates the records and their geometry in a file, and passes the schema to out. agreed has the choices that
-// a Survey made for all files of the layer. Any choice that is missing from agreed is detected from this file.
+// openRecords locates the records and their geometry in a file, and passes the schema to out. The parameter agreed says
+// where they are in all files of the layer; see [Survey]. Whatever it leaves unset is detected from this file alone.
 func openRecords(in reader.Input, out reader.Sink, buffer []byte, agreed *reading) (*recordReader, error) {
 	search := in
 	search.Records = cmp.Or(in.Records, agreed.path)
@@ -113,8 +113,8 @@ func newRecordReader(in reader.Input, chosen list, out reader.Sink) *recordReade
 	}
 }
 
-// begin chooses the keys of a record that hold its geometry, unless agreed already names them, and passes the schema to
-// the sink. agreed may be nil.
+// begin chooses the keys that hold a record's geometry, and passes the schema to r.sink. If the keys were already chosen
+// for all files of the layer (agreed.at), it uses those. agreed may be nil.
 func (r *recordReader) begin(agreed *reading) (err error) {
 	agreed = cmp.Or(agreed, &reading{})
 	switch {
@@ -301,8 +301,9 @@ func (r *recordReader) readGeometry(value []byte) {
 	}
 }
 
-// leaveOutGeometry adds value to the feature's Leftovers if converting it to a geometry may have lost information, such
-// as a height. value is the raw JSON of the geometry in record.
+// leaveOutGeometry adds value, the raw JSON of record's geometry, to the feature's Leftovers if parsing it may have lost
+// information, such as a height. A geometry in a nested object is not added, because it is also served as part of a
+// property.
 func (r *recordReader) leaveOutGeometry(record, value []byte) {
 	isProperty := len(r.properties) == len(record) // true for a nested member, which stays in the properties
 	switch {

@@ -12,7 +12,7 @@ import (
 	"github.com/honua-io/honua-gitops/internal/geo/rawjson"
 )
 
-// WholeFile is the value of the option records that selects the top level of the file, and not a list nested in it.
+// WholeFile is the value of Options.Records (--records) that selects the top level of the file instead of a nested list.
 const WholeFile = rootPath
 
 // Lists describes the lists in a JSON file that could hold its records.
@@ -23,7 +23,8 @@ type Lists struct {
 	MayBeRecord bool
 }
 
-// FindLists returns the list that in.Records names. If that option is empty, it returns all lists that could hold the records.
+// FindLists returns the list at the path in.Records. If in.Records is empty, it returns all lists that could hold the
+// records.
 func FindLists(in reader.Input) (Lists, error) {
 	buffer := newBuffer(in.File)
 	found, err := findLists(in, buffer)
@@ -32,7 +33,7 @@ func FindLists(in reader.Input) (Lists, error) {
 
 // Outline stores the offsets of the lists of records in a file, so that one list can be read without parsing the whole file again.
 type Outline struct {
-	// Unreadable describes the file's other lists of objects or arrays, in which no records were recognised.
+	// Unreadable describes the lists of objects or arrays in which no records were recognised.
 	Unreadable []reader.Table
 
 	// offsets maps the path of each list to its byte offsets in the text. There can be several, because an object may repeat a key.
@@ -114,7 +115,8 @@ type outlineWalker struct {
 	outline   *Outline
 	options   reader.Options
 	remainder *remainder.Set
-	// around has the paths of the objects that contain a list.
+	// around is the set of paths of the objects that enclose a requested list, such as "a" and "a.b" for the list
+	// "a.b.c".
 	around map[string]bool
 }
 
@@ -141,7 +143,7 @@ func (w *outlineWalker) visit(path string, depth int) {
 
 // leaveOut handles a value outside the requested lists, and normally adds it to w.remainder. A list of objects or arrays
 // may hold records that were not recognised, so it is reported in Outline.Unreadable instead, unless the user has chosen
-// a list with the option records.
+// a list with --records.
 func (w *outlineWalker) leaveOut(path string, value []byte) {
 	isNestedList := bytes.HasPrefix(value, []byte("[{")) || bytes.HasPrefix(value, []byte("[["))
 	if w.options.Records != "" || !isNestedList {

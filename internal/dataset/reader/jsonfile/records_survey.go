@@ -16,22 +16,23 @@ import (
 //
 // The zero value is ready for use.
 type Survey struct {
-	// pools has, by path, the merged samples of the lists that occur in every file added so far. It is nil before the first file.
+	// pools has an entry for each list that occurs in every file added so far, keyed by the list's JSON path. It is nil
+	// before the first file.
 	pools map[string]*pool
 	// innerList is set if some file can be read in two ways: as one record, or as a container for a list of records with
 	// coordinates. It is the path of that list.
 	innerList string
 
-	// agreed has the choices for all files, and is set by the first call of Read. first is a phrase for warnings that
-	// says where the records and their geometry were found in the first file that had records.
+	// agreed holds the choices for all files. The first call of Read sets it. first describes where the first file with
+	// records has its records and their geometry. Later files are compared with it, and a warning quotes it.
 	agreed *reading
 	first  string
-	// firstPath is the path of the first file. hasWarned is set once a later file has been reported as read differently.
+	// firstPath is the path of that file. hasWarned is set after warning that a later file is read differently.
 	firstPath string
 	hasWarned bool
 }
 
-// pool merges the samples that several files have for the list at one path.
+// pool is the combined sample of one list, such as "data.stations", across all files.
 type pool struct {
 	sample
 	// files counts the files in which the list is not empty.
@@ -42,7 +43,8 @@ type pool struct {
 type reading struct {
 	// path is the path of the records. It is empty unless the files have exactly one list in common.
 	path string
-	// isOuterRecord means that each file is read as a single record, although some files contain a list with coordinates.
+	// isOuterRecord means that each file is read as a single record, even if it contains a list of objects with
+	// coordinates.
 	isOuterRecord bool
 	// at names the keys that hold the geometry. It is nil if the files have no such keys in common, or if the options
 	// already name them.
