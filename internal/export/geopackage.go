@@ -39,7 +39,8 @@ const (
 	minPages = 16
 	// maxColumns is the greatest number of columns in a table of SQLite.
 	maxColumns = 2000
-	// ownColumns counts the columns that are added to the properties: the primary key, the geometry, and one for non-integer ids.
+	// ownColumns is how many columns a table may need besides the layer's properties: the primary key, the geometry, and
+	// a column for non-integer ids.
 	ownColumns = 3
 	// timestampLayout is the only timestamp format that the GeoPackage standard allows.
 	timestampLayout = "2006-01-02T15:04:05.000Z"
@@ -293,7 +294,8 @@ func (g *GeoPackage) addRow(ctx context.Context, values []any, key, id any) erro
 	return err
 }
 
-// columnValue converts a JSON value to the Go value to store in a column of propertyType. The value must fit that type; see fitting.
+// columnValue converts a JSON value to the Go value to store in a column of propertyType. The caller must have checked
+// with row.misfit that the column can hold the value.
 func columnValue(propertyType string, value []byte) any {
 	if rawjson.IsNull(value) {
 		return nil

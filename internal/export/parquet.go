@@ -21,7 +21,8 @@ const (
 	// one row group in memory.
 	rowGroupRows  = 20_000
 	rowGroupBytes = 32 << 20
-	// pageBufferBytes is divided among the columns' page buffers, each of which gets between smallestPage and largestPage.
+	// pageBufferBytes is the memory for the page buffers of all columns. Each column gets an equal share, but at least
+	// smallestPage and at most largestPage bytes.
 	pageBufferBytes = 16 << 20
 	smallestPage    = 4 << 10
 	largestPage     = 256 << 10
@@ -133,7 +134,8 @@ func parquetType(propertyType string) parquet.Node {
 	return parquet.String()
 }
 
-// parquetValue converts a JSON value for a column of propertyType. The value must fit that type; see fitting.
+// parquetValue converts a JSON value for a column of propertyType. The caller must have checked with row.misfit that the
+// column can hold the value.
 func parquetValue(propertyType string, value []byte) parquet.Value {
 	if rawjson.IsNull(value) {
 		return parquet.NullValue()

@@ -16,8 +16,8 @@ import (
 type Misfit struct {
 	// Property is the name of the property.
 	Property string
-	// Type is the type that the column needs: number, datetime or string. If it is empty, the type is not the problem:
-	// the property's values are unsuitable as the primary key, so Layer.Key must be cleared.
+	// Type is the type that the column needs: number, datetime or string. Type is empty if the problem is instead that
+	// the property's values cannot serve as the primary key. The caller must then clear Layer.Key.
 	Type string
 	// TextIDs means that the problem is not in a property, but in the feature ids: some are not integers, so the ids need
 	// a string column.
@@ -119,7 +119,7 @@ func losesDigits(exact *big.Rat, number float64) bool {
 	return off.Abs(off).Cmp(big.NewRat(1, 1_000_000)) > 0
 }
 
-// The following functions convert a JSON value that is known to fit their type.
+// The following functions convert a JSON value to a Go value. They assume that row.misfit has accepted the value.
 
 func integerOf(value []byte) int64 {
 	if whole, err := strconv.ParseInt(string(rawjson.Plain(value)), 10, 64); err == nil {

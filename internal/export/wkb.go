@@ -57,7 +57,7 @@ func nowhere() orb.Bound {
 	return orb.Bound{Min: orb.Point{math.Inf(1), math.Inf(1)}, Max: orb.Point{math.Inf(-1), math.Inf(-1)}}
 }
 
-// read converts a geometry. The error wraps wkb.ErrMalformed.
+// read converts g to WKB, and stores the result in s. If g is invalid, it returns an error that wraps wkb.ErrMalformed.
 func (s *shape) read(g geometry) error {
 	s.write(g, false)
 	if s.sawHeight { // all parts of a geometry must have the same dimensions

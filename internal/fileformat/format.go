@@ -1,6 +1,6 @@
 // Package fileformat describes the formats of the data files in a repository: their extensions, sidecar files and
-// options. It has the only table of these formats, which the configuration parser, the access checks, the importer and
-// the CLI all use.
+// options. The formats are listed only here: the configuration parser, the access checks, the importer and the CLI all
+// use this package.
 //
 // Files are classified by name only, and extensions are case-insensitive. A parameter named dialect is a model.Dialect
 // (the version of the rules for reading a repository), passed as a plain int.

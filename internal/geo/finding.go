@@ -16,8 +16,9 @@ type Finding struct {
 	// Redacted must be set if Message quotes values, ids or positions of features. It says the same without them.
 	Redacted string
 	// Topic distinguishes warnings that have the same Code and Field, and Count is the number of occurrences, as in
-	// model.Problem. A plan uses both to find the warnings that are new or worse. A warning about a data file needs a
-	// Topic, because every plan would otherwise report it as new.
+	// model.Problem. A plan compares both with the earlier version's warnings, to find those that are new or worse. A
+	// warning about a data file needs a Topic: the comparison ignores earlier warnings without one, so every plan would
+	// report the warning as new.
 	Topic string `json:",omitempty"`
 	Count int    `json:",omitempty"`
 }

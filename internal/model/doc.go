@@ -6,7 +6,8 @@
 // Package reconciler/catalog parses files into a Model, and compares two models in a plan. Nearly every package imports
 // this one, so a change here rebuilds most of the module: parser messages, risk rules and the text of plans belong in catalog.
 //
-// Clusters store digests of these types, which depend on the names and the order of the fields, and omit zero values. A new
-// field therefore needs the tag `json:",omitempty"`, a zero value that keeps the behaviour of earlier releases, and a row
-// in internal/aspect.
+// Clusters store digests of these types. A digest depends on the names and the order of the fields, and ignores zero
+// values. A new field therefore needs the tag `json:",omitempty"`, and a zero value that keeps the behaviour of earlier
+// releases. A new field of Layer or DataSource also needs a row in the table in internal/aspect, which says what a
+// change of each field affects.
 package model

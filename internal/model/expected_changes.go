@@ -28,8 +28,8 @@ const (
 	SignCellsEmptied     = "cells-emptied"      // a column loses values, but too few for SignColumnEmptied
 	// SignDefinitionChanged means that the SQL which decides the rows of a captured table has changed.
 	SignDefinitionChanged = "definition-changed"
-	// SignContactDetails means that a published column contains email addresses or phone numbers for the first time. A layer
-	// lists it in expectedChanges separately for each column: see ContactEntry.
+	// SignContactDetails means that a published column contains email addresses or phone numbers for the first time. To
+	// allow them, a layer must name the column in expectedChanges, as in "contact-details:phone".
 	SignContactDetails = "contact-details"
 )
 
@@ -60,8 +60,8 @@ var knownSigns = []knownSign{
 	{SignContactDetails, format.DialectContactDetails},
 }
 
-// GuardsPrivateData reports whether code, one of the Sign constants, warns that private data may be published. A plan
-// never suggests adding such a code to expectedChanges, which would silence the warning.
+// GuardsPrivateData reports whether code, such as SignContactDetails, warns that private data may be published. A plan
+// never suggests adding such a code to expectedChanges, because that would silence the warning.
 func GuardsPrivateData(code string) bool {
 	return slices.Contains([]string{SignHiddenRowsAppear, SignDefinitionChanged, SignColumnsShifted, SignContactDetails}, code)
 }
@@ -80,7 +80,8 @@ func ContactColumn(entry string) (column string, ok bool) {
 // SignCodes returns the codes of all signs of a broken export.
 func SignCodes() []string { return SignCodesIn(NewestDialect) }
 
-// SignCodesIn returns the Sign constants that expectedChanges can list in dialect.
+// SignCodesIn returns the codes, such as SignOutliers, that expectedChanges accepts in the given dialect (version of the
+// configuration rules).
 func SignCodesIn(dialect Dialect) (codes []string) {
 	for _, sign := range knownSigns {
 		if sign.since <= dialect {
@@ -100,8 +101,8 @@ func SignDialect(code string) Dialect {
 	return 0
 }
 
-// ExpectsSign reports whether expected, a layer's expectedChanges, declares the sign of a broken export with the given
-// code to be normal. Listing column-emptied also declares cells-emptied, its milder form.
+// ExpectsSign reports whether expected, a layer's expectedChanges, lists code, such as "outliers". An entry
+// "column-emptied" also covers "cells-emptied", which is a milder form of the same change.
 func ExpectsSign(expected []string, code string) bool {
 	return slices.Contains(expected, code) || (code == SignCellsEmptied && slices.Contains(expected, SignColumnEmptied))
 }
@@ -113,9 +114,9 @@ const ExpectedChangesKey = "expectedChanges"
 // ExpectedChanges returns the signs of a broken export that are normal for the layer, sorted. Each entry is one of
 // SignCodes, or a ContactEntry.
 //
-// The list is kept in Layer.Extra instead of a field of its own, because older releases, which do not know the key, store
-// it there. All releases therefore compute the same digest for the layer, which promotion gates compare. It also lets the
-// list take effect before format 5 is enabled.
+// The list is kept in Layer.Extra instead of a field of its own, because releases before 0.5.0 do not know the key, and
+// store it there. All releases therefore compute the same digest for the layer. That matters because promotion gates
+// compare these digests. Keeping the list in Extra also lets it take effect before the upgrade to 0.5.0 is finished.
 func (l *Layer) ExpectedChanges() (codes []string) {
 	for name, raw := range l.Extra {
 		if !IsExpectedChangesKey(name) {
@@ -142,7 +143,7 @@ func (l *Layer) ExpectedChanges() (codes []string) {
 // IsExpectedChangesKey reports whether name equals ExpectedChangesKey, ignoring case.
 func IsExpectedChangesKey(name string) bool { return strings.EqualFold(name, ExpectedChangesKey) }
 
-// UnknownProperties returns the properties of the layer that this release does not know.
+// UnknownProperties returns the keys in the layer's configuration that this release does not know, with their values.
 func UnknownProperties(l *Layer) map[string]json.RawMessage {
 	extra := maps.Clone(l.Extra)
 	maps.DeleteFunc(extra, func(name string, _ json.RawMessage) bool { return IsExpectedChangesKey(name) })

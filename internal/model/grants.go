@@ -15,10 +15,10 @@ import (
 // Grants returns what the model shows to whom: one grant for each layer, in the order of the layers. m may be nil.
 func (m *Model) Grants() []exposure.Grant { return m.grantsOver((*DataSource).withoutAuxiliaryFiles) }
 
-// StoredGrants is like Grants, but also lists auxiliary files, such as a .csvt sidecar, as sources of a layer's data. The
-// restrictions and digests in the replicated state list files that way. Use StoredGrants only to maintain those. Never
-// use it to decide who may see what, because unrelated layers often have identical sidecars, and would appear to share
-// data.
+// StoredGrants is like Grants, but also counts auxiliary files, such as a .csvt sidecar, as sources of a layer's data.
+// The replicated state includes those files in its restrictions (its records of which data must stay private) and in its
+// digests. Use StoredGrants only to compute or update these stored values. Never use it to decide who may see what,
+// because unrelated layers often have identical sidecars, and would appear to share data.
 func (m *Model) StoredGrants() []exposure.Grant {
 	return m.grantsOver(func(s *DataSource) []DataFile { return s.Files })
 }

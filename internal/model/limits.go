@@ -10,7 +10,8 @@ import (
 	"github.com/honua-io/honua-gitops/internal/syntax/levenshtein"
 )
 
-// DefaultLimits returns the change limits that apply, in the newest dialect, to a captured layer without changeLimits.
+// DefaultLimits returns the change limits of a captured layer that does not set changeLimits. The result follows this
+// release's rules for applying limits, even if an older release deployed the layer.
 func (l *Layer) DefaultLimits() changelimit.Limits {
 	expected := l.ExpectedChanges()
 	return changelimit.Limits{Dialect: changelimit.NewestRules, Expects: changelimit.Expectations{
@@ -48,8 +49,8 @@ func (l *Layer) UnknownLimitColumns(published []Property, idColumn string) (mess
 	return messages
 }
 
-// UnknownLimitColumn returns the error message for a change limit on the column name, which the layer does not publish. It
-// suggests a similar name from known.
+// UnknownLimitColumn returns the error message for a change limit on a column that the layer does not publish. name is
+// that column. If known, the published columns, has a similar name, the message suggests it.
 func UnknownLimitColumn(name string, known []string) string {
 	return "the layer publishes no column " + excerpt.Quote(name) + levenshtein.Suggest(name, known)
 }

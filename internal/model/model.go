@@ -26,8 +26,8 @@ type Model struct {
 	KeptFor map[string]string `json:",omitempty"`
 	// Ineffective are the warnings with CodeIneffective.
 	Ineffective []Problem `json:",omitempty"`
-	// AsOf is when the data files were committed, or the captured table was read. Only comparisons use it, and they treat
-	// zero as the current time.
+	// AsOf is when the data files were committed, or the captured table was read. Zero means the current time. The check
+	// of change limits uses AsOf to decide whether a date in the data lies in the future.
 	AsOf time.Time `json:",omitzero"`
 }
 

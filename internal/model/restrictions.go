@@ -26,8 +26,9 @@ const (
 	KeyContent     = "content " // a file by its hash, because it may be renamed
 	keyTable       = "table "   // by its name alone, because many connection strings lead to one database
 	keyDataset     = "dataset " // one table of one file or connection
-	// KeyGrant is the prefix of a restriction on rows and columns, and is followed by an encoded exposure.Restriction. From
-	// format.DialectRowRestrictions on, it replaces the four kinds above, which can only restrict a whole source.
+	// KeyGrant is the prefix of a restriction that keeps certain rows and columns private. An encoded
+	// exposure.Restriction follows it. Versions deployed by 0.5.0 or later (format.DialectRowRestrictions) use it
+	// instead of keyFile, KeyContent, keyTable and keyDataset, which can only keep a whole file or table private.
 	KeyGrant = "grant "
 )
 
@@ -184,7 +185,8 @@ func splitRestriction(restriction string) (key, service string) {
 	return restriction[:max(i, 0)], restriction[i+1:]
 }
 
-// IndexRestrictions returns a map from the key of each restriction to the service whose readers may still see the data.
+// IndexRestrictions maps the key of each restriction to the service whose readers may see the private data. For example,
+// the restriction "layer wells staff" maps "layer wells" to "staff".
 func IndexRestrictions(restrictions []string) map[string]string {
 	services := make(map[string]string, len(restrictions))
 	for _, restriction := range restrictions {
@@ -205,8 +207,8 @@ func (m *Model) keysOf(selected func(*Layer) bool) map[string]bool {
 	return all
 }
 
-// LayerKeys yields each layer with the keys under which a restriction could apply to it. The first key names the layer,
-// as in "layer wells". The others name the files or the table that the layer reads.
+// LayerKeys yields each layer with the keys of all restrictions on layers, files or tables that would keep it private.
+// The first key names the layer, as in "layer wells". The others name the files or the table that the layer reads.
 func (m *Model) LayerKeys() iter.Seq2[*Layer, []string] {
 	return func(yield func(*Layer, []string) bool) {
 		sources := SourcesByID(m)
@@ -248,7 +250,7 @@ func (s *DataSource) dataKeys(table string) (keys []string) {
 	return keys
 }
 
-// GrantEntry encodes a restriction on rows and columns in the form in which it is stored.
+// GrantEntry encodes r, which keeps certain rows and columns private, as the string that the replicated state stores.
 func GrantEntry(r *exposure.Restriction) string { return KeyGrant + r.String() + " " + r.Audience }
 
 // ParseGrantEntry decodes an entry that GrantEntry returned. isGrant is false if restriction is of any other kind.

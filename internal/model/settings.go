@@ -26,7 +26,8 @@ type OgcSettings struct {
 	Extra        map[string]json.RawMessage
 	// Private means that Ogc.Access makes all layers private.
 	Private bool
-	// ConsistentPaging makes paging links name the layer's edition, so that all pages come from the same state of the data.
+	// ConsistentPaging makes paging links name the state of the layer's data (its edition) from which the first page
+	// came, so that all pages come from that state.
 	ConsistentPaging bool `json:",omitempty"`
 }
 

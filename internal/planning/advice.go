@@ -22,7 +22,8 @@ func Advice(state *fsm.State, environment string, layer *model.Layer, published 
 	return suggestions
 }
 
-// addAdvice adds suggested changeLimits and expectedChanges to plan, for each layer with limits whose change needs a review.
+// addAdvice adds suggested changeLimits and expectedChanges to plan. It considers the layers that have change limits and
+// whose new data raise the risk: by exceeding a limit, removing many features, or looking like a broken export.
 func (r Request) addAdvice(plan *catalog.Plan, changes []catalog.LayerData) {
 	reasons := map[string][]string{}
 	for _, reason := range plan.Reasons {
@@ -47,7 +48,7 @@ func (r Request) addAdvice(plan *catalog.Plan, changes []catalog.LayerData) {
 	}
 }
 
-// The codes of the risk reasons that a layer can avoid by changing its limits, apart from the model.Sign constants.
+// These codes of catalog.Plan.Reasons lead to a suggestion, as do the signs of a broken export (model.SignCodes).
 const (
 	reasonChangeLimit     = "change-limit"
 	reasonFeaturesRemoved = "features-removed"
@@ -62,11 +63,13 @@ type advisor struct {
 	records   []changelimit.Record
 	reviewing bool
 
-	// upgraded means that the cluster's dialect applies limits by changelimit.NewestRules, and supports bounds.
+	// upgraded means that the cluster has finished the upgrade to 0.9.0. It then applies limits by
+	// changelimit.NewestRules, and supports changeLimits.bounds (a range for the number of features, and a box that must
+	// contain them).
 	upgraded bool
 	lossRule policy.RemovedFeatures
-	// keepsLossRule means that lossRule, the policy's removedFeaturesRisk, still applies if the layer sets its own limit
-	// on removed features.
+	// keepsLossRule means that lossRule (the policy's removedFeaturesRisk) applies even to a layer that sets its own
+	// limit on removed features. If it is false, the layer's limit replaces lossRule.
 	keepsLossRule bool
 }
 
@@ -118,8 +121,8 @@ func (a *advisor) ownLimits() changelimit.Limits {
 	return own
 }
 
-// changes converts the records to the input of Limits.Suggest. It marks the loads that pass only if the layer sets
-// changeLimits.removed or changeLimits.bounds.
+// changes converts a.records to the input of Limits.Suggest. It marks the loads that will need approval unless the layer
+// sets changeLimits.removed or changeLimits.bounds.
 func (a *advisor) changes() []changelimit.Change {
 	own := a.ownLimits()
 	movesFreely := own.Expects.MostMoved || own.Moved != ""
@@ -142,11 +145,11 @@ func (a *advisor) tripsLossRule(record changelimit.Record) bool {
 }
 
 // signsToExpect returns the signs of a broken export that appear to be normal for the layer, and should be added to its
-// expectedChanges. These are the signs that at least two earlier loads had and, if newestPasses is set, those of the
-// newest load.
+// expectedChanges. A sign counts as normal if at least two earlier loads had it. The signs of the newest load count too
+// if newestPasses is set, which means that this load stays within the suggested limits.
 func (a *advisor) signsToExpect(newestPasses bool) (signs []string) {
-	// Never suggest these codes. Listing one in expectedChanges would let a load remove all features, or move them
-	// anywhere, without approval. Limits and bounds are suggested instead.
+	// Never suggest the following signs. Listing one in expectedChanges would let a load remove all features, or move
+	// them anywhere, without approval. The advisor suggests changeLimits for such loads instead.
 	replaced := []string{model.SignCountDropped, model.SignMostMoved, model.SignMostReplaced, model.SignOutliers}
 	expected := a.layer.ExpectedChanges()
 	for _, code := range model.SignCodes() {

@@ -10,9 +10,9 @@ import (
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
-// RetainedLimits returns the encoded change limits that apply in addition to the active version's own, for
-// model.Model.WithLimits. A rollback or a restore keeps the limits that were in effect before it, so that returning to an
-// older version cannot relax them. After a normal deployment, the result is "".
+// RetainedLimits returns the change limits that were in effect before a rollback or a restore activated env's current
+// version. They apply in addition to that version's own limits, so that returning to an older version cannot relax them.
+// The result is encoded for model.Model.WithLimits. It is "" if a normal deployment activated the version.
 func RetainedLimits(env *fsm.Environment) string {
 	if env.Active == nil || env.Active.Kind == fsm.Deploy {
 		return ""
@@ -46,8 +46,8 @@ func (r Request) announceDefaultLimits(plan *catalog.Plan) {
 		defaults.Of(changelimit.Removed), defaults.Of(changelimit.Added), r.lastCapturesNote(layers, false)))
 }
 
-// announceNewestRules adds a warning to plan if this deployment switches any layer's limits from the rules of 0.8.0 to the
-// tighter rules of dialect 9.
+// announceNewestRules adds a warning to plan if this deployment switches any layer from the way that 0.8.0 applies
+// change limits to the stricter way of 0.9.0 (changelimit.NewestRules).
 func (r Request) announceNewestRules(plan *catalog.Plan) {
 	layers := gainingNewestRules(r.Before.Model, r.After.Model)
 	if len(layers) == 0 {
@@ -58,8 +58,9 @@ func (r Request) announceNewestRules(plan *catalog.Plan) {
 		"The first contact details in a column need approval"+r.lastCapturesNote(layers, true))
 }
 
-// lastCapturesNote returns a sentence that names the layers whose last capture would have needed approval under their new
-// limits, or "" if there are none. If hadLimits is set, it omits layers whose last capture also exceeded their old limits.
+// lastCapturesNote returns a sentence that names the layers whose last capture would have needed approval under their
+// new limits, or "" if there are none. hadLimits says that the layers already had limits before this deployment. A layer
+// is then omitted if its last capture exceeded those old limits too.
 func (r Request) lastCapturesNote(layers []*model.Layer, hadLimits bool) string {
 	if r.Signs.LastCaptures == nil {
 		return ""
@@ -88,8 +89,8 @@ func ReviewsLastCaptures(before, after *model.Model) bool {
 	return len(newlyLimited(before, after))+len(gainingNewestRules(before, after)) > 0
 }
 
-// gainingNewestRules returns the layers of after whose limits switch from the rules of 0.8.0, which they had in before,
-// to the newest rules.
+// gainingNewestRules returns the layers whose change limits follow the rules of 0.8.0 in the model before, and
+// changelimit.NewestRules in the model after. The returned layers belong to after.
 func gainingNewestRules(before, after *model.Model) (layers []*model.Layer) {
 	hasOldRules := map[string]bool{}
 	for layer := range model.OrEmpty(before).Layers() {

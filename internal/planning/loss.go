@@ -11,12 +11,12 @@ import (
 	"github.com/honua-io/honua-gitops/reconciler/policy"
 )
 
-// judgeLosses sets the risk of each element of changes by the policy's removedFeaturesRisk, which rates the share of
-// features that are removed. If the policy leaves that rule at its default, a layer's own limit on removed features
-// replaces it. If the policy sets the rule explicitly, it always applies.
+// judgeLosses sets the risk of each layer's data change from the share of features that it removes, according to the
+// policy's removedFeaturesRisk. If the policy sets that rule, it always applies. If the policy omits it, a default rule
+// applies, except to layers that have their own limit on removed features.
 //
 // A commit must not be able to relax the rule for its own data. The policy is therefore taken from the earlier version,
-// and a layer's limit replaces the rule only if both versions have such a limit.
+// and a layer is exempt from the default rule only if it has such a limit in both versions.
 func (r Request) judgeLosses(changes []catalog.LayerData) {
 	policy.LossIn(r.policyOf(r.Before)).JudgeAll(changes)
 	if r.hasOwnLossRule() {
@@ -33,10 +33,10 @@ func (r Request) judgeLosses(changes []catalog.LayerData) {
 // hasOwnLossRule reports whether the policy sets removedFeaturesRisk explicitly. That rule then replaces the built-in
 // check for a shrinking layer (model.SignCountDropped).
 //
-// It normally looks at the policy of the earlier version. But before dialect 9, a stored policy omits a
-// removedFeaturesRisk that has the default value, so that case is looked up in the new commit's policy file. Such a rule
-// thus applies to the very commit that adds it. Waiting for the next commit would gain nothing, because a plan does not
-// list the addition as a change, so there is nothing to approve first.
+// The policy of the earlier version normally decides. But a version deployed by 0.8.0 or earlier does not record a
+// removedFeaturesRisk that is explicitly set to its default value. hasOwnLossRule therefore also returns true if the new
+// commit's policy file sets the default value. As a result, such a rule already applies to the commit that adds it. This
+// bypasses no review, because a plan does not list that addition as a change that needs approval.
 func (r Request) hasOwnLossRule() bool {
 	return statesLossRule(r.policyOf(r.Before)) || statesDefaultLossRule(r.After.PolicyFile.For(r.Environment))
 }
@@ -52,9 +52,12 @@ func statesDefaultLossRule(entry *policy.Override) bool {
 	return entry != nil && entry.RemovedFeaturesRisk != nil && entry.RemovedFeaturesRisk.IsDefault()
 }
 
-// WithStatedLossRule adds removedFeaturesRisk to a normalised policy if entry sets that rule explicitly to its default
-// value, which normalisation omits. Versions store the policy in this form from format.DialectOneLossRule on. The
-// difference matters, because a layer's limits replace the rule only if the policy does not set it explicitly.
+// WithStatedLossRule returns normalised, the result of policy.Policy.Normalise, with removedFeaturesRisk added if entry
+// sets that rule explicitly to its default value. entry is the environment's entry in the policy file.
+//
+// Normalise omits a rule with the default value. But the plan must know whether the rule was set, because a layer's
+// change limits replace it only if it was not. Versions deployed by 0.9.0 or later (format.DialectOneLossRule) therefore
+// store the policy that this function returns.
 func WithStatedLossRule(normalised []byte, entry *policy.Override) []byte {
 	if !statesDefaultLossRule(entry) {
 		return normalised
@@ -67,10 +70,10 @@ func defaultLossRuleSuffix() []byte {
 	return fmt.Appendf(nil, `,"removedFeaturesRisk":{"share":%g,"risk":%q}}`, rule.Share, rule.Risk)
 }
 
-// withoutNewDefaultLossRule returns r.After.Policy, prepared for a comparison with the old policy. From dialect 9 on, a
-// stored policy includes a removedFeaturesRisk that is explicitly set to its default value, whereas earlier dialects omit
-// it. The upgrade alone must not appear as a change of the policy, so such a rule is removed if the old policy has no
-// removedFeaturesRisk.
+// withoutNewDefaultLossRule returns r.After.Policy, prepared for a comparison with the old policy. If a policy file sets
+// removedFeaturesRisk to its default value, a version deployed by 0.9.0 or later stores that rule, but an older version
+// does not. The same file would then look like a policy change after an upgrade. To prevent that, the result omits a
+// rule with the default value if the old policy has no removedFeaturesRisk.
 func (r Request) withoutNewDefaultLossRule() []byte {
 	rest, statesDefault := bytes.CutSuffix(r.After.Policy, defaultLossRuleSuffix())
 	if !statesDefault || statesLossRule(r.policyOf(r.Before)) {
@@ -81,10 +84,11 @@ func (r Request) withoutNewDefaultLossRule() []byte {
 
 // earlierModel returns the model that the new configuration is compared with, which is normally r.Before.Model.
 //
-// The exception is a deployment that switches change limits to changelimit.NewestRules. A plan can report that switch as
-// a risk, because under those rules a layer's limits replace the default of the policy's removedFeaturesRisk. If the
-// policy sets removedFeaturesRisk explicitly, nothing is replaced, and there is no such risk. earlierModel then returns a
-// copy whose limits already have the newest rules, so that the plan shows no switch.
+// The exception is a deployment that switches change limits from the rules of 0.8.0 to changelimit.NewestRules. Under
+// the newest rules, a layer with its own limit on removed features is exempt from the default removedFeaturesRisk. The
+// layer loses a safeguard, so the plan reports the switch as a risk. But if the policy sets removedFeaturesRisk
+// explicitly, no layer is exempt, and that report would be wrong. earlierModel then returns a copy of r.Before.Model
+// whose limits already follow the newest rules, so that the plan shows no switch.
 func (r Request) earlierModel() *model.Model {
 	if r.Before.Model == nil || len(gainingNewestRules(r.Before.Model, r.After.Model)) == 0 || !r.hasOwnLossRule() {
 		return r.Before.Model

@@ -30,9 +30,9 @@ func NewNotices(state *fsm.State, versions *Versions, visible func(environment s
 // Of returns the notices for the waiting deployment d. Each tells approvers one of the following:
 //
 //   - The data that d publishes are already public in another environment.
-//   - Data that d withdraws stay public while d waits.
-//   - Some data could not be searched for contact details.
-//   - A rollback could serve the same files at once.
+//   - d would stop publishing some data, which stay public for as long as d waits.
+//   - Some data could not be searched for email addresses and phone numbers.
+//   - An earlier deployment has the same files as d, so a rollback to it would serve them without waiting.
 //
 // Notices are informational, and never remove the need for approval.
 func (n *Notices) Of(d *fsm.Deployment) (found []health.Finding) {

@@ -36,7 +36,7 @@ type Version struct {
 	PolicyFile *policy.Document
 	// Warnings are those about the configuration files.
 	Warnings []model.Problem
-	// Exposures are the warnings of model.Model.Exposures about data that the configuration may reveal by mistake. A plan
+	// Exposures are warnings that the configuration may reveal data by mistake. They come from Model.Exposures. A plan
 	// reports only those that the earlier version did not have.
 	Exposures []model.Problem
 	// Dialect is that of its bundle, if it has one.
@@ -95,11 +95,13 @@ func Make(r Request) (catalog.Plan, []model.Problem) {
 	return plan, append(errs, catalog.IntroducedErrors(r.Before.Model, r.After.Model)...)
 }
 
-// diff compares the two configurations. For a first deployment, the settings and the catalog's description are listed but do
-// not raise the risk, because no client depends on earlier values, and most settings are just what `honua init` wrote.
+// diff compares the two configurations. The plan of a first deployment lists the settings and the top-level key
+// `catalog` (the environment's title, description and so on), but they do not raise its risk. No client depends on
+// earlier values yet, and most settings are just what `honua init` wrote.
 func (r Request) diff(changes []catalog.LayerData) catalog.Plan {
-	// Exempt the settings from the risk only once every node supports the exemption. Otherwise an older node could become
-	// the leader and plan the deployment again. It would find a new risk, and discard the approvals given so far.
+	// Exempt the settings from the risk only once every node supports the exemption. Otherwise an older node could
+	// become the leader and plan the deployment again. It would count the settings as a risk that the approvers have not
+	// seen, and discard the approvals given so far.
 	isEnabled := r.ClusterDialect == 0 || r.ClusterDialect >= format.DialectFirstSettings
 	if r.Before.Model != nil || r.After.Model == nil || !isEnabled {
 		return catalog.DiffWithData(r.earlierModel(), r.After.Model, changes)
@@ -112,7 +114,8 @@ func (r Request) diff(changes []catalog.LayerData) catalog.Plan {
 	return plan
 }
 
-// splitSettings separates the settings and the description of the catalog from the rest of a model.
+// splitSettings splits m into two models. settings has the settings and the top-level key `catalog`, which describes the
+// environment. rest has everything else.
 func splitSettings(m *model.Model) (rest, settings *model.Model) {
 	rest = new(*m)
 	rest.Settings.Sources = nil

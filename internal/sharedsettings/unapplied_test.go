@@ -8,8 +8,8 @@ import (
 )
 
 // A node's settings file sets HistoryLimit to a value that differs from the cluster's, and the cluster does not adopt
-// that value. Changes may report the difference only from format.UnappliedSettings on, because a 0.7.0 leader would
-// mistake it for an edit of the file and apply it.
+// that value. The function Changes must not report this difference until the cluster has finished the upgrade to 0.8.0
+// (format.UnappliedSettings). A 0.7.0 leader would mistake the report for an edit of the file, and apply the value.
 func TestUnappliedKeyIsRecordedOnlyFromItsFormatOn(t *testing.T) {
 	for enabled, want := range map[uint32]bool{format.SettingsByKey: false, format.UnappliedSettings: true} {
 		node := admintest.New(t)

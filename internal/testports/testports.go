@@ -2,7 +2,7 @@
 //
 // A port that a test finds by listening on port 0 and closing the listener can be taken by any listener or outgoing connection
 // before the test uses it. This package hands out ports in blocks below the ephemeral range, where the kernel never assigns
-// ports by itself. The owner of a block listens on its last port, which acts as a lock against other tests.
+// ports by itself. A test locks a block against other tests by listening on one extra port at the end of the block.
 //
 // No reservation is needed for a server that is given an open listener and keeps it until the test ends. Such a test can
 // simply listen on port 0.

@@ -7,8 +7,8 @@ import (
 	"github.com/honua-io/honua-gitops/internal/syntax/levenshtein"
 )
 
-// The declarations in this file have moved to internal packages. Other modules cannot import those, so these aliases keep
-// their code compiling.
+// The declarations in this file are aliases and wrappers for names in internal packages. Other modules cannot import
+// internal packages, so programs that were written against earlier releases need this file to compile.
 
 // Check is model.Check.
 //

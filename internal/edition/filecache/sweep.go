@@ -13,14 +13,15 @@ import (
 )
 
 const (
-	// sweepInterval is how long a file can outlive its edition.
+	// sweepInterval is how often Run looks for files to delete. A file can stay on disk this long after its edition has
+	// ended, that is, after the node has stopped serving the state of the layer that the file holds.
 	sweepInterval = 500 * time.Millisecond
 	// eraseTimeout limits how long Erase waits for builds and transfers to end.
 	eraseTimeout = 10 * time.Second
 )
 
-// Run deletes the files of editions that have ended, and makes room on a disk that fills up. When ctx ends, it cancels
-// the builds and waits for them.
+// Run periodically deletes the files whose editions the node no longer serves, and evicts files if the disk fills up.
+// When ctx ends, it cancels the running builds and waits for them.
 func (c *Cache) Run(ctx context.Context) error {
 	for clock.Tick(ctx, sweepInterval) {
 		c.sweep(ctx)
@@ -78,7 +79,8 @@ func (c *Cache) ending() (builds []*build, readers []*Reader) {
 	return builds, readers
 }
 
-// sweep forgets the keys that are no longer current, cancels their builds, and moves their files to the trash.
+// sweep removes the entries whose files are out of date (File.Current returns false), cancels their builds, and queues
+// their files for deletion in c.trash. It then evicts other files if the cache is too large.
 func (c *Cache) sweep(ctx context.Context) {
 	c.mu.Lock()
 	entries := slices.Collect(maps.Values(c.entries))
@@ -106,8 +108,8 @@ func (c *Cache) sweep(ctx context.Context) {
 }
 
 // evict drops the least recently used files that have no readers until the cache is small enough, and reports whether it
-// succeeded. The cache is small enough if it is within the budget, and no larger than the disk space that remains free.
-// That free space is needed for deployments and the Raft log. The caller holds c.mu.
+// succeeded. The cache must fit Config.Budget. It may also take at most half of the space that it could use (its own
+// size plus available, the free disk space), because deployments and the Raft log need room too. The caller holds c.mu.
 func (c *Cache) evict(available int64) bool {
 	limit := min(c.config.Budget, c.used/2+available/2)
 	if c.used <= limit {

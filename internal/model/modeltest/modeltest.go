@@ -1,4 +1,4 @@
-// Package modeltest builds models for tests of exposure and restrictions, without the parser.
+// Package modeltest builds models without the configuration parser, for tests of who may read which data.
 package modeltest
 
 import (
@@ -12,8 +12,11 @@ import (
 //
 //	id[@service] source[:table] [columns] [id=column] [where filter]
 //
-// and is private if it has a service. A source has one of three forms: a name that the function dataSource knows, a repository
-// file written as path=content, or a pattern with its matches, written as pattern=path=content,path=content.
+// and is private if it has a service. A source has one of three forms:
+//
+//   - a predefined database, such as db (PostgreSQL) or gpkg (SQLite); dataSource lists them all
+//   - a repository file, written as path=content
+//   - a glob pattern and the files that match it, written as pattern=path=content,path=content
 func FromText(text string) *model.Model {
 	m := &model.Model{Environment: "production", Settings: model.DefaultSettings()}
 	for written := range strings.SplitSeq(text, ";") {

@@ -10,7 +10,7 @@ import (
 const (
 	// bufferBytes is large enough for the log messages of a few hundred deployments.
 	bufferBytes = 1 << 20
-	// blockedAfter is how long a write may take before the output counts as blocked.
+	// blockedAfter is how long a write to Buffer.out may take before Status reports it as blocked.
 	blockedAfter = 5 * time.Second
 )
 

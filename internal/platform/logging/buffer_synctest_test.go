@@ -54,7 +54,8 @@ func TestBufferKeepsTheOrderOfLines(t *testing.T) {
 	})
 }
 
-// I32: if Buffer.Write blocked, the synctest bubble would deadlock and fail the test.
+// Blocked log output must not block the code that logs (I32). If Buffer.Write blocked, the synctest bubble would
+// deadlock and fail the test.
 func TestBlockedOutputLosesOldLinesAndReportsThem(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const lineBytes, fitting, lost = 1024, 1024, 500
