@@ -1,11 +1,11 @@
 // Package aspect answers "did this layer change?". An aspect is a group of related fields, such as those that decide who
-// may read the layer (Access) or where its rows come from (Origin). One table assigns the fields of model.Layer and
-// model.DataSource to aspects, and a caller names the aspects that it depends on:
+// may read the layer (Access) or where its rows come from (Origin). The variable tables assigns each field of
+// model.Layer and model.DataSource to an aspect, and a caller names the aspects that it depends on:
 //
 //	changed := aspect.Changed(before, after) | aspect.Changed(oldSource, newSource)
 //	if changed.Any(aspect.Origin | aspect.Geometry) {
 //
-// The table finds the fields of both types by reflection.
+// The package reads the fields by reflection.
 package aspect
 
 // Set is a set of aspects.

@@ -14,7 +14,8 @@ func (c Cluster) hasOtherVoters() bool {
 	return slices.ContainsFunc(c.Nodes, func(n Node) bool { return n.GetVoter() && n.GetId() != c.Status.GetLeaderId() })
 }
 
-// lacksGit reports whether a node is one of several voters, and cannot read the repository.
+// lacksGit reports whether n is a voter that cannot read the repository, and so could not deploy if it were the leader.
+// It returns false if the leader is the only voter.
 func (c Cluster) lacksGit(n Node) bool {
 	return n.RepositoryError != "" && n.GetVoter() && c.hasOtherVoters()
 }
@@ -37,9 +38,9 @@ func gitAccess(c Cluster, n Node) []health.Finding {
 	return []health.Finding{health.NoGitAccess.With(n.RepositoryError)}
 }
 
-// nameLeader extends the remedy of each entry about work that only the leader does: polling Git, capturing tables and
-// sending notifications. The cause may lie in the leader's machine, so the added text names the leader and suggests a
-// leadership transfer.
+// nameLeader adds advice to each entry that reports a failure of work that only the leader does: polling Git, capturing
+// tables or sending notifications. The cause may lie in the leader's machine, so the advice names the leader and suggests
+// a leadership transfer.
 func nameLeader(c Cluster, entries []*pb.AttentionEntry) []*pb.AttentionEntry {
 	leader := c.Status.GetLeaderId()
 	if leader == "" || !c.hasOtherVoters() {

@@ -1,7 +1,7 @@
 // Package auditlog reads and verifies exports of the audit log, without a cluster.
 //
-// An export has one JSON object on each line. The package implements the record hash as the manual defines it. It deliberately
-// shares no code with the state machine, so that it is an independent check.
+// An export has one JSON object on each line. The package computes the record hash as docs/reference/api.md defines
+// it. It deliberately shares no code with the state machine, so that it is an independent check.
 package auditlog
 
 import (
@@ -63,7 +63,7 @@ type Chain struct {
 	Head string
 }
 
-// After returns a chain that ends with r, without verifying r.
+// After returns a chain for verifying the records that follow r. It trusts r itself.
 func After(r Record) Chain { return Chain{First: r.Sequence, Last: r.Sequence, Head: r.Hash} }
 
 // Len returns the number of records.

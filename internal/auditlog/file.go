@@ -16,8 +16,8 @@ const maxLine = 8 << 20
 // ErrSyntax means that a line is not a record of an export.
 var ErrSyntax = errors.New("not an audit record")
 
-// Parse parses one line of an export. It rejects unknown and repeated keys, because other tools would display their values
-// although the hash does not cover them.
+// Parse parses one line of an export. It rejects unknown and repeated keys. The hash does not cover their values, so
+// somebody could use them to add false information that other JSON tools would display.
 func Parse(line []byte) (Record, error) {
 	var r Record
 	fields := map[string]any{

@@ -72,14 +72,14 @@ func (a *activeInputs) find() []*Table {
 	}))
 }
 
-// deployedTables is the cache entry of tablesToDeploy: the captured tables of the version with this digest.
+// deployedTables caches a result of tablesToDeploy. tables are the captured tables of the version that digest identifies.
 type deployedTables struct {
 	digest string
 	tables []*Table
 }
 
-// tablesToDeploy returns the captured tables of the version that d deploys. As in Active, the result is cached, because every
-// step of every capture needs it.
+// tablesToDeploy returns the captured tables of the version that d deploys. The result is cached, because the leader
+// needs it several times for each table that it captures.
 func tablesToDeploy(versions *planning.Versions, state *fsm.State, d *fsm.Deployment) ([]*Table, error) {
 	cache := versions.UpcomingTables()
 	if cache != nil && state.Bundle(d.Digest) != nil {

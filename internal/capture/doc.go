@@ -1,21 +1,24 @@
-// Package capture decides which tables of a version are captured, and which captures serve them (I27). It does no I/O. The
-// leader, the nodes and the API all use it, so that deployments, rollbacks and restores follow the same rules.
+// Package capture decides which tables of a version are captured, and which capture supplies the rows of each (I27).
+// It does no I/O. The leader, the nodes and the API all use it, so that deployments, rollbacks and restores follow the
+// same rules.
 //
 // # The life of a capture
 //
-// A capture is a copy of one table's rows, stored as a data file. Three packages share the work. This one knows the
-// configuration, reconciler/internal/captureloop reads the database on the leader, and fsm records every decision. Each rule
-// named below is a pure function that returns the reason for its result, and has a table-driven test.
+// A capture is a copy of one table's rows, stored as a data file. Three packages share the work. Package capture
+// interprets the layers' configuration, reconciler/internal/captureloop reads the database on the leader, and fsm records
+// every decision. Several steps below name the rule that decides them. Each such rule is a pure function that returns the
+// reason for its result, and has a table-driven test.
 //
-//  1. A table becomes due: its interval has passed, somebody ran honua capture take, or an approved deployment has no
-//     capture that serves it. The rule is nextRead in captureloop.
+//  1. A table becomes due: its interval has passed, somebody ran honua capture take, or an approved deployment needs the
+//     table and has no suitable capture of it. The rule is nextRead in captureloop.
 //  2. The leader reads the table in one transaction, and writes the rows to a file. If these are the rows of the published
-//     capture, the process ends here. (If only the file layout is newer, the new file replaces the published one without
-//     approval.) A scheduled read may catch the table in the middle of an import. So if such a read finds fewer rows, or
-//     would need approval, it is used only if the table is unchanged a minute later.
+//     capture, the process ends here. (But if the published file has an older file format, the new file replaces it
+//     without approval.) A scheduled read may catch the table in the middle of an import. So if such a read finds fewer
+//     rows, or would need approval, it is used only if the table is unchanged a minute later.
 //  3. The leader compares the new rows with the published ones, layer by layer, as it would compare two versions of a
 //     file. A change beyond a layer's limits has the risk High (I29, package changelimit). Once a majority of the voters
-//     has the file (I20), the leader proposes the capture together with that comparison and its [Scope].
+//     has the file (I20), the leader proposes the capture together with that comparison and its [Scope], which says
+//     which database was read and who could see which rows and columns.
 //  4. The state machine applies the policy to the comparison. The capture is Failed if it fails a check, or does not fit
 //     its layers, for example because a column is missing. Otherwise it is AwaitingApproval or Pending. The rules are
 //     approvalRules in fsm.
@@ -28,13 +31,15 @@
 //  7. The capture also serves later versions, as long as it fits their layers. The rule is [Table.Mismatch], and a
 //     [Choice] applies that rule to a deployment, a rollback or a restore.
 //  8. A newer capture replaces it, or honua capture rollback marks it RolledBack and proposes earlier rows as a new
-//     capture. Its file is retained for a while so that a rollback can use it, and its record is kept longer. The rule is
-//     keepReasons in fsm. After honua capture erase, the file is released as soon as the capture is no longer served.
-//     A capture is exempt if a later read finds the same rows, which shows that it holds no deleted row (I30).
+//     capture. Its file is retained for a while so that a rollback can use it, and its fsm.Capture is kept longer. The
+//     rule is keepReasons in fsm. After honua capture erase, the file is deleted as soon as the capture is no longer
+//     served. The erasure spares a capture if a later read finds the same rows, because that capture then contains
+//     nothing that was deleted from the table (I30).
 //
-// The state has one fsm.CapturedTable record for each name under which a table was captured, so renaming a data source
-// leaves one table with two records. fsm.State.TableHistory finds all records of a table from the identifiers that
-// [Table.Identity] returns. [Find] uses it to look up the records for the layer that a command names.
+// The state has one fsm.CapturedTable record for each name, of the form "datasource:table", under which a table was
+// captured. Renaming a data source therefore leaves one table with two records. fsm.State.TableHistory finds all records
+// of a table from the identifiers that [Table.Identity] returns. [Find] uses TableHistory to look up the records for the
+// layer that a command names.
 //
 // The state machine cannot parse a version, so it cannot apply step 7. The command that activates a version therefore carries
 // the captures that the leader chose, and the state machine checks that the table's record has not changed since (I10).

@@ -11,25 +11,28 @@ import (
 
 // Erasure describes which captures are deleted when a [Subject] is erased (I30).
 type Erasure struct {
-	// Origins name the tables to erase, for EraseCapturesCommand. Each has the form "table@digest"; see
-	// fsm.Erasure.Origin.
+	// Origins identify the tables to erase, and are passed to EraseCapturesCommand. Each has the form "table@digest",
+	// where the digest identifies the database. The table "*" stands for all tables of that database.
 	Origins []string
-	// NotCovered are the other tables of the same databases that would still have retained captures afterwards.
+	// NotCovered are the tables that are in the same database as an erased table, and still have retained captures after
+	// the erasure.
 	NotCovered []*fsm.CapturedTable
 }
 
 // Erasure works out which captures, in all environments, have to be deleted in order to erase s. These are the captures
-// that share a base table with any table that the layer of s reads now or read earlier. If allTables is set, they are all
-// captures from the same databases. When in doubt, it errs on the side of erasing too much.
+// that share a base table with one of the current or former tables of s. (The base tables of a capture are the table or
+// view that was captured, and those from which it gets its rows.) If allTables is set, the erasure covers every capture
+// from the databases that those tables are in. When in doubt, it erases too much rather than too little.
 func (s *Subject) Erasure(versions *planning.Versions, state *fsm.State, allTables bool) Erasure {
 	origins, relations := s.sources(versions, state)
 	var databases []string
 	for _, relation := range relations {
 		databases = sortedSet(databases, []string{databaseOf(relation)})
 	}
-	// A capture taken in format 7 or 8 has no Relation. It can be matched only by its origin (see originOf), and one
-	// table has a different origin for each database role and each spelling of its name. To match all such captures,
-	// collect the origins of every record that refers to one of the subject's tables, in all environments.
+	// A capture taken before state format 9 (0.9.0) does not record its schema-qualified table name, so it can be matched
+	// only by the identifier that originOf returns. That identifier differs for each database role and each spelling of
+	// the table's name. To match all such captures, collect these identifiers from every record, in any environment, that
+	// refers to one of the subject's tables.
 	var neighbours []*fsm.CapturedTable
 	var neighbourOrigins []string
 	for env := range state.Environments() {
@@ -57,8 +60,9 @@ func (s *Subject) Erasure(versions *planning.Versions, state *fsm.State, allTabl
 	return e
 }
 
-// sources returns the two kinds of identifier under which the subject's captures may be recorded: the origins of its
-// tables (see originOf), and the relations from which their rows have come (see relationIn).
+// sources returns the identifiers under which the subject's captures may be recorded. origins identify its tables as
+// originOf does, by the configured name and connection string. relations identify the tables and views from which its
+// rows have come as relationIn does, by database, schema and name.
 func (s *Subject) sources(versions *planning.Versions, state *fsm.State) (origins, relations []string) {
 	for _, one := range s.spellings {
 		origins = append(origins, one.origin)
@@ -80,15 +84,15 @@ func (s *Subject) sources(versions *planning.Versions, state *fsm.State) (origin
 	return origins, sortedSet(relations)
 }
 
-// lacksBaseTables reports whether the subject was captured only before format 9. Its base tables are then unknown, so it could
-// be a view of any table in its database.
+// lacksBaseTables reports whether the subject was captured only before state format 9 (0.9.0). Such captures do not
+// record which tables their rows came from, so the subject could be a view of any table in its database.
 func (s *Subject) lacksBaseTables() bool {
 	hasThem := func(record *fsm.CapturedTable) bool { return len(record.BaseTables) > 0 }
 	return s.WasCaptured() && !slices.ContainsFunc(s.Records, hasThem)
 }
 
-// ownOrigins returns the origins (see originOf) that name record's own table. If a layer was switched from another table
-// to this one, the record also lists the origins of that earlier table, which ownOrigins omits.
+// ownOrigins returns the "table@digest" identifiers in record that name the record's own table. If a layer was switched
+// from another table to this one, the record also has identifiers of that earlier table, which ownOrigins omits.
 func ownOrigins(state *fsm.State, record *fsm.CapturedTable) []string {
 	_, table, _ := strings.Cut(record.Name, ":")
 	return slices.DeleteFunc(state.CaptureOrigins(record), func(origin string) bool {
@@ -96,9 +100,9 @@ func ownOrigins(state *fsm.State, record *fsm.CapturedTable) []string {
 	})
 }
 
-// anyTableOf replaces the table in each "table@digest" of origins with the wildcard "*", which matches all tables of that
-// database. If the input came from originOf, the wildcard matches only captures taken before format 9. If it came from
-// relationIn, the wildcard matches only captures taken from format 9 on.
+// anyTableOf turns each "table@digest" in origins into "*@digest", which matches all tables of that database. The two
+// kinds of digest match different captures: a digest from originOf matches only captures taken before state format 9
+// (0.9.0), and a digest from relationIn matches only later ones.
 func anyTableOf(origins []string) (wildcards []string) {
 	for _, origin := range origins {
 		wildcards = append(wildcards, fsm.CaptureOrigin("*", databaseOf(origin)))
@@ -106,7 +110,8 @@ func anyTableOf(origins []string) (wildcards []string) {
 	return wildcards
 }
 
-// uncovered returns the elements of tables that would still have a retained capture after an erasure of origins.
+// uncovered returns the elements of tables that would still have a retained capture after the tables that origins
+// identifies are erased.
 func uncovered(state *fsm.State, tables []*fsm.CapturedTable, origins []string) []*fsm.CapturedTable {
 	covered := map[string]bool{}
 	for _, c := range state.CapturesFrom(origins) {

@@ -14,8 +14,8 @@ import (
 func TestRelationIsTheSameForOtherRolesAndSpellings(t *testing.T) {
 	const usual = "Host=db;Database=gis;Username=web"
 	for name, test := range map[string]struct {
-		// table and connection describe the captured table. erased is the connection string of the data source
-		// whose table homes is erased.
+		// table and connection describe the captured table. The erased table is always "homes", and erased is the
+		// connection string of its data source.
 		table, connection, erased string
 		want                      bool
 	}{
@@ -58,8 +58,9 @@ func (l *lab) erase() {
 	}}})
 }
 
-// I30. The served capture was taken for the first version, so a rollback or a restore to that version would normally reuse it.
-// After an erasure, it may be reused only if readers would see no more rows or columns than they do now.
+// I30: the test deploys two versions, and the second keeps serving the capture that was taken for the first. A rollback
+// or a restore to the first version normally reuses that capture. After an erasure, it may do so only if readers would
+// see no more rows or columns than they do in the second version.
 func TestErasedCaptureIsChosenOnlyIfNoAudienceGains(t *testing.T) {
 	for name, test := range map[string]struct {
 		active     version
@@ -88,9 +89,9 @@ func TestErasedCaptureIsChosenOnlyIfNoAudienceGains(t *testing.T) {
 	}
 }
 
-// I30. The version in the backup filters by the column "status", which the capture of the active version lacks. The
-// restore could therefore use only the capture in the backup. Once that capture has been erased, the restore must choose
-// none.
+// I30: the version in the backup filters by the column "status". The capture of the active version lacks that column, so
+// only the capture in the backup fits the restored version. Once that capture has been erased, the restore must choose no
+// capture.
 func TestRestoreSkipsACaptureThatWasErasedSince(t *testing.T) {
 	l := newErasureLab(t)
 	l.deploy(version{columns: "name", more: `filter: "status = 'open'"`})
@@ -114,7 +115,8 @@ func TestRestoreSkipsACaptureThatTheBackupHasErased(t *testing.T) {
 	l.wantChosen(l.forRestore(old.state()), "")
 }
 
-// I30: if the active version is unknown, an erased capture must not be reused, because it might show readers more than they see now.
+// I30: if the active version's layers are unknown, there is no way to tell whether reusing an erased capture would show
+// readers more than they see now. The capture must then not be reused.
 func TestErasedCaptureIsNotChosenIfItsAudienceIsUnknown(t *testing.T) {
 	l := newErasureLab(t)
 	l.deploy(version{})

@@ -20,7 +20,7 @@ import (
 
 // relationIn returns the identifier of a table or view, in the form "schema.name@/digest". The digest is computed from
 // the database's name alone, because the same database may be read with another role or move to other hosts. The slash
-// distinguishes the result from that of originOf, whose digest includes the role.
+// keeps these identifiers apart from the "table@digest" identifiers of originOf, whose digest also depends on the role.
 func relationIn(database, relation string) string {
 	return fmt.Sprintf("%s@/%.8x", relation, sha256.Sum256([]byte(database)))
 }
@@ -35,8 +35,9 @@ func relationOf(source *model.DataSource, table string) string {
 	return relationIn(connstring.DatabaseName(source.ConnectionString), name)
 }
 
-// originOf returns the origin of table in source: the identifier under which format 8 records the table's captures. It
-// has the form "table@digest", where the digest is computed from the connection string without its hosts.
+// originOf returns the identifier of table that state format 8 (0.8.0) uses to match captures to erasures. This
+// identifier is called the origin. It has the form "table@digest", where the digest is computed from the connection
+// string of source without its hosts.
 func originOf(source *model.DataSource, table string) string {
 	return fsm.CaptureOrigin(table, connstring.DigestWithoutHosts(source.ConnectionString))
 }
@@ -51,14 +52,15 @@ func (t *Table) layerIDs() (ids []string) {
 	return ids
 }
 
-// Identity returns the table's layers and relation as the configuration names them. The result has no base tables,
-// because only a query of the database can find those.
+// Identity returns what the configuration says about the table's identity: the ids of its layers, and its identifier from
+// relationOf. It leaves BaseTables empty, because only the database knows which tables a view reads.
 func (t *Table) Identity() *pb.TableIdentity {
 	return &pb.TableIdentity{Layers: t.layerIDs(), Relations: []string{relationOf(t.Source, t.Layers[0].Table)}}
 }
 
-// Identify returns the table's Identity, extended by the relation and the base tables that the database reported in read.
-// The second result is the identifier of that relation.
+// Identify returns the table's Identity, extended by what the database reported when the table was read: the resolved
+// name of the table, and the tables from which its rows come. The second result is the identifier (see relationIn) for
+// the resolved name.
 func (t *Table) Identify(read capturefile.Source) (id *pb.TableIdentity, relation string) {
 	id = t.Identity()
 	if read.Relation == "" { // the table does not fit its layers
@@ -72,8 +74,8 @@ func (t *Table) Identify(read capturefile.Source) (id *pb.TableIdentity, relatio
 	return id, relation
 }
 
-// spelling holds the identifiers of one PostgreSQL layer's table, as derived from the configuration of one version. The
-// table may be captured or live. name is the result of Name, relation of relationOf, and origin of originOf.
+// spelling records how one version's configuration names the table of a PostgreSQL layer. The table may be captured or
+// live. The fields name, relation and origin hold the results of the functions Name, relationOf and originOf.
 type spelling struct {
 	layer, name, relation, origin string
 	active                        bool
@@ -99,8 +101,8 @@ func spellingsIn(versions *planning.Versions, state *fsm.State, env *fsm.Environ
 	return found
 }
 
-// Identities returns the identity of each captured table of env, by the name of its record. Formats 7 and 8 did not store
-// identities, so for their records it derives them from the retained versions.
+// Identities returns the identity of each captured table of env, keyed by fsm.CapturedTable.Name. A record written before
+// state format 9 (0.9.0) stores no identity, so Identities derives one from the configuration of the retained versions.
 func Identities(versions *planning.Versions, state *fsm.State, env *fsm.Environment) map[string]*pb.TableIdentity {
 	ids := map[string]*pb.TableIdentity{}
 	complete := state.FormatEnabled(format.TableIdentities)
@@ -134,14 +136,16 @@ func Identities(versions *planning.Versions, state *fsm.State, env *fsm.Environm
 type Subject struct {
 	// Active is the captured table that the layer reads now, or nil.
 	Active *Table
-	// Records has the records of the layer's current and former tables, under all of their names.
+	// Records are the replicated state's records of the layer's current and former tables. A table has several records if
+	// it was captured under several names.
 	Records []*fsm.CapturedTable
 
-	// own are the records under which this layer itself was captured, including the records of tables that it read
-	// earlier. latest is the subset of own that matches the layer or its table's name directly, and not just through
-	// another record's Predecessors.
+	// own are the records under which this layer itself was captured, now or earlier. latest is the subset of own that
+	// lists the layer's id or has the name of the layer's table. The rest of own are the tables that the layer read
+	// before, which the records in latest list as their Predecessors.
 	own, latest []*fsm.CapturedTable
-	// spellings are the names of the layer's tables in the active version, or else in the retained versions.
+	// spellings say how the active version names the layer's table. If the active version lacks the layer, they come from
+	// the retained versions.
 	spellings []spelling
 }
 
@@ -206,8 +210,8 @@ func (s *Subject) Captures(state *fsm.State) (all []*fsm.Capture) {
 	return all
 }
 
-// Readable returns the names of the subject's tables that the leader would read on request: the table of the active version,
-// and any table whose capture a deployment is waiting for.
+// Readable returns the names of the subject's tables that honua capture take can ask the leader to read: the table of the
+// active version, and any table that has to be captured before a waiting deployment or rollback can proceed.
 func (s *Subject) Readable(versions *planning.Versions, state *fsm.State, env *fsm.Environment) (names []string) {
 	var missing []*Table
 	if s.Active == nil {
@@ -222,7 +226,7 @@ func (s *Subject) Readable(versions *planning.Versions, state *fsm.State, env *f
 	return names
 }
 
-// awaitedTables returns the tables for whose captures an approved deployment or a rollback waits.
+// awaitedTables returns the tables that have to be captured before an approved deployment or a rollback can proceed.
 func awaitedTables(versions *planning.Versions, state *fsm.State, env *fsm.Environment) (tables []*Table) {
 	if env.Operation != nil {
 		choice, _ := ForOperation(versions, state, env) // a version that cannot be read needs no capture

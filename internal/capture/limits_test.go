@@ -61,7 +61,8 @@ func TestStoredCountsHaveTheTenColumnsThatChangeMost(t *testing.T) {
 	}
 }
 
-// A capture that 0.7.0 recorded has a plan but no counts, so CountsOf has to derive them from the plan.
+// A capture that 0.7.0 recorded stores its changes only as a plan, without changelimit.Counts. CountsOf has to derive the
+// counts from that plan.
 func TestCountsAreEstimatedFromThePlan(t *testing.T) {
 	header := capturefile.Header{Columns: []capturefile.Column{
 		{Name: "fid", Type: capturefile.TypeID},

@@ -9,7 +9,8 @@ import (
 // Bounds are absolute limits on a load (one update of a layer's data). Unlike the other limits, they do not compare the
 // load with the previous one. They suit layers whose features are replaced all the time, such as vehicle positions.
 type Bounds struct {
-	// Min is the lowest allowed number of features with a geometry. Max is the highest allowed number of all features.
+	// Min is the fewest features that a load may have, counting only those with a geometry. Max is the most that it may
+	// have, counting all features.
 	Min int `json:"min"`
 	Max int `json:"max"`
 	// Box is the area that each geometry has to touch.
@@ -38,8 +39,8 @@ func (b *Bounds) admits(load *Load) bool {
 	return true
 }
 
-// raises returns a phrase for each way in which changing the bounds from b to next could allow more, such as "bounds.max
-// from 100 to 200". Both b and next may be nil.
+// raises describes each way in which the bounds next may be looser than b, in phrases such as "bounds.max from 100 to
+// 200". Both b and next may be nil.
 func (b *Bounds) raises(next *Bounds) (raised []string) {
 	switch {
 	case b == nil && next == nil:

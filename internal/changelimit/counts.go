@@ -43,8 +43,8 @@ type ColumnCount struct {
 	Changed int    `json:"changed"`
 	// Routine are those of Changed in which a date moves forward, or a coordinate follows its geometry.
 	Routine int `json:"routine,omitempty"`
-	// Future is the part of Routine in which the new date lies in the future: more than a day after the table was read or
-	// the file was committed.
+	// Future counts the changes in Routine that set a date in the future, which means more than a day after the table was
+	// read or the file was committed.
 	Future int `json:"future,omitempty"`
 }
 
@@ -71,7 +71,7 @@ func (c Counts) Trimmed(limit int) Counts {
 	return c
 }
 
-// InFormat8 returns the counts without the fields that 0.8.0 lacks.
+// InFormat8 returns the counts without the fields that state format 8 (0.8.0) lacks.
 func (c Counts) InFormat8() Counts {
 	c.From = nil
 	c.To = nil

@@ -19,8 +19,8 @@ type Limit string
 const Any Limit = "any"
 
 // A percentage limit always permits a minimum number of features to change, so that a small layer can still be edited.
-// This number, the allowance, is a fifth of the layer's features, clamped to the range below. Under the rules of 0.8.0,
-// it is always mostAllowance.
+// This number, the allowance, is a fifth of the layer's features, clamped to the range below. For a version that 0.8.0
+// deployed, the allowance is always mostAllowance.
 const (
 	leastAllowance = 1
 	mostAllowance  = 4
@@ -76,8 +76,8 @@ func (l Limit) allowed(features, allowance int) int {
 	return int(l.number())
 }
 
-// above reports whether there is a layer size for which l allows more features than other. If other is a percentage, allowance
-// is the number of features that it always allows.
+// above reports whether there is a layer size for which l allows more features than other. If other is a percentage, it
+// is taken to allow at least allowance features, however small the layer is.
 func (l Limit) above(other Limit, allowance int) bool {
 	switch {
 	case other == Any:

@@ -28,11 +28,12 @@ type Limits struct {
 	Bounds *Bounds `json:"bounds,omitempty"`
 
 	Expects Expectations `json:"expects,omitzero"`
-	// Dialect selects the rules by which the limits are applied: NewestRules, or 0 for the rules of 0.8.0.
+	// Dialect selects the rules by which the limits are applied, so that a version keeps the rules under which it was
+	// deployed. It is 0 for the rules of 0.8.0, and otherwise NewestRules.
 	Dialect int `json:"dialect,omitempty"`
 }
 
-// NewestRules is the last dialect that changed how limits are applied.
+// NewestRules is the value of Limits.Dialect that selects the current rules, which date from 0.9.0.
 const NewestRules = format.DialectTighterLimits
 
 // Expectations are the entries of expectedChanges that affect limits. They lift defaults, and never a stated limit.
@@ -89,7 +90,8 @@ func (l Limits) Of(measure Measure) Limit {
 	return defaultOther
 }
 
-// lift reports whether the layer's expectedChanges turn off the default limit for measure.
+// lift reports whether the layer's configuration turns off the default limit for measure, by listing that kind of change
+// under expectedChanges.
 func (e Expectations) lift(measure Measure) bool {
 	switch measure {
 	case Removed:

@@ -6,8 +6,9 @@ import (
 )
 
 // A stored extent is rounded outwards to a grid with fineSteps or coarseSteps per degree. The coarse grid is for loads
-// with fewer than fewFeatures geometries. A precise extent of so few features would reveal where they are, and would
-// remain in the state after their rows have been erased. It would also say little about where later features will be.
+// with fewer than fewFeatures geometries, for two reasons. A precise extent would reveal where those few features are,
+// even after their rows have been erased. And so few features are a poor guide to where the features of later loads will
+// be.
 const (
 	fineSteps   = 100
 	coarseSteps = 1
@@ -22,7 +23,8 @@ type Load struct {
 	Located int `json:"located"`
 	// Extent is the narrowest box around the geometries, rounded outwards. It is nil if no feature has a geometry.
 	Extent *Box `json:"extent,omitempty"`
-	// Outside counts the geometries outside each bounds.bbox that applied to the layer when the load was recorded.
+	// Outside has one count for each bounds.bbox that applied to the layer when the load was recorded. Several can apply
+	// after a rollback or a restore; see Set.
 	Outside []Outside `json:"outside,omitempty"`
 }
 
@@ -39,8 +41,9 @@ func (l *Load) steps() float64 {
 	return fineSteps
 }
 
-// outside returns how many geometries do not touch box. If the load was recorded before the layer had that box, only its extent
-// is known. The result is then 0 if the extent fits into box, and 1 otherwise.
+// outside returns how many geometries do not touch box. If the load was recorded before the layer had that box, the
+// number is unknown, and outside estimates it from the load's extent: 0 if the extent fits into box, and otherwise 1,
+// meaning "some".
 func (l *Load) outside(box Box) int {
 	if at := slices.IndexFunc(l.Outside, func(o Outside) bool { return o.Box == box }); at >= 0 {
 		return l.Outside[at].Features

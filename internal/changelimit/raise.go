@@ -14,7 +14,8 @@ func (l *Limits) allow(exceeded []Usage, c Counts) {
 		}
 	}
 	for _, u := range exceeded {
-		// raise leaves a limit alone if it already allows u, because an earlier element of exceeded may have raised the same limit.
+		// Several elements of exceeded can share a limit, so an earlier one may already have raised it far enough for u.
+		// In that case raise returns the limit unchanged.
 		raise := func(current Limit) Limit {
 			u.Limit = current
 			if current != "" && u.Count <= l.allowed(u, c) {
@@ -44,9 +45,9 @@ func (u Usage) resizes() bool {
 // raised returns a limit that allows u.Count with 10% to spare. The result is a count if u.Limit is a count, and
 // otherwise a percentage, with two exceptions:
 //
-//   - For added features, a count is used instead of a percentage above 100.
-//   - For the other measures, a percentage is used instead of a count above half of smallest, which is the smaller
-//     of the layer's sizes before and after the load. A percentage of 100 or more becomes Any.
+//   - For added features, a percentage that would exceed 100 is replaced by a count.
+//   - For the other measures, a count that would exceed smallest/2 is replaced by a percentage, and a percentage of
+//     100 or more becomes Any. smallest is the layer's size before or after the load, whichever is smaller.
 func (u Usage) raised(smallest int) Limit {
 	const step = 5 // percent
 	count := u.Count + (u.Count+9)/10

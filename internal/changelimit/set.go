@@ -51,8 +51,8 @@ func (s Set) StatesBounds() bool {
 	return s.all(func(l Limits) bool { return l.Bounds != nil })
 }
 
-// ReplacesLossRule reports whether s takes the place of the default of the policy's removedFeaturesRisk, which rates a
-// load by the share of features that it removes.
+// ReplacesLossRule reports whether s exempts the layer from the default rule that a load has the risk High if it removes
+// more than half of the features. A removedFeaturesRisk that the policy sets explicitly still applies.
 func (s Set) ReplacesLossRule() bool {
 	return s.StatesRemoved() && s.all(func(l Limits) bool { return l.Dialect >= format.DialectOneLossRule })
 }

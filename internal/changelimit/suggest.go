@@ -11,8 +11,8 @@ type Change struct {
 
 	// Published is false for a load that awaits its review. Only the newest load can be in that state.
 	Published bool
-	// NeedsRemoved means that the load removes so many features that the default of the policy's removedFeaturesRisk
-	// requires approval. To avoid that, the layer must set Limits.Removed or Limits.Bounds, which replace that default.
+	// NeedsRemoved means that the load needs approval under the policy's default rule for loads that remove more than
+	// half of the features. To be exempt from that rule, the layer must set Limits.Removed or Limits.Bounds.
 	NeedsRemoved bool
 	// NeedsBounds means that the load moves or replaces most features (model.SignMostMoved or model.SignMostReplaced).
 	// Such a load passes only if the layer has bounds.
@@ -24,7 +24,7 @@ type Change struct {
 // loads do that needs Bounds instead, which Suggest proposes only if withBounds is set.
 //
 // The newest load may still await review, and may then be a broken export. Suggest never widens the bounds to fit that
-// load. It ignores the load if letting it pass would take unsafe limits, as defined by the method covering.
+// load. It also ignores that load if only unsafe limits would let it pass; see [Limits.covering].
 func (l Limits) Suggest(changes []Change, withBounds bool) Limits {
 	if !slices.ContainsFunc(changes, func(c Change) bool { return !l.Passes(c) }) {
 		return l
@@ -48,8 +48,8 @@ func (l Limits) Suggest(changes []Change, withBounds bool) Limits {
 	return l.fitted(changes)
 }
 
-// Passes reports whether the load c stays within l, and l also sets what c.NeedsRemoved and c.NeedsBounds ask for. The
-// load may still need approval for other reasons.
+// Passes reports whether the load c stays within l. If c.NeedsRemoved is true, l must also set Removed or Bounds. If
+// c.NeedsBounds is true, l must set Bounds. A load that passes may still need approval for other reasons.
 func (l Limits) Passes(c Change) bool {
 	set := Set{l}
 	return len(set.Exceeded(c.Counts)) == 0 && (!c.NeedsRemoved || set.StatesRemoved()) && (!c.NeedsBounds || set.StatesBounds())
@@ -131,9 +131,10 @@ func (l Limits) fitted(changes []Change) Limits {
 	if l.Added.isPercent() && l.Added.number() > 100 {
 		l.Added = ""
 	}
-	// One round is not enough, because raising a limit for one load can make another load fail. An explicit limit on a
-	// column also counts routine changes, such as a date that moves forward, which the default limit ignores. And if a
-	// percentage is replaced by a count, the count may be too low for a load from a time when the layer was larger.
+	// One round is not enough, because raising a limit for one load can make another load fail, in two ways. Once a
+	// column has its own limit, routine changes such as a date that moves forward count against it, whereas the default
+	// limit ignores them. And a count that replaces a percentage may be too low for an older load, from when the layer
+	// was larger.
 	const rounds = 3
 	for range rounds {
 		for _, c := range changes {

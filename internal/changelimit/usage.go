@@ -15,8 +15,8 @@ type Usage struct {
 	// Column is set for Changed. IDs means that it has the feature ids.
 	Column string
 	IDs    bool
-	// Count is the number of features that count against the limit, and Features is the size of the layer before the change.
-	// For a bound, Features is the size of the new load instead.
+	// Count is the number of features that count against the limit, and Features is the size of the layer before the
+	// change. If the limit is one of the Bounds (min, max or bbox), Features is the size after the change instead.
 	Count, Features int
 	// Doubtful is the part of Count that stable ids might have shown to be another kind of change.
 	Doubtful int

@@ -3,6 +3,7 @@
 // features that suddenly lie at 0,0. None of these types contains a feature's values, because plans store them as JSON
 // and show them to reviewers.
 //
-// Package internal/dataset/pairing computes these types, and reconciler/catalog rates their risk. The codes of the signs,
-// such as "count-dropped", are in internal/model, because a layer's configuration lists them in expectedChanges.
+// Package internal/dataset/pairing compares the features and fills in these types, and reconciler/catalog rates the
+// risk. The codes of the signs, such as "count-dropped", are in internal/model, because a layer's configuration can list
+// them under expectedChanges to declare them harmless.
 package datachange

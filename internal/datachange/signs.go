@@ -13,8 +13,8 @@ type Sign struct {
 	// Message has counts, distances and column names, and never a feature's values, id or position.
 	Message string `json:"message"`
 	// Status says how the sign affects the risk: SignRaised, SignExpected or SignWarning. catalog.Plan.AddData sets it.
-	// The comparison of a file presets SignWarning if the file's dialect predates the check for this sign, and AddData
-	// then does not escalate it to SignRaised.
+	// If a file is read by the rules of an older release that lacked the check for this sign, the comparison sets
+	// SignWarning beforehand. AddData then does not escalate it to SignRaised.
 	Status string `json:"status,omitempty"`
 	// Rows names the first affected rows, such as "lines 12, 17 of stops.csv".
 	Rows string `json:"rows,omitempty"`
@@ -47,9 +47,9 @@ const (
 	SignWarning  = "warning"  // it will make the risk High once the upgrade is finished
 )
 
-// EstablishedSigns returns the signs of a broken export whose checks predate format 5, and which therefore make the risk
-// High even if that format is not enabled. They are derived from the counts in c, so they are also available for plans
-// that earlier releases stored.
+// EstablishedSigns returns the signs of a broken export that Honua already checked for before 0.5.0. Unlike newer signs,
+// they make the risk High even if the cluster has not enabled the state format of 0.5.0 (format.ExportSigns). They are
+// derived from the counts in c, so they are also available for plans that earlier releases stored.
 func (c Summary) EstablishedSigns() (signs []Sign) {
 	add := func(code, template string, args ...any) {
 		signs = append(signs, Sign{Code: code, Message: fmt.Sprintf(template, args...)})

@@ -149,9 +149,9 @@ func (j *job) run(ctx context.Context, to destination) (err error) {
 	return j.invalid("every feature has a fault: %v", err)
 }
 
-// surveyRecords samples all JSON files of a layer, and returns a function that parses any one of them. Where the files
-// allow it, that function reads them all in the same way: it takes the records from the same path, and the geometry from
-// the same keys.
+// surveyRecords samples all JSON files of a layer, and returns a function that parses any one of them. If the files have
+// a structure in common, that function reads them all in the same way: it takes the records from the same JSON path, and
+// the geometry from the same keys.
 func (j *job) surveyRecords(groups [][]int, to destination) (reader.Func, error) {
 	var survey jsonfile.Survey
 	for _, group := range groups {

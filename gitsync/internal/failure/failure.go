@@ -114,7 +114,7 @@ type WaitError struct {
 // Error returns the text.
 func (e *WaitError) Error() string { return e.Text }
 
-// RetryAt returns when the server wants to be asked again.
+// RetryAt returns the earliest time at which the request to the Git server may be retried.
 func (e *WaitError) RetryAt() time.Time { return e.Until }
 
 // Unwrap returns ErrUnavailable.

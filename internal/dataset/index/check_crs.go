@@ -20,7 +20,8 @@ func (x *Index) checkAdditionalCRS(layer *model.Layer) (findings []geo.Finding) 
 		if !known || extent == nil || x.isStorageCRS(code) {
 			continue
 		}
-		// Most layers lie well inside the valid area of the projection, so a test of the extent saves testing each feature.
+		// Most layers lie well inside the valid area of the projection. If the whole extent can be projected, there is no
+		// need to test each feature.
 		if reachesBox(transform, orb.Bound{Min: orb.Point{extent.MinX, extent.MinY}, Max: orb.Point{extent.MaxX, extent.MaxY}}, 32) {
 			continue
 		}

@@ -16,7 +16,8 @@ import (
 // This file reads dates that are written as seconds or milliseconds since 1970, as in the exports of ArcGIS. The importer
 // converts them, so that filters, sorting and downloads see ordinary dates in every format.
 
-// withEpochTypes returns a copy of columns in which each column with an epoch has its type after the conversion: date or datetime.
+// withEpochTypes returns a copy of columns in which each column of Unix timestamps (one with the setting epoch) has the
+// type that it is converted to: date or datetime.
 func (w *Writer) withEpochTypes(columns []model.Property) []model.Property {
 	columns = slices.Clone(columns)
 	for i, c := range columns {
@@ -50,8 +51,8 @@ func (w *Writer) convertEpochs(object []byte) []byte {
 }
 
 // appendDate converts the timestamp in value to a date, and appends it to out. It also accepts a date that is already
-// formatted, because a later export may switch to that form. Any other value is appended unchanged, so that the layer's check
-// can report the feature.
+// formatted, because the data's publisher may switch from timestamps to formatted dates. Any other value is appended
+// unchanged, so that the layer's validation can report the feature.
 func appendDate(out, value []byte, epoch reader.Epoch) []byte {
 	if !rawjson.IsString(value) && !rawjson.IsNumber(value) {
 		return append(out, value...)
