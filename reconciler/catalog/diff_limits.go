@@ -45,7 +45,7 @@ func (l *fieldList) changeLimits(p DataPair) {
 
 // replacedGuards returns a sentence for each safeguard that is turned off when a layer's change limits go from before to
 // after. An explicit limit replaces the built-in check for the same kind of change. For example, setting the limit
-// "removed" turns off the sign count-dropped.
+// "removed" turns off the broken-export check "count-dropped".
 func replacedGuards(before, after changelimit.Set) (effects []string) {
 	if after.StatesBounds() {
 		if !before.StatesBounds() {
@@ -59,8 +59,9 @@ func replacedGuards(before, after changelimit.Set) (effects []string) {
 			effects = append(effects, "the limit moved replaces the sign "+model.SignMostMoved)
 		}
 	}
-	// Mention the policy's rule only if the layer already had an explicit limit on removed features. If that limit is
-	// new, one of the sentences above reports it, and the text for that case must not change.
+	// An explicit limit on removed features can also replace the policy's default rule on losing half of the features.
+	// Say so only if the layer already had such a limit. A new limit is reported by one of the sentences above, and
+	// plans must keep that wording, with nothing added.
 	if after.ReplacesLossRule() && !before.ReplacesLossRule() && before.StatesRemoved() {
 		effects = append(effects, "from now on the limit removed also replaces the policy's default rule, which holds the loss of more than half of the features")
 	}

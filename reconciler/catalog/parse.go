@@ -212,8 +212,8 @@ func (p *parser) written(path string) string {
 	return ""
 }
 
-// checkCommonMetadata warns if the common folder has a metadata file that nothing includes. Users may expect such a file to
-// apply to all environments, but it is never read.
+// checkCommonMetadata warns if environments/common has a metadata file that the environment does not list under
+// "include". Users may expect such a file to apply to all environments, but it is never read.
 func (p *parser) checkCommonMetadata() {
 	name := p.written(model.CommonFolder + "metadata.json")
 	if name == "" || slices.ContainsFunc(p.commonIncludes, func(root value) bool { return root.doc.file == name }) {

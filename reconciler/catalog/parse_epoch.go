@@ -9,7 +9,8 @@ import (
 const epochKey = "epoch"
 
 // isEpoch reports whether member, a key of a property definition, is "epoch", which marks a column as holding Unix
-// timestamps. It returns false if the configuration's dialect does not support that key.
+// timestamps. It returns false if the configuration is parsed by the rules (dialect) of 0.8.0 or earlier, which do not
+// have that key.
 func (p *parser) isEpoch(member value) bool {
 	return p.problems.dialect >= format.DialectEpochDates && model.Spelled(member.name(), []string{epochKey}) != ""
 }

@@ -89,8 +89,9 @@ func changeLimit(v value) changelimit.Limit {
 	return limit
 }
 
-// bounds parses a layer's changeLimits.bounds. Setting bounds turns off all default change limits, so min, max and bbox
-// are all required: without one of them, nothing would catch that kind of damage.
+// bounds parses a layer's changeLimits.bounds: the minimum and maximum number of features, and the bounding box in which
+// they must lie. Bounds turn off all default change limits, so min, max and bbox are all required. Without min, for
+// example, no limit would stop a load that empties the table.
 func bounds(v value) *changelimit.Bounds {
 	const maxFeatures = 999_999_999
 	if !v.expectKind(kindObject) {

@@ -24,8 +24,8 @@ type Suggestion struct {
 	Notes []string `json:"notes,omitempty"`
 }
 
-// Limits returns the change limits that the change has to stay within (I29). For the first version of a layer's data, it
-// returns nil unless the layer has bounds.
+// Limits returns the change limits that the layer's new data has to stay within (I29). For a layer's first data, it
+// returns nil unless the layer has changeLimits.bounds, which can be checked without earlier data.
 func (l *LayerData) Limits() changelimit.Set {
 	if l.Unlimited || (!l.Replaced && !l.counts().First) {
 		return nil

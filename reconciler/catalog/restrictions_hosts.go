@@ -43,8 +43,8 @@ func rehostedLayers(active, target *model.Model) rehosted {
 	return found
 }
 
-// layerDatabases maps the case-folded id of each PostgreSQL layer to a digest of its connection string without the
-// hosts. m may be nil.
+// layerDatabases maps the case-folded id of each PostgreSQL layer to a digest of its connection string. The digest omits
+// the hosts, so it stays the same when a database moves to another server. m may be nil.
 func layerDatabases(m *model.Model) map[string]string {
 	m = model.OrEmpty(m)
 	sources := model.SourcesByID(m)

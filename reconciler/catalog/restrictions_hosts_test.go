@@ -8,7 +8,7 @@ import (
 	"github.com/honua-io/honua-gitops/internal/model/modeltest"
 )
 
-// connected builds a model with modeltest.FromText, and assigns connections to its data sources in order.
+// connected builds a model from layers with modeltest.FromText, and gives its nth data source the nth connection string.
 func connected(layers string, connections ...string) *model.Model {
 	m := modeltest.FromText(layers)
 	for i, connection := range connections {

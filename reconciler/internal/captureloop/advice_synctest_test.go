@@ -31,7 +31,7 @@ type paster struct {
 	wasEmpty bool
 }
 
-// unsafeAdvice matches the settings that, according to the manual, a suggestion never contains.
+// unsafeAdvice matches the settings that the manual promises Honua will never suggest.
 var unsafeAdvice = regexp.MustCompile(`"removed": "any"|"(10[1-9]|1[1-9]\d|[2-9]\d\d|\d{4,})%"|removedFeaturesRisk|hidden-rows|definition-changed|contact-details`)
 
 func (p *paster) paste(suggestions []catalog.Suggestion) {

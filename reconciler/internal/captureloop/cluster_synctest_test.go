@@ -61,7 +61,7 @@ type version struct {
 	legacy bool
 	// ownLimits is the value of changeLimits for layer "a" only, or "".
 	ownLimits string
-	// released makes the version use the configuration rules (dialect) of release 0.8.0.
+	// released makes the version look as if release 0.8.0 had deployed it, so that it is parsed by that release's rules.
 	released bool
 	// private restricts the layers to the readers of their service.
 	private bool
@@ -71,7 +71,8 @@ type version struct {
 	swapped bool
 	// check is a check of both layers, as JSON, or "".
 	check string
-	// expected is a sign code, such as "count-dropped", that both layers list in expectedChanges, or "".
+	// expected is the code of a sign of a broken export, such as "count-dropped", or "". Both layers list it in
+	// expectedChanges.
 	expected string
 	// projected gives the layers another CRS than WGS 84.
 	projected bool

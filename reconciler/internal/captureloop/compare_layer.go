@@ -32,7 +32,8 @@ type layerComparison struct {
 	change catalog.LayerData
 }
 
-// compareLayer compares the new rows with an earlier capture as layer would show them, and runs the layer's data checks.
+// compareLayer compares the new rows with an earlier capture, and runs the layer's data checks. It looks only at the
+// rows and columns that the layer shows.
 func (c *tableComparison) compareLayer(ctx context.Context, layer *model.Layer) *layerComparison {
 	l := &layerComparison{tableComparison: c, layer: layer}
 	l.findServedCapture()
@@ -70,17 +71,18 @@ func (l *layerComparison) chooseBase() {
 	case l.served == nil:
 		// There is no base: this is the layer's first capture, or its last capture is no longer retained.
 	case newer != nil && !l.repeatsServedRows() && sharesColumns(l.layer, newer, l.rows):
-		// A rollback has brought back an older capture, with rows that have since been deleted from the table. Compare
-		// with the newer capture that was served before the rollback, so that removing those rows again needs no approval
-		// (I30).
+		// A rollback has brought back an older capture, which may have rows that were since deleted from the table.
+		// Compare with the capture that was served just before the rollback. That capture already lacks those rows, so
+		// removing them again does not count as a change and needs no approval (I30).
 		l.base = newer
 	default:
 		l.base = l.served
 	}
 }
 
-// repeatsServedRows reports whether the new rows equal those of the served capture, even if the two files have different
-// layouts. It returns false if the table was read for an upcoming deployment instead of the active version.
+// repeatsServedRows reports whether the new rows equal those of the served capture, even if the two files use different
+// versions of the capture file format. It returns false if the table was read for an upcoming deployment instead of the
+// active version.
 func (l *layerComparison) repeatsServedRows() bool {
 	return l.on.owner == "" && l.rows.upgrades(l.served, l.layer)
 }
@@ -101,8 +103,8 @@ func (l *layerComparison) compareFeatures(ctx context.Context) {
 		l.change = l.models(ctx, nil, after(l.rows.file, l.layer))
 		l.takeContactSigns(ctx, l.change)
 	case l.repeatsServedRows():
-		// The rows are unchanged, so compare the base with itself. The comparer does not match up the features of
-		// identical files, a step that could fail for a very large layer.
+		// The rows are unchanged, so compare the base with itself. Given identical files, the comparer skips matching
+		// old features to new ones, which could fail for a very large layer.
 		l.change = l.models(ctx, before(l.old), after(capture.FileOf(l.base), l.layer))
 	case l.on.owner == "" && l.base == l.served:
 		l.change = l.models(ctx, before(l.old), after(l.rows.file, l.layer))
@@ -122,8 +124,8 @@ func (l *layerComparison) compareFeatures(ctx context.Context) {
 	}
 }
 
-// nameIDColumn sets Counts.IDColumn, so that a limit can refer to the id column by name even if the layer has no idColumn and
-// uses the table's primary key.
+// nameIDColumn sets Counts.IDColumn to the layer's idColumn, or else to the table's primary key. The change limit that
+// is set for a column of that name then applies to changes of feature ids.
 func (l *layerComparison) nameIDColumn() {
 	if l.base != nil && l.change.Counts != nil {
 		counts := *l.change.Counts // copy, because the comparer caches the original
@@ -132,10 +134,10 @@ func (l *layerComparison) nameIDColumn() {
 	}
 }
 
-// keepExpectedChanges sets change.Expected, the signs that the layer allows in expectedChanges, when the old and the new
-// file are identical. The comparer leaves the field empty in that case, but addSigns can still add a sign, such as a
-// changed view definition. Only entries that the old layer lists too are kept. Otherwise a commit could exempt its own
-// capture from review by adding an entry.
+// keepExpectedChanges fills in change.Expected from the layer's expectedChanges if the old and the new file are
+// identical. The comparer leaves the field empty in that case, but addSigns can still report a sign of a broken export,
+// such as a changed view definition. An entry counts only if the old layer lists it too. Otherwise a commit could exempt
+// its own capture from review by adding an entry.
 func (l *layerComparison) keepExpectedChanges() {
 	if l.base != nil && !l.change.Replaced {
 		isNew := func(code string) bool { return !slices.Contains(l.old.ExpectedChanges(), code) }
@@ -143,7 +145,8 @@ func (l *layerComparison) keepExpectedChanges() {
 	}
 }
 
-// addSigns adds the signs that do not come from comparing features, such as an empty first capture or a changed view definition.
+// addSigns adds the signs of a broken export that do not come from comparing features, such as an empty first capture or
+// a changed view definition.
 func (l *layerComparison) addSigns() {
 	signs := l.change.Change.Signs
 	earlier := l.base
@@ -162,9 +165,9 @@ func sharesColumns(layer *model.Layer, earlier *fsm.Capture, rows rowSet) bool {
 	return header.Has(was)
 }
 
-// takeChecks copies the results of the data checks and bounds from checked into change. change comes from comparing a
-// reduced copy of the layer, without its checks and with only the rows and columns that both captures show (see
-// alignLayers). checked was computed for the full layer.
+// takeChecks copies the results of the data checks and of changeLimits.bounds from checked, the result for the full
+// layer, into change. The comparison that produced change used a reduced copy of the layer, which has no checks and only
+// the rows and columns that both captures show (see alignLayers).
 func takeChecks(change *catalog.LayerData, checked catalog.LayerData) {
 	change.Problems = checked.Problems
 	change.FailedChecks = checked.FailedChecks

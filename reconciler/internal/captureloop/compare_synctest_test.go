@@ -60,9 +60,9 @@ func TestCommitPublishesNoUnlistedColumnWithoutApproval(t *testing.T) {
 	}
 }
 
-// I30: a capture stores each feature id a second time, as a property column, so that a later filter on the id can hide a
-// feature without a new capture. Versions that 0.7.0 deployed (legacy) must not store that extra column. Their rejected
-// captures are recognised by file hash, and the extra column would give the same rows another hash.
+// I30: a capture normally stores the id column twice: as the feature id, and as a property. Filters read properties, so
+// a later commit can hide a feature by its id without a new capture. A version that 0.7.0 deployed (legacy) must not get
+// the extra column: it would change the file's hash, by which that version's rejected captures are recognised.
 func TestOnlyVersionsWithLimitsCaptureIDsAsProperties(t *testing.T) {
 	for _, legacy := range []bool{false, true} {
 		inCluster(t, func(c *cluster) {

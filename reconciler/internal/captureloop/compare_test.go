@@ -9,7 +9,8 @@ import (
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
-// I27: a column that is added to a table counts as a change of the data, unless the old or the new layer lists its columns.
+// I27: a layer that does not list its properties publishes every column, so a column that is added to its table counts
+// as a change of the data. It does not count if the layer lists its properties before or after the commit.
 func TestGainedColumnIsAddedOnlyToUnlistedLayers(t *testing.T) {
 	name := capturefile.Column{Name: "name", Type: "string", Natural: true}
 	owner := capturefile.Column{Name: "owner", Type: "string", Natural: true}

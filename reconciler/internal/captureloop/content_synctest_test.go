@@ -11,8 +11,8 @@ import (
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
-// A decision such as a rejection is made about one capture file. It must still apply when a later capture has the same rows in a
-// file with different bytes.
+// A decision about a capture, such as a rejection, must also apply to a later capture with the same rows, even if the
+// two files differ in their bytes.
 func TestDecisionsHoldForTheSameRowsInOtherBytes(t *testing.T) {
 	rewrites := map[string]struct{ wasVersion2, version2, recompress bool }{
 		"another compression": {recompress: true},
@@ -105,8 +105,9 @@ func (c *cluster) removeFirstCapture() {
 	c.must(c.ask("ann", &pb.RemoveData{Sha256: removed, Reason: "personal data"}).Err())
 }
 
-// upgradeFrom runs test once for each earlier state format that supports captures. test receives an upgrade function, which
-// enables the newest format and changes the compression level of later captures.
+// upgradeFrom runs test twice: on a cluster whose replicated state has the format of 0.7.0, and on one with that of
+// 0.8.0. test receives an upgrade function, which enables the newest format and changes the compression level of later
+// captures.
 func upgradeFrom(t *testing.T, test func(c *cluster, upgrade func())) {
 	t.Helper()
 	for _, earlier := range []uint32{format.Captures, format.Erasures} {
@@ -168,9 +169,9 @@ func TestRemovalAfterTheUpgradeKnowsTheRowsOfAnEarlierCapture(t *testing.T) {
 	})
 }
 
-// I27: a capture that was rolled back before the upgrade still makes the table's next capture wait for approval. The
-// table's layer is removed before the upgrade, so the leader has to identify the table from an older version that the
-// cluster still retains.
+// I27: if a capture was rolled back before a cluster upgrade, the table's next capture after the upgrade still waits for
+// approval. The table's layer is removed before the upgrade, so the leader has to look in an older, retained version to
+// learn which database table the rollback was about.
 func TestRollbackOfAnEarlierReleaseOutlivesItsLayer(t *testing.T) {
 	upgradeFrom(t, func(c *cluster, upgrade func()) {
 		refusals()["after_rollback"](c)
@@ -181,8 +182,9 @@ func TestRollbackOfAnEarlierReleaseOutlivesItsLayer(t *testing.T) {
 	})
 }
 
-// I30: the table's layer is removed, and the cluster drops its record of the table before the upgrade, so only the backup
-// has that record. The restored capture may have rows that were deleted since, so the table must be captured again.
+// I30: a backup is taken, the table's layer is removed, and the cluster forgets the table. The cluster is then upgraded,
+// and the backup is restored. The restored capture may have rows that were deleted since, so the table must be captured
+// again.
 func TestRestoreOfAForgottenTableReadsItAgain(t *testing.T) {
 	upgradeFrom(t, func(c *cluster, upgrade func()) {
 		backup := c.backup()
@@ -195,8 +197,8 @@ func TestRestoreOfAForgottenTableReadsItAgain(t *testing.T) {
 	})
 }
 
-// I30: a capture that was taken before the upgrade does not record its base tables. Any such capture from the same
-// database could come from a view of the erased table, so the erasure must delete it too.
+// I30: a capture taken by 0.8.0 or earlier does not record which tables its rows came from. When a table's captures are
+// erased, any such capture from the same database could come from a view of that table, so it must be deleted too.
 func TestErasureCoversTheOlderCapturesOfItsDatabase(t *testing.T) {
 	upgradeFrom(t, func(c *cluster, upgrade func()) {
 		c.db.load("b", withoutPerson()[:90])

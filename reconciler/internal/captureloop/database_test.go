@@ -74,8 +74,8 @@ type database struct {
 	// keeps the driver from getting the SQL of a view.
 	effects     string
 	lockedBelow bool
-	// materialized makes "v" a materialized view if it is not empty. It is reported in capturefile.Source.Materialized,
-	// so changing it simulates a REFRESH.
+	// materialized, if not empty, makes "v" a materialized view. Reads report the value in
+	// capturefile.Source.Materialized, so changing the value simulates a REFRESH.
 	materialized string
 	// recompress compresses the same rows to different bytes, as another version of the compression library would.
 	recompress bool
@@ -86,8 +86,8 @@ type database struct {
 	reads    map[string]int
 	// files has the rows of each file that was written.
 	files map[string][]row
-	// readsByFile lists the table reads that produced each capture file, keyed by the hash of the file's uncompressed bytes.
-	// uncompressed maps the hash of the compressed file to that key.
+	// readsByFile maps the hash of a capture file's uncompressed bytes to the table reads that produced the file.
+	// uncompressed maps the hash of the compressed file to the hash of its uncompressed bytes.
 	readsByFile  map[[sha256.Size]byte][]tableRead
 	uncompressed map[string][sha256.Size]byte
 	// lastRequest is the request of the latest read.
@@ -227,8 +227,9 @@ func (d *database) sourceOf(table string) capturefile.Source {
 	return source
 }
 
-// definitionFor returns the digests of the simulated view and its row-level security policies. It handles request.Known and
-// request.SkipLockedSQL as the PostGIS driver does.
+// definitionFor returns the digests of the simulated view and its row-level security policies. Like the PostGIS driver,
+// it needs no lock if request.Known shows that the view is unchanged. Otherwise a lock makes it fail, or omit the SQL
+// digest if request.SkipLockedSQL is set.
 func (d *database) definitionFor(request capturefile.Request) (capturefile.Definition, error) {
 	definition := capturefile.Definition{
 		SQL: "digest of " + d.definition, Catalog: "catalog of " + d.definition, Effects: "effects of " + d.effects,
@@ -266,7 +267,8 @@ func writeRows(to io.Writer, header capturefile.Header, request capturefile.Requ
 		if hasOwner {
 			cells = append(cells, fmt.Appendf(nil, `"owner %d"`, r.id))
 		}
-		// The stored coordinates compress badly, like real ones.
+		// The last cell is the geometry in the table's own CRS. The roots give it many irregular digits, so that it
+		// compresses as badly as real coordinates.
 		cells = append(cells, point(x*1e5+math.Sqrt(float64(r.id)), y*1e5+math.Cbrt(float64(r.id))))
 		for _, cell := range cells[:len(header.Columns)] {
 			if err := w.Cell(cell); err != nil {

@@ -93,9 +93,9 @@ func TestErasureRenewsACaptureWithTheSameRows(t *testing.T) {
 	})
 }
 
-// A capture counts as erased if it was read before an erasure of its table. Here the erasure arrives with a restored
-// backup, so it triggers no immediate read of the table. When the next scheduled read finds the same rows, the leader
-// must record that read, so that the capture no longer counts as erased.
+// `honua capture erase` marks all captures of a table that were read until then as erased. Here the cluster learns of
+// the erasure by restoring a backup, which triggers no immediate read of the table. When the next scheduled read finds
+// the same rows, the leader must record that read, so that the served capture no longer counts as erased.
 func TestScheduledReadRenewsAnErasedCapture(t *testing.T) {
 	var backup []byte
 	inCluster(t, func(c *cluster) {
@@ -261,8 +261,8 @@ func TestUnchangedMaterializedViewKeepsAnErasureOpen(t *testing.T) {
 }
 
 // I20, I30: an erasure must delete a capture's file even if two restored backups list that capture under different table
-// names. The backups differ in that way because state format 8 moves a table's captures to the new name when its data
-// source is renamed.
+// names. Such backups come from 0.8.0 (state format 8), where renaming a data source moves its captures to a new table
+// name.
 func TestErasureReleasesAFileThatTwoBackupsNameDifferently(t *testing.T) {
 	for name, upgradeFirst := range map[string]bool{"restored in format 9": true, "leaked in format 8": false} {
 		t.Run(name, func(t *testing.T) {

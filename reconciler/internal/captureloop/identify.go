@@ -10,9 +10,10 @@ import (
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
-// identifyTables starts background work that upgrades the table records of env that predate state format 9. Each record
-// gets the names by which its database table is recognised (pb.TableIdentity), and a digest of the rows of each retained
-// capture. identifyTables reports whether any record still has to be upgraded.
+// identifyTables starts background work that upgrades the fsm.CapturedTable records of env that were written before the
+// cluster finished its upgrade to 0.9.0. Each record gets the names by which its database table is recognised
+// (pb.TableIdentity), and a digest of the rows of each retained capture. identifyTables reports whether any record still
+// has to be upgraded.
 func (t *tenure) identifyTables(ctx context.Context, state *fsm.State, env *fsm.Environment) bool {
 	var names []string
 	for record := range state.CapturedTables(env.Name) {
@@ -56,9 +57,9 @@ func (t *tenure) identify(ctx context.Context, state *fsm.State, env *fsm.Enviro
 	return nil
 }
 
-// contentsOf computes the digest of the rows for each retained capture of the table that lacks one. It skips a capture
-// whose file cannot be read, so that capture can later be matched only by its file hash. Returning an error instead would
-// keep the table's record from being upgraded, and the leader does not read a table until then.
+// contentsOf computes a digest of the rows for each of the table's retained captures that has no digest yet. If a
+// capture's file cannot be read, contentsOf skips the capture, which can then be recognised only by its file hash. An
+// error would keep identifyTables from upgrading the table's record, and so keep the leader from reading the table.
 func (t *tenure) contentsOf(ctx context.Context, state *fsm.State, environment, table string) (contents []*pb.FileContent) {
 	for c := range state.Captures(environment, table) {
 		if !c.Retained || c.Content != "" {
@@ -74,7 +75,8 @@ func (t *tenure) contentsOf(ctx context.Context, state *fsm.State, environment, 
 	return contents
 }
 
-// digestOf returns the content digest of a capture file. file is nil if this node cannot get the file, which is an error.
+// digestOf returns the digest of the rows in a capture file. A nil file means that this node cannot get the file, and
+// digestOf then returns an error.
 func digestOf(file io.WriterTo) (string, error) {
 	if file == nil {
 		return "", fsm.ErrDetached

@@ -155,8 +155,8 @@ func TestReturningLayerIsComparedWhileItsCaptureIsRetained(t *testing.T) {
 	})
 }
 
-// I27: while a filter hides the rejected values, a capture that contains them is published, because readers see no change.
-// Removing the filter must still need approval.
+// I27: a load that edits one row is rejected, and a commit then adds a filter that hides the row. The same load is then
+// published, because readers see no change. A commit that removes the filter must still need approval.
 func TestHidingRejectedValuesDoesNotEndTheRejection(t *testing.T) {
 	inCluster(t, func(c *cluster) {
 		c.deployAll(version{limits: `{"changed": 0}`})
@@ -185,8 +185,9 @@ func TestRejectionHoldsANewViewButNoServedOne(t *testing.T) {
 	})
 }
 
-// I27: a commit renames the data source, and its capture of table "a" needs no approval at first. While the commit waits,
-// somebody rolls the table back under its old name. The commit's capture must then need approval.
+// I27: a commit renames the data source, and its capture of table "a" needs no approval at first. While the commit
+// waits, somebody rolls back the served capture of that table, which is still recorded under the old data source name.
+// The commit's capture must then need approval.
 func TestRollbackUnderTheOldNameHoldsAPendingCapture(t *testing.T) {
 	inCluster(t, func(c *cluster) {
 		c.deployAll(version{})
@@ -262,7 +263,8 @@ func TestRejectionMutesOnlyTheSameLimits(t *testing.T) {
 	}
 }
 
-// I27: the new cluster has its own captures of the table, but learns of the rejection only from the backup.
+// I27: one cluster rejects a capture, and its backup is restored into a second cluster that already captures the same
+// table. The table's next changed capture must need approval there too.
 func TestRestoreBringsGuardsIntoAnotherCluster(t *testing.T) {
 	var backup []byte
 	inCluster(t, func(c *cluster) {

@@ -34,10 +34,10 @@ func (t *tenure) knownCapture(state *fsm.State, on *target, m *pb.CreateCapture,
 	return cmp.Or(state.CaptureObstacle(m, t.config.Now().UnixMilli()), t.version1Obstacle(state, m, rows))
 }
 
-// repeats reports whether the read found the same rows, file layout and view definition as the published capture, so that
-// no new capture is needed. If the view definition has changed, even equal rows need a review. A capture from 0.7.0 has
-// no recorded definition, so repeats returns false for it, and the capture that replaces it records one. Definitions are
-// ignored if the layers have no change limits.
+// repeats reports whether the read found the same rows and view definition as the published capture, and wrote them in
+// the same file format, so that no new capture is needed. If the view definition has changed, even equal rows need a
+// review. A capture from 0.7.0 has no recorded definition. repeats returns false for such a capture, so that a new
+// capture records one. Definitions are ignored if the layers have no change limits.
 func repeats(published *fsm.Capture, on *target, rows rowSet) bool {
 	scope := capture.ScopeOf(published)
 	sameFile := published.SHA256 == rows.file.SHA256
@@ -50,10 +50,11 @@ func repeats(published *fsm.Capture, on *target, rows rowSet) bool {
 	return sameRows && (!on.Limited() || (recorded && !scope.Changed(definition)))
 }
 
-// unrefreshedViews returns the materialized views that must still be refreshed before an erasure is complete. A
-// materialized view keeps a deleted row until it is refreshed, so a read that finds the same rows as the erased capture
-// may still contain that row. The first such read records the state of each view in CapturedTable.Unrefreshed. The
-// erasure completes once every view has been refreshed since then, or once the operator confirms the refresh.
+// unrefreshedViews returns the materialized views that must still be refreshed before `honua capture erase` is complete
+// for the table. Normally, if a read after the erasure finds the published rows again, that proves that they include no
+// deleted row. But a materialized view keeps a deleted row until it is refreshed. So the first read after the erasure
+// records the state of each view in CapturedTable.Unrefreshed. The erasure completes once every view has been refreshed
+// since then, or once the operator confirms the refresh.
 func unrefreshedViews(state *fsm.State, on *target, rows rowSet) []string {
 	record := on.record(state)
 	published := state.Capture(record.Published())
@@ -97,8 +98,8 @@ func (t *tenure) recordKnown(ctx context.Context, state *fsm.State, on *target, 
 }
 
 // addAmendment fills in the fields of m that update the published capture's metadata, after a read found the same rows.
-// It does so only if the read found base tables or view definition digests that the capture does not have. That happens
-// if the capture predates state format 9, or if a view was recreated.
+// It does so only if the read found metadata that the capture lacks: a table or view that the rows come from, or a hash
+// of the view definitions. That happens if the capture was taken by 0.8.0 or earlier, or if a view was recreated.
 func addAmendment(m *pb.RecordRead, on *target, read *pb.CreateCapture, rows rowSet, published *fsm.Capture) {
 	known := capture.ScopeOf(published).Definition
 	definition := known
@@ -113,9 +114,9 @@ func addAmendment(m *pb.RecordRead, on *target, read *pb.CreateCapture, rows row
 	}
 }
 
-// endsTrouble reports whether a read is worth a Raft log entry, although it only found the rows of an existing capture
-// (known). That is the case if the entry would make a waiting capture obsolete, lift a rejection, clear a reported
-// failure, or show that the served rows are up to date again.
+// endsTrouble reports whether a read that found no new rows, only those of the capture known, is still worth a Raft log
+// entry. It is if recording the read would make a waiting capture obsolete, lift a rejection, clear a reported failure,
+// or show that the served rows are up to date again.
 func endsTrouble(state *fsm.State, record *fsm.CapturedTable, known *fsm.Capture) bool {
 	isPublished := known.ID == record.Published()
 	accepted := !state.FormatEnabled(format.TableIdentities) || (known.Content != "" && known.Content == record.AcceptedContent)

@@ -17,11 +17,11 @@ import (
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
-// From state format 9 on, two captures are recognised as equal by a digest of their rows (the content digest). A capture
-// that was rejected or removed in an earlier format may have only the hash of its file. That hash depends on the
-// compression, and on the version of the file format (the layout). To recognise the rows of such a capture, a read also
-// computes the hash that its own file would have in layout version 1. Missing a match with a rejected capture is safe,
-// because after a rejection any changed rows of the table wait for approval.
+// Since 0.9.0, two captures are recognised as equal by a digest of their rows (the content digest). A capture that an
+// earlier release rejected or removed may have only the hash of its file. That hash depends on the compression, and on
+// the version of the file format (the layout). To recognise the rows of such a capture, the leader also converts a newly
+// read file to layout version 1, and hashes the result. If it still fails to recognise the rows of a rejected capture,
+// they are not published by mistake: after a rejection, any changed rows of the table wait for approval.
 
 // digestRows sets rows.content and rows.Version1SHA256, the two hashes by which an earlier capture with the same rows is
 // recognised.
@@ -36,8 +36,8 @@ func (t *tenure) digestRows(on *target, rows *rowSet) (err error) {
 	return err
 }
 
-// contentOf returns the content digest of the local file with the given hash. Most reads produce a file that an earlier capture
-// already has, so it looks for a recorded digest before it reads the file.
+// contentOf returns the digest of the rows in the local file with the given hash. Most table reads produce the same file
+// as an earlier capture, so contentOf looks for a recorded digest before it opens the file.
 func (t *tenure) contentOf(state *fsm.State, on *target, hash string) (string, error) {
 	for c := range state.Captures(on.environment, on.Name) {
 		if c.SHA256 == hash && c.Content != "" {
@@ -93,8 +93,8 @@ func mayKnowVersion1(state *fsm.State, on *target, rows rowSet) bool {
 	return false
 }
 
-// areThoseOf reports whether the capture c has the same rows, even if its file has another layout or compression. c may
-// be nil.
+// areThoseOf reports whether rows equal the rows of the capture c, even if the two files differ in compression or in the
+// version of the file format. c may be nil.
 func (rows rowSet) areThoseOf(c *fsm.Capture) bool {
 	if c == nil || c.SHA256 == "" {
 		return false
@@ -103,8 +103,8 @@ func (rows rowSet) areThoseOf(c *fsm.Capture) bool {
 }
 
 // upgrades reports whether rows can replace the capture c without any change for the clients of the given layers. That
-// requires the same rows. If the two files have different layouts, each layer's filter must also select the same rows
-// from both, which may not hold for a filter on a space-padded column. c may be nil.
+// requires the same rows. Each layer's filter must also select the same rows from both files. A filter on a char(n)
+// column may not, because only version 2 of the file format marks such a column as padded with spaces. c may be nil.
 func (rows rowSet) upgrades(c *fsm.Capture, layers ...*model.Layer) bool {
 	if !rows.areThoseOf(c) {
 		return false

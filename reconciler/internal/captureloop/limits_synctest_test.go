@@ -257,8 +257,8 @@ func TestCaptureRecordsItsCountsFromTheirFormatOn(t *testing.T) {
 	}
 }
 
-// Only the view's definition changes, and not its rows. A commit that adds definition-changed to expectedChanges must not thereby
-// exempt its own capture from approval.
+// A view's definition changes, but its rows do not. The capture needs approval unless the active version already lists
+// "definition-changed" in expectedChanges. A commit cannot exempt its own capture by adding that entry.
 func TestChangedDefinitionPassesOnlyIfItWasExpectedBefore(t *testing.T) {
 	for expected, want := range map[string]fsm.DeploymentState{model.SignDefinitionChanged: fsm.Completed, "": fsm.Pending} {
 		inCluster(t, func(c *cluster) {

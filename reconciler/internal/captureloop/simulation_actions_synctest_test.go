@@ -90,7 +90,7 @@ func pickAction(random *rand.Rand, from []action) action {
 	return from[at]
 }
 
-// perform runs action a on the layer that at identifies. After loading a table or making a commit, it often goes on to approve or
+// perform runs an action on the given layer. After loading a table or making a commit, it often goes on to approve or
 // reject the resulting capture, because independent random actions would rarely get that far.
 func (s *simulation) perform(a action, at layerKey) {
 	s.note("%v: %s", at, a.name)
@@ -149,7 +149,8 @@ func (s *simulation) activeVersion(env string) (v version) {
 	return v
 }
 
-// newVersion registers v with the oracle as a version of env, and returns it with its serial set.
+// newVersion registers v as a version of env with the oracle, the simulation's reference model. It returns v with its
+// serial number set.
 func (s *simulation) newVersion(env string, v version) version {
 	s.locked(func() { v = s.oracle.addVersion(env, v) })
 	s.note("    %s gets the version %+v", env, v)
@@ -199,8 +200,8 @@ func editShare(edit func(*row)) func(*simulation, []row) []row {
 	}
 }
 
-// swapTable switches layer "a" to the other of its two tables. It usually first copies the current rows into the new table,
-// except for rows that were deleted from that table earlier.
+// swapTable switches layer "a" to the other of its two tables. It usually also copies the rows of the old table into the
+// new one, but leaves out any row that was once deleted from the new one.
 func swapTable(s *simulation, v *version) {
 	rows := s.db.rows(v.table("a"))
 	v.swapped = !v.swapped
@@ -243,8 +244,8 @@ func (v version) withLayer() version {
 	return v
 }
 
-// changeCompression makes later reads compress the same rows differently. It does nothing in format 8, which recognises rows
-// only by the hash of their file.
+// changeCompression makes later reads compress the same rows differently. It does nothing until the cluster is upgraded,
+// because 0.8.0 recognises rows only by the hash of their file.
 func changeCompression(s *simulation, _ layerKey) {
 	if s.upgraded() {
 		s.db.locked(func() { s.db.recompress = !s.db.recompress })
@@ -281,8 +282,8 @@ func (s *simulation) requireRows(v *version, minimum int) {
 
 func (s *simulation) requestCapture(at layerKey) { s.in(at.env).take(at.id) }
 
-// decideCaptures randomly approves or rejects the waiting captures of the layer that at identifies, whichever of the
-// layer's tables they come from.
+// decideCaptures randomly approves or rejects the waiting captures of the given layer, whichever of the layer's tables
+// they come from.
 func (s *simulation) decideCaptures(at layerKey) {
 	for waiting := range s.store.State().CapturesInUse() {
 		if !waiting.State.Waiting() || waiting.Environment != at.env || !mayRead(at.id, tableOf(waiting)) {

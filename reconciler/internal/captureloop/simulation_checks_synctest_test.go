@@ -16,10 +16,10 @@ import (
 // invariant is violated.
 type check struct {
 	rule string
-	// since is the first state format in which the invariant holds, or 0 for all formats.
+	// since is the first format version of the replicated state in which the invariant holds, or 0 if it always holds.
 	since uint32
 
-	// atEntry runs after each log entry is applied, but before the oracle is updated with its changes.
+	// atEntry runs after each Raft log entry is applied, but before the reference model m is updated with its changes.
 	atEntry func(m *oracle, e *entry) error
 	// atRead runs whenever the leader queries the database to capture a layer's table.
 	atRead func(m *oracle, layer *model.Layer) error
@@ -90,9 +90,9 @@ func eachNewRow(rule func(*oracle, change, rowKey) error) func(*oracle, *entry) 
 }
 
 // eachUnapprovedChange adapts rule to check.atEntry. It calls rule whenever a new capture with different rows replaces a
-// layer's capture without approval. It applies the old layer's filter to both the old and the new rows. Rows that a
-// commit hides or reveals by changing the filter then do not count as changes, because they were approved with the
-// commit.
+// layer's capture without approval. Both the old and the new rows are passed through the filter that the layer had
+// before the change. If a commit changes the filter, the rows that it hides or reveals therefore do not count as
+// changes. They were approved with the commit.
 func eachUnapprovedChange(rule func(c change, old, next []row) error) func(*oracle, *entry) error {
 	return eachChange(func(m *oracle, c change) error {
 		history := m.capture(c.next.captureID())
@@ -246,9 +246,8 @@ func checkOwedReads(m *oracle, state *fsm.State) error {
 	return nil
 }
 
-// checkWaitsHaveReasons checks that the API reports a reason for every deployment or rollback that still waits. The API
-// gives no reason for the brief waits between normal steps, but those are over, because this check runs after the cluster
-// has finished its work.
+// checkWaitsHaveReasons checks that the API reports a reason for every deployment or rollback that still waits. It must
+// run after the cluster has finished its work, because the API gives no reason for the brief waits between normal steps.
 func checkWaitsHaveReasons(_ *oracle, state *fsm.State) error {
 	for env := range state.Environments() {
 		for _, id := range env.Waiting {
