@@ -55,8 +55,8 @@ func TestRunsContinueAfterAFailure(t *testing.T) {
 	}
 }
 
-// A plain `go test ./...` skips the tests with the build tag system or oldreleases, so some make target must run each of
-// them.
+// Every test with the build tag system or oldreleases must be run by some make target, because a plain `go test ./...`
+// skips it.
 func TestTaggedTestsAreRun(t *testing.T) {
 	calls := map[string][][]string{
 		"system":      slices.Concat(goTestCalls(t, "system"), goTestCalls(t, "slow")),
@@ -92,8 +92,8 @@ func TestTaggedTestsAreRun(t *testing.T) {
 	}
 }
 
-// Every test that `test.sh slow` selects by name must exist. Otherwise a slow test that was renamed would silently drop
-// out of that list, and slow down .ci/run instead.
+// test.sh lists the slow tests by name, and each of those tests must exist. If a slow test were renamed but the list
+// were not updated, the test would move unnoticed into the default stages of .ci/run, and slow them down.
 func TestSlowRunHasEveryTestThatItNames(t *testing.T) {
 	call := goTestCalls(t, "slow")[0]
 	pattern := call[slices.Index(call, "-run")+1]

@@ -91,7 +91,8 @@ func pickedPorts(file *ast.File) (picked []*ast.Ident) {
 	return picked
 }
 
-// assignedCall returns x and f() of a statement such as x, err := f(), or nil for any other node.
+// assignedCall takes an assignment such as `x, err := f()`, and returns its first variable (x) and its call (f()). For
+// any other node it returns nil.
 func assignedCall(node ast.Node) (*ast.Ident, *ast.CallExpr) {
 	assignment, ok := node.(*ast.AssignStmt)
 	if !ok {

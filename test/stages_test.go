@@ -12,8 +12,8 @@ import (
 	"testing"
 )
 
-// standInMake is a script that replaces make in the stages of .ci/run and `make test-release`. It records each stage with its
-// seeds, and fails the stages that $FAILING lists.
+// standInMake is a script that replaces make, which .ci/run and `make test-release` call once for each stage (a make
+// target, such as lint). It records the stage and the seeds that it was given, and fails if $FAILING lists the stage.
 const standInMake = `#!/bin/sh
 echo "$2 $3 HONUA_TEST_SEED=$HONUA_TEST_SEED" >>"$CALLS"
 case " $FAILING " in *" $2 "*) exit 2 ;; esac
@@ -89,8 +89,8 @@ func TestReleaseReportsEveryFailingStageAndRepeatsEachAlone(t *testing.T) {
 	checkFailuresAreReported(t, "make test-release", "test", "sim")
 }
 
-// .ci/run runs test and test-race in the foreground, and lint in the background. Failing these three checks that it
-// reports both kinds of stage.
+// .ci/run runs the stages test and test-race in the foreground, and lint in the background. This test makes all three
+// fail, to check that both kinds of failure are reported.
 func TestCIReportsEveryFailingStageAndRepeatsEachAlone(t *testing.T) {
 	checkFailuresAreReported(t, ".ci/run", "test", "test-race", "lint")
 }

@@ -79,8 +79,8 @@ func (r *tableRun) compareFirstDeployments(ctx context.Context) error {
 	return err
 }
 
-// deployFirst starts a cluster without layers, and commits the given layers. It returns the time from asking the cluster
-// to sync with Git until they are served.
+// deployFirst starts a cluster without layers, commits the given layers, and asks the cluster to sync with Git. It
+// returns the time from that request until the layers are served.
 func (r *tableRun) deployFirst(ctx context.Context, name string, layers []string) (time.Duration, error) {
 	r.layers = map[string][]string{bulkEnvironment: nil, urgentEnvironment: nil}
 	stop, err := r.start(ctx, name, nil)

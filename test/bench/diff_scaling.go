@@ -25,8 +25,8 @@ type diffRun struct {
 	args         []string
 }
 
-// diffScaling compares the CPU time of `honua diff` in three ways: JSON records against GeoJSON, this build against 0.8.0, and
-// each input against one that is ten times as large.
+// diffScaling makes three comparisons of the CPU time of `honua diff`: a plain JSON file against the same points as
+// GeoJSON, this build against 0.8.0, and several kinds of input against versions that are ten times as large.
 func diffScaling(ctx context.Context, b *bench) error {
 	defer os.RemoveAll(b.scratch)
 	prepare := func(name string, input diffInput, size int) (diffRun, error) {

@@ -24,8 +24,9 @@ const (
 	repeatFor = 2 * time.Second
 )
 
-// editions measures, on one node, how fast clients can download a whole layer as a file, and how fast they can page
-// through it with page-version, which pins all pages to one edition.
+// editions measures, on one node, how fast clients can download a whole layer, as a file or page by page. The pages are
+// requested with the query parameter page-version, so that they all come from one edition (one state of the layer's
+// features).
 func editions(ctx context.Context, b *bench) error {
 	r, err := newParcelRepository(ctx, b, "editions")
 	if err != nil {
@@ -103,7 +104,7 @@ func (c *running) peakMemory(ctx context.Context, work func() error) (peak float
 	return peak, err
 }
 
-// repeatedDownloads compares the rate at which a node sends its GeoPackage with that of nginx for the same file.
+// repeatedDownloads compares how fast a node and nginx send the same file, the GeoPackage of the parcel layer.
 func (b *bench) repeatedDownloads(ctx context.Context, n *node) error {
 	own := "http://" + n.http + parcelFile + ".gpkg"
 	root := filepath.Join(b.scratch, "nginx")

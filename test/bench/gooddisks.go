@@ -61,7 +61,8 @@ func goodDisks(ctx context.Context, b *bench) error {
 	return nil
 }
 
-// lossesOnGoodDisks sends signal to the leaders of this build, 0.8.0 and etcd, and records how long each failover takes.
+// lossesOnGoodDisks measures failover in three clusters: one of this build, one of 0.8.0, and one of etcd. In each
+// round, it sends signal to the leader of each cluster.
 func (b *bench) lossesOnGoodDisks(ctx context.Context, name string, signal syscall.Signal, clusters [2]*running, peer *etcdCluster) error {
 	var times [2][]float64
 	var others []float64
@@ -117,8 +118,8 @@ func (b *bench) writesBesideRelease(ctx context.Context) error {
 	return nil
 }
 
-// addBesideRelease records the times of this build (times[0]) and of 0.8.0 (times[1]), in milliseconds. This build misses
-// its goal if it is slower than 0.8.0 by more than the factor noWorse, and by more than 20 ms.
+// addBesideRelease records the times of this build (times[0]) and of 0.8.0 (times[1]), in milliseconds. This build may
+// take up to noWorse times as long as 0.8.0, or up to 20 ms longer, whichever allows more.
 func (b *bench) addBesideRelease(name string, times [2][]float64) {
 	before := median(times[1])
 	b.add(name+"/"+thisBuild, "ms", atMost(max(noWorse*before, before+20)), times[0]...)

@@ -6,7 +6,8 @@ import (
 	"github.com/honua-io/honua-gitops/internal/testports"
 )
 
-// reserved has the ports of all benchmarks. They stay reserved until the process exits, so that none is used twice.
+// reserved holds the ports that any benchmark has reserved. They are not released before the process exits, so no port
+// is used twice.
 var reserved struct {
 	sync.Mutex
 	blocks []*testports.Block

@@ -167,8 +167,8 @@ func TestNewLayerListsEveryColumn(t *testing.T) {
 	p.await("the plan's line, uncut", "document.querySelector('.changes').innerText.includes('column_090')")
 }
 
-// In the console, the review page of a first deployment lists the new layers first. If a deployment changes only a few values,
-// the page shows those values without scrolling.
+// In the console, the review page of an environment's first deployment lists the new layers above the other changes. If
+// a later deployment changes only a few values, its page shows them without scrolling.
 func TestReviewStartsWithWhatMatters(t *testing.T) {
 	c := harness.Start(t, harness.Options{Nodes: 1, Environments: []string{"production"}, Policies: approved, Idle: true})
 	c.Repo.Write("environments/production/appsettings.json", `{"ResponseCaching": {"Enabled": true}}`)
@@ -223,8 +223,8 @@ func TestConfirmationGroupsReasonsAndNamesUnopenedLayers(t *testing.T) {
 	p.await("no unopened layer", `document.querySelector('dialog')?.innerText.includes('not opened') === false`)
 }
 
-// The console must warn about a phone number in the layer valves, even though the page has the layer hydrants selected, and the
-// plan has another reason with a higher risk.
+// The console must warn that a commit adds a phone number to the layer "valves". The warning must appear even though
+// the reviewer is looking at the layer "hydrants", and the same commit makes another change with a higher risk.
 func TestContactDetailsOfEveryLayerAreAboveTheMapAndInTheConfirmation(t *testing.T) {
 	c := startApproved(t, 1)
 	commit := func(valves string) string {

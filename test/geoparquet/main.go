@@ -1,5 +1,6 @@
-// Command geoparquet prints a Parquet file as JSON, as Apache Arrow's reader sees it. Tests use it as a second opinion on
-// the files that Honua writes with another library. It is a module of its own, so that Honua does not depend on Arrow.
+// Command geoparquet reads a Parquet file with Apache Arrow, and prints it as JSON. Honua writes Parquet with a
+// different library, so tests use this command as an independent reader. It is a separate Go module, so that Honua does
+// not depend on Arrow.
 package main
 
 import (
@@ -117,8 +118,8 @@ func readChunk(group *file.RowGroupReader, index int, kind string) ([]any, error
 	return nil, fmt.Errorf("unexpected type %s", chunk.Type())
 }
 
-// read returns the values of a column chunk, in which definition level 1 means a value and 0 means null. It converts the values
-// one at a time, because a byte array is valid only until the next page is read.
+// read returns the values of a Parquet column chunk, with nil for each null. It reads and converts one value at a time,
+// because the reader may overwrite a byte array that it has returned when it reads on.
 func read[T any](batch func(int64, []T, []int16, []int16) (int64, int, error), rows int64, convert func(T) any) ([]any, error) {
 	all := make([]any, rows)
 	value, level := make([]T, 1), make([]int16, 1)

@@ -9,8 +9,8 @@ import (
 	"github.com/honua-io/honua-gitops/internal/platform/clock"
 )
 
-// After each check of a condition, Await pauses for four times as long as that check took, within these bounds. Otherwise
-// a check that runs the CLI would use the CPU time that the nodes need.
+// After each check of a condition, Await pauses for four times as long as the check took, within these bounds. With a
+// fixed short pause, an expensive check, such as one that runs the CLI, would take CPU time away from the nodes.
 const (
 	shortestPause = 25 * time.Millisecond
 	longestPause  = 250 * time.Millisecond

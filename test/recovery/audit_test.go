@@ -35,7 +35,8 @@ func wantText(t *testing.T, text string, parts ...string) {
 	}
 }
 
-// I16: `honua audit export --append` either leaves the archive file with every audit record, or fails without changing the file.
+// I16: after `honua audit export --append FILE`, the file must contain every audit record. If that is not possible, the
+// command must fail without changing the file.
 func TestAuditArchiveAcrossRestores(t *testing.T) {
 	t.Parallel()
 	c := harness.Start(t, harness.Options{Nodes: 1})
@@ -76,8 +77,9 @@ func TestAuditArchiveAcrossRestores(t *testing.T) {
 	wantText(t, readFile(t, archive), "after the backup", "before the restore", "the first restore", "after the restore")
 	c.CLI("audit", "export", "--append", archive, "-e", "development").Expect(t, 1)
 
-	// A new cluster that is restored from the backup can append to an archive that ends before the backup was taken. It must
-	// refuse an archive that has later records.
+	// A new cluster that is restored from the backup has only the audit records up to that backup. It can append to an
+	// archive that has no later records. It must refuse an archive that has some, because its own log does not continue
+	// them.
 	replacement := harness.Start(t, harness.Options{Nodes: 1, Unready: true, Adjust: func(_ *harness.Node, s harness.Section) {
 		s["GitOps"].(harness.Section)["StartPaused"] = true
 	}})
@@ -94,7 +96,8 @@ func TestAuditArchiveAcrossRestores(t *testing.T) {
 	replacement.AwaitSettled("development")
 	wantComplete(replacement, early)
 
-	// An export that starts in the middle of the log can be verified too, including its first record.
+	// `honua audit verify` accepts an export that starts in the middle of the audit log, and detects tampering even in
+	// the first record of that export.
 	middle := c.CLI("audit", "export", "--after", "2").Expect(t, 0).Out
 	writeFile(t, archive, middle)
 	harness.CLI(t, nil, "audit", "verify", archive).Expect(t, 0)

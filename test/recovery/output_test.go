@@ -78,7 +78,8 @@ func TestNodeOutlivesTheReaderOfItsLog(t *testing.T) {
 	c.Nodes[0].Stop()
 }
 
-// The settings file is a FIFO, so the node blocks at a known point of its startup until the test writes the settings.
+// A SIGHUP during startup must not terminate a node. The test replaces the settings file with a FIFO, so that the node
+// blocks while it reads its settings, and sends the signal at that point.
 func TestHangupDuringTheStartDoesNotEndANode(t *testing.T) {
 	t.Parallel()
 	c := harness.Start(t, harness.Options{Nodes: 1, Idle: true})

@@ -71,7 +71,7 @@ type markedCluster struct {
 	conn *grpc.ClientConn
 	// active and draft are deployments, by environment.
 	active, draft map[string]string
-	// head is the newest commit, whose deployment is waiting.
+	// head is the newest commit. Its deployment has not been allowed to start in any environment.
 	head string
 
 	mu       sync.Mutex

@@ -16,12 +16,11 @@ import (
 // LogCommand logs the shell command that repeats a test with the same environment variables, build tags and flags. The
 // given flags come last, so they override those of this run.
 //
-// Get, Run and Each log the command themselves. A randomized test that uses none of them must call LogCommand at its
-// start. Examples are tests that take their seeds from flags, and tests that use the rapid library, which reads
-// RAPID_SEED or replays its own failure file.
+// Get, Run and Each log the command themselves. Any other randomized test must call LogCommand at its start, such as a
+// test that takes its seed from a flag, or one that leaves its random choices to the property-testing library rapid.
 //
-// The command is logged immediately, and go test shows it if the test fails. A cleanup that logged it only on failure
-// would miss panics and data races, which mark a test as failed only after its cleanups have run.
+// The command is logged immediately, and go test shows it if the test fails. Logging it from t.Cleanup, and only if the
+// test has failed, would not work: a panic or a data race marks a test as failed only after its cleanups have run.
 func LogCommand(t testing.TB, flags ...string) {
 	t.Helper()
 	logCommand(t, variables(), flags)

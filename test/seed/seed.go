@@ -30,7 +30,8 @@ func fromEnvironment(t testing.TB) uint64 {
 	return seed
 }
 
-// logSeededCommand logs the command with an explicit seed, even the default one, because the user's shell may set a different seed.
+// logSeededCommand logs the command that repeats the test. The command sets HONUA_TEST_SEED even if the seed is the
+// default, because the shell that runs the command may have another value in that variable.
 func logSeededCommand(t testing.TB, seed uint64) {
 	t.Helper()
 	seeded := variables()
@@ -46,8 +47,9 @@ func Count(all int) int {
 	return all
 }
 
-// Run runs Count(runs) numbered subtests, each with its own random generator, and stops at the first that fails. It logs a
-// command that repeats all subtests and not just the failed one, because subtests may share state, or be checked together.
+// Run runs the given number of subtests, or a tenth of them with -short. Each has its own random generator, and Run
+// stops at the first that fails. The logged command repeats all subtests and not just the failed one, because they may
+// share state, or the caller may check their combined results.
 func Run(t *testing.T, runs int, test func(t *testing.T, random *rand.Rand)) {
 	t.Helper()
 	seed := Get(t)

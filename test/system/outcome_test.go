@@ -81,9 +81,9 @@ func pauseWithClient(t *testing.T, n *harness.Node, reason string) (claims []cla
 	return claims
 }
 
-// pauseWithGRPC is a caller that uses plain gRPC, and interprets the metadata of errors as the API reference says.
-// outcome=not_executed means that this call was not executed, although an earlier attempt may have been. decided=true
-// means that the cluster refused the request, so no attempt with this request id was executed.
+// pauseWithGRPC is a caller that uses plain gRPC. It reads the outcome from the ErrorInfo metadata of an error, as the
+// API reference describes. outcome=not_executed means that this attempt was not executed, although an earlier one may
+// have been. decided=true means that the cluster refused the request, so no attempt with this request id was executed.
 func pauseWithGRPC(t *testing.T, n *harness.Node, reason string) (claims []claim) {
 	request := &pb.PauseEnvironmentRequest{Environment: "development", Reason: reason, RequestId: client.NewRequestID(time.Now())}
 	conn, err := n.Conn()
@@ -107,7 +107,8 @@ func pauseWithGRPC(t *testing.T, n *harness.Node, reason string) (claims []claim
 	return claims
 }
 
-// writeStep makes the leader fail at one step of replicating its next command. undo ends the fault.
+// writeStep arranges for the leader to fail at one step of its next write, such as before the Raft proposal, or at the
+// fsync of the log. undo removes the fault.
 type writeStep func(t *testing.T, leader *harness.Node) (undo func())
 
 func failpointOf(n *harness.Node) string { return filepath.Join(n.Dir, "failpoint") }
@@ -120,8 +121,8 @@ func killedAt(window failpoint.Window) writeStep {
 	}
 }
 
-// onLog uses strace to inject a fault (effect) into the given system call on the leader's Raft log file. It also delays the call,
-// so that the followers store the entry first.
+// onLog returns a writeStep that uses strace to inject effect, such as "error=EIO", into a system call on the leader's
+// Raft log file. It also delays the call, so that the followers have stored the new log entry before the leader fails.
 func onLog(call, effect string) writeStep {
 	return func(t *testing.T, leader *harness.Node) func() {
 		fault := faults.Fault{Calls: call, Path: filepath.Join(leader.Dir, "cluster", "raft.db"), Effect: effect + ":delay_enter=200ms"}

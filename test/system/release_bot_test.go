@@ -106,8 +106,8 @@ func TestReleaseBot(t *testing.T) {
 	}
 	target := c.AwaitServed("production", good).GetActiveDeploymentId()
 
-	// A commit that changes no deployed files has no deployment. If the bot's check fails for such a commit, the bot must not
-	// roll back the deployment of an earlier commit.
+	// A commit that changes no deployed files has no deployment of its own. If the bot's check command (here `false`)
+	// fails for such a commit, the bot must not roll back the deployment of an earlier commit.
 	c.Repo.Write("README.md", "Towns.")
 	bot("release", "production", c.Repo.Commit("Describe it"), "false").awaitOutput(t, "nothing was rolled back, because "+target)
 

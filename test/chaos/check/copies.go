@@ -2,8 +2,9 @@ package check
 
 import "github.com/honua-io/honua-gitops/test/chaos/history"
 
-// copies checks I31 for the copies of a layer that clients finished downloading. Each copy must be complete and come from a
-// single edition. All copies of an edition that were fetched in the same way (as pages or as byte ranges) must be identical.
+// copies checks I31 for every download of a layer that a client finished. Each download must be complete, and come from
+// a single edition (one state of the layer's features). Two downloads of the same edition must be identical if both
+// were fetched as pages, or both as byte ranges.
 func copies(v *Verdict, e *Evidence) {
 	type key struct{ form, edition string }
 	checksums := map[key]string{}

@@ -6,8 +6,9 @@ import (
 	"github.com/honua-io/honua-gitops/test/chaos/history"
 )
 
-// I31: the check must report a client's copy of a layer that is incomplete or mixes editions. Two copies may differ if they are
-// of different editions, or if one was fetched as pages and the other as byte ranges.
+// I31: the check must report a download that is incomplete, or that mixes two editions (states of the layer's
+// features). Two downloads may differ if they are of different editions, or if one was fetched as pages and the other
+// as byte ranges.
 func TestCopiesOfOneEditionMustBeEqualAndWhole(t *testing.T) {
 	first := history.Copy{Form: "pages", Editions: []string{"a"}, SHA256: "1"}
 	for name, test := range map[string]struct {

@@ -19,15 +19,16 @@ import (
 
 const (
 	tablePath = "/environments/" + history.TableEnvironment + "/ogc/collections/" + history.TableLayer
-	// partPause is the pause between a client's requests for pages or byte ranges. It gives the cluster a chance to publish a new
-	// edition in the middle of the download.
+	// partPause is how long a client waits before each request for a page or byte range. It gives the cluster a chance
+	// to publish a new capture in the middle of the download.
 	partPause = 200 * time.Millisecond
 	// rangeBytes is the size of each range request. It is small enough that the layer's file takes several requests.
 	rangeBytes = 8 << 10
 )
 
-// copyTable downloads the whole captured layer, as pages that are pinned to one edition or as byte ranges of its file. Each
-// request goes to a random node. Only a download that finishes is recorded in the history.
+// copyTable downloads all features of history.TableLayer, which reads a captured table. It fetches either pages or byte
+// ranges of the layer's Parquet file, and sends each request to a random node. Only a download that finishes is
+// recorded for the checks.
 func (w *worker) copyTable(ctx context.Context) error {
 	call := history.Call{Client: w.number, Kind: history.CopyTable, Called: time.Since(w.Begun), Outcome: history.OK}
 	if w.random.IntN(2) == 0 {

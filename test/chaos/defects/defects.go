@@ -72,8 +72,8 @@ func All() []Defect {
 			},
 		},
 		{
-			// This defect shows only if a new edition is published while a client is paging through the layer. That rarely
-			// happens in rounds with crashes, so use the delay fault.
+			// This defect shows only if a new capture is published while a client is paging through the layer. That
+			// rarely happens while nodes are crashing, so this entry uses plan.Delay instead of crashes.
 			Name: "ignore the edition of a page", Breaks: []string{"I31"}, Faults: []plan.Kind{plan.Delay},
 			Edits: []Edit{{"api/ogc/pinning.go", `case asked == edition && edition != "":`, `case isVersion(asked):`}},
 		},

@@ -22,7 +22,7 @@ import (
 )
 
 const (
-	// goesOnWithin is how soon deployments and rollbacks must work again after the leader is disabled (I32).
+	// goesOnWithin is how soon deployments and rollbacks must work again after a fault hits the leader (I32).
 	goesOnWithin = time.Minute
 	// outageLasts is how long Git is down for all nodes.
 	outageLasts = 5 * time.Minute
@@ -30,8 +30,8 @@ const (
 	forEver = "delay_enter=1800s"
 )
 
-// disableLeader breaks something that the leader needs, such as its disk or its Git access, as a.Kind says. A deployment and a
-// rollback must still complete in time, and the leadership must settle (I32).
+// disableLeader breaks something that the leader needs, such as its disk or its Git access. a.Kind selects the fault. A
+// deployment and a rollback must still complete within goesOnWithin, and the leadership must not keep changing (I32).
 func (d *Doer) disableLeader(ctx context.Context, a *history.Applied) (err error) {
 	defer d.release(d.chooseAll(a)...)
 	leader := d.Cluster.Leader()
@@ -96,9 +96,9 @@ func (d *Doer) disable(n *harness.Node, kind plan.Kind) (undo func() error, err 
 	}, nil
 }
 
-// filesOf returns the paths on which to inject a hung disk: all directories of a node, and the files directly in its data
-// directory. Files that are created later need not be listed. The node syncs the directory whenever it creates a file,
-// and that sync hangs.
+// filesOf returns the paths on which system calls must hang to simulate a hung disk: all directories of a node, and the
+// files directly in its data directory. This also covers files that the node creates later, because it calls fsync on
+// the directory of each new file, and that call hangs.
 func filesOf(n *harness.Node) (paths []string) {
 	_ = filepath.WalkDir(n.Dir, func(path string, entry fs.DirEntry, err error) error {
 		if err != nil {

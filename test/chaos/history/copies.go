@@ -1,16 +1,18 @@
 package history
 
-// CopyTable is a call in which a client downloaded the whole captured layer, with each request going to a random node.
+// CopyTable is the kind of Call that records a client's download of all features of TableLayer. Each request of the
+// download goes to a random node.
 const CopyTable Kind = "copy table"
 
 // Copy describes the data that a client received in a CopyTable call.
 type Copy struct {
 	// Form is "pages" or "ranges".
 	Form string `json:"form"`
-	// Editions are the distinct edition ids in the responses to the client's page or range requests.
+	// Editions are the distinct values of the Honua-Edition header in the responses. An edition is one state of the
+	// layer's features, so a correct download has exactly one.
 	Editions []string `json:"editions"`
-	// Announced is the feature count or the checksum that the first response stated for the whole download. Received is the count
-	// or checksum of the data that arrived.
+	// Announced is what the first response promised: the feature count for "pages", or the file's checksum (its ETag)
+	// for "ranges". Received is the same measure of the data that arrived.
 	Announced string `json:"announced"`
 	Received  string `json:"received"`
 	SHA256    string `json:"sha256"`

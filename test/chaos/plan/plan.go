@@ -57,7 +57,8 @@ const (
 	SlowDisks Kind = "slowdisks"
 	// Degrade slows the disks of the leader, a follower, two and all nodes, and expects the leadership to settle.
 	Degrade Kind = "degrade"
-	// BlockedLog makes writes to the leader's log output block. ClosedLog makes them fail, as on a pipe without a reader.
+	// BlockedLog blocks the leader's writes of log messages (not of the Raft log). ClosedLog makes those writes fail,
+	// as on a pipe without a reader.
 	BlockedLog Kind = "blockedlog"
 	ClosedLog  Kind = "closedlog"
 	// HungDisk hangs every write to the leader's disk, including its log output.

@@ -39,8 +39,9 @@ func TestCapturesOfTheReleasedBuildKeepTheirEffect(t *testing.T) {
 	wantFeatures(t, c, "trees", 40)
 }
 
-// This build opens a data directory that 0.8.0 wrote. The captures, change limits and erasure in it must keep their effect, even
-// though the database is not available (I27, I29, I30). The expected counts come from test/compat/record/captured.go.
+// This build opens a data directory that 0.8.0 wrote, without access to the PostGIS database. It must serve the
+// published captures, still report the change limit that a waiting capture exceeds, and refuse to roll back to an
+// erased capture (I27, I29, I30). The expected counts come from test/compat/record/captured.go.
 func TestLimitsAndErasureOfTheReleasedBuildKeepTheirEffect(t *testing.T) {
 	t.Parallel()
 	c := data.Open(t, data.Limited)

@@ -41,16 +41,18 @@ const (
 	Watched = "watched"
 	// Captured has one node of 0.7.0, with captures that are published, waiting, rejected, rolled back and erased.
 	Captured = "captured"
-	// Limited has one node of 0.8.0, with change limits, an erasure, and a table of 5,000 rows. That table has a capture
-	// in each of these states: published, awaiting approval, rejected, and deleted with `honua data remove`.
+	// Limited is a one-node cluster of 0.8.0 with two captured tables. `honua capture erase` was run on the first. The
+	// second has 5,000 rows, its own change limits, and a capture in each of these states: published, awaiting
+	// approval, rejected, and deleted with `honua data remove`.
 	Limited = "limited"
 )
 
-// DatabaseVariable names the environment variable from which the recorded clusters take the connection string
-// for their captured tables.
+// DatabaseVariable is the name of the environment variable that holds the connection string for captured tables. The
+// data sources of the recorded clusters (see Clusters) refer to it.
 const DatabaseVariable = "RECORDED_DATABASE"
 
-// CapturedLayers returns the captured layers of a cluster. Each reads the table of the same name.
+// CapturedLayers returns the layers that read captured tables in the recorded cluster with the given name. Each layer
+// has the same name as its table.
 func CapturedLayers(cluster string) []string {
 	return map[string][]string{
 		Captured: {"benches", "homes", "kiosks", "trees", "wells"},

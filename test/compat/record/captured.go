@@ -56,8 +56,9 @@ func captured(t testing.TB) *harness.Cluster {
 	return c.Cluster
 }
 
-// limited starts a cluster of one node that uses what 0.8.0 introduced, such as change limits. The table parcels is so large that
-// the bytes of its captures depend on the version of the compression library.
+// limited starts a one-node cluster that uses the features that 0.8.0 introduced, such as change limits. The table
+// parcels is large enough that another version of the compression library would compress its captures differently.
+// Later builds must recognize the same rows despite that.
 func limited(t testing.TB) *harness.Cluster {
 	c := publishTables(t, data.Limited,
 		table{name: "owners", rows: 40},

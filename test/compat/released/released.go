@@ -30,7 +30,7 @@ const (
 	Sixth = "6643afe864d01974c2dd55162666f2c4b1514042"
 	// Seventh is 0.7.0, which brought format 7.
 	Seventh = "bda86a5b4d15f6af243d356f4e84868e7970fa43"
-	// Eighth is the commit of release 0.8.0, which introduced state format 8.
+	// Eighth is the commit of release 0.8.0, which introduced version 8 of the format of the cluster's stored state.
 	Eighth = "b521a02dd9a527f64f87233ef808b5d8a150e4ec"
 	// Newest is the newest release.
 	Newest = Eighth

@@ -42,14 +42,15 @@ type damagedTable struct {
 	columns              []string
 	// limits has removed, added, moved and changed, as the layer states them or by default.
 	limits map[string]string
-	// bounds is nil unless the layer's change limits include bounds.
+	// bounds is nil unless the layer sets changeLimits.bounds.
 	bounds *tableBounds
 	// damage is what the last load did.
 	damage []string
 }
 
-// tableBounds are a layer's changeLimits.bounds: its lowest and highest allowed feature count, and its bounding box. The
-// test sets them close to the size and extent of the table's first load, so that some of the damaged loads exceed them.
+// tableBounds are a layer's changeLimits.bounds: the minimum and maximum number of features, and the box in which the
+// features must lie. The test sets them close to the size and extent of the table's first load, so that some of the
+// damaged loads violate them.
 type tableBounds struct {
 	least, most              int
 	west, south, east, north float64

@@ -54,8 +54,9 @@ func TestErasureFollowsTheRowsIntoViews(t *testing.T) {
 	m.serves("owners", 99, "place 18")
 }
 
-// Only the database roles change, not the views or the row-level security policies. Each change reveals fewer rows than the
-// change limits allow, so the limits alone would not make the capture wait for approval.
+// A capture must wait for approval if a change to database roles lets Honua see more rows, even though the views and
+// the row-level security policies are unchanged. Each change in this test reveals only five rows, which is within the
+// change limits, so the limits cannot be why the capture waits.
 func TestChangedRolesAwaitApproval(t *testing.T) {
 	t.Parallel()
 	m := newScenario(t, harness.Options{Nodes: 1})

@@ -57,8 +57,9 @@ func TestPrintedConfigurationLetsATableFluctuate(t *testing.T) {
 	}
 }
 
-// I29: for a feed, a layer whose features are replaced all the time, `honua capture list` suggests bounds. They must let normal
-// loads through, and hold back a damaged one.
+// I29: the default change limits do not suit a feed (a layer whose features are replaced all the time). For such a
+// layer, `honua capture list` suggests changeLimits.bounds: a range for the feature count, and a bounding box. The
+// suggested bounds must let normal loads through, and hold back a damaged one.
 func TestListedBoundsFitAFeed(t *testing.T) {
 	t.Parallel()
 	m := newScenario(t, harness.Options{Nodes: 1})

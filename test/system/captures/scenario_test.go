@@ -38,8 +38,8 @@ const named = "properties: [{name: name, type: string}]"
 // scenario extends team.Team with steps and checks for captures.
 type scenario struct{ *team.Team }
 
-// newScenario returns a test cluster and database, with a data source "gis" whose tables are captured. Commits need no approval,
-// unless options has policies.
+// newScenario returns a test cluster and database, with a data source "gis" whose tables are captured. Unless the
+// caller sets options.Policies, commits need no approval.
 func newScenario(t *testing.T, options harness.Options) *scenario {
 	if options.Policies == nil {
 		options.Environments = []string{production}

@@ -28,7 +28,7 @@ type event struct {
 	name    string
 	prepare func()
 	happen  func()
-	// changes are the layers that get a new edition from the event.
+	// changes are the layers whose edition the event replaces, so that their unfinished downloads must fail.
 	changes []string
 }
 
@@ -75,9 +75,9 @@ func (p *publisher) events(random *rand.Rand, replica *harness.Node) []event {
 	}
 }
 
-// I31: whatever happens to a cluster, each download of a layer that finishes has exactly the rows of one published load.
-// If a download fails because its edition was replaced, the client must succeed when it starts again. Some clients pause
-// in the middle of a download while each event happens, and others download continuously.
+// I31: whatever happens to the cluster, each finished download of a layer has exactly the rows of one load, never a
+// mixture of two. If a download fails because the layer's edition was replaced, it must succeed when the client starts
+// it again. Some clients pause in the middle of a download while each event happens, and others download continuously.
 func TestEveryFinishedCopyIsOnePublication(t *testing.T) {
 	random := rand.New(rand.NewPCG(seed.Get(t), 0))
 	p := newPublisher(t)
@@ -133,7 +133,7 @@ func TestEveryFinishedCopyIsOnePublication(t *testing.T) {
 	}
 }
 
-// awaitOneEdition waits until the cluster has settled, and all nodes serve the same GeoPackage for each layer.
+// awaitOneEdition waits until no deployment is in progress, and all hosts serve the same GeoPackage for each layer.
 func (p *publisher) awaitOneEdition(hosts []string) {
 	p.T.Helper()
 	p.AwaitSettled(production)
@@ -173,8 +173,8 @@ func copyWithoutPause(ctx context.Context, t *testing.T, random *rand.Rand, host
 	}
 }
 
-// waitingReaders has a client for each combination of layer, route (direct or through the cache) and download method. Each client
-// pauses after the first page or byte range of its download.
+// waitingReaders has a client for each combination of layer, route (directly to the nodes, or through the nginx cache)
+// and download method. Each client pauses after the first page or byte range of its download.
 type waitingReaders struct {
 	t       *testing.T
 	all     []*waitingReader
@@ -234,9 +234,9 @@ func (readers *waitingReaders) resume() (expired map[string]int) {
 	return expired
 }
 
-// startAgain repeats the downloads whose edition was replaced. A 410 response links to the current file, but a lagging
-// node may link to an edition that has already been replaced too, so startAgain allows a few attempts. The retries cannot
-// hide a stale response in the nginx cache, because every attempt would get that response.
+// startAgain repeats the downloads that failed because their edition was replaced. It allows a few attempts, because a
+// lagging node may direct the client to another edition that has been replaced too. A stale response in the nginx cache
+// still fails the test, because every attempt would get it.
 func (readers *waitingReaders) startAgain(ctx context.Context) {
 	for _, r := range readers.all {
 		for attempt := 0; errors.Is(r.err, errExpired) && attempt < 3; attempt++ {

@@ -1,3 +1,4 @@
-// Package editions tests that a client's download of a layer never mixes two editions (I31), with real
-// nodes, PostGIS, nginx and GDAL.
+// Package editions tests that a client's download of a layer never mixes two editions (I31). An edition is one state of
+// a layer's features: publishing a changed capture or data file replaces it. The tests use real nodes, PostGIS, nginx
+// and GDAL.
 package editions

@@ -17,7 +17,8 @@ import (
 
 const forgotten = "a-name-to-be-forgotten"
 
-// editionFiles returns the paths of the edition files that node n has on its disk, or has deleted but still holds open.
+// editionFiles returns the paths of the GeoPackage and Parquet files that node n has built for downloads. It includes
+// files that the node has deleted but still holds open.
 func (p *publisher) editionFiles(n *harness.Node) (paths []string) {
 	p.T.Helper()
 	folder := filepath.Join(n.Dir, "cluster", "editions")
@@ -54,7 +55,8 @@ func (p *publisher) beginDownloads(layer string) (stalled []*http.Response) {
 	return stalled
 }
 
-// expectErased checks that no node has a file of any edition, and that the transfers did not finish.
+// expectErased checks that no node still has a file that it built for downloads, and that each stalled download was cut
+// off.
 func (p *publisher) expectErased(stalled []*http.Response) {
 	p.T.Helper()
 	for _, n := range p.Nodes {
@@ -69,8 +71,8 @@ func (p *publisher) expectErased(stalled []*http.Response) {
 	}
 }
 
-// I30: once honua capture erase or honua data remove has finished, no file of an edition contains the erased value, not even a
-// file that was being sent.
+// I30: once `honua capture erase` or `honua data remove` has finished, the deleted data must also be gone from the
+// files that nodes have built for downloads, even from a file that was being sent to a client.
 func TestErasureReachesTheFilesOfEditions(t *testing.T) {
 	p := newPublisher(t)
 	large := p.nextLoad()

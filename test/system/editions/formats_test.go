@@ -64,7 +64,8 @@ func readTable(t *testing.T, program string, args ...string) (read table) {
 	return read
 }
 
-// ownFiles returns test files that cover every type of column and geometry, and each kind of id.
+// ownFiles returns the built-in test files, by name. They cover every type of column and geometry, and features with
+// integer ids, string ids and no ids.
 func ownFiles() map[string]string {
 	collection := func(features ...string) string {
 		return `{"type":"FeatureCollection","features":[{"type":"Feature",` + strings.Join(features, `},{"type":"Feature",`) + "}]}"
@@ -139,7 +140,9 @@ func TestArrowAndGDALReadTheSameFeatures(t *testing.T) {
 
 // compareTables compares the columns of two files, whatever the order of their rows.
 func compareTables(t *testing.T, parquet, geoPackage table) {
-	// A GeoPackage stores integer ids as its fid. It stores other ids in an extra last column, even if a property already has them.
+	// Honua writes integer feature ids to the GeoPackage's fid column. It writes other ids to an extra column after the
+	// properties, even if a property has the same values. That column is the sixth from the end, because read_layer.py
+	// appends the geometry and four bbox columns.
 	fid, last := geoPackage.Columns[0], geoPackage.Columns[len(geoPackage.Columns)-6]
 	matched := map[string]bool{fid.Name: true, last.Name: last.Name == "id" || last.Name == "id_2"}
 	var others []column
@@ -184,7 +187,7 @@ func number(value any) float64 {
 	return parsed
 }
 
-// checkMetadata checks the requirements of GeoParquet 1.1.0 on the metadata, against the file's own rows.
+// checkMetadata checks that the file's metadata conform to GeoParquet 1.1.0, and agree with the rows of the file.
 func checkMetadata(t *testing.T, file table) {
 	primary := file.column(file.Geo.PrimaryColumn)
 	if file.Geo.Version != "1.1.0" || len(file.Geo.Columns) != 1 || primary == nil || primary.Type != "binary" {

@@ -30,7 +30,8 @@ import (
 // requestTimeout is how long a reader waits for a node, which may be frozen, before it asks the next one.
 const requestTimeout = 3 * time.Second
 
-// errExpired means that a server refused to continue a download, because the layer's edition was replaced.
+// errExpired means that a server refused to continue a download, because the layer has a new edition (a new state of
+// its features).
 var errExpired = errors.New("the edition has ended")
 
 // reader is an HTTP client that downloads all features of a layer. It sends its requests to each of hosts in turn.
@@ -41,11 +42,13 @@ type reader struct {
 	turn  int
 	// midway is called after each page or byte range of a download, except the last.
 	midway func()
-	// fixed is the link from the last 410 response: the URL of the current file, including its checksum.
+	// fixed is the URL, with a checksum in it, from which rangesByChecksum starts its next download. A request for a
+	// replaced file gets 410 Gone with a link to the current file, and that link is stored here.
 	fixed string
 }
 
-// way is one method of downloading a layer, such as paging with page-version, or fetching byte ranges of its file.
+// way is one method of downloading a layer, such as following the links from page to page, or fetching byte ranges of
+// the layer's GeoPackage.
 type way struct {
 	name      string
 	selection selection
@@ -73,8 +76,8 @@ func ways() []way {
 	return all
 }
 
-// copyOnce downloads the layer once, and returns the number of the load whose rows it received. An error that wraps errExpired is
-// expected when the edition changes. Any other error is a defect.
+// copyOnce downloads the layer once, and returns the number of the load whose rows it received. If the layer's edition
+// is replaced during the download, the error may wrap errExpired. Any other error is a defect.
 func (r *reader) copyOnce(ctx context.Context, w way) (load int, err error) {
 	rows, err := w.copy(r, ctx, w.selection)
 	if err == nil {
@@ -86,7 +89,8 @@ func (r *reader) copyOnce(ctx context.Context, w way) (load int, err error) {
 	return load, err
 }
 
-// ask sends a request to one host after the other, until one is available. target may be a whole URL.
+// ask sends a request to one host after the other, until one is available. target is a path, or a URL whose host is
+// ignored.
 func (r *reader) ask(ctx context.Context, method, target string, headers ...string) (answer harness.Response, err error) {
 	at, err := url.Parse(target)
 	if err != nil {

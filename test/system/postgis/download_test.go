@@ -26,7 +26,8 @@ import (
 	"github.com/honua-io/honua-gitops/test/wait"
 )
 
-// snapshotReader is the interface through which the registry reads a download from a data source.
+// snapshotReader is implemented by data sources that can read all features of a query from one database snapshot. Honua
+// uses it when a client downloads a layer as a file.
 type snapshotReader interface {
 	ReadSnapshot(ctx context.Context, layer *model.Layer, q geo.Query, emit func([]byte) error) error
 }
@@ -41,7 +42,8 @@ func townsSchema(table string, count int) string {
 	return "CREATE TABLE " + table + " (id int PRIMARY KEY, name text, rank int, geom geometry(Point, 4326));" + loadTowns(table, "first", 1, count)
 }
 
-// download returns the features of a download. It calls meanwhile, if not nil, after the first feature has arrived.
+// download reads the features of table that q selects, as Honua does for a client's download. It calls meanwhile, if
+// not nil, after the first feature has arrived.
 func download(ctx context.Context, source registry.Source, table string, q geo.Query, meanwhile func()) (features []string, err error) {
 	if q.Limit == 0 {
 		q.Limit = geo.NoLimit
@@ -56,7 +58,8 @@ func download(ctx context.Context, source registry.Source, table string, q geo.Q
 	return features, err
 }
 
-// I31: a download does not see a load that commits while it runs, even if the download is sorted or goes through a connection pooler.
+// I31: a download does not see changes that are committed to its table while it runs, even if the download is sorted or
+// goes through a connection pooler.
 func TestDownloadReadsOneSnapshot(t *testing.T) {
 	const rows = 12_000
 	d := newDatabase(t, postgres.ForTest(t), "snapshot", townsSchema("towns", rows))
@@ -157,9 +160,10 @@ func TestReloadsFinishBesideVisitorsWhoDownloadWithoutPause(t *testing.T) {
 	wait.Done(t, visitors.Wait)
 }
 
-// A download must abort when a TRUNCATE waits for its table. Both test downloads would otherwise take minutes. The sorted
-// download spends that time in its first fetch, so only a second connection can notice the TRUNCATE. The unsorted
-// download has a pool of one connection, so it has to notice the TRUNCATE itself, between fetches.
+// A download must abort when a TRUNCATE is waiting for the lock on its table. The test covers both ways of detecting
+// that, each with a download that would take minutes to finish:
+//   - The sorted download is busy in its first FETCH all the time, so Honua has to check from a second connection.
+//   - The unsorted download has no second connection in its pool, so Honua has to check between two FETCH statements.
 func TestDownloadGivesWayToATruncate(t *testing.T) {
 	d := newDatabase(t, postgres.ForTest(t), "giveway", townsSchema("towns", 100_000)+`
 CREATE FUNCTION slow(int) RETURNS int LANGUAGE sql VOLATILE AS 'SELECT $1 FROM pg_sleep(0.001)';
@@ -227,8 +231,8 @@ func TestDownloadsLeaveAConnectionForOtherReaders(t *testing.T) {
 	wait.Done(t, downloads.Wait)
 }
 
-// A geometry that the database cannot convert makes the first attempt fail. The next attempt returns all rows, with a null
-// geometry in the affected row.
+// If PostGIS cannot transform one geometry, the first attempt to read a download fails with geo.ErrRestart. The second
+// attempt returns all rows, with a null geometry in the affected row.
 func TestDownloadStartsAgainAfterAnUnconvertibleGeometry(t *testing.T) {
 	d := newDatabase(t, postgres.ForTest(t), "unconvertible", `
 CREATE TABLE plots (id int PRIMARY KEY, geom geometry(Point, 25832));

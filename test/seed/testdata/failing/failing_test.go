@@ -1,6 +1,7 @@
 //go:build failing
 
-// Package failing has tests that always fail. Their messages depend on every input that the logged command has to reproduce.
+// Package failing has tests that always fail. The tests of package seed run them, run the command that they log, and
+// expect the same failure again. The failure messages therefore depend on the seed and on the flags.
 package failing
 
 import (

@@ -1,3 +1,3 @@
-// Package team is the fixture of system tests that publish tables: a cluster in front of PostGIS, with a webhook that
-// records its notifications.
+// Package team is the fixture of system tests that publish database tables. It provides a PostGIS database, a cluster
+// that reads it, and a webhook that records the cluster's notifications.
 package team

@@ -127,7 +127,7 @@ func (m *Team) Deploy(message string) {
 	m.AwaitDeployed(m.Repo.Commit(message))
 }
 
-// AwaitDeployed waits until every environment serves a commit, and has settled.
+// AwaitDeployed waits until every environment serves commit, and has no deployment in progress.
 func (m *Team) AwaitDeployed(commit string) {
 	m.T.Helper()
 	for _, environment := range m.Environments {

@@ -22,7 +22,8 @@ type Notification struct {
 	} `json:"data"`
 }
 
-// webhook records notifications by id, because a killed leader may deliver one twice.
+// webhook records notifications by id, to drop duplicates: the cluster may send a notification again after its leader
+// is killed.
 type webhook struct {
 	mu   sync.Mutex
 	byID map[string]Notification
