@@ -27,10 +27,10 @@ func (w *BranchWatcher) graphRequest(state *fsm.State, environment, head string)
 	return gitsync.GraphRequest{Wanted: known != head, Known: known}
 }
 
-// needsGraph reports whether the commit head, which has already been processed, must be read from Git again because the
-// commit graph lacks it. That happens after an upgrade, or if the previous leader failed before it recorded the graph.
-// Each range of commits is requested only once. A read may return no graph, and without this limit every poll would then
-// repeat it.
+// needsGraph reports whether the watcher must read head from Git again, although it has already processed that commit,
+// because the commit graph lacks it. That happens after an upgrade, or if the previous leader failed before it recorded
+// the graph. Each range of commits is requested only once. Otherwise a read that returns no graph would be repeated at
+// every poll.
 func (w *BranchWatcher) needsGraph(state *fsm.State, environment, head string) bool {
 	request := w.graphRequest(state, environment, head)
 	if !request.Wanted {
@@ -40,7 +40,8 @@ func (w *BranchWatcher) needsGraph(state *fsm.State, environment, head string) b
 	return w.graphSteps[environment] != graphStep{request.Known, head}
 }
 
-// graphValue converts the commit graph in found to a message for the RecordCommits command. It returns nil if found has no commits.
+// graphValue converts found.Reading.Graph to a message for the RecordCommits command. It returns nil if there is no
+// graph, or the graph is empty.
 func graphValue(found Finding) *pb.CommitGraphValue {
 	if found.Reading == nil || found.Reading.Graph == nil || len(found.Reading.Graph.Commits) == 0 {
 		return nil
@@ -53,8 +54,8 @@ func graphValue(found Finding) *pb.CommitGraphValue {
 	return value
 }
 
-// graphQueue has the commit graphs that wait to be recorded, in the order in which they were read from Git. No deployment
-// decision depends on them, so they do not go through the planner.
+// graphQueue has the commit graphs that wait to be written to the Raft log, in the order in which they were read from
+// Git. No deployment decision depends on them, so recordGraphs proposes them directly, without involving the Planner.
 type graphQueue struct {
 	mu      sync.Mutex
 	waiting []*pb.CommitGraphValue

@@ -195,9 +195,10 @@ func TestWarningsAreBounded(t *testing.T) {
 	}
 }
 
-// From format.DialectOneLossRule on, a version's stored policy includes a configured removedFeaturesRisk even if it
-// equals the default. That gives the same files another version digest, which an upgrade alone must not do. So
-// removedFeaturesRisk is stored only with the next commit that changes the environment's files.
+// A version deployed by 0.9.0 or later (format.DialectOneLossRule) stores a configured removedFeaturesRisk in its policy
+// even if it equals the default. Earlier releases omit it, so the same files would get a different version digest after
+// an upgrade. An upgrade alone must not change the digest, so removedFeaturesRisk is stored only with the next commit
+// that changes the environment's files.
 func TestStatedDefaultLossRuleIsStoredFromTheNextChangeOn(t *testing.T) {
 	commit := func(trees int) *gitsync.Reading {
 		reading := treesOf("c1", trees)

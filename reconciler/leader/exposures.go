@@ -5,9 +5,9 @@ import (
 	"github.com/honua-io/honua-gitops/internal/model"
 )
 
-// exposures returns warnings about private data that a public layer also shows (see model.Model.Exposures). It checks the
-// layers of after against each other, and against those that the other environments serve. It omits the warnings that
-// already applied to before, which may be nil.
+// exposures returns warnings about private data that a public layer also shows (see model.Model.Exposures). It checks
+// the layers of the new version (after) against each other, and against the layers that the other environments serve. It
+// omits the warnings that already applied to the old version (before), which may be nil.
 func (w *BranchWatcher) exposures(state *fsm.State, before, after *model.Model) []model.Problem {
 	var served, following []*model.Model
 	hasPrivate := after.FirstPrivateLayer() != nil

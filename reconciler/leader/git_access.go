@@ -18,7 +18,7 @@ import (
 // and cause a pointless handover.
 const checkTimeout = 10 * time.Second
 
-// gitFault is a failure to read a branch that may affect only this node.
+// gitFault is a failure to read a branch, of a kind that other nodes might not have (see mayBeLocal).
 type gitFault struct {
 	branch string
 	// fetch means that looking up the head succeeded, but fetching the commit failed.
@@ -77,7 +77,7 @@ func (a *gitAccess) current(settings *fsm.Settings) (faults []gitFault) {
 	return faults
 }
 
-// follower returns an environment that follows a branch, or "".
+// follower returns the name of an environment that deploys from branch, or "". It has nothing to do with Raft followers.
 func follower(settings *fsm.Settings, branch string) string {
 	if settings == nil {
 		return ""
@@ -90,8 +90,8 @@ func follower(settings *fsm.Settings, branch string) string {
 	return ""
 }
 
-// RepositoryError returns why this node's last attempt to read the repository failed. It is empty if that succeeded, or if
-// there was none.
+// RepositoryError returns why this node's last attempt to read the repository failed. It returns "" if that attempt
+// succeeded, or if the node has never tried.
 func (l *Leader) RepositoryError() string {
 	if faults := l.access.current(l.config.Store.State().Settings()); len(faults) > 0 {
 		return faults[0].text
@@ -122,8 +122,8 @@ func (l *Leader) CheckRepository(ctx context.Context, r *pb.CheckRepositoryReque
 	return answer, nil
 }
 
-// faultOf returns the gitFault for an error code, or nil if the error does not indicate a problem with this node. It
-// returns nil for a fetch that timed out too, because a first clone can be slow on any node.
+// faultOf returns the gitFault for an error code, or nil if the error does not indicate a problem with this node. A
+// fetch that timed out does not count as a fault, because a first clone can be slow on any node.
 func faultOf(branch string, fetch bool, code, text string) *gitFault {
 	slowFetch := fetch && code == gitsync.Code(gitsync.ErrTimeout)
 	if !mayBeLocal(code) || slowFetch {

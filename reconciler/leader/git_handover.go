@@ -15,12 +15,12 @@ const (
 	// firstGitPause is the time between a failed poll and the attempt that confirms the fault. Further pauses double, up to
 	// gitsync.MaxBackoff.
 	firstGitPause = 5 * time.Second
-	// lastGitTry is the timeout of the leader's final attempt to reach Git before it hands over. I32 requires deployments
-	// to resume within a minute. If packets are being dropped, the earlier attempts have each run into their timeout and
-	// used most of that minute, so this one must be short.
+	// lastGitTry is the timeout of the leader's final attempt to reach Git before it hands over. I32 requires
+	// deployments to resume within a minute of the first failed attempt. If the network drops packets, each earlier
+	// attempt has run into its timeout, and most of that minute is gone. So the final attempt must be short.
 	lastGitTry = 3 * time.Second
-	// maxRecheckPause is the longest pause before the leader again asks a follower that could not read Git to retry. It
-	// limits how long `honua status` keeps reporting a node whose access to Git has been repaired.
+	// maxRecheckPause is the longest time between two retries by a follower that has failed to read Git (see recheck).
+	// It limits how long `honua status` keeps reporting a node whose access to Git has been repaired.
 	maxRecheckPause = time.Minute
 )
 
@@ -135,7 +135,7 @@ func (t *tenure) recheckGit(ctx context.Context, id string, status *pb.GetNodeSt
 		return
 	}
 	// While the leader cannot read Git either, searchSuccessor already makes the other voters retry. Reset the backoff,
-	// so that the node is rechecked as soon as the leader recovers. Its own access has probably returned by then too.
+	// so that the follower is rechecked as soon as the leader recovers. The follower has probably recovered by then too.
 	if len(t.access.current(t.Store.State().Settings())) > 0 {
 		*r = recheck{}
 		return

@@ -20,8 +20,8 @@ import (
 	"github.com/honua-io/honua-gitops/test/wait"
 )
 
-// gitLab is a test fixture with three nodes, each with its own Leader value, that share one state. Each node has its own access
-// to Git, which a test can break. Node "a" is the leader.
+// gitLab is a test fixture with three nodes. The nodes share one replicated state, but each has its own Leader value and
+// its own access to Git, which a test can break. Node "a" is the leader.
 type gitLab struct {
 	*fakes
 	halves map[string]*Leader
@@ -41,8 +41,8 @@ type yielded struct {
 // gitWay is the repository as one node sees it.
 type gitWay struct {
 	*fakes
-	// onHead and onRead are optional hooks that run before the head is looked up or read. If a hook returns an
-	// error, the call fails.
+	// onHead and onRead are optional hooks that run at the start of Head and ReadEach. If a hook returns an error, the
+	// call fails.
 	onHead, onRead atomic.Pointer[func(context.Context) error]
 	attemptsMu     sync.Mutex
 	attempts       []time.Time
@@ -126,7 +126,7 @@ func (g *gitLab) yield(_ context.Context, _ string, candidates []string) error {
 	return nil
 }
 
-// firstYield returns the first handover, whose time is zero if there was none.
+// firstYield returns the first handover, or the zero value if there was none.
 func (g *gitLab) firstYield() yielded {
 	g.yieldsMu.Lock()
 	defer g.yieldsMu.Unlock()
@@ -178,8 +178,8 @@ func inGitLab(t *testing.T, adjust func(*Config), test func(*testing.T, *gitLab)
 	})
 }
 
-// I32. The leader must yield within 50 seconds, which leaves ten seconds of the promised minute for the election
-// and the deployment.
+// I32 promises that deployments resume within a minute. The leader must therefore yield within 50 seconds, which leaves
+// ten seconds for the election and the deployment.
 func TestLeaderWithoutGitYieldsToAVoterWithGit(t *testing.T) {
 	for name, breakWay := range map[string]func(*gitWay){
 		"an expired token":   func(w *gitWay) { w.onHead.Store(failing(gitsync.ErrAuth)) },

@@ -9,16 +9,17 @@ import (
 )
 
 const (
-	// stuckTick is the interval at which the age of each running step is incremented. Ages are counted in ticks instead of
-	// elapsed time, so that a process that was suspended does not appear to be stuck.
+	// stuckTick is the interval at which stepWatch increments the age of each running step of the control loop. Ages are
+	// counted in ticks instead of elapsed time, so that a process that was suspended does not appear to be stuck.
 	stuckTick = 5 * time.Second
-	// stuckTicks is the age at which a step counts as stuck, which is after 25 to 30 seconds. The slowest step, looking up the
-	// head of a branch, times out after 20 seconds.
+	// stuckTicks is the age at which a step counts as stuck. A step reaches it after 25 to 30 seconds. That is longer
+	// than the slowest step can take: looking up the head of a branch times out after 20 seconds.
 	stuckTicks = 6
 )
 
-// stepWatch tracks the running steps of the control loop, to detect one that hangs. Fetches, imports and comparisons are not
-// tracked, because they may take long, and have their own timeouts.
+// stepWatch tracks the running steps of the leader's control loop, such as planning, to detect one that hangs. Git
+// fetches, and the import and comparison of data files, are not tracked: they may take long, and have their own
+// timeouts.
 type stepWatch struct {
 	mu       sync.Mutex
 	underWay map[*watchedStep]bool
@@ -70,9 +71,9 @@ func (w *stepWatch) stuck() string {
 // Stuck reports whether a step of this node's control loop has been running for too long.
 func (l *Leader) Stuck() bool { return l.steps.stuck() != "" }
 
-// yieldWhenStuck tries to hand the leadership over for as long as a step of the control loop is stuck (I32). It does not
-// exit the process instead, because the cause of the hang may be in the replicated state. Each new leader would then hang
-// and exit in turn, until no node was left to serve the layers.
+// yieldWhenStuck keeps trying to hand the leadership over while a step of the control loop is stuck (I32). Exiting the
+// process would be dangerous, because the cause of the hang may be in the replicated state. Each new leader would then
+// hang and exit in turn, until no node was left to serve the layers.
 func (t *tenure) yieldWhenStuck(ctx context.Context) {
 	reported := false
 	for clock.Sleep(ctx, stuckTick) {

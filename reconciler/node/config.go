@@ -39,8 +39,9 @@ type Config struct {
 	Version string
 	// Incarnation identifies the data directory.
 	Incarnation string
-	// LostIncarnation is the Incarnation that the data directory had before its Raft log was lost, or "". The node keeps
-	// serving the versions that it activated under that id until it is part of a cluster again.
+	// LostIncarnation is set if the node has lost its Raft log. It is the id (Incarnation) that the data directory had
+	// before the loss. Until the node is part of a cluster again, it keeps serving the versions that it activated while
+	// it had that id.
 	LostIncarnation string
 	// DataDirectory holds the bundles and the journal.
 	DataDirectory string

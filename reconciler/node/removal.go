@@ -43,8 +43,8 @@ func (n *Node) stopServing(last Entry) error {
 }
 
 // stopLostIncarnation stops serving the versions that were activated before the Raft log was lost, as soon as the node
-// has a log again. The new log may belong to a new cluster, whose activation indexes start over and cannot be compared
-// with the old ones.
+// has a log again. Activations are ordered by their log index, but the new log may belong to a new cluster. Its indexes
+// then start over, and cannot be compared with the old ones.
 func (n *Node) stopLostIncarnation(state *fsm.State) {
 	if n.config.LostIncarnation == "" || state.Index() == 0 {
 		return

@@ -31,8 +31,8 @@ type randomHistory struct {
 
 const (
 	historyEnvironment = "development"
-	// historyData is a data file outside the environment's folder. The test also changes another file in data/,
-	// to which no layer refers.
+	// historyData is a data file that the environment uses, although it is outside the environment's folder. For
+	// contrast, the test also changes a file in data/ that no layer uses.
 	historyData = "data/places.geojson"
 )
 
@@ -122,8 +122,8 @@ func (h *randomHistory) step(kind string) {
 	}
 }
 
-// settle makes the cluster read the head of the branch, and waits until it is idle. If decision is "approve" or "reject",
-// settle does that to every deployment that awaits approval.
+// settle makes the cluster read the head of the branch, and waits until the cluster is idle. If decision is "approve" or
+// "reject", settle approves or rejects every deployment that awaits approval.
 func (h *randomHistory) settle(decision string) {
 	head := h.Repo.Git("rev-parse", "HEAD")
 	_, err := h.Client().Environments().SyncEnvironment(h.t.Context(), &pb.SyncEnvironmentRequest{Environment: historyEnvironment})
@@ -177,8 +177,9 @@ func (h *randomHistory) filesOf(commit string) string {
 	return h.files[commit]
 }
 
-// check asks node n whether each commit that was ever on the branch is served, and compares the answers with Git. The
-// node may answer "unknown" only for a commit that is no longer on the branch, or is not among its last 200 commits.
+// check asks node n, for each commit that was ever on the branch, whether the version that it serves includes that
+// commit. It compares the answers with Git. The node may answer "unknown" only for a commit that is no longer on the
+// branch, or is not among the branch's last 200 commits.
 func (h *randomHistory) check(n *harness.Node) (states map[pb.CommitState]int) {
 	h.t.Helper()
 	recent := strings.Fields(h.Repo.Git("rev-list", "-200", "HEAD"))

@@ -22,7 +22,8 @@ type limitChoice struct {
 	bounded bool
 }
 
-// simulatedBounds has a bounding box so tight that the easternmost test rows leave it once they have been moved twice.
+// simulatedBounds is the changeLimits.bounds setting of the simulation. Its bounding box is so tight that an easternmost
+// test row is outside it once two loads have moved that row.
 const simulatedBounds = `"bounds": {"min": 60, "max": 115, "bbox": [9, 49, 10.12015, 51]}`
 
 func exceedsBounds(rows []row) bool {
@@ -47,8 +48,8 @@ type limitModel struct {
 	inEffect, previous []limitChoice
 }
 
-// ownLimits returns the change limits that are configured in v's version. It omits the limits of other versions that are
-// still in effect after a rollback.
+// ownLimits returns only the change limits that v's version configures. After a rollback, the limits of the version that
+// was rolled back can apply as well, but the result does not include them.
 func (v view) ownLimits() *limitModel {
 	return &limitModel{inEffect: slices.DeleteFunc(limitChoices(), func(choice limitChoice) bool {
 		return v.absent || v.version.capture == notCaptured || choice.text != v.version.limits

@@ -12,9 +12,9 @@ import (
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
-// oracle is the reference model of the simulation. It tracks each row from the database to the readers, and records what
-// people approved or rejected. It takes from the cluster's state which versions and files are served. It does not use the
-// results of the leader's comparisons, because those come from the code under test.
+// oracle is the reference model of the simulation. It tracks each row from the database to the clients, and records what
+// people approved or rejected. It looks at the cluster's state to learn which versions and capture files are served. It
+// does not use the results of the leader's comparisons, because those come from the code under test.
 type oracle struct {
 	db *database
 	// clock is a logical clock that orders deletions, approvals and publications.
@@ -24,17 +24,19 @@ type oracle struct {
 	versions []committedVersion
 	captures map[string]*captureHistory
 	layers   []*layerHistory
-	// erasedReads maps each table to the number of times that the leader had read it before its latest erasure.
+	// erasedReads has, for each table, how often the leader had read it when `honua capture erase` last erased its
+	// captures. A higher read count shows that the table has been read again since.
 	erasedReads map[string]int
-	// erasedRows has an entry for each erased row. The value becomes true when the erasure is complete, that is, when the
-	// cluster no longer uses any erased capture.
+	// erasedRows has an entry for each row that `honua capture erase` was run to get rid of. The value becomes true once
+	// the cluster no longer uses any erased capture.
 	erasedRows map[rowKey]bool
-	// tablesOfLayer maps a layer, by its id in the configuration, to the tables that it has been served from.
+	// tablesOfLayer maps a layer to the tables that it has been served from. The key has the layer's id in the
+	// configuration (see version.id), so a renamed layer gets a separate entry.
 	tablesOfLayer map[layerKey]map[string]bool
 	tables        map[tableKey]*tableHistory
 	// published has the rows of all captures that were served, by environment.
 	published map[string][][]row
-	// upgraded means that format 9 is enabled.
+	// upgraded means that the cluster has enabled the state format of 0.9.0.
 	upgraded bool
 }
 
@@ -53,11 +55,13 @@ type committedVersion struct {
 	version
 
 	env string
-	// approvedAt is the value of oracle.clock when a deployment of the version last became Pending, or 0.
+	// approvedAt is the value of oracle.clock when a deployment of the version last became Pending, which means that it
+	// needs no further approval. It is 0 if that never happened.
 	approvedAt int
 }
 
-// captureHistory records what happened to one capture: who approved it, whether it is a rollback, and when it was first served.
+// captureHistory records what happened to one capture: who approved it, whether a capture rollback created it, and when
+// it was first served.
 type captureHistory struct {
 	approvers  map[string]bool
 	isRollback bool
@@ -75,7 +79,7 @@ type view struct {
 	// database. If both are false, capture is nil only if a restore found no capture to serve.
 	absent, live bool
 	capture      *fsm.Capture
-	// rows are all rows of the capture, including those that the filter hides.
+	// rows are all rows of the capture, including those that the layer's filter hides from clients.
 	rows []row
 }
 
@@ -112,8 +116,8 @@ type layerHistory struct {
 	// approveAlways means that every change needs approval.
 	approveAlways bool
 	limits        limitModel
-	// displaced is what clients got until a rollback or a restore brought back an older capture of the same table. It is
-	// nil unless the layer's latest change did that.
+	// displaced is set if the layer's latest change was a rollback or restore to an older capture of the same table. It
+	// is what clients got just before that change.
 	displaced *view
 }
 
@@ -133,8 +137,8 @@ type change struct {
 	layer *layerHistory
 	next  view
 	cause cause
-	// isNew means that the capture is served for the first time. revives means that no layer was served from its table just
-	// before this change.
+	// isNew means that next.capture is served for the first time. revives means that no layer of the environment was
+	// served from a capture of next.table just before this change.
 	isNew, revives bool
 }
 
@@ -174,8 +178,8 @@ func (c change) newRows() (rows []rowKey) {
 	return rows
 }
 
-// approveAlways reports whether approval: always is in effect for the layer after c. Only a deployment or an automatic
-// rollback can turn it off.
+// approveAlways reports whether `approval: always` is in effect for the layer after c. A commit or an automatic rollback
+// can turn it off, but a manual rollback or a restore normally cannot.
 func (c change) approveAlways() bool {
 	if c.next.absent {
 		return false
@@ -225,8 +229,8 @@ func mayRead(layer, table string) bool {
 	return table == version{}.table(layer) || table == version{swapped: true}.table(layer)
 }
 
-// viewOf returns the name of the database view on a table, and baseTableOf the name of the table below a view. Both
-// return other names unchanged.
+// The test database has one view, "v", which selects from table "a". viewOf maps "a" to "v", and baseTableOf maps "v" to
+// "a". Both return other names unchanged.
 func viewOf(table string) string      { return cmp.Or(map[string]string{"a": "v"}[table], table) }
 func baseTableOf(table string) string { return cmp.Or(map[string]string{"v": "a"}[table], table) }
 
@@ -269,9 +273,9 @@ func (m *oracle) noteRead(read *model.Layer) {
 	}
 }
 
-// erasedTables returns the tables whose captures must be deleted when a layer is erased. These are the tables that the
-// layer has read and, after the upgrade to state format 9, their views and base tables. Format 8 does not record which
-// tables a view reads.
+// erasedTables returns the tables whose captures `honua capture erase` must delete when it is run for layer. These are
+// the tables that the layer has read. With the state format of 0.9.0, their views and base tables are included too. The
+// format of 0.8.0 does not record which tables a view reads.
 func (m *oracle) erasedTables(env, layer string) (tables []string) {
 	for table := range m.tablesOfLayer[layerKey{env, layer}] {
 		tables = append(tables, table)
@@ -282,7 +286,7 @@ func (m *oracle) erasedTables(env, layer string) (tables []string) {
 	return tables
 }
 
-// noteErasedRow records that the captures of layer were erased in order to get rid of the row with the given id.
+// noteErasedRow records that `honua capture erase` was run for layer, to get rid of the row with the given id.
 func (m *oracle) noteErasedRow(env, layer string, id int) {
 	for _, table := range m.erasedTables(env, layer) {
 		m.erasedRows[rowKey{table, id}] = false
@@ -410,7 +414,8 @@ func (m *oracle) followChange(c change) {
 	m.followLostRows(layer, earlier, c.cause)
 }
 
-// displacedBy returns what the layer serves before c, if c goes back to an older capture of the same table. Otherwise it returns nil.
+// displacedBy returns the new value of layerHistory.displaced. If c goes back to an older capture of the same table,
+// that is what the layer served before c. Otherwise it is nil.
 func (m *oracle) displacedBy(c change) *view {
 	if !c.replacesCapture() || c.layer.capture == nil || c.layer.table != c.next.table {
 		return nil
@@ -436,8 +441,8 @@ func (m *oracle) followNewRows(c change) {
 	}
 }
 
-// followLostRows adds to layer.gone each row that was visible in earlier, but is missing from the new capture because it was
-// deleted from the database.
+// followLostRows adds rows to layer.gone: those that the layer showed before the change (in the view earlier), and that
+// its new capture lacks because they were deleted from the database.
 func (m *oracle) followLostRows(layer *layerHistory, earlier view, why cause) {
 	if why == byCaptureRollback || why.goesBack() || earlier.table != layer.table {
 		return

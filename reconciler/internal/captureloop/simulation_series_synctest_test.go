@@ -4,8 +4,9 @@ import (
 	"github.com/honua-io/honua-gitops/test/seed"
 )
 
-// The actions in this file are fixed sequences of simpler actions on layer "a". If the steps were picked at random, an approval
-// would almost always end the effect of a rejection or rollback before the sequence was complete.
+// The actions in this file are fixed sequences of simpler actions on layer "a". They test that rejected or rolled-back
+// rows are not published until somebody approves them. If the steps were picked at random, such an approval would almost
+// always happen before the sequence was complete.
 
 // series performs steps in one environment, and lets the cluster settle after each.
 type series struct {
@@ -41,8 +42,9 @@ func (s series) takeAndReject() {
 	}
 }
 
-// refuseLoad loads new rows, and then either rolls their capture back or rejects it, so that the database table contains rows
-// that must not be published without approval. This is best effort: a fault or a pause from an earlier action can prevent it.
+// refuseLoad loads new rows, and then either rolls their capture back or rejects it. The database table then contains
+// rows that must not be published without approval. This is best effort: it may have no effect if an earlier action has
+// injected a fault or paused the environment.
 func (s series) refuseLoad() {
 	if s.random.IntN(2) == 0 {
 		s.loadChange(addFewRows)

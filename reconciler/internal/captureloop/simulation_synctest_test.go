@@ -26,9 +26,10 @@ func environments() []string   { return []string{production, staging} }
 func layerIDs() []string       { return []string{"a", "b", "c", "v"} }
 func databaseTables() []string { return []string{"a", "a2", "b"} }
 
-// I27 to I30. Two environments capture the same tables, while random actions (see [actions]) change rows and versions, approve or
-// reject captures, and cause faults. An [oracle] tracks what readers get, and [checks] verifies the invariants against it. Half
-// of the runs begin in the state format of 0.8.0, and upgrade along the way.
+// I27 to I30. Two environments capture the same tables, while random actions (see [actions]) change rows and versions,
+// approve or reject captures, and cause faults. An [oracle] tracks what clients get, and [checks] verifies the
+// invariants against it. Half of the runs begin with the replicated state in the format of 0.8.0, and upgrade it during
+// the run.
 func TestCapturesAgainstModel(t *testing.T) {
 	seed.Run(t, simulationRuns, func(t *testing.T, random *rand.Rand) {
 		first := setup{format: seed.Pick[uint32](random, format.Erasures, format.Newest)}
@@ -117,7 +118,8 @@ func (s *simulation) settleAll() {
 	}
 }
 
-// rest ends all faults and pauses, gives the cluster time to finish all outstanding work, and then runs the atRest checks.
+// rest ends all database faults, resumes everything that is paused, and gives the cluster time to finish its outstanding
+// work. It then runs the atRest function of each check.
 func (s *simulation) rest() {
 	s.db.fail(nil)
 	s.ask("ann", &pb.ResumeCommand{All: true})

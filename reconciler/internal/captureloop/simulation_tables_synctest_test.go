@@ -9,14 +9,16 @@ import (
 	"github.com/honua-io/honua-gitops/fsm"
 )
 
-// This part of the oracle tracks decisions per database table, regardless of the layer, data source and role that read the table.
+// This part of the oracle tracks approvals, rejections and rollbacks per database table. It does not matter through
+// which layer, data source or database role the table is read.
 
 // tableKey identifies a database table within one environment.
 type tableKey struct{ env, table string }
 
-// tableHistory is what an environment has published of a table, and what people have refused.
+// tableHistory records which rows of a table an environment has published, and which were rejected or rolled back.
 type tableHistory struct {
-	// refused has the row values that were rejected or rolled back, and that still need approval to be published.
+	// refused has the rows that were rejected or rolled back, and that still need approval to be published. The key is
+	// the row's whole value, so a row that is edited or moved gets a different key.
 	refused map[row]bool
 	// shown has every row value that the table's layers have ever served.
 	shown map[row]bool
@@ -42,8 +44,8 @@ func (m *oracle) readersOf(env, table string) []*layerHistory {
 }
 
 // noteRejection adds to tableHistory.refused the row values that the rejected capture c would have shown for the first
-// time. If c was taken for a commit that switches a layer to another table, the values are refused for the layer's
-// current table too.
+// time. If c was taken for a commit that switches a layer from table X to table Y, the values are refused for both
+// tables, because a rejection applies to the layer as well as to the table.
 func (m *oracle) noteRejection(state *fsm.State, c *fsm.Capture, byDigest map[string]version) {
 	v := byDigest[state.Environment(c.Environment).Base().Digest]
 	if owner := state.Deployment(c.DeploymentID); owner != nil {
@@ -79,9 +81,10 @@ func (m *oracle) endRefusalsOfCorrectedTables() {
 	}
 }
 
-// noteUpgrade runs when the cluster upgrades from state format 8 to 9. Format 8 remembers less than the oracle does: for
-// example, it forgets the rejections of a table that no layer reads. noteUpgrade makes the oracle forget the same
-// rejections, rollbacks and table history. Everything else must still be enforced after the upgrade.
+// noteUpgrade runs when the cluster upgrades its state from the format of 0.8.0 to that of 0.9.0. The old format
+// remembers less than the oracle does: for example, it forgets the rejections of a table that no layer reads.
+// noteUpgrade makes the oracle forget the rejections, rollbacks and table history that the old format has lost. The
+// cluster must still enforce everything else after the upgrade.
 func (m *oracle) noteUpgrade(state *fsm.State) {
 	m.upgraded = true
 	for key, table := range m.tables {
@@ -154,8 +157,8 @@ func (m *oracle) followTables(e *entry) {
 	}
 }
 
-// eachUnreviewedCapture adapts rule to check.atEntry. It calls rule for each new capture that is published without
-// approval, except for rollbacks.
+// eachUnreviewedCapture returns a function for the field check.atEntry. That function calls rule for each new capture
+// that is published without approval, unless a capture rollback created it.
 func eachUnreviewedCapture(rule func(*oracle, change) error) func(*oracle, *entry) error {
 	return eachChange(func(m *oracle, c change) error {
 		if history := m.capture(c.next.captureID()); !c.isNew || history.isRollback || history.approved() {
@@ -183,8 +186,9 @@ func checkNoValueIsRefused(m *oracle, c change) error {
 	return nil
 }
 
-// checkRevivedTable checks a table that is served again after no layer used it. If its rows have changed meanwhile without
-// approval, the change must be within the limits, and the table must not have had `approval: always`.
+// checkRevivedTable checks an unapproved capture of a table that is served again after a time in which no layer used it.
+// If the rows differ from those that were last served, the difference must be within the change limits. If the table was
+// last served with `approval: always`, the rows must not differ at all.
 func checkRevivedTable(m *oracle, c change) error {
 	table := m.table(c.layer.env, c.next.table)
 	// Skip a layer that last read another table, because the new capture is compared with that table's capture instead.

@@ -60,8 +60,8 @@ func (t *tenure) targetsOf(ctx context.Context, state *fsm.State, env *fsm.Envir
 	return known.tables
 }
 
-// findTargets returns the tables for which env needs captures. If only is not empty, it returns just the table with that name.
-// upcoming is the id of a deployment that could start, or "".
+// findTargets returns the tables for which env needs captures. If only is not empty, it returns just the table with that
+// name. upcoming is the id of the deployment that could start if it had its captures, or "".
 func findTargets(versions *planning.Versions, state *fsm.State, env *fsm.Environment, upcoming, only string) ([]tableTargets, error) {
 	if env.Retired {
 		return nil, nil
@@ -139,9 +139,10 @@ func newOwnedTarget(state *fsm.State, environment string, table *capture.Table, 
 	return on
 }
 
-// lastPublished returns the table's most recently published capture, or nil. It also finds a capture that was published
-// under another name, for example before the data source was renamed. The capture's file may no longer be retained.
-// Before state format 9, the state has no such history, so the result is nil.
+// lastPublished returns the table's most recently published capture, or nil. It finds the capture even if the
+// configuration called the table something else then, for example because the data source has since been renamed. The
+// capture's file may already have been deleted. The result is always nil until the state format of 0.9.0 is enabled,
+// because earlier formats keep no such history.
 func (t *target) lastPublished(state *fsm.State) *fsm.Capture {
 	if !state.FormatEnabled(format.TableIdentities) {
 		return nil

@@ -38,7 +38,7 @@ type files struct {
 	temporary []string
 	// ownIndexes means that the indexes are closed with the files.
 	ownIndexes bool
-	// asOf is when the new data files were committed, or the captured table was read.
+	// asOf is the commit time of the new data files. For a capture, it is the time at which the table was read.
 	asOf time.Time
 }
 

@@ -52,8 +52,9 @@ func unknownLimitColumns(model *model.Model, v *view) (problems []model.Problem)
 	return problems
 }
 
-// asOf returns when the data files of m were committed, or its captured table was read. m may be nil. An author can forge the
-// time of a commit, so a time in the future is replaced by the current time.
+// asOf returns the commit time of m's data files or, for a capture, the time at which the table was read. It returns the
+// current time if m is nil or has no time. It does the same for a time in the future, because an author can forge the
+// time of a commit.
 func asOf(m *model.Model) time.Time {
 	now := time.Now()
 	if m == nil || m.AsOf.IsZero() || m.AsOf.After(now) {

@@ -11,8 +11,9 @@ import (
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
-// addLoads sets From and To in data.Counts: the size and extent of the old and the new data, which are needed to check and to
-// suggest bounds. It does not pair features, so it works for a layer of any size. Both old and next may be nil.
+// addLoads sets data.Counts.From and data.Counts.To to the feature count and extent of the old and the new data. These
+// are needed to check the layer's changeLimits.bounds, and to suggest values for that setting. addLoads does not match
+// old features with new ones, so it works for a layer of any size. Both old and next may be nil.
 func addLoads(data *catalog.LayerData, old, next *view) error {
 	if next == nil {
 		return nil

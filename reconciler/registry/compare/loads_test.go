@@ -15,7 +15,7 @@ import (
 	"github.com/honua-io/honua-gitops/reconciler/policy"
 )
 
-// wellBounds has bounds that admit the test wells, which lie east of 9°E at about 47.85°N.
+// wellBounds configures change limits that the test wells satisfy. The wells lie east of 9°E at about 47.85°N.
 const wellBounds = "changeLimits: {bounds: {min: 5, max: 200, bbox: [8, 47, 12, 49]}}"
 
 func distinctCodes(plan catalog.Plan) string {

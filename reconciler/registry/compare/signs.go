@@ -130,9 +130,10 @@ func completeSigns(ctx context.Context, data *catalog.LayerData, p catalog.DataP
 	}
 }
 
-// expectedSigns returns the entries of expectedChanges that the layer has both before and after the change, so that a
-// commit cannot exempt its own data from review. For a new layer, it returns the contact-details entries, although the
-// same commit adds them. Otherwise a layer with phone numbers could not be added in a single commit.
+// expectedSigns returns the entries of the layer's expectedChanges setting, which exempt signs of a broken export from
+// review. An entry counts only if the layer has it both before and after the change, so that a commit cannot exempt its
+// own data. The exception is a new layer, whose contact-details entries count at once. Otherwise a layer with phone
+// numbers could not be added in a single commit.
 func expectedSigns(p catalog.DataPair) []string {
 	switch {
 	case p.After == nil:

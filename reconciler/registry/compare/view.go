@@ -26,7 +26,7 @@ type view struct {
 	kind     viewKind
 	// limited means that change limits apply to the change that leads to this view.
 	limited bool
-	// asOf is when the data file was committed, or the captured table was read.
+	// asOf is the commit time of the data file. For a capture, it is the time at which the table was read.
 	asOf time.Time
 	// coordinateColumns are the columns of a CSV file from which its geometry is read. Only a review sets them.
 	coordinateColumns []string
@@ -120,9 +120,9 @@ func (v *view) key() string {
 	return string(text)
 }
 
-// dateKey returns the part of a comparison's cache key that depends on asOf. The counts for change limits depend on
-// whether a date in the data lies in the future, that is, after asOf. The key is empty unless such counts are computed
-// and the layer has date columns, so that most cached results can be reused at any time.
+// dateKey returns the part of a comparison's cache key that depends on v.asOf. Change limits treat a date in the data
+// differently if it lies in the future, that is, after v.asOf, so changelimit.Counts can depend on that time. The key is
+// empty if no Counts are computed or the layer has no date column, so most cached results can be reused at any time.
 func (v *view) dateKey() string {
 	isDate := func(p model.Property) bool { return p.Type == "date" || p.Type == "datetime" }
 	if !v.isCounted() || !slices.ContainsFunc(v.side.Columns, isDate) {
@@ -157,8 +157,8 @@ type outcome struct {
 	// Counts is nil unless the new view is limited, or a capture.
 	Counts *changelimit.Counts
 
-	// contactColumns are the columns with contact details. contactSearch uses an outcome with only this field to cache
-	// them.
+	// contactColumns are the columns with contact details. contactSearch shares the cache of comparisons, and stores
+	// outcomes there in which only this field is set.
 	contactColumns []string
 }
 

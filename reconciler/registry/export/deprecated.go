@@ -1,4 +1,4 @@
-// Package export keeps the public API of earlier releases for writing downloads. The implementation is now in internal/export.
+// Package export keeps the public API of earlier releases for writing downloads. It forwards to internal/export.
 //
 // Deprecated: kept for programs written against 0.8.0 or earlier. New programs should use only api/client and proto.
 package export

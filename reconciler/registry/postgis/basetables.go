@@ -9,9 +9,9 @@ import (
 	"github.com/honua-io/honua-gitops/internal/model"
 )
 
-// withBaseTables is a WITH clause that finds the relations from which the rows of $1 come, without locking any of them. It goes
-// from a partition up to its parent, but not down to the partitions, of which there could be thousands. It omits tables that
-// only a row-level security policy reads, because they contribute no rows.
+// withBaseTables is a WITH clause that finds the relations that supply the rows of the table or view named $1, without
+// locking any of them. It includes the parent of a partition, but not the partitions of a parent, of which there could
+// be thousands. It omits tables that only a row-level security policy reads, because they contribute no rows.
 const withBaseTables = `
 WITH RECURSIVE relations(oid) AS (
   SELECT $1::text::pg_catalog.regclass::pg_catalog.oid
@@ -30,8 +30,9 @@ WITH RECURSIVE relations(oid) AS (
   WHERE c.relkind IN ('r', 'p', 'f', 'v', 'm')
 )`
 
-// selectSource queries the fields of a capturefile.Source. It includes the relfilenode of each materialized view, because that
-// changes with every REFRESH, except for REFRESH CONCURRENTLY.
+// selectSource queries the fields of a capturefile.Source. It includes the relfilenode of each materialized view, so
+// that a later capture can tell whether the view was refreshed. Every REFRESH changes the relfilenode, except for
+// REFRESH CONCURRENTLY.
 const selectSource = withBaseTables + `
 SELECT pg_catalog.current_database()::text, ARRAY(SELECT name FROM base ORDER BY 1),
   ARRAY(SELECT pg_catalog.concat(oid, ' ', relfilenode) FROM base WHERE relkind = 'm' ORDER BY oid)`

@@ -11,8 +11,9 @@ import (
 	"github.com/honua-io/honua-gitops/internal/dataset/reader/capturefile"
 )
 
-// withTree is a WITH clause that finds the relations that determine which rows $1 returns: the views that it is built from,
-// their underlying tables, and any relation that the policies of those tables read.
+// withTree is a WITH clause that starts at the table or view named $1, and finds all relations that affect which rows it
+// returns: the views that it is built from, their underlying tables, and any relation that the row-level security
+// policies of those tables read.
 const withTree = `
 WITH RECURSIVE relations(oid) AS (
   SELECT $1::text::pg_catalog.regclass::pg_catalog.oid
@@ -28,10 +29,11 @@ WITH RECURSIVE relations(oid) AS (
   SELECT c.*, pg_catalog.bool_or(c.relrowsecurity) OVER () AS secured FROM relations JOIN pg_catalog.pg_class c USING (oid)
 )`
 
-// selectSQL returns the SQL text of the views, and the row-level security settings of the tables, that withTree finds. It
-// omits the names of views and policies, and omits tables without row-level security, so a load can drop and recreate
-// those objects without changing the result. Clusters store a digest of the result, so the query's output format must not
-// change. pg_get_viewdef locks every table that a view references, even for a materialized view.
+// selectSQL describes the relations that withTree finds: it returns the SQL text of each view, and the row-level
+// security settings of each table. It omits the names of views and policies, and omits tables without row-level
+// security, so a load script can drop and recreate those objects without changing the result. Honua stores a digest of
+// the result in its replicated state, so the query's output format must not change. The query takes locks:
+// pg_get_viewdef locks every table that a view references, even for a materialized view.
 //
 // A view reads with the privileges of its owner, unless it has security_invoker set. That affects the rows only under
 // row-level security, so the owner and this option are included only if one of the tables has row-level security.
@@ -96,9 +98,10 @@ func definitionOf(ctx context.Context, conn *pgxpool.Conn, t *table, request cap
 	return definition, err
 }
 
-// printDefinition returns the digest of the result of selectSQL, or "" if skipLocked is set and a table is locked. It runs the
-// query in a savepoint and rolls that back, to release the locks at once. Otherwise a load into the tables below a materialized
-// view would be blocked until the capture has read all rows.
+// printDefinition runs selectSQL, and returns the digest of its result. If skipLocked is set, it returns "" instead of
+// waiting for a locked table. It runs the query in a savepoint and rolls that back, to release the query's locks at
+// once. Otherwise a load into the base tables of a materialized view would be blocked until the capture has read all
+// rows.
 func printDefinition(ctx context.Context, conn *pgxpool.Conn, t *table, skipLocked bool) (string, error) {
 	begin := "SAVEPOINT definition"
 	if skipLocked {

@@ -96,10 +96,11 @@ func arrayOf(texts []string) string {
 	return "{" + strings.Join(quoted, ",") + "}"
 }
 
-// exclude finds the rows whose geometry the database cannot convert, and records them for later queries. It normally
-// searches only the rows of the requested page. It searches the whole table in three cases: the query has a bbox or
-// another spatial filter, which can convert the geometry of any row; the page is sorted, so its rows can be anywhere in
-// the table; or the query is a download.
+// exclude finds the rows whose geometry the database cannot convert, and records them so that later queries can skip
+// them. It normally searches only the rows of the requested page. It searches the whole table in three cases:
+//   - The query has a bbox or another spatial filter. To evaluate it, the database may convert any row's geometry.
+//   - The page is sorted, so its rows can be anywhere in the table.
+//   - The query is a download.
 func (s *source) exclude(ctx context.Context, layer *model.Layer, q geo.Query, emitted int) error {
 	return s.withConnection(ctx, layer, func(conn *pgxpool.Conn, t *table) error {
 		x, err := s.newExclusion(ctx, conn, layer, t, q.CRS.EPSG())

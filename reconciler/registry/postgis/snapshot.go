@@ -44,7 +44,7 @@ const (
 var errGaveWay = fmt.Errorf("%w: a download was ended, because another session of the database waits for its table",
 	registry.ErrLocked)
 
-// ReadSnapshot passes all features that a query selects to emit, as they were at one instant (I31).
+// ReadSnapshot calls emit for each feature that q selects. All features come from one database snapshot (I31).
 func (s *source) ReadSnapshot(ctx context.Context, layer *model.Layer, q geo.Query, emit func([]byte) error) error {
 	var readErr error
 	unavailable := s.borrow(ctx, downloadQueue, func(conn *pgxpool.Conn) error {
@@ -127,9 +127,10 @@ func (r *snapshotRead) run(ctx context.Context) error {
 
 // begin starts the transaction, and locks the table.
 //
-// TRUNCATE is not MVCC-safe: a snapshot that was taken before it commits sees an empty table afterwards. The locks must
-// therefore come before the snapshot. With READ COMMITTED, the cursor takes its own snapshot, after begin has locked the table,
-// its partitions and, for a view, the underlying tables.
+// The lock must be taken before the snapshot, because TRUNCATE is not MVCC-safe: once a TRUNCATE commits, even an older
+// snapshot sees an empty table. The transaction therefore uses READ COMMITTED, where each statement takes a new
+// snapshot. By the time the cursor takes its snapshot, begin has locked the table, its partitions and, for a view, the
+// underlying tables.
 func (r *snapshotRead) begin(ctx context.Context, t *table) error {
 	// Set the timeouts for this transaction, because a connection pooler does not preserve session settings.
 	const settings = "SELECT pg_catalog.pg_backend_pid(), pg_catalog.set_config('statement_timeout', $1, true), " +
@@ -186,9 +187,9 @@ func (r *snapshotRead) selectAll(ctx context.Context, p *plan, c *conditions) (*
 	return st, nil
 }
 
-// addBetween adds the SQL condition that a row sorts between the keys after and before. Rows with and without a value in
-// the first sort column need different conditions (see s.parts), which are joined with OR. A nil key leaves that end of
-// the range open.
+// addBetween adds to st the SQL condition that a row sorts between two sort keys: after is the start of the range, and
+// before is its end. A nil key leaves that end open. Rows with no value in the first sort column need a different condition
+// from the other rows (see sorting.parts), and the conditions are joined with OR.
 func (s *sorting) addBetween(st *statement, after, before geo.SortKey) {
 	st.add("(false")
 	for _, part := range between(s.parts(), after, before) {
@@ -229,8 +230,8 @@ func (r *snapshotRead) fetchAll(ctx context.Context, p *plan, declare *statement
 		if time.Since(begun) < quickFetch {
 			size = min(2*size, largestFetch)
 		}
-		// watch makes the same check on a second connection, but the pool may have none free, or that connection may lead
-		// to a different server. So check on the download's own connection too.
+		// Check on the download's own connection whether it blocks another session. watch checks that too, but it needs
+		// a second connection. The pool may have none free, or that connection may go to a different database server.
 		if time.Since(checked) >= blockingInterval {
 			blocking, err := r.blocks(ctx, r.conn)
 			if err != nil {
