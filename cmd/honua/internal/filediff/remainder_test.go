@@ -276,3 +276,12 @@ func TestEditOfAnUnreadablePositionShowsItsValues(t *testing.T) {
 		"also changed: location", `"behind the church" -> "12 High Street"`)
 	expect(t, diffTexts(t, "a.json", file("behind the church"), file("52.003, 4.05"), Options{}), "1 gets a geometry", "!also changed")
 }
+
+// Python's json.dump escapes keys such as "straße", and most other writers do not.
+func TestEscapingAKeyBesideANestedGeometryChangesNothing(t *testing.T) {
+	file := func(key string) string {
+		located := each(places(5), `{"name":%q,"place":{"wkt":"POINT (%.4f %.4f)"}}`, ",")
+		return "[" + located + `,{"name":"Chapel","` + key + `":"a","place":{"wkt":"unknown"}}]`
+	}
+	expect(t, diffTexts(t, "a.json", file(`stra\u00dfe`), file("straße"), Options{}), noFeatureChanges, "!also changed")
+}

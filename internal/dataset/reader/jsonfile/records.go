@@ -305,7 +305,7 @@ func (r *recordReader) readGeometry(value []byte) {
 // information, such as a height. A geometry in a nested object is not added, because it is also served as part of a
 // property.
 func (r *recordReader) leaveOutGeometry(record, value []byte) {
-	isProperty := len(r.properties) == len(record) // true for a nested member, which stays in the properties
+	isProperty := rawjson.Member(record, r.at.wkt) == nil // a nested geometry stays in the properties
 	switch {
 	case isProperty, isMissing(value):
 	case value[0] == '{': // for GeoJSON, the importer records the leftovers itself
