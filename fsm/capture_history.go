@@ -13,11 +13,10 @@ import (
 // dropped.
 const maxDormantTables = 500
 
-// TableHistory holds an environment's CapturedTable records for one database table and the tables related to it.
-//
-// One database table can have several records, because a record's name, such as "gis:roads", consists of the data
-// source's id and the table as the layer spells it. Renaming the data source, or writing "public.roads", creates a new
-// record.
+// TableHistory returns the records of a table and of the tables related to it. The caller passes name, id or both: name
+// is the name of the table's record, and id lists the table's layers and its names in the database. Approvals, erasures,
+// rollbacks and the commands that look up a table by layer all call this method, so that they agree on which records
+// belong to a table.
 type TableHistory struct {
 	// Same has the records of the table itself, under any name and database role. The record with the requested name comes
 	// first, if it exists.

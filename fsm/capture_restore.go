@@ -72,7 +72,7 @@ func (c *change) wasForgotten(before *State, t *CapturedTable) bool {
 	return c.meta.Format >= format.TableIdentities && running && before.CapturedTable(t.Environment, t.Name) == nil
 }
 
-// keepGuardsOfBackup reconciles the table record t with the backup during a restore. The parameter before is the state
+// keepGuardsOfBackup reconciles the table record t with the backup during a restore. `before` is the state
 // that the restore replaces, and c.base is the backup.
 //
 // If both states have the table, t comes from the replaced state, and inherits the backup's guards only if a different
@@ -93,7 +93,7 @@ func (c *change) keepGuardsOfBackup(before *State, t *CapturedTable) {
 }
 
 // matchRestoredCaptures keeps rows that an operator removed with `honua data remove` from being published again after a
-// restore. The parameter before is the state that the restore replaces. For each file that this state marks as removed,
+// restore. `before` is the state that the restore replaces. For each file that this state marks as removed,
 // matchRestoredCaptures looks for the restored captures that had the file (see noteRemovedRows). For a backup older than
 // state format 9 (0.9.0), upgradeCaptures does this instead.
 func (c *change) matchRestoredCaptures(before *State) {

@@ -69,15 +69,15 @@ func TestStatingOrWideningBoundsRaisesALimit(t *testing.T) {
 	}
 }
 
-// loadAt returns a load of point features. The parameter each is the number of features at every position.
-func loadAt(each int, positions ...[2]float64) *Load {
+// loadAt returns a load with perPosition point features at each of the positions.
+func loadAt(perPosition int, positions ...[2]float64) *Load {
 	var extent Extent
 	for _, p := range positions {
-		for range each {
+		for range perPosition {
 			extent.Add(Box{p[0], p[1], p[0], p[1]})
 		}
 	}
-	return extent.Load(each * len(positions))
+	return extent.Load(perPosition * len(positions))
 }
 
 func TestBoundsHaveWideMargins(t *testing.T) {

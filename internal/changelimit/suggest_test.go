@@ -7,8 +7,8 @@ import (
 	"github.com/honua-io/honua-gitops/test/seed"
 )
 
-// step returns a published load that removes and adds the given numbers of features. The parameter before is the layer's
-// initial size. The ids are stable, and the extent never changes.
+// step returns a published load that removes and adds the given numbers of features, in a layer that starts with
+// `before` features. The ids are stable, and the extent never changes.
 func step(before, removed, added int) Change {
 	at := func(features int) *Load {
 		if features == 0 {

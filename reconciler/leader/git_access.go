@@ -70,15 +70,15 @@ func (a *gitAccess) current(settings *fsm.Settings) (faults []gitFault) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	for _, branch := range slices.Sorted(maps.Keys(a.faults)) {
-		if follower(settings, branch) != "" {
+		if environmentOnBranch(settings, branch) != "" {
 			faults = append(faults, a.faults[branch])
 		}
 	}
 	return faults
 }
 
-// follower returns the name of an environment that deploys from branch, or "". It has nothing to do with Raft followers.
-func follower(settings *fsm.Settings, branch string) string {
+// environmentOnBranch returns the name of an environment that deploys from branch, or "".
+func environmentOnBranch(settings *fsm.Settings, branch string) string {
 	if settings == nil {
 		return ""
 	}
@@ -138,7 +138,7 @@ var errUnknownBranch = errors.New("no environment follows this branch")
 // fetch was attempted.
 func (c Config) tryRepository(ctx context.Context, branch string, fetch bool) (fetched bool, err error) {
 	settings := c.Store.State().Settings()
-	environment := follower(settings, branch)
+	environment := environmentOnBranch(settings, branch)
 	if environment == "" {
 		return false, errUnknownBranch
 	}

@@ -16,8 +16,8 @@ import (
 // This file reads dates that are written as seconds or milliseconds since 1970, as in the exports of ArcGIS. The importer
 // converts them, so that filters, sorting and downloads see ordinary dates in every format.
 
-// withEpochTypes returns a copy of columns in which each column of Unix timestamps (one with the setting epoch) has the
-// type that it is converted to: date or datetime.
+// withEpochTypes returns a copy of columns with the types that they have after the import. A column of Unix timestamps
+// becomes a date or a datetime, as w.options.Epochs specifies.
 func (w *Writer) withEpochTypes(columns []model.Property) []model.Property {
 	columns = slices.Clone(columns)
 	for i, c := range columns {

@@ -108,8 +108,9 @@ func (c *Cache) sweep(ctx context.Context) {
 }
 
 // evict drops the least recently used files that have no readers until the cache is small enough, and reports whether it
-// succeeded. The cache must fit Config.Budget. It may also take at most half of the space that it could use (its own
-// size plus available, the free disk space), because deployments and the Raft log need room too. The caller holds c.mu.
+// succeeded. The cache must fit Config.Budget. It must also be no larger than the free disk space that remains, because
+// deployments and the Raft log need room too. available is the free disk space before the eviction. The caller holds
+// c.mu.
 func (c *Cache) evict(available int64) bool {
 	limit := min(c.config.Budget, c.used/2+available/2)
 	if c.used <= limit {

@@ -441,8 +441,8 @@ func (m *oracle) followNewRows(c change) {
 	}
 }
 
-// followLostRows adds rows to layer.gone: those that the layer showed before the change (in the view earlier), and that
-// its new capture lacks because they were deleted from the database.
+// followLostRows records in layer.gone the rows that readers lost because they were deleted from the database. The view
+// `earlier` is what the layer showed before its new capture.
 func (m *oracle) followLostRows(layer *layerHistory, earlier view, why cause) {
 	if why == byCaptureRollback || why.goesBack() || earlier.table != layer.table {
 		return

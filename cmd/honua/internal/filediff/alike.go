@@ -74,7 +74,7 @@ func (c *comparison) readAlike(ctx context.Context) {
 }
 
 // pairOrderInFolder finds the axis order for a small file whose coordinates are in an array, such as
-// "location": [52.1, 4.3]. Such a file has too few points to tell whether the longitude comes first. The argument own is
+// "location": [52.1, 4.3]. Such a file has too few points to tell whether the longitude comes first. `own` is
 // the geometrySource detected for the file alone. The result has the same x and y, in the order that the other files in
 // the folder use. It is the zero value for any other kind of file, or if the folder gives no answer.
 func (c *comparison) pairOrderInFolder(ctx context.Context, own geometrySource) geometrySource {

@@ -65,8 +65,8 @@ func (c *comparison) isOneRecord(ctx context.Context, versions ...jsonfile.Lists
 }
 
 // outline returns a table for each list of records in a JSON file, and stores everything outside those lists in s.rest.
-// The argument own holds the JSON paths of the lists found in this version of the file, and others holds the paths found
-// in the version that it is compared with. The content at the paths in others is not stored in s.rest either, because it
+// `own` holds the JSON paths of the lists found in this version of the file, and `others` holds the paths found
+// in the version that it is compared with. The content at the paths in `others` is not stored in s.rest either, because it
 // may be the same list, which was not detected here only because it is empty.
 func (s *staged) outline(o Options, own, others []string) (tables []reader.Table) {
 	for _, path := range own {
