@@ -62,7 +62,7 @@ func (s diskSurvey) best() (successor voterDisk, found bool) {
 	return slices.MinFunc(choice, func(a, b voterDisk) int { return cmp.Compare(a.cost(), b.cost()) }), true
 }
 
-// only returns a copy of the survey with just the answers for which keep returns true.
+// only returns a copy of the survey with just the answers for which `keep` returns true.
 func (s diskSurvey) only(keep func(voterDisk) bool) diskSurvey {
 	s.answers = slices.DeleteFunc(slices.Clone(s.answers), func(v voterDisk) bool { return !keep(v) })
 	return s

@@ -13,12 +13,13 @@ import (
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
-// A leader that cannot do its job yields: it transfers the leadership to another voter (I32). The former leader is then
-// "held down" for a while, which means that other leaders do not yield to it. Without the hold-down, a fault that affects
-// whichever node leads would pass the leadership around for ever.
+// A leader that cannot do its job yields (transfers) the leadership to another voter (I32). The former leader is
+// then "held down" for a while, which means that other leaders do not yield the leadership to it. Without the hold-down,
+// a fault that affects whichever node leads would pass the leadership around for ever.
 
 const (
-	// A node that has yielded is held down for minHoldDown, and twice as long each further time, up to maxHoldDown.
+	// A node that has given up the leadership is held down for minHoldDown. The period doubles each time that the node
+	// gives up the leadership again, up to maxHoldDown.
 	minHoldDown = 30 * time.Second
 	maxHoldDown = 30 * time.Minute
 	// taskEndLimit is how long Config.LeaderTask may take to return once its term has ended. After that, it counts as
@@ -28,8 +29,8 @@ const (
 
 var errNoSuccessor = errors.New("no voter can take over now: each is unreachable, lags, or has recently handed over itself")
 
-// Yield transfers the leadership to the best voter among candidates, because this node cannot do the leader's job. It skips
-// voters that recently yielded themselves, and fails if no candidate is left.
+// Yield transfers the leadership to the best voter among the candidates, because this node cannot do the leader's job.
+// It skips voters that have recently given up the leadership, and fails if no candidate is left.
 func (n *Node) Yield(ctx context.Context, reason string, candidates []string) error {
 	lead, err := n.established()
 	if err != nil {
@@ -46,8 +47,8 @@ func (n *Node) Yield(ctx context.Context, reason string, candidates []string) er
 	return n.yieldTo(ctx, lead.raft, successor, survey)
 }
 
-// yieldTo transfers the leadership to successor. It also starts this node's holdDown, so that the leadership does not
-// come straight back.
+// yieldTo transfers the leadership to `successor`. It also starts this node's hold-down period, so that the leadership
+// does not come straight back.
 func (n *Node) yieldTo(ctx context.Context, r *raft.Raft, successor voterDisk, survey diskSurvey) error {
 	ctx, cancel := context.WithTimeout(ctx, n.stallLimit())
 	defer cancel()
@@ -64,8 +65,8 @@ func (n *Node) impaired() bool {
 	return n.taskStuck.Load() || (n.cfg.Impaired != nil && n.cfg.Impaired())
 }
 
-// awaitTaskEnd waits for the LeaderTask of t, a term that has ended, to return. Until it returns, this node cannot start
-// the task for a new term, and so cannot work as leader. If the task is stuck and the node wins another election,
+// awaitTaskEnd waits for Config.LeaderTask to return after its term, t, has ended. Until the task returns, this node
+// cannot start it for a new term, and so cannot work as leader. If the task is stuck and the node wins another election,
 // awaitTaskEnd therefore hands the leadership over.
 func (n *Node) awaitTaskEnd(ctx context.Context, r *raft.Raft, t *tenure) {
 	defer n.taskStuck.Store(false)
@@ -91,9 +92,10 @@ func (n *Node) awaitTaskEnd(ctx context.Context, r *raft.Raft, t *tenure) {
 }
 
 // passOn transfers the leadership away from this node, whose stuck task keeps it from doing any of a leader's work.
-// Almost any successor is better, so unlike Yield, passOn accepts a voter that recently yielded (heldDown). The exception
-// is a voter that also reports that it cannot deploy (impaired): it may have yielded because its own task is stuck, and
-// would hand the leadership straight back. If no voter is left, this node stays the leader.
+// Almost any successor is better, so unlike Yield, passOn accepts a voter that has recently given up the leadership
+// (heldDown). The exception is a voter that also reports that it cannot deploy (impaired). That voter may have given up
+// the leadership because its own task is stuck, and would hand it straight back. If no voter is left, this node stays
+// the leader.
 func (n *Node) passOn(ctx context.Context, r *raft.Raft) {
 	survey := n.surveyDisks(ctx, r, nil)
 	successor, found := survey.only(func(v voterDisk) bool { return !v.impaired || !v.heldDown }).best()
@@ -106,7 +108,8 @@ func (n *Node) passOn(ctx context.Context, r *raft.Raft) {
 	}
 }
 
-// holdDown tracks the period after a node has yielded, during which other leaders do not yield to it.
+// holdDown tracks the period after a node has given up the leadership, during which other leaders do not choose that
+// node as their successor.
 type holdDown struct {
 	mu     sync.Mutex
 	length time.Duration

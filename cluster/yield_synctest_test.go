@@ -21,7 +21,7 @@ func (l *lab) awaitOtherLeader(than *machine) *machine {
 	return l.leader()
 }
 
-// threeWith starts a cluster of three nodes, after applying change to each node's configuration.
+// threeWith starts a cluster of three nodes, after applying `change` to each node's configuration.
 func (l *lab) threeWith(change func(*Config)) (ms []*machine) {
 	l.t.Helper()
 	for _, id := range []string{"a", "b", "c"} {

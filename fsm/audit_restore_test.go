@@ -16,8 +16,8 @@ func auditHashes(s *fsm.State) (hashes [][32]byte) {
 	return hashes
 }
 
-// continues reports whether the audit log of s is intact, and starts with all records of earlier, followed by the
-// record of a restore.
+// continues reports whether the audit log of s is intact, and starts with all records of the earlier state, followed by
+// the record of a restore.
 func continues(s, earlier *fsm.State) bool {
 	before, after := auditHashes(earlier), auditHashes(s)
 	if len(after) <= len(before) || !slices.Equal(after[:len(before)], before) || !fsm.VerifyAudit(s).Intact {

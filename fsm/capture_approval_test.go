@@ -30,7 +30,7 @@ func (l captureLab) changePolicy() {
 	l.ok(l.ask("admin", &pb.SetSettings{Settings: settings(environment("production", reviewPolicy("second")))}))
 }
 
-// hold records a High risk capture, which has to await approval, and returns its id. signs lists the codes of the
+// hold records a High risk capture, which has to await approval, and returns its id. `signs` lists the codes of the
 // broken-export warnings that the capture raises.
 func (l captureLab) hold(rows string, signs ...string) string {
 	l.t.Helper()
@@ -64,7 +64,7 @@ func (l captureLab) recompare(comparison *pb.CaptureComparison) {
 	l.ok(l.lead(&pb.RecompareCapture{Fence: l.tableFence(), Comparison: comparison}))
 }
 
-// announces runs step, and reports whether it notified approvers of a capture. It detects a notification by the audit
+// announces runs `step`, and reports whether it notified approvers of a capture. It detects a notification by the audit
 // record that each one writes.
 func (l captureLab) announces(step func()) bool {
 	before := l.state.Meta().AuditSequence

@@ -41,11 +41,11 @@ func (t *tables) erasuresOf(capture *Capture) (found []*Erasure) {
 // Erasures yields the erasures, sorted by origin.
 func (s *State) Erasures() iter.Seq[*Erasure] { return tablesOf(s).erasures.all("") }
 
-// CapturesFrom returns the captures, in all environments, that were read from any of origins. An origin names a table and
-// its database, as in "roads@<hash of the database>".
+// CapturesFrom returns the captures, in all environments, that were read from any of the given origins. An origin names
+// a table and its database, as in "roads@<hash of the database>".
 //
 // Once the cluster stops retaining a capture's file, it also drops Capture.Scope, which identifies the database. Such a
-// capture is returned if any capture of the same CapturedTable was ever read from one of origins.
+// capture is returned if any capture of the same CapturedTable was ever read from one of those origins.
 func (s *State) CapturesFrom(origins []string) []*Capture { return tablesOf(s).capturesFrom(origins) }
 
 func (t *tables) capturesFrom(origins []string) (found []*Capture) {
@@ -166,15 +166,15 @@ func (c *change) dropErased(t *CapturedTable) {
 	c.decideTable(t)
 }
 
-// readTime returns the time to store in Capture.Taken for a new read of a database table. source is a capture of that
+// readTime returns the time to store in Capture.Taken for a new read of a database table. `source` is a capture of that
 // table. readTime returns an error if the read began before an erasure of the table, because the read may have seen the
 // erased rows.
 //
-// Clocks can be wrong, so a counter decides which came first. Each erasure increments Meta.Ordinal, and ordinal is the
-// value that the leader saw when it began the read.
+// Clocks can be wrong, so a counter decides which came first. Each erasure increments Meta.Ordinal, and `ordinal` is
+// the value that the leader saw when it began the read.
 //
-// taken is the time of the read by the leader's clock. An erasure covers all captures taken up to Erasure.Through, so
-// readTime moves taken past that time if necessary.
+// `taken` is the time of the read by the leader's clock. An erasure covers all captures taken up to Erasure.Through, so
+// readTime moves `taken` past that time if necessary.
 func (c *change) readTime(source *Capture, taken int64, ordinal uint64) (int64, error) {
 	for _, e := range c.erasuresOf(source) {
 		if ordinal < e.Ordinal {

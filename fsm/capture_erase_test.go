@@ -77,14 +77,14 @@ func TestI30RestoreRefusesAnErasedCapture(t *testing.T) {
 		fsm.ClassAborted, fsm.ReasonErased)
 }
 
-// roadsIn returns the name by which an erasure refers to the table roads in the given database. The lab's first capture
-// has an empty database name.
+// roadsIn returns the name by which an erasure refers to the table "roads" in the given database. The lab's first
+// capture has an empty database name.
 func roadsIn(database string) string { return fsm.CaptureOrigin("roads", database) }
 
 func scopeIn(database string) []byte { return fmt.Appendf(nil, `{"database": %q}`, database) }
 
-// readFrom records a Low risk capture of the table roads in database, as if the leader had read it after all erasures so far. It
-// returns the capture's id.
+// readFrom records a Low risk capture of the table "roads" in the given database, as if the leader had read it after
+// all erasures so far. It returns the capture's id.
 func (l captureLab) readFrom(database, rows string, taken int64) string {
 	l.t.Helper()
 	return l.ok(l.propose(roads, rows, &pb.CreateCapture{

@@ -45,8 +45,8 @@ func (t *CapturedTable) guardsAgainst(capture *Capture) guards {
 	return g
 }
 
-// accepts reports whether content is the digest of the rows that were being served when the table's rejection or rollback
-// guard was set.
+// accepts reports whether `content` is the digest of the rows that were being served when the table's rejection or
+// rollback guard was set.
 func (t *CapturedTable) accepts(content string) bool {
 	return content != "" && content == t.AcceptedContent
 }
@@ -114,8 +114,8 @@ func (t *CapturedTable) inheritGuards(former *CapturedTable) {
 	}
 }
 
-// spreadGuard sets a guard on t, so that the table's next captures need approval. The callback begin sets the guard on
-// one record.
+// spreadGuard sets a guard on t, so that the table's next captures need approval. The callback `begin` sets the guard
+// on one record.
 //
 // spreadGuard also sets the guard on each related table that the active version uses, such as the same database table
 // under another name, because capturing that table would find the same rows. A related table that is not in use inherits
@@ -201,9 +201,9 @@ func (c *change) settleGuards(t *CapturedTable, capture *Capture) {
 // reviewed reports whether the capture needed approval, and is not a rollback.
 func (c *Capture) reviewed() bool { return c.Required > 0 && c.RollbackTo == "" }
 
-// noteReturnOfRows clears the rejection guard of t if the database table is back to the rows that were served before the
-// rejection. published is the published capture, which has the table's current rows. Before state format 9 (0.9.0), the
-// rows are not compared, and every call clears the guard.
+// noteReturnOfRows clears the rejection guard of t if the database table is back to the rows that were served before
+// the rejection. `published` is the published capture, which has the table's current rows. Before state format 9
+// (0.9.0), the rows are not compared, and every call clears the guard.
 func (c *change) noteReturnOfRows(t *CapturedTable, published *Capture) {
 	if c.meta.Format < format.TableIdentities {
 		t.forgetRejection()

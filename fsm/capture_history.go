@@ -31,8 +31,8 @@ type TableHistory struct {
 }
 
 // TableHistory returns the records of a table and of the tables related to it. The table is given by its record's name,
-// by id (its layers and its names in the database), or by both. Approvals, erasures, rollbacks and the commands that look
-// up a table by layer all call this method, so that they agree on which records belong to a table.
+// by `id` (its layers and its names in the database), or by both. Approvals, erasures, rollbacks and the commands that
+// look up a table by layer all call this method, so that they agree on which records belong to a table.
 func (s *State) TableHistory(environment, name string, id *pb.TableIdentity) TableHistory {
 	return tablesOf(s).history(environment, name, id)
 }

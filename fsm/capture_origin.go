@@ -38,8 +38,8 @@ func erasureKeys(capture *Capture) []string {
 	return append([]string{origin, anyTableOf(capture.Relation)}, capture.BaseTables...)
 }
 
-// anyTableOf returns the wildcard origin that matches every table in the same database as origin. The argument may
-// also be a Capture.Relation.
+// anyTableOf returns the wildcard origin that matches every table in the same database as the given origin. It also
+// accepts a Capture.Relation.
 func anyTableOf(origin string) string {
 	return CaptureOrigin("*", origin[strings.LastIndex(origin, "@")+1:])
 }

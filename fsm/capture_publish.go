@@ -35,7 +35,7 @@ func (c *change) recordCaptureImports(command *pb.RecordCaptureImports) (Result,
 
 // CaptureCurrent reports whether the comparison of a waiting capture is still up to date. It is out of date if another
 // capture has been published since, or if the policy, the table's guards or the layer definitions have changed.
-// definition identifies the current layer definitions.
+// `definition` identifies the current layer definitions.
 func (s *State) CaptureCurrent(capture *Capture, definition string) bool {
 	return newChange(s, Entry{}, nil).captureCurrent(capture, definition)
 }

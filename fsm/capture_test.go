@@ -30,8 +30,8 @@ func newCaptureLabWith(t testing.TB, policy *pb.PolicyValue) captureLab {
 	return l
 }
 
-// activateCapture takes the deployment with the id owner through all its phases. The deployment has one captured table, which it
-// serves from the capture with the given id.
+// activateCapture takes the deployment whose id is `owner` through all its phases. The deployment has one captured
+// table, which it serves from the capture named by `id`.
 func (l captureLab) activateCapture(owner, id string, predecessors ...string) {
 	l.t.Helper()
 	l.ok(l.begin("production", owner))

@@ -86,10 +86,10 @@ func (c *change) mayHaveHad(f *DataFile) []*CapturedTable {
 }
 
 // noteRemovedRows records the digest of the rows in the removed file f, so that the cluster also refuses any other file
-// with the same rows. concerned lists the tables from which f may have been captured.
+// with the same rows. `concerned` lists the tables from which f may have been captured.
 //
 // If the digest is unknown, the cluster cannot recognize the rows. noteRemovedRows then fails closed, and requires
-// approval for the next capture with changed rows. It does so for each table in concerned, and for every table with the
+// approval for the next capture with changed rows. It does so for each table in `concerned`, and for every table with the
 // same bareName in any environment.
 func (c *change) noteRemovedRows(f *DataFile, concerned []*CapturedTable) {
 	if f.RemovedRows != "" {
@@ -123,7 +123,7 @@ func bareName(name string) string {
 	return strings.Trim(name[strings.LastIndexAny(name, ":.")+1:], `"`)
 }
 
-// RefusesRows returns an error if content is the digest of a capture that an operator has removed, and nil otherwise.
+// RefusesRows returns an error if `content` is the digest of a capture that an operator has removed, and nil otherwise.
 func (s *State) RefusesRows(content, path string) error {
 	if content == "" || !s.FormatEnabled(format.ContentDigests) {
 		return nil

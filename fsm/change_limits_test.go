@@ -61,8 +61,8 @@ func TestRejectionWithoutLimitsIsNotRemembered(t *testing.T) {
 	}
 }
 
-// activateLimits completes the deployment or rollback with the given id. It passes limits as the only element
-// of Activate.ChangeLimits.
+// activateLimits completes the deployment or rollback with the given id. It passes `limits` as the only element of
+// Activate.ChangeLimits.
 func (l *lab) activateLimits(id, limits string) {
 	l.t.Helper()
 	l.ok(l.begin("production", id))

@@ -106,7 +106,7 @@ func (c *change) recordCommits(command *pb.RecordCommits) (Result, error) {
 	return Result{}, nil
 }
 
-// extended returns a copy of g that also has the commits in news, a poll's report. The first of them becomes the head.
+// extended returns a copy of g that also has the commits in `news`, a poll's report. The first of them becomes the head.
 func (g CommitGraph) extended(news *pb.CommitGraphValue) CommitGraph {
 	all := mergeCommits(news.GetCommits(), slices.Concat(g.Branch, g.Detached))
 	onBranch := ancestors(all, all[0].ID)

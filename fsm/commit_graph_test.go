@@ -22,8 +22,8 @@ func (l *lab) recordCommits(partial bool, commits ...string) {
 	l.ok(l.lead(&pb.RecordCommits{Graphs: []*pb.CommitGraphValue{{Environment: "unknown", Commits: graph.GetCommits()}, graph}}))
 }
 
-// wantGraph checks the graph against want, which lists the ids of the commits on the branch, then "|", then the ids of
-// the commits that are not reachable from the head. A commit that a force push removed has the prefix "-".
+// wantGraph checks the graph against `want`, which lists the ids of the commits on the branch, then "|", then the ids
+// of the commits that are not reachable from the head. A commit that a force push removed has the prefix "-".
 func (l *lab) wantGraph(want string) {
 	l.t.Helper()
 	graph := l.state.CommitGraph("production")

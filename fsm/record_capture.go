@@ -210,7 +210,7 @@ type Capture struct {
 	Message string
 }
 
-// hasRows reports whether the capture has the given file hash or content digest. content is empty if it is unknown.
+// hasRows reports whether the capture has the given file hash or content digest. `content` is empty if it is unknown.
 func (c *Capture) hasRows(hash, content string) bool {
 	return c.SHA256 == hash || (content != "" && c.Content == content)
 }

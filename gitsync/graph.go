@@ -53,8 +53,8 @@ type graphOrder struct {
 	partial bool
 }
 
-// graph returns the commits that the caller's graph does not have yet. files must be the collector that has already read
-// the environment's files at head.
+// graph returns the commits that the caller's graph does not have yet. `files` must be the collector that has already
+// read the environment's files at the head commit.
 func (o *objects) graph(ctx context.Context, head commit, files *collector) (*Graph, error) {
 	request := files.task.Request
 	order, err := o.newCommits(ctx, request.Commit, request.Graph.Known)
@@ -94,9 +94,9 @@ func (o *objects) graph(ctx context.Context, head commit, files *collector) (*Gr
 	return graph, nil
 }
 
-// newCommits returns the commits from head back to, but not including, known. If head does not descend from known, as
-// after a force push, it returns all recent ancestors of head instead. That includes the ancestors that head shares with
-// known, because the caller keeps only a limited number of commits and may have discarded them.
+// newCommits returns the commits from `head` back to, but not including, `known`. If `head` does not descend from
+// `known`, as after a force push, it returns all recent ancestors of `head` instead. That includes the ancestors that
+// `head` shares with `known`, because the caller keeps only a limited number of commits and may have discarded them.
 func (o *objects) newCommits(ctx context.Context, head, known string) (graphOrder, error) {
 	pair := [2]string{head, known}
 	if order, found := o.graphs[pair]; found {
@@ -138,7 +138,7 @@ func (o *objects) walkGraph(ctx context.Context, head, known string) (*history, 
 	return h, h.walk(ctx, maxGraphWalk)
 }
 
-// topological returns head and its newest ancestors, children before parents. It omits the commits that are reachable
+// topological returns `head` and its newest ancestors, children before parents. It omits the commits that are reachable
 // from the head of the caller's graph. Commit dates alone cannot order commits, because dates have a resolution of one
 // second, and clocks can be wrong.
 func (h *history) topological(head plumbing.Hash) (commits []commit) {
@@ -166,7 +166,7 @@ func (h *history) topological(head plumbing.Hash) (commits []commit) {
 	return commits
 }
 
-// fingerprint returns a hash of an environment's configuration and data files at commit c. patterns selects the data
+// fingerprint returns a hash of an environment's configuration and data files at commit c. `patterns` selects the data
 // files. fingerprint reads only Git tree objects, which even a partial clone has. The patterns are hashed too, so two
 // fingerprints that were computed with different patterns never match.
 func (o *objects) fingerprint(ctx context.Context, c commit, folders trees, patterns []string, limits Limits) string {

@@ -201,7 +201,8 @@ func TestOnlyMainImportsCommands(t *testing.T) {
 	}
 }
 
-// checkDependencies applies dependencyRules to the imports of the package name. deps maps each import to its transitive dependencies.
+// checkDependencies applies dependencyRules to the imports of the named package. deps maps each import to its
+// transitive dependencies.
 func checkDependencies(name string, imports []string, deps map[string][]string) (problems []string) {
 	for _, rule := range dependencyRules() {
 		if !inFolder(name, rule.folder) {

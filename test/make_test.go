@@ -13,8 +13,8 @@ import (
 	"testing"
 )
 
-// standInGo is a script that replaces the go command while test.sh runs. For each `go test`, it records the arguments and fails
-// without compiling anything.
+// standInGo is a script that replaces the go command while test.sh runs. For each `go test`, it records the arguments
+// and fails without compiling anything.
 const standInGo = `#!/bin/sh
 case "$1 $2" in
   "test "*) echo "$@" >>"$CALLS"; exit 1 ;;
@@ -23,8 +23,8 @@ esac
 exec "$GO" "$@"
 `
 
-// goTestCalls runs test.sh with the argument run, such as "slow", and returns the arguments of each `go test` that the script
-// starts. The stand-in for go makes all of those fail.
+// goTestCalls runs test.sh with one argument, such as "slow", and returns the arguments of each `go test` that the
+// script starts. The stand-in for go makes all of those fail.
 func goTestCalls(t *testing.T, run string) (calls [][]string) {
 	t.Helper()
 	realGo, err := exec.LookPath("go")
@@ -55,8 +55,8 @@ func TestRunsContinueAfterAFailure(t *testing.T) {
 	}
 }
 
-// Every test with the build tag system or oldreleases must be run by some make target, because a plain `go test ./...`
-// skips it.
+// Every test with the build tag "system" or "oldreleases" must be run by some make target, because a plain
+// `go test ./...` skips it.
 func TestTaggedTestsAreRun(t *testing.T) {
 	calls := map[string][][]string{
 		"system":      slices.Concat(goTestCalls(t, "system"), goTestCalls(t, "slow")),
@@ -110,7 +110,8 @@ func TestSlowRunHasEveryTestThatItNames(t *testing.T) {
 	}
 }
 
-// runsTest reports whether go test with the arguments in call would run the test name, which is in folder and has the build tag tag.
+// runsTest reports whether `go test`, called with the given arguments, would run a certain test. The test is identified
+// by its build tag, its folder and its name.
 func runsTest(call []string, tag, folder, name string) bool {
 	value := func(flag, fallback string) string {
 		if i := slices.Index(call, flag); i >= 0 {
@@ -124,7 +125,7 @@ func runsTest(call []string, tag, folder, name string) bool {
 	return built && selected && !skipped
 }
 
-// Building an old release adds minutes to .ci/run, so tests that need one must have the build tag oldreleases.
+// Building an old release adds minutes to .ci/run, so tests that need one must have the build tag "oldreleases".
 func TestOnlyTaggedTestsUseOldReleases(t *testing.T) {
 	newest := regexp.MustCompile(`\bNewest = (\w+)`).FindStringSubmatch(source(t, "compat/released/released.go"))[1]
 	allowed := []string{"Binary", "Source", "Prepare", "Newest", newest}
@@ -156,7 +157,7 @@ func TestHelpBeginsWithTheTargetsForNewcomers(t *testing.T) {
 	}
 }
 
-// testFiles returns the content of the module's test files, by their paths from the top folder.
+// testFiles returns the content of each test file in the module, keyed by the file's path from the repository's root.
 func testFiles(t *testing.T) map[string]string {
 	t.Helper()
 	files := map[string]string{}

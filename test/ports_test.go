@@ -120,7 +120,8 @@ func startsHTTPTestServer(call *ast.CallExpr) bool {
 	return strings.HasPrefix(function, "httptest.New") && strings.HasSuffix(function, "Server")
 }
 
-// isServed reports whether code does anything with listener other than read its address, append it to a slice, or close it.
+// isServed reports whether the code does anything with the listener other than read its address, append it to a slice,
+// or close it.
 func isServed(code ast.Node, listener *ast.Ident) (served bool) {
 	ast.PreorderStack(code, nil, func(node ast.Node, parents []ast.Node) bool {
 		use, ok := node.(*ast.Ident)
@@ -142,8 +143,8 @@ func isServed(code ast.Node, listener *ast.Ident) (served bool) {
 	return served
 }
 
-// isClosedEarly reports whether the block that declares server also calls server.Close() directly, instead of deferring
-// the call or registering it as a cleanup.
+// isClosedEarly reports whether the block that declares the server variable also calls server.Close() directly, instead
+// of deferring the call or registering it as a cleanup.
 func isClosedEarly(code ast.Node, server *ast.Ident) bool {
 	var statements []ast.Stmt
 	for node := range ast.Preorder(code) {

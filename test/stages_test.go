@@ -27,7 +27,7 @@ type stagedRun struct {
 	stages, seeds []string
 }
 
-// runStages runs commandLine, which calls .ci/run or make test-release. The stages in failing fail, and all others pass.
+// runStages runs commandLine, which calls .ci/run or make test-release. The stages in `failing` fail, and all others pass.
 func runStages(t *testing.T, commandLine string, failing ...string) stagedRun {
 	t.Helper()
 	dir := t.TempDir()

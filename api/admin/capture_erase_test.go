@@ -95,8 +95,8 @@ func (a erasureAPI) deployLayer(environment string, layer databaseLayer, rows st
 	}}})
 }
 
-// read simulates the leader reading table: it records a capture for the deployment whose id is owner, or for the active
-// version if owner is empty.
+// read simulates the leader reading `table`: it records a capture for the deployment whose id is `owner`, or for the
+// active version if `owner` is empty.
 func (a erasureAPI) read(environment string, table *capture.Table, owner, rows string) {
 	a.t.Helper()
 	hash := bundle.Digest([]byte(rows))
@@ -137,7 +137,8 @@ func (a erasureAPI) erase(request *pb.EraseCapturesRequest) (*pb.EraseCapturesRe
 	return pb.NewErasureServiceClient(a.conn).EraseCaptures(a.t.Context(), request)
 }
 
-// erasedTables returns "ENVIRONMENT TABLE" for each table in answer, followed by " reading" if the table is being captured again.
+// erasedTables returns "ENVIRONMENT TABLE" for each table in `answer`, followed by " reading" if the table is being
+// captured again.
 func erasedTables(answer *pb.EraseCapturesResponse) (tables []string) {
 	for _, t := range answer.GetTables() {
 		text := t.GetEnvironment() + " " + t.GetName()

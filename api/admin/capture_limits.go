@@ -22,9 +22,9 @@ type limitedLayer struct {
 	inEffect bool
 }
 
-// limitedLayers returns layers of a captured table, each with its change limits. If name is a layer id, it returns only
-// that layer. If name is the table's name, it returns all of the table's layers. active is the table as the active
-// version defines it, and may be nil.
+// limitedLayers returns layers of a captured table, each with its change limits. If `name` is a layer id, it returns
+// only that layer. If `name` is the table's name, it returns all of the table's layers. `active` is the table as the
+// active version defines it, and may be nil.
 func limitedLayers(active *capture.Table, name string) (layers []limitedLayer) {
 	if active == nil {
 		return nil

@@ -11,7 +11,7 @@ import (
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
-// knownCommits returns the sorted ids of the commits that begin with prefix. It searches the commits that the state
+// knownCommits returns the sorted ids of the commits that begin with `prefix`. It searches the commits that the state
 // records for env, such as those of its deployments and those in its commit graph (the recent history of its branch).
 func knownCommits(state *fsm.State, env *fsm.Environment, prefix string) []string {
 	found := map[string]bool{}

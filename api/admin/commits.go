@@ -95,8 +95,8 @@ func commitWait(ctx context.Context, r *pb.WaitForCommitRequest) time.Duration {
 	return wait
 }
 
-// awaitEnvironment blocks until the environment changes or wait has elapsed. known is the environment as the caller last
-// saw it.
+// awaitEnvironment blocks until the environment changes or `wait` has elapsed. `known` is the environment as the caller
+// last saw it.
 func (s *commits) awaitEnvironment(ctx context.Context, known *fsm.Environment, wait time.Duration) error {
 	timer := time.NewTimer(wait)
 	defer timer.Stop()

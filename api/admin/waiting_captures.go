@@ -22,8 +22,8 @@ const (
 	slowRead = 30 * time.Second
 )
 
-// waitsForCaptures returns the waits caused by captures that d needs but does not have yet. unblocked means that d waits
-// for nothing else, in which case the leader is already reading the tables to capture them.
+// waitsForCaptures returns the waits caused by captures that d needs but does not have yet. `unblocked` means that d
+// waits for nothing else, in which case the leader is already reading the tables to capture them.
 func waitsForCaptures(state *fsm.State, d *fsm.Deployment, unblocked bool) []wait {
 	missing := sync.OnceValue(func() []*capture.Table {
 		choice, _ := capture.ForDeployment(nil, state, d) // a version that cannot be read fails at staging

@@ -35,8 +35,8 @@ func (c *cors) allowAuthorization() {
 	}
 }
 
-// exposeEdition lets a cross-origin page read the Honua-Edition header of a response. If file is true, the response is a
-// GeoPackage or GeoParquet file, and the page may also read the headers that describe that file.
+// exposeEdition lets a cross-origin page read the Honua-Edition header of a response. If `file` is true, the response
+// is a GeoPackage or GeoParquet file, and the page may also read the headers that describe that file.
 func (c *cors) exposeEdition(header http.Header, file bool) {
 	if !c.settings.Enabled || header.Get("Access-Control-Allow-Origin") == "" {
 		return

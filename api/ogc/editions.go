@@ -39,7 +39,7 @@ func (x *exchange) stateEdition(layer *registry.Layer) {
 	}
 }
 
-// servedLayer returns a layer as this node serves it now, or nil. The caller calls release.
+// servedLayer returns a layer as this node serves it now, or nil. The caller must call `release`.
 func (h *Handler) servedLayer(environment, id string) (layer *registry.Layer, release func()) {
 	catalog, release, active := h.config.Registry.Current(environment)
 	if !active {
@@ -58,8 +58,8 @@ func (x *exchange) servesOtherEdition(layer *registry.Layer) bool {
 
 // answeredByCatchingUp handles a request whose URL does not match the layer's edition on this node. The client may have
 // got the URL from a node that is ahead of this one, so the method waits briefly for this node to catch up, and then
-// marks the request for a retry. wanted is the requested edition, or empty if the URL names only a file's checksum. The
-// result is false if catching up would not help, and the caller must then refuse the request.
+// marks the request for a retry. `wanted` is the requested edition, or empty if the URL names only a file's checksum.
+// The result is false if catching up would not help, and the caller must then refuse the request.
 //
 // If the wait times out, the response is 503. A proxy may treat a node that answers 503 as unhealthy, so a client must
 // not be able to provoke a 503 with a made-up edition id. The method therefore waits only if this node is known to be

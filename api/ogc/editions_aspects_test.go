@@ -122,8 +122,8 @@ var aspectFiles = map[string]string{
 		"former":[{"name":"Liège","seen":null,"size":2,"opened":"2005-01-01","closed":"2009-01-01","lon":5,"lat":51,"east":6}]}`,
 }
 
-// readAspects publishes a layer on a file of the given kind, after applying change. It returns the layer's edition, and the
-// responses that readers get from it.
+// readAspects publishes a layer on a file of the given kind, after applying `change`. It returns the layer's edition,
+// and the responses that readers get from it.
 func readAspects(b *bench, kind string, change func(*model.Layer, *model.DataSource)) (edition, features string) {
 	source := b.commit(kind, "towns."+strings.ToLower(kind), aspectFiles[kind])
 	source.Options.FileColumn = "file"

@@ -20,7 +20,7 @@ import (
 
 const townItems = "/ogc/collections/towns/items"
 
-// commit stores content as if it had been committed to the repository at path, and returns a data source that reads it.
+// commit stores `content` as if it had been committed to the repository at `path`, and returns a data source that reads it.
 func (b *bench) commit(kind, path, content string) model.DataSource {
 	b.t.Helper()
 	file := model.DataFile{Path: path, SHA256: fmt.Sprintf("%x", sha256.Sum256([]byte(content))), Size: int64(len(content))}
@@ -38,7 +38,7 @@ func (b *bench) committedTowns(content string) *model.Model {
 	return m
 }
 
-// publish serves content as the layer towns, as if it were a GeoJSON file committed to the repository.
+// publish serves `content` as the layer "towns", as if it were a GeoJSON file committed to the repository.
 func (b *bench) publish(content string, changes ...func(*model.Model)) {
 	b.t.Helper()
 	m := b.committedTowns(content)

@@ -38,7 +38,7 @@ func (x *exchange) fileLinks(layer *registry.Layer) []link {
 	}
 }
 
-// fileURL returns the URL of the layer's file with the given checksum, or of its current file if checksum is empty.
+// fileURL returns the URL of the layer's file with the given checksum, or of its current file if `checksum` is empty.
 func fileURL(base, id, checksum, extension string) string {
 	if checksum != "" {
 		checksum += "/"
@@ -114,7 +114,7 @@ func isChecksum(text string) bool {
 	return err == nil && len(decoded) == sha256.Size
 }
 
-// describeFile sets the response headers for the file that info describes. If err is not nil, or the checksum in the URL
+// describeFile sets the response headers for the file that `info` describes. If err is not nil, or the checksum in the URL
 // is not the file's, it returns false. It has then already sent an error response or marked the request for a retry.
 func (x *exchange) describeFile(ctx context.Context, layer *registry.Layer, chosen format, info filecache.Info, err error) bool {
 	header := x.w.Header()
@@ -149,7 +149,7 @@ func (x *exchange) describeFile(ctx context.Context, layer *registry.Layer, chos
 }
 
 // gone answers 410 to a request whose URL has the checksum of a file other than the current one. The response links to
-// the current file. checksum is the current file's checksum, or empty if unknown. A link with the checksum is better,
+// the current file. `checksum` is the current file's checksum, or empty if unknown. A link with the checksum is better,
 // because at the plain URL an HTTP cache may still serve the old file.
 func (x *exchange) gone(layer *registry.Layer, chosen format, checksum string) {
 	current := fileURL(x.base, layer.Definition().ID, checksum, chosen.extension)

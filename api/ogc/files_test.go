@@ -63,8 +63,8 @@ func (b *bench) editionFiles() []string {
 	return paths
 }
 
-// countBuilds returns a Config option that increments builds each time the server builds a file. It hooks into FreeBytes,
-// which every build calls first.
+// countBuilds returns a Config option that increments `builds` each time the server builds a file. It hooks into
+// FreeBytes, which every build calls first.
 func countBuilds(builds *atomic.Int64) func(*Config) {
 	return func(c *Config) {
 		c.FreeBytes = func() int64 {
@@ -74,7 +74,7 @@ func countBuilds(builds *atomic.Int64) func(*Config) {
 	}
 }
 
-// readable returns content as searchable text. For a Parquet file, it appends the decompressed rows.
+// readable returns a file's content as searchable text. For a Parquet file, it appends the decompressed rows.
 func readable(t *testing.T, path string, content []byte) string {
 	t.Helper()
 	if !strings.HasSuffix(path, ".parquet") {

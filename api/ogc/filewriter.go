@@ -45,7 +45,8 @@ type fileJob struct {
 	compressed bool
 }
 
-// newFileJob returns the job that writes the features selected by q. definition supplies the file's title and description.
+// newFileJob returns the job that writes the features selected by q. `definition` supplies the file's title and
+// description.
 func newFileJob(
 	ctx context.Context, layer *registry.Layer, definition *model.Layer, chosen format, q geo.Query, columns map[string]bool,
 ) (fileJob, error) {
@@ -99,7 +100,7 @@ func isIndexed(ctx context.Context, layer *registry.Layer) bool {
 	return index != nil
 }
 
-// readByLocation passes the features of an edition to emit, sorted spatially so that nearby features follow each other.
+// readByLocation passes the features of an edition to `emit`, sorted spatially so that nearby features follow each other.
 func readByLocation(ctx context.Context, layer *registry.Layer, emit func([]byte) error) error {
 	index, err := geojson.IndexOf(ctx, layer)
 	if err != nil {
@@ -112,8 +113,8 @@ func readByLocation(ctx context.Context, layer *registry.Layer, emit func([]byte
 	return index.Guard(func() error { return index.ReadByLocation(ctx, layer.Definition(), emit) })
 }
 
-// writeFile writes the file that job describes to path. It fails if that takes longer than DownloadTime, or if the file
-// would exceed DownloadBytes or room. room is the disk space available for the file, in bytes.
+// writeFile writes the job's file to `path`. It fails if that takes longer than DownloadTime, or if the file would
+// exceed DownloadBytes or `room`. `room` is the disk space available for the file, in bytes.
 func (h *Handler) writeFile(ctx context.Context, job fileJob, path string, room int64) error {
 	ctx, cancel := context.WithTimeoutCause(ctx, h.config.DownloadTime, errDownloadTime)
 	defer cancel()
@@ -133,8 +134,8 @@ func (h *Handler) writeFile(ctx context.Context, job fileJob, path string, room 
 	return err
 }
 
-// writeUntilItFits writes the file that job describes to path. It starts over if a value does not fit the type that was
-// chosen for its column, or if the data source loses its database snapshot in the middle of the read.
+// writeUntilItFits writes the job's file to `path`. It starts over if a value does not fit the type that was chosen for
+// its column, or if the data source loses its database snapshot in the middle of the read.
 func (h *Handler) writeUntilItFits(ctx context.Context, job fileJob, path string, limit int64) error {
 	for restarts := 0; ; {
 		err := h.writeOnce(ctx, job, path, limit)

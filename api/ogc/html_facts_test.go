@@ -7,7 +7,7 @@ import (
 	"github.com/honua-io/honua-gitops/internal/model"
 )
 
-// between returns the part of the response body between the first occurrence of from and the next occurrence of to.
+// between returns the part of the response body between the first occurrence of `from` and the next occurrence of `to`.
 func between(r response, from, to string) string {
 	_, rest, _ := strings.Cut(string(r.body), from)
 	part, _, _ := strings.Cut(rest, to)

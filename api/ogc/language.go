@@ -126,7 +126,7 @@ func (x *exchange) translatedLanguages() []string {
 	return tags
 }
 
-// lookUpLanguage returns the tag in offered that best matches an Accept-Language header, or "" if none matches.
+// lookUpLanguage returns the offered language tag that best matches an Accept-Language header, or "" if none matches.
 func lookUpLanguage(header, original string, offered []string) string {
 	for _, wanted := range languageRanges(header) {
 		if wanted == "*" {
@@ -139,10 +139,10 @@ func lookUpLanguage(header, original string, offered []string) string {
 	return ""
 }
 
-// bestVariant returns the tag in offered that best matches the tag wanted, or "" if none has the same language. It
-// prefers tags with the same script (writing system) as wanted, so that zh-TW matches zh-Hant. Among those, it prefers an
-// exact match, then a prefix of wanted (RFC 4647, 3.4), then original, which is the language of the publisher's
-// untranslated texts.
+// bestVariant returns the offered language tag that best matches the wanted one, or "" if none has the same language.
+// It prefers tags with the same script (writing system) as the wanted tag, so that zh-TW matches zh-Hant. Among those,
+// it prefers an exact match, then a prefix of the wanted tag (RFC 4647, 3.4), then `original`, which is the language of
+// the publisher's untranslated texts.
 func bestVariant(wanted, original string, offered []string) string {
 	variants := slices.DeleteFunc(slices.Clone(offered), func(tag string) bool {
 		return !strings.EqualFold(primarySubtag(tag), primarySubtag(wanted))

@@ -132,8 +132,8 @@ func (x *exchange) firstPageQuery() string {
 	return first.query()
 }
 
-// pinnedParams returns the parameters for a link to another page, without the cursor or offset. counts means that
-// the link pages by offset.
+// pinnedParams returns the parameters for a link to another page, without the cursor or offset. `counts` is true if the
+// link pages by offset.
 func (x *exchange) pinnedParams(counts bool) params {
 	p := x.params.fromStart()
 	version := x.pin.all

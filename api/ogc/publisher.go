@@ -45,7 +45,8 @@ func publisherLinks(written []datasetinfo.Link) (links []link) {
 	return links
 }
 
-// addPublisher adds the contact and the terms of service to the info object of an OpenAPI document. tag is the document's language.
+// addPublisher adds the contact and the terms of service to the info object of an OpenAPI document. `tag` is the
+// document's language.
 func addPublisher(info object, about datasetinfo.Info, tag string) {
 	if c := about.Contact; c != nil {
 		shown := object{}
@@ -73,8 +74,8 @@ func (x *exchange) withCatalogTerms(links []datasetinfo.Link) []datasetinfo.Link
 	return slices.Concat(links, termsIn(x.documents.languages.about.Links))
 }
 
-// bestLink picks a link by language. It prefers the language tag wanted, then the tag original, and otherwise returns the
-// first link. A link without hreflang is taken to be in the original language.
+// bestLink picks a link by language. It prefers a link in the wanted language, then one in the original language, and
+// otherwise returns the first link. A link without hreflang is taken to be in the original language.
 func bestLink(links []datasetinfo.Link, wanted, original string) datasetinfo.Link {
 	languages := make([]string, len(links))
 	for i, l := range links {

@@ -28,8 +28,8 @@ func installedAt(hydrant int) time.Time {
 	return time.Date(1950+hydrant, 3, 1+hydrant%28, 0, 0, 0, 0, time.UTC)
 }
 
-// content returns the export as CSV or GeoJSON, depending on extension. The row number, from 1, is in the OBJECTID column, and
-// is also the GeoJSON feature id.
+// content returns the export as CSV or GeoJSON, depending on the file extension. The row number, from 1, is in the
+// OBJECTID column, and is also the GeoJSON feature id.
 func (e hydrantExport) content(extension string) string {
 	var rows []string
 	for row := 1; row <= hydrantCount; row++ {

@@ -58,7 +58,8 @@ func nameLeader(c Cluster, entries []*pb.AttentionEntry) []*pb.AttentionEntry {
 	return entries
 }
 
-// nameNodesWithoutGit extends entry, which reports a failed poll of Git, with the ids of the nodes that got the same error.
+// nameNodesWithoutGit takes an entry that reports a failed poll of Git, and adds to it the ids of the nodes that got
+// the same error.
 func nameNodesWithoutGit(c Cluster, entry *pb.AttentionEntry) {
 	isConcerned := func(environment string) bool { return slices.Contains(entry.GetEnvironments(), environment) }
 	for _, n := range c.Nodes {

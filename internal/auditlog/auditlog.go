@@ -24,7 +24,7 @@ type Record struct {
 	Hash, PreviousHash string
 }
 
-// hashAfter returns the hash that r must have if the record before it has the hash previous.
+// hashAfter returns the hash that r must have if `previous` is the hash of the record before it.
 func (r Record) hashAfter(previous string) string {
 	var at int64
 	if !r.At.IsZero() {

@@ -118,7 +118,7 @@ func ReadTail(export io.ReaderAt, size int64) (Tail, error) {
 	return Tail{Last: record, End: start + int64(len(text)), NeedsNewline: !bytes.HasSuffix(text, []byte("\n"))}, nil
 }
 
-// isCutOff reports whether line looks like an exported record that was truncated.
+// isCutOff reports whether a line looks like an exported record that was truncated.
 func isCutOff(line []byte) bool {
 	opening := []byte(`{"sequence":`)
 	begins := bytes.HasPrefix(line, opening) || bytes.HasPrefix(opening, line)

@@ -60,9 +60,9 @@ func (s *Subject) Erasure(versions *planning.Versions, state *fsm.State, allTabl
 	return e
 }
 
-// sources returns the identifiers under which the subject's captures may be recorded. origins identify its tables as
-// originOf does, by the configured name and connection string. relations identify the tables and views from which its
-// rows have come as relationIn does, by database, schema and name.
+// sources returns the identifiers under which the subject's captures may be recorded. `origins` identifies its tables
+// as originOf does, by the configured name and connection string. `relations` identifies the tables and views from
+// which its rows have come. It does so as relationIn does, by database, schema and name.
 func (s *Subject) sources(versions *planning.Versions, state *fsm.State) (origins, relations []string) {
 	for _, one := range s.spellings {
 		origins = append(origins, one.origin)
@@ -100,7 +100,7 @@ func ownOrigins(state *fsm.State, record *fsm.CapturedTable) []string {
 	})
 }
 
-// anyTableOf turns each "table@digest" in origins into "*@digest", which matches all tables of that database. The two
+// anyTableOf turns each "table@digest" in `origins` into "*@digest", which matches all tables of that database. The two
 // kinds of digest match different captures: a digest from originOf matches only captures taken before state format 9
 // (0.9.0), and a digest from relationIn matches only later ones.
 func anyTableOf(origins []string) (wildcards []string) {
@@ -110,8 +110,8 @@ func anyTableOf(origins []string) (wildcards []string) {
 	return wildcards
 }
 
-// uncovered returns the elements of tables that would still have a retained capture after the tables that origins
-// identifies are erased.
+// uncovered returns those of the given tables that would still have a retained capture after the tables identified by
+// `origins` are erased.
 func uncovered(state *fsm.State, tables []*fsm.CapturedTable, origins []string) []*fsm.CapturedTable {
 	covered := map[string]bool{}
 	for _, c := range state.CapturesFrom(origins) {

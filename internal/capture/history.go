@@ -14,9 +14,9 @@ import (
 // recentLoads is the number of published captures on which suggested change limits are based.
 const recentLoads = 30
 
-// History returns what each recent published capture changed in layer, as input for suggesting change limits. It omits
-// captures that were rolled back. The argument captures must be sorted newest first, and the result has the same order.
-// header describes the table's current columns.
+// History returns what each recent published capture changed in a layer, as input for suggesting change limits. It
+// omits captures that were rolled back. `captures` must be sorted newest first, and the result has the same order.
+// `header` describes the table's current columns.
 func History(captures []*fsm.Capture, layer *model.Layer, header *capturefile.Header) (records []changelimit.Record) {
 	// Keep only the columns that the layer publishes now, because a suggested limit on any other column would fail the deployment.
 	columns := append(model.PropertyNames(header.Published(layer)), cmp.Or(layer.IDColumn, header.Key))

@@ -149,8 +149,8 @@ type Subject struct {
 	spellings []spelling
 }
 
-// Find returns the subject for wanted, which is the id of a layer or the name of a captured table. It returns nil if the
-// environment knows neither.
+// Find returns the subject for `wanted`, which is the id of a layer or the name of a captured table. It returns nil if
+// the environment knows neither.
 func Find(versions *planning.Versions, state *fsm.State, env *fsm.Environment, wanted string) *Subject {
 	s := &Subject{}
 	active, _ := Active(versions, state, env) // without the version, tables are known by their records alone

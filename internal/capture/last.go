@@ -15,9 +15,9 @@ import (
 // case. It skips rollbacks and failed captures.
 //
 // A capture that an earlier release recorded does not say whether it added contact details (phone numbers or email
-// addresses) or dates in the future. So if a capture adds features or changes values, LastChanges compares its file with
-// that of its predecessor (Capture.Base) to find out. It skips this comparison if compare is nil, or if either file is
-// no longer retained.
+// addresses) or dates in the future. So if a capture adds features or changes values, LastChanges compares its file
+// with that of its predecessor (Capture.Base) to find out. It skips this comparison if `compare` is nil, or if either
+// file is no longer retained.
 func LastChanges(state *fsm.State, environment string, compare planning.Compare) map[string]planning.LastCapture {
 	byLayer := map[string]planning.LastCapture{}
 	tables, _ := Active(nil, state, state.Environment(environment)) // if the version cannot be read, there is no plan to warn in
@@ -53,8 +53,8 @@ func newestRead(state *fsm.State, environment, table string) *fsm.Capture {
 	return nil
 }
 
-// compareAgain compares capture c with base, and updates the column counts and the ContactDetails flag of last. It leaves last
-// unchanged if the comparison fails.
+// compareAgain compares capture c with `base`, and updates the column counts and the ContactDetails flag of `last`. It
+// leaves `last` unchanged if the comparison fails.
 func (t *Table) compareAgain(last *planning.LastCapture, layer *model.Layer, base, c *fsm.Capture, compare planning.Compare) {
 	unchecked := *layer
 	unchecked.Checks = nil

@@ -37,8 +37,8 @@ func (t *Table) UnknownLimitColumns(header *capturefile.Header) (messages []stri
 	return messages
 }
 
-// EncodeCounts encodes the counts of changes as JSON by layer id, for CaptureComparison.Counts. stateFormat is the format
-// of the replicated state that the cluster has enabled. Fields that need a newer format are omitted.
+// EncodeCounts encodes the counts in `changes` as JSON by layer id, for CaptureComparison.Counts. stateFormat is the
+// format of the replicated state that the cluster has enabled. Fields that need a newer format are omitted.
 func EncodeCounts(changes []catalog.LayerData, stateFormat uint32) []byte {
 	byLayer := map[string]changelimit.Counts{}
 	for _, c := range changes {

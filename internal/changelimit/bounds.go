@@ -17,7 +17,8 @@ type Bounds struct {
 	Box Box `json:"bbox"`
 }
 
-// usages returns, for each bound, the number of features by which load violates it. It returns nil if b or load is nil.
+// usages returns, for each bound, the number of features by which the load violates it. It returns nil if b or the load
+// is nil.
 func (b *Bounds) usages(load *Load) []Usage {
 	if b == nil || load == nil {
 		return nil
@@ -29,7 +30,7 @@ func (b *Bounds) usages(load *Load) []Usage {
 	}
 }
 
-// admits reports whether a load is within the bounds. load may be nil.
+// admits reports whether a load is within the bounds. The load may be nil.
 func (b *Bounds) admits(load *Load) bool {
 	for _, u := range b.usages(load) {
 		if u.Exceeded() {
@@ -39,8 +40,8 @@ func (b *Bounds) admits(load *Load) bool {
 	return true
 }
 
-// raises describes each way in which the bounds next may be looser than b, in phrases such as "bounds.max from 100 to
-// 200". Both b and next may be nil.
+// raises describes each way in which the new bounds, `next`, may be looser than b, in phrases such as
+// "bounds.max from 100 to 200". Both b and `next` may be nil.
 func (b *Bounds) raises(next *Bounds) (raised []string) {
 	switch {
 	case b == nil && next == nil:
@@ -62,8 +63,9 @@ func (b *Bounds) raises(next *Bounds) (raised []string) {
 	return raised
 }
 
-// boundsAround returns bounds that admit all of loads with wide margins. Min is half the smallest feature count, Max is twice
-// the largest, and Box is their common extent with half its size added on each side. It returns nil if no load has a geometry.
+// boundsAround returns bounds that admit all of the given loads with wide margins. Min is half the smallest feature
+// count, Max is twice the largest, and Box is their common extent with half its size added on each side. It returns nil
+// if no load has a geometry.
 func boundsAround(loads []*Load) *Bounds {
 	const minHeadroom = 4 // for a feed with one or two features, doubling alone would leave too little room
 	var boxes []Box
@@ -90,7 +92,7 @@ func boundsAround(loads []*Load) *Bounds {
 	}
 }
 
-// union returns bounds that admit every load that b or other admits. other may be nil.
+// union returns bounds that admit every load that b or `other` admits. `other` may be nil.
 func (b *Bounds) union(other *Bounds) *Bounds {
 	if other == nil {
 		return b

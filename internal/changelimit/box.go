@@ -47,7 +47,7 @@ func (b Box) padded(longitudes, latitudes float64) Box {
 	return padded
 }
 
-// rounded rounds each edge of b outwards to a multiple of 1/steps degrees.
+// rounded rounds each edge of b outwards to a multiple of 1/`steps` degrees.
 func (b Box) rounded(steps float64) Box {
 	// Adding 0 turns a negative zero, which would print as "-0", into a positive zero.
 	down := func(degrees float64) float64 { return math.Floor((degrees+slack)*steps)/steps + 0 }
@@ -67,8 +67,8 @@ func (b Box) String() string {
 	return "[" + strings.Join(texts, ", ") + "]"
 }
 
-// narrowest returns the box with the smallest width that contains all of boxes. It may cross the antimeridian. boxes must not
-// be empty, and is sorted in place.
+// narrowest returns the box with the smallest width that contains all of the given boxes. It may cross the
+// antimeridian. The slice must not be empty, and is sorted in place.
 func narrowest(boxes []Box) Box {
 	slices.SortFunc(boxes, func(a, b Box) int { return cmp.Compare(a[west], b[west]) })
 	around := Box{-180, boxes[0][south], 180, boxes[0][north]}

@@ -62,8 +62,8 @@ func (l Limit) number() float64 {
 	return number
 }
 
-// allowed returns how many features may change in a layer with the given number of features. For a percentage, the result
-// is at least allowance.
+// allowed returns how many features may change in a layer with the given number of features. For a percentage, the
+// result is at least `allowance`.
 func (l Limit) allowed(features, allowance int) int {
 	const perPercent = 10_000 // a percentage has up to four decimals, and integers are exact
 	switch {
@@ -76,8 +76,8 @@ func (l Limit) allowed(features, allowance int) int {
 	return int(l.number())
 }
 
-// above reports whether there is a layer size for which l allows more features than other. If other is a percentage, it
-// is taken to allow at least allowance features, however small the layer is.
+// above reports whether there is a layer size for which l allows more features than `other`. If `other` is a
+// percentage, it is taken to allow at least `allowance` features, however small the layer is.
 func (l Limit) above(other Limit, allowance int) bool {
 	switch {
 	case other == Any:

@@ -63,7 +63,7 @@ const (
 	OutsideBox Measure = "bbox"
 )
 
-// stated returns the limit that the layer's configuration sets explicitly for measure, or "".
+// stated returns the limit that the layer's configuration sets explicitly for the given measure, or "".
 func (l Limits) stated(measure Measure) Limit {
 	switch measure {
 	case Removed, NetLoss:
@@ -90,8 +90,8 @@ func (l Limits) Of(measure Measure) Limit {
 	return defaultOther
 }
 
-// lift reports whether the layer's configuration turns off the default limit for measure, by listing that kind of change
-// under expectedChanges.
+// lift reports whether the layer's configuration turns off the default limit for the given measure, by listing that
+// kind of change under expectedChanges.
 func (e Expectations) lift(measure Measure) bool {
 	switch measure {
 	case Removed:

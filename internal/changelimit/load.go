@@ -41,9 +41,9 @@ func (l *Load) steps() float64 {
 	return fineSteps
 }
 
-// outside returns how many geometries do not touch box. If the load was recorded before the layer had that box, the
-// number is unknown, and outside estimates it from the load's extent: 0 if the extent fits into box, and otherwise 1,
-// meaning "some".
+// outside returns how many geometries do not touch the given box. If the load was recorded before the layer had that
+// box, the number is unknown, and outside estimates it from the load's extent: 0 if the extent fits into the box, and
+// otherwise 1, meaning "some".
 func (l *Load) outside(box Box) int {
 	if at := slices.IndexFunc(l.Outside, func(o Outside) bool { return o.Box == box }); at >= 0 {
 		return l.Outside[at].Features

@@ -5,7 +5,7 @@ import "math"
 // maxSuggestedColumns is how many columns get a limit of their own. If more change, the suggestion raises changed.
 const maxSuggestedColumns = 5
 
-// allow raises each limit listed in exceeded, so that the change with the counts c stays within it.
+// allow raises each limit listed in `exceeded`, so that the change with the counts c stays within it.
 func (l *Limits) allow(exceeded []Usage, c Counts) {
 	unnamed := 0
 	for _, u := range exceeded {
@@ -46,8 +46,8 @@ func (u Usage) resizes() bool {
 // otherwise a percentage, with two exceptions:
 //
 //   - For added features, a percentage that would exceed 100 is replaced by a count.
-//   - For the other measures, a count that would exceed smallest/2 is replaced by a percentage, and a percentage of
-//     100 or more becomes Any. smallest is the layer's size before or after the load, whichever is smaller.
+//   - For the other measures, a count that would exceed `smallest/2` is replaced by a percentage, and a percentage of
+//     100 or more becomes Any. `smallest` is the layer's size before or after the load, whichever is smaller.
 func (u Usage) raised(smallest int) Limit {
 	const step = 5 // percent
 	count := u.Count + (u.Count+9)/10

@@ -31,7 +31,7 @@ func (s Set) ForFeed() (feed Set) {
 	return feed
 }
 
-// all reports whether s is not empty, and meets returns true for each of its elements.
+// all reports whether s is not empty, and `meets` returns true for each of its elements.
 func (s Set) all(meets func(Limits) bool) bool {
 	return len(s) > 0 && !slices.ContainsFunc(s, func(l Limits) bool { return !meets(l) })
 }

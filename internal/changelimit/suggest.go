@@ -19,9 +19,9 @@ type Change struct {
 	NeedsBounds bool
 }
 
-// Suggest returns limits under which the loads in changes, sorted newest first, would need no approval. It returns l if
-// they all pass already. It never raises a limit so far that one load could remove or move all features. A layer whose
-// loads do that needs Bounds instead, which Suggest proposes only if withBounds is set.
+// Suggest returns limits under which the loads in `changes`, sorted newest first, would need no approval. It returns l
+// if they all pass already. It never raises a limit so far that one load could remove or move all features. A layer
+// whose loads do that needs Bounds instead, which Suggest proposes only if withBounds is set.
 //
 // The newest load may still await review, and may then be a broken export. Suggest never widens the bounds to fit that
 // load. It also ignores that load if only unsafe limits would let it pass; see [Limits.covering].
@@ -61,9 +61,9 @@ func (c Change) multiplies() bool {
 	return c.After > factor*max(c.Before, mostAllowance)
 }
 
-// boundsFor returns the bounds to suggest. If l has no bounds, it derives them from the published loads, and returns nil
-// if none of those loads has a geometry. If l has bounds, it returns them, widened to fit the published loads if any
-// element of changes exceeds them.
+// boundsFor returns the bounds to suggest. If l has no bounds, it derives them from the published loads, and returns
+// nil if none of those loads has a geometry. If l has bounds, it returns them, widened to fit the published loads if
+// any element of `changes` exceeds them.
 func (l Limits) boundsFor(changes []Change) *Bounds {
 	var published []*Load
 	for _, c := range changes {
@@ -82,8 +82,8 @@ func (l Limits) boundsFor(changes []Change) *Bounds {
 	return l.Bounds
 }
 
-// comeAndGo reports whether changes look like the loads of a feed, whose features are replaced all the time. Such a layer needs
-// bounds, because limits on the difference between two loads do not suit it.
+// comeAndGo reports whether the given changes look like the loads of a feed, whose features are replaced all the time.
+// Such a layer needs bounds, because limits on the difference between two loads do not suit it.
 func (l Limits) comeAndGo(changes []Change) bool {
 	if l.Removed.allowsAll() { // 0.8.0 suggested this limit for feeds
 		return true
@@ -110,8 +110,8 @@ func (l Limits) comeAndGo(changes []Change) bool {
 	return unfit > 1 || (turnovers > 0 && 2*turnovers >= len(changes)) || (resizings > 1 && 3*resizings >= len(changes))
 }
 
-// within returns l with its Bounds set to bounds. If l had no bounds, it also clears Removed, Added and Moved, because
-// the bounds take their place.
+// within returns l with its Bounds set to the given bounds. If l had no bounds, it also clears Removed, Added and
+// Moved, because the bounds take their place.
 func (l Limits) within(bounds *Bounds) Limits {
 	if l.Bounds == nil {
 		l.Removed = ""
@@ -122,8 +122,8 @@ func (l Limits) within(bounds *Bounds) Limits {
 	return l
 }
 
-// fitted returns l with its limits raised so that each of changes passes. It skips a change that could pass only if one
-// load were allowed to remove or move all features; see the method covering.
+// fitted returns l with its limits raised so that each of the given changes passes. It skips a change that could pass
+// only if one load were allowed to remove or move all features; see the method covering.
 func (l Limits) fitted(changes []Change) Limits {
 	if l.Removed.allowsAll() {
 		l.Removed = ""
@@ -153,8 +153,8 @@ func (l Limits) fitted(changes []Change) Limits {
 	return l
 }
 
-// covering returns l with its limits raised so that c passes with some room to spare. It does not change the bounds. fits
-// is false if the result is unsafe and must not be suggested. That is the case if l has no bounds, and either
+// covering returns l with its limits raised so that c passes with some room to spare. It does not change the bounds.
+// `fits` is false if the result is unsafe and must not be suggested. That is the case if l has no bounds, and either
 // c.NeedsBounds is set or the raised limits would let one load remove or move all features.
 func (l Limits) covering(c Change) (raised Limits, fits bool) {
 	raised = l

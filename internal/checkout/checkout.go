@@ -107,10 +107,10 @@ func (c *Checkout) read(ctx context.Context, revision, environment string, selec
 	return &Version{Environment: environment, Reading: reading, Files: files, Data: data, cache: c.cache}, nil
 }
 
-// Match returns the files in the working tree that a new data source with the setting "path: name" would read. The files
-// that match name come first, in the order of model.DataSource.Files. The other data files that Match loaded from the
-// working tree follow. They are included because the caller has yet to choose the type of the data source, and some types
-// need sidecar files, such as the .dbf of a Shapefile. Match fails if no file matches.
+// Match returns the files in the working tree that a new data source would read if its path setting were `name`. The
+// files that match `name` come first, in the order of model.DataSource.Files. The other data files that Match loaded
+// from the working tree follow. They are included because the caller has yet to choose the type of the data source, and
+// some types need sidecar files, such as the .dbf of a Shapefile. Match fails if no file matches.
 func (c *Checkout) Match(ctx context.Context, environment, name string) ([]model.DataFile, error) {
 	source := map[string]string{"id": "new", "type": model.TypeGeoJSON, "path": name}
 	if format, _ := fileformat.ByPath(name); format.HasParts() && format.IsMain(name) {

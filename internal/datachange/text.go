@@ -17,7 +17,7 @@ const mainColumns = 3
 // String returns the change in words, such as "12 added, 3 removed, of 1,855".
 func (c Summary) String() string { return c.Text(false) }
 
-// Text returns the same description as String. If wide is set, it names every changed column with its count.
+// Text returns the same description as String. If `wide` is set, it names every changed column with its count.
 func (c Summary) Text(wide bool) string {
 	return cmp.Or(strings.Join(c.clauses(wide), "; "), "no feature changes")
 }
@@ -255,7 +255,8 @@ func (c *ColumnChanges) Clauses() (list []string) {
 	return list
 }
 
-// NameColumns formats names for a sentence: "the column a" for one name, and otherwise "the columns" followed by the list.
+// NameColumns formats column names for a sentence: "the column a" for one name, and otherwise "the columns" followed by
+// the list.
 func NameColumns(names []string) string {
 	if len(names) == 1 {
 		return "the column " + names[0]

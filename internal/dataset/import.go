@@ -166,8 +166,8 @@ func (j *job) surveyRecords(groups [][]int, to destination) (reader.Func, error)
 	return survey.Read, nil
 }
 
-// withInput opens one data file and its sidecars, and calls use with them. group has their indexes in j.Spec.Files, the
-// main file first. If reading from the disk failed, withInput returns that error instead of the error from use.
+// withInput opens one data file and its sidecars, and calls `use` with them. `group` has their indexes in j.Spec.Files,
+// the main file first. If reading from the disk failed, withInput returns that error instead of the error from `use`.
 func (j *job) withInput(group []int, to destination, use func(reader.Input) error) error {
 	var opened []*input
 	defer func() {

@@ -54,7 +54,7 @@ func (l Layer) free(wanted string) string {
 // columnNames has the names of a file's columns in lower case, because SQLite and DuckDB ignore case.
 type columnNames map[string]bool
 
-// take reserves and returns a unique column name. If wanted is already taken, it appends a number, as in bbox_2.
+// take reserves and returns a unique column name. If the wanted name is already taken, it appends a number, as in bbox_2.
 func (taken columnNames) take(wanted string) string {
 	name := wanted
 	for n := 2; taken[strings.ToLower(name)]; n++ {

@@ -94,7 +94,7 @@ func (c Check) key() string {
 	return fmt.Sprintf("%q %q %v %v %v", c.Every, c.Unique, c.Count, c.Fresh, c.Severity)
 }
 
-// MissingChecks returns the elements of checks that are not in other.
+// MissingChecks returns the elements of `checks` that are not in `other`.
 func MissingChecks(checks, other []Check) []Check {
 	keys := make(map[string]bool, len(other))
 	for _, c := range other {
@@ -103,7 +103,8 @@ func MissingChecks(checks, other []Check) []Check {
 	return slices.DeleteFunc(slices.Clone(checks), func(c Check) bool { return keys[c.key()] })
 }
 
-// AddsOrRewordsCheck reports whether next has a check that old lacks, or a check whose Message differs from that in old.
+// AddsOrRewordsCheck reports whether `next` has a check that `old` lacks, or a check whose Message differs from that in
+// `old`.
 func AddsOrRewordsCheck(old, next []Check) bool {
 	return slices.ContainsFunc(next, func(c Check) bool {
 		return !slices.ContainsFunc(old, func(was Check) bool { return was.Message == c.Message && was.key() == c.key() })

@@ -70,8 +70,8 @@ func GuardsPrivateData(code string) bool {
 // "contact-details:phone".
 func ContactEntry(column string) string { return SignContactDetails + ":" + column }
 
-// ContactColumn is the inverse of ContactEntry: it returns "phone" for "contact-details:phone". ok is false if entry has
-// another code.
+// ContactColumn is the inverse of ContactEntry: it returns "phone" for "contact-details:phone". ok is false if the
+// entry has another code.
 func ContactColumn(entry string) (column string, ok bool) {
 	code, column, _ := strings.Cut(entry, ":")
 	return strings.TrimSpace(column), strings.EqualFold(code, SignContactDetails)
@@ -101,7 +101,7 @@ func SignDialect(code string) Dialect {
 	return 0
 }
 
-// ExpectsSign reports whether expected, a layer's expectedChanges, lists code, such as "outliers". An entry
+// ExpectsSign reports whether a layer's expectedChanges list the given code, such as "outliers". An entry
 // "column-emptied" also covers "cells-emptied", which is a milder form of the same change.
 func ExpectsSign(expected []string, code string) bool {
 	return slices.Contains(expected, code) || (code == SignCellsEmptied && slices.Contains(expected, SignColumnEmptied))
@@ -140,7 +140,7 @@ func (l *Layer) ExpectedChanges() (codes []string) {
 	return slices.Compact(codes)
 }
 
-// IsExpectedChangesKey reports whether name equals ExpectedChangesKey, ignoring case.
+// IsExpectedChangesKey reports whether `name` equals ExpectedChangesKey, ignoring case.
 func IsExpectedChangesKey(name string) bool { return strings.EqualFold(name, ExpectedChangesKey) }
 
 // UnknownProperties returns the keys in the layer's configuration that this release does not know, with their values.

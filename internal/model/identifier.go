@@ -89,7 +89,7 @@ func cutQuoted(text string) (name, rest string, ok bool) {
 func isDigit(c byte) bool  { return '0' <= c && c <= '9' }
 func isLetter(c byte) bool { return 'a' <= c|0x20 && c|0x20 <= 'z' }
 
-// Spelled returns the element of words that equals text, ignoring case, or "" if there is none.
+// Spelled returns the element of `words` that equals `text`, ignoring case, or "" if there is none.
 func Spelled(text string, words []string) string {
 	for _, word := range words {
 		if strings.EqualFold(text, word) {

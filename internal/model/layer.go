@@ -100,13 +100,13 @@ func (l *Layer) ZoomRange() (first, last int) {
 	return l.MinZoom, *l.MaxZoom
 }
 
-// ReadersInclude reports whether everybody who may read other may also read l.
+// ReadersInclude reports whether everybody who may read the other layer may also read l.
 func (l *Layer) ReadersInclude(other *Layer) bool {
 	return !l.Private || (other.Private && fold(l.Service) == fold(other.Service))
 }
 
-// HasNewReaders reports whether any layer that exists in both models can be read in after by somebody who could not read it in
-// before. Either model may be nil.
+// HasNewReaders reports whether any layer that exists in both models can be read in the new model by somebody who could
+// not read it in the old one. Either model may be nil.
 func HasNewReaders(before, after *Model) bool {
 	earlier := LayersByID(OrEmpty(before))
 	for layer := range OrEmpty(after).Layers() {

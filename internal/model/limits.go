@@ -49,8 +49,8 @@ func (l *Layer) UnknownLimitColumns(published []Property, idColumn string) (mess
 	return messages
 }
 
-// UnknownLimitColumn returns the error message for a change limit on a column that the layer does not publish. name is
-// that column. If known, the published columns, has a similar name, the message suggests it.
+// UnknownLimitColumn returns the error message for a change limit on a column that the layer does not publish. `name`
+// is that column, and `known` lists the published columns. If one of them has a similar name, the message suggests it.
 func UnknownLimitColumn(name string, known []string) string {
 	return "the layer publishes no column " + excerpt.Quote(name) + levenshtein.Suggest(name, known)
 }

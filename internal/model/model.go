@@ -137,7 +137,7 @@ func (m *Model) DataFiles() []DataFile {
 	return slices.CompactFunc(named, func(a, b DataFile) bool { return a.Path == b.Path })
 }
 
-// MapLayers returns a copy of the model, after calling change on each layer of the copy.
+// MapLayers returns a copy of the model, after calling `change` on each layer of the copy.
 func (m *Model) MapLayers(change func(*Layer)) *Model {
 	changed := *m
 	changed.Services = slices.Clone(m.Services)

@@ -253,7 +253,7 @@ func (s *DataSource) dataKeys(table string) (keys []string) {
 // GrantEntry encodes r, which keeps certain rows and columns private, as the string that the replicated state stores.
 func GrantEntry(r *exposure.Restriction) string { return KeyGrant + r.String() + " " + r.Audience }
 
-// ParseGrantEntry decodes an entry that GrantEntry returned. isGrant is false if restriction is of any other kind.
+// ParseGrantEntry decodes an entry that GrantEntry returned. isGrant is false if the restriction is of any other kind.
 func ParseGrantEntry(restriction string) (r exposure.Restriction, isGrant bool, err error) {
 	key, service := splitRestriction(restriction)
 	text, isGrant := strings.CutPrefix(key, KeyGrant)

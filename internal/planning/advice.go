@@ -14,7 +14,7 @@ import (
 )
 
 // Advice suggests changeLimits and expectedChanges under which the recent captures of a layer would have needed no
-// approval. published describes those captures, newest first. Advice returns nil if it has no change to suggest.
+// approval. `published` describes those captures, newest first. Advice returns nil if it has no change to suggest.
 func Advice(state *fsm.State, environment string, layer *model.Layer, published []changelimit.Record) []catalog.Suggestion {
 	a := captureRequest(state, environment).advisor(layer, false)
 	a.records = published
@@ -81,8 +81,8 @@ func (r Request) advisor(layer *model.Layer, isFeed bool) *advisor {
 	}
 }
 
-// advise returns at most one suggestion. passes says whether the newest load would stay within the layer's limits after
-// the suggestion, if any, has been applied.
+// advise returns at most one suggestion. `passes` says whether the newest load would stay within the layer's limits
+// after the suggestion, if any, has been applied.
 func (a *advisor) advise() (suggestions []catalog.Suggestion, passes bool) {
 	if len(a.records) == 0 {
 		return nil, true

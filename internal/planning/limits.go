@@ -83,14 +83,14 @@ func (r Request) lastCapturesNote(layers []*model.Layer, hadLimits bool) string 
 	return ". The last capture of " + ListNames(wouldWait) + " would have waited: see honua capture list LAYER, and set changeLimits"
 }
 
-// ReviewsLastCaptures reports whether the plan from before to after will check each layer's last capture against new
-// change limits. Such a plan can take long, because it compares those captures with their predecessors again.
+// ReviewsLastCaptures reports whether the plan from `before` to `after` will check each layer's last capture against
+// new change limits. Such a plan can take long, because it compares those captures with their predecessors again.
 func ReviewsLastCaptures(before, after *model.Model) bool {
 	return len(newlyLimited(before, after))+len(gainingNewestRules(before, after)) > 0
 }
 
-// gainingNewestRules returns the layers whose change limits follow the rules of 0.8.0 in the model before, and
-// changelimit.NewestRules in the model after. The returned layers belong to after.
+// gainingNewestRules returns the layers whose change limits follow the rules of 0.8.0 in the old model (`before`), and
+// changelimit.NewestRules in the new one (`after`). The returned layers belong to the new model.
 func gainingNewestRules(before, after *model.Model) (layers []*model.Layer) {
 	hasOldRules := map[string]bool{}
 	for layer := range model.OrEmpty(before).Layers() {

@@ -52,8 +52,8 @@ func statesDefaultLossRule(entry *policy.Override) bool {
 	return entry != nil && entry.RemovedFeaturesRisk != nil && entry.RemovedFeaturesRisk.IsDefault()
 }
 
-// WithStatedLossRule returns normalised, the result of policy.Policy.Normalise, with removedFeaturesRisk added if entry
-// sets that rule explicitly to its default value. entry is the environment's entry in the policy file.
+// WithStatedLossRule takes the result of policy.Policy.Normalise, and returns it with removedFeaturesRisk added if the
+// environment's entry in the policy file sets that rule explicitly to its default value.
 //
 // Normalise omits a rule with the default value. But the plan must know whether the rule was set, because a layer's
 // change limits replace it only if it was not. Versions deployed by 0.9.0 or later (format.DialectOneLossRule) therefore

@@ -114,8 +114,8 @@ func (r Request) diff(changes []catalog.LayerData) catalog.Plan {
 	return plan
 }
 
-// splitSettings splits m into two models. settings has the settings and the top-level key `catalog`, which describes the
-// environment. rest has everything else.
+// splitSettings splits m into two models. `settings` has the settings and the top-level key `catalog`, which describes
+// the environment. `rest` has everything else.
 func splitSettings(m *model.Model) (rest, settings *model.Model) {
 	rest = new(*m)
 	rest.Settings.Sources = nil
@@ -198,7 +198,7 @@ func (r Request) complete(plan catalog.Plan, changes []catalog.LayerData) (catal
 	return plan, errs
 }
 
-// addData rates the risk of the changes to the layers' data, and adds them to plan, together with any suggested limits.
+// addData rates the risk of the changes to the layers' data, and adds them to the plan, together with any suggested limits.
 func (r Request) addData(plan *catalog.Plan, changes []catalog.LayerData) {
 	for i := range changes {
 		changes[i].Unlimited = r.Signs.IgnoreLimits

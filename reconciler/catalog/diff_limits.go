@@ -9,13 +9,14 @@ import (
 	"github.com/honua-io/honua-gitops/internal/model"
 )
 
-// The changes of a layer's change limits.
+// The names of the risk rules that apply when a layer's change limits are edited.
 const (
-	changeLimitRaised  = "change limit raised" // or removed
+	changeLimitRaised  = "change limit raised" // also applies if a limit is removed
 	changeLimitLowered = "change limit lowered"
 )
 
-// changeLimits adds the change of a layer's limits. The defaults that come with capturing are no change of the layer.
+// changeLimits adds an entry to l if the layer's old and new change limits differ. It adds none if a layer without limits
+// merely gets the default limits because its data source is captured.
 func (l *fieldList) changeLimits(p DataPair) {
 	before := p.Before.Limits()
 	after := p.After.Limits()
@@ -43,8 +44,8 @@ func (l *fieldList) changeLimits(p DataPair) {
 	*l = append(*l, change)
 }
 
-// replacedGuards returns a sentence for each safeguard that is turned off when a layer's change limits go from before to
-// after. An explicit limit replaces the built-in check for the same kind of change. For example, setting the limit
+// replacedGuards returns a sentence for each safeguard that is turned off when a layer's change limits go from `before`
+// to `after`. An explicit limit replaces the built-in check for the same kind of change. For example, setting the limit
 // "removed" turns off the broken-export check "count-dropped".
 func replacedGuards(before, after changelimit.Set) (effects []string) {
 	if after.StatesBounds() {
@@ -60,8 +61,9 @@ func replacedGuards(before, after changelimit.Set) (effects []string) {
 		}
 	}
 	// An explicit limit on removed features can also replace the policy's default rule on losing half of the features.
-	// Say so only if the layer already had such a limit. A new limit is reported by one of the sentences above, and
-	// plans must keep that wording, with nothing added.
+	// Report that only if the layer already had such a limit. If the limit is new, the code above has already added
+	// "bounds replace the signs ..." or "the limit removed replaces the sign ...". The plan's text for that case must
+	// not change, so it does not get this second message.
 	if after.ReplacesLossRule() && !before.ReplacesLossRule() && before.StatesRemoved() {
 		effects = append(effects, "from now on the limit removed also replaces the policy's default rule, which holds the loss of more than half of the features")
 	}
@@ -82,7 +84,8 @@ func limitsText(set changelimit.Set) string {
 	return cmp.Or(strings.Join(slices.Compact(texts), " and "), "none")
 }
 
-// limitsNewColumn reports whether the layer gives a column its own limit that had none, which only the data can confirm.
+// limitsNewColumn reports whether the new layer sets a change limit for a column that had no limit of its own before.
+// Only the layer's data can confirm that such a column exists.
 func (p DataPair) limitsNewColumn() bool {
 	if p.After.ChangeLimits == nil {
 		return false

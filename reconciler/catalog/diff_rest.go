@@ -134,7 +134,7 @@ func (d *differ) files(before, after *model.Model) {
 	}
 }
 
-// isMetadataFile reports whether path names the metadata file of environment, in JSON or in YAML.
+// isMetadataFile reports whether `path` names the metadata file of the given environment, in JSON or in YAML.
 func isMetadataFile(environment, path string) bool {
 	extension, found := strings.CutPrefix(path, strings.TrimSuffix(MetadataPath(environment), ".json"))
 	return found && slices.Contains([]string{".json", ".yaml", ".yml"}, extension)

@@ -8,7 +8,7 @@ import (
 
 const epochKey = "epoch"
 
-// isEpoch reports whether member, a key of a property definition, is "epoch", which marks a column as holding Unix
+// isEpoch reports whether `member`, a key of a property definition, is "epoch", which marks a column as holding Unix
 // timestamps. It returns false if the configuration is parsed by the rules (dialect) of 0.8.0 or earlier, which do not
 // have that key.
 func (p *parser) isEpoch(member value) bool {

@@ -17,7 +17,7 @@ type missingFile struct {
 	path    string
 }
 
-// noteMissingFile records that a data source refers to a file that does not exist. name is the file's path.
+// noteMissingFile records that a data source refers to a file that does not exist. `name` is the file's path.
 // adviseOnMissingFile uses the record to extend the error message once the source's layer has been parsed. Call
 // noteMissingFile just before adding that error, because it stores the index that the next error will get.
 func (p *parser) noteMissingFile(source, name string) {
@@ -47,7 +47,7 @@ func (p *parser) adviseOnMissingFile(l *model.Layer) {
 	problem.Message += fmt.Sprintf("%s the file was renamed, run `honua layer add --update %s %s`", separator, l.ID, file)
 }
 
-// successorOf guesses what a missing file was renamed to. name is its old path. The candidates are the files with the
+// successorOf guesses what a missing file was renamed to. `name` is its old path. The candidates are the files with the
 // same extension that no data source reads. successorOf returns the candidate whose base name shares the longest prefix
 // with the old base name, or "" if there is no clear winner.
 func (p *parser) successorOf(name string) string {

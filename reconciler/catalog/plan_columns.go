@@ -10,7 +10,7 @@ import (
 	"github.com/honua-io/honua-gitops/internal/syntax/quantity"
 )
 
-// columnRisks returns a change for each column that is added, retyped, renamed or removed. listed means that the new
+// columnRisks returns a change for each column that is added, retyped, renamed or removed. `listed` means that the new
 // layer lists its properties explicitly, so any added column was published on purpose.
 func columnRisks(c *datachange.ColumnChanges, listed bool) (changes []fieldChange) {
 	if c == nil {

@@ -113,8 +113,8 @@ func shortened(plan catalog.Plan, keep int) catalog.Plan {
 	return plan
 }
 
-// shortenedData returns a copy of data in which each list of columns, and the list of signs of a broken export, has at
-// most keep entries. It returns nil if data is nil.
+// shortenedData returns a copy of `data` in which each list of columns, and the list of signs of a broken export, has
+// at most `keep` entries. It returns nil if `data` is nil.
 func shortenedData(data *datachange.Summary, keep int) *datachange.Summary {
 	if data == nil {
 		return nil

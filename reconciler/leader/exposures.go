@@ -6,8 +6,8 @@ import (
 )
 
 // exposures returns warnings about private data that a public layer also shows (see model.Model.Exposures). It checks
-// the layers of the new version (after) against each other, and against the layers that the other environments serve. It
-// omits the warnings that already applied to the old version (before), which may be nil.
+// the layers of the new version (`after`) against each other, and against the layers that the other environments serve.
+// It omits the warnings that already applied to the old version (`before`), which may be nil.
 func (w *BranchWatcher) exposures(state *fsm.State, before, after *model.Model) []model.Problem {
 	var served, following []*model.Model
 	hasPrivate := after.FirstPrivateLayer() != nil

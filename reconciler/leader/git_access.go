@@ -50,8 +50,8 @@ type gitAccess struct {
 	faults map[string]gitFault
 }
 
-// record stores the result of an attempt to read branch. fault is nil if the attempt succeeded, or failed for a reason that is
-// not specific to this node.
+// record stores the result of an attempt to read a branch. `fault` is nil if the attempt succeeded, or failed for a
+// reason that is not specific to this node.
 func (a *gitAccess) record(branch string, fault *gitFault) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -65,7 +65,7 @@ func (a *gitAccess) record(branch string, fault *gitFault) {
 	a.faults[branch] = *fault
 }
 
-// current returns the faults of the branches that an environment in settings still follows, sorted by branch.
+// current returns the faults of the branches that an environment in the settings still follows, sorted by branch.
 func (a *gitAccess) current(settings *fsm.Settings) (faults []gitFault) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -134,8 +134,8 @@ func faultOf(branch string, fetch bool, code, text string) *gitFault {
 
 var errUnknownBranch = errors.New("no environment follows this branch")
 
-// tryRepository looks up the head of branch and, if fetch is set, also fetches that commit. fetched reports whether the
-// fetch was attempted.
+// tryRepository looks up the head of a branch and, if `fetch` is set, also fetches that commit. `fetched` reports
+// whether the fetch was attempted.
 func (c Config) tryRepository(ctx context.Context, branch string, fetch bool) (fetched bool, err error) {
 	settings := c.Store.State().Settings()
 	environment := environmentOnBranch(settings, branch)

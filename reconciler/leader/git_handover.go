@@ -24,9 +24,9 @@ const (
 	maxRecheckPause = time.Minute
 )
 
-// notePoll records whether poll shows a fault in this node's access to Git. The first poll with a fault starts the search
-// for a voter that can take over as leader, and the first poll without a fault stops that search. err is the error of
-// looking up the head of the branch.
+// notePoll records whether a poll shows a fault in this node's access to Git. The first poll with a fault starts the
+// search for a voter that can take over as leader, and the first poll without a fault stops that search. err is the
+// error of looking up the head of the branch.
 func (p *poller) notePoll(ctx context.Context, poll Poll, err error) {
 	var fault *gitFault
 	if poll.Code != "" && !asksForPause(err) {
@@ -93,7 +93,7 @@ func (t *tenure) otherVoters() []string {
 	return slices.DeleteFunc(slices.Clone(t.Group.Voters()), func(id string) bool { return id == t.NodeID })
 }
 
-// votersWithGit asks voters to try the repository once, and returns those that succeed, sorted.
+// votersWithGit asks the given voters to try the repository once, and returns those that succeed, sorted.
 func (t *tenure) votersWithGit(ctx context.Context, voters []string, request *pb.CheckRepositoryRequest) (able []string) {
 	ctx, cancel := context.WithTimeout(ctx, checkTimeout+statusInterval)
 	defer cancel()

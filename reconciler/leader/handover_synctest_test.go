@@ -145,7 +145,8 @@ func (g *gitLab) withoutGit() (nodes []string) {
 	return nodes
 }
 
-// inGitLab sets up a gitLab, and runs test once the first commit is deployed, just before the leader polls Git for the second time.
+// inGitLab sets up a gitLab, and runs `test` once the first commit is deployed, just before the leader polls Git for
+// the second time.
 func inGitLab(t *testing.T, adjust func(*Config), test func(*testing.T, *gitLab)) {
 	synctest.Test(t, func(t *testing.T) {
 		g := &gitLab{fakes: &fakes{rig: newRig(t), head: "c1", text: emptyCatalog}, halves: map[string]*Leader{}, ways: map[string]*gitWay{}}

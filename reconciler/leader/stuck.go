@@ -30,7 +30,7 @@ type watchedStep struct {
 	ticks int
 }
 
-// do runs step, and tracks it under name until it returns.
+// do runs a step, and tracks it under the given name until it returns.
 func (w *stepWatch) do(name string, step func()) {
 	watched := &watchedStep{name: name}
 	w.mu.Lock()

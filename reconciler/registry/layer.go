@@ -113,7 +113,7 @@ func (l *Layer) ReadSnapshot(ctx context.Context, q geo.Query, emit func(feature
 // readFunc runs the query q on source, and passes each feature to emit.
 type readFunc func(source Source, q geo.Query, emit func([]byte) error) error
 
-// read calls do with the layer's source, and with q restricted by the layer's filter. It removes secrets from the
+// read calls `do` with the layer's source, and with q restricted by the layer's filter. It removes secrets from the
 // errors of the source.
 func (l *Layer) read(ctx context.Context, q geo.Query, emit func([]byte) error, do readFunc) error {
 	open, err := l.openKeyed(ctx)

@@ -122,8 +122,8 @@ func (h *randomHistory) step(kind string) {
 	}
 }
 
-// settle makes the cluster read the head of the branch, and waits until the cluster is idle. If decision is "approve" or
-// "reject", settle approves or rejects every deployment that awaits approval.
+// settle makes the cluster read the head of the branch, and waits until the cluster is idle. If the decision is
+// "approve" or "reject", settle approves or rejects every deployment that awaits approval.
 func (h *randomHistory) settle(decision string) {
 	head := h.Repo.Git("rev-parse", "HEAD")
 	_, err := h.Client().Environments().SyncEnvironment(h.t.Context(), &pb.SyncEnvironmentRequest{Environment: historyEnvironment})

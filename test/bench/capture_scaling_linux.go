@@ -91,7 +91,8 @@ func (r *tableRun) deployFirst(ctx context.Context, name string, layers []string
 	return r.swap(ctx, bulkEnvironment, strings.Join(layers, ","))
 }
 
-// createSmallTables creates count tables. For each, it returns a layer definition, and an SQL statement that changes one row.
+// createSmallTables creates `count` tables. For each, it returns a layer definition, and an SQL statement that changes
+// one row.
 func (r *tableRun) createSmallTables(ctx context.Context, count int) (layers, loads []string, err error) {
 	const rows = 100
 	for i := range count {

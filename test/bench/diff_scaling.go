@@ -199,7 +199,7 @@ func manyTables(ctx context.Context, dir string, count int) ([]string, error) {
 	return names, nil
 }
 
-// manyLists writes two versions of a JSON file with count lists of records, in which every list changes.
+// manyLists writes two versions of a JSON file with `count` lists of records, in which every list changes.
 func manyLists(_ context.Context, dir string, count int) ([]string, error) {
 	return writePair(dir, ".json", func(isNew bool) string {
 		records := points(`{"name":%q,"seats":%d,"lon":%.6f,"lat":%.6f}`, 50, isNew)
@@ -211,8 +211,8 @@ func manyLists(_ context.Context, dir string, count int) ([]string, error) {
 	})
 }
 
-// manyShapefiles writes two versions of a zip archive with count Shapefiles, all of which change. They are copies of one
-// Shapefile that GDAL writes.
+// manyShapefiles writes two versions of a zip archive with `count` Shapefiles, all of which change. They are copies of
+// one Shapefile that GDAL writes.
 func manyShapefiles(ctx context.Context, dir string, count int) ([]string, error) {
 	sources, err := pointsAsGeoJSON(ctx, dir, 50)
 	if err != nil {

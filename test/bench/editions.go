@@ -88,7 +88,8 @@ func (b *bench) firstFiles(ctx context.Context, c *running, source string) error
 	return nil
 }
 
-// peakMemory samples the memory use of the nodes while work runs, and returns the highest value of any node, in megabytes.
+// peakMemory samples the memory use of the nodes while `work` runs, and returns the highest value of any node, in
+// megabytes.
 func (c *running) peakMemory(ctx context.Context, work func() error) (peak float64, err error) {
 	ctx, stop := context.WithCancel(ctx)
 	var sampler sync.WaitGroup
@@ -163,7 +164,7 @@ http {
 	return nginx, host, err
 }
 
-// downloadRate returns how many times per second one client can download target.
+// downloadRate returns how many times per second one client can download the target URL.
 func downloadRate(ctx context.Context, target string) (float64, error) {
 	count, begun := 0, time.Now()
 	for ; time.Since(begun) < repeatFor; count++ {

@@ -62,7 +62,7 @@ func goodDisks(ctx context.Context, b *bench) error {
 }
 
 // lossesOnGoodDisks measures failover in three clusters: one of this build, one of 0.8.0, and one of etcd. In each
-// round, it sends signal to the leader of each cluster.
+// round, it sends the given signal to the leader of each cluster.
 func (b *bench) lossesOnGoodDisks(ctx context.Context, name string, signal syscall.Signal, clusters [2]*running, peer *etcdCluster) error {
 	var times [2][]float64
 	var others []float64

@@ -60,7 +60,7 @@ func Run(t *testing.T, runs int, test func(t *testing.T, random *rand.Rand)) {
 	}
 }
 
-// Each runs count independent subtests with consecutive seeds, from HONUA_TEST_SEED on. A subtest is named after its
+// Each runs `count` independent subtests with consecutive seeds, from HONUA_TEST_SEED on. A subtest is named after its
 // seed, and logs the command that repeats it alone.
 func Each(t *testing.T, count uint64, test func(t *testing.T, seed uint64)) {
 	t.Helper()

@@ -121,8 +121,9 @@ func killedAt(window failpoint.Window) writeStep {
 	}
 }
 
-// onLog returns a writeStep that uses strace to inject effect, such as "error=EIO", into a system call on the leader's
-// Raft log file. It also delays the call, so that the followers have stored the new log entry before the leader fails.
+// onLog returns a writeStep that uses strace to inject an effect, such as "error=EIO", into a system call on the
+// leader's Raft log file. It also delays the call, so that the followers have stored the new log entry before the
+// leader fails.
 func onLog(call, effect string) writeStep {
 	return func(t *testing.T, leader *harness.Node) func() {
 		fault := faults.Fault{Calls: call, Path: filepath.Join(leader.Dir, "cluster", "raft.db"), Effect: effect + ":delay_enter=200ms"}

@@ -204,7 +204,7 @@ func (g *Members) join(ctx context.Context, seed string) error {
 	}
 }
 
-// contact joins each of seeds in turn. It returns an error only if every attempt fails.
+// contact joins each of the seeds in turn. It returns an error only if every attempt fails.
 func (g *Members) contact(ctx context.Context, seeds []string) error {
 	var problems []error
 	for _, seed := range seeds {

@@ -16,8 +16,8 @@ import (
 // earlier releases treat an unknown field in the stored Directory as corruption.
 const lostLogMarker = "lost-log"
 
-// MarkLogLost writes the lost-log marker into directory. incarnation is the id that the data directory had when it lost
-// its Raft log.
+// MarkLogLost writes the lost-log marker into the given directory. `incarnation` is the id that the data directory had
+// when it lost its Raft log.
 func MarkLogLost(directory, incarnation string) error {
 	if err := durable.WriteFile(filepath.Join(directory, lostLogMarker), []byte(incarnation)); err != nil {
 		return fmt.Errorf("%w: %w", failure.ErrDataDirectory, err)
@@ -25,8 +25,8 @@ func MarkLogLost(directory, incarnation string) error {
 	return nil
 }
 
-// LogLost reports whether directory has the lost-log marker, and which incarnation the marker names. An unreadable
-// marker counts as present.
+// LogLost reports whether the given directory has the lost-log marker, and which incarnation the marker names. An
+// unreadable marker counts as present.
 func LogLost(directory string) (incarnation string, lost bool) {
 	content, err := os.ReadFile(filepath.Join(directory, lostLogMarker))
 	return string(content), !errors.Is(err, fs.ErrNotExist)

@@ -39,8 +39,8 @@ func (x *Index) checkAdditionalCRS(layer *model.Layer) (findings []geo.Finding) 
 	return findings
 }
 
-// reachesBox reports whether transform gives finite coordinates for every point of a grid over box. The grid divides each side
-// of the box into steps intervals.
+// reachesBox reports whether `transform` gives finite coordinates for every point of a grid over the given box. The
+// grid divides each side of the box into `steps` intervals.
 func reachesBox(transform projection.Function, box orb.Bound, steps int) bool {
 	for i := range steps + 1 {
 		for j := range steps + 1 {

@@ -50,9 +50,9 @@ func (w *Writer) convertEpochs(object []byte) []byte {
 	return w.dated
 }
 
-// appendDate converts the timestamp in value to a date, and appends it to out. It also accepts a date that is already
-// formatted, because the data's publisher may switch from timestamps to formatted dates. Any other value is appended
-// unchanged, so that the layer's validation can report the feature.
+// appendDate converts the timestamp in `value` to a date, and appends it to `out`. It also accepts a date that is
+// already formatted, because the data's publisher may switch from timestamps to formatted dates. Any other value is
+// appended unchanged, so that the layer's validation can report the feature.
 func appendDate(out, value []byte, epoch reader.Epoch) []byte {
 	if !rawjson.IsString(value) && !rawjson.IsNumber(value) {
 		return append(out, value...)

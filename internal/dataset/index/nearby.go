@@ -13,7 +13,7 @@ import (
 // hilbertBits is the resolution of the Hilbert curve, in bits per axis.
 const hilbertBits = 16
 
-// ReadByLocation calls emit with each feature that layer shows, in CRS84. The features come in the order of a Hilbert
+// ReadByLocation calls `emit` with each feature that the layer shows, in CRS84. The features come in the order of a Hilbert
 // curve, so consecutive ones lie close together. Features without a geometry come last. Call it inside Index.Guard.
 func (x *Index) ReadByLocation(ctx context.Context, layer *model.Layer, emit func([]byte) error) error {
 	v, err := x.view(layer, geo.CRS{})
@@ -76,7 +76,7 @@ func (x *Index) byLocation(visible func(feature int) bool) []uint64 {
 	return keys
 }
 
-// gridCell maps a coordinate between least and greatest to a row or column of the Hilbert curve's grid.
+// gridCell maps a coordinate between `least` and `greatest` to a row or column of the Hilbert curve's grid.
 func gridCell(coordinate, least, greatest float64) uint32 {
 	if greatest <= least {
 		return 0

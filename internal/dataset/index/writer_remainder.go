@@ -10,7 +10,7 @@ import (
 
 // recordLeftovers finds the parts of feature f that are not served, and adds them to Options.Remainder so that a review
 // can compare them too. These are the values that the file parser skipped, and the parts of the geometry that the index
-// does not store. altered means that the geometry was repaired or dropped.
+// does not store. `altered` means that the geometry was repaired or dropped.
 func (w *Writer) recordLeftovers(f *reader.Feature, altered bool) {
 	if w.options.Remainder == nil {
 		return
@@ -32,8 +32,8 @@ func (w *Writer) leaveOut(leftover remainder.Leftover) {
 	w.options.Remainder.AddToFeature(w.meta.Count, leftover)
 }
 
-// leaveOutRepeated looks for duplicate keys in the JSON object properties. Only the last value of a key is served, so it
-// adds the earlier values to Options.Remainder.
+// leaveOutRepeated looks for duplicate keys in the JSON object that holds a feature's properties. Only the last value
+// of a key is served, so it adds the earlier values to Options.Remainder.
 func (w *Writer) leaveOutRepeated(properties []byte) {
 	if w.options.Remainder == nil {
 		return

@@ -113,7 +113,7 @@ func newContactSearch(s Side) *contactSearch {
 	return search
 }
 
-// narrow stops searching the columns for which keep returns false, and reports whether any columns are left to search.
+// narrow stops searching the columns for which `keep` returns false, and reports whether any columns are left to search.
 func (s *contactSearch) narrow(keep func(name string) bool) bool {
 	for name := range s.open {
 		if !keep(name) {

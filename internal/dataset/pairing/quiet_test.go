@@ -9,8 +9,8 @@ import (
 	"github.com/honua-io/honua-gitops/internal/model"
 )
 
-// raises compares before with after, and reports whether the check named by code, such as model.SignOutliers, finds
-// evidence of a broken export. dialect selects which release's rules apply.
+// raises compares two versions of the data, and reports whether the check named by `code`, such as model.SignOutliers,
+// finds evidence of a broken export. `dialect` selects which release's rules apply.
 func raises(t *testing.T, code string, dialect model.Dialect, before, after Side) bool {
 	t.Helper()
 	after.Table = dialectTable{after.Table, dialect}

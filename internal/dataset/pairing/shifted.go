@@ -98,9 +98,8 @@ func (r *Result) shiftedColumns(t *tally) Evidence {
 	}
 }
 
-// isShift reports whether the values counted in f probably ended up in the wrong column by mistake. target has the
-// changes of the column that received them. isShift returns false if somebody seems to have copied a few values on
-// purpose.
+// isShift reports whether the values counted in f probably ended up in the wrong column by mistake. `target` has the
+// changes of the column that received them. isShift returns false if somebody seems to have copied a few values on purpose.
 func (r *Result) isShift(f inflow, target columnCount) bool {
 	if !r.matcher.quietSigns || 2*f.moved > f.count {
 		return true

@@ -40,7 +40,7 @@ func Diff(before, after []Part) []Difference {
 	return differences
 }
 
-// subtract returns parts minus others, as multisets: each element of others cancels at most one equal part.
+// subtract returns `parts` minus `others`, as multisets: each element of `others` cancels at most one equal part.
 func subtract(parts, others []Part) (left []Part) {
 	type key struct {
 		name string

@@ -133,7 +133,7 @@ func (c *Cache) Stat(ctx context.Context, file File) (info Info, err error) {
 }
 
 // Open opens a file, and builds it first if necessary. The caller must close the Reader. While the Reader is open, Erase
-// may call abort to interrupt the download. abort must make the caller close the Reader soon, and must not block.
+// may call `abort` to interrupt the download. `abort` must make the caller close the Reader soon, and must not block.
 func (c *Cache) Open(ctx context.Context, file File, abort func()) (*Reader, error) {
 	reader := &Reader{cache: c, abort: abort, closed: make(chan struct{})}
 	var openErr error
@@ -164,7 +164,7 @@ func (c *Cache) Open(ctx context.Context, file File, abort func()) (*Reader, err
 // evict the finished file before this call has opened it.
 const maxBuilds = 3
 
-// await builds file, repeatedly if necessary, until ready returns true for its entry. It calls ready with c.mu held.
+// await builds a file, repeatedly if necessary, until `ready` returns true for its entry. It calls `ready` with c.mu held.
 func (c *Cache) await(ctx context.Context, file File, ready func(*entry) bool) error {
 	for builds := 0; ; builds++ {
 		running, err := c.join(ctx, file, ready, builds < maxBuilds)
@@ -182,7 +182,8 @@ func (c *Cache) await(ctx context.Context, file File, ready func(*entry) bool) e
 	}
 }
 
-// join returns the build to wait for, and starts one if necessary. It returns a nil build if the entry is ready or there is an error.
+// join returns the build to wait for, and starts one if necessary. It returns a nil build if `ready` returns true for
+// the file's entry, or if there is an error.
 func (c *Cache) join(ctx context.Context, file File, ready func(*entry) bool, mayBuild bool) (*build, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

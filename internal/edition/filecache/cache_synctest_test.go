@@ -91,7 +91,7 @@ func (l *lab) read(s *source) {
 	}
 }
 
-// expectOnDisk checks which files are on disk. want has the letter of each file, in any order.
+// expectOnDisk checks which files are on disk. `want` has the letter of each file, in any order.
 func (l *lab) expectOnDisk(want string) {
 	l.t.Helper()
 	paths, _ := filepath.Glob(filepath.Join(l.config.Directory, "*"))

@@ -107,10 +107,10 @@ func (c *Cache) sweep(ctx context.Context) {
 	c.evict(available)
 }
 
-// evict drops the least recently used files that have no readers until the cache is small enough, and reports whether it
-// succeeded. The cache must fit Config.Budget. It must also be no larger than the free disk space that remains, because
-// deployments and the Raft log need room too. available is the free disk space before the eviction. The caller holds
-// c.mu.
+// evict drops the least recently used files that have no readers until the cache is small enough, and reports whether
+// it succeeded. The cache must fit Config.Budget. It must also be no larger than the free disk space that remains,
+// because deployments and the Raft log need room too. `available` is the free disk space before the eviction. The
+// caller holds c.mu.
 func (c *Cache) evict(available int64) bool {
 	limit := min(c.config.Budget, c.used/2+available/2)
 	if c.used <= limit {

@@ -43,10 +43,11 @@ type BufferStatus struct {
 	Err error
 }
 
-// NewBuffer returns a Buffer that writes to out.
+// NewBuffer returns a Buffer that writes to `out`.
 func NewBuffer(out io.Writer) *Buffer { return &Buffer{out: out} }
 
-// OnDrop sets a function to call with the number of lost lines once the output works again. report may write to the buffer.
+// OnDrop sets a function to call with the number of lost lines once the output works again. That function may write to
+// the buffer.
 func (b *Buffer) OnDrop(report func(lines uint64)) {
 	b.mu.Lock()
 	defer b.mu.Unlock()

@@ -72,7 +72,7 @@ func (c *cluster) listed() []catalog.Suggestion {
 	return planning.Advice(state, c.env, layer, capture.History(slices.Collect(state.Captures(c.env, table.Name)), layer, &header))
 }
 
-// next returns a copy of the current rows with the given numbers of rows removed, added, and changed by edit.
+// next returns a copy of the current rows with the given numbers of rows removed, added, and changed by `edit`.
 func (p *paster) next(removed, added, changed int, edit func(*row)) []row {
 	rows := slices.Clone(p.rows)
 	p.random.Shuffle(len(rows), func(i, j int) { rows[i], rows[j] = rows[j], rows[i] })

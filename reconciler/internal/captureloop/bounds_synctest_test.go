@@ -13,8 +13,8 @@ import (
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
-// boundedBy returns changeLimits as JSON, with bounds whose bbox contains all test rows. counts is a JSON fragment such
-// as `"min": 1, "max": 500`.
+// boundedBy returns changeLimits as JSON, with bounds whose bbox contains all test rows. `counts` is a JSON fragment
+// such as `"min": 1, "max": 500`.
 func boundedBy(counts string) string { return `{"bounds": {` + counts + `, "bbox": [9, 49, 11, 51]}}` }
 
 // I29.

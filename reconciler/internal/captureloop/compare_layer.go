@@ -165,9 +165,9 @@ func sharesColumns(layer *model.Layer, earlier *fsm.Capture, rows rowSet) bool {
 	return header.Has(was)
 }
 
-// takeChecks copies the results of the data checks and of changeLimits.bounds from checked, the result for the full
-// layer, into change. The comparison that produced change used a reduced copy of the layer, which has no checks and only
-// the rows and columns that both captures show (see alignLayers).
+// takeChecks copies the results of the data checks and of changeLimits.bounds from `checked`, the result for the full
+// layer, into `change`. The comparison that produced `change` used a reduced copy of the layer, which has no checks and
+// only the rows and columns that both captures show (see alignLayers).
 func takeChecks(change *catalog.LayerData, checked catalog.LayerData) {
 	change.Problems = checked.Problems
 	change.FailedChecks = checked.FailedChecks

@@ -14,8 +14,8 @@ import (
 
 // takeContactSigns recomputes which columns newly expose contact details, such as phone numbers, and replaces the
 // "contact-details" signs in l.change with the result. It is needed if the new rows were not compared with exactly what
-// readers get now, for example because there is no earlier capture. The argument alone is the result of checking the new
-// rows without a comparison, so it flags every column with contact details. takeContactSigns drops the columns in which
+// readers get now, for example because there is no earlier capture. `alone` is the result of checking the new rows
+// without a comparison, so it flags every column with contact details. takeContactSigns drops the columns in which
 // readers already get contact details, and keeps the rest.
 func (l *layerComparison) takeContactSigns(ctx context.Context, alone catalog.LayerData) {
 	gained := contactSigns(alone)

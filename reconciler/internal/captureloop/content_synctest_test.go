@@ -105,9 +105,9 @@ func (c *cluster) removeFirstCapture() {
 	c.must(c.ask("ann", &pb.RemoveData{Sha256: removed, Reason: "personal data"}).Err())
 }
 
-// upgradeFrom runs test twice: on a cluster whose replicated state has the format of 0.7.0, and on one with that of
-// 0.8.0. test receives an upgrade function, which enables the newest format and changes the compression level of later
-// captures.
+// upgradeFrom runs `test` twice: on a cluster whose replicated state has the format of 0.7.0, and on one with that of
+// 0.8.0. The test receives an upgrade function, which enables the newest format and changes the compression level of
+// later captures.
 func upgradeFrom(t *testing.T, test func(c *cluster, upgrade func())) {
 	t.Helper()
 	for _, earlier := range []uint32{format.Captures, format.Erasures} {

@@ -137,7 +137,7 @@ func (d *database) file(hash string) (rows []row) {
 	return rows
 }
 
-// gave reports whether condition is true for any of the table reads that produced the capture file with the given hash.
+// gave reports whether `condition` is true for any of the table reads that produced the capture file with the given hash.
 func (d *database) gave(hash string, condition func(tableRead) bool) (found bool) {
 	d.locked(func() { found = slices.ContainsFunc(d.readsByFile[d.uncompressed[hash]], condition) })
 	return found

@@ -12,8 +12,8 @@ import (
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
-// deployAll deploys versions in order, each with a new serial number. Unless a version has capture settings, its tables are
-// captured only on request, and not on a schedule.
+// deployAll deploys the given versions in order, each with a new serial number. Unless a version has capture settings,
+// its tables are captured only on request, and not on a schedule.
 func (c *cluster) deployAll(versions ...version) {
 	c.t.Helper()
 	for _, v := range versions {
@@ -31,7 +31,7 @@ func (c *cluster) numbered(v version) version {
 	return v
 }
 
-// wantHeld commits v, and checks that the deployment's capture of table awaits approval for the given reason.
+// wantHeld commits v, and checks that the deployment's capture of the given table awaits approval for the given reason.
 func (c *cluster) wantHeld(v version, table, reason string) (deployment string) {
 	c.t.Helper()
 	id := c.commit(c.numbered(v), false)

@@ -68,8 +68,8 @@ func unrefreshedViews(state *fsm.State, on *target, rows rowSet) []string {
 	return slices.DeleteFunc(slices.Clone(rows.source.Materialized), isRefreshed)
 }
 
-// recordKnown proposes a RecordRead command, which says that the table was read and still has the rows of the existing
-// capture passed as known. It proposes nothing if the command would not change the state.
+// recordKnown proposes a RecordRead command, which says that the table was read and still has the rows of an existing
+// capture, `known`. It proposes nothing if the command would not change the state.
 func (t *tenure) recordKnown(ctx context.Context, state *fsm.State, on *target, read *pb.CreateCapture, rows rowSet, known *fsm.Capture) error {
 	record := on.record(state)
 	identified := state.FormatEnabled(format.TableIdentities)
@@ -114,9 +114,9 @@ func addAmendment(m *pb.RecordRead, on *target, read *pb.CreateCapture, rows row
 	}
 }
 
-// endsTrouble reports whether a read that found no new rows, only those of the capture known, is still worth a Raft log
-// entry. It is if recording the read would make a waiting capture obsolete, lift a rejection, clear a reported failure,
-// or show that the served rows are up to date again.
+// endsTrouble reports whether a read that found no new rows, only those of an existing capture (`known`), is still
+// worth a Raft log entry. It is if recording the read would make a waiting capture obsolete, lift a rejection, clear a
+// reported failure, or show that the served rows are up to date again.
 func endsTrouble(state *fsm.State, record *fsm.CapturedTable, known *fsm.Capture) bool {
 	isPublished := known.ID == record.Published()
 	accepted := !state.FormatEnabled(format.TableIdentities) || (known.Content != "" && known.Content == record.AcceptedContent)

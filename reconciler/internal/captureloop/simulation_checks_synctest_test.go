@@ -60,8 +60,8 @@ func checks() []check {
 	}
 }
 
-// eachChange adapts rule to check.atEntry. After each Raft log entry, it calls rule for every layer that got
-// a new version or capture.
+// eachChange turns a rule into a function for the field check.atEntry. After each Raft log entry, that function calls
+// the rule for every layer that got a new version or capture.
 func eachChange(rule func(*oracle, change) error) func(*oracle, *entry) error {
 	return func(m *oracle, e *entry) error {
 		for _, c := range e.changes {
@@ -73,8 +73,9 @@ func eachChange(rule func(*oracle, change) error) func(*oracle, *entry) error {
 	}
 }
 
-// eachNewRow adapts rule to check.atEntry. It calls rule for each table row that becomes visible to clients through a new capture
-// or a deployed Git commit. It skips rollbacks and restores, which are allowed to bring back any row.
+// eachNewRow turns a rule into a function for the field check.atEntry. That function calls the rule for each table row
+// that becomes visible to clients through a new capture or a deployed Git commit. It skips rollbacks and restores,
+// which are allowed to bring back any row.
 func eachNewRow(rule func(*oracle, change, rowKey) error) func(*oracle, *entry) error {
 	return eachChange(func(m *oracle, c change) error {
 		if c.cause != byRead && c.cause != byCommit {
@@ -89,10 +90,10 @@ func eachNewRow(rule func(*oracle, change, rowKey) error) func(*oracle, *entry) 
 	})
 }
 
-// eachUnapprovedChange adapts rule to check.atEntry. It calls rule whenever a new capture with different rows replaces a
-// layer's capture without approval. Both the old and the new rows are passed through the filter that the layer had
-// before the change. If a commit changes the filter, the rows that it hides or reveals therefore do not count as
-// changes. They were approved with the commit.
+// eachUnapprovedChange turns a rule into a function for the field check.atEntry. That function calls the rule whenever
+// a new capture with different rows replaces a layer's capture without approval. Both the old and the new rows are
+// passed through the filter that the layer had before the change. If a commit changes the filter, the rows that it
+// hides or reveals therefore do not count as changes. They were approved with the commit.
 func eachUnapprovedChange(rule func(c change, old, next []row) error) func(*oracle, *entry) error {
 	return eachChange(func(m *oracle, c change) error {
 		history := m.capture(c.next.captureID())

@@ -157,7 +157,7 @@ func (m *oracle) followTables(e *entry) {
 	}
 }
 
-// eachUnreviewedCapture returns a function for the field check.atEntry. That function calls rule for each new capture
+// eachUnreviewedCapture returns a function for the field check.atEntry. That function calls `rule` for each new capture
 // that is published without approval, unless a capture rollback created it.
 func eachUnreviewedCapture(rule func(*oracle, change) error) func(*oracle, *entry) error {
 	return eachChange(func(m *oracle, c change) error {

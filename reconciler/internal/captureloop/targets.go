@@ -12,34 +12,39 @@ import (
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
-// target is a table of one version, for which captures are taken.
+// target is a table to capture, as one version of an environment's configuration defines it.
 type target struct {
 	*capture.Table
 
 	environment string
-	// owner is the deployment that will activate the version. It is empty for the active version.
+	// owner is the id of the deployment that will activate the version. It is empty for the active version.
 	owner string
-	// active are the captured tables of the active version, with which a capture is compared.
+	// active lists the captured tables of the active version. A new capture is compared with what they serve.
 	active []*capture.Table
-	// definition identifies what a comparison depends on, beside the table's published capture and the policy.
+	// definition identifies the inputs of a capture's comparison, other than the table's published capture and the
+	// policy. If it changes, a waiting capture must be compared again.
 	definition string
-	// unchecked means that the published capture serves the version if it passes its new checks.
+	// unchecked is true if the version can use the published capture, but that capture has yet to pass the version's
+	// new data checks.
 	unchecked bool
 }
 
-// tableTargets are the versions that need one table. At least one is set.
+// tableTargets holds the targets for one table: one for the active version, and one for the next version. At least one
+// of the two is set.
 type tableTargets struct {
 	active *target
-	// upcoming is a version that is about to be activated, and that the published capture does not serve.
+	// upcoming is the target for a version that is about to be activated. It is set only if that version does not yet
+	// have a capture that it can use.
 	upcoming *target
-	// staged is how the environment's operation reads the table, or nil.
+	// staged is the table as defined by the version that the environment's running operation will activate, or nil.
 	staged *capture.Table
 }
 
-// read returns the version for which the table is read. Scheduled reads rest while a deployment needs the table.
+// read returns the target for which the table is read. The upcoming version takes precedence, so the active version's
+// scheduled reads pause while a deployment needs a capture of the table.
 func (t tableTargets) read() *target { return cmp.Or(t.upcoming, t.active) }
 
-// environmentTargets caches the targets of an environment until it changes.
+// environmentTargets caches the targets of an environment until the environment or its upcoming deployment changes.
 type environmentTargets struct {
 	changed  uint64
 	upcoming string
@@ -60,8 +65,8 @@ func (t *tenure) targetsOf(ctx context.Context, state *fsm.State, env *fsm.Envir
 	return known.tables
 }
 
-// findTargets returns the tables for which env needs captures. If only is not empty, it returns just the table with that
-// name. upcoming is the id of the deployment that could start if it had its captures, or "".
+// findTargets returns the tables for which env needs captures. If `only` is not empty, it returns just the table with
+// that name. `upcoming` is the id of the deployment that could start if it had its captures, or "".
 func findTargets(versions *planning.Versions, state *fsm.State, env *fsm.Environment, upcoming, only string) ([]tableTargets, error) {
 	if env.Retired {
 		return nil, nil
@@ -99,7 +104,8 @@ func findTargets(versions *planning.Versions, state *fsm.State, env *fsm.Environ
 	return found, err
 }
 
-// nextVersion returns the deployment whose version is activated next, if one is approved and may start, and its captures.
+// nextVersion returns the id of the deployment whose version will be activated next, and the captures chosen for that
+// version. The id is empty unless such a deployment is approved and may start.
 func nextVersion(versions *planning.Versions, state *fsm.State, env *fsm.Environment, upcoming string) (string, capture.Choice, error) {
 	op := env.Operation
 	d := state.Deployment(upcoming)
@@ -126,7 +132,7 @@ func newOwnedTarget(state *fsm.State, environment string, table *capture.Table, 
 		}
 		record := state.CapturedTable(environment, before.Name)
 		parts = append(parts, before.Definition(), record.Published())
-		if record.Rejected != "" { // it concerns a capture that was judged before it
+		if record.Rejected != "" { // a rejection also affects a capture that was compared before the rejection
 			parts = append(parts, record.Rejected)
 		}
 	}
@@ -153,7 +159,7 @@ func (t *target) lastPublished(state *fsm.State) *fsm.Capture {
 	return state.TableHistory(t.environment, t.Name, t.Identity()).LastPublished()
 }
 
-// record returns the table's record in a state. It is never nil.
+// record returns the table's record in the given state, or an empty record if there is none. It never returns nil.
 func (t *target) record(state *fsm.State) *fsm.CapturedTable {
 	return cmp.Or(state.CapturedTable(t.environment, t.Name), &fsm.CapturedTable{})
 }
@@ -165,13 +171,14 @@ func (t *target) fence(state *fsm.State) *pb.CaptureFence {
 	}
 }
 
-// refreshed returns the target as a newer state has it, or nil if its version no longer reads the table in the same way.
+// refreshed looks up a target again in a newer state. It returns nil if the target's version no longer reads the table
+// in the same way.
 func (t *tenure) refreshed(state *fsm.State, old *target) *target {
 	env := state.Environment(old.environment)
 	if env == nil {
 		return nil
 	}
-	tables, _ := findTargets(t.config.Versions, state, env, old.owner, old.Name) // step logs the error
+	tables, _ := findTargets(t.config.Versions, state, env, old.owner, old.Name) // the method step logs this error, through targetsOf
 	for _, targets := range tables {
 		for _, now := range []*target{targets.active, targets.upcoming} {
 			if now != nil && now.sameRead(old) {
@@ -182,7 +189,7 @@ func (t *tenure) refreshed(state *fsm.State, old *target) *target {
 	return nil
 }
 
-// sameRead reports whether a read for one target is valid for the other.
+// sameRead reports whether rows that were read from the table for one target are also valid for the other.
 func (t *target) sameRead(other *target) bool {
 	return t == other || (t.Name == other.Name && t.owner == other.owner && t.Definition() == other.Definition())
 }

@@ -18,9 +18,9 @@ import (
 const namedReferences = 3
 
 // foreignKeyWarnings returns a warning for each newly captured layer whose table has a foreign key to the table of
-// another captured layer. The result is keyed by layer id. live has, by id, the layers whose database can be queried,
-// and only their foreign keys are looked up. Errors are ignored here, because captureWarnings reports a layer that
-// cannot be read.
+// another captured layer. The result is keyed by layer id. `live` holds the layers whose database can be queried, also
+// keyed by id. Only their foreign keys are looked up. Errors are ignored here, because captureWarnings reports a layer
+// that cannot be read.
 func foreignKeyWarnings(
 	ctx context.Context, budget *scanBudget, after *model.Model, pairs []catalog.DataPair, live map[string]*registry.Layer,
 ) map[string][]string {
@@ -49,8 +49,8 @@ func foreignKeyWarnings(
 	return warnings
 }
 
-// referencedLayers follows the foreign keys of the layer from, and returns the ids of the captured layers whose tables
-// they reference.
+// referencedLayers follows the foreign keys of one layer (`from`), and returns the ids of the captured layers whose
+// tables they reference.
 func referencedLayers(from catalog.DataPair, captured []catalog.DataPair, keys map[string]capturefile.ForeignKeys) (ids []string) {
 	own := keys[from.After.ID]
 	for _, other := range captured {

@@ -14,9 +14,9 @@ import (
 )
 
 // addContactSigns flags each column in which readers would get contact details, such as phone numbers, for the first
-// time. It reports the column like a sign of a broken export, with the code "contact-details". found has the comparison
-// result for each element of pairs, and is updated in place. addContactSigns also appends a result for each private
-// layer whose data is unchanged, but that more people may read.
+// time. It reports the column like a sign of a broken export, with the code "contact-details". `found` has the
+// comparison result for each element of `pairs`, and is updated in place. addContactSigns also appends a result for
+// each private layer whose data is unchanged, but that more people may read.
 func (c *Comparer) addContactSigns(
 	ctx context.Context, from *files, before, after *model.Model, pairs []catalog.DataPair, found []catalog.LayerData,
 ) []catalog.LayerData {

@@ -13,7 +13,7 @@ import (
 
 // addLoads sets data.Counts.From and data.Counts.To to the feature count and extent of the old and the new data. These
 // are needed to check the layer's changeLimits.bounds, and to suggest values for that setting. addLoads does not match
-// old features with new ones, so it works for a layer of any size. Both old and next may be nil.
+// old features with new ones, so it works for a layer of any size. Both `old` and `next` may be nil.
 func addLoads(data *catalog.LayerData, old, next *view) error {
 	if next == nil {
 		return nil
@@ -38,7 +38,7 @@ func addLoads(data *catalog.LayerData, old, next *view) error {
 	})
 }
 
-// load returns the size and extent of the view's features, and counts the features outside each of boxes.
+// load returns the size and extent of the view's features, and counts the features outside each of the given boxes.
 func (v *view) load(boxes []changelimit.Box) *changelimit.Load {
 	var extent changelimit.Extent
 	for _, row := range v.side.Rows {

@@ -123,8 +123,8 @@ func printDefinition(ctx context.Context, conn *pgxpool.Conn, t *table, skipLock
 	return digest, err
 }
 
-// digestOf returns the SHA-256 of parts encoded as JSON. Clusters compare it with stored digests, so the encoding must
-// stay the same as in 0.8.0. TestDigestOfADefinitionIsPinned checks that.
+// digestOf returns the SHA-256 of the given parts, encoded as JSON. Clusters compare it with stored digests, so the
+// encoding must stay the same as in 0.8.0. TestDigestOfADefinitionIsPinned checks that.
 func digestOf(parts []string) string {
 	sum := sha256.New()
 	_ = json.NewEncoder(sum).Encode(parts) // strings always have JSON

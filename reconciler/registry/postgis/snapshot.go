@@ -44,7 +44,7 @@ const (
 var errGaveWay = fmt.Errorf("%w: a download was ended, because another session of the database waits for its table",
 	registry.ErrLocked)
 
-// ReadSnapshot calls emit for each feature that q selects. All features come from one database snapshot (I31).
+// ReadSnapshot calls `emit` for each feature that q selects. All features come from one database snapshot (I31).
 func (s *source) ReadSnapshot(ctx context.Context, layer *model.Layer, q geo.Query, emit func([]byte) error) error {
 	var readErr error
 	unavailable := s.borrow(ctx, downloadQueue, func(conn *pgxpool.Conn) error {
@@ -187,9 +187,9 @@ func (r *snapshotRead) selectAll(ctx context.Context, p *plan, c *conditions) (*
 	return st, nil
 }
 
-// addBetween adds to st the SQL condition that a row sorts between two sort keys: after is the start of the range, and
-// before is its end. A nil key leaves that end open. Rows with no value in the first sort column need a different condition
-// from the other rows (see sorting.parts), and the conditions are joined with OR.
+// addBetween adds to st the SQL condition that a row sorts between two sort keys: `after` is the start of the range,
+// and `before` is its end. A nil key leaves that end open. Rows with no value in the first sort column need a different
+// condition from the other rows (see sorting.parts), and the conditions are joined with OR.
 func (s *sorting) addBetween(st *statement, after, before geo.SortKey) {
 	st.add("(false")
 	for _, part := range between(s.parts(), after, before) {

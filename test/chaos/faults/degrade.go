@@ -99,8 +99,8 @@ func (d *Doer) deployAndSettle(ctx context.Context, slow []*harness.Node) error 
 	return d.awaitLastingTerm(ctx, slow)
 }
 
-// awaitLastingTerm waits until the Raft term has lasted at least as long as settledFor, with a leader that is not in
-// unfit.
+// awaitLastingTerm waits until the Raft term has lasted at least as long as settledFor, with a leader that is not one
+// of the unfit nodes.
 func (d *Doer) awaitLastingTerm(ctx context.Context, unfit []*harness.Node) error {
 	var observed uint64
 	var since time.Time

@@ -129,7 +129,7 @@ func (d *Doer) refuseGit(nodes ...*harness.Node) {
 	}
 }
 
-// deployAndRollBack deploys a commit and rolls it back, and waits for each step to take effect on nodes.
+// deployAndRollBack deploys a commit and rolls it back, and waits for each step to take effect on the given nodes.
 func (d *Doer) deployAndRollBack(ctx context.Context, nodes []*harness.Node) error {
 	before, err := awaitStatus(ctx, nodes[0], "/environments/"+d.PatientEnvironment+"/ogc/collections", http.StatusOK)
 	if err != nil {

@@ -30,8 +30,8 @@ func TestReleasedNamesStay(t *testing.T) {
 	checkNamesStay(t, released.Newest)
 }
 
-// checkNamesStay generates a program that uses every exported name of the release at commit, and compiles it against the current
-// packages. It ignores compile errors about the names in excused.
+// checkNamesStay generates a program that uses every exported name of the release at the given commit, and compiles it
+// against the current packages. It ignores compile errors about the names in `excused`.
 func checkNamesStay(t *testing.T, commit string, excused ...string) {
 	t.Helper()
 	top, err := filepath.Abs("../../..")

@@ -57,7 +57,7 @@ var (
 	}}
 )
 
-// loadOf returns the number of the load whose rows equal the downloaded rows in copied, or an error if no load matches exactly.
+// loadOf returns the number of the load whose rows equal the downloaded rows, or an error if no load matches exactly.
 func (s selection) loadOf(copied []row) (load int, err error) {
 	if len(copied) == 0 {
 		return 0, fmt.Errorf("I31: the copy is empty")
@@ -148,7 +148,7 @@ func (p *publisher) capture() {
 	})
 }
 
-// servedByVoters returns an error unless every running voter serves the given load of layer.
+// servedByVoters returns an error unless every running voter serves the given load of a layer.
 func (p *publisher) servedByVoters(layer string, load int) error {
 	for _, n := range p.Nodes {
 		if !n.Running() {

@@ -89,7 +89,7 @@ func (r *reader) copyOnce(ctx context.Context, w way) (load int, err error) {
 	return load, err
 }
 
-// ask sends a request to one host after the other, until one is available. target is a path, or a URL whose host is
+// ask sends a request to one host after the other, until one is available. `target` is a path, or a URL whose host is
 // ignored.
 func (r *reader) ask(ctx context.Context, method, target string, headers ...string) (answer harness.Response, err error) {
 	at, err := url.Parse(target)

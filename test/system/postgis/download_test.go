@@ -32,7 +32,8 @@ type snapshotReader interface {
 	ReadSnapshot(ctx context.Context, layer *model.Layer, q geo.Query, emit func([]byte) error) error
 }
 
-// loadTowns returns SQL that inserts count rows, and sets the name column of each to the string load. Every seventh row has no rank.
+// loadTowns returns SQL that inserts `count` rows, and sets the column "name" of each to the value of `load`. Every
+// seventh row has no rank.
 func loadTowns(table, load string, from, count int) string {
 	return fmt.Sprintf(`INSERT INTO %s SELECT i, '%s', NULLIF(i %% 7, 0), ST_Point(i %% 180, i %% 80, 4326) FROM generate_series(%d, %d) i;`,
 		table, load, from, from+count-1)
@@ -42,8 +43,8 @@ func townsSchema(table string, count int) string {
 	return "CREATE TABLE " + table + " (id int PRIMARY KEY, name text, rank int, geom geometry(Point, 4326));" + loadTowns(table, "first", 1, count)
 }
 
-// download reads the features of table that q selects, as Honua does for a client's download. It calls meanwhile, if
-// not nil, after the first feature has arrived.
+// download reads from a table the features that q selects, as Honua does for a client's download. It calls `meanwhile`,
+// if not nil, after the first feature has arrived.
 func download(ctx context.Context, source registry.Source, table string, q geo.Query, meanwhile func()) (features []string, err error) {
 	if q.Limit == 0 {
 		q.Limit = geo.NoLimit
@@ -101,7 +102,7 @@ func TestDownloadHasTheFeaturesOfThePages(t *testing.T) {
 	}
 }
 
-// csvOfCities downloads the layer cities as CSV, and returns the names of its features.
+// csvOfCities downloads the layer "cities" as CSV, and returns the names of its features.
 func (s *serving) csvOfCities(ctx context.Context) (status int, names []string, err error) {
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, s.server.URL+"/ogc/collections/cities/items?f=csv", nil)
 	if err != nil {

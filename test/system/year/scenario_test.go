@@ -65,7 +65,7 @@ func newScenario(t *testing.T) *scenario {
 	return m
 }
 
-// prints runs a CLI command that must succeed, and print want on stdout.
+// prints runs a CLI command that must succeed, and must print the text `want` on stdout.
 func (m *scenario) prints(want string, args ...string) {
 	m.T.Helper()
 	if out := m.CLI(args...).Expect(m.T, 0).Out; !strings.Contains(out, want) {

@@ -74,7 +74,7 @@ func addCounts(sum *datachange.Summary, change datachange.Summary) {
 	}
 }
 
-// appendNew appends to list those of elements that it does not contain yet.
+// appendNew appends to a list the elements that it does not contain yet.
 func appendNew[T comparable](list, elements []T) []T {
 	if len(elements) == 0 {
 		return list
@@ -112,7 +112,8 @@ func largestChanges(files []*File) (features []Feature, unlisted int) {
 	return features, unlisted
 }
 
-// mergeWarnings returns the distinct warnings of files. Each is prefixed with the names of the files that it applies to.
+// mergeWarnings returns the distinct warnings of the given files. Each is prefixed with the names of the files that it
+// applies to.
 func mergeWarnings(files []*File) (warnings []string) {
 	const maxWarnings, maxNames = 10, 3
 	names := map[string][]string{}

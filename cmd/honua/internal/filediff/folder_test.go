@@ -8,7 +8,8 @@ import (
 	"github.com/honua-io/honua-gitops/internal/model"
 )
 
-// stationFiles returns one file for each place. form is a format string that takes the place's name, longitude and latitude.
+// stationFiles returns one file for each place. `form` is a format string that takes the place's name, longitude and
+// latitude.
 func stationFiles(all []place, form string) map[string]string {
 	files := map[string]string{}
 	for _, p := range all {

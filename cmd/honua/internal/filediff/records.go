@@ -91,8 +91,8 @@ func (s *staged) outline(o Options, own, others []string) (tables []reader.Table
 	return tables
 }
 
-// withoutAncestors returns a copy of paths, omitting each path that is an ancestor of one in others. For example, it
-// omits "a" if others contains "a.b".
+// withoutAncestors returns a copy of `paths`, omitting each path that is an ancestor of one in `others`. For example,
+// it omits "a" if `others` contains "a.b".
 func withoutAncestors(paths, others []string) []string {
 	ancestors := map[string]bool{jsonfile.WholeFile: true}
 	for _, path := range others {
@@ -104,8 +104,8 @@ func withoutAncestors(paths, others []string) []string {
 }
 
 // folderOptions detects where the records and their geometry are in the small JSON files that have the same folder and
-// extension as name. It examines those files together, as if they formed one layer, and returns the options for reading
-// them.
+// extension as the named file. It examines those files together, as if they formed one layer, and returns the options
+// for reading them.
 func (r *run) folderOptions(ctx context.Context, name string) reader.Options {
 	const maxFiles = 200
 	pattern := patternOf(name)

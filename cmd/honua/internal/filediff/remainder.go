@@ -101,7 +101,8 @@ func diffCoordinates(seed maphash.Seed, before, after []byte) []remainder.Differ
 	return remainder.Diff(partsOf(before), partsOf(after))
 }
 
-// furtherNumbers returns a JSON array of the numbers after the third in each position of geometry, or nil if there are none.
+// furtherNumbers returns a JSON array of the numbers after the third in each position of a geometry, or nil if there
+// are none.
 func furtherNumbers(geometry []byte) (array []byte) {
 	const axes = 3
 	axis := 0

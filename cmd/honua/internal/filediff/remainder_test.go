@@ -28,8 +28,8 @@ type slot struct {
 	isExempt  bool
 }
 
-// fill returns the template's text with its slots filled in, and the list of all slots. The argument changed is the index
-// of the one slot that gets its new value; the others get their old value. Pass -1 to change no slot.
+// fill returns the template's text with its slots filled in, and the list of all slots. `changed` is the index of the
+// one slot that gets its new value; the others get their old value. Pass -1 to change no slot.
 func (t template) fill(changed int) (text string, slots []slot) {
 	var out strings.Builder
 	for rest := t.text; ; {
@@ -50,8 +50,8 @@ func (t template) fill(changed int) (text string, slots []slot) {
 	}
 }
 
-// oddTemplates returns file templates with a slot ({{old|new}}) in each part of a file that the parser imports as neither
-// geometry nor property, such as GeoJSON foreign members. The argument ordinary supplies normal point features, which
+// oddTemplates returns file templates with a slot ({{old|new}}) in each part of a file that the parser imports as
+// neither geometry nor property, such as GeoJSON foreign members. `ordinary` supplies normal point features, which
 // precede the unusual ones.
 func oddTemplates(ordinary []place) []template {
 	const ring = "[[4.1,52.1],[4.2,52.1],[4.2,52.2],[4.1,52.1]]"

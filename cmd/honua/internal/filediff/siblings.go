@@ -11,7 +11,7 @@ import (
 // maxSampleBytes limits the total size of the files that are read only because they share a folder with a changed file.
 const maxSampleBytes = 64 << 20
 
-// patternOf returns the pattern folder/*.ext that matches the files with the same folder and extension as name.
+// patternOf returns the pattern folder/*.ext that matches the files with the same folder and extension as the named file.
 func patternOf(name string) string {
 	return path.Join(path.Dir(name), "*"+fileformat.Extension(name))
 }
@@ -37,8 +37,8 @@ func (r *run) filesBeside(name string) []version {
 	return append(r.selection.unchanged(name), r.changedByPattern[patternOf(name)]...)
 }
 
-// sampleFiles yields temporary copies of up to limit files, picked at even intervals from the list versions. The copies
-// are deleted when the iteration ends. It silently skips files that cannot be copied, because the sample is only context
+// sampleFiles yields temporary copies of up to `limit` files, picked at even intervals from `versions`. The copies are
+// deleted when the iteration ends. It silently skips files that cannot be copied, because the sample is only context
 // and not under review.
 func (r *run) sampleFiles(ctx context.Context, versions []version, limit int) iter.Seq[*staged] {
 	return func(yield func(*staged) bool) {
@@ -67,7 +67,7 @@ func (r *run) sampleFiles(ctx context.Context, versions []version, limit int) it
 }
 
 // readAlone reads a file that is not being compared. For a JSON file, it first tries the options that folderOptions has
-// detected for the file's folder, if any. The caller must call release.
+// detected for the file's folder, if any. The caller must call `release`.
 func (r *run) readAlone(ctx context.Context, file *staged) (s *side, release func()) {
 	s = &side{staged: file, indexes: file.workspace.newCache(file.size())}
 	if inFolder, found := r.optionsByPattern[patternOf(file.files[0].Path)]; found && file.isJSON(r.options) {

@@ -42,7 +42,7 @@ func (r *Report) allSigns() (signs []*datachange.Sign) {
 	return signs
 }
 
-// accept marks every sign whose code is in codes as expected.
+// accept marks every sign whose code is in `codes` as expected.
 func (r *Report) accept(codes []string) {
 	for _, sign := range r.allSigns() {
 		if model.ExpectsSign(codes, sign.Code) || slices.Contains(codes, sign.Entry()) {

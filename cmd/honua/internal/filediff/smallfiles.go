@@ -140,7 +140,7 @@ func changedFiles(group []smallFile) (files []*File) {
 	return files
 }
 
-// readNeighbours returns a sample of the unchanged small files in the same folder as the files in changed.
+// readNeighbours returns a sample of the unchanged small files in the same folder as the changed files.
 func (r *run) readNeighbours(ctx context.Context, changed []smallFile) (small []smallFile) {
 	limit := max(minNeighbours, neighboursPerChange*len(changed))
 	for file := range r.sampleFiles(ctx, r.selection.unchanged(changed[0].path), limit) {

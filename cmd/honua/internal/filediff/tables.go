@@ -188,9 +188,8 @@ func (c *comparison) listTables(ctx context.Context, old, next *staged) ([]table
 	return matchTables(oldNames, newNames), nil
 }
 
-// describe records in s.rest what a GeoPackage or an archive contains apart from its tables, such as metadata. The
-// argument own lists the tables in this version of the file, and others lists the tables in the version that it is
-// compared with.
+// describe records in s.rest what a GeoPackage or an archive contains apart from its tables, such as metadata. `own`
+// lists the tables in this version of the file, and `others` lists the tables in the version that it is compared with.
 func (s *staged) describe(ctx context.Context, o Options, own, others []reader.Table) error {
 	if len(own) == 0 || len(others) == 0 {
 		return nil

@@ -78,7 +78,7 @@ func (f *File) text(wide bool) string {
 	return out.String()
 }
 
-// listNames joins names. Unless wide is set, it shows at most limit names, followed by a count of the rest.
+// listNames joins the given names. Unless `wide` is set, it shows at most `limit` names, followed by a count of the rest.
 func listNames(names []string, limit int, wide bool) string {
 	if wide {
 		limit = len(names)

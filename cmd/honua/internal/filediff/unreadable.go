@@ -126,7 +126,7 @@ func (r *run) judgeUnreadable(ctx context.Context) {
 }
 
 // readableForms samples the other files in the folder of the unreadable files. It returns the form (rough structure) of
-// each sampled file that has features and may resemble an unreadable file. total is the size of the sample.
+// each sampled file that has features and may resemble an unreadable file. `total` is the size of the sample.
 func (r *run) readableForms(ctx context.Context, unreadable []unreadableFile) (forms []form, total int) {
 	isUnreadable := map[string]bool{}
 	for _, file := range unreadable {
@@ -152,9 +152,9 @@ func (r *run) readableForms(ctx context.Context, unreadable []unreadableFile) (f
 
 func (u unreadableFile) hasNoForm() bool { return u.isDamaged && len(u.form.names) == 0 }
 
-// isLike reports whether u resembles enough readable files to be treated as broken map data. readable holds the forms of
-// the readable files in a sample of total files. If u has no recognizable structure, like an empty file or a web page,
-// there is nothing to compare. It is then treated as broken if most of the sample is readable.
+// isLike reports whether u resembles enough readable files to be treated as broken map data. `readable` holds the forms
+// of the readable files in a sample of `total` files. If u has no recognizable structure, like an empty file or a web
+// page, there is nothing to compare. It is then treated as broken if most of the sample is readable.
 func (u unreadableFile) isLike(readable []form, total int) bool {
 	if u.hasNoForm() {
 		return len(readable) >= minReadableFiles && 2*len(readable) > total

@@ -142,7 +142,7 @@ func yamlAt(node *yaml.Node, path []string) (found []*yaml.Node) {
 	return found
 }
 
-// yamlKey returns the node of the key in mapping that equals text (case-sensitive), or nil.
+// yamlKey returns the node of the key in a YAML mapping that equals `text` (case-sensitive), or nil.
 func yamlKey(mapping *yaml.Node, text string) *yaml.Node {
 	for i := 0; mapping.Kind == yaml.MappingNode && i < len(mapping.Content); i += 2 {
 		if mapping.Content[i].Value == text {
@@ -176,7 +176,7 @@ func (d *yamlDocument) replaceScalar(node *yaml.Node, value string) {
 	node.Tag = "!!str"
 }
 
-// textBefore returns the part of line that precedes node.
+// textBefore returns the part of a line that precedes the given node.
 func textBefore(line string, node *yaml.Node) string {
 	characters := []rune(line)
 	return string(characters[:min(node.Column-1, len(characters))])

@@ -30,8 +30,8 @@ func (d *jsonDocument) set(list, id, key, value string) ([]byte, error) {
 	return d.setMember(elements.Elements[at].Value.(*hujson.Object), key, value), nil
 }
 
-// setMember sets key to value in object, or removes the key if value is empty. It returns the document's new text, or nil if
-// there was no key to remove.
+// setMember sets a key of a JSON object to the given value, or removes the key if the value is empty. It returns the
+// document's new text, or nil if there was no key to remove.
 func (d *jsonDocument) setMember(object *hujson.Object, key, value string) []byte {
 	literal := hujson.String(value)
 	if key == "srid" {

@@ -80,7 +80,7 @@ func (e *Editor) findRenames(ctx context.Context, s *subject, source model.DataS
 func lettersOf(name string) string { return strings.ReplaceAll(wordsOf(name), " ", "") }
 
 // renamesByValues detects renames by comparing values, as `honua diff` does. It compares the data with the last committed
-// version that had one of the columns in gone. isKnown is false if there is no such version, or it cannot be compared.
+// version that had one of the columns in `gone`. isKnown is false if there is no such version, or it cannot be compared.
 func (e *Editor) renamesByValues(ctx context.Context, s *subject, source model.DataSource, layer model.Layer, gone []string) (renames map[string]string, isKnown bool) {
 	if source.Path == "" {
 		return nil, false
@@ -141,9 +141,9 @@ func withAllColumns(layer model.Layer) *model.Layer {
 	return &model.Layer{Table: layer.Table, GeometryColumn: layer.GeometryColumn, SRID: layer.SRID}
 }
 
-// lostTextWarnings warns about each removed column that has a description, alias or translation. unlisted names the
-// columns that are in the data but not in the layer's column list. Without such a column there is no warning, because the
-// removed column cannot have been renamed.
+// lostTextWarnings warns about each removed column that has a description, alias or translation. `unlisted` names the
+// columns that are in the data but not in the layer's column list. Without such a column there is no warning, because
+// the removed column cannot have been renamed.
 func lostTextWarnings(layer model.Layer, edit columnEdit, unlisted []string) (warnings []string) {
 	for _, p := range layer.Properties {
 		if edit.removed[p.Name] && len(unlisted) > 0 && hasTexts(layer, p) {

@@ -9,7 +9,8 @@ import (
 	"testing"
 )
 
-// wellsCSV returns a CSV file of two wells. header names the id and depth columns, and the depths are depth and depth+1.
+// wellsCSV returns a CSV file of two wells. `header` names the id and depth columns, and the depths are `depth` and
+// `depth+1`.
 func wellsCSV(header string, depth int) string {
 	return fmt.Sprintf("%s,lon,lat\nW7,%d,8.1,50.1\nW3,%d,8.2,50.2\n", header, depth, depth+1)
 }
@@ -95,8 +96,8 @@ func TestRenamedFilesAreRepairedOneAfterTheOther(t *testing.T) {
 	}
 }
 
-// numberedWells returns 20 features with the ids 1, 2, 3 and so on. properties is a format string for each feature's
-// properties, in which %[1]d is the row number and %[2]d is other(row).
+// numberedWells returns 20 features with the ids 1, 2, 3 and so on. `properties` is a format string for each feature's
+// properties, in which %[1]d is the row number and %[2]d is `other(row)`.
 func numberedWells(properties string, other func(row int) int) string {
 	var features []string
 	for row := 1; row <= 20; row++ {

@@ -201,8 +201,8 @@ func (c columnEdit) edits(layer string) (edits []func(document) ([]byte, error))
 	return edits
 }
 
-// record notes how a column changes. listed is the column as the layer lists it, and now is the column as it must be listed to
-// fit the data. now.Type is empty if the column is gone.
+// record notes how a column changes. `listed` is the column as the layer lists it, and `now` is the column as it must
+// be listed to fit the data. `now.Type` is empty if the column is gone.
 func (c *columnEdit) record(listed, now model.Property) {
 	say := func(format string, args ...any) { c.sentences = append(c.sentences, fmt.Sprintf(format, args...)) }
 	if now.Type == "" {
@@ -270,8 +270,8 @@ func (e *Editor) compare(
 	return found, edit, cmp.Or(err, found.refusal())
 }
 
-// fitColumn returns listed unchanged if the column's values still fit its type, and otherwise with a type that fits them. The
-// result has no type if the column is gone.
+// fitColumn returns the listed column unchanged if its values still fit its type, and otherwise with a type that fits
+// them. The result has no type if the column is gone.
 func (e *Editor) fitColumn(ctx context.Context, source model.DataSource, layer model.Layer, found *inspection, listed model.Property) (model.Property, error) {
 	detected, _ := found.column(listed.Name)
 	now := listed

@@ -28,8 +28,8 @@ type Definition struct {
 	Effects string `json:"effects,omitempty"`
 }
 
-// Changed reports whether later differs from d in a way that could change which rows a query of the table returns. If a
-// field of d is empty, as when an earlier release did not record it, that field is not compared.
+// Changed reports whether `later` differs from d in a way that could change which rows a query of the table returns. If
+// a field of d is empty, as when an earlier release did not record it, that field is not compared.
 func (d Definition) Changed(later Definition) bool {
 	switch {
 	case d.Effects != "" && d.Effects != later.Effects:

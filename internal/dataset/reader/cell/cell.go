@@ -12,8 +12,9 @@ import (
 	"github.com/honua-io/honua-gitops/internal/geo/instant"
 )
 
-// Append parses the UTF-8 text as kind, one of model.PropertyTypes, and appends it to out as a JSON value. mark is the decimal
-// separator of numbers. If text is not a valid value of that type, Append appends null and returns false.
+// Append parses UTF-8 text and appends it to `out` as a JSON value. `kind` is the value's type, one of
+// model.PropertyTypes, and `mark` is the decimal separator of numbers. If the text is not a valid value of that type,
+// Append appends null and returns false.
 func Append(out []byte, kind string, text []byte, mark byte) ([]byte, bool) {
 	trimmed := bytes.TrimSpace(text)
 	if kind == "string" && len(trimmed) > 0 {

@@ -8,8 +8,8 @@ import (
 	"github.com/honua-io/honua-gitops/internal/model"
 )
 
-// EpochTime reads a number of seconds or milliseconds since 1970. unit is model.EpochSeconds or model.EpochMilliseconds. It
-// returns false if text is not a number, or if the time is outside the years 1 to 9999.
+// EpochTime reads a number of seconds or milliseconds since 1970. `unit` is model.EpochSeconds or model.EpochMilliseconds.
+// EpochTime returns false if the text is not a number, or if the time is outside the years 1 to 9999.
 func EpochTime(text []byte, unit string) (time.Time, bool) {
 	const firstMilli, lastMilli = -62_135_596_800_000, 253_402_300_799_999
 	milliseconds, err := strconv.ParseFloat(string(text), 64)

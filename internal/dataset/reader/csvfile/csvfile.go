@@ -144,7 +144,7 @@ type row struct {
 	defects reader.Defect
 }
 
-// eachRow calls visit for each data row. It calls skip, which may be nil, for every other row except the header.
+// eachRow calls `visit` for each data row. It calls `skip`, which may be nil, for every other row except the header.
 func (t *table) eachRow(ctx context.Context, skip func(row), visit func(row) error) (odd oddRows, err error) {
 	s := t.scanner(t.delimiter)
 	for err == nil && s.scan() {

@@ -7,9 +7,9 @@ import (
 	"github.com/honua-io/honua-gitops/internal/geo/rawjson"
 )
 
-// leaveOutRest adds to f.Leftovers the members of a GeoJSON feature that featureOf did not use, except bbox. element is
-// the feature's JSON. isWholeFile means that element is the file's top-level object, so its "crs" was already used as the
-// CRS of the file.
+// leaveOutRest adds to f.Leftovers the members of a GeoJSON feature that featureOf did not use, except bbox. `element`
+// is the feature's JSON. isWholeFile means that `element` is the file's top-level object, so its "crs" was already used
+// as the CRS of the file.
 func leaveOutRest(f *reader.Feature, element []byte, isWholeFile bool) {
 	if element[0] != '{' {
 		f.LeaveOut("feature", element)

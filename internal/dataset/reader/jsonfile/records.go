@@ -39,8 +39,9 @@ func explainRecords(file reader.File, err error, buffer []byte) error {
 	return err
 }
 
-// openRecords locates the records and their geometry in a file, and passes the schema to out. The parameter agreed says
-// where they are in all files of the layer; see [Survey]. Whatever it leaves unset is detected from this file alone.
+// openRecords locates the records and their geometry in a file, and passes the schema to `out`. `agreed` says where the
+// records and their geometry are in all files of the layer; see [Survey]. Whatever it leaves unset is detected from
+// this file alone.
 func openRecords(in reader.Input, out reader.Sink, buffer []byte, agreed *reading) (*recordReader, error) {
 	search := in
 	search.Records = cmp.Or(in.Records, agreed.path)
@@ -113,8 +114,8 @@ func newRecordReader(in reader.Input, chosen list, out reader.Sink) *recordReade
 	}
 }
 
-// begin chooses the keys that hold a record's geometry, and passes the schema to r.sink. If the keys were already chosen
-// for all files of the layer (agreed.at), it uses those. agreed may be nil.
+// begin chooses the keys that hold a record's geometry, and passes the schema to r.sink. If the keys were already
+// chosen for all files of the layer (`agreed.at`), it uses those. `agreed` may be nil.
 func (r *recordReader) begin(agreed *reading) (err error) {
 	agreed = cmp.Or(agreed, &reading{})
 	switch {

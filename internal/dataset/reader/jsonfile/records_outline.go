@@ -43,8 +43,8 @@ type Outline struct {
 	decoded []byte
 }
 
-// NewOutline locates the lists named in paths. Other lists of objects or arrays are reported in Unreadable, unless
-// in.Records is set. Everything else in the file is added to in.Remainder. paths must not contain WholeFile.
+// NewOutline locates the lists named in `paths`. Other lists of objects or arrays are reported in Unreadable, unless
+// `in.Records` is set. Everything else in the file is added to `in.Remainder`. `paths` must not contain WholeFile.
 func NewOutline(in reader.Input, paths []string) (*Outline, error) {
 	o := &Outline{offsets: map[string][]int64{}}
 	if isUTF16(in.File) {
@@ -77,7 +77,7 @@ func (o *Outline) textAt(file reader.File, offset int64) io.Reader {
 	return io.NewSectionReader(file, start, file.Size-start)
 }
 
-// Read is like ReadRecords, but seeks directly to the list. in must be the file from which the outline was built.
+// Read is like ReadRecords, but seeks directly to the list. `in` must be the file from which the outline was built.
 func (o *Outline) Read(ctx context.Context, in reader.Input, out reader.Sink) error {
 	offsets, isOutlined := o.offsets[in.Records]
 	if !isOutlined {

@@ -78,8 +78,8 @@ func (a *Archives) open(file reader.File) (*archive, error) {
 	return opened, nil
 }
 
-// parts returns the component files of the Shapefile that in.Table names. If in.Table is empty, the archive must contain
-// only one Shapefile.
+// parts returns the component files of the Shapefile that `in.Table` names. If `in.Table` is empty, the archive must
+// contain only one Shapefile.
 func (a *archive) parts(in reader.Input) (parts, error) {
 	chosen, err := a.chooseShapefile(in.Table)
 	if err != nil {

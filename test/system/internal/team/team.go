@@ -101,7 +101,8 @@ func (m *Team) WriteSources(sources ...string) {
 	}
 }
 
-// Define writes a layer of points for every environment. from has the form source:table, and more holds any further YAML fields.
+// Define writes a layer of points for every environment. `from` has the form source:table, and `more` holds any further
+// YAML fields.
 func (m *Team) Define(id, from, more string) {
 	source, table, _ := strings.Cut(from, ":")
 	m.Repo.Write("environments/common/layers/"+id+".yaml", fmt.Sprintf(`services:
@@ -136,7 +137,7 @@ func (m *Team) AwaitDeployed(commit string) {
 	}
 }
 
-// Honua runs a CLI command that must exit with code, and print want on stdout or stderr.
+// Honua runs a CLI command that must exit with the given code, and must print the text `want` on stdout or stderr.
 func (m *Team) Honua(code int, want string, args ...string) {
 	m.T.Helper()
 	if r := m.CLI(args...).Expect(m.T, code); !strings.Contains(r.Out+r.Err, want) {

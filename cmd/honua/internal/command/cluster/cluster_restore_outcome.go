@@ -14,9 +14,9 @@ type sentError struct{ error }
 
 func (e *sentError) Unwrap() error { return e.error }
 
-// restoreFailure returns the error to report for a failed restore. If the restore may have been executed despite err, the
-// result is a client.Error with the outcome Unknown (I3). The API client detects unknown outcomes only for unary calls,
-// and a restore is a streaming call. The argument repeated is true if the user supplied the request id, in which case an
+// restoreFailure returns the error to report for a failed restore. If the restore may have been executed despite err,
+// the result is a client.Error with the outcome Unknown (I3). The API client detects unknown outcomes only for unary
+// calls, and a restore is a streaming call. `repeated` is true if the user supplied the request id, in which case an
 // earlier run of the command may have executed the restore.
 func restoreFailure(err error, requestID string, repeated bool) error {
 	code := status.Code(err)

@@ -51,8 +51,8 @@ func appendAudit(ctx context.Context, s *cli.Session, path string, consistency p
 	return nil
 }
 
-// writeAuditAfter writes to out the audit records that are newer than known, the last record of the export file that is
-// being continued. known.Sequence is 0 for a new file.
+// writeAuditAfter writes to `out` the audit records that are newer than `known`, the last record of the export file
+// that is being continued. `known.Sequence` is 0 for a new file.
 func writeAuditAfter(ctx context.Context, s *cli.Session, out io.Writer, known auditlog.Record, consistency pb.Consistency) error {
 	first, last, err := retainedAudit(ctx, s, consistency)
 	if err != nil {

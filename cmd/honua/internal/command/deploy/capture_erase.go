@@ -180,7 +180,7 @@ func (v *erasureView) follow(ctx context.Context, s *cli.Session, erasure *pb.Er
 	return nil
 }
 
-// warning returns advice for the user when readers still get a capture that should have been erased. served is that
+// warning returns advice for the user when readers still get a capture that should have been erased. `served` is that
 // capture.
 func (t erasedTable) warning(served *pb.Capture) string {
 	if !t.AwaitsRefresh {
