@@ -116,9 +116,9 @@ func (s *captures) tableMessages(state *fsm.State, env *fsm.Environment) (list [
 }
 
 // isOfInterest reports whether to list a table that no layer reads any more. The table is listed if the cluster still
-// keeps the file of its last capture, or if its next capture would need approval because of a rejection or rollback. As
-// an exception, it is never listed once its layers have moved to another captured table, for example because their data
-// source was renamed.
+// keeps the file of its last capture. It is also listed if a capture was rejected or rolled back, so that the next one
+// needs approval. A table is never listed if its former layers read another captured table, for example because their
+// data source was renamed.
 func isOfInterest(state *fsm.State, t *fsm.CapturedTable) bool {
 	retained := t.Previous != nil && state.Capture(t.Previous.CaptureID) != nil && state.Capture(t.Previous.CaptureID).Retained
 	return len(t.Layers) > 0 && (retained || t.Rejected != "" || t.AfterRollback)
@@ -152,7 +152,7 @@ func (s *captures) addNodeFacts(ctx context.Context, state *fsm.State, tables []
 	}
 }
 
-// findSubject looks up the tables that a layer reads or has ever read. layer is a layer id or the name of a table.
+// findSubject looks up the tables that a layer reads or has ever read. `layer` is a layer id or a table name.
 func (s *captures) findSubject(state *fsm.State, environment, layer string) (*capture.Subject, error) {
 	defer s.versions.Prune(state)
 	if subject := capture.Find(s.versions, state, state.Environment(environment), layer); subject != nil {

@@ -47,23 +47,25 @@ func knownCommits(state *fsm.State, env *fsm.Environment, prefix string) []strin
 type commitCase struct {
 	state *fsm.State
 	env   *fsm.Environment
-	// visible is the environment's status without the details that the caller may not see.
+	// `visible` is the environment's status without the details that the caller may not see.
 	visible *pb.Environment
 	id      string
 	graph   fsm.CommitGraph
-	// known indexes the commits of graph by their ids. onBranch reports whether graph shows c.id as the head of the
-	// branch or as an ancestor of the head.
+	// `known` maps commit ids to the commits in `graph`. `onBranch` reports whether `graph` shows the commit as the head
+	// of the branch or as an ancestor of the head.
 	known    map[string]fsm.Commit
 	onBranch bool
 }
 
-// commitRule puts a commit in the given state if its reasons function returns at least one reason.
+// commitRule is one rule of judgeCommit. If `reasons` returns at least one reason, the rule applies and the commit is
+// reported as `state`.
 type commitRule struct {
 	state   pb.CommitState
 	reasons func(commitCase) []*pb.CommitReason
 }
 
-// judgeCommit returns whether the commit id is served and, if it is not, the reasons. id is empty for an unknown commit.
+// judgeCommit decides whether a commit is served, waiting, failed or unknown. Unless the commit is served, it also
+// returns the reasons. `id` is the commit's id, or empty if the commit was not found.
 func judgeCommit(state *fsm.State, env *fsm.Environment, visible *pb.Environment, id string) (pb.CommitState, []*pb.CommitReason) {
 	const waiting, failed, unknown = pb.CommitState_COMMIT_STATE_WAITING, pb.CommitState_COMMIT_STATE_FAILED, pb.CommitState_COMMIT_STATE_UNKNOWN
 	c := commitCase{state: state, env: env, visible: visible, id: id, graph: state.CommitGraph(env.Name), known: map[string]fsm.Commit{}}
@@ -101,8 +103,8 @@ func commitReason(code, deploymentID, format string, args ...any) []*pb.CommitRe
 	return []*pb.CommitReason{{Code: code, DeploymentId: deploymentID, Message: fmt.Sprintf(format, args...)}}
 }
 
-// in reports whether the version identified by commit and digest contains c.id. It does if commit is c.id, descends from c.id,
-// or has the same files as c.id.
+// in reports whether the version identified by `commit` and `digest` contains the commit c.id. That is the case if
+// `commit` is c.id, descends from c.id, or has the same files as c.id.
 func (c commitCase) in(commit, digest string) bool {
 	if c.graph.Ancestors(commit)[c.id] {
 		return true
@@ -135,8 +137,8 @@ func (c commitCase) active() bool {
 	if c.id == c.env.SyncedCommit || c.in(a.Commit, a.Digest) {
 		return true
 	}
-	// If the graph holds both this commit and the active one, the check above was enough. Otherwise, search the
-	// deployment history.
+	// The check above is conclusive only if the commit graph holds both c.id and the active version's commit. If one is
+	// missing, search the deployment history.
 	_, knowsActive := c.known[a.Commit]
 	return (!knowsActive || !c.onBranch) && !c.known[c.id].Dropped && broughtBy(c.state, c.env, c.id) != nil
 }
@@ -165,7 +167,8 @@ func (c commitCase) mayBeUndone() []*pb.CommitReason {
 	return nil
 }
 
-// activeVersionFailed returns the failure if the deployment that introduced the commit failed, but its version is still active.
+// activeVersionFailed returns a reason if the deployment that introduced the commit failed, but the failed version is
+// still active.
 func (c commitCase) activeVersionFailed() []*pb.CommitReason {
 	d := c.state.Deployment(c.env.Active.DeploymentID)
 	if d == nil || d.State != fsm.Failed || c.activeBefore() {
@@ -260,7 +263,8 @@ func (c commitCase) planning() []*pb.CommitReason {
 	return commitReason("planning", "", "commit %.7s has no deployment yet", c.env.KnownHead())
 }
 
-// lastDeploymentFailed returns the failure if the newest deployment that contains the commit failed, was rejected or was rolled back.
+// lastDeploymentFailed returns a reason if the newest deployment that contains the commit failed, was rejected or was
+// rolled back.
 func (c commitCase) lastDeploymentFailed() []*pb.CommitReason {
 	for d := range c.state.Deployments(c.env.Name) {
 		if d.State == fsm.Superseded || !c.in(d.Commit, d.Digest) {

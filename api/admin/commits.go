@@ -11,7 +11,8 @@ import (
 )
 
 const (
-	// defaultCommitWait and maxCommitWait stay below the timeouts of common proxies.
+	// defaultCommitWait and maxCommitWait limit how long a WaitForCommit call blocks. Both are shorter than the timeouts
+	// of common proxies.
 	defaultCommitWait = 20 * time.Second
 	maxCommitWait     = 30 * time.Second
 	// commitAnswerTime is the time reserved for reading the state and responding. WaitForCommit stops waiting this long

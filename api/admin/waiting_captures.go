@@ -36,8 +36,8 @@ func waitsForCaptures(state *fsm.State, d *fsm.Deployment, unblocked bool) []wai
 	return waits
 }
 
-// waitOfOperation says which missing captures keep the environment's current operation on d, such as a rollback of d,
-// from beginning. The result has no code, because only Pending deployments have waiting codes.
+// waitOfOperation says which missing captures keep an operation on d, such as d's rollback, from beginning. The result
+// has no code, because only Pending deployments have waiting codes.
 func waitOfOperation(state *fsm.State, env *fsm.Environment, d *fsm.Deployment) wait {
 	op := env.Operation
 	if op == nil || op.DeploymentID != d.ID || op.Gated || op.Phase != fsm.PhaseNone || state.Deployment(op.TargetID) == nil {
@@ -69,7 +69,8 @@ func waitsOfTables(state *fsm.State, d *fsm.Deployment, missing func() []*captur
 	return waits
 }
 
-// waitOfTable returns why a table cannot be captured for a deployment now, with the remedy. The wait is empty if it can.
+// waitOfTable returns what keeps deployment d from getting a capture of table t, and what to do about it. The result is
+// empty if nothing is in the way.
 func waitOfTable(state *fsm.State, d *fsm.Deployment, t *fsm.CapturedTable) wait {
 	held := func(template string, args ...any) wait {
 		return wait{code: waitCapture, words: fmt.Sprintf(template, args...)}
@@ -96,8 +97,8 @@ func waitOfTable(state *fsm.State, d *fsm.Deployment, t *fsm.CapturedTable) wait
 	case t.RefusedFor == d.ID:
 		return held("it needs a capture of table %s, which still has rows that were rejected: correct the table, and run %s", t.Name, take)
 	case wasRejected && !state.FormatEnabled(format.TableIdentities):
-		// Until the cluster enables format.TableIdentities (0.9.0), the state does not record whether the table still has
-		// the rejected rows.
+		// The newest capture was rejected. Until the cluster enables format.TableIdentities (0.9.0), the state does not
+		// record whether the table has been corrected since.
 		return wait{words: fmt.Sprintf("it needs a capture of table %s, whose last one was rejected: if the table still has "+
 			"those rows, correct it, and run %s", t.Name, take)}
 	}

@@ -25,7 +25,7 @@ type call struct {
 	message   any
 	effect    effect
 	requestID string
-	// repeated means that the caller chose the request id, and may have sent it before.
+	// `repeated` is true if the caller chose the request id, and so may have sent the same request before.
 	repeated bool
 }
 

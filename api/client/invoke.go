@@ -224,8 +224,8 @@ func (a *attempts) unreachableFor(ctx context.Context) error {
 
 func (a *attempts) failure(reason error) error {
 	failure := &Error{Method: a.call.method, RequestID: a.call.requestID, Reason: reason, Cause: a.last}
-	// If the caller supplied the request id, an earlier call with that id may have been executed. A refusal is taken as
-	// the final answer for that id. Any other failure says nothing about the earlier call, so the outcome is unknown (I3).
+	// If the caller supplied the request id, an earlier call with that id may have been executed, so the outcome is
+	// Unknown (I3). ErrRefused is the exception; see NotExecuted.
 	unresolved := a.call.repeated && !errors.Is(reason, ErrRefused)
 	if a.unknown || unresolved {
 		failure.Outcome = Unknown

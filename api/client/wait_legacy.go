@@ -9,7 +9,8 @@ import (
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
-// watchForCommit waits until commit is activated. It is the fallback for clusters older than 0.9.0, which have no CommitService.
+// watchForCommit waits until the active version contains the commit. It is the fallback for clusters older than 0.9.0,
+// which have no CommitService.
 func (c *Client) watchForCommit(ctx context.Context, environment, commit string, progress func(*pb.Environment)) (*pb.Environment, error) {
 	var last *pb.Environment
 	var asked uint64 // index of the last activation found not to contain the commit

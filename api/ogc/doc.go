@@ -3,9 +3,9 @@
 // Schemas; and the draft of Part 8: Sorting. It also serves the layers as vector tiles (OGC API - Tiles - Part 1: Core),
 // and as files to download.
 //
-// A catalog holds the layers of one version of an environment. Each request gets the current catalog from the registry,
-// and is answered from that catalog alone. The Honua-Digest header identifies the catalog. Documents that depend only on
-// the catalog are rendered once for each base URL.
+// A catalog holds the layers of one deployed version of an environment. Each request gets the current catalog from
+// Config.Registry, and is answered from that catalog alone. The Honua-Digest header identifies the catalog. Responses
+// that depend only on the catalog are rendered once for each base URL.
 //
 // An edition is one state of a layer's features: when the features change, the layer gets a new edition id. Only layers
 // that read repository files or a captured table have editions. Paging links can be pinned to an edition, so that a

@@ -47,7 +47,7 @@ type pageKey struct {
 	language                string
 	// forPage sets apart the documents of HTML pages, which may be offered in more languages.
 	forPage bool
-	// files means that the document links to the GeoPackage and GeoParquet files of a layer's edition.
+	// `files` is true if the document links to the GeoPackage and GeoParquet files of a layer's edition.
 	files bool
 }
 

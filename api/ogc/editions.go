@@ -14,16 +14,16 @@ const (
 	// catchUpTime is how long a request waits for this node to serve the edition that the cluster has published.
 	catchUpTime = time.Second
 	catchUpPoll = 10 * time.Millisecond
-	// maxAttempts limits how often one request is tried. A request is retried if its layer changes before the response is
-	// written.
+	// maxAttempts is the maximum number of attempts to answer one request. A request is retried if its layer changes
+	// before the response is written.
 	maxAttempts = 3
 )
 
 // editionsEnabled reports whether every node of the cluster supports editions.
 //
-// Just after a restart, this node's Raft state may be too old to show that the upgrade has finished. So the method also
-// checks whether the served version sets Ogc.ConsistentPaging. That setting proves that the upgrade has finished, because
-// it can be deployed only once every node supports editions.
+// Just after a restart, this node's Raft state may be too old to show that all nodes have been upgraded. So the method
+// also checks whether the served configuration sets Ogc.ConsistentPaging, which can be deployed only once every node
+// supports editions.
 func (x *exchange) editionsEnabled() bool {
 	if x.h.config.Upgrading() {
 		return false
@@ -56,10 +56,10 @@ func (x *exchange) servesOtherEdition(layer *registry.Layer) bool {
 	return now == nil || now.Edition() != layer.Edition()
 }
 
-// answeredByCatchingUp handles a request whose URL does not match the layer's edition on this node. The client may have
-// got the URL from a node that is ahead of this one, so the method waits briefly for this node to catch up, and then
-// marks the request for a retry. `wanted` is the requested edition, or empty if the URL names only a file's checksum.
-// The result is false if catching up would not help, and the caller must then refuse the request.
+// answeredByCatchingUp handles a request whose URL names an edition or file checksum that this node does not serve. The
+// client may have got the URL from a node that is ahead of this one, so the method waits briefly for this node to catch
+// up, and then marks the request for a retry. `wanted` is the edition id in the URL, or empty if the URL has a checksum
+// instead. The result is false if catching up would not help, and the caller must then refuse the request.
 //
 // If the wait times out, the response is 503. A proxy may treat a node that answers 503 as unhealthy, so a client must
 // not be able to provoke a 503 with a made-up edition id. The method therefore waits only if this node is known to be

@@ -21,8 +21,8 @@ const (
 	// keepsEdition is for fields that cannot affect features. The edition id must stay the same, so that pinned links
 	// keep working.
 	keepsEdition effect = iota
-	// changesFeatures is for fields that affect features. The test fails unless the change alters the features of at
-	// least one file format, because a change without effect would not exercise the edition id.
+	// changesFeatures is for fields that affect features. The change must alter the features served from at least one of
+	// the test files. Otherwise the test fails, because it could not tell whether the edition id depends on the field.
 	changesFeatures
 	// eitherWay is for fields that can affect features, but need not do so for the files in this test.
 	eitherWay

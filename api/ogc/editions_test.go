@@ -30,7 +30,8 @@ func (b *bench) commit(kind, path, content string) model.DataSource {
 	}
 }
 
-// committedTowns returns a model whose layer towns has editions, and whose responses may be cached.
+// committedTowns returns a model in which the layer "towns" reads a committed file, and so has editions. The model
+// allows HTTP caching.
 func (b *bench) committedTowns(content string) *model.Model {
 	m := townModel()
 	m.DataSources[0] = b.commit(model.TypeGeoJSON, "data/towns.geojson", content)

@@ -149,8 +149,8 @@ func (x *exchange) describeFile(ctx context.Context, layer *registry.Layer, chos
 }
 
 // gone answers 410 to a request whose URL has the checksum of a file other than the current one. The response links to
-// the current file. `checksum` is the current file's checksum, or empty if unknown. A link with the checksum is better,
-// because at the plain URL an HTTP cache may still serve the old file.
+// the current file. `checksum` is the current file's checksum, or empty if unknown. The link includes the checksum if
+// possible, because an HTTP cache may still serve the old file at the URL that has no checksum.
 func (x *exchange) gone(layer *registry.Layer, chosen format, checksum string) {
 	current := fileURL(x.base, layer.Definition().ID, checksum, chosen.extension)
 	x.problemWith(http.StatusGone, "The current edition has no file with this checksum, and earlier editions are not kept. "+
@@ -182,12 +182,12 @@ func (x *exchange) serveFile(out *transfer, chosen format, content io.ReadSeeker
 	}
 }
 
-// fileKey returns the cache key for the layer's current edition in the chosen format. It fails if the layer's data were removed.
+// fileKey returns the cache key for the layer's current edition in the chosen format. It fails if the layer's data
+// source cannot be read.
 func fileKey(ctx context.Context, environment string, layer *registry.Layer, chosen format) (filecache.Key, error) {
 	definition := layer.Definition()
-	// The node reads the layer's features from a local index. If that index is damaged and has to be rebuilt,
-	// layer.Version changes. Including it in the key ensures that files built from the damaged index are no longer
-	// served.
+	// The node reads the layer's features from a local index, and layer.Version changes when a damaged index is rebuilt.
+	// The key includes that value, so that files built from the damaged index are no longer served.
 	variant, err := layer.Version(ctx)
 	if chosen.mediaType == typeGeoPackage {
 		variant += " " + strconv.FormatInt(lastChange(layer).UnixMilli(), 10) + " " + definition.Description
@@ -197,8 +197,8 @@ func fileKey(ctx context.Context, environment string, layer *registry.Layer, cho
 	}, err
 }
 
-// editionFile tells the cache how to build the file for key. A build can outlast the request, so the callbacks look the layer up
-// again instead of holding on to the request's catalog.
+// editionFile returns the callbacks with which the cache builds the file that `key` identifies. A build can outlast the
+// request, so the callbacks look the layer up again instead of holding on to the request's catalog.
 func (h *Handler) editionFile(key filecache.Key, chosen format) filecache.File {
 	withLayer := func(ctx context.Context, use func(*registry.Layer) error) error {
 		layer, release := h.servedLayer(key.Environment, key.Layer)

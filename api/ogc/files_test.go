@@ -164,8 +164,8 @@ func (b *bench) publishAt(content string, updated time.Time, changes ...func(*mo
 	b.registry.Swap("production", built)
 }
 
-// Two nodes must serve byte-identical files despite two differences. The first node already cached its files before the
-// layer's description changed. The second node gets the request from a browser that prefers French.
+// Two nodes must serve byte-identical files. That must hold even though the first node has cached files from before the
+// layer's description changed, and the second node is asked by a browser that prefers French.
 func TestNodesMakeTheSameBytes(t *testing.T) {
 	updated := time.Date(2026, 3, 4, 5, 6, 7, 0, time.UTC)
 	translated := func(m *model.Model) {

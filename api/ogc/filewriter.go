@@ -19,8 +19,8 @@ import (
 	"github.com/honua-io/honua-gitops/reconciler/registry/geojson"
 )
 
-// maxRestarts limits how often writing a file starts over after geo.ErrRestart, for example because the database
-// connection broke in the middle of the read.
+// maxRestarts is how many times a file is rewritten from the start after geo.ErrRestart. That error occurs, for example,
+// when the database connection breaks in the middle of the read.
 const maxRestarts = 2
 
 var (
@@ -35,7 +35,7 @@ var (
 type fileJob struct {
 	format  format
 	content export.Layer
-	// read passes all features to emit, from one consistent snapshot of the layer.
+	// `read` calls `emit` for each feature. All features come from one consistent snapshot of the layer.
 	read func(ctx context.Context, emit func(feature []byte) error) error
 	// columns are the properties to include, or nil for all.
 	columns map[string]bool
@@ -211,7 +211,7 @@ func (job fileJob) fill(ctx context.Context, writer export.Writer) error {
 	return nil
 }
 
-// limited is a writer with a size limit. left is the number of bytes that it still accepts; a longer write fails.
+// limited is a writer with a size limit. `left` is the number of bytes that it still accepts; a longer write fails.
 type limited struct {
 	out  io.Writer
 	left int64

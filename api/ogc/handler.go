@@ -71,8 +71,8 @@ type exchange struct {
 	release        func() // frees the slot; nil without one
 	// revalidate means that HTTP caches must revalidate the response before each reuse.
 	revalidate bool
-	// again means that the request must be retried on the current catalog, because the layer changed before a response was
-	// written. attempt counts these retries.
+	// `again` is true if the request must be retried on the current catalog, because the layer changed before a response
+	// was written. `attempt` is the number of retries so far.
 	again   bool
 	attempt int
 }

@@ -182,8 +182,8 @@ type pageData struct {
 	Language       pageLanguage
 }
 
-// Enclosures returns the download links of a collection, one for each format. Links to an edition's files come first in the
-// document, so they take precedence over other downloads in the same format.
+// Enclosures returns the first download link of a collection in each format. The collection lists its edition's files
+// first, so those files are preferred to other downloads in the same format.
 func (d pageData) Enclosures() (found []crumb) {
 	links, _ := d.Document["links"].([]any)
 	seen := map[string]bool{}

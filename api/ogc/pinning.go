@@ -21,13 +21,13 @@ const (
 // pinning says which page-version parameter the paging links of a response carry. A link with that parameter is "pinned":
 // it works only as long as the layer's data stay the same.
 type pinning struct {
-	// all is the page-version for every paging link. If all is empty, only links with an offset parameter are pinned, and
-	// offsets is their page-version. They need pinning because the same offset selects different features once the data
-	// change.
+	// `all` is the page-version for every paging link. If `all` is empty, only links with an offset parameter are
+	// pinned, and their page-version is `offsets`. Such links need pinning because the same offset selects different
+	// features once the data change.
 	all, offsets string
-	// optional means that the request has no page-version parameter. The links in the response may still be pinned.
+	// `optional` is true if the client did not ask for pinning with page-version. The links may be pinned anyway.
 	optional bool
-	// linked means that the response has a link with a page-version.
+	// `linked` is true once a pinned link has been added to the response.
 	linked bool
 	// plainETag is the ETag to restore if the response turns out to have no pinned link; see settlePinnedLinks.
 	plainETag string
@@ -50,9 +50,9 @@ func pinnedLayers(m *model.Model) map[string]bool {
 }
 
 // exemptFromConsistentPaging reports whether a layer changes so often that a slow client could never fetch all pages of
-// one edition. That is assumed in two cases: the layer is captured more than once an hour, or its change limits use
-// bounds (a minimum and maximum feature count), which are meant for short-lived features. capture is nil unless the
-// layer's table is captured.
+// one edition. That is assumed in two cases: the layer is captured more than once an hour, or it sets
+// changeLimits.bounds, a setting for layers whose features often come and go. `capture` is nil unless the layer's table
+// is captured.
 func exemptFromConsistentPaging(layer *model.Layer, capture *model.Capture) bool {
 	hasBounds := layer.ChangeLimits != nil && layer.ChangeLimits.Bounds != nil
 	return hasBounds || (capture != nil && capture.Every > 0 && capture.Every < time.Hour)
@@ -105,10 +105,12 @@ func (x *exchange) choosePinning(ctx context.Context, layer *registry.Layer) boo
 	return true
 }
 
-// fileVersion returns a hash of the layer's file and filter. Links that page by offset use this hash as their
-// page-version when they cannot use an edition id. There are two such cases: a file that is stored on the nodes instead
-// of in Git has no editions, and during an upgrade a link may reach a 0.8.0 node, which rejects edition ids. fileVersion
-// returns "" unless the layer reads a file that the node has indexed (see registry.Layer.InMemory).
+// fileVersion returns a hash of the layer's file and filter, or "" if the layer does not read a file that the node
+// indexes (see registry.Layer.InMemory).
+//
+// Links that page by offset use this hash as their page-version when they cannot use an edition id. That happens if the
+// file is stored on the nodes instead of in Git, and so has no editions. It also happens during an upgrade, when a link
+// may reach a 0.8.0 node, which rejects edition ids.
 func fileVersion(ctx context.Context, layer *registry.Layer) (string, error) {
 	if !layer.InMemory() {
 		return "", nil
@@ -117,9 +119,9 @@ func fileVersion(ctx context.Context, layer *registry.Layer) (string, error) {
 	return versionOf(version, layer.Definition().Filter), err
 }
 
-// firstPageQuery returns the query string with which a client starts again from the first page. If the client had opted
-// in to pinned pages with page-version, the query has page-version=latest, so that the new pages are pinned too. The
-// query omits page-version if the new paging links will be pinned even without it.
+// firstPageQuery returns the query string with which a client starts again from the first page. If the request has a
+// page-version, the new pages should be pinned too. The query then has page-version=latest, unless the new paging links
+// would be pinned even without it.
 func (x *exchange) firstPageQuery() string {
 	first := x.params.fromStart()
 	layer := x.view.layer

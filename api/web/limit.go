@@ -11,7 +11,7 @@ import (
 type limitListener struct {
 	net.Listener
 
-	// slots has an element for each open connection.
+	// `slots` holds one element for each open connection.
 	slots     chan struct{}
 	closed    chan struct{}
 	closeOnce sync.Once

@@ -1,7 +1,7 @@
 // Package languagename returns the native name of a language, such as "Deutsch" for German.
 //
-// The names come from the Unicode CLDR. A test copies them from golang.org/x/text/language/display, because importing that
-// package would slow down the start of every command and child process.
+// The names come from the Unicode CLDR. A test generates names.txt from golang.org/x/text/language/display. Importing
+// that package here would slow down the start of every command and child process.
 package languagename
 
 import (
