@@ -162,7 +162,7 @@ func (x *exchange) serveFile(out *transfer, chosen format, content io.ReadSeeker
 	header := x.w.Header()
 	header["Content-Type"] = chosen.header
 	// Pass no modification time, so that only the ETag validates conditional requests. The time is unreliable: two editions can
-	// be published in the same second, and a restore moves a layer's update time backwards.
+	// be published in the same second, and restoring a backup moves a layer's update time backwards.
 	http.ServeContent(out, x.r, "", time.Time{}, content)
 	x.status = out.status
 	x.aborted = out.incomplete
