@@ -1,5 +1,5 @@
 // Package aspect answers "did this layer change?". An aspect is a group of related fields, such as those that decide who
-// may read the layer (Access) or where its rows come from (Origin). The variable tables assigns each field of
+// may read the layer (Access) or where its rows come from (Origin). The variable `tables` assigns each field of
 // model.Layer and model.DataSource to an aspect, and a caller names the aspects that it depends on:
 //
 //	changed := aspect.Changed(before, after) | aspect.Changed(oldSource, newSource)

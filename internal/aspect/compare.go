@@ -79,8 +79,8 @@ func deepEqual(a, b reflect.Value) bool {
 }
 
 // Only returns a copy of `value` in which every field is zero, except the fields of the aspects in `kept`. Use it to
-// compute a digest of just those aspects. The connection string affects both the Connection and the Database aspect,
-// but it is copied only if `kept` includes Connection. T must be model.Layer or model.DataSource.
+// compute a digest of just those aspects. The connection string is copied only if `kept` includes Connection. Database
+// is not enough, although that aspect is derived from the connection string. T must be model.Layer or model.DataSource.
 func Only[T any](value T, kept Set) T {
 	keep(tableOf(reflect.TypeFor[T]()), reflect.ValueOf(&value).Elem(), kept)
 	return value

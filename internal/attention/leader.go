@@ -38,9 +38,9 @@ func gitAccess(c Cluster, n Node) []health.Finding {
 	return []health.Finding{health.NoGitAccess.With(n.RepositoryError)}
 }
 
-// nameLeader adds advice to each entry that reports a failure of work that only the leader does: polling Git, capturing
-// tables or sending notifications. The cause may lie in the leader's machine, so the advice names the leader and suggests
-// a leadership transfer.
+// nameLeader adds advice to those of `entries` that report a failure to poll Git, capture a table or send a
+// notification. Only the leader does this work, and the cause may lie in its machine. So the advice names the leader and
+// suggests a leadership transfer.
 func nameLeader(c Cluster, entries []*pb.AttentionEntry) []*pb.AttentionEntry {
 	leader := c.Status.GetLeaderId()
 	if leader == "" || !c.hasOtherVoters() {

@@ -56,8 +56,8 @@ var (
 type Chain struct {
 	// First and Last are the sequence numbers of the first and the last record. They are 0 in an empty chain.
 	First, Last uint64
-	// Anchor is the hash of the record before the first. It is empty if the export omits that hash, in which case the content of
-	// the first record cannot be verified.
+	// Anchor is the hash of the record that precedes First. It is empty if the export omits that hash, in which case the
+	// content of the first record cannot be verified.
 	Anchor string
 	// Head is the hash of the last record.
 	Head string

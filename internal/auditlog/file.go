@@ -48,7 +48,7 @@ func Parse(line []byte) (Record, error) {
 	return r, nil
 }
 
-// BrokenError names the first line of an export that does not continue its chain.
+// BrokenError names the line at which the hash chain of an export first breaks.
 type BrokenError struct {
 	Line int
 	Err  error

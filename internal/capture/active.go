@@ -72,7 +72,7 @@ func (a *activeInputs) find() []*Table {
 	}))
 }
 
-// deployedTables caches a result of tablesToDeploy. tables are the captured tables of the version that digest identifies.
+// deployedTables caches a result of tablesToDeploy: the digest of a version, and that version's captured tables.
 type deployedTables struct {
 	digest string
 	tables []*Table

@@ -5,16 +5,16 @@
 // # The life of a capture
 //
 // A capture is a copy of one table's rows, stored as a data file. Three packages share the work. Package capture
-// interprets the layers' configuration, reconciler/internal/captureloop reads the database on the leader, and fsm records
-// every decision. Several steps below name the rule that decides them. Each such rule is a pure function that returns the
-// reason for its result, and has a table-driven test.
+// interprets the layers' configuration, reconciler/internal/captureloop reads the database on the leader, and the Raft
+// state machine (package fsm) records every decision. Several steps below name the rule that decides them. Each such rule
+// is a pure function that returns the reason for its result, and has a table-driven test.
 //
 //  1. A table becomes due: its interval has passed, somebody ran honua capture take, or an approved deployment needs the
 //     table and has no suitable capture of it. The rule is nextRead in captureloop.
-//  2. The leader reads the table in one transaction, and writes the rows to a file. If these are the rows of the published
-//     capture, the process ends here. (But if the published file has an older file format, the new file replaces it
+//  2. The leader reads the table in one transaction, and writes the rows to a file. If the published capture has the
+//     same rows, the process ends here. (But if the published file is in an older format, the new file replaces it
 //     without approval.) A scheduled read may catch the table in the middle of an import. So if such a read finds fewer
-//     rows, or would need approval, it is used only if the table is unchanged a minute later.
+//     rows, or would need approval, the leader uses the result only if the table is unchanged a minute later.
 //  3. The leader compares the new rows with the published ones, layer by layer, as it would compare two versions of a
 //     file. A change beyond a layer's limits has the risk High (I29, package changelimit). Once a majority of the voters
 //     has the file (I20), the leader proposes the capture together with that comparison and its [Scope], which says
@@ -30,14 +30,14 @@
 //     activation. Each node then serves the table's layers from the file, through a [Binding].
 //  7. The capture also serves later versions, as long as it fits their layers. The rule is [Table.Mismatch], and a
 //     [Choice] applies that rule to a deployment, a rollback or a restore.
-//  8. A newer capture replaces it, or honua capture rollback marks it RolledBack and proposes earlier rows as a new
-//     capture. Its file is retained for a while so that a rollback can use it, and its fsm.Capture is kept longer. The
-//     rule is keepReasons in fsm. After honua capture erase, the file is deleted as soon as the capture is no longer
-//     served. The erasure spares a capture if a later read finds the same rows, because that capture then contains
-//     nothing that was deleted from the table (I30).
+//  8. The capture is replaced by a newer one, or honua capture rollback marks it RolledBack and proposes earlier rows as
+//     a new capture. The old capture's file is retained for a while so that a rollback can use it, and its fsm.Capture is
+//     kept longer. The rule is keepReasons in fsm. After honua capture erase, the file is deleted as soon as the capture
+//     is no longer served. The published capture is exempt if a read after the erasure finds the same rows, which shows
+//     that the capture contains nothing that was deleted from the table (I30).
 //
-// The state has one fsm.CapturedTable record for each name, of the form "datasource:table", under which a table was
-// captured. Renaming a data source therefore leaves one table with two records. fsm.State.TableHistory finds all records
+// A table is captured under a name of the form "datasource:table", and the replicated state has one fsm.CapturedTable
+// record per name. Renaming a data source thus leaves one table with two records. fsm.State.TableHistory finds all records
 // of a table from the identifiers that [Table.Identity] returns. [Find] uses TableHistory to look up the records for the
 // layer that a command names.
 //

@@ -9,7 +9,7 @@ import (
 	"github.com/honua-io/honua-gitops/internal/planning"
 )
 
-// Erasure describes which captures are deleted when a [Subject] is erased (I30).
+// Erasure describes which captures honua capture erase deletes (I30).
 type Erasure struct {
 	// Origins identify the tables to erase, and are passed to EraseCapturesCommand. Each has the form "table@digest",
 	// where the digest identifies the database. The table "*" stands for all tables of that database.
@@ -19,20 +19,20 @@ type Erasure struct {
 	NotCovered []*fsm.CapturedTable
 }
 
-// Erasure works out which captures, in all environments, have to be deleted in order to erase s. These are the captures
-// that share a base table with one of the current or former tables of s. (The base tables of a capture are the table or
-// view that was captured, and those from which it gets its rows.) If allTables is set, the erasure covers every capture
-// from the databases that those tables are in. When in doubt, it erases too much rather than too little.
+// Erasure works out which captures, in all environments, have to be deleted in order to erase the current and former
+// tables in s. It selects each capture that shares a base table with one of those tables. A capture's base tables are
+// the captured table or view itself, and every table that supplies its rows. If allTables is set, Erasure selects every
+// capture from the same databases. When in doubt, it selects too much rather than too little.
 func (s *Subject) Erasure(versions *planning.Versions, state *fsm.State, allTables bool) Erasure {
 	origins, relations := s.sources(versions, state)
 	var databases []string
 	for _, relation := range relations {
 		databases = sortedSet(databases, []string{databaseOf(relation)})
 	}
-	// A capture taken before state format 9 (0.9.0) does not record its schema-qualified table name, so it can be matched
-	// only by the identifier that originOf returns. That identifier differs for each database role and each spelling of
-	// the table's name. To match all such captures, collect these identifiers from every record, in any environment, that
-	// refers to one of the subject's tables.
+	// A capture taken before the upgrade to 0.9.0 lacks its schema-qualified table name, so it can be matched only by
+	// the identifier that originOf returns. That identifier differs for each database role and each spelling of the
+	// table's name. To match all such captures, collect the identifiers from every fsm.CapturedTable, in any
+	// environment, that refers to one of the tables in s.
 	var neighbours []*fsm.CapturedTable
 	var neighbourOrigins []string
 	for env := range state.Environments() {
@@ -60,9 +60,9 @@ func (s *Subject) Erasure(versions *planning.Versions, state *fsm.State, allTabl
 	return e
 }
 
-// sources returns the identifiers under which the subject's captures may be recorded. `origins` identifies its tables
-// as originOf does, by the configured name and connection string. `relations` identifies the tables and views from
-// which its rows have come. It does so as relationIn does, by database, schema and name.
+// sources returns the identifiers under which captures of the tables in s may be stored. `origins` identifies those
+// tables by configured name and connection string (see originOf). `relations` identifies every table and view that has
+// supplied their rows, by database, schema and name (see relationIn).
 func (s *Subject) sources(versions *planning.Versions, state *fsm.State) (origins, relations []string) {
 	for _, one := range s.spellings {
 		origins = append(origins, one.origin)
@@ -84,15 +84,15 @@ func (s *Subject) sources(versions *planning.Versions, state *fsm.State) (origin
 	return origins, sortedSet(relations)
 }
 
-// lacksBaseTables reports whether the subject was captured only before state format 9 (0.9.0). Such captures do not
-// record which tables their rows came from, so the subject could be a view of any table in its database.
+// lacksBaseTables reports whether the tables in s were captured only before the upgrade to 0.9.0. Such captures do not
+// say which tables supplied their rows, so what was captured could be a view of any table in the database.
 func (s *Subject) lacksBaseTables() bool {
 	hasThem := func(record *fsm.CapturedTable) bool { return len(record.BaseTables) > 0 }
 	return s.WasCaptured() && !slices.ContainsFunc(s.Records, hasThem)
 }
 
-// ownOrigins returns the "table@digest" identifiers in record that name the record's own table. If a layer was switched
-// from another table to this one, the record also has identifiers of that earlier table, which ownOrigins omits.
+// ownOrigins returns the "table@digest" identifiers of the table that `record` is named after. If a layer was switched
+// to that table from another one, `record` also has identifiers of the other table, which ownOrigins omits.
 func ownOrigins(state *fsm.State, record *fsm.CapturedTable) []string {
 	_, table, _ := strings.Cut(record.Name, ":")
 	return slices.DeleteFunc(state.CaptureOrigins(record), func(origin string) bool {
@@ -100,9 +100,9 @@ func ownOrigins(state *fsm.State, record *fsm.CapturedTable) []string {
 	})
 }
 
-// anyTableOf turns each "table@digest" in `origins` into "*@digest", which matches all tables of that database. The two
-// kinds of digest match different captures: a digest from originOf matches only captures taken before state format 9
-// (0.9.0), and a digest from relationIn matches only later ones.
+// anyTableOf turns each "table@digest" in `origins` into "*@digest", which matches all tables of that database. If the
+// digest comes from originOf, the wildcard matches only captures taken before the upgrade to 0.9.0. If it comes from
+// relationIn, the wildcard matches only later captures.
 func anyTableOf(origins []string) (wildcards []string) {
 	for _, origin := range origins {
 		wildcards = append(wildcards, fsm.CaptureOrigin("*", databaseOf(origin)))

@@ -14,7 +14,7 @@ import (
 func TestRelationIsTheSameForOtherRolesAndSpellings(t *testing.T) {
 	const usual = "Host=db;Database=gis;Username=web"
 	for name, test := range map[string]struct {
-		// table and connection describe the captured table. The erased table is always "homes", and erased is the
+		// `table` and `connection` describe the captured table. The erased table is always "homes", and `erased` is the
 		// connection string of its data source.
 		table, connection, erased string
 		want                      bool
@@ -59,8 +59,8 @@ func (l *lab) erase() {
 }
 
 // I30: the test deploys two versions, and the second keeps serving the capture that was taken for the first. A rollback
-// or a restore to the first version normally reuses that capture. After an erasure, it may do so only if readers would
-// see no more rows or columns than they do in the second version.
+// or a restore to the first version normally reuses that capture. After an erasure, the capture may be reused only if
+// readers would see no more rows or columns than they do in the second version.
 func TestErasedCaptureIsChosenOnlyIfNoAudienceGains(t *testing.T) {
 	for name, test := range map[string]struct {
 		active     version
@@ -104,7 +104,8 @@ func TestRestoreSkipsACaptureThatWasErasedSince(t *testing.T) {
 	l.wantChosen(l.forRestore(saved), "")
 }
 
-// I30: a new cluster knows of the erasure only from the backup.
+// I30: a restore must skip a capture that was erased before the backup was taken, even on a new cluster whose own state
+// has no erasure.
 func TestRestoreSkipsACaptureThatTheBackupHasErased(t *testing.T) {
 	old := newErasureLab(t)
 	old.deploy(version{})

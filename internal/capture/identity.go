@@ -16,7 +16,8 @@ import (
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
-// This file builds the strings that identify a table. fsm.State.TableHistory compares them to find the records of one table.
+// This file builds the strings that identify a database table. fsm.State.TableHistory compares these strings to find
+// every fsm.CapturedTable that refers to the same table.
 
 // relationIn returns the identifier of a table or view, in the form "schema.name@/digest". The digest is computed from
 // the database's name alone, because the same database may be read with another role or move to other hosts. The slash
@@ -25,8 +26,8 @@ func relationIn(database, relation string) string {
 	return fmt.Sprintf("%s@/%.8x", relation, sha256.Sum256([]byte(database)))
 }
 
-// relationOf is like relationIn, but derives the identifier of table from the configuration alone. It has to guess the
-// schema of an unqualified name, so the database may resolve the name to a different relation.
+// relationOf is like relationIn, but derives the identifier of `table` from the configuration alone. It has to guess the
+// schema of an unqualified name, so the database may resolve the name to a different table or view.
 func relationOf(source *model.DataSource, table string) string {
 	name := strings.ReplaceAll(table, `"`, "")
 	if !strings.Contains(name, ".") {
@@ -35,9 +36,8 @@ func relationOf(source *model.DataSource, table string) string {
 	return relationIn(connstring.DatabaseName(source.ConnectionString), name)
 }
 
-// originOf returns the identifier of table that state format 8 (0.8.0) uses to match captures to erasures. This
-// identifier is called the origin. It has the form "table@digest", where the digest is computed from the connection
-// string of source without its hosts.
+// originOf returns the origin of `table`, which is the identifier by which 0.8.0 matches captures to erasures. It has
+// the form "table@digest". The digest covers the connection string of `source`, except for the hosts.
 func originOf(source *model.DataSource, table string) string {
 	return fsm.CaptureOrigin(table, connstring.DigestWithoutHosts(source.ConnectionString))
 }
@@ -75,7 +75,7 @@ func (t *Table) Identify(read capturefile.Source) (id *pb.TableIdentity, relatio
 }
 
 // spelling records how one version's configuration names the table of a PostgreSQL layer. The table may be captured or
-// live. The fields name, relation and origin hold the results of the functions Name, relationOf and originOf.
+// live. The fields `name`, `relation` and `origin` hold the results of the functions Name, relationOf and originOf.
 type spelling struct {
 	layer, name, relation, origin string
 	active                        bool
@@ -101,8 +101,8 @@ func spellingsIn(versions *planning.Versions, state *fsm.State, env *fsm.Environ
 	return found
 }
 
-// Identities returns the identity of each captured table of env, keyed by fsm.CapturedTable.Name. A record written before
-// state format 9 (0.9.0) stores no identity, so Identities derives one from the configuration of the retained versions.
+// Identities returns the identity of each captured table of env, keyed by fsm.CapturedTable.Name. An fsm.CapturedTable
+// written before the upgrade to 0.9.0 stores no identity, so Identities derives one from the retained versions.
 func Identities(versions *planning.Versions, state *fsm.State, env *fsm.Environment) map[string]*pb.TableIdentity {
 	ids := map[string]*pb.TableIdentity{}
 	complete := state.FormatEnabled(format.TableIdentities)
@@ -136,21 +136,21 @@ func Identities(versions *planning.Versions, state *fsm.State, env *fsm.Environm
 type Subject struct {
 	// Active is the captured table that the layer reads now, or nil.
 	Active *Table
-	// Records are the replicated state's records of the layer's current and former tables. A table has several records if
-	// it was captured under several names.
+	// Records describe the layer's current and former tables. A table that was captured under several names has one
+	// element for each name.
 	Records []*fsm.CapturedTable
 
-	// own are the records under which this layer itself was captured, now or earlier. latest is the subset of own that
-	// lists the layer's id or has the name of the layer's table. The rest of own are the tables that the layer read
-	// before, which the records in latest list as their Predecessors.
+	// `own` has the elements of Records under which this layer itself was captured, now or earlier. `latest` has those
+	// elements of `own` that list the layer's id or have the name of the layer's table. The other elements of `own` are
+	// tables that the layer read before, which the elements of `latest` list as their Predecessors.
 	own, latest []*fsm.CapturedTable
-	// spellings say how the active version names the layer's table. If the active version lacks the layer, they come from
-	// the retained versions.
+	// `spellings` says how the active version names the layer's table. If the active version lacks the layer, the names
+	// come from the retained versions.
 	spellings []spelling
 }
 
-// Find returns the subject for `wanted`, which is the id of a layer or the name of a captured table. It returns nil if
-// the environment knows neither.
+// Find returns the Subject for `wanted`, which is the id of a layer or the name of a captured table. It returns nil if
+// the environment has no such layer or table.
 func Find(versions *planning.Versions, state *fsm.State, env *fsm.Environment, wanted string) *Subject {
 	s := &Subject{}
 	active, _ := Active(versions, state, env) // without the version, tables are known by their records alone
@@ -198,7 +198,8 @@ func (s *Subject) addOwn(state *fsm.State, record *fsm.CapturedTable) {
 // WasCaptured reports whether the state has a record of a table that was captured for this layer.
 func (s *Subject) WasCaptured() bool { return len(s.own) > 0 }
 
-// Captures returns the history of the subject, the newest capture first.
+// Captures returns the captures of the layer's current and former tables, newest first. It omits a table that is in use
+// only by other layers.
 func (s *Subject) Captures(state *fsm.State) (all []*fsm.Capture) {
 	for _, record := range s.Records {
 		ofOtherLayers := record.Use != nil && !slices.Contains(s.latest, record)
@@ -210,8 +211,8 @@ func (s *Subject) Captures(state *fsm.State) (all []*fsm.Capture) {
 	return all
 }
 
-// Readable returns the names of the subject's tables that honua capture take can ask the leader to read: the table of the
-// active version, and any table that has to be captured before a waiting deployment or rollback can proceed.
+// Readable returns the names of those tables in s for which a user can run honua capture take: the table of the active
+// version, and any table that has to be captured before a waiting deployment or rollback can proceed.
 func (s *Subject) Readable(versions *planning.Versions, state *fsm.State, env *fsm.Environment) (names []string) {
 	var missing []*Table
 	if s.Active == nil {

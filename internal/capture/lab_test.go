@@ -29,8 +29,8 @@ type version struct {
 	columns string
 	// more are further members of the layer, and capture is the key of the data source, in YAML.
 	more, capture string
-	// limited makes the version use the configuration rules (dialect) of 0.8.0, which introduced change limits,
-	// instead of those of 0.7.0.
+	// `limited` makes the version follow the configuration rules of 0.8.0, which introduced change limits, instead of
+	// those of 0.7.0.
 	limited bool
 }
 

@@ -14,10 +14,10 @@ import (
 // LastChanges returns what the newest capture of each table in the active version changed, keyed by layer id in lower
 // case. It skips rollbacks and failed captures.
 //
-// A capture that an earlier release recorded does not say whether it added contact details (phone numbers or email
-// addresses) or dates in the future. So if a capture adds features or changes values, LastChanges compares its file
-// with that of its predecessor (Capture.Base) to find out. It skips this comparison if `compare` is nil, or if either
-// file is no longer retained.
+// A capture taken before the upgrade to 0.9.0 does not say whether it added contact details (phone numbers or email
+// addresses) or dates in the future. To find out, LastChanges compares each capture that adds features or changes values
+// with the previous capture (Capture.Base). It skips this comparison if `compare` is nil, or if the file of either
+// capture is no longer retained.
 func LastChanges(state *fsm.State, environment string, compare planning.Compare) map[string]planning.LastCapture {
 	byLayer := map[string]planning.LastCapture{}
 	tables, _ := Active(nil, state, state.Environment(environment)) // if the version cannot be read, there is no plan to warn in

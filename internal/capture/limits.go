@@ -37,8 +37,9 @@ func (t *Table) UnknownLimitColumns(header *capturefile.Header) (messages []stri
 	return messages
 }
 
-// EncodeCounts encodes the counts in `changes` as JSON by layer id, for CaptureComparison.Counts. stateFormat is the
-// format of the replicated state that the cluster has enabled. Fields that need a newer format are omitted.
+// EncodeCounts returns the value for CaptureComparison.Counts: a JSON object that maps each layer id in `changes` to the
+// layer's counts. It omits fields that need a newer format of the replicated state than stateFormat, which is the format
+// that the cluster has enabled.
 func EncodeCounts(changes []catalog.LayerData, stateFormat uint32) []byte {
 	byLayer := map[string]changelimit.Counts{}
 	for _, c := range changes {

@@ -43,8 +43,8 @@ type ColumnCount struct {
 	Changed int    `json:"changed"`
 	// Routine are those of Changed in which a date moves forward, or a coordinate follows its geometry.
 	Routine int `json:"routine,omitempty"`
-	// Future counts the changes in Routine that set a date in the future, which means more than a day after the table was
-	// read or the file was committed.
+	// Future counts those of the Routine changes that set a date in the future, which means more than a day after the
+	// table was read or the file was committed.
 	Future int `json:"future,omitempty"`
 }
 

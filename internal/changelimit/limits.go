@@ -14,8 +14,8 @@ const (
 	defaultOther   Limit = "20%"
 )
 
-// Limits are the change limits of one version of a layer. The zero value has the defaults of 0.8.0. The replicated state
-// stores Limits as JSON, so the names of the fields never change.
+// Limits are the change limits of a layer in one deployed version. The zero value applies the default limits, under the
+// rules of 0.8.0. The replicated state stores Limits as JSON, so the names of the fields never change.
 type Limits struct {
 	// These are empty unless the layer states them.
 	Removed Limit `json:"removed,omitempty"`
@@ -109,8 +109,8 @@ func (e Expectations) lift(measure Measure) bool {
 
 func (l Limits) ofColumn(name string) Limit { return cmp.Or(l.Columns[name], l.Of(Changed)) }
 
-// allowance returns how many features may always change under a percentage limit, however low the percentage is. features
-// is the size of the layer.
+// allowance returns how many features may always change under a percentage limit, however low the percentage is.
+// `features` is the size of the layer.
 func (l Limits) allowance(features int) int {
 	if l.Dialect < format.DialectTighterLimits {
 		return mostAllowance

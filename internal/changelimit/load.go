@@ -6,9 +6,9 @@ import (
 )
 
 // A stored extent is rounded outwards to a grid with fineSteps or coarseSteps per degree. The coarse grid is for loads
-// with fewer than fewFeatures geometries, for two reasons. A precise extent would reveal where those few features are,
-// even after their rows have been erased. And so few features are a poor guide to where the features of later loads will
-// be.
+// with fewer than fewFeatures geometries, for two reasons. First, a precise extent would reveal where those few features
+// are, even after their rows have been erased. Second, a handful of features says little about where the features of
+// later loads will be.
 const (
 	fineSteps   = 100
 	coarseSteps = 1
@@ -23,8 +23,8 @@ type Load struct {
 	Located int `json:"located"`
 	// Extent is the narrowest box around the geometries, rounded outwards. It is nil if no feature has a geometry.
 	Extent *Box `json:"extent,omitempty"`
-	// Outside has one count for each bounds.bbox that applied to the layer when the load was recorded. Several can apply
-	// after a rollback or a restore; see Set.
+	// Outside has one count for each bounds.bbox that applied to the layer when the load was recorded. After a rollback
+	// or a restore, a layer can have several such boxes; see Set.
 	Outside []Outside `json:"outside,omitempty"`
 }
 
@@ -74,7 +74,7 @@ func (e *Extent) Add(b Box) {
 	*strip = Box{min(strip[west], b[west]), min(strip[south], b[south]), max(strip[east], b[east]), max(strip[north], b[north])}
 }
 
-// Load returns the Load for the geometries that were added. features is the total count, including features without a geometry.
+// Load returns the Load for the geometries that were added. `features` counts all features, with or without a geometry.
 func (e *Extent) Load(features int) *Load {
 	load := &Load{Features: features, Located: e.count}
 	var boxes []Box

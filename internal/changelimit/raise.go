@@ -5,7 +5,7 @@ import "math"
 // maxSuggestedColumns is how many columns get a limit of their own. If more change, the suggestion raises changed.
 const maxSuggestedColumns = 5
 
-// allow raises each limit listed in `exceeded`, so that the change with the counts c stays within it.
+// allow raises each limit listed in `exceeded` far enough to allow the change that c describes.
 func (l *Limits) allow(exceeded []Usage, c Counts) {
 	unnamed := 0
 	for _, u := range exceeded {
@@ -14,8 +14,8 @@ func (l *Limits) allow(exceeded []Usage, c Counts) {
 		}
 	}
 	for _, u := range exceeded {
-		// Several elements of exceeded can share a limit, so an earlier one may already have raised it far enough for u.
-		// In that case raise returns the limit unchanged.
+		// Several elements of `exceeded` can share a limit, so an earlier element may already have raised the limit far
+		// enough for u. In that case `raise` returns the limit unchanged.
 		raise := func(current Limit) Limit {
 			u.Limit = current
 			if current != "" && u.Count <= l.allowed(u, c) {

@@ -8,7 +8,7 @@ import (
 
 func ofDay(limit Limit) Limits { return Limits{Columns: map[string]Limit{"day": limit}} }
 
-// I29: raising a limit needs approval, so every edit that allows more changes must count as a raise, and no other edit may.
+// I29: raising a limit needs approval, so an edit must count as a raise if, and only if, it allows more changes.
 func TestRaisesNamesEachLimitThatAllowsMore(t *testing.T) {
 	added := func(limit Limit) Limits { return Limits{Added: limit} }
 	replaces := Limits{Expects: Expectations{MostReplaced: true}}

@@ -19,12 +19,12 @@ type Change struct {
 	NeedsBounds bool
 }
 
-// Suggest returns limits under which the loads in `changes`, sorted newest first, would need no approval. It returns l
-// if they all pass already. It never raises a limit so far that one load could remove or move all features. A layer
-// whose loads do that needs Bounds instead, which Suggest proposes only if withBounds is set.
+// Suggest returns limits under which the loads in `changes` would need no approval. `changes` must be sorted newest
+// first. If all loads pass already, Suggest returns l. It never raises a limit so far that one load could remove or move
+// all features. A layer with such loads needs Bounds instead, which Suggest proposes only if withBounds is set.
 //
-// The newest load may still await review, and may then be a broken export. Suggest never widens the bounds to fit that
-// load. It also ignores that load if only unsafe limits would let it pass; see [Limits.covering].
+// The newest load may still await review, and may then be a broken export. Suggest never widens the bounds to fit such a
+// load. If it suggests no bounds, it also ignores an unreviewed load that grows the layer more than fivefold.
 func (l Limits) Suggest(changes []Change, withBounds bool) Limits {
 	if !slices.ContainsFunc(changes, func(c Change) bool { return !l.Passes(c) }) {
 		return l
@@ -61,9 +61,9 @@ func (c Change) multiplies() bool {
 	return c.After > factor*max(c.Before, mostAllowance)
 }
 
-// boundsFor returns the bounds to suggest. If l has no bounds, it derives them from the published loads, and returns
-// nil if none of those loads has a geometry. If l has bounds, it returns them, widened to fit the published loads if
-// any element of `changes` exceeds them.
+// boundsFor returns the bounds to suggest. If l has no bounds, boundsFor derives them from the published loads, and
+// returns nil if none of those loads has a geometry. If all loads in `changes` are within l.Bounds, it returns l.Bounds.
+// Otherwise it widens l.Bounds, but only to fit the published loads.
 func (l Limits) boundsFor(changes []Change) *Bounds {
 	var published []*Load
 	for _, c := range changes {
@@ -131,10 +131,9 @@ func (l Limits) fitted(changes []Change) Limits {
 	if l.Added.isPercent() && l.Added.number() > 100 {
 		l.Added = ""
 	}
-	// One round is not enough, because raising a limit for one load can make another load fail, in two ways. Once a
-	// column has its own limit, routine changes such as a date that moves forward count against it, whereas the default
-	// limit ignores them. And a count that replaces a percentage may be too low for an older load, from when the layer
-	// was larger.
+	// One round is not enough, because raising a limit for one load can make another load fail, in two ways. First, a
+	// column's own limit counts routine changes, such as a date that moves forward, which the default limit ignores.
+	// Second, a count that replaces a percentage may be too low for an older load, from when the layer was larger.
 	const rounds = 3
 	for range rounds {
 		for _, c := range changes {

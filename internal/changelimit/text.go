@@ -67,8 +67,8 @@ func braces(members []string) string {
 	return "{ " + strings.Join(members, ", ") + " }"
 }
 
-// Consequence returns a sentence that says what one load could do without review, under l, to a layer with the given
-// number of features.
+// Consequence returns a sentence that says how much l lets one load change without review. `features` is the size of the
+// layer.
 func (l Limits) Consequence(features int) string {
 	removable := min(features, l.Of(Removed).allowed(features, l.allowance(features)))
 	share := quantity.Number(removable) + " of " + quantity.Count(features, "feature", "features")

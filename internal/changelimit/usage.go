@@ -60,7 +60,7 @@ func (u Usage) String() string {
 	return text + "; the limit is " + u.Limit.String()
 }
 
-// Usages returns, for each limit and bound in l, how many of the features in c count against that limit or bound.
+// Usages returns, for each limit and bound in l, how many features count against it in the change that c describes.
 func (l Limits) Usages(c Counts) []Usage {
 	var usages []Usage
 	if !c.First {

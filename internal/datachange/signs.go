@@ -13,8 +13,8 @@ type Sign struct {
 	// Message has counts, distances and column names, and never a feature's values, id or position.
 	Message string `json:"message"`
 	// Status says how the sign affects the risk: SignRaised, SignExpected or SignWarning. catalog.Plan.AddData sets it.
-	// If a file is read by the rules of an older release that lacked the check for this sign, the comparison sets
-	// SignWarning beforehand. AddData then does not escalate it to SignRaised.
+	// A version deployed by an older release keeps that release's rules. If those rules lack this sign, package compare
+	// presets SignWarning. For a layer that reads a file, AddData does not escalate that preset to SignRaised.
 	Status string `json:"status,omitempty"`
 	// Rows names the first affected rows, such as "lines 12, 17 of stops.csv".
 	Rows string `json:"rows,omitempty"`
@@ -33,8 +33,8 @@ func (s Sign) Entry() string {
 // IsContactDetails reports whether the sign is contact-details.
 func (s Sign) IsContactDetails() bool { return s.Code == model.SignContactDetails }
 
-// ContactDetails returns the Sign that reports phone numbers or email addresses in column. Its message reveals nothing
-// about the values that were found, because everybody who gets a notification can read it.
+// ContactDetails returns the Sign that reports phone numbers or email addresses in `column`. The message reveals nothing
+// about the values that were found, because everybody who gets a notification can read the message.
 func ContactDetails(column string) Sign {
 	message := "readers gain values that look like phone numbers or email addresses, in the column " + column
 	return Sign{Code: model.SignContactDetails, Message: message, Column: column}
@@ -47,9 +47,9 @@ const (
 	SignWarning  = "warning"  // it will make the risk High once the upgrade is finished
 )
 
-// EstablishedSigns returns the signs of a broken export that Honua already checked for before 0.5.0. Unlike newer signs,
-// they make the risk High even if the cluster has not enabled the state format of 0.5.0 (format.ExportSigns). They are
-// derived from the counts in c, so they are also available for plans that earlier releases stored.
+// EstablishedSigns returns those signs of a broken export whose checks are older than 0.5.0. Unlike newer signs, these
+// make the risk High even before the cluster has finished its upgrade to 0.5.0 (format.ExportSigns). They are derived
+// from the counts in c, so they are also available for plans that earlier releases stored.
 func (c Summary) EstablishedSigns() (signs []Sign) {
 	add := func(code, template string, args ...any) {
 		signs = append(signs, Sign{Code: code, Message: fmt.Sprintf(template, args...)})

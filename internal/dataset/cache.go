@@ -34,9 +34,9 @@ type Config struct {
 	Verified bool
 	// Readers replace those of some types of data source, for imports in this process.
 	Readers map[string]reader.Func
-	// NewRemainder returns an empty set, in which an import records the parts of a file that are not served as features,
-	// such as notes above a CSV header. It is called again if an import restarts. It is not used for imports in a child
-	// process.
+	// NewRemainder creates the set in which an import records the parts of a file that are not served as features, such
+	// as notes above a CSV header. An import that restarts calls NewRemainder again, and needs an empty set each time.
+	// Imports in a child process do not call it.
 	NewRemainder func(Spec) *remainder.Set
 	Logger       *slog.Logger
 	// Jobs admits imports. If it is nil, the cache has a scheduler of its own.

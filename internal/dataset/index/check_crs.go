@@ -11,8 +11,8 @@ import (
 	"github.com/honua-io/honua-gitops/internal/model"
 )
 
-// checkAdditionalCRS warns of each CRS in layer.CRS into which some features cannot be projected. Clients that request this CRS
-// get those features without a geometry.
+// checkAdditionalCRS returns a warning for each CRS in layer.CRS that cannot represent all features. A client that
+// requests such a CRS gets the affected features without a geometry.
 func (x *Index) checkAdditionalCRS(layer *model.Layer) (findings []geo.Finding) {
 	extent := x.Extent()
 	for _, code := range layer.CRS {

@@ -16,8 +16,8 @@ import (
 // This file reads dates that are written as seconds or milliseconds since 1970, as in the exports of ArcGIS. The importer
 // converts them, so that filters, sorting and downloads see ordinary dates in every format.
 
-// withEpochTypes returns a copy of columns with the types that they have after the import. A column of Unix timestamps
-// becomes a date or a datetime, as w.options.Epochs specifies.
+// withEpochTypes returns a copy of `columns` with the types that the columns have after the import. A column of Unix
+// timestamps becomes a date or a datetime, as w.options.Epochs specifies.
 func (w *Writer) withEpochTypes(columns []model.Property) []model.Property {
 	columns = slices.Clone(columns)
 	for i, c := range columns {
@@ -28,8 +28,8 @@ func (w *Writer) withEpochTypes(columns []model.Property) []model.Property {
 	return columns
 }
 
-// convertEpochs returns the JSON object of a feature's properties, with the timestamps in epoch columns converted to dates. The
-// result is valid until the next call.
+// convertEpochs takes the JSON object of a feature's properties, and converts the Unix timestamps in the columns of
+// w.options.Epochs to dates. The result is valid until the next call.
 func (w *Writer) convertEpochs(object []byte) []byte {
 	if len(w.options.Epochs) == 0 || len(object) == 0 {
 		return object
@@ -71,7 +71,7 @@ func appendDate(out, value []byte, epoch reader.Epoch) []byte {
 	return append(out, value...)
 }
 
-// isNear1970 reports whether all dates of column lie in December 1969 or January 1970, which is where timestamps in
+// isNear1970 reports whether all dates in `column` lie in December 1969 or January 1970, which is where timestamps in
 // seconds end up if they are read as milliseconds. At least one date must differ from 1970-01-01, because many exports
 // write 0 for a missing date.
 func (x *Index) isNear1970(column string) bool {
@@ -89,9 +89,9 @@ func (x *Index) isNear1970(column string) bool {
 	return found
 }
 
-// LikelyEpoch reports whether the values of column look like Unix timestamps, and in which unit. It proposes the type
-// "date" if all values are at midnight UTC. Otherwise it proposes "datetime", because the day of such a value depends on
-// the time zone. The result is a guess, to be used for advice and never for serving.
+// LikelyEpoch reports whether the values in `column` look like Unix timestamps, and in which unit. It proposes the type
+// "date" if all values are at midnight UTC. Otherwise it proposes "datetime", because the day would depend on the time
+// zone. The result is a guess, to be used for advice and never for serving.
 func (x *Index) LikelyEpoch(column string) (epoch reader.Epoch, ok bool) {
 	// Plausible timestamps lie between the years 1973 and 2200. Smaller numbers are more likely to be years, or
 	// dates such as 20301231.
