@@ -53,9 +53,9 @@ func (c *change) chainAudit() {
 	c.unchained = nil
 }
 
-// keepAudit keeps the cluster's current audit log across a restore, so that sequence numbers never decrease and a client
-// that exports the log misses no record (I16). The exception is a pristine cluster, which has never served anything. Such
-// a cluster is taken to be the replacement for a lost one, and continues the backup's audit log instead.
+// keepAudit keeps the cluster's current audit log when a backup is restored, so that sequence numbers never decrease
+// and a client that exports the log misses no record (I16). `pristine` means that the cluster has never served
+// anything. Such a cluster is assumed to replace a lost one, and continues the backup's audit log instead.
 func (c *change) keepAudit(before *State, pristine bool) {
 	if pristine || before.meta.Format < format.AppendOnlyAudit {
 		return

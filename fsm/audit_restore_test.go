@@ -16,7 +16,7 @@ func auditHashes(s *fsm.State) (hashes [][32]byte) {
 	return hashes
 }
 
-// continues reports whether the audit log of s is intact, and starts with all records of the earlier state, followed by
+// continues reports whether the audit log of `s` is intact, and starts with all audit records of `earlier`, followed by
 // the record of a restore.
 func continues(s, earlier *fsm.State) bool {
 	before, after := auditHashes(earlier), auditHashes(s)

@@ -63,8 +63,9 @@ func (c *change) checkCaptureUse(env *Environment, op *Operation, use *pb.Captur
 	return nil
 }
 
-// useTable records how the new active version reads table t. `use` is nil if that version does not capture the table.
-// The cluster stops retaining the table's capture files once neither the new version nor the previous one needs them.
+// useTable records how the newly activated version reads table t. `use` is nil if t is not a captured table in that
+// version. The cluster stops retaining the table's capture files once neither the new version nor the previous one
+// needs them.
 func (c *change) useTable(t *CapturedTable, use *pb.CaptureUse) {
 	t.Previous = t.Use
 	t.Use = nil

@@ -64,8 +64,8 @@ func (l captureLab) recompare(comparison *pb.CaptureComparison) {
 	l.ok(l.lead(&pb.RecompareCapture{Fence: l.tableFence(), Comparison: comparison}))
 }
 
-// announces runs `step`, and reports whether it notified approvers of a capture. It detects a notification by the audit
-// record that each one writes.
+// announces runs `step`, and reports whether the step notified approvers of a capture. Every notification writes an
+// audit record, so announces checks whether the audit log grew.
 func (l captureLab) announces(step func()) bool {
 	before := l.state.Meta().AuditSequence
 	step()

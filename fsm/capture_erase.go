@@ -22,10 +22,10 @@ func (t *tables) erased(c *Capture) bool {
 	return slices.ContainsFunc(t.erasuresOf(c), func(e *Erasure) bool { return c.Taken <= e.Through })
 }
 
-// erasuresOf returns the erasures (see Erasure) of all database tables from which capture got its rows.
+// erasuresOf returns the erasures of all database tables from which the capture got its rows.
 //
-// The outer loop runs at most once, and only tests whether the cluster has any erasures. Usually it has none, and the
-// loop then avoids the call to erasureKeys, which parses JSON.
+// The outer loop runs at most once, and only tests whether the cluster has any erasures. Most clusters have none, and
+// so skip erasureKeys, which parses JSON.
 func (t *tables) erasuresOf(capture *Capture) (found []*Erasure) {
 	for range t.erasures.all("") {
 		for _, key := range erasureKeys(capture) {
@@ -44,8 +44,8 @@ func (s *State) Erasures() iter.Seq[*Erasure] { return tablesOf(s).erasures.all(
 // CapturesFrom returns the captures, in all environments, that were read from any of the given origins. An origin names
 // a table and its database, as in "roads@<hash of the database>".
 //
-// Once the cluster stops retaining a capture's file, it also drops Capture.Scope, which identifies the database. Such a
-// capture is returned if any capture of the same CapturedTable was ever read from one of those origins.
+// If a capture's file is no longer retained, the capture's exact origin is unknown (see possibleKeys). The result
+// includes such a capture if its CapturedTable was ever read from one of the given origins.
 func (s *State) CapturesFrom(origins []string) []*Capture { return tablesOf(s).capturesFrom(origins) }
 
 func (t *tables) capturesFrom(origins []string) (found []*Capture) {
@@ -61,9 +61,10 @@ func (t *tables) capturesFrom(origins []string) (found []*Capture) {
 	return found
 }
 
-// possibleKeys returns the origins (table and database, see CaptureOrigin) whose erasure may apply to capture. If the
-// capture's file is retained, erasureKeys gives the exact answer. Otherwise Capture.Scope, which identifies the database,
-// is gone. possibleKeys then falls back on ofTable: all origins from which the capture's CapturedTable was ever read.
+// possibleKeys returns the origins (table and database, see CaptureOrigin) whose erasure may apply to the capture. If
+// the capture's file is retained, erasureKeys gives the exact answer. Otherwise the cluster has dropped Capture.Scope,
+// which identifies the database. possibleKeys then uses `ofTable`, which lists every origin from which the capture's
+// CapturedTable was ever read.
 func possibleKeys(capture *Capture, ofTable []string) []string {
 	if capture.Retained {
 		return erasureKeys(capture)
@@ -166,15 +167,15 @@ func (c *change) dropErased(t *CapturedTable) {
 	c.decideTable(t)
 }
 
-// readTime returns the time to store in Capture.Taken for a new read of a database table. `source` is a capture of that
-// table. readTime returns an error if the read began before an erasure of the table, because the read may have seen the
+// readTime returns the time to store in Capture.Taken for a new read of the database table from which `source` was
+// captured. It returns an error if the read began before an erasure of that table, because the read may have seen the
 // erased rows.
 //
-// Clocks can be wrong, so a counter decides which came first. Each erasure increments Meta.Ordinal, and `ordinal` is
-// the value that the leader saw when it began the read.
+// Clocks can be wrong, so the counter Meta.Ordinal decides whether the read or the erasure came first. Each erasure
+// increments the counter, and `ordinal` is the value that the leader saw when it began the read.
 //
-// `taken` is the time of the read by the leader's clock. An erasure covers all captures taken up to Erasure.Through, so
-// readTime moves `taken` past that time if necessary.
+// `taken` is the time of the read by the leader's clock. readTime returns `taken`, or a later time if necessary: the
+// result must be after Erasure.Through, or the new read would count as erased.
 func (c *change) readTime(source *Capture, taken int64, ordinal uint64) (int64, error) {
 	for _, e := range c.erasuresOf(source) {
 		if ordinal < e.Ordinal {

@@ -77,8 +77,8 @@ func TestI30RestoreRefusesAnErasedCapture(t *testing.T) {
 		fsm.ClassAborted, fsm.ReasonErased)
 }
 
-// roadsIn returns the name by which an erasure refers to the table "roads" in the given database. The lab's first
-// capture has an empty database name.
+// roadsIn returns the name by which an erasure refers to the table "roads" in the given database. For the capture that
+// newCaptureLab creates, the database is "".
 func roadsIn(database string) string { return fsm.CaptureOrigin("roads", database) }
 
 func scopeIn(database string) []byte { return fmt.Appendf(nil, `{"database": %q}`, database) }
@@ -332,8 +332,8 @@ func TestI30RestoreKeepsTheWiderOfTwoErasures(t *testing.T) {
 	}
 }
 
-// I30: a backup can still contain a capture after the cluster has dropped the capture's file and record. A table must therefore
-// remember every database that it was captured from, so that an erasure can still cover such a capture.
+// I30: a backup can contain a capture whose file and record the cluster has since dropped. An erasure must cover that
+// capture too, so a CapturedTable must remember every database from which it was captured.
 func TestTableRemembersTheOriginsOfReleasedCaptures(t *testing.T) {
 	l := newErasureLab(t)
 	l.loadFrom("gis", "second rows", l.now)

@@ -8,9 +8,9 @@ import (
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
-// guards says which guards a table has. A guard makes every capture that changes the table's rows need approval, even
-// within the change limits. A table gets a guard when a capture is rejected, rolled back or removed, or from the setting
-// "approval: always".
+// guards holds the flags of a captured table that force a review. While any guard is set, every capture that changes
+// the table's rows needs approval, even within the change limits. A table gets a guard when a capture is rejected,
+// rolled back or removed. The setting "approval: always" is a guard too.
 type guards struct {
 	rejection, rollback, removal, approveAlways bool
 }
@@ -33,9 +33,9 @@ func (g guards) with(other guards) guards {
 	}
 }
 
-// guardsAgainst returns the guards of t that apply to capture. The rejection and rollback guards are waived if the
-// capture has the rows that were being served when the guard was set, unless publishing it would change the features that
-// clients get.
+// guardsAgainst returns the guards of t that apply to the capture. It omits the rejection and rollback guards if two
+// conditions hold: the capture has the rows that were being served when the guard was set, and publishing the capture
+// would not change the features that clients get.
 func (t *CapturedTable) guardsAgainst(capture *Capture) guards {
 	g := t.guards()
 	if t.accepts(capture.Content) && capture.Comparison.effect() != pb.CaptureEffect_CAPTURE_EFFECT_CHANGED {
@@ -115,11 +115,11 @@ func (t *CapturedTable) inheritGuards(former *CapturedTable) {
 }
 
 // spreadGuard sets a guard on t, so that the table's next captures need approval. The callback `begin` sets the guard
-// on one record.
+// on one CapturedTable.
 //
 // spreadGuard also sets the guard on each related table that the active version uses, such as the same database table
-// under another name, because capturing that table would find the same rows. A related table that is not in use inherits
-// the guard later, when a version starts to use it.
+// under another name. Otherwise the same rows could be published through the related table. A related table that is not
+// in use inherits the guard later, when a version starts to use it.
 //
 // spreadGuard writes the related tables to the state, but the caller must write t.
 func (c *change) spreadGuard(t *CapturedTable, begin func(*CapturedTable)) {
@@ -154,10 +154,12 @@ func (c *change) noteRejection(t *CapturedTable, capture *Capture) {
 	c.rejectInPredecessors(t, capture)
 }
 
-// rejectInPredecessors stands in for spreadGuard before state format 9 (0.9.0), when the state cannot tell that two names
-// refer to the same database table. It copies the rejection only to the capture's predecessors, which are the tables that
-// the capture's layers read in the active version. For example, if a waiting deployment renames the data source gis to
-// db, then "gis:roads" is the predecessor of "db:roads".
+// rejectInPredecessors copies the rejection of a capture to the tables that the capture's layers read in the active
+// version. For example, if a waiting deployment renames the data source gis to db, a rejection for "db:roads" is copied
+// to "gis:roads".
+//
+// It is used instead of spreadGuard before state format 9 (0.9.0). Those older formats cannot tell that two names refer
+// to the same database table.
 func (c *change) rejectInPredecessors(t *CapturedTable, capture *Capture) {
 	for _, name := range capture.Comparison.Predecessors {
 		known := c.capturedTables.get(join(t.Environment, name))
@@ -185,7 +187,7 @@ func (c *change) noteRollback(t *CapturedTable, rollback *Capture) {
 	t.AcceptedContent = rollback.Content
 }
 
-// settleGuards runs when capture is published, and clears the guards of t that this makes unnecessary. For example, an
+// settleGuards runs when a capture of t is published, and clears the guards that t no longer needs. For example, an
 // approved capture clears the guards from earlier rejections, rollbacks and removals.
 func (c *change) settleGuards(t *CapturedTable, capture *Capture) {
 	switch {
@@ -201,16 +203,16 @@ func (c *change) settleGuards(t *CapturedTable, capture *Capture) {
 // reviewed reports whether the capture needed approval, and is not a rollback.
 func (c *Capture) reviewed() bool { return c.Required > 0 && c.RollbackTo == "" }
 
-// noteReturnOfRows clears the rejection guard of t if the database table is back to the rows that were served before
-// the rejection. `published` is the published capture, which has the table's current rows. Before state format 9
-// (0.9.0), the rows are not compared, and every call clears the guard.
+// noteReturnOfRows clears the rejection guard of t if the database table again has the rows that were served before the
+// rejection. The caller has found that the table's current rows are those of the capture `published`. Before state
+// format 9 (0.9.0), the rows are not compared, and every call clears the guard.
 func (c *change) noteReturnOfRows(t *CapturedTable, published *Capture) {
 	if c.meta.Format < format.TableIdentities {
 		t.forgetRejection()
 		return
 	}
-	// Compare the digests of the rows, not what clients see. A commit may have unpublished the column with the rejected
-	// values. Those values are then still in the table, and a later commit could publish them.
+	// Compare the digests of the rows, not what clients see. If a commit hides the column that has the rejected values,
+	// clients see the old features again. But the values are still in the table, and a later commit could publish them.
 	if t.Rejected == "" || !t.accepts(published.Content) {
 		return
 	}
@@ -224,12 +226,11 @@ func (c *change) noteReturnOfRows(t *CapturedTable, published *Capture) {
 	t.forgetRejection()
 }
 
-// settleFormerNames runs when an approved capture of t is published. The same database table may also have records under
-// former names that no layer uses any more, for example after a data source was renamed.
+// settleFormerNames runs when an approved capture of t is published. The same database table may also have
+// CapturedTable records under names that no layer uses any more, for example after a data source was renamed.
 //
-// If the capture needed approval because of such a record's guards, settleFormerNames clears those guards. The other
-// records keep theirs. They may have been read with another database role or for another layer, so their guards may be
-// about columns that the approvers of this capture did not see.
+// settleFormerNames clears the guards of such a record only if they made this capture need approval. Any other record
+// may belong to a different database role or layer, so its guards may concern columns that the approvers did not see.
 func (c *change) settleFormerNames(t *CapturedTable, capture *Capture) {
 	if c.meta.Format < format.TableIdentities || !capture.reviewed() {
 		return
@@ -260,9 +261,9 @@ func (t *CapturedTable) forgetRejection() {
 	}
 }
 
-// effect returns how publishing the capture would affect clients, such as CHANGED, UNCHANGED or FIRST (the table's first
-// capture). A comparison from before state format 9 (0.9.0) has no Effect. It has the flags Covered, which stands for
-// FIRST, and Invisible, which stands for UNCHANGED.
+// effect returns how publishing the capture would affect clients, such as CHANGED, UNCHANGED or FIRST (the table's
+// first capture). Before state format 9 (0.9.0), a comparison has no Effect, so the result is derived from the flags
+// Covered and Invisible.
 func (c *CaptureComparison) effect() pb.CaptureEffect {
 	effect := pb.CaptureEffect_CAPTURE_EFFECT_CHANGED
 	switch {
@@ -274,8 +275,8 @@ func (c *CaptureComparison) effect() pb.CaptureEffect {
 	return cmp.Or(pb.CaptureEffect(c.Effect), effect)
 }
 
-// keepsFeatures reports whether the capture leaves unchanged everything that clients could already read. Its deployment
-// may still show them more, such as another column (WIDENED).
+// keepsFeatures reports whether the capture leaves unchanged everything that clients could already read. That includes
+// the effect WIDENED, where the capture's deployment only publishes more, such as another column.
 func (c *CaptureComparison) keepsFeatures() bool {
 	effect := c.effect()
 	return c.Invisible || effect == pb.CaptureEffect_CAPTURE_EFFECT_UNCHANGED || effect == pb.CaptureEffect_CAPTURE_EFFECT_WIDENED

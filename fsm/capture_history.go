@@ -9,17 +9,15 @@ import (
 )
 
 // maxDormantTables limits how many CapturedTable records an environment keeps for tables that are no longer in use (see
-// CapturedTable.Dormant). A record with a guard, such as a rejection that is still in effect, does not count and is never
-// dropped.
+// CapturedTable.Dormant). Records that have a guard (see the type guards) are never dropped, and do not count towards
+// the limit.
 const maxDormantTables = 500
 
-// TableHistory returns the records of a table and of the tables related to it. The caller passes name, id or both: name
-// is the name of the table's record, and id lists the table's layers and its names in the database. Approvals, erasures,
-// rollbacks and the commands that look up a table by layer all call this method, so that they agree on which records
-// belong to a table.
+// TableHistory holds the CapturedTable records of one database table and of the tables related to it. A table can have
+// several records, for example after its data source was renamed.
 type TableHistory struct {
-	// Same has the records of the table itself, under any name and database role. The record with the requested name comes
-	// first, if it exists.
+	// Same has the records of the table itself, whichever data source or database role reads it. If a record has the
+	// name that was passed to State.TableHistory, that record comes first.
 	Same []*CapturedTable
 	// Former has the records of other tables that this table's layers used to read.
 	Former []*CapturedTable
@@ -30,9 +28,10 @@ type TableHistory struct {
 	tables  *tables
 }
 
-// TableHistory returns the records of a table and of the tables related to it. The table is given by its record's name,
-// by `id` (its layers and its names in the database), or by both. Approvals, erasures, rollbacks and the commands that
-// look up a table by layer all call this method, so that they agree on which records belong to a table.
+// TableHistory returns the records of a table and of the tables related to it. The caller identifies the table by
+// `name`, `id` or both. `name` is a CapturedTable.Name, and `id` lists the table's layers and its names in the
+// database. Approvals, erasures, rollbacks and the commands that look up a table by layer all call this method, so that
+// they agree on which records belong to a table.
 func (s *State) TableHistory(environment, name string, id *pb.TableIdentity) TableHistory {
 	return tablesOf(s).history(environment, name, id)
 }
@@ -58,8 +57,8 @@ func (t *tables) history(environment, name string, id *pb.TableIdentity) TableHi
 	return h
 }
 
-// relativesOf returns the TableHistory of table. It omits the stored record of table itself, because the caller has a
-// newer copy.
+// relativesOf returns the TableHistory of `table`. It omits the stored copy of `table` itself, because the caller's
+// copy is newer.
 func (t *tables) relativesOf(table *CapturedTable) TableHistory {
 	id := &pb.TableIdentity{Layers: table.Layers, Relations: table.Relations, BaseTables: table.BaseTables}
 	h := t.history(table.Environment, table.Name, id)
@@ -104,8 +103,8 @@ func intersect(sorted, other []string) bool {
 	})
 }
 
-// noteIdentity adds the layers and the table names (Relations) in id to the record. If id has BaseTables, they replace
-// the recorded ones.
+// noteIdentity adds id.Layers and id.Relations to the same fields of t. If id.BaseTables is not empty, it replaces
+// t.BaseTables.
 func (t *CapturedTable) noteIdentity(id *pb.TableIdentity) {
 	t.Layers = union(t.Layers, id.GetLayers())
 	t.Relations = union(t.Relations, id.GetRelations())
@@ -118,7 +117,7 @@ func (t *CapturedTable) noteIdentity(id *pb.TableIdentity) {
 type succession struct {
 	// before is the state in which the earlier version is active.
 	before *State
-	// uses has the captured tables of the new version, by name. layers is the set of layers that read them.
+	// uses is keyed by the names of the new version's captured tables. `layers` is the set of layers that read them.
 	uses   map[string]*pb.CaptureUse
 	layers map[string]bool
 }
@@ -134,9 +133,9 @@ func newSuccession(before *State, uses []*pb.CaptureUse) succession {
 	return s
 }
 
-// succeed returns the record t, updated for the switch to the new version. The result lists the layers that read t in
-// that version. If those layers used to read other tables, the result inherits the guards, Origins and Predecessors of
-// those tables.
+// succeed returns t, updated for the switch to the new version. The result lists the layers that read t in that
+// version. If those layers used to read other tables, the result inherits the guards of those tables, and their fields
+// Origins and Predecessors.
 func (c *change) succeed(s succession, t CapturedTable) CapturedTable {
 	use := s.uses[t.Name]
 	predecessors := use.GetPredecessors()
@@ -161,9 +160,9 @@ func (c *change) succeed(s succession, t CapturedTable) CapturedTable {
 	relatives := tablesOf(s.before).relativesOf(&t)
 	for _, other := range relatives.Records() {
 		hadLayer := intersect(other.Layers, use.GetLayers())
-		// If t was already in use, it has received each new guard of other through spreadGuard. An approval may then have
-		// cleared the guard on t, and inheriting it again would undo that approval. So in that case t inherits guards
-		// only if it takes over one of other's layers.
+		// If t was already in use, spreadGuard has given it each new guard of `other`. An approval may since have
+		// cleared such a guard on t, and inheriting the guard again would undo that approval. So a table that was in
+		// use inherits guards only if it takes over a layer from `other`.
 		if !hadLayer && t.Use != nil {
 			continue
 		}

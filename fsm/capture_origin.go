@@ -27,9 +27,9 @@ func (c *Capture) SameOrigin(other *Capture) bool {
 	return sameRelation || originOf(c.Table, c.Scope) == originOf(other.Table, other.Scope)
 }
 
-// erasureKeys returns the values of Erasure.Origin that apply to capture. They name the captured table, the tables behind
-// it if it is a view (Capture.BaseTables), and the wildcard for all tables of its database. The capture's file must still
-// be retained, because Capture.Scope, which identifies the database, is dropped with the file.
+// erasureKeys returns the values of Erasure.Origin that apply to the capture. These values name the captured table, the
+// tables behind it if it is a view (Capture.BaseTables), and the wildcard for all tables of its database. The capture's
+// file must still be retained, because Capture.Scope, which identifies the database, is dropped with the file.
 func erasureKeys(capture *Capture) []string {
 	origin := originOf(capture.Table, capture.Scope)
 	if capture.Relation == "" { // it predates format 9, so its base tables are unknown
@@ -85,9 +85,9 @@ func (s *State) asSuccessor(t CapturedTable, predecessors []string) CapturedTabl
 	return s.withProtection(t, predecessors)
 }
 
-// moveHistory reassigns the capture records of t to the table that has taken over its layers, if there is one, so that
-// they survive when t is dropped. It is used only before state format 9 (0.9.0). Later formats keep t, and mark it as
-// Dormant.
+// moveHistory keeps the records of t's captures from being dropped along with t. It reassigns them to the table that
+// t's layers read instead, if there is one. It is used only before state format 9 (0.9.0). Later formats keep t, and
+// mark it as Dormant.
 func (c *change) moveHistory(t *CapturedTable) {
 	for successor := range c.capturedTables.all(t.Environment + "\x00") {
 		if !slices.Contains(successor.Predecessors, t.Name) {

@@ -47,9 +47,9 @@ func (c *change) captureCurrent(capture *Capture, definition string) bool {
 		capture.Comparison.Definition == definition && !c.missesGuard(t, capture)
 }
 
-// missesGuard reports whether capture needs approval for a reason that is missing from capture.ApprovalReasons. That
-// happens if a guard was set on the table after those reasons were recorded, for example because a capture of the same
-// database table was rejected under another name.
+// missesGuard reports whether the capture needs approval for a reason that is missing from its ApprovalReasons. That
+// happens if t got a guard after those reasons were recorded. For example, two data sources read the same database
+// table, and someone has since rejected a capture of the other data source.
 func (c *change) missesGuard(t *CapturedTable, capture *Capture) bool {
 	if c.meta.Format < format.TableIdentities {
 		return false

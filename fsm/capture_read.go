@@ -101,9 +101,9 @@ func (c *change) recordKnownRows(t *CapturedTable, command *pb.RecordRead) {
 }
 
 // amendCapture runs when a new read of a table finds the same rows as in the published capture. It updates the fields
-// that say which database and tables the capture's rows came from: Relation, BaseTables and Scope. It does not update a
-// capture that an erasure covers, because those fields decide which erasures apply, and the capture might escape its
-// erasure.
+// that say which database and tables the capture's rows came from: Relation, BaseTables and Scope. These fields decide
+// which erasures apply to the capture. So amendCapture leaves an erased capture unchanged, or the erasure might stop
+// applying to it.
 func (c *change) amendCapture(t *CapturedTable, command *pb.RecordRead) {
 	known := c.captures.get(t.Published())
 	if known == nil || command.GetIdentity() == nil {
@@ -117,10 +117,11 @@ func (c *change) amendCapture(t *CapturedTable, command *pb.RecordRead) {
 	amended.Relation = command.GetRelation()
 	amended.BaseTables = union(known.BaseTables, command.GetIdentity().GetBaseTables())
 	amended.Scope = command.GetScope()
-	// An earlier erasure may cover a table that this read added to BaseTables, so the capture would count as erased.
-	// If the read began before that erasure, readTime fails and the capture is left unchanged. If it began afterwards, it
-	// proves that the rows are still in the database. The capture then gets the time of this read, which the erasure does
-	// not cover.
+	// This read may have added a table to BaseTables. If that table was erased earlier, the capture would count as
+	// erased too. There are two cases:
+	//   - The read began before the erasure. readTime fails, and the capture is left unchanged.
+	//   - The read began after the erasure, which proves that the rows are still in the database. The capture gets the
+	//     time of this read, so that it does not count as erased.
 	taken, err := c.readTime(&amended, command.GetTakenMs(), command.GetOrdinal())
 	if err != nil {
 		return

@@ -41,8 +41,8 @@ func (c *change) restoreCaptures(before *State, command *pb.RestoreBackup) error
 	return nil
 }
 
-// useRestoredTables gives each table of an environment the capture that serves the restored version, as activateCaptures
-// does for a deployment.
+// useRestoredTables sets the capture that the restored version serves for each table of an environment.
+// activateCaptures does the same for a deployment.
 func (c *change) useRestoredTables(before *State, environment string, command *pb.RestoreBackup) {
 	next := newSuccession(before, slices.DeleteFunc(slices.Clone(command.GetCaptures()), func(use *pb.CaptureUse) bool {
 		return use.GetEnvironment() != environment
@@ -72,12 +72,12 @@ func (c *change) wasForgotten(before *State, t *CapturedTable) bool {
 	return c.meta.Format >= format.TableIdentities && running && before.CapturedTable(t.Environment, t.Name) == nil
 }
 
-// keepGuardsOfBackup reconciles the table record t with the backup during a restore. `before` is the state
-// that the restore replaces, and c.base is the backup.
+// keepGuardsOfBackup reconciles t with the backup during a restore. `before` is the state before the restore, and
+// c.base is the backup.
 //
-// If both states have the table, t comes from the replaced state, and inherits the backup's guards only if a different
-// cluster made the backup. If only the backup has the table, t comes from the backup, and t.Waiting is cleared unless the
-// capture that it names is still waiting.
+// If both states have the table, t comes from `before`. It inherits the backup's guards only if a different cluster
+// made the backup. If only the backup has the table, t comes from the backup, and t.Waiting is cleared if it names a
+// capture that is no longer waiting.
 func (c *change) keepGuardsOfBackup(before *State, t *CapturedTable) {
 	saved := c.base.CapturedTable(t.Environment, t.Name)
 	switch {
@@ -93,9 +93,8 @@ func (c *change) keepGuardsOfBackup(before *State, t *CapturedTable) {
 }
 
 // matchRestoredCaptures keeps rows that an operator removed with `honua data remove` from being published again after a
-// restore. `before` is the state that the restore replaces. For each file that this state marks as removed,
-// matchRestoredCaptures looks for the restored captures that had the file (see noteRemovedRows). For a backup older than
-// state format 9 (0.9.0), upgradeCaptures does this instead.
+// restore. It calls noteRemovedRows for each file that is marked as removed in `before`, the state before the restore.
+// If the backup is older than state format 9 (0.9.0), upgradeCaptures handles the removed files instead.
 func (c *change) matchRestoredCaptures(before *State) {
 	if c.base.meta.Format < format.TableIdentities {
 		c.upgradeCaptures()

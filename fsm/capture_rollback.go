@@ -94,9 +94,9 @@ func (c *change) captureRollbackTarget(t *CapturedTable, id string) (*Capture, e
 	return nil, refuse(ClassPrecondition, "no_target", "table %s has no earlier capture that is retained and serves its layers", t.Name)
 }
 
-// hashesOfRows returns the hashes by which the rows of capture can be recognized: the SHA-256 of its file, and its
-// Content digest. Some captures also record, in Scope, the SHA-256 of the file that 0.7.0 would have written for the same
-// rows. The result then includes that hash too. capture may be nil.
+// hashesOfRows returns the hashes that identify the rows of a capture: the SHA-256 of its file, and its Content digest.
+// Some captures also record, in Scope, the SHA-256 of the file that 0.7.0 would have written for the same rows. The
+// result then includes that hash too. `capture` may be nil.
 func hashesOfRows(capture *Capture) []string {
 	if capture == nil {
 		return nil

@@ -49,8 +49,7 @@ func TestI27ReasonsForTheApprovalOfACapture(t *testing.T) {
 	}
 }
 
-// I27. In every case of this test, the capture has the risk High, and is taken for a version that sets
-// "approval: always".
+// I27: in every case of this test, the capture has the risk High, and its table has the setting "approval: always".
 func TestGuardsComeBeforeExemptions(t *testing.T) {
 	all := guards{rejection: true, rollback: true, removal: true, approveAlways: true}
 	for effect, want := range map[pb.CaptureEffect]struct{ guarded, unguarded string }{

@@ -30,8 +30,8 @@ func newCaptureLabWith(t testing.TB, policy *pb.PolicyValue) captureLab {
 	return l
 }
 
-// activateCapture takes the deployment whose id is `owner` through all its phases. The deployment has one captured
-// table, which it serves from the capture named by `id`.
+// activateCapture takes the deployment with the id `owner` through all its phases. The deployed version has one
+// captured table, and serves the capture `id` for that table.
 func (l captureLab) activateCapture(owner, id string, predecessors ...string) {
 	l.t.Helper()
 	l.ok(l.begin("production", owner))
@@ -66,8 +66,8 @@ func (l captureLab) readTable(owner, rows string, comparison *pb.CaptureComparis
 	return l.propose(roads, rows, &pb.CreateCapture{DeploymentId: owner, Comparison: comparison})
 }
 
-// propose stores the string rows as a data file on two nodes, and proposes m as a capture of table. It first fills in m's
-// file hash, size, voters and Fence (which lets the state machine refuse a stale command).
+// propose stores `rows` as a data file on two nodes, and proposes the command m, which creates a capture of `table`. It
+// first fills in m's file hash, size, voters and Fence. The Fence lets the state machine refuse a stale command.
 func (l captureLab) propose(table, rows string, m *pb.CreateCapture) fsm.Result {
 	l.t.Helper()
 	m.Sha256 = hashOf([]byte(rows))

@@ -71,8 +71,9 @@ func (c *change) tablesThatHad(hash string) (found []*CapturedTable) {
 	return found
 }
 
-// mayHaveHad returns the tables from which the removed file f may have been captured. f was removed before state format 9
-// (0.9.0), so the state may not record its table. If nothing is known about f, the result is all tables.
+// mayHaveHad returns the tables from which the file f may have been captured. An operator removed f while the cluster
+// had a state format older than 9 (0.9.0), so the state may not say which table f came from. If nothing is known about
+// f, the result is all tables.
 func (c *change) mayHaveHad(f *DataFile) []*CapturedTable {
 	found := c.tablesThatHad(f.SHA256)
 	name, isCapture := strings.CutPrefix(f.Path, capturePath)
@@ -89,8 +90,8 @@ func (c *change) mayHaveHad(f *DataFile) []*CapturedTable {
 // with the same rows. `concerned` lists the tables from which f may have been captured.
 //
 // If the digest is unknown, the cluster cannot recognize the rows. noteRemovedRows then fails closed, and requires
-// approval for the next capture with changed rows. It does so for each table in `concerned`, and for every table with the
-// same bareName in any environment.
+// approval for the next capture with changed rows. This applies to the tables in `concerned`, and to tables of the same
+// name in any schema, data source or environment (see bareName).
 func (c *change) noteRemovedRows(f *DataFile, concerned []*CapturedTable) {
 	if f.RemovedRows != "" {
 		return

@@ -6,7 +6,7 @@ import (
 	"github.com/honua-io/honua-gitops/internal/format"
 )
 
-// The state machine does not parse change limits, so the test uses plain words in place of real entries.
+// The state machine treats change limits as opaque strings, so the test uses plain words for them.
 func TestI29OnlyADeploymentReplacesChangeLimits(t *testing.T) {
 	deployed := &Active{Kind: Deploy, ChangeLimits: "present", PreviousChangeLimits: "earlier"}
 	rolledBack := &Active{Kind: Rollback, ChangeLimits: "present", PreviousChangeLimits: "earlier"}

@@ -65,7 +65,7 @@ func (g CommitGraph) Head() string {
 	return g.Branch[0].ID
 }
 
-// Ancestors returns the set of id and all its known ancestors.
+// Ancestors returns a set that contains the commit `id` and all its known ancestors.
 func (g CommitGraph) Ancestors(id string) map[string]bool {
 	return ancestors(slices.Concat(g.Branch, g.Detached), id)
 }
@@ -106,7 +106,8 @@ func (c *change) recordCommits(command *pb.RecordCommits) (Result, error) {
 	return Result{}, nil
 }
 
-// extended returns a copy of g that also has the commits in `news`, a poll's report. The first of them becomes the head.
+// extended returns a copy of g that also has the commits that a poll reported in `news`. The first reported commit
+// becomes the head.
 func (g CommitGraph) extended(news *pb.CommitGraphValue) CommitGraph {
 	all := mergeCommits(news.GetCommits(), slices.Concat(g.Branch, g.Detached))
 	onBranch := ancestors(all, all[0].ID)

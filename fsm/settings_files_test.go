@@ -7,9 +7,9 @@ import (
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
-// The leader records each voter's settings file in a RecordSettingsFile command, whose Changes are the keys that are not
-// in effect yet. The state machine of 0.7.0 does not store the Changes of a node's first such command. To keep all
-// replicas equal, newer nodes must not store them either until format.UnappliedSettings is enabled.
+// The leader records each voter's settings file with a RecordSettingsFile command. The command's Changes list the
+// settings in the file that are not in effect yet. The state machine of 0.7.0 ignores Changes in the first such command
+// for a node. To keep all replicas equal, newer nodes must ignore them too, until format.UnappliedSettings is enabled.
 func TestFirstReportOfAFileHasChangesOnlyFromItsFormatOn(t *testing.T) {
 	for name, test := range map[string]struct {
 		format  uint32

@@ -53,17 +53,18 @@ type graphOrder struct {
 	partial bool
 }
 
-// graph returns the commits that the caller's graph does not have yet. `files` must be the collector that has already
-// read the environment's files at the head commit.
+// graph returns the commits that the caller's graph does not have yet. `files` must already have collected the
+// environment's files at `head`.
 func (o *objects) graph(ctx context.Context, head commit, files *collector) (*Graph, error) {
 	request := files.task.Request
 	order, err := o.newCommits(ctx, request.Commit, request.Graph.Known)
 	if err != nil {
 		return nil, err
 	}
-	// A fingerprint covers the data files too, and finding those takes the path patterns from the commit's configuration.
-	// The patterns are known only for the head and for the deployed commit. So a commit uses the deployed patterns if its
-	// configuration equals the deployed one and differs from the head's. Otherwise it uses the head's patterns.
+	// A fingerprint also covers a commit's data files, which the path patterns in its configuration select. Those
+	// patterns are known only for the head and for the deployed commit. So use the deployed commit's patterns for a
+	// commit whose configuration equals the deployed one and differs from the head's. Use the head's patterns for all
+	// other commits.
 	headTrees, _ := o.treesOf(head, request.Environment) // cannot fail, because these trees were just read
 	deployedTrees := headTrees
 	if deployed, err := o.commit(plumbing.NewHash(request.Deployed)); err == nil {
@@ -130,7 +131,7 @@ func (o *objects) walkGraph(ctx context.Context, head, known string) (*history, 
 		return nil, err
 	}
 	if known != "" {
-		// known may be missing from the clone, if a force push dropped that commit before the clone was made.
+		// The commit `known` may be missing from the clone, if a force push dropped it before the clone was made.
 		if err := h.reach(plumbing.NewHash(known), fromDeployed); err != nil && !errors.Is(err, ErrMissingObject) {
 			return nil, err
 		}
@@ -138,9 +139,9 @@ func (o *objects) walkGraph(ctx context.Context, head, known string) (*history, 
 	return h, h.walk(ctx, maxGraphWalk)
 }
 
-// topological returns `head` and its newest ancestors, children before parents. It omits the commits that are reachable
-// from the head of the caller's graph. Commit dates alone cannot order commits, because dates have a resolution of one
-// second, and clocks can be wrong.
+// topological returns `head` and its newest ancestors, children before parents. It omits the commit `known` that was
+// passed to walkGraph, and that commit's ancestors. Commit dates alone cannot order commits, because dates have a
+// resolution of one second, and clocks can be wrong.
 func (h *history) topological(head plumbing.Hash) (commits []commit) {
 	children := map[plumbing.Hash]int{}
 	for _, n := range h.order {

@@ -76,7 +76,8 @@ type LayerChanges struct {
 	Layer string `json:"layer"`
 	// Features is the size of the layer before the capture.
 	Features uint64 `json:"features"`
-	// FeaturesAfter is the size of the layer after the capture. Located counts how many of those features have a geometry, if known.
+	// FeaturesAfter is the number of features in the layer after the capture. Located is how many of them have a
+	// geometry, or nil if that is unknown.
 	FeaturesAfter uint64  `json:"featuresAfter"`
 	Located       *uint64 `json:"located,omitempty"`
 	Compared      bool    `json:"compared"`

@@ -30,7 +30,7 @@ const (
 	maxFilesCompared = 200
 )
 
-// unreadableFile is the new version of a file from which no features can be read.
+// unreadableFile is a file from which no features can be read after the change.
 type unreadableFile struct {
 	path string
 	form form
@@ -74,7 +74,7 @@ func (s *staged) form() (f form) {
 	return f
 }
 
-// resembles reports whether two files start with the same character and share at least half of their combined member or
+// resembles reports whether two files have the same `opening`, and share at least half of their combined member or
 // column names. For example, {"name": …} does not resemble {"name": …, "lon": …, "lat": …}.
 func (f form) resembles(other form) bool {
 	shared := 0
@@ -86,7 +86,7 @@ func (f form) resembles(other form) bool {
 	return f.opening == other.opening && shared > 0 && 2*shared >= len(f.names)+len(other.names)-shared
 }
 
-// noteUnreadable remembers the new version of this file if it cannot be read.
+// noteUnreadable adds the compared file to c.unreadable if the file cannot be read after the change.
 func (c *comparison) noteUnreadable() {
 	s := c.after
 	_, hasReader := fileformat.ByPath(c.name())
@@ -99,8 +99,8 @@ func (c *comparison) noteUnreadable() {
 	c.unreadable[pattern] = append(c.unreadable[pattern], unreadableFile{path: c.file.Path, form: s.form(), isDamaged: isDamaged})
 }
 
-// judgeUnreadable adds a warning to the report for each folder in which unreadable files resemble readable ones. The
-// warning is a sign of a broken export, with the code new-defects.
+// judgeUnreadable adds a broken-export warning to the report for each folder in which unreadable files resemble
+// readable ones. The warning has the code new-defects.
 func (r *run) judgeUnreadable(ctx context.Context) {
 	for _, pattern := range slices.Sorted(maps.Keys(r.unreadable)) {
 		files := r.unreadable[pattern]

@@ -163,7 +163,7 @@ type staged struct {
 	files []model.DataFile
 	// sourceType is the detected format. If it is empty, advice may say what the file is.
 	sourceType, advice string
-	// rest has the parts of the file that belong to none of its tables.
+	// rest is the set of those parts of the file that belong to none of its tables.
 	rest *remainder.Set
 }
 

@@ -15,11 +15,10 @@ import (
 type document interface {
 	include(pattern string) ([]byte, error)
 	editColumns(layer string, edit columnEdit) ([]byte, error)
-	// renameColumn renames a column in all the places that columnReferences lists. An empty to means that the column is
-	// being removed. renameColumn then deletes the references that the layer can do without, such as the column's
-	// translations.
+	// renameColumn renames a column in all the places that columnReferences lists. If `to` is empty, the column is
+	// being removed. renameColumn then deletes the optional references, such as the column's translations.
 	renameColumn(layer, from, to string) ([]byte, error)
-	// setInColumn sets key to value in the layer's entry for column. An empty value removes the key.
+	// setInColumn sets `key` to `value` in the layer's entry for `column`. An empty value removes the key.
 	setInColumn(layer, column, key, value string) ([]byte, error)
 	// set gives a key of the entry with an id in a list a value of Settings.
 	set(list, id, key, value string) ([]byte, error)

@@ -10,11 +10,11 @@ import (
 
 // This file edits the places in a layer's definition that refer to a column, and individual keys of a column's entry.
 
-// columnReference locates a key of a layer's definition that refers to columns by name. In path, * is a wildcard that
-// matches every key of an object, or every element of an array.
+// columnReference locates a place in a layer's definition that refers to columns by name. In `path`, * is a wildcard
+// that matches every key of an object, or every element of an array.
 type columnReference struct {
 	path []string
-	// inKeys means that the column names are the keys of the object at path, rather than the value at path.
+	// inKeys means that the column names are the keys of the object at `path`. Otherwise they are the value at `path`.
 	inKeys bool
 	// isOptional means that the layer is valid without this reference, so it is deleted when its column is removed.
 	isOptional bool
@@ -60,7 +60,7 @@ func (d *jsonDocument) renameColumn(layer, from, to string) ([]byte, error) {
 	return d.root.Pack(), nil
 }
 
-// jsonAt returns the values at a path of a columnReference.
+// jsonAt returns the values below v that match `path`, which has the syntax of columnReference.path.
 func jsonAt(v *hujson.Value, path []string) (found []*hujson.Value) {
 	if v == nil {
 		return nil
@@ -126,7 +126,7 @@ func (d *yamlDocument) renameColumn(layer, from, to string) ([]byte, error) {
 	return d.text()
 }
 
-// yamlAt returns the nodes at a path of a columnReference.
+// yamlAt returns the nodes below `node` that match `path`, which has the syntax of columnReference.path.
 func yamlAt(node *yaml.Node, path []string) (found []*yaml.Node) {
 	if len(path) == 0 {
 		return []*yaml.Node{node}

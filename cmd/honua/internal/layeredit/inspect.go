@@ -27,8 +27,8 @@ type inspection struct {
 	geometryType string
 	// doubtfulDates are the columns that look like dates on too little evidence.
 	doubtfulDates []string
-	// epochs maps each column whose values look like Unix times to their unit, seconds or milliseconds. It is only set if
-	// the layer lists no properties.
+	// epochs is keyed by the columns whose values look like Unix times, and gives the unit: seconds or milliseconds.
+	// It is set only if the layer has no column list.
 	epochs     map[string]reader.Epoch
 	rowNumbers rowNumbers
 }

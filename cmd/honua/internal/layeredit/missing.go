@@ -18,7 +18,8 @@ import (
 // placeholderHash is the hash of every placeholder.
 const placeholderHash = "0000000000000000000000000000000000000000000000000000000000000000"
 
-// placeholders returns a placeholder file for each data path or pattern in version that matches no file.
+// placeholders returns a placeholder for each missing data file. A file is missing if the configuration names a path or
+// pattern that matches no file.
 func placeholders(version *checkout.Version) (files []model.DataFile) {
 	_, named := catalog.NamedFiles(version.Environment, version.Files)
 	exists := func(name string) bool {
@@ -27,8 +28,8 @@ func placeholders(version *checkout.Version) (files []model.DataFile) {
 	}
 	ownFolder := "environments/" + version.Environment + "/"
 	for _, name := range named {
-		// A relative path appears twice in named: resolved against the environment's folder, and against the common
-		// folder. twin is the other path of that pair.
+		// A relative path appears twice in `named`: resolved against the environment's folder, and against the common
+		// folder. `twin` is the other path of that pair.
 		twin := strings.Replace(name, ownFolder, model.CommonFolder, 1)
 		if isCommon(name) {
 			twin = strings.Replace(name, model.CommonFolder, ownFolder, 1)

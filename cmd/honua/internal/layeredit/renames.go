@@ -32,7 +32,8 @@ type Columns struct {
 	Rename map[string]string
 }
 
-// findRenames maps each of the layer's columns that is missing from the data to its new name, if it finds one.
+// findRenames looks for the new names of the layer's columns that are missing from the data. It returns a map from old
+// names to new names, which omits the columns for which it found none.
 func (e *Editor) findRenames(ctx context.Context, s *subject, source model.DataSource, found *inspection, given Columns) (map[string]string, error) {
 	used := append(names(s.layer.Properties), s.layer.IDColumn)
 	present := names(found.Columns)
@@ -79,8 +80,9 @@ func (e *Editor) findRenames(ctx context.Context, s *subject, source model.DataS
 
 func lettersOf(name string) string { return strings.ReplaceAll(wordsOf(name), " ", "") }
 
-// renamesByValues detects renames by comparing values, as `honua diff` does. It compares the data with the last committed
-// version that had one of the columns in `gone`. isKnown is false if there is no such version, or it cannot be compared.
+// renamesByValues detects renames by comparing values, as `honua diff` does. It compares the current data with the
+// newest committed data that has one of the columns in `gone`. isKnown is false if no recent commit has such data, or
+// if the comparison fails.
 func (e *Editor) renamesByValues(ctx context.Context, s *subject, source model.DataSource, layer model.Layer, gone []string) (renames map[string]string, isKnown bool) {
 	if source.Path == "" {
 		return nil, false
@@ -106,8 +108,8 @@ func (e *Editor) renamesByValues(ctx context.Context, s *subject, source model.D
 	return renames, err == nil
 }
 
-// earlierData searches recent commits, newest first, for a version of the layer's data that has any of columns. It
-// returns that data, imported as an index.Index which the caller must close, or nil if there is none.
+// earlierData searches recent commits, newest first, for one in which the layer's data has any of the given columns. It
+// returns that data as an index.Index, which the caller must close. It returns nil if it finds no such commit.
 func (e *Editor) earlierData(ctx context.Context, s *subject, columns []string) *index.Index {
 	for back := range maxEarlierCommits {
 		commit, err := gitsync.ResolveRevision(ctx, e.dir, fmt.Sprint("HEAD~", back))
@@ -136,14 +138,15 @@ func (e *Editor) earlierData(ctx context.Context, s *subject, columns []string) 
 	return nil
 }
 
-// withAllColumns returns a layer that reads the same table as layer, but does not select or require any columns.
+// withAllColumns returns a layer that reads the same table as the given one, but does not select or require any
+// columns.
 func withAllColumns(layer model.Layer) *model.Layer {
 	return &model.Layer{Table: layer.Table, GeometryColumn: layer.GeometryColumn, SRID: layer.SRID}
 }
 
 // lostTextWarnings warns about each removed column that has a description, alias or translation. `unlisted` names the
-// columns that are in the data but not in the layer's column list. Without such a column there is no warning, because
-// the removed column cannot have been renamed.
+// columns that are in the data but not in the layer's column list. If `unlisted` is empty, the removed column cannot
+// have been renamed, so there is no warning.
 func lostTextWarnings(layer model.Layer, edit columnEdit, unlisted []string) (warnings []string) {
 	for _, p := range layer.Properties {
 		if edit.removed[p.Name] && len(unlisted) > 0 && hasTexts(layer, p) {

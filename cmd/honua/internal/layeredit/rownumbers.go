@@ -29,7 +29,7 @@ type rowNumbers struct {
 	// idsCountUp means that the feature ids stored in the file are just row numbers, such as 1, 2, 3.
 	idsCountUp bool
 	// almostKey is a column that could identify the rows, except that some of its values are missing or repeated.
-	// gaps counts those values.
+	// `gaps` is the number of missing or repeated values.
 	almostKey string
 	gaps      int
 }
@@ -107,8 +107,8 @@ func (i *inspection) warnOfNumberedIDs() {
 	})
 }
 
-// leaveOutRowNumbers removes row-number columns from a new layer's properties, unless they supply its ids. If they were
-// published, each reload of the same rows would look like a change.
+// leaveOutRowNumbers removes row-number columns from a new layer's properties, except for a column that supplies the
+// feature ids. If row numbers were published, each new export of the same rows would look like a change.
 func (i *inspection) leaveOutRowNumbers() {
 	layer := &i.Layer
 	for _, column := range slices.Clone(layer.Properties) {

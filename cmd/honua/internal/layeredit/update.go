@@ -31,9 +31,9 @@ type columnEdit struct {
 // Update edits a layer's definition to match its current data and the given settings, in each file that defines the
 // layer. If an existing setting no longer fits the data, such as an idColumn that is gone, Update detects a new value.
 //
-// In the layer's column list, Update renames the columns that were renamed in the data, removes those that are gone, and
-// changes types that no longer fit. It adds only the columns in columns.Add. If the layer has no column list, Update
-// writes one with the columns that the layer publishes.
+// In the layer's column list, Update renames the columns that were renamed in the data, removes those that are gone,
+// and changes types that no longer fit. It adds only the columns in `columns.Add`. A layer without a column list
+// publishes every column, and Update writes a list of these columns.
 func (e *Editor) Update(ctx context.Context, id string, given Settings, columns Columns) ([]Result, error) {
 	files := map[string][]byte{}
 	var results []Result

@@ -18,8 +18,8 @@ const (
 	editionFolder = "editions"
 	// editionReserve is the disk space that the cache in editionFolder must leave free for Raft.
 	editionReserve = 128 << 20
-	// readIndexTimeout limits the wait for the leader's Raft read index. When a client requests an edition other than the
-	// one that this node serves, the node uses the read index to find out whether it is lagging.
+	// readIndexTimeout limits the wait for the leader's Raft read index. When a client requests an edition that this
+	// node does not serve, the read index tells the node whether it lags behind the cluster.
 	readIndexTimeout = 500 * time.Millisecond
 )
 
@@ -58,8 +58,8 @@ func (srv *Server) publishedEdition(ctx context.Context, environment, id string)
 	return editionIn(version.Model, id, capture.Published(state, environment))
 }
 
-// editionIn returns the id of the edition that version serves for one layer, or "" if there is none, as for a live
-// table.
+// editionIn returns the id of the edition that `version` serves for the layer `id`. It returns "" if the layer has no
+// edition, for example because it reads a live table.
 func editionIn(version *model.Model, id string, captures capture.Binding) string {
 	layer, found := version.Layer(id)
 	if !found {

@@ -28,8 +28,8 @@ func (srv *Server) repositoryClient(id string) (pb.RepositoryServiceClient, erro
 	return pb.NewRepositoryServiceClient(conn), nil
 }
 
-// repositoryError returns srv.leader's last error in reading the repository. srv.node and srv.cluster get this wrapper as
-// a callback, because srv.leader does not exist yet when they are created.
+// repositoryError returns the last error that srv.leader got when it read the repository. srv.node and srv.cluster are
+// created before srv.leader, so they call this method instead of srv.leader.RepositoryError.
 func (srv *Server) repositoryError() string { return srv.leader.RepositoryError() }
 
 // dutyWarnings returns the problems that keep this node from working as the leader or from writing log messages, each

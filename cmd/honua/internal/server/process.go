@@ -40,8 +40,9 @@ const recentBytes = 1 << 20
 // LastWords is how long an exiting process waits for its buffered log messages to be written.
 const LastWords = time.Second
 
-// Serve is what `honua server` does: it runs the node that a configuration file describes until the context ends, logs to a
-// buffer, reports to systemd and reads the log levels again on SIGHUP. The caller flushes the buffer.
+// Serve implements `honua server`. It runs the node that the configuration file describes, until ctx is done. It
+// reports the node's status to systemd, and reloads the log levels on SIGHUP. Log messages go to the buffer `log`,
+// which the caller must flush.
 func Serve(ctx context.Context, file string, log *logging.Buffer) error {
 	hangups := make(chan os.Signal, 1) // buffers a SIGHUP that arrives during startup
 	signal.Notify(hangups, syscall.SIGHUP)
