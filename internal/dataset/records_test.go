@@ -17,9 +17,9 @@ func TestAllJSONFilesOfALayerAreReadInTheSameWay(t *testing.T) {
 	const doors = `"doors":[{"lon":1,"lat":1},{"lon":2,"lat":2}]`
 	for name, test := range map[string]struct {
 		files []string
-		// positions lists the expected coordinates of the features. earlier lists them for a version deployed by 0.8.0 or
-		// earlier (before format.DialectSharedDetection), where the structure of each file is detected separately.
-		// earlier is empty if it would equal positions.
+		// `positions` lists the expected coordinates of the features. `earlier` lists the coordinates under the rules of
+		// Honua 0.8.0 and older, which detect the structure of each file separately (see format.DialectSharedDetection).
+		// It is empty if both lists are the same.
 		positions, earlier string
 		detected, warning  string
 	}{

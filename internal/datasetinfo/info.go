@@ -40,7 +40,7 @@ type Translation struct {
 	Language, Title, Description string
 	Keywords                     []string
 	Columns                      []ColumnText
-	// Shared has the translated column aliases and descriptions that a layer inherits from its service. They apply to
+	// Shared holds the translated column aliases and descriptions that a layer inherits from its service. They apply to
 	// each column that has no entry in Columns.
 	Shared SharedColumns `json:",omitzero"`
 }
@@ -53,10 +53,10 @@ type SharedColumns struct {
 	Columns []ColumnText `json:"-"`
 }
 
-// Defaults is what the layers of a service inherit from it.
+// Defaults holds the metadata that layers inherit from their service.
 type Defaults struct {
 	service Info
-	// columns[i] holds the column texts of service.Translations[i].
+	// columns[i] holds the column aliases and descriptions of service.Translations[i].
 	columns []SharedColumns
 }
 

@@ -27,9 +27,8 @@ func ID(source model.DataSource, layer *model.Layer) string {
 	if source.Data.SHA256 == "" {
 		return ""
 	}
-	// The first part, Spec.Key, is a hash of the data files, the options for reading them and the version of the
-	// importer. layer.Time decides which features the datetime parameter selects, but is not in featureAspects, so it is
-	// added separately.
+	// Spec.Key is a hash of the data files, the options for reading them and the version of the importer. layer.Time is
+	// not in featureAspects, but must be hashed too, because it decides which features the datetime parameter selects.
 	parts := []any{dataset.SpecOf(source, layer).Key(), aspect.Only(*layer, featureAspects), layer.Time}
 	hash := sha256.New()
 	_ = json.NewEncoder(hash).Encode(parts) // encoding strings and numbers cannot fail

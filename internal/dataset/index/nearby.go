@@ -13,8 +13,9 @@ import (
 // hilbertBits is the resolution of the Hilbert curve, in bits per axis.
 const hilbertBits = 16
 
-// ReadByLocation calls `emit` with each feature that the layer shows, in CRS84. The features come in the order of a Hilbert
-// curve, so consecutive ones lie close together. Features without a geometry come last. Call it inside Index.Guard.
+// ReadByLocation calls `emit` with each feature that passes the layer's filter, in CRS84. The features come in the order
+// of a Hilbert curve, so consecutive ones lie close together. Features without a geometry come last. Call ReadByLocation
+// inside Index.Guard, so that a disk error cannot crash the process.
 func (x *Index) ReadByLocation(ctx context.Context, layer *model.Layer, emit func([]byte) error) error {
 	v, err := x.view(layer, geo.CRS{})
 	if err != nil {
@@ -51,9 +52,9 @@ func (x *Index) ReadByLocation(ctx context.Context, layer *model.Layer, emit fun
 	return ctx.Err() // after a cancellation, the filter silently selects nothing
 }
 
-// byLocation returns one key for each visible feature, in ascending order. The upper 32 bits of a key are the feature's
-// distance along the Hilbert curve, and the lower 32 bits are its row. The curve covers only the extent of the visible
-// features, so that their order reveals nothing about hidden ones.
+// byLocation returns a sorted list with one key for each visible feature. The upper 32 bits of a key are the feature's
+// distance along the Hilbert curve, and the lower 32 bits are the feature's row number. The curve covers only the extent
+// of the visible features, so that the order reveals nothing about hidden features.
 func (x *Index) byLocation(visible func(feature int) bool) []uint64 {
 	var keys []uint64
 	extent := nowhere()

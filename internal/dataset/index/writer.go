@@ -33,7 +33,8 @@ type Options struct {
 	Schemaless bool
 	// Epochs lists the columns whose Unix timestamps are converted to dates; see reader.Options.
 	Epochs map[string]reader.Epoch
-	// Remainder collects the values that a feature has in the file, but that the index does not store. It may be nil.
+	// Remainder collects the values in the source file that belong to a feature but are not stored in the index. It may
+	// be nil.
 	Remainder *remainder.Set
 }
 

@@ -32,8 +32,8 @@ func (w *Writer) leaveOut(leftover remainder.Leftover) {
 	w.options.Remainder.AddToFeature(w.meta.Count, leftover)
 }
 
-// leaveOutRepeated looks for duplicate keys in the JSON object that holds a feature's properties. Only the last value
-// of a key is served, so it adds the earlier values to Options.Remainder.
+// leaveOutRepeated looks for duplicate keys in the JSON object that holds a feature's properties. Only the last value of
+// such a key is served. The earlier values are added to Options.Remainder.
 func (w *Writer) leaveOutRepeated(properties []byte) {
 	if w.options.Remainder == nil {
 		return
@@ -47,9 +47,9 @@ func (w *Writer) leaveOutRepeated(properties []byte) {
 	}
 }
 
-// leaveOutForeignMembers adds the keys of a GeoJSON geometry that the standard does not define, with their values, to
-// Options.Remainder. It recurses into geometry collections without a depth limit, so the geometry must already have
-// passed the parser, which has such a limit.
+// leaveOutForeignMembers adds the non-standard members of a GeoJSON geometry to Options.Remainder. It recurses into
+// geometry collections without a depth limit, so the geometry must already have passed the parser, which has such a
+// limit.
 func (w *Writer) leaveOutForeignMembers(geometry []byte) {
 	isCollection := string(rawjson.Member(geometry, "type")) == `"GeometryCollection"`
 	for key, value := range rawjson.Members(geometry) {

@@ -27,8 +27,8 @@ func (r *Result) FirstContacts(ctx context.Context) Evidence {
 	search := newContactSearch(m.next.Side)
 	search.visit(ctx, m.next.rowsOf(m.next.unpaired))
 
-	// Next, search the features that exist in both versions. Their unchanged values can be skipped, unless the old
-	// version did not publish the column with a type that can hold contact details (string or json).
+	// Next, search the features that exist in both versions. If the old version already published a column as string or
+	// json, only its changed values need a search. Any other column is searched in full.
 	wasText := newContactSearch(m.old.Side).open
 	wasText[m.old.idName()] = wasText[m.old.idName()] || m.old.HasIDs
 	isNew := func(name string) bool {

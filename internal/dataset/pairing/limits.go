@@ -14,9 +14,9 @@ import (
 // maxStrayIDs is how many features may reappear under another id before the ids count as renumbered.
 const maxStrayIDs = 4
 
-// LimitCounts returns the counts that are checked against change limits (I29). srid is the CRS of the layer's source,
-// which is needed to recognise columns that hold coordinates. asOf is when the new version was read or committed.
-// LimitCounts fails only if ctx is cancelled.
+// LimitCounts returns the counts that are checked against change limits (I29). `srid` is the CRS of the layer's source,
+// which is needed to recognise columns that hold coordinates. `asOf` is when the new data was read from the database or
+// committed to Git. LimitCounts fails only if ctx is cancelled.
 //
 // The counts can differ from those in a plan. A plan pairs old and new features so as to show the fewest differences,
 // which can hide removals. Suppose that a load deletes 15% of the rows, and inserts as many rows with the same attributes

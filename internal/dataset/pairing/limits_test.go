@@ -27,8 +27,8 @@ type reading struct {
 	at    [][2]float64
 }
 
-// side returns one version of a layer with twenty wells, whose column "value" has the type columnType. The first well takes its
-// position and its value from r.
+// side returns one version of a layer with twenty wells. columnType is the type of the column "value". The first well
+// takes its position and its value from r.
 func (r reading) side(columnType string) Side {
 	features := wells(20)
 	for _, f := range features {
@@ -109,8 +109,9 @@ func TestDateColumnMakesNoOtherColumnRoutine(t *testing.T) {
 		s.Columns[0].Type = "date"
 		return s
 	}
-	// If a date changes, routineChanges examines all features with changed values, and not only those that moved. Here
-	// the new x is still close to the longitude, but the geometry has not moved, so the change of x is not routine.
+	// routineChanges normally examines only the features that moved. The changed date makes it examine these unmoved
+	// features too. Their new x is still close to the longitude, but must not count as routine, because the geometry is
+	// unchanged.
 	got := limitCounts(t, side("2020-01-01", 0), side("2020-01-02", 0.0001), geo.WGS84).Columns
 	want := []changelimit.ColumnCount{{Name: "day", Changed: 20, Routine: 20}, {Name: "text", Changed: 20}, {Name: "x", Changed: 20}}
 	if diff := cmp.Diff(want, got); diff != "" {
@@ -201,9 +202,9 @@ func TestLimitsCountFeaturesByStableIDs(t *testing.T) {
 	}
 }
 
-// I29: a feature counts against the limit on changed ids only if nothing but its id has changed. That comparison ignores
-// columns that change in nearly every feature, such as a load time, and columns that hold a copy of the id. In addition
-// to its own edit, every test case changes the id of feature 50, so want is at least 1.
+// I29: a feature counts against the limit on changed ids only if nothing but its id has changed. Two kinds of column may
+// differ nevertheless: those that change in nearly every feature, such as a load time, and those that hold a copy of the
+// id. Every test case also changes the id of feature 50, so `want` is at least 1.
 func TestOnlyUnchangedFeaturesCountAsStrayIDs(t *testing.T) {
 	setAll := func(features []feature, column string, value func(feature) any) {
 		for _, f := range features {

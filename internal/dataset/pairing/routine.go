@@ -24,9 +24,9 @@ const (
 // zones and clock skew.
 const clockSlack = 24 * time.Hour
 
-// routineChanges counts, for each column, the changes that are normal in any load: a date that moves forward, and a
-// coordinate value that changes together with its geometry. The second result counts, for each column, the dates that
-// move forward to more than clockSlack after asOf, the time of the load.
+// routineChanges returns two counts for each column. `routine` counts the changes that are normal in any load: a date
+// that moves forward, and a coordinate value that changes together with its geometry. `future` counts the dates that move
+// forward and end up more than clockSlack after `asOf`, the time of the load.
 func (r *Result) routineChanges(srid int, asOf time.Time) (routine, future []int) {
 	m := r.matcher
 	routine = make([]int, len(m.columns))

@@ -17,8 +17,8 @@ const (
 	// maxHolders limits the columns of a feature that have one value. Beyond it, the value identifies none of them.
 	maxHolders = 16
 	// minCopies is how many values of a column must change before copying from another column counts as a broken export.
-	// At least a tenth of the features must change too. The minimum does not apply if most features change; see isShift.
-	// A few copies are usually corrections, as when a city is respelled to match the province of the same name.
+	// A few copies are usually corrections, as when a city is respelled to match the province of the same name. isShift
+	// has the full rule.
 	minCopies = 20
 )
 
@@ -45,8 +45,8 @@ func (s *evenSample) add(i int32) {
 
 // inflow counts the values that one column takes from another.
 type inflow struct {
-	// count is the number of values that the receiving column took from the source column. moved is how many of them are
-	// no longer in the source column.
+	// `count` is the number of values that one column received from the other. `moved` is how many of those values are no
+	// longer in their original column.
 	count, moved int
 	distinct     []uint64 // up to minShiftedValues hashes
 }
@@ -98,8 +98,9 @@ func (r *Result) shiftedColumns(t *tally) Evidence {
 	}
 }
 
-// isShift reports whether the values counted in f probably ended up in the wrong column by mistake. `target` has the
-// changes of the column that received them. isShift returns false if somebody seems to have copied a few values on purpose.
+// isShift reports whether the values that f counts probably ended up in the wrong column by mistake. `target` describes
+// all changes to the column that received the values. If quietSigns is set, values that were copied and not moved count
+// as a deliberate edit, unless that column changed in many features.
 func (r *Result) isShift(f inflow, target columnCount) bool {
 	if !r.matcher.quietSigns || 2*f.moved > f.count {
 		return true
@@ -132,9 +133,9 @@ func (m *matcher) inflows(t *tally) []map[string]inflow {
 			hash := m.hashUntyped(value)
 			holders[hash] = append(holders[hash], string(name))
 		}
-		// stays reports whether the value is still in its original column, which means that it was copied and not moved.
-		// isShift tolerates a few copied values. But copying even a few values from an unpublished column discloses them,
-		// so for such a column stays returns false, and the values count as moved.
+		// `stays` reports whether the value is still in its original column, which means that it was copied and not
+		// moved. Values from an unpublished column always count as moved. Otherwise isShift would tolerate a few such
+		// copies, although each one discloses hidden data.
 		stays := func(name string, hash uint64) bool {
 			column, isPublished := published[name]
 			if !isPublished {

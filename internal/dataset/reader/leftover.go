@@ -17,8 +17,8 @@ func (f *Feature) LeaveOut(name string, value []byte) {
 	f.Leftovers = append(f.Leftovers, remainder.Leftover{Name: name, Value: value})
 }
 
-// LeaveOutGeometry is like LeaveOut, but value is the feature's original geometry from the file, encoded as JSON. Call it
-// if some part of that geometry is not served.
+// LeaveOutGeometry is like LeaveOut, but `value` is the feature's original geometry from the file, encoded as JSON. Call
+// it if some part of that geometry is not served.
 func (f *Feature) LeaveOutGeometry(name string, value []byte) {
 	f.Leftovers = append(f.Leftovers, remainder.Leftover{Name: name, Value: value, IsGeometry: true})
 }
@@ -36,8 +36,8 @@ func (f *Feature) LeaveOutGeometryText(name string, text []byte) {
 	}
 }
 
-// TextValue returns text, which may be in any encoding, as a JSON string. Invalid UTF-8 is escaped instead of replaced, so that
-// different bytes still give different strings.
+// TextValue returns `text` as a JSON string. The text may be in any encoding. Invalid UTF-8 is escaped instead of
+// replaced, so that different bytes still give different strings.
 func TextValue(text []byte) []byte {
 	if valid := strings.ToValidUTF8(string(text), ""); len(valid) < len(text) {
 		return rawjson.Quote(fmt.Sprintf("%+q", text))
@@ -45,7 +45,7 @@ func TextValue(text []byte) []byte {
 	return rawjson.Quote(string(text))
 }
 
-// BinaryValue returns a JSON string with a short hash of data, so that binary values can be compared.
+// BinaryValue returns a JSON string with a short hash of `data`, so that binary values can be compared.
 func BinaryValue(data []byte) []byte {
 	sum := sha256.Sum256(data)
 	return fmt.Appendf(nil, `"binary data %x"`, sum[:8])

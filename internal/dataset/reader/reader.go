@@ -63,8 +63,8 @@ type Input struct {
 
 	// Sidecars are the files beside this one that belong to it, by their ending in lower case, such as ".dbf" or ".csvt".
 	Sidecars map[string]File
-	// Remainder collects the parts of the file that belong to no feature, such as notes above a CSV header. It is nil
-	// unless the file is read in order to compare it with another version for a review.
+	// Remainder collects the parts of the file that belong to no feature, such as notes above a CSV header. It is set
+	// only when a review compares two versions of the file.
 	Remainder *remainder.Set
 }
 
@@ -130,8 +130,8 @@ type Warning struct {
 
 // Schema describes the features of a file.
 type Schema struct {
-	// Columns lists the properties in order, with types from model.PropertyTypes. The importer infers missing types, and any
-	// further columns, from the values.
+	// Columns lists the properties in order, with types from model.PropertyTypes. The list may be incomplete: the
+	// importer infers missing types and missing columns from the features' values.
 	Columns []model.Property
 	// System is the reference system that the file names. If it is zero, Options.SRID counts, or else WGS 84.
 	System System

@@ -1,14 +1,14 @@
 package remainder
 
-// Difference describes how the parts with one name, such as "metadata.title", differ between two versions of a file.
-// Before lists the parts that are only in the old version, and After those that are only in the new one. Either list may
-// be empty.
+// Difference describes how the unserved values with one name, such as "metadata.title", differ between two versions of a
+// file. Before lists the values that are only in the old version, and After those that are only in the new one. Either
+// list may be empty.
 type Difference struct {
 	Name          string
 	Before, After []Part
 }
 
-// IsGeometry reports whether the differing parts are original geometries; see Leftover.IsGeometry.
+// IsGeometry reports whether the differing values are geometries as the file stores them; see Leftover.IsGeometry.
 func (d Difference) IsGeometry() bool {
 	return (len(d.Before) > 0 && d.Before[0].IsGeometry) || (len(d.After) > 0 && d.After[0].IsGeometry)
 }

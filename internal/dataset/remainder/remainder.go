@@ -16,8 +16,8 @@ import (
 )
 
 const (
-	// To bound memory, Part.Value is kept only for values of at most maxValueBytes, and only for the first maxValues
-	// parts in each of Set.file and Set.features. Values are needed only for messages, because comparisons use the hash.
+	// To bound memory, Part.Value is kept only for values of at most maxValueBytes. Set.file and Set.features each keep
+	// it only for their first maxValues parts. Values are needed only for messages, because comparisons use the hash.
 	maxValueBytes = 4 << 10
 	maxValues     = 10_000
 	// maxPathDepth limits how many levels of nested objects AddToFile splits into one part per key.
@@ -34,7 +34,7 @@ type Leftover struct {
 	IsGeometry bool
 }
 
-// Part is a value in a Set.
+// Part is one named value in a Set, such as "metadata.title" or a Leftover of a feature.
 type Part struct {
 	Name       string
 	IsGeometry bool
@@ -49,8 +49,8 @@ type Part struct {
 type Set struct {
 	seed maphash.Seed
 	file []Part
-	// features holds the parts that belong to features, and rows[i] is the row of the feature to which features[i]
-	// belongs. rows is sorted in ascending order.
+	// `features` holds the parts that belong to features. rows[i] is the row number of the feature that owns features[i].
+	// The row numbers are in ascending order.
 	rows     []int
 	features []Part
 }

@@ -1,9 +1,10 @@
-// Package filecache caches the files in which clients download a whole layer, such as GeoPackages, on a node's disk. Each
-// file holds one edition: one state of the layer's features. An edition ends when the node no longer serves that state.
+// Package filecache caches whole-layer downloads, such as GeoPackages, on a node's disk. Each file holds one edition: one
+// state of the layer's features. An edition ends when the node no longer serves that state.
 //
-// A file is built when it is first requested, and concurrent requests share that build. It is deleted when its edition
-// ends, or evicted when other files need the space. Its checksum, or the reason why it cannot be built, is remembered
-// until the edition ends. Nothing survives a restart: the next request builds the same bytes again.
+// A file is built when it is first requested, and concurrent requests share that build. The file is deleted when its
+// edition ends, or evicted when other files need the space. Until the edition ends, the cache remembers the file's
+// checksum, or the reason why the file cannot be built. Nothing survives a restart: the next request builds the same
+// bytes again.
 package filecache
 
 import (
@@ -21,23 +22,23 @@ import (
 var (
 	// ErrEnded means that a file's edition ended before the file was ready.
 	ErrEnded = errors.New("the edition has ended")
-	// ErrNoRoom means that the disk, or the budget for files, has no room for a file.
+	// ErrNoRoom means that a file does not fit on the disk, or within Config.Budget.
 	ErrNoRoom = errors.New("no room for the file")
 	// ErrStopped means that the node is stopping, and builds no more files.
 	ErrStopped = errors.New("the node is stopping")
 )
 
-// defaultBudget fits the GeoPackage and the GeoParquet file of one layer at the default size limit of 2 GiB each.
+// defaultBudget has room for one layer's GeoPackage and GeoParquet file, each at the default size limit of 2 GiB.
 const defaultBudget = 4 << 30
 
 // Config holds the settings of a Cache.
 type Config struct {
-	// Directory has the files and nothing else. It is created when it is needed.
+	// Directory holds the cached files, and must not be used for anything else. It is created when it is needed.
 	Directory string
 	// Budget limits the size of all finished files, in bytes. Default 4 GiB.
 	Budget int64
-	// Available returns the free disk space in bytes. The cache evicts files until it leaves at least as much space free
-	// as it uses itself. If Available is nil, only Budget limits the cache.
+	// Available returns the free disk space in bytes. The cache evicts files until its total size is no larger than the
+	// free space. If Available is nil, only Budget limits the cache.
 	Available func() int64
 }
 
@@ -48,10 +49,10 @@ type Key struct {
 	Variant string
 }
 
-// File tells the cache how to build a file. The cache retains its functions until the edition ends.
+// File tells the cache how to build a file. The cache keeps a reference to Write and Current until the edition ends.
 type File struct {
 	Key Key
-	// Write creates the file at a path. It returns ErrEnded if the key is no longer current.
+	// Write creates the file at `path`. It returns ErrEnded if the node no longer serves the file that Key identifies.
 	Write func(ctx context.Context, path string) error
 	// Current reports whether the node still serves the file that Key identifies, and can still read the layer's data.
 	Current func(ctx context.Context) bool
@@ -67,8 +68,8 @@ type Info struct {
 type Cache struct {
 	config  Config
 	workers sync.WaitGroup
-	// deleting is held while the files listed in trash are deleted, so that Erase cannot return while another goroutine
-	// is still deleting files.
+	// `deleting` is locked for the whole of emptyTrash, so that Erase cannot return while another goroutine is still
+	// deleting files.
 	deleting sync.Mutex
 
 	mu      sync.Mutex
@@ -80,21 +81,21 @@ type Cache struct {
 	stopped bool
 }
 
-// entry is what is known about one key. Cache.mu guards its fields.
+// entry is the cache's state for one Key. Cache.mu protects its fields.
 type entry struct {
 	file File
 	info Info // zero until the file has been built once
 	blob *blob
 	// build is the running build, or nil.
 	build *build
-	// failure is why the last build failed. The build may be retried after retryAt, or never if retryAt is zero.
+	// `failure` is the error of the last build. The build may be retried after retryAt, or never if retryAt is zero.
 	failure error
 	retryAt time.Time
 	ended   bool
 }
 
-// blob is a finished file on disk. After it has been dropped from the cache, its size stays in Cache.used until its last
-// reader has closed it.
+// blob is a finished file on disk. A blob that has been dropped from the cache still counts towards Cache.used until its
+// last reader is closed.
 type blob struct {
 	path    string
 	size    int64

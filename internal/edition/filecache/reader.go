@@ -11,7 +11,7 @@ import (
 // errLost means that somebody has deleted or truncated a cached file.
 var errLost = errors.New("the file is gone")
 
-// Reader is an open file. It stays readable after its edition has ended.
+// Reader is a cached file that is open for a download. It stays readable after the file's edition has ended.
 type Reader struct {
 	File *os.File
 	Info Info
@@ -67,7 +67,7 @@ func (r *Reader) Close() {
 	close(r.closed)
 }
 
-// interrupt asks the owner of the reader to abort its transfer, unless the reader is already closed.
+// interrupt calls the `abort` function that was passed to Cache.Open, unless the reader is already closed.
 func (r *Reader) interrupt() {
 	r.mu.Lock()
 	defer r.mu.Unlock()

@@ -13,8 +13,8 @@ import (
 )
 
 const (
-	// sweepInterval is how often Run looks for files to delete. A file can stay on disk this long after its edition has
-	// ended, that is, after the node has stopped serving the state of the layer that the file holds.
+	// sweepInterval is how often Run looks for files to delete. A file can therefore stay on disk this long after its
+	// edition has ended.
 	sweepInterval = 500 * time.Millisecond
 	// eraseTimeout limits how long Erase waits for builds and transfers to end.
 	eraseTimeout = 10 * time.Second
@@ -37,8 +37,8 @@ func (c *Cache) Run(ctx context.Context) error {
 	return nil
 }
 
-// Erase deletes the files of all editions that have ended, and aborts their transfers. If it returns nil, none of their data
-// remains on disk, not even in a deleted file that is still open.
+// Erase deletes the files of all editions that have ended, and aborts downloads of those files. If it returns nil, none
+// of those files' data remains on disk, not even in a deleted file that is still open.
 func (c *Cache) Erase(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, eraseTimeout)
 	defer cancel()
@@ -107,10 +107,10 @@ func (c *Cache) sweep(ctx context.Context) {
 	c.evict(available)
 }
 
-// evict drops the least recently used files that have no readers until the cache is small enough, and reports whether
-// it succeeded. The cache must fit Config.Budget. It must also be no larger than the free disk space that remains,
-// because deployments and the Raft log need room too. `available` is the free disk space before the eviction. The
-// caller holds c.mu.
+// evict drops files until the cache is small enough, and reports whether it succeeded. It drops the least recently used
+// files first, and never one that has readers. The cache must fit within Config.Budget. The cache must also be no larger
+// than the remaining free disk space, because deployments and the Raft log need room too. `available` is the free disk
+// space before the eviction. The caller holds c.mu.
 func (c *Cache) evict(available int64) bool {
 	limit := min(c.config.Budget, c.used/2+available/2)
 	if c.used <= limit {
@@ -131,7 +131,8 @@ func (c *Cache) evict(available int64) bool {
 	return c.used <= limit
 }
 
-// drop moves the file of an entry to the trash, if it has one. The caller holds the lock.
+// drop removes e's file, if there is one, from the cache, and queues the file for deletion in c.trash. The caller holds
+// c.mu.
 func (c *Cache) drop(e *entry) {
 	b := e.blob
 	if b == nil {

@@ -44,8 +44,9 @@ func Digest(from io.Reader) (string, error) {
 	return hex.EncodeToString(sum.Sum(nil)), nil
 }
 
-// contentColumns returns the indexes of the columns that Digest hashes. It omits two columns that only some capture files
-// have, and that repeat other data: the geometry in the table's own CRS, and the copy of the id as a property.
+// contentColumns returns the indexes of the columns that Digest hashes. It omits two kinds of column that only some
+// capture files have, and that repeat other data: the geometry in the table's own CRS, and a property that duplicates an
+// id column.
 func (h *Header) contentColumns() (positions []int) {
 	for at, c := range h.Columns {
 		isItsID := func(other Column) bool { return other.Type == TypeID && other.Name == c.Name }

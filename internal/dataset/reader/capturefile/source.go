@@ -4,17 +4,17 @@ package capturefile
 type Source struct {
 	// Database is the name of the database, and Relation the table or view that was read.
 	Database, Relation string
-	// BaseTables lists Relation itself, and every relation that it reads through views. If one of these is a partition or
-	// inherits from another table, its parent tables are listed too.
+	// BaseTables lists Relation itself, and every relation that it reads through views. If a listed relation is a
+	// partition or inherits from another table, its parent tables are listed too.
 	BaseTables []string
 	// Materialized has one opaque value for each materialized view in BaseTables. The value changes when the view is refreshed,
 	// unless the refresh is concurrent.
 	Materialized []string
 }
 
-// Definition identifies, by their hashes, the views and row-level security policies that determine which rows a query of
-// the table returns. It is not stored in the capture's file, because it is not part of the rows. The replicated state
-// stores it as JSON, so the names of its fields must never change.
+// Definition holds hashes of the views and row-level security policies that determine which rows a query of a captured
+// table returns. A Definition is not stored in the capture's file. The replicated state stores it as JSON, so the JSON
+// names of its fields must never change.
 type Definition struct {
 	// SQL is a hash of the SQL text of the views and policies, as returned by functions such as pg_get_viewdef. It is
 	// empty if getting that text would have meant waiting for a lock, or if release 0.7.0 took the capture.
@@ -23,8 +23,9 @@ type Definition struct {
 	// computed without a lock, but it changes whenever a view is recreated, even with the same text. Catalog and Effects
 	// are empty in captures taken before the cluster finished its upgrade to 0.9.0 (format.DefinitionEffects).
 	Catalog string `json:"catalog,omitempty"`
-	// Effects is a hash of how row-level security affects the role that reads the table, and the owners of the views. For
-	// each of these roles, it covers whether the role bypasses row-level security, or else which policies apply to it.
+	// Effects is a hash of how row-level security applies to the roles involved: the role that reads the table, and each
+	// role that owns one of the views. For each role, the hash covers either that the role bypasses row-level security,
+	// or which policies apply to the role.
 	Effects string `json:"effects,omitempty"`
 }
 

@@ -30,9 +30,9 @@ type Request struct {
 	OmitStorageGeometry bool
 	// MaxIndexBytes is as in NewWriter.
 	MaxIndexBytes int64
-	// Known is the Definition that an earlier read of the table found. If Known.Catalog still matches the database, the
-	// database driver reuses Known.SQL. This avoids the locks that are needed to get the SQL text of the views and
-	// policies.
+	// Known is the Definition from an earlier read of the table. If Known.Catalog still matches the database, the views
+	// and policies are unchanged, so the driver reuses Known.SQL. That avoids the locks that are needed to read their SQL
+	// text.
 	Known Definition
 	// SkipLockedSQL tells the driver to leave Definition.SQL empty if it would have to wait for a lock to get the SQL
 	// text.

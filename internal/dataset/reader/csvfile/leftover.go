@@ -25,8 +25,7 @@ func (t *table) skipRow(r row) {
 }
 
 // leaveOutPosition keeps the original text of a row's coordinate or WKT cells in f.Leftovers, so that a review can
-// compare it. It does so only if f's geometry may lack some of that information, for example because the text could not
-// be parsed.
+// compare it. The text is kept only if converting it to a geometry failed or may have lost information.
 func (t *table) leaveOutPosition(f *reader.Feature, cells [][]byte) {
 	switch {
 	case t.lacksPosition(cells):

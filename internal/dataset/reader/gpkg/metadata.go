@@ -21,8 +21,9 @@ var derivedTables = []string{"gpkg_geometry_columns", "gpkg_ogr_contents", "gpkg
 // extent of the features.
 var derivedColumns = []string{"last_change", "timestamp", "min_x", "min_y", "max_x", "max_y"}
 
-// AddMetadata records the rows of the GeoPackage's metadata tables, such as titles, descriptions and CRSs, so that a
-// review can compare them. A row that describes a particular table is recorded only if that table's name is in tables.
+// AddMetadata adds the rows of the GeoPackage's metadata tables to the set `to`, so that a review can compare them. These
+// rows hold titles, descriptions and CRSs, for example. A row that describes a particular table is added only if `tables`
+// contains that table's name.
 func (f *Files) AddMetadata(ctx context.Context, file reader.File, tables map[string]bool, to *remainder.Set) error {
 	db, err := f.open(file)
 	if err != nil {
@@ -77,8 +78,8 @@ func readMetadata(ctx context.Context, db *sql.DB, table string, fileSize int64)
 	return columns, rows, err
 }
 
-// rowValue encodes row as a JSON object inside an array. The array keeps remainder.Set.AddToFile from splitting the object into
-// one part per column.
+// rowValue encodes `row` as a JSON object inside an array. Without the array, remainder.Set.AddToFile would store each
+// column of the row as a separate value.
 func rowValue(columns []column, row []any) []byte {
 	out := []byte("[{")
 	for i, c := range columns {

@@ -7,9 +7,9 @@ import (
 	"github.com/honua-io/honua-gitops/internal/geo/rawjson"
 )
 
-// leaveOutRest adds to f.Leftovers the members of a GeoJSON feature that featureOf did not use, except bbox. `element`
-// is the feature's JSON. isWholeFile means that `element` is the file's top-level object, so its "crs" was already used
-// as the CRS of the file.
+// leaveOutRest adds to f.Leftovers the members of a GeoJSON feature that featureOf did not use, except bbox. `element` is
+// the feature's JSON. isWholeFile means that the feature is the file's top-level object. In that case a "crs" member is
+// not a leftover, because it sets the CRS of the file.
 func leaveOutRest(f *reader.Feature, element []byte, isWholeFile bool) {
 	if element[0] != '{' {
 		f.LeaveOut("feature", element)
@@ -37,8 +37,8 @@ func leaveOutRest(f *reader.Feature, element []byte, isWholeFile bool) {
 	}
 }
 
-// leaveOutCollection records the keys of a FeatureCollection other than type, crs and features, with their values, in
-// d.remainder. They are not served, but a review compares them.
+// leaveOutCollection adds all members of a FeatureCollection except "type", "crs" and "features" to d.remainder. The
+// added members are not served, but a review compares them.
 func (d *document) leaveOutCollection() {
 	for key, value := range rawjson.Members(d.root) {
 		if name := string(key); name != "type" && name != "crs" && name != "features" {

@@ -96,8 +96,8 @@ type document struct {
 	sink    reader.Sink
 	buffer  []byte
 	marks   int // how often the file has crsMark
-	// remainder collects the parts of the file that are not served, and may be nil. skippedFeatures is the hash of a
-	// "features" array that the parser skipped. It is added to remainder if the file turns out not to be a
+	// `remainder` collects the content of the file that is not served, and may be nil. skippedFeatures is the hash of a
+	// "features" array that the parser skipped. The hash is added to `remainder` if the file turns out not to be a
 	// FeatureCollection.
 	remainder       *remainder.Set
 	skippedFeatures hash.Hash

@@ -39,9 +39,9 @@ func explainRecords(file reader.File, err error, buffer []byte) error {
 	return err
 }
 
-// openRecords locates the records and their geometry in a file, and passes the schema to `out`. `agreed` says where the
-// records and their geometry are in all files of the layer; see [Survey]. Whatever it leaves unset is detected from
-// this file alone.
+// openRecords locates a file's records (the JSON objects that become features) and their geometry, and passes the schema
+// to `out`. `agreed` holds the choices that a [Survey] has made for all files of the layer. Any choice that is missing
+// from `agreed` is made from this file alone.
 func openRecords(in reader.Input, out reader.Sink, buffer []byte, agreed *reading) (*recordReader, error) {
 	search := in
 	search.Records = cmp.Or(in.Records, agreed.path)
@@ -210,9 +210,9 @@ func (r *recordReader) keyedRecords(depth int) {
 	}
 }
 
-// leaveOutMember skips an entry that cannot be a record, and adds it to r.remainder. It is for files whose records are
-// the values of an object, as in {"a": {…}, "b": {…}, "count": 2}. There, "count" is skipped, because its value is not an
-// object.
+// leaveOutMember skips an object member that cannot be a record, and adds the member to r.remainder. It is used if the
+// records are the values of an object. For example, in {"a": {…}, "b": {…}, "count": 2} it skips "count", whose value is
+// not an object.
 func (r *recordReader) leaveOutMember(key []byte, depth int) {
 	r.leftOut++
 	if r.remainder == nil {
@@ -302,9 +302,9 @@ func (r *recordReader) readGeometry(value []byte) {
 	}
 }
 
-// leaveOutGeometry adds value, the raw JSON of record's geometry, to the feature's Leftovers if parsing it may have lost
-// information, such as a height. A geometry in a nested object is not added, because it is also served as part of a
-// property.
+// leaveOutGeometry adds the raw JSON of a record's geometry (`value`) to the feature's Leftovers, if parsing may have
+// lost information such as a height. A geometry inside a nested object is not added, because that whole object is served
+// as a property.
 func (r *recordReader) leaveOutGeometry(record, value []byte) {
 	isProperty := rawjson.Member(record, r.at.wkt) == nil // a nested geometry stays in the properties
 	switch {

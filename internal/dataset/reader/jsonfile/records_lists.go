@@ -50,16 +50,15 @@ type listFinder struct {
 
 	options reader.Options
 	found   []list
-	// optionsMayHelp is set once any sampled object has values that look like coordinates. findLists copies it to its
-	// result.
+	// optionsMayHelp is set once any sampled object has values that look like coordinates; see found.optionsMayHelp.
 	optionsMayHelp bool
 }
 
 // found is the result of the search for records.
 type found struct {
 	lists []list
-	// outer is the file's top-level object, treated as a list of one record. It is nil unless that object has a geometry
-	// of its own, outside the lists that it contains.
+	// `outer` is the file's top-level object, treated as a list of one record. It is nil unless that object has a
+	// geometry of its own, outside the lists that it contains.
 	outer *list
 	// optionsMayHelp means that some objects have values that look like coordinates, whatever their keys are called. The
 	// user might then make the file readable by naming those keys with --x and --y, or with --wkt.

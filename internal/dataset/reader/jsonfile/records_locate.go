@@ -61,7 +61,8 @@ type member struct {
 	coordinates, fractions, geometries, arrayPairs, textPairs int
 	// beyondPole counts the pairs whose first, and whose second number can be no latitude.
 	beyondPole [2]int
-	// files counts the files whose records have a coordinate or a geometry in this member. Only sample.merge sets it.
+	// `files` is the number of files whose records have a coordinate or a geometry at this path. Only sample.merge sets
+	// it.
 	files int
 }
 

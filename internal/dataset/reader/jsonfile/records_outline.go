@@ -36,7 +36,8 @@ type Outline struct {
 	// Unreadable describes the lists of objects or arrays in which no records were recognised.
 	Unreadable []reader.Table
 
-	// offsets maps the path of each list to its byte offsets in the text. There can be several, because an object may repeat a key.
+	// `offsets` maps the path of each list to its byte offsets in the text. A path has several offsets if an object
+	// repeats the list's key.
 	offsets map[string][]int64
 	// decoded holds the whole text as UTF-8 if the file is in UTF-16, because offsets in the text then do not match
 	// offsets in the file.
@@ -77,7 +78,8 @@ func (o *Outline) textAt(file reader.File, offset int64) io.Reader {
 	return io.NewSectionReader(file, start, file.Size-start)
 }
 
-// Read is like ReadRecords, but seeks directly to the list. `in` must be the file from which the outline was built.
+// Read is like ReadRecords, but seeks directly to the list that in.Records names. in.File must be the file from which the
+// outline was built.
 func (o *Outline) Read(ctx context.Context, in reader.Input, out reader.Sink) error {
 	offsets, isOutlined := o.offsets[in.Records]
 	if !isOutlined {
@@ -141,9 +143,9 @@ func (w *outlineWalker) visit(path string, depth int) {
 	}
 }
 
-// leaveOut handles a value outside the requested lists, and normally adds it to w.remainder. A list of objects or arrays
-// may hold records that were not recognised, so it is reported in Outline.Unreadable instead, unless the user has chosen
-// a list with --records.
+// leaveOut handles a value outside the requested lists, and normally adds it to w.remainder. The exception is a list of
+// objects or arrays when --records is not set. Such a list may hold records that were not recognised, so it is reported
+// in Outline.Unreadable.
 func (w *outlineWalker) leaveOut(path string, value []byte) {
 	isNestedList := bytes.HasPrefix(value, []byte("[{")) || bytes.HasPrefix(value, []byte("[["))
 	if w.options.Records != "" || !isNestedList {

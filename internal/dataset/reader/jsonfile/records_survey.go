@@ -11,8 +11,8 @@ import (
 
 // Survey chooses one way to read all JSON files of a layer: which list holds the records, which keys hold the geometry,
 // and the axis order of coordinate pairs. Detecting these per file would give inconsistent results. For example, with one
-// file per station, a file that also lists the station's entrances would yield the entrances instead of the station. And
-// a number beyond ±90 can only be a longitude, so files that have one could get a different axis order from the rest.
+// file per station, a file that also lists the station's entrances would yield the entrances instead of the station. The
+// axis order could differ too: a number beyond ±90 must be a longitude, but only some files may contain such a number.
 //
 // The zero value is ready for use.
 type Survey struct {
@@ -23,11 +23,12 @@ type Survey struct {
 	// coordinates. It is the path of that list.
 	innerList string
 
-	// agreed holds the choices for all files. The first call of Read sets it. first describes where the first file with
-	// records has its records and their geometry. Later files are compared with it, and a warning quotes it.
+	// `agreed` holds the choices for all files, and is set by the first call of Read. `first` describes how the first
+	// non-empty file was read: the path of its records and the keys of their geometry. warnIfDifferent compares later
+	// files with that description.
 	agreed *reading
 	first  string
-	// firstPath is the path of that file. hasWarned is set after warning that a later file is read differently.
+	// firstPath is the path of the first non-empty file. hasWarned is set once warnIfDifferent has issued its warning.
 	firstPath string
 	hasWarned bool
 }
@@ -41,13 +42,14 @@ type pool struct {
 
 // reading holds the choices that a Survey has made for all files.
 type reading struct {
-	// path is the path of the records. It is empty unless the files have exactly one list in common.
+	// `path` locates the list of records, as in "data.stations". It is empty unless the files have exactly one list in
+	// common.
 	path string
 	// isOuterRecord means that each file is read as a single record, even if it contains a list of objects with
 	// coordinates.
 	isOuterRecord bool
-	// at names the keys that hold the geometry. It is nil if the files have no such keys in common, or if the options
-	// already name them.
+	// `at` names the keys that hold the geometry. It is nil if the files have no such keys in common, or if the user has
+	// already named the keys with --x and --y, or with --wkt.
 	at *location
 	// warnings explain ambiguous choices. They are reported once, with the first file.
 	warnings []reader.Warning

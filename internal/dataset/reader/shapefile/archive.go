@@ -13,8 +13,8 @@ import (
 	"github.com/honua-io/honua-gitops/internal/dataset/reader/cell"
 )
 
-// archive is the directory of a ZIP archive. The names of its entries are never used as file system paths, so a name such
-// as "../x" is harmless.
+// archive is the list of entries of a ZIP archive (its central directory). The names of the entries are never used as
+// file system paths, so a name such as "../x" is harmless.
 type archive struct {
 	*zip.Reader
 

@@ -150,8 +150,8 @@ func (c *converter) parse(shape []byte) (kind int64, err error) {
 	return kind, nil
 }
 
-// hasValues reports whether any of a shape's M values (measures) is an actual value. `numbers` holds them as
-// little-endian float64s. Many programs write M values that are all the Shapefile "no data" value.
+// hasValues reports whether any of a shape's M values (measures) differs from the Shapefile "no data" value. Many
+// programs write only "no data". `numbers` holds the M values as little-endian float64s.
 func hasValues(numbers []byte) bool {
 	for ; len(numbers) >= 8; numbers = numbers[8:] {
 		if math.Abs(math.Float64frombits(binary.LittleEndian.Uint64(numbers))) < 1e38 {
