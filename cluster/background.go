@@ -38,8 +38,8 @@ func (b *backgroundTasks) ended(name string) {
 	delete(b.running, name)
 }
 
-// wait blocks until all tasks have ended. It ignores their error: the first error cancels the tasks' context, and the
-// node gets it from context.Cause.
+// wait blocks until all tasks have ended. It returns no error, because the node reads the first task error from the
+// tasks' context, with context.Cause.
 func (b *backgroundTasks) wait() { _ = b.group.Wait() }
 
 // unfinished returns the names of the tasks that still run, sorted.

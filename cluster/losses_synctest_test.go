@@ -21,8 +21,8 @@ var (
 // lossesPerRun is the number of leaders that one cluster loses.
 const lossesPerRun = 50
 
-// firstRoundStream is the PCG stream number of the first round's random generator. It is high enough to differ from the stream
-// numbers of the simulated disks and clients.
+// firstRoundStream is the PCG stream number of the random generator for the first round of faults. Later rounds count
+// up from it, and the simulated disks and clients use lower stream numbers.
 const firstRoundStream = 1000
 
 // Clusters of three and five nodes lose one leader after the other: by crashes, network cuts, power cuts, failing or slow

@@ -20,7 +20,7 @@ import (
 // rejection and pause, and deploy the head of the branch. So a node that once had a log only joins an existing cluster, unless
 // an operator tells it to start a new one.
 
-// logRewriteNotice is how long status reports that the log was deleted and written again.
+// logRewriteNotice is how long Node.Warnings keeps reporting that a deleted Raft log was recreated.
 const logRewriteNotice = 24 * time.Hour
 
 // openDisk opens the Raft log and the snapshots. It writes the lost-log marker file if the data directory once had a log
@@ -57,8 +57,8 @@ func openDisk(cfg Config, end func(error)) (*storage.Disk, error) {
 	return storage.Open(cfg.DataDirectory, cfg.Logger, end)
 }
 
-// LostIncarnation returns the incarnation (identity) that this data directory had when its Raft log was lost, or "" if
-// the log was not lost.
+// LostIncarnation returns the id (incarnation) that this data directory had when it lost its Raft log, or "" if the log
+// was not lost.
 func (n *Node) LostIncarnation() string { return n.lostIncarnation }
 
 // explainLostLog returns "" unless this node or a peer has lost its Raft log. In that case, it returns a message that
@@ -86,7 +86,8 @@ func (n *Node) explainLostLog(replies map[string]*pb.GetPeerStateResponse) strin
 		storage.LogFile, filepath.Join(n.cfg.DataDirectory, bootstrapMarker), where, backup)
 }
 
-// watchLogFile detects that the Raft log was deleted while open. Writes to it would still succeed, but be lost at the next restart.
+// watchLogFile periodically checks whether the open Raft log file was deleted, and recreates it if possible. Writes to
+// a deleted file still succeed, but are lost at the next restart.
 func (n *Node) watchLogFile(ctx context.Context) error {
 	for clock.Tick(ctx, diskCheckInterval) {
 		rewritten, err := n.disk.KeepLogFile(func() bool {

@@ -12,8 +12,7 @@ import (
 	"github.com/honua-io/honua-gitops/cluster/internal/storage"
 )
 
-// withoutPeers configures a single node that bootstraps a cluster at its first start. The operator does not have to
-// request that by creating the file "new-cluster".
+// withoutPeers configures a single node that bootstraps a cluster automatically at its first start.
 func withoutPeers(c *Config) {
 	c.BootstrapExpect = 1
 	c.Join = nil
@@ -57,8 +56,8 @@ func TestNodeThatLostItsLogFoundsNoCluster(t *testing.T) {
 	}
 }
 
-// The node whose name sorts first is the one that bootstraps a cluster. With a wiped data directory, it cannot tell that
-// a cluster existed before. It learns that only from its peers, which report that they have lost their Raft logs.
+// The node whose name sorts first bootstraps the cluster. If its data directory was wiped, only its peers can tell it
+// that a cluster existed before. They do so by reporting that they have lost their Raft logs.
 func TestWipedFounderWaitsForPeersThatLostTheirLogs(t *testing.T) {
 	bubble(t, func(l *lab) {
 		ms := l.three()
@@ -81,8 +80,8 @@ func TestWipedFounderWaitsForPeersThatLostTheirLogs(t *testing.T) {
 	})
 }
 
-// I3: commands that were acknowledged after the Raft log file was deleted survive a restart, even if the node had not
-// noticed the deletion yet.
+// I3: if the Raft log file is deleted while the node runs, acknowledged commands still survive a restart. That includes
+// commands that the node acknowledged between the deletion and its detection.
 func TestRunningNodeWritesADeletedLogAgain(t *testing.T) {
 	bubble(t, func(l *lab) {
 		m := l.machine("a", withoutPeers).start()

@@ -55,7 +55,7 @@ type Node struct {
 	writes signal
 	// holdDown keeps leadership from returning to this node soon after it has handed leadership over; see yield.go.
 	holdDown holdDown
-	// taskStuck means that Config.LeaderTask, started when this node led an earlier term, is overdue to return.
+	// taskStuck means that Config.LeaderTask is still running more than taskEndLimit after its term ended.
 	taskStuck atomic.Bool
 	// lostLog means that this node once had a Raft log, but found none at startup.
 	lostLog         bool

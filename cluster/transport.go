@@ -19,9 +19,10 @@ const (
 	pooledConns = 3
 	// oneAtATime limits the RPCs in flight to a peer to one, which turns Raft's pipelining off.
 	//
-	// Pipelining could lose an acknowledged entry (I3). Raft counts the leader's copy of an entry before that copy is
-	// durable, so transport.AppendEntries waits for the leader's disk before it passes a follower's answer to Raft. The
-	// pipeline bypasses that method, so an entry could be acknowledged while it is on only one disk.
+	// Pipelining could lose an acknowledged entry (I3). Raft counts the leader's copy of an entry towards the quorum
+	// before that copy is durable. transport.AppendEntries therefore waits for the leader's disk before it passes a
+	// follower's answer to Raft. The pipeline bypasses that method, so an entry could be acknowledged before a majority
+	// has it on disk.
 	//
 	// The pipeline also hangs for ever if an answer is lost while the next request is sent
 	// (https://github.com/hashicorp/raft/issues/612). Batching entries makes up for the lost throughput.

@@ -29,8 +29,9 @@ const (
 
 var errNoSuccessor = errors.New("no voter can take over now: each is unreachable, lags, or has recently handed over itself")
 
-// Yield transfers the leadership to the best voter among the candidates, because this node cannot do the leader's job.
-// It skips voters that have recently given up the leadership, and fails if no candidate is left.
+// Yield transfers the leadership to one of the candidates, because this node cannot do the leader's job. It skips
+// voters that have recently given up the leadership, and chooses among the rest with diskSurvey.best. It fails if no
+// candidate is left.
 func (n *Node) Yield(ctx context.Context, reason string, candidates []string) error {
 	lead, err := n.established()
 	if err != nil {
@@ -65,9 +66,9 @@ func (n *Node) impaired() bool {
 	return n.taskStuck.Load() || (n.cfg.Impaired != nil && n.cfg.Impaired())
 }
 
-// awaitTaskEnd waits for Config.LeaderTask to return after its term, t, has ended. Until the task returns, this node
-// cannot start it for a new term, and so cannot work as leader. If the task is stuck and the node wins another election,
-// awaitTaskEnd therefore hands the leadership over.
+// awaitTaskEnd waits for Config.LeaderTask to return after the term `t` has ended. This node cannot work as leader
+// again until the task returns. So if the node wins another election while the task is stuck, awaitTaskEnd hands the
+// leadership over.
 func (n *Node) awaitTaskEnd(ctx context.Context, r *raft.Raft, t *tenure) {
 	defer n.taskStuck.Store(false)
 	timer := time.NewTimer(taskEndLimit)
@@ -91,11 +92,10 @@ func (n *Node) awaitTaskEnd(ctx context.Context, r *raft.Raft, t *tenure) {
 	}
 }
 
-// passOn transfers the leadership away from this node, whose stuck task keeps it from doing any of a leader's work.
-// Almost any successor is better, so unlike Yield, passOn accepts a voter that has recently given up the leadership
-// (heldDown). The exception is a voter that also reports that it cannot deploy (impaired). That voter may have given up
-// the leadership because its own task is stuck, and would hand it straight back. If no voter is left, this node stays
-// the leader.
+// passOn transfers the leadership away from this node, which cannot work as leader because its task is stuck. Almost
+// any successor is better, so unlike Yield, passOn accepts a voter that has recently given up the leadership
+// (heldDown). It skips only voters that are both held down and impaired: their own task may be stuck, in which case
+// they would hand the leadership straight back. If no voter is left, this node stays the leader.
 func (n *Node) passOn(ctx context.Context, r *raft.Raft) {
 	survey := n.surveyDisks(ctx, r, nil)
 	successor, found := survey.only(func(v voterDisk) bool { return !v.impaired || !v.heldDown }).best()

@@ -108,7 +108,7 @@ func TestSlowLeaderStaysIfTheFasterVotersAreImpaired(t *testing.T) {
 	})
 }
 
-// stubbornTask is a leader task that, on one node, keeps running after its term has ended, until release is closed.
+// stubbornTask is a leader task that ignores the end of its term on one node. There, it runs until `release` is closed.
 type stubbornTask struct {
 	id      string
 	on      *atomic.Value

@@ -6,9 +6,9 @@ import (
 	dto "github.com/prometheus/client_model/go"
 )
 
-// gather returns all series except those of removed environments. Such series remain in this node's counters, and are
-// also derived from the last status that a node reported before it went down. Filtering them here covers every collector,
-// including those of other packages.
+// gather returns all series except those of removed environments. Such series have two sources: this node's counters,
+// and the last status report of a peer that is down. gather filters the registry's output, so the filter also covers
+// the collectors of other packages.
 func (m *Metrics) gather() ([]*dto.MetricFamily, error) {
 	removed := map[string]bool{}
 	for env := range m.node.State().Environments() {

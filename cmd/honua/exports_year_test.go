@@ -62,8 +62,8 @@ func runInShell(t *testing.T, script string) string {
 
 var updateAdvice = regexp.MustCompile("`honua (layer add --update [^`]*)`")
 
-// followAdvice runs honua validate, and then the command that its error or warning suggests, until validate suggests nothing
-// more. It returns the number of commands that it ran.
+// followAdvice runs `honua validate`, and then the command that the output suggests. It repeats both steps until there
+// is no suggestion, and returns the number of suggested commands that it ran.
 func followAdvice(t *testing.T) (commands int) {
 	t.Helper()
 	for ; commands < 3; commands++ {
@@ -156,8 +156,8 @@ func describeHydrants(t *testing.T) {
 	})
 }
 
-// expectHydrants checks that the layer kept its descriptions, aliases and settings under the export's current column names, and
-// that readers get the right dates.
+// expectHydrants checks that the layer's descriptions, aliases and settings survived, and refer to the column names of
+// `export`. It also checks that readers get the right dates.
 func expectHydrants(t *testing.T, export hydrantExport) {
 	t.Helper()
 	layer := runInShell(t, "cat "+hydrantsLayer)
@@ -170,7 +170,7 @@ func expectHydrants(t *testing.T, export hydrantExport) {
 			t.Fatalf("want %s in:\n%s", want, layer)
 		}
 	}
-	// Test the dates with a data check, because checks see values exactly as readers get them.
+	// Test the dates with a data check, because a data check sees the values exactly as readers get them.
 	rule, _ := json.Marshal(fmt.Sprintf(`hydrant_id <> 'H7' OR "%s" = DATE('1951-03-02')`, export.dateColumn))
 	writeFiles(t, ".", map[string]string{hydrantsLayer: strings.Replace(layer, "checks: [", "checks: [{ every: "+string(rule)+" }, ", 1)})
 	if validated := honua(t, "validate", "-e", "production"); validated.code != 0 {

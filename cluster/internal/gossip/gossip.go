@@ -186,9 +186,9 @@ func (t *trouble) begins(err error) bool {
 	return bool(*t && !before)
 }
 
-// join exchanges member lists with a seed. It returns as soon as ctx is done, even if the exchange is still running, so
-// that it does not delay a shutdown. memberlist cannot cancel an exchange, and a seed that is stopping or starting can
-// stall it for up to twice gossipTimeout per IP address.
+// join exchanges member lists with a seed. To avoid delaying a shutdown, join returns as soon as ctx is done, even if
+// the exchange is still running. memberlist cannot cancel an exchange, and a seed that is stopping or starting can
+// stall the exchange for up to twice gossipTimeout per IP address.
 func (g *Members) join(ctx context.Context, seed string) error {
 	done := make(chan error, 1)
 	go func() {

@@ -11,9 +11,9 @@ import (
 	"github.com/honua-io/honua-gitops/internal/platform/durable"
 )
 
-// lostLogMarker is the name of the file that records the loss of the Raft log. After such a loss the data directory gets
-// a new incarnation (its unique id), but this file stays. It is a separate file, and not a field of Directory, because
-// earlier releases treat an unknown field in the stored Directory as corruption.
+// lostLogMarker is the name of the file that records the loss of the Raft log. The file remains when the data directory
+// gets a new id (incarnation) after the loss. The marker is not a field of Directory, because earlier releases treat an
+// unknown field in the stored Directory as corruption.
 const lostLogMarker = "lost-log"
 
 // MarkLogLost writes the lost-log marker into the given directory. `incarnation` is the id that the data directory had

@@ -13,9 +13,9 @@ var errOtherFile = errors.New("another file has taken its place")
 
 // KeepLogFile checks that the open Raft log file still exists at its path, where a restart would look for it.
 //
-// If the file was deleted, KeepLogFile recreates it from the open handle, provided that the newest snapshot still
-// exists and that the callback `intact` reports the rest of the data directory as undamaged. If the file cannot be
-// recreated, or another file has replaced it, the disk is marked as failed.
+// If the file was deleted, KeepLogFile recreates it from the open handle. That requires the newest snapshot to exist,
+// and `intact` to confirm that the rest of the data directory is undamaged. If the file cannot be recreated, or another
+// file has replaced it, the disk is marked as failed.
 func (d *Disk) KeepLogFile(intact func() bool) (rewritten bool, err error) {
 	if d.file == nil || d.Failure() != nil {
 		return false, nil //nolint:nilerr // the failure is known already

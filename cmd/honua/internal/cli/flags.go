@@ -120,7 +120,7 @@ func (w *WriteFlags) RegisterApproval(flags *pflag.FlagSet, overrideEffect strin
 	w.RegisterWait(flags)
 }
 
-// ID returns the request id that the user passed to retry an earlier command, or "" if there is none. For "", the API
-// client generates the id itself. The client then knows that the request is not a retry, so no earlier run can have
-// executed it.
+// ID returns the request id that the user passed to retry an earlier command, or "" if there is none. ID does not
+// generate an id, but leaves that to the API client. The client can rule out that an earlier run executed the request
+// only if it has generated the id itself.
 func (w *WriteFlags) ID() string { return w.RequestID }

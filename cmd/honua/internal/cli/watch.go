@@ -9,9 +9,9 @@ import (
 // ErrSettled ends a watch when the expected state is reached.
 var ErrSettled = errors.New("settled")
 
-// WatchError returns the error, and so the exit code, of a command that was watching the progress of some work, such as a
-// deployment. err is why the watching ended, and state describes how far the work had got. After an interrupt or a
-// timeout, the message quotes state and says that the work continues.
+// WatchError returns the error to report when a command stops watching some work, such as a deployment. `err` is why
+// the command stopped, and `state` describes how far the work had got. After an interrupt or a timeout, the message
+// includes `state` and says that the work continues.
 func WatchError(ctx context.Context, s *Session, err error, state string) error {
 	return WaitError(ctx, s, err, state+", and it continues")
 }

@@ -28,8 +28,8 @@ func (g geometrySource) String() string {
 
 func (g geometrySource) swapped() geometrySource { return geometrySource{x: g.y, y: g.x} }
 
-// pairMember returns the name of the array whose elements are x and y, such as "location" for location.0 and location.1. It
-// returns "" if the coordinates are not in an array.
+// pairMember returns the name of the JSON array that holds both coordinates, such as "location" if g.x is "location.0".
+// It returns "" if the coordinates are not in an array.
 func (g geometrySource) pairMember() string {
 	if !strings.HasSuffix(g.x, ".0") && !strings.HasSuffix(g.x, ".1") {
 		return ""
@@ -74,9 +74,9 @@ func (c *comparison) readAlike(ctx context.Context) {
 }
 
 // pairOrderInFolder finds the axis order for a small file whose coordinates are in an array, such as
-// "location": [52.1, 4.3]. Such a file has too few points to tell whether the longitude comes first. `own` is
-// the geometrySource detected for the file alone. The result has the same x and y, in the order that the other files in
-// the folder use. It is the zero value for any other kind of file, or if the folder gives no answer.
+// "location": [52.1, 4.3]. Such a file has too few points to tell whether the longitude comes first. `own` is the
+// geometrySource detected for the file alone. The result is `own`, with its axes swapped if necessary to match the
+// other files in the folder. The result is the zero value for any other kind of file, or if the folder gives no answer.
 func (c *comparison) pairOrderInFolder(ctx context.Context, own geometrySource) geometrySource {
 	isSmall := max(c.before.count(), c.after.count()) <= maxSmallFeatures
 	if !isSmall || c.hasSeveral || own.pairMember() == "" || c.options.X != "" {
@@ -90,8 +90,8 @@ func (c *comparison) pairOrderInFolder(ctx context.Context, own geometrySource) 
 	return inFolder
 }
 
-// readBothFrom reads both versions with their geometry taken from source. If either version would then have fewer features with
-// a geometry, it changes nothing and returns false.
+// readBothFrom reads both versions of the file with their geometry taken from `source`. If either version would then
+// have fewer features with a geometry, readBothFrom changes nothing and returns false.
 func (c *comparison) readBothFrom(ctx context.Context, source geometrySource) bool {
 	sides := slices.DeleteFunc([]*side{c.before, c.after}, func(s *side) bool {
 		own := s.geometrySource()
@@ -113,8 +113,8 @@ func (c *comparison) readBothFrom(ctx context.Context, source geometrySource) bo
 	return fits
 }
 
-// rereadFrom reads the table of s again, with its geometry taken from source. It leaves s unchanged, and the caller
-// closes the result.
+// rereadFrom reads the same table again into a new side, with the geometry taken from `source`. The caller must close
+// the result.
 func (s *side) rereadFrom(ctx context.Context, source geometrySource) *side {
 	options := s.options
 	options.X = source.x

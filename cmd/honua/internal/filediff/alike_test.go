@@ -72,8 +72,8 @@ func TestRecordWithAListOfPointsStaysARecord(t *testing.T) {
 	r.commit(files)
 	expect(t, r.change(map[string]string{"stations/0.json": station(place{"Central", 4.1, 16}, 2)}), "1 moved (4,000 km)", "(outliers)")
 
-	// A file whose "entrances" list has points could be read as one station, or as one feature per entrance. In the old
-	// version the list is empty, so that version is one station, and the new version is read the same way.
+	// A file whose "entrances" list has points could be read as one station, or as one feature per entrance. The old
+	// version has an empty list, and can only be one station. The new version is therefore read as one station too.
 	expect(t, diffTexts(t, "a.json", station(all[1], 0), station(all[1], 2), Options{}), ": 1 changed, of 1; changes in entrances")
 }
 

@@ -12,8 +12,8 @@ import (
 // maxColumnValues is the maximum number of entries in File.ColumnValues.
 const maxColumnValues = 10
 
-// ColumnValues describes the values of a column that is added or removed. A feature is not reported as changed merely
-// because it gains or loses such a value.
+// ColumnValues describes the values of a column that is added or removed. Adding or removing a column does not make the
+// features count as changed.
 type ColumnValues struct {
 	// Change is "added" or "removed".
 	Change string `json:"change"`

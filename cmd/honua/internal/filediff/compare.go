@@ -93,7 +93,7 @@ type run struct {
 	// remaining counts the pairs and tables after the current one.
 	remaining int
 
-	// The following maps are keyed by file pattern (folder/*.ext); see patternOf.
+	// The following fields hold data for each file pattern (folder/*.ext); see patternOf.
 	small            smallFiles
 	unreadable       map[string][]unreadableFile
 	changedByPattern map[string][]version

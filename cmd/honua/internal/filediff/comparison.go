@@ -28,7 +28,7 @@ type comparison struct {
 	newLists bool
 	// notes are warnings about the whole file, which its first table gets.
 	notes []string
-	// rest collects the content that belongs to no feature. All tables of the file share it.
+	// rest collects the file content that belongs to no feature. All tables of a file share one fileRemainder.
 	rest *fileRemainder
 
 	before, after *side

@@ -11,8 +11,8 @@ import (
 	"github.com/honua-io/honua-gitops/internal/syntax/lazyregexp"
 )
 
-// This file recognizes the changes that are not reported because every export makes them: changes to bounding boxes,
-// feature counts and export times. When in doubt, a change is reported.
+// This file recognizes changes to bounding boxes, feature counts and export times. Every export makes such changes, so
+// they are not reported. When in doubt, a change is reported.
 
 // isBoundingBox reports whether d is a change of a JSON "bbox" value, which is derived from the features.
 func isBoundingBox(d remainder.Difference) bool {
@@ -31,8 +31,8 @@ func isBoundingBox(d remainder.Difference) bool {
 	})
 }
 
-// isFeatureCount reports whether d is a change of a number that merely counts the features, such as "totalFeatures". Its
-// old and new values must equal the feature counts of the old and the new version.
+// isFeatureCount reports whether d is a change of a number that merely counts the features, such as "totalFeatures".
+// The number must equal the actual feature count in both versions of the file.
 func (r *fileRemainder) isFeatureCount(d remainder.Difference) bool {
 	if len(d.Before) != 1 || len(d.After) != 1 {
 		return false

@@ -18,10 +18,11 @@ type Folder struct {
 	// Files are the paths of the group's changed files. Each also has its own entry in the Report.
 	Files   []string `json:"files"`
 	Summary string   `json:"summary"`
-	// Signs are the signs of a broken export that concern the group as a whole. They appear in no single file's entry.
+	// Signs holds the sign of a broken export that a group of unreadable files raises. For a group of small files it is
+	// empty, because their signs are in the files' own entries.
 	Signs []datachange.Sign `json:"signs,omitempty"`
 
-	// members are the results of the group's files, and total sums up those results.
+	// members holds the result for each file of the group, and `total` holds their sum.
 	members []*File
 	total   *File
 }
@@ -74,7 +75,7 @@ func addCounts(sum *datachange.Summary, change datachange.Summary) {
 	}
 }
 
-// appendNew appends to a list the elements that it does not contain yet.
+// appendNew appends each of `elements` that is not in `list` yet.
 func appendNew[T comparable](list, elements []T) []T {
 	if len(elements) == 0 {
 		return list
@@ -86,9 +87,9 @@ func appendNew[T comparable](list, elements []T) []T {
 	return append(list, slices.DeleteFunc(slices.Clone(elements), func(element T) bool { return listed[element] })...)
 }
 
-// largestChanges returns up to maxFeatures changed features from files, each named after its file, and the number of
-// changed features that it left out. It prefers the files with the most signs of a broken export, and then the files
-// whose features moved farthest.
+// largestChanges returns up to maxFeatures changed features from `files`, and the number of changed features that it
+// left out. Each feature's name starts with the name of its file. Files with more signs of a broken export come first,
+// and among those with equally many, the files whose features moved farthest.
 func largestChanges(files []*File) (features []Feature, unlisted int) {
 	files = slices.Clone(files)
 	slices.SortStableFunc(files, func(a, b *File) int {

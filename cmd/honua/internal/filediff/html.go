@@ -38,9 +38,8 @@ func (r *Report) asPlan() catalog.Plan {
 	if r.Warning != "" {
 		plan.Warnings = append(plan.Warnings, r.Warning)
 	}
-	// The HTML report draws a map for each file. So unlike the text output, it does not replace a folder's files with one
-	// entry. It adds an entry for the folder, with the summary and the signs of a broken export that concern the whole
-	// group.
+	// The text output replaces a folder's files with one entry. The HTML report keeps the files, because it draws a map
+	// for each, and adds an entry with the folder's summary and the folder's own signs of a broken export.
 	var entries []*File
 	for _, folder := range r.Folders {
 		entries = append(entries, &File{

@@ -51,9 +51,9 @@ func (c *comparison) listRecords(ctx context.Context, old, next *staged) (oldTab
 }
 
 // isOneRecord reports whether to read an ambiguous JSON file as a single record. A file is ambiguous if it is an object
-// that has both a geometry and a list of objects with geometries. A station with its entrances, for example, could be one
-// station or a list of entrances. The file is one record if its other version, or the other files in its folder, can only
-// be read that way.
+// that has both a geometry and a list of objects with geometries. A station with its entrances, for example, could be
+// one station or a list of entrances. The file counts as one record if its other version is clearly one record, or if
+// the other files in its folder are.
 func (c *comparison) isOneRecord(ctx context.Context, versions ...jsonfile.Lists) bool {
 	isWhole := func(l jsonfile.Lists) bool { return slices.Equal(l.Paths, []string{jsonfile.WholeFile}) }
 	isAmbiguous := func(l jsonfile.Lists) bool { return l.MayBeRecord }
@@ -65,9 +65,9 @@ func (c *comparison) isOneRecord(ctx context.Context, versions ...jsonfile.Lists
 }
 
 // outline returns a table for each list of records in a JSON file, and stores everything outside those lists in s.rest.
-// `own` holds the JSON paths of the lists found in this version of the file, and `others` holds the paths found
-// in the version that it is compared with. The content at the paths in `others` is not stored in s.rest either, because it
-// may be the same list, which was not detected here only because it is empty.
+// `own` holds the JSON paths of the lists in this version of the file, and `others` holds those in the other version.
+// The paths in `others` are left out of s.rest too: this version may have an empty list there, and empty lists are not
+// detected.
 func (s *staged) outline(o Options, own, others []string) (tables []reader.Table) {
 	for _, path := range own {
 		tables = append(tables, reader.Table{Name: path})

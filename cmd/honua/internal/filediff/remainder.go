@@ -131,7 +131,7 @@ func furtherNumbers(geometry []byte) (array []byte) {
 // fileRemainder collects, for the old and the new version of a file, the content that belongs to no feature.
 type fileRemainder struct {
 	before, after []remainder.Part
-	// counts is the set of the feature counts of the file's tables, and total is the sum over all tables.
+	// counts holds the old and new feature count of each table in the file, and `total` holds their sum.
 	counts map[featureCounts]bool
 	total  featureCounts
 }
@@ -158,7 +158,7 @@ func (r *fileRemainder) add(before, after *remainder.Set) {
 	r.after = append(r.after, after.OfFile()...)
 }
 
-// changes returns the differences to report, which excludes those that every export causes; see exemptions.go.
+// changes returns the differences to report. It omits those that every export causes; see exemptions.go.
 func (r *fileRemainder) changes() (changes []OtherChange) {
 	for _, d := range remainder.Diff(r.before, r.after) {
 		if !isBoundingBox(d) && !r.isFeatureCount(d) && !isExportTime(d) {

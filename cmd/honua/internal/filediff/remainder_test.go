@@ -50,9 +50,8 @@ func (t template) fill(changed int) (text string, slots []slot) {
 	}
 }
 
-// oddTemplates returns file templates with a slot ({{old|new}}) in each part of a file that the parser imports as
-// neither geometry nor property, such as GeoJSON foreign members. `ordinary` supplies normal point features, which
-// precede the unusual ones.
+// oddTemplates returns file templates whose slots ({{old|new}}) are in content that is neither a geometry nor a
+// property, such as GeoJSON foreign members. `ordinary` supplies normal point features, which precede the unusual ones.
 func oddTemplates(ordinary []place) []template {
 	const ring = "[[4.1,52.1],[4.2,52.1],[4.2,52.2],[4.1,52.1]]"
 	feature := func(name, geometry, more string) string {

@@ -71,8 +71,8 @@ type File struct {
 	// Table is set if the file has several tables, or lists of records.
 	Table  string `json:"table,omitempty"`
 	Status string `json:"status"`
-	// Differs means that the content changed. Changes to the formatting, the order or the time of the export do not
-	// count. It is false if Error is set.
+	// Differs means that the content changed. A change to only the formatting, the ordering or the export timestamp
+	// does not count. Differs is false if Error is set.
 	Differs bool   `json:"differs"`
 	Summary string `json:"summary,omitempty"`
 	// Data is as in a plan.
@@ -87,8 +87,8 @@ type File struct {
 	Features []Feature `json:"features,omitempty"`
 	// ColumnValues describes the values of up to maxColumnValues added or removed columns.
 	ColumnValues []ColumnValues `json:"columnValues,omitempty"`
-	// AlsoChanged lists the changes outside the geometries and properties. Changes that belong to the whole file are listed
-	// under its first table.
+	// AlsoChanged lists the changes outside the geometries and properties. If a file has several tables, the entry of
+	// the first table also lists the changes that concern the whole file.
 	AlsoChanged []OtherChange `json:"alsoChanged,omitempty"`
 	Warnings    []string      `json:"warnings,omitempty"`
 	// Error says why the file was not compared. Unreadable is "old" or "new" if that side is at fault. If
@@ -96,13 +96,13 @@ type File struct {
 	Error      string `json:"error,omitempty"`
 	Unreadable string `json:"unreadable,omitempty"`
 
-	// Summary is built from the next three fields. counters names the columns that merely number the rows, such as fid.
+	// Summary is built from the next three fields. `counters` lists the row-number columns, such as fid.
 	change   datachange.Summary
 	sizes    geometrySizes
 	counters []string
-	// readingSigns are the signs of a broken export that were found while reading the two versions, such as swapped axes.
-	// They are also in Data.Signs. judgeGroup replaces most of a small file's signs by comparing the features again, and
-	// must keep these, because that comparison cannot find them.
+	// readingSigns are the signs of a broken export that were found while parsing the file, such as swapped axes. They
+	// are also in Data.Signs. When judgeGroup recomputes a small file's signs from its features, it keeps readingSigns,
+	// because the features alone do not reveal them.
 	readingSigns []datachange.Sign
 	// folder is set if this File is not a real file, but the summary of a Folder.
 	folder *Folder

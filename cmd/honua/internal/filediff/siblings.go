@@ -38,8 +38,8 @@ func (r *run) filesBeside(name string) []version {
 }
 
 // sampleFiles yields temporary copies of up to `limit` files, picked at even intervals from `versions`. The copies are
-// deleted when the iteration ends. It silently skips files that cannot be copied, because the sample is only context
-// and not under review.
+// deleted when the iteration ends. A file that cannot be copied is silently skipped, because the sample only helps to
+// judge other files.
 func (r *run) sampleFiles(ctx context.Context, versions []version, limit int) iter.Seq[*staged] {
 	return func(yield func(*staged) bool) {
 		if len(versions) == 0 {
@@ -66,8 +66,8 @@ func (r *run) sampleFiles(ctx context.Context, versions []version, limit int) it
 	}
 }
 
-// readAlone reads a file that is not being compared. For a JSON file, it first tries the options that folderOptions has
-// detected for the file's folder, if any. The caller must call `release`.
+// readAlone reads one version of a file, without comparing it with another. For a JSON file, it first tries the options
+// that folderOptions has detected for the file's folder, if any. The caller must call `release`.
 func (r *run) readAlone(ctx context.Context, file *staged) (s *side, release func()) {
 	s = &side{staged: file, indexes: file.workspace.newCache(file.size())}
 	if inFolder, found := r.optionsByPattern[patternOf(file.files[0].Path)]; found && file.isJSON(r.options) {

@@ -24,7 +24,7 @@ type side struct {
 	indexes *dataset.Cache
 	table   string
 
-	// options are the options that were last passed to side.read.
+	// options holds the argument of the last call to side.read.
 	options layeredit.Options
 	source  model.DataSource
 	layer   model.Layer

@@ -105,9 +105,9 @@ func featuresOf(name string, x *index.Index) (features []reader.Feature) {
 }
 
 // judgeSmallFiles looks for signs of a broken export in files that have too few features to be checked alone. It groups
-// them by folder and structure, and checks each group as if it were one layer. Some signs, such as outliers, mean little
-// for one small file (see needsGroup), so it drops them from each file's result and reports the group's signs instead. A
-// group with several changed files also gets one summary.
+// the files by folder and structure, and checks each group as if it were one layer. Signs that mean little for one
+// small file, such as outliers, are replaced by the signs found in the group; see needsGroup. A group with several
+// changed files also gets one summary.
 func (r *run) judgeSmallFiles(ctx context.Context) error {
 	for _, pattern := range slices.Sorted(maps.Keys(r.small.byPattern)) {
 		changed := r.small.byPattern[pattern]

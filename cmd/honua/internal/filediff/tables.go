@@ -188,8 +188,8 @@ func (c *comparison) listTables(ctx context.Context, old, next *staged) ([]table
 	return matchTables(oldNames, newNames), nil
 }
 
-// describe records in s.rest what a GeoPackage or an archive contains apart from its tables, such as metadata. `own`
-// lists the tables in this version of the file, and `others` lists the tables in the version that it is compared with.
+// describe adds to s.rest the content of a GeoPackage or an archive that is not a table, such as metadata. `own` lists
+// the tables in this version of the file, and `others` lists those in the other version.
 func (s *staged) describe(ctx context.Context, o Options, own, others []reader.Table) error {
 	if len(own) == 0 || len(others) == 0 {
 		return nil
@@ -211,8 +211,8 @@ func (s *staged) describe(ctx context.Context, o Options, own, others []reader.T
 	return nil
 }
 
-// renaming returns an OtherChange with the old and the new name if the file's only table was renamed, and otherwise nil.
-// Renaming the Shapefile in an archive is not reported, because it is an ordinary file rename.
+// renaming returns an OtherChange with the old and the new name if the file's only table was renamed, and otherwise
+// nil. It also returns nil for a Shapefile in an archive, whose table name is merely a file name.
 func (c *comparison) renaming(table tablePair) []OtherChange {
 	kind := c.after.source.Type
 	isRenamed := table.hasOld && table.hasNext && table.old != table.next && kind == c.before.source.Type

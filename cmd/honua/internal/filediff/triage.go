@@ -14,8 +14,8 @@ import (
 	"github.com/honua-io/honua-gitops/internal/syntax/lazyregexp"
 )
 
-// This file classifies the files that are not compared. A file that looks like map data is skipped with a reason, and any other
-// file is listed as not examined.
+// This file classifies the changed files that cannot be compared. Those that look like map data go into Report.Skipped,
+// with a reason. All others go into Report.NotExamined.
 
 // otherFormat is a kind of map data that has no reader here.
 type otherFormat struct {

@@ -51,8 +51,8 @@ one, and fails if the cluster's log does not continue from that record.`,
 // exportedRecord is one line of an export.
 type exportedRecord struct {
 	view.AuditRecord
-	// PreviousHash is the hash of the preceding audit record. It is set only on the first record of an export that starts
-	// in the middle of the audit log, where it is needed to verify that record's hash.
+	// PreviousHash is the hash of the preceding audit record, which is needed to verify this record's hash. It is set
+	// only on the first record of an export that starts in the middle of the audit log.
 	PreviousHash string `json:"previousHash,omitempty"`
 }
 
@@ -71,8 +71,8 @@ func exportAudit(ctx context.Context, s *cli.Session, request *pb.ListAuditRecor
 	return nil
 }
 
-// auditRecords yields the records that request selects, oldest first. It reads them page by page, so that they need
-// not all fit into memory.
+// auditRecords yields the audit records that match `request`, oldest first. It reads them page by page, so that they
+// need not all fit into memory.
 func auditRecords(ctx context.Context, s *cli.Session, request *pb.ListAuditRecordsRequest) iter.Seq2[exportedRecord, error] {
 	request.Ascending = true
 	request.PageSize = cli.MaxPage
@@ -88,7 +88,7 @@ func auditRecords(ctx context.Context, s *cli.Session, request *pb.ListAuditReco
 				if first && i == 0 {
 					record.PreviousHash = page.GetPreviousHash()
 				}
-				// Nodes before 0.9.0 ignore AfterSequence and start at their oldest record, so filter here too.
+				// Honua 0.8 and earlier ignore AfterSequence and start at the oldest record, so filter here too.
 				if r.GetSequence() > request.GetAfterSequence() && !yield(record, nil) {
 					return
 				}
@@ -129,8 +129,8 @@ func retainedAudit(ctx context.Context, s *cli.Session, consistency pb.Consisten
 	return first, last, err
 }
 
-// checkAuditRange returns an error unless the cluster's audit log continues from request.AfterSequence without a gap. Nodes
-// before 0.9.0 do not check this themselves.
+// checkAuditRange returns an error if the records after request.AfterSequence are no longer all retained, or if the
+// audit log ends before that sequence number. Nodes older than release 0.9.0 do not check this themselves.
 func checkAuditRange(ctx context.Context, s *cli.Session, request *pb.ListAuditRecordsRequest) error {
 	after := request.GetAfterSequence()
 	if after == 0 {

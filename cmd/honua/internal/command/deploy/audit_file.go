@@ -70,7 +70,7 @@ func writeAuditAfter(ctx context.Context, s *cli.Session, out io.Writer, known a
 		return fmt.Errorf("the records %d to %d are not kept any more: %s", known.Sequence+1, first-1, keepAndStartAnew)
 	default:
 		// Fetch the file's last record again, if the cluster still retains it, and compare the hashes. This detects a
-		// file from a different audit log even when there are no newer records whose hash chain could be checked.
+		// file from a different audit log even if the cluster has no newer records.
 		request.AfterSequence = max(known.Sequence, first) - 1
 	}
 	listed := uint64(0)
@@ -121,7 +121,7 @@ func (r exportedRecord) forChain() auditlog.Record {
 	return record
 }
 
-// verifyAuditFile verifies an export, without a cluster.
+// verifyAuditFile verifies the hash chain of an exported audit log, without contacting a cluster.
 func verifyAuditFile(s *cli.Session, path string) error {
 	file, err := os.Open(path)
 	if err != nil {

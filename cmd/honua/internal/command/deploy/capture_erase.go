@@ -42,8 +42,8 @@ type erasureView struct {
 	StillServed []*view.Capture `json:"stillServed"`
 	// OtherEnvironments have a layer of the same id that the erasure does not cover.
 	OtherEnvironments []string `json:"otherEnvironments"`
-	// NotCovered are the captured tables that are in the same database as Tables, but whose captures are not erased. They
-	// may contain copies of the deleted rows.
+	// NotCovered lists the other captured tables in the same database, whose captures are not erased. Those tables may
+	// contain copies of the rows that the user wants to erase.
 	NotCovered []erasedTable `json:"notCovered"`
 
 	warnings []string
@@ -55,7 +55,7 @@ type erasedTable struct {
 	Table       string `json:"table"`
 	Message     string `json:"message"`
 	// AwaitsRefresh means that the table is, or reads from, a materialized view whose rows have not changed since
-	// `capture erase` was run. The view may therefore still contain the deleted rows.
+	// `capture erase` was run. The view may therefore still contain the rows that the user wants to erase.
 	AwaitsRefresh bool `json:"awaitsRefresh,omitempty"`
 }
 

@@ -103,7 +103,7 @@ func waitFor(ctx context.Context, s *cli.Session, name, commit string) error {
 }
 
 // commitFailure returns the error to report when the deployment of a commit did not succeed. If somebody stopped the
-// deployment, the error says who. Otherwise it is err.
+// deployment, the error says who. Otherwise commitFailure returns `err` unchanged.
 func commitFailure(e *pb.Environment, err error) error {
 	d := view.NewDeployment(e.GetCurrentDeployment())
 	concerned := true

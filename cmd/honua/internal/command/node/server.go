@@ -41,8 +41,8 @@ func NewServerCommand(s *cli.Session) *cobra.Command {
 	return command
 }
 
-// serve runs a node. If the node exits with an error, serve prints it through the non-blocking log buffer. Writing it
-// directly to stderr could block for ever, for example on a full pipe, and keep the process from exiting.
+// serve runs a node. If the node exits with an error, serve prints the error through the non-blocking log buffer. A
+// direct write to stderr could block for ever, for example on a full pipe, and keep the process from exiting.
 func serve(ctx context.Context, s *cli.Session, file string) error {
 	log := logging.NewBuffer(s.Err)
 	defer log.Flush(server.LastWords)
@@ -55,7 +55,7 @@ func serve(ctx context.Context, s *cli.Session, file string) error {
 	return errors.Join(err, cli.ErrReported)
 }
 
-// CatchSignals keeps SIGHUP and SIGPIPE from ever terminating the process, if args are those of `honua server --config`.
+// CatchSignals keeps SIGHUP and SIGPIPE from ever terminating the process, if the command is `honua server --config`.
 // It uses signal.Notify rather than signal.Ignore, because child processes inherit ignored signals.
 func CatchSignals(args []string) {
 	if slices.Contains(args, "server") && slices.ContainsFunc(args, func(arg string) bool { return strings.HasPrefix(arg, "--config") }) {
