@@ -31,9 +31,9 @@ var ErrTooLarge = errors.New("the file gets too large")
 var ErrColumns = errors.New("too many columns")
 
 const (
-	// pageBytes is the SQLite page size, and therefore the size of each write. Linux's page cache holds a file in chunks
-	// as large as the writes that created it, and small chunks are slower to send: with SQLite's default of 4 KiB, a
-	// download is about a third slower. 16 KiB is also the size of GDAL's HTTP range requests.
+	// pageBytes is the SQLite page size, and therefore the size of each write. With SQLite's default of 4 KiB, the
+	// finished file downloads about a third slower: Linux caches a file in chunks as large as the writes that created it,
+	// and small chunks are slower to send. A 16 KiB page also matches the size of GDAL's HTTP range requests.
 	pageBytes = 16 << 10
 	// minPages is enough pages for the tables of a GeoPackage without features.
 	minPages = 16
@@ -315,7 +315,8 @@ func columnValue(propertyType string, value []byte) any {
 	return string(textOf(value))
 }
 
-// blob returns a geometry in GeoPackage's format (clause 2.1.3), or nil. All geometries except points have an envelope.
+// blob encodes a geometry as clause 2.1.3 of the GeoPackage standard specifies. It returns nil for a null geometry.
+// Points and empty geometries are encoded without an envelope.
 func (g *GeoPackage) blob(geometry geometry) (any, error) {
 	if len(geometry.kind) == 0 {
 		return nil, nil

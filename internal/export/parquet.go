@@ -17,8 +17,8 @@ import (
 )
 
 const (
-	// A row group ends when it reaches either limit. Readers skip whole row groups by their bounding boxes, and the writer holds
-	// one row group in memory.
+	// A row group ends when it reaches either limit. Small row groups let readers skip more features by bounding box.
+	// They also save memory, because the writer buffers a whole row group.
 	rowGroupRows  = 20_000
 	rowGroupBytes = 32 << 20
 	// pageBufferBytes is the memory for the page buffers of all columns. Each column gets an equal share, but at least

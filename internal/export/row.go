@@ -12,11 +12,12 @@ import (
 
 var errNoFeature = errors.New("a source handed out what is no feature")
 
-// row holds the members of one feature, as slices of its compacted JSON. They are valid until the next call of read.
+// row holds the id, geometry and properties of one feature, as slices of the feature's JSON without whitespace. The
+// slices are valid until the next call of row.read.
 type row struct {
 	id       []byte
 	geometry geometry
-	// values has the value of each property of the layer, or nil.
+	// `values` has one element for each of layer.Properties. An element is nil if the feature lacks that property.
 	values [][]byte
 
 	layer     Layer

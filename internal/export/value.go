@@ -46,7 +46,7 @@ func (l Layer) Adapted(m *Misfit) Layer {
 	return l
 }
 
-// misfit returns a Misfit for the first value of the row that its column cannot hold, or nil.
+// misfit checks that each value of the row fits its column. It returns a Misfit for the first that does not, or nil.
 func (r *row) misfit() *Misfit {
 	for i, p := range r.layer.Properties {
 		if kind := fitting(p.Type, r.values[i]); kind != p.Type {
@@ -56,8 +56,8 @@ func (r *row) misfit() *Misfit {
 	return nil
 }
 
-// fitting returns the column type needed to store value. That is propertyType, unless a column of that type would lose
-// information. GeoPackage and GeoParquet share this rule, so that their files have the same column types.
+// fitting returns the column type needed to store `value`. It returns propertyType unless a column of that type would
+// lose information. GeoPackage and GeoParquet share this rule, so that their files have the same column types.
 func fitting(propertyType string, value []byte) string {
 	if rawjson.IsNull(value) {
 		return propertyType

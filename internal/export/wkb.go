@@ -34,12 +34,12 @@ var typeNames = []string{
 	"", "Point", "LineString", "Polygon", "MultiPoint", "MultiLineString", "MultiPolygon", "GeometryCollection",
 }
 
-// shape is a geometry in ISO well-known binary. It is converted straight from the GeoJSON text, because decoding the coordinates
-// into slices would take most of the time needed to write a file. It is valid until the next call of read.
+// shape is a geometry in ISO well-known binary. It is converted straight from the GeoJSON text, because decoding the
+// coordinates into slices would dominate the time needed to write a file. Each call of shape.read overwrites it.
 type shape struct {
 	wkb  []byte
 	kind uint32
-	// high means that every position has a height. The height is NaN where the GeoJSON position had none.
+	// `high` means that every position has a height. The height is NaN where the GeoJSON position had none.
 	high  bool
 	bound orb.Bound
 
@@ -52,12 +52,13 @@ func newShape(layer Layer) *shape {
 	return &shape{multi: strings.HasPrefix(strings.ToUpper(layer.GeometryType), "MULTI")}
 }
 
-// nowhere returns the bounding box of an empty geometry. It is inverted, so that extending it by another box yields that box.
+// nowhere returns the bounding box of an empty geometry. Min is +Inf and Max is -Inf, so extending this box by another
+// box b yields b.
 func nowhere() orb.Bound {
 	return orb.Bound{Min: orb.Point{math.Inf(1), math.Inf(1)}, Max: orb.Point{math.Inf(-1), math.Inf(-1)}}
 }
 
-// read converts g to WKB, and stores the result in s. If g is invalid, it returns an error that wraps wkb.ErrMalformed.
+// read converts g to WKB, and stores the result in s. If g is invalid, the error wraps wkb.ErrMalformed.
 func (s *shape) read(g geometry) error {
 	s.write(g, false)
 	if s.sawHeight { // all parts of a geometry must have the same dimensions

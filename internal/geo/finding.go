@@ -15,10 +15,9 @@ type Finding struct {
 	Warning bool   // it is shown, but does not prevent anything
 	// Redacted must be set if Message quotes values, ids or positions of features. It says the same without them.
 	Redacted string
-	// Topic distinguishes warnings that have the same Code and Field, and Count is the number of occurrences, as in
-	// model.Problem. A plan compares both with the earlier version's warnings, to find those that are new or worse. A
-	// warning about a data file needs a Topic: the comparison ignores earlier warnings without one, so every plan would
-	// report the warning as new.
+	// Topic and Count are as in model.Problem: Topic distinguishes warnings that have the same Code and Field, and Count
+	// is the number of occurrences. A plan uses them to find the warnings that are new or worse since the previous
+	// deployment. Always set Topic in a warning about a data file, or every plan will report that warning as new.
 	Topic string `json:",omitempty"`
 	Count int    `json:",omitempty"`
 }

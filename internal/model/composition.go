@@ -64,8 +64,8 @@ func (m *Model) Composition() Composition {
 	return c
 }
 
-// OriginOf reports where a value that is defined at source comes from: the environment's own files, the files that all
-// environments share, or, for the zero Position, the defaults.
+// OriginOf reports whether `source` is in the environment's own files or in the files that all environments share. It
+// returns FromDefault for the zero Position.
 func OriginOf(source Position) Origin {
 	switch {
 	case source.File == "":

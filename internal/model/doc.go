@@ -1,7 +1,7 @@
 // Package model holds the parsed configuration of an environment: services, layers, data sources and settings. It also
 // defines the problems that a configuration can have, the levels of risk, and the dialects (versions of the rules for
-// reading a configuration). Its functions answer the questions that need only one model, such as which data the model
-// publishes and who may read them.
+// reading a configuration). Its functions answer questions about a single model, such as which data are published and
+// who may read those data.
 //
 // Package reconciler/catalog parses files into a Model, and compares two models in a plan. Nearly every package imports
 // this one, so a change here rebuilds most of the module: parser messages, risk rules and the text of plans belong in catalog.

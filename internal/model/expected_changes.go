@@ -60,18 +60,18 @@ var knownSigns = []knownSign{
 	{SignContactDetails, format.DialectContactDetails},
 }
 
-// GuardsPrivateData reports whether code, such as SignContactDetails, warns that private data may be published. A plan
-// never suggests adding such a code to expectedChanges, because that would silence the warning.
+// GuardsPrivateData reports whether `code` names a warning that private data may be published, as SignContactDetails
+// does. A plan never suggests adding such a code to expectedChanges, because that would silence the warning.
 func GuardsPrivateData(code string) bool {
 	return slices.Contains([]string{SignHiddenRowsAppear, SignDefinitionChanged, SignColumnsShifted, SignContactDetails}, code)
 }
 
-// ContactEntry returns the entry of expectedChanges that allows email addresses and phone numbers in column, such as
-// "contact-details:phone".
+// ContactEntry returns the expectedChanges entry that allows email addresses and phone numbers in the given column. For
+// the column "phone", that is "contact-details:phone".
 func ContactEntry(column string) string { return SignContactDetails + ":" + column }
 
-// ContactColumn is the inverse of ContactEntry: it returns "phone" for "contact-details:phone". ok is false if the
-// entry has another code.
+// ContactColumn is the inverse of ContactEntry: it returns "phone" for "contact-details:phone". `ok` is false for any
+// other kind of entry, such as "outliers".
 func ContactColumn(entry string) (column string, ok bool) {
 	code, column, _ := strings.Cut(entry, ":")
 	return strings.TrimSpace(column), strings.EqualFold(code, SignContactDetails)
@@ -114,9 +114,9 @@ const ExpectedChangesKey = "expectedChanges"
 // ExpectedChanges returns the signs of a broken export that are normal for the layer, sorted. Each entry is one of
 // SignCodes, or a ContactEntry.
 //
-// The list is kept in Layer.Extra instead of a field of its own, because releases before 0.5.0 do not know the key, and
-// store it there. All releases therefore compute the same digest for the layer. That matters because promotion gates
-// compare these digests. Keeping the list in Extra also lets it take effect before the upgrade to 0.5.0 is finished.
+// The list has no field of its own. Releases before 0.5.0 treat expectedChanges as an unknown key and put it in
+// Layer.Extra, so later releases keep it there too. All releases thus compute the same digest for the layer, which
+// matters because promotion gates compare digests. The list also works while a cluster is still upgrading to 0.5.0.
 func (l *Layer) ExpectedChanges() (codes []string) {
 	for name, raw := range l.Extra {
 		if !IsExpectedChangesKey(name) {

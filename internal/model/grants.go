@@ -16,9 +16,9 @@ import (
 func (m *Model) Grants() []exposure.Grant { return m.grantsOver((*DataSource).withoutAuxiliaryFiles) }
 
 // StoredGrants is like Grants, but also counts auxiliary files, such as a .csvt sidecar, as sources of a layer's data.
-// The replicated state includes those files in its restrictions (its records of which data must stay private) and in its
-// digests. Use StoredGrants only to compute or update these stored values. Never use it to decide who may see what,
-// because unrelated layers often have identical sidecars, and would appear to share data.
+// Use it only to compute or update what the Raft state stores: digests, and the records of which data must stay private
+// (restrictions). Those stored values include auxiliary files. Never use StoredGrants to decide who may see what:
+// unrelated layers often have identical sidecars, and would appear to share data.
 func (m *Model) StoredGrants() []exposure.Grant {
 	return m.grantsOver(func(s *DataSource) []DataFile { return s.Files })
 }

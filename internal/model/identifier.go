@@ -9,7 +9,7 @@ import (
 // The maximum lengths of names.
 const (
 	MaxIDBytes     = 128 // bytes of an id
-	MaxColumnBytes = 256 // bytes of a table's or column's name; sources have lower limits of their own
+	MaxColumnBytes = 256 // bytes of a table's or column's name; a database may have a lower limit
 )
 
 // ValidID reports whether an id can stand in a URL: up to 128 letters, digits, '.', '_' and '-' of ASCII, the first of

@@ -10,8 +10,8 @@ import (
 	"github.com/honua-io/honua-gitops/internal/syntax/levenshtein"
 )
 
-// DefaultLimits returns the change limits of a captured layer that does not set changeLimits. The result follows this
-// release's rules for applying limits, even if an older release deployed the layer.
+// DefaultLimits returns the change limits of a captured layer that does not set changeLimits. They are always enforced
+// as in this release (changelimit.NewestRules), even if an older release deployed the layer.
 func (l *Layer) DefaultLimits() changelimit.Limits {
 	expected := l.ExpectedChanges()
 	return changelimit.Limits{Dialect: changelimit.NewestRules, Expects: changelimit.Expectations{

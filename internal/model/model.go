@@ -26,8 +26,8 @@ type Model struct {
 	KeptFor map[string]string `json:",omitempty"`
 	// Ineffective are the warnings with CodeIneffective.
 	Ineffective []Problem `json:",omitempty"`
-	// AsOf is when the data files were committed, or the captured table was read. Zero means the current time. The check
-	// of change limits uses AsOf to decide whether a date in the data lies in the future.
+	// AsOf is when the data files were committed, or when the captured table was read. Zero means the current time. When
+	// change limits are checked, AsOf decides whether a date in the data lies in the future.
 	AsOf time.Time `json:",omitzero"`
 }
 
@@ -44,7 +44,7 @@ type Service struct {
 	Info datasetinfo.Info `json:",omitzero"`
 }
 
-// FileDigest identifies a file that the parser does not read. Plans only report whether its digest changes.
+// FileDigest identifies a file that is not parsed as configuration, such as a data file. Only its digest is compared.
 type FileDigest struct {
 	Path   string
 	SHA256 string // lower-case hex

@@ -26,9 +26,9 @@ const (
 	KeyContent     = "content " // a file by its hash, because it may be renamed
 	keyTable       = "table "   // by its name alone, because many connection strings lead to one database
 	keyDataset     = "dataset " // one table of one file or connection
-	// KeyGrant is the prefix of a restriction that keeps certain rows and columns private. An encoded
-	// exposure.Restriction follows it. Versions deployed by 0.5.0 or later (format.DialectRowRestrictions) use it
-	// instead of keyFile, KeyContent, keyTable and keyDataset, which can only keep a whole file or table private.
+	// KeyGrant starts a restriction that keeps certain rows and columns private. The prefix is followed by an encoded
+	// exposure.Restriction. Versions deployed by 0.5.0 or later (format.DialectRowRestrictions) use KeyGrant instead of
+	// keyFile, KeyContent, keyTable and keyDataset, which can only keep a whole file or table private.
 	KeyGrant = "grant "
 )
 
@@ -185,8 +185,9 @@ func splitRestriction(restriction string) (key, service string) {
 	return restriction[:max(i, 0)], restriction[i+1:]
 }
 
-// IndexRestrictions maps the key of each restriction to the service whose readers may see the private data. For example,
-// the restriction "layer wells staff" maps "layer wells" to "staff".
+// IndexRestrictions turns restrictions (records of which data must stay private) into a map. For example, "layer wells
+// staff" says that only readers of the service staff may read the layer wells. It becomes the key "layer wells" with the
+// value "staff".
 func IndexRestrictions(restrictions []string) map[string]string {
 	services := make(map[string]string, len(restrictions))
 	for _, restriction := range restrictions {
@@ -207,8 +208,8 @@ func (m *Model) keysOf(selected func(*Layer) bool) map[string]bool {
 	return all
 }
 
-// LayerKeys yields each layer with the keys of all restrictions on layers, files or tables that would keep it private.
-// The first key names the layer, as in "layer wells". The others name the files or the table that the layer reads.
+// LayerKeys yields each layer, and the keys to look up in the result of IndexRestrictions to see whether the layer must
+// stay private. The first key names the layer, as in "layer wells". The others name the files or the table that it reads.
 func (m *Model) LayerKeys() iter.Seq2[*Layer, []string] {
 	return func(yield func(*Layer, []string) bool) {
 		sources := SourcesByID(m)

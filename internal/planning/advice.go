@@ -48,7 +48,8 @@ func (r Request) addAdvice(plan *catalog.Plan, changes []catalog.LayerData) {
 	}
 }
 
-// These codes of catalog.Plan.Reasons lead to a suggestion, as do the signs of a broken export (model.SignCodes).
+// A plan can get a suggestion if catalog.Plan.Reasons has one of these codes, or a sign of a broken export
+// (model.SignCodes).
 const (
 	reasonChangeLimit     = "change-limit"
 	reasonFeaturesRemoved = "features-removed"
@@ -58,14 +59,14 @@ const (
 type advisor struct {
 	layer  *model.Layer
 	isFeed bool
-	// records are the layer's recent loads, newest first. All were published, except that the first is still under review
-	// if reviewing is set.
+	// `records` describes the layer's recent loads, newest first. If `reviewing` is true, the newest load is still under
+	// review. All other loads were published.
 	records   []changelimit.Record
 	reviewing bool
 
-	// upgraded means that the cluster has finished the upgrade to 0.9.0. It then applies limits by
-	// changelimit.NewestRules, and supports changeLimits.bounds (a range for the number of features, and a box that must
-	// contain them).
+	// `upgraded` means that the cluster has finished the upgrade to 0.9.0. Such a cluster enforces limits according to
+	// changelimit.NewestRules. It also supports changeLimits.bounds: a range for the number of features, and a box that
+	// must contain them.
 	upgraded bool
 	lossRule policy.RemovedFeatures
 	// keepsLossRule means that lossRule (the policy's removedFeaturesRisk) applies even to a layer that sets its own
@@ -105,7 +106,8 @@ func (a *advisor) advise() (suggestions []catalog.Suggestion, passes bool) {
 	}}, passes
 }
 
-// ownLimits returns the limits that the layer will have after the next deployment if its configuration is not edited.
+// ownLimits returns the layer's configured or default limits, as the cluster would enforce them after the next
+// deployment. After an upgrade, that may differ from how it enforces them for the active version.
 func (a *advisor) ownLimits() changelimit.Limits {
 	own := a.layer.DefaultLimits()
 	if a.layer.ChangeLimits != nil {
@@ -121,8 +123,8 @@ func (a *advisor) ownLimits() changelimit.Limits {
 	return own
 }
 
-// changes converts a.records to the input of Limits.Suggest. It marks the loads that will need approval unless the layer
-// sets changeLimits.removed or changeLimits.bounds.
+// changes converts a.records to the input of Limits.Suggest. It sets NeedsRemoved or NeedsBounds on a load that would
+// need approval unless the layer set changeLimits.removed or changeLimits.bounds.
 func (a *advisor) changes() []changelimit.Change {
 	own := a.ownLimits()
 	movesFreely := own.Expects.MostMoved || own.Moved != ""
@@ -145,8 +147,8 @@ func (a *advisor) tripsLossRule(record changelimit.Record) bool {
 }
 
 // signsToExpect returns the signs of a broken export that appear to be normal for the layer, and should be added to its
-// expectedChanges. A sign counts as normal if at least two earlier loads had it. The signs of the newest load count too
-// if newestPasses is set, which means that this load stays within the suggested limits.
+// expectedChanges. A sign is normal if at least two earlier loads had it. If the newest load stays within the suggested
+// limits (newestPasses), each of its signs is normal too, even if no earlier load had that sign.
 func (a *advisor) signsToExpect(newestPasses bool) (signs []string) {
 	// Never suggest the following signs. Listing one in expectedChanges would let a load remove all features, or move
 	// them anywhere, without approval. The advisor suggests changeLimits for such loads instead.

@@ -10,9 +10,9 @@ import (
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
-// RetainedLimits returns the change limits that were in effect before a rollback or a restore activated env's current
-// version. They apply in addition to that version's own limits, so that returning to an older version cannot relax them.
-// The result is encoded for model.Model.WithLimits. It is "" if a normal deployment activated the version.
+// RetainedLimits returns the change limits that env kept through a rollback or a restore. They apply in addition to the
+// active version's own limits, so that returning to an older version cannot relax the limits. The result is encoded for
+// model.Model.WithLimits. It is "" if a normal deployment activated the active version.
 func RetainedLimits(env *fsm.Environment) string {
 	if env.Active == nil || env.Active.Kind == fsm.Deploy {
 		return ""
@@ -83,8 +83,8 @@ func (r Request) lastCapturesNote(layers []*model.Layer, hadLimits bool) string 
 	return ". The last capture of " + ListNames(wouldWait) + " would have waited: see honua capture list LAYER, and set changeLimits"
 }
 
-// ReviewsLastCaptures reports whether the plan from `before` to `after` will check each layer's last capture against
-// new change limits. Such a plan can take long, because it compares those captures with their predecessors again.
+// ReviewsLastCaptures reports whether the plan from `before` to `after` will check each layer's last capture against new
+// change limits. Such a plan can be slow to compute, because it must compare each of those captures with the one before.
 func ReviewsLastCaptures(before, after *model.Model) bool {
 	return len(newlyLimited(before, after))+len(gainingNewestRules(before, after)) > 0
 }

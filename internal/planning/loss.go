@@ -11,12 +11,12 @@ import (
 	"github.com/honua-io/honua-gitops/reconciler/policy"
 )
 
-// judgeLosses sets the risk of each layer's data change from the share of features that it removes, according to the
-// policy's removedFeaturesRisk. If the policy sets that rule, it always applies. If the policy omits it, a default rule
-// applies, except to layers that have their own limit on removed features.
+// judgeLosses sets the risk of each layer's data change from the share of features that the change removes. If the policy
+// sets removedFeaturesRisk, that rule applies to every layer. Otherwise a default rule applies, and layers with their own
+// limit on removed features are exempt.
 //
-// A commit must not be able to relax the rule for its own data. The policy is therefore taken from the earlier version,
-// and a layer is exempt from the default rule only if it has such a limit in both versions.
+// A commit must not be able to relax the rule for its own data. So judgeLosses takes the policy from r.Before, and
+// exempts a layer only if it has its own limit in both r.Before and r.After.
 func (r Request) judgeLosses(changes []catalog.LayerData) {
 	policy.LossIn(r.policyOf(r.Before)).JudgeAll(changes)
 	if r.hasOwnLossRule() {
@@ -33,10 +33,10 @@ func (r Request) judgeLosses(changes []catalog.LayerData) {
 // hasOwnLossRule reports whether the policy sets removedFeaturesRisk explicitly. That rule then replaces the built-in
 // check for a shrinking layer (model.SignCountDropped).
 //
-// The policy of the earlier version normally decides. But a version deployed by 0.8.0 or earlier does not record a
-// removedFeaturesRisk that is explicitly set to its default value. hasOwnLossRule therefore also returns true if the new
-// commit's policy file sets the default value. As a result, such a rule already applies to the commit that adds it. This
-// bypasses no review, because a plan does not list that addition as a change that needs approval.
+// Normally the policy of r.Before decides. But 0.8.0 and earlier left the rule out of the stored policy if it was set to
+// its default value. So hasOwnLossRule also returns true if the new commit's policy file sets the default value. A commit
+// that adds that value thus changes the check for its own data. Its author gains nothing by this: a plan does not treat
+// the addition as a policy change, so it would not be reviewed in a separate commit either.
 func (r Request) hasOwnLossRule() bool {
 	return statesLossRule(r.policyOf(r.Before)) || statesDefaultLossRule(r.After.PolicyFile.For(r.Environment))
 }
@@ -52,12 +52,12 @@ func statesDefaultLossRule(entry *policy.Override) bool {
 	return entry != nil && entry.RemovedFeaturesRisk != nil && entry.RemovedFeaturesRisk.IsDefault()
 }
 
-// WithStatedLossRule takes the result of policy.Policy.Normalise, and returns it with removedFeaturesRisk added if the
-// environment's entry in the policy file sets that rule explicitly to its default value.
+// WithStatedLossRule adds removedFeaturesRisk to a normalised policy if the environment's entry in the policy file sets
+// that rule explicitly to its default value.
 //
-// Normalise omits a rule with the default value. But the plan must know whether the rule was set, because a layer's
-// change limits replace it only if it was not. Versions deployed by 0.9.0 or later (format.DialectOneLossRule) therefore
-// store the policy that this function returns.
+// policy.Policy.Normalise omits a rule that has the default value. But a plan must tell an explicit rule from an absent
+// one, because a layer's change limits cannot override an explicit rule. Versions deployed by 0.9.0 or later
+// (format.DialectOneLossRule) therefore store the policy that this function returns.
 func WithStatedLossRule(normalised []byte, entry *policy.Override) []byte {
 	if !statesDefaultLossRule(entry) {
 		return normalised
@@ -70,10 +70,9 @@ func defaultLossRuleSuffix() []byte {
 	return fmt.Appendf(nil, `,"removedFeaturesRisk":{"share":%g,"risk":%q}}`, rule.Share, rule.Risk)
 }
 
-// withoutNewDefaultLossRule returns r.After.Policy, prepared for a comparison with the old policy. If a policy file sets
-// removedFeaturesRisk to its default value, a version deployed by 0.9.0 or later stores that rule, but an older version
-// does not. The same file would then look like a policy change after an upgrade. To prevent that, the result omits a
-// rule with the default value if the old policy has no removedFeaturesRisk.
+// withoutNewDefaultLossRule returns r.After.Policy, prepared for a comparison with the old policy. If the old policy has
+// no removedFeaturesRisk and the new one sets the default value, the result omits the rule. Otherwise an unchanged policy
+// file could look changed after an upgrade: 0.9.0 stores an explicit default value, but earlier releases do not.
 func (r Request) withoutNewDefaultLossRule() []byte {
 	rest, statesDefault := bytes.CutSuffix(r.After.Policy, defaultLossRuleSuffix())
 	if !statesDefault || statesLossRule(r.policyOf(r.Before)) {
@@ -84,11 +83,10 @@ func (r Request) withoutNewDefaultLossRule() []byte {
 
 // earlierModel returns the model that the new configuration is compared with, which is normally r.Before.Model.
 //
-// The exception is a deployment that switches change limits from the rules of 0.8.0 to changelimit.NewestRules. Under
-// the newest rules, a layer with its own limit on removed features is exempt from the default removedFeaturesRisk. The
-// layer loses a safeguard, so the plan reports the switch as a risk. But if the policy sets removedFeaturesRisk
-// explicitly, no layer is exempt, and that report would be wrong. earlierModel then returns a copy of r.Before.Model
-// whose limits already follow the newest rules, so that the plan shows no switch.
+// The exception is a deployment that switches change limits from the rules of 0.8.0 to changelimit.NewestRules. The plan
+// normally reports that switch as a risk, because layers with their own limit on removed features become exempt from the
+// default removedFeaturesRisk. But if the policy sets removedFeaturesRisk explicitly, no layer becomes exempt. To avoid a
+// false report, earlierModel then returns a copy of r.Before.Model whose limits already follow the newest rules.
 func (r Request) earlierModel() *model.Model {
 	if r.Before.Model == nil || len(gainingNewestRules(r.Before.Model, r.After.Model)) == 0 || !r.hasOwnLossRule() {
 		return r.Before.Model

@@ -30,9 +30,9 @@ func NewNotices(state *fsm.State, versions *Versions, visible func(environment s
 // Of returns the notices for the waiting deployment d. Each tells approvers one of the following:
 //
 //   - The data that d publishes are already public in another environment.
-//   - d would stop publishing some data, which stay public for as long as d waits.
+//   - d withdraws public data, and those data stay public until d is deployed.
 //   - Some data could not be searched for email addresses and phone numbers.
-//   - An earlier deployment has the same files as d, so a rollback to it would serve them without waiting.
+//   - An earlier deployment has the same files as d, so a rollback to that deployment would serve them at once.
 //
 // Notices are informational, and never remove the need for approval.
 func (n *Notices) Of(d *fsm.Deployment) (found []health.Finding) {

@@ -62,7 +62,7 @@ type Request struct {
 	capturing bool
 }
 
-// Compare checks and compares the data of two models.
+// Compare validates the layers' data in the model `after`, and compares them with the data in the model `before`.
 type Compare = func(before, after *model.Model) []catalog.LayerData
 
 // FallbackPolicy returns the normalised policy that the settings of a cluster give to an environment, or nil.
@@ -95,13 +95,13 @@ func Make(r Request) (catalog.Plan, []model.Problem) {
 	return plan, append(errs, catalog.IntroducedErrors(r.Before.Model, r.After.Model)...)
 }
 
-// diff compares the two configurations. The plan of a first deployment lists the settings and the top-level key
-// `catalog` (the environment's title, description and so on), but they do not raise its risk. No client depends on
-// earlier values yet, and most settings are just what `honua init` wrote.
+// diff compares the configurations of r.Before and r.After. In a first deployment, the settings and the top-level key
+// `catalog` (the environment's title, description and so on) are listed in the plan, but do not raise the risk. No client
+// depends on earlier values yet, and most settings are just what `honua init` wrote.
 func (r Request) diff(changes []catalog.LayerData) catalog.Plan {
-	// Exempt the settings from the risk only once every node supports the exemption. Otherwise an older node could
-	// become the leader and plan the deployment again. It would count the settings as a risk that the approvers have not
-	// seen, and discard the approvals given so far.
+	// Exempt the settings from the risk only once every node supports the exemption. Otherwise a node of an older release
+	// could become the leader and plan the deployment again. That leader would count the settings as a risk that the
+	// approvers have not seen, and discard the approvals given so far.
 	isEnabled := r.ClusterDialect == 0 || r.ClusterDialect >= format.DialectFirstSettings
 	if r.Before.Model != nil || r.After.Model == nil || !isEnabled {
 		return catalog.DiffWithData(r.earlierModel(), r.After.Model, changes)

@@ -28,7 +28,7 @@ type SignRules struct {
 	LastCaptures func(Compare) map[string]LastCapture
 }
 
-// LastCapture is what the newest capture of a layer changed.
+// LastCapture describes the changes that a layer's newest capture made.
 type LastCapture struct {
 	Counts changelimit.Counts
 	// ContactDetails means that the capture put contact details into a column that had none.

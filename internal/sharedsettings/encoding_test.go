@@ -6,9 +6,9 @@ import (
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
-// The state stores hashes of encoded settings, to detect whether a node's settings file was edited. The protobuf
-// library does not guarantee the same bytes across its versions, so this test pins them: the fields must be encoded in
-// the order of their numbers.
+// The Raft state stores hashes of encoded settings, to detect whether a node's settings file was edited. A new release of
+// the protobuf library may encode a message differently, so this test pins the bytes: the fields must be encoded in the
+// order of their numbers.
 func TestEncodingOfSettingsIsPinned(t *testing.T) {
 	value := &pb.SettingsValue{
 		Environments:   []*pb.EnvironmentValue{{Name: "b", Branch: "main", Policy: &pb.PolicyValue{}}, {Name: "a"}},

@@ -7,9 +7,9 @@ import (
 	"github.com/honua-io/honua-gitops/internal/format"
 )
 
-// A node's settings file sets HistoryLimit to a value that differs from the cluster's, and the cluster does not adopt
-// that value. The function Changes must not report this difference until the cluster has finished the upgrade to 0.8.0
-// (format.UnappliedSettings). A 0.7.0 leader would mistake the report for an edit of the file, and apply the value.
+// A node's settings file has a HistoryLimit that differs from the cluster's, and that the cluster must not adopt. `Changes`
+// must leave this key out of its result until the cluster has finished the upgrade to 0.8.0 (format.UnappliedSettings). A
+// 0.7.0 leader would assume that someone had edited the key, and would apply the file's value.
 func TestUnappliedKeyIsRecordedOnlyFromItsFormatOn(t *testing.T) {
 	for enabled, want := range map[uint32]bool{format.SettingsByKey: false, format.UnappliedSettings: true} {
 		node := admintest.New(t)

@@ -1,8 +1,9 @@
 // Package testports reserves loopback ports for tests, across the processes of a machine.
 //
-// A port that a test finds by listening on port 0 and closing the listener can be taken by any listener or outgoing connection
-// before the test uses it. This package hands out ports in blocks below the ephemeral range, where the kernel never assigns
-// ports by itself. A test locks a block against other tests by listening on one extra port at the end of the block.
+// A test can find a free port by listening on port 0 and closing the listener. But any other listener or outgoing
+// connection can then take the port before the test uses it. This package hands out ports in blocks below the ephemeral
+// range, where the kernel never assigns ports by itself. A test locks a block against other tests by listening on one
+// extra port at the end of the block.
 //
 // No reservation is needed for a server that is given an open listener and keeps it until the test ends. Such a test can
 // simply listen on port 0.
@@ -37,7 +38,8 @@ type Block struct {
 // Reserve finds an unused block. The caller must keep a reference to the block until it calls Release. Otherwise the garbage
 // collector closes the listener that locks the block.
 func Reserve() (*Block, error) {
-	// The random order makes it unlikely that a block is reused while clients of its last owner still reconnect.
+	// Try the blocks in random order, so that a block is rarely reused right after its release. Clients from the previous
+	// test may still be trying to reconnect to its ports.
 	for _, i := range rand.Perm(blocks) { //nolint:gosec // not a secret
 		first := firstPort + i*stride
 		lock, err := listen(loopback(first + Size))

@@ -37,8 +37,8 @@ func (s *System) shiftToWGS84(lon, lat float64) (float64, float64) {
 	return math.NaN(), math.NaN()
 }
 
-// nearestShift returns the datum shift whose area is approximately the nearest to a position in degrees. It returns nil unless
-// the system uses Rules.Extrapolating.
+// nearestShift returns the datum shift whose area of use is roughly the nearest to (lon, lat), which are in degrees. It
+// returns nil unless s uses Rules.Extrapolating.
 func (s *System) nearestShift(lon, lat float64) *shift {
 	for margin := 2 * borderMargin; s.rules.extrapolates && margin < 2*360; margin *= 2 {
 		for i := range s.shifts {

@@ -15,14 +15,13 @@ type Rules struct {
 	strict bool
 	// spellings accepts further names of the datum of WGS 84.
 	spellings bool
-	// extrapolates means that a point that lies outside the area of use of every datum shift is converted with the
-	// nearest shift.
+	// `extrapolates` means that the nearest datum shift is used for a point that no shift's area of use contains.
 	extrapolates bool
 }
 
-// Extrapolating returns the rules for answering requests. Like PROJ, these rules convert a point outside a datum's area
-// of use with reduced accuracy, instead of dropping it. Imports must not use them: in a source file, such a point
-// suggests that the CRS is wrong, and converting it would hide that mistake.
+// Extrapolating returns a copy of r for converting the coordinates that are served to clients. Like PROJ, the copy
+// converts a point outside a datum's area of use with reduced accuracy, instead of dropping the point. Do not use it to
+// import a data file: such a point suggests that the file's CRS is wrong, and converting the point would hide that.
 func (r Rules) Extrapolating() Rules {
 	r.extrapolates = true
 	return r

@@ -17,7 +17,7 @@ func Lock(path string) (unlock func(), err error) { return acquire(path, true) }
 // TryLock is like Lock, but fails with ErrLocked instead of blocking.
 func TryLock(path string) (unlock func(), err error) { return acquire(path, false) }
 
-// TryLockFile is like TryLock for a file that is open. Closing the file releases the lock.
+// TryLockFile is like TryLock, but takes an open file instead of a path. Closing the file releases the lock.
 func TryLockFile(file *os.File) error { return lock(file, false) }
 
 func acquire(path string, wait bool) (unlock func(), err error) {

@@ -23,19 +23,20 @@ type Buffer struct {
 	mu    sync.Mutex
 	queue [][]byte
 	size  int
-	// drained is closed when the drain goroutine has emptied the queue. It is nil while that goroutine is not running.
+	// `drained` is closed when the goroutine running Buffer.drain has emptied the queue. It is nil if no such goroutine
+	// runs.
 	drained chan struct{}
 	// writingSince is when the current write to out began, or zero if no write is in progress.
 	writingSince time.Time
 	failure      error
-	// dropped counts all lost lines, and unreported counts the lost lines that have not been passed to onDrop yet.
+	// `dropped` counts all lost lines. `unreported` counts those that have not been reported to onDrop yet.
 	dropped, unreported uint64
 	onDrop              func(lines uint64)
 }
 
-// BufferStatus describes the output of a Buffer.
+// BufferStatus says how well a Buffer's underlying writer is keeping up.
 type BufferStatus struct {
-	// Dropped counts the lines that did not fit into the buffer, or that the output refused.
+	// Dropped counts the lines that did not fit into the buffer, or whose write failed.
 	Dropped uint64
 	// Blocked means that the current write has been in progress for several seconds.
 	Blocked bool
@@ -46,8 +47,8 @@ type BufferStatus struct {
 // NewBuffer returns a Buffer that writes to `out`.
 func NewBuffer(out io.Writer) *Buffer { return &Buffer{out: out} }
 
-// OnDrop sets a function to call with the number of lost lines once the output works again. That function may write to
-// the buffer.
+// OnDrop sets a function that is called with the number of lost lines once the underlying writer has recovered. That
+// function may write to the buffer.
 func (b *Buffer) OnDrop(report func(lines uint64)) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -110,7 +111,8 @@ func (b *Buffer) next() (line []byte, ok bool) {
 	return b.pop(), true
 }
 
-// written records the result of a write. If lost lines should be reported now, it returns the onDrop function and their number.
+// written records the result of a write to b.out. If it is time to report lost lines, it returns the onDrop function and
+// the number of those lines.
 func (b *Buffer) written(err error) (report func(uint64), lost uint64) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -130,7 +132,7 @@ func (b *Buffer) written(err error) (report func(uint64), lost uint64) {
 	return b.onDrop, lost
 }
 
-// Flush waits until all queued lines have been written, or until limit has elapsed.
+// Flush waits until all queued lines have been written, but no longer than `limit`.
 func (b *Buffer) Flush(limit time.Duration) {
 	b.mu.Lock()
 	drained := b.drained
@@ -146,7 +148,7 @@ func (b *Buffer) Flush(limit time.Duration) {
 	}
 }
 
-// Status returns the present state of the output.
+// Status reports how well the underlying writer is keeping up.
 func (b *Buffer) Status() BufferStatus {
 	b.mu.Lock()
 	defer b.mu.Unlock()

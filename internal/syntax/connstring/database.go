@@ -5,8 +5,8 @@ import (
 	"strings"
 )
 
-// DatabaseName returns the name of the database that a connection string selects, ignoring its hosts and role. If the name
-// cannot be determined, it returns a substitute that starts with a NUL byte, and so cannot equal a real name.
+// DatabaseName returns the name of the database that a connection string selects. If the name cannot be determined, it
+// returns a substitute that starts with a NUL byte, and so cannot equal a real name.
 func DatabaseName(connection string) string {
 	parsed, err := Parse(connection)
 	settings := parsed.Settings
