@@ -13,8 +13,8 @@ import (
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
-// graphStep is a range of commits to add to an environment's fsm.CommitGraph. from is the newest commit that the graph
-// has, and to is the new head of the branch.
+// graphStep is a range of commits to add to an environment's fsm.CommitGraph. `from` is the newest commit in the graph,
+// and `to` is the new head of the branch.
 type graphStep struct{ from, to string }
 
 // graphRequest returns the request for the commits that the environment's fsm.CommitGraph lacks, up to `head`. It
@@ -27,10 +27,10 @@ func (w *BranchWatcher) graphRequest(state *fsm.State, environment, head string)
 	return gitsync.GraphRequest{Wanted: known != head, Known: known}
 }
 
-// needsGraph reports whether the watcher must read the branch's head from Git again, although it has already processed
-// that commit, because the commit graph lacks it. That happens after an upgrade, or if the previous leader failed
-// before it recorded the graph. Each range of commits is requested only once. Otherwise a read that returns no graph
-// would be repeated at every poll.
+// needsGraph reports whether the watcher must read `head` from Git again, only to add it to the commit graph. The graph
+// can lack a commit that was already processed: after an upgrade, or if the previous leader failed before recording the
+// graph. Each range of commits is requested only once. Otherwise a read that returns no graph would be repeated at every
+// poll.
 func (w *BranchWatcher) needsGraph(state *fsm.State, environment, head string) bool {
 	request := w.graphRequest(state, environment, head)
 	if !request.Wanted {

@@ -71,11 +71,11 @@ type Config struct {
 	Comparer *compare.Comparer
 	// Tracer makes the spans of what is done for a commit; nil makes none.
 	Tracer trace.Tracer
-	// Yield hands the leadership to one of candidates, because this node cannot work as the leader. If Yield is nil, Transfer
-	// is called with the first candidate. If both are nil, the leader never steps down voluntarily.
+	// Yield hands the leadership to one of `candidates` when this node cannot work as the leader. If Yield is nil,
+	// Transfer is called with the first candidate. If both are nil, the leader never steps down voluntarily.
 	Yield func(ctx context.Context, reason string, candidates []string) error
-	// Repositories returns a client for Leader.CheckRepository on another node. If it is nil, a leader that cannot reach Git
-	// does not hand over.
+	// Repositories returns a gRPC client with which the leader asks another node whether that node can read Git (see
+	// Leader.CheckRepository). If Repositories is nil, a leader that cannot reach Git keeps the leadership.
 	Repositories func(nodeID string) (pb.RepositoryServiceClient, error)
 	// Transfer makes another voter the leader.
 	Transfer func(ctx context.Context, nodeID string) error

@@ -195,10 +195,9 @@ func TestWarningsAreBounded(t *testing.T) {
 	}
 }
 
-// A version deployed by 0.9.0 or later (format.DialectOneLossRule) stores a configured removedFeaturesRisk in its policy
-// even if it equals the default. Earlier releases omit it, so the same files would get a different version digest after
-// an upgrade. An upgrade alone must not change the digest, so removedFeaturesRisk is stored only with the next commit
-// that changes the environment's files.
+// If a policy file sets removedFeaturesRisk to its default value, Honua 0.9.0 and later store the setting, while earlier
+// releases omit it. The stored policy is part of the version's digest, which an upgrade alone must not change. After an
+// upgrade, the setting is therefore stored only with the next commit that changes the environment's files.
 func TestStatedDefaultLossRuleIsStoredFromTheNextChangeOn(t *testing.T) {
 	commit := func(trees int) *gitsync.Reading {
 		reading := treesOf("c1", trees)

@@ -18,7 +18,7 @@ import (
 // and cause a pointless handover.
 const checkTimeout = 10 * time.Second
 
-// gitFault is a failure to read a branch, of a kind that other nodes might not have (see mayBeLocal).
+// gitFault is a failure to read a branch that may affect only this node (see mayBeLocal).
 type gitFault struct {
 	branch string
 	// fetch means that looking up the head succeeded, but fetching the commit failed.
@@ -65,7 +65,7 @@ func (a *gitAccess) record(branch string, fault *gitFault) {
 	a.faults[branch] = *fault
 }
 
-// current returns the faults of the branches that an environment in the settings still follows, sorted by branch.
+// current returns the faults, sorted by branch. It omits branches from which no environment deploys any more.
 func (a *gitAccess) current(settings *fsm.Settings) (faults []gitFault) {
 	a.mu.Lock()
 	defer a.mu.Unlock()

@@ -12,21 +12,21 @@ import (
 )
 
 const (
-	// firstGitPause is the time between a failed poll and the attempt that confirms the fault. Further pauses double, up to
-	// gitsync.MaxBackoff.
+	// firstGitPause is how long the leader waits after a failed poll before it tries Git again. Further pauses double, up
+	// to gitsync.MaxBackoff.
 	firstGitPause = 5 * time.Second
-	// lastGitTry is the timeout of the leader's final attempt to reach Git before it hands over. I32 requires
-	// deployments to resume within a minute of the first failed attempt. If the network drops packets, each earlier
-	// attempt has run into its timeout, and most of that minute is gone. So the final attempt must be short.
+	// lastGitTry is the timeout of the leader's final attempt to reach Git before it hands over. It is short because I32
+	// requires deployments to resume within a minute of the first failed attempt. If the network drops packets, the
+	// timeouts of the earlier attempts have used up most of that minute.
 	lastGitTry = 3 * time.Second
 	// maxRecheckPause is the longest time between two retries by a follower that has failed to read Git (see recheck).
 	// It limits how long `honua status` keeps reporting a node whose access to Git has been repaired.
 	maxRecheckPause = time.Minute
 )
 
-// notePoll records whether a poll shows a fault in this node's access to Git. The first poll with a fault starts the
-// search for a voter that can take over as leader, and the first poll without a fault stops that search. err is the
-// error of looking up the head of the branch.
+// notePoll records whether this node could read Git in the given poll. The first poll with a gitFault starts the search
+// for a voter that can take over as leader, and the first poll without one stops that search. `err` is nil if looking up
+// the head of the branch succeeded, even if the fetch then failed.
 func (p *poller) notePoll(ctx context.Context, poll Poll, err error) {
 	var fault *gitFault
 	if poll.Code != "" && !asksForPause(err) {
@@ -128,7 +128,7 @@ type recheck struct {
 	pause time.Duration
 }
 
-// recheckGit asks the node id to retry the branches that it failed to read, if the next retry is due.
+// recheckGit asks the follower `id` to retry the branches that it failed to read, if the next retry is due.
 func (t *tenure) recheckGit(ctx context.Context, id string, status *pb.GetNodeStatusResponse, r *recheck) {
 	if status.GetRepositoryError() == "" || id == t.NodeID || t.Repositories == nil {
 		*r = recheck{}

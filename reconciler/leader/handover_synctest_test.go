@@ -27,7 +27,7 @@ type gitLab struct {
 	halves map[string]*Leader
 	ways   map[string]*gitWay
 
-	// refusals is the number of handovers that fail before one succeeds. Successful handovers are recorded in yields.
+	// refusals is the number of handovers that fail before one succeeds. `yields` lists the successful handovers.
 	refusals atomic.Int32
 	yieldsMu sync.Mutex
 	yields   []yielded

@@ -56,8 +56,8 @@ type poller struct {
 	begun, answered time.Time
 	// announceAt is when a poll is next logged at the default level.
 	announceAt time.Time
-	// fault is the most recent fault that a poll found. stopSearch cancels the search for a successor, and is nil if no
-	// search is running.
+	// fault is the most recent fault that a poll found. stopSearch cancels the search for a voter that can take over as
+	// leader, and is nil if no search is running.
 	fault      atomic.Pointer[gitFault]
 	stopSearch context.CancelFunc
 }

@@ -102,7 +102,7 @@ type tenure struct {
 	asked map[string]*semaphore.Weighted
 	// uploadSlot is held while data files are uploaded.
 	uploadSlot chan struct{}
-	// transferred, access and steps point to fields of the Leader, so that their contents outlive this Raft term.
+	// `transferred`, `access` and `steps` point to fields of the Leader, so that their contents outlive this Raft term.
 	transferred *sync.Map
 	access      *gitAccess
 	steps       *stepWatch

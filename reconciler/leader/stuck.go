@@ -12,8 +12,8 @@ const (
 	// stuckTick is the interval at which stepWatch increments the age of each running step of the control loop. Ages are
 	// counted in ticks instead of elapsed time, so that a process that was suspended does not appear to be stuck.
 	stuckTick = 5 * time.Second
-	// stuckTicks is the age at which a step counts as stuck. A step reaches it after 25 to 30 seconds. That is longer
-	// than the slowest step can take: looking up the head of a branch times out after 20 seconds.
+	// stuckTicks is the age at which a step counts as stuck: 25 to 30 seconds. The slowest healthy step is looking up the
+	// head of a branch, which times out after 20 seconds.
 	stuckTicks = 6
 )
 

@@ -46,8 +46,9 @@ func (t *tenure) transferIfUnable(ctx context.Context) {
 	}
 }
 
-// successors returns the voters to which a leader that cannot store a commit may hand over, those with the most free disk
-// space first. A voter qualifies if it responds, and has more free space than the leader or more than ampleRoom bytes.
+// successors returns the voters that may take over when the leader cannot store a commit. A voter qualifies if it
+// responds, and has more free disk space than the leader or more than ampleRoom bytes. The voter with the most free space
+// comes first.
 func successors(self string, voters []string, peers map[string]Peer) (found []string) {
 	if peers[self].Status == nil {
 		return nil

@@ -39,9 +39,8 @@ type Config struct {
 	Version string
 	// Incarnation identifies the data directory.
 	Incarnation string
-	// LostIncarnation is set if the node has lost its Raft log. It is the id (Incarnation) that the data directory had
-	// before the loss. Until the node is part of a cluster again, it keeps serving the versions that it activated while
-	// it had that id.
+	// LostIncarnation is set if the node has lost its Raft log. It is the value that Incarnation had before the loss.
+	// Until the node is part of a cluster again, it keeps serving the versions that it activated before the loss.
 	LostIncarnation string
 	// DataDirectory holds the bundles and the journal.
 	DataDirectory string

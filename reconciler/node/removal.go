@@ -43,8 +43,8 @@ func (n *Node) stopServing(last Entry) error {
 }
 
 // stopLostIncarnation stops serving the versions that were activated before the Raft log was lost, as soon as the node
-// has a log again. Activations are ordered by their log index, but the new log may belong to a new cluster. Its indexes
-// then start over, and cannot be compared with the old ones.
+// has a log again. The node could not tell whether those versions are outdated: activations are ordered by log index, and
+// the indexes start over if the new log belongs to a new cluster.
 func (n *Node) stopLostIncarnation(state *fsm.State) {
 	if n.config.LostIncarnation == "" || state.Index() == 0 {
 		return

@@ -16,14 +16,14 @@ import (
 	"github.com/honua-io/honua-gitops/test/harness"
 )
 
-// randomHistory is a cluster whose branch gets random commits. The test asks Git itself which commits the
-// cluster should report as served.
+// randomHistory is a cluster whose branch gets random commits. The test uses Git itself to work out which commits the
+// served version includes, and expects the cluster to agree.
 type randomHistory struct {
 	*harness.Cluster
 	t      *testing.T
 	random *rand.Rand
 	server *gitserver.Server
-	// made lists every commit that was ever on the branch. files caches, by commit, the `git ls-tree` output for the
+	// `made` lists every commit that was ever on the branch. `files` caches, by commit, the `git ls-tree` output for the
 	// environment's files.
 	made  []string
 	files map[string]string
@@ -122,8 +122,8 @@ func (h *randomHistory) step(kind string) {
 	}
 }
 
-// settle makes the cluster read the head of the branch, and waits until the cluster is idle. If the decision is
-// "approve" or "reject", settle approves or rejects every deployment that awaits approval.
+// settle makes the cluster read the head of the branch, and waits until the cluster is idle. If `decision` is "approve"
+// or "reject", settle approves or rejects every deployment that awaits approval.
 func (h *randomHistory) settle(decision string) {
 	head := h.Repo.Git("rev-parse", "HEAD")
 	_, err := h.Client().Environments().SyncEnvironment(h.t.Context(), &pb.SyncEnvironmentRequest{Environment: historyEnvironment})
@@ -177,9 +177,9 @@ func (h *randomHistory) filesOf(commit string) string {
 	return h.files[commit]
 }
 
-// check asks node n, for each commit that was ever on the branch, whether the version that it serves includes that
-// commit. It compares the answers with Git. The node may answer "unknown" only for a commit that is no longer on the
-// branch, or is not among the branch's last 200 commits.
+// check asks node n, for each commit that was ever on the branch, whether the served version includes that commit, and
+// compares the answers with Git. The node may answer "unknown" only for a commit that is no longer on the branch, or is
+// not among the branch's last 200 commits.
 func (h *randomHistory) check(n *harness.Node) (states map[pb.CommitState]int) {
 	h.t.Helper()
 	recent := strings.Fields(h.Repo.Git("rev-list", "-200", "HEAD"))

@@ -20,18 +20,18 @@ type oracle struct {
 	// clock is a logical clock that orders deletions, approvals and publications.
 	clock     int
 	deletedAt map[rowKey]int
-	// versions has every committed version, indexed by version.serial.
+	// versions has every committed version, in commit order. A version's `serial` field is its index here.
 	versions []committedVersion
 	captures map[string]*captureHistory
 	layers   []*layerHistory
 	// erasedReads has, for each table, how often the leader had read it when `honua capture erase` last erased its
 	// captures. A higher read count shows that the table has been read again since.
 	erasedReads map[string]int
-	// erasedRows has an entry for each row that `honua capture erase` was run to get rid of. The value becomes true once
-	// the cluster no longer uses any erased capture.
+	// erasedRows has the rows that `honua capture erase` is meant to remove. A row's value becomes true once the cluster
+	// no longer uses any erased capture.
 	erasedRows map[rowKey]bool
-	// tablesOfLayer maps a layer to the tables that it has been served from. The key has the layer's id in the
-	// configuration (see version.id), so a renamed layer gets a separate entry.
+	// tablesOfLayer maps a layer to the tables that it has been served from. A layer that is renamed in the configuration
+	// gets a separate entry under its new id.
 	tablesOfLayer map[layerKey]map[string]bool
 	tables        map[tableKey]*tableHistory
 	// published has the rows of all captures that were served, by environment.
@@ -116,8 +116,8 @@ type layerHistory struct {
 	// approveAlways means that every change needs approval.
 	approveAlways bool
 	limits        limitModel
-	// displaced is set if the layer's latest change was a rollback or restore to an older capture of the same table. It
-	// is what clients got just before that change.
+	// displaced is what clients got just before the layer's latest change, if that change was a rollback or restore to an
+	// older capture of the same table. Otherwise it is nil.
 	displaced *view
 }
 
@@ -179,7 +179,8 @@ func (c change) newRows() (rows []rowKey) {
 }
 
 // approveAlways reports whether `approval: always` is in effect for the layer after c. A commit or an automatic rollback
-// can turn it off, but a manual rollback or a restore normally cannot.
+// can turn the setting off. A manual rollback or a restore keeps it on, unless the layer and its data source both get
+// different ids.
 func (c change) approveAlways() bool {
 	if c.next.absent {
 		return false
@@ -383,7 +384,8 @@ func (m *oracle) follow(e *entry, byDigest map[string]version) {
 	}
 }
 
-// erasuresFinished reports whether no erased capture is in use any more, which is when honua status shows the erasures as complete.
+// erasuresFinished reports whether the cluster has stopped using all erased captures. `honua status` then shows the
+// erasures as complete.
 func erasuresFinished(state *fsm.State) bool {
 	return !slices.ContainsFunc(slices.Collect(state.CapturesInUse()), state.Erased)
 }
@@ -414,8 +416,8 @@ func (m *oracle) followChange(c change) {
 	m.followLostRows(layer, earlier, c.cause)
 }
 
-// displacedBy returns the new value of layerHistory.displaced. If c goes back to an older capture of the same table,
-// that is what the layer served before c. Otherwise it is nil.
+// displacedBy returns what the layer served before c, if c goes back to an older capture of the same table. Otherwise it
+// returns nil.
 func (m *oracle) displacedBy(c change) *view {
 	if !c.replacesCapture() || c.layer.capture == nil || c.layer.table != c.next.table {
 		return nil
@@ -441,8 +443,8 @@ func (m *oracle) followNewRows(c change) {
 	}
 }
 
-// followLostRows records in layer.gone the rows that readers lost because they were deleted from the database. The view
-// `earlier` is what the layer showed before its new capture.
+// followLostRows records in layer.gone the rows that the layer stopped showing because they were deleted from the
+// database. `earlier` is what the layer showed before its new capture.
 func (m *oracle) followLostRows(layer *layerHistory, earlier view, why cause) {
 	if why == byCaptureRollback || why.goesBack() || earlier.table != layer.table {
 		return

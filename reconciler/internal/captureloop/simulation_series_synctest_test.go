@@ -5,8 +5,8 @@ import (
 )
 
 // The actions in this file are fixed sequences of simpler actions on layer "a". They test that rejected or rolled-back
-// rows are not published until somebody approves them. If the steps were picked at random, such an approval would almost
-// always happen before the sequence was complete.
+// rows are not published until somebody approves them. Random actions rarely test that, because one of them almost always
+// approves the rows too soon.
 
 // series performs steps in one environment, and lets the cluster settle after each.
 type series struct {

@@ -26,10 +26,10 @@ func environments() []string   { return []string{production, staging} }
 func layerIDs() []string       { return []string{"a", "b", "c", "v"} }
 func databaseTables() []string { return []string{"a", "a2", "b"} }
 
-// I27 to I30. Two environments capture the same tables, while random actions (see [actions]) change rows and versions,
-// approve or reject captures, and cause faults. An [oracle] tracks what clients get, and [checks] verifies the
-// invariants against it. Half of the runs begin with the replicated state in the format of 0.8.0, and upgrade it during
-// the run.
+// TestCapturesAgainstModel checks the invariants I27 to I30. Two environments capture the same tables, while random
+// [actions] change rows and versions, approve or reject captures, and cause faults. An [oracle] tracks what clients get,
+// and [checks] tests the invariants against the oracle. Half of the runs begin with the replicated state in the format of
+// 0.8.0, and upgrade that format during the run.
 func TestCapturesAgainstModel(t *testing.T) {
 	seed.Run(t, simulationRuns, func(t *testing.T, random *rand.Rand) {
 		first := setup{format: seed.Pick[uint32](random, format.Erasures, format.Newest)}

@@ -43,9 +43,9 @@ func (m *oracle) readersOf(env, table string) []*layerHistory {
 	})
 }
 
-// noteRejection adds to tableHistory.refused the row values that the rejected capture c would have shown for the first
-// time. If c was taken for a commit that switches a layer from table X to table Y, the values are refused for both
-// tables, because a rejection applies to the layer as well as to the table.
+// noteRejection adds the rows of the rejected capture c to tableHistory.refused, except those that were served before or
+// that the layer's filter hides. If c was taken for a commit that switches a layer from table X to table Y, the rows are
+// added for both tables, because a rejection applies to the layer as well as to the table.
 func (m *oracle) noteRejection(state *fsm.State, c *fsm.Capture, byDigest map[string]version) {
 	v := byDigest[state.Environment(c.Environment).Base().Digest]
 	if owner := state.Deployment(c.DeploymentID); owner != nil {
@@ -69,8 +69,9 @@ func (m *oracle) noteRejection(state *fsm.State, c *fsm.Capture, byDigest map[st
 	m.endRefusalsOfCorrectedTables()
 }
 
-// endRefusalsOfCorrectedTables clears the refused values of each table whose rows in the database again equal those of a
-// published capture. If the refused values come back later, that is a new change, to which only the limits apply.
+// endRefusalsOfCorrectedTables clears tableHistory.refused for each database table that again has exactly the rows of a
+// published capture. If the rejected rows are loaded again later, they need approval only if they exceed the change
+// limits.
 func (m *oracle) endRefusalsOfCorrectedTables() {
 	for key, table := range m.tables {
 		rows := m.db.rows(key.table)
@@ -105,7 +106,7 @@ func (m *oracle) noteUpgrade(state *fsm.State) {
 	}
 }
 
-// refusedFor returns the rejected or rolled-back row values that c must not publish without approval.
+// refusedFor returns the rejected or rolled-back rows that the change c must not publish without approval.
 func (m *oracle) refusedFor(c change) map[row]bool {
 	refused := maps.Clone(m.table(c.layer.env, c.next.table).refused)
 	if last := c.layer.lastCaptured; last.capture != nil && last.version.id(c.layer.id) == c.next.version.id(c.layer.id) {
@@ -191,7 +192,7 @@ func checkNoValueIsRefused(m *oracle, c change) error {
 // last served with `approval: always`, the rows must not differ at all.
 func checkRevivedTable(m *oracle, c change) error {
 	table := m.table(c.layer.env, c.next.table)
-	// Skip a layer that last read another table, because the new capture is compared with that table's capture instead.
+	// Skip a layer that has switched tables. Its new capture is compared with the capture of its previous table instead.
 	if !c.revives || table.last.capture == nil || c.layer.capture != nil || c.layer.lastCaptured.captureID() != table.last.captureID() {
 		return nil
 	}

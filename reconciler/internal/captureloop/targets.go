@@ -19,13 +19,14 @@ type target struct {
 	environment string
 	// owner is the id of the deployment that will activate the version. It is empty for the active version.
 	owner string
-	// active lists the captured tables of the active version. A new capture is compared with what they serve.
+	// active lists the captured tables of the active version. A new capture is compared with their published captures.
 	active []*capture.Table
-	// definition identifies the inputs of a capture's comparison, other than the table's published capture and the
-	// policy. If it changes, a waiting capture must be compared again.
+	// definition is a digest of the inputs for comparing a new capture, such as the layers' settings. The policy and this
+	// table's published capture are tracked separately. If the digest changes, a capture that is waiting to be published
+	// must be compared again.
 	definition string
-	// unchecked is true if the version can use the published capture, but that capture has yet to pass the version's
-	// new data checks.
+	// unchecked is true if the published capture suits the version, except that it has yet to pass the data checks that
+	// the version adds.
 	unchecked bool
 }
 
@@ -36,12 +37,13 @@ type tableTargets struct {
 	// upcoming is the target for a version that is about to be activated. It is set only if that version does not yet
 	// have a capture that it can use.
 	upcoming *target
-	// staged is the table as defined by the version that the environment's running operation will activate, or nil.
+	// staged is the table as defined by the version that a running deployment or rollback will activate. It is nil if
+	// none is running.
 	staged *capture.Table
 }
 
-// read returns the target for which the table is read. The upcoming version takes precedence, so the active version's
-// scheduled reads pause while a deployment needs a capture of the table.
+// read returns the target whose settings are used to read the table. The upcoming version takes precedence, so the active
+// version's scheduled reads pause while a deployment needs a capture of the table.
 func (t tableTargets) read() *target { return cmp.Or(t.upcoming, t.active) }
 
 // environmentTargets caches the targets of an environment until the environment or its upcoming deployment changes.
@@ -66,7 +68,7 @@ func (t *tenure) targetsOf(ctx context.Context, state *fsm.State, env *fsm.Envir
 }
 
 // findTargets returns the tables for which env needs captures. If `only` is not empty, it returns just the table with
-// that name. `upcoming` is the id of the deployment that could start if it had its captures, or "".
+// that name. `upcoming` is the id of the deployment that waits for nothing but its captures, or "".
 func findTargets(versions *planning.Versions, state *fsm.State, env *fsm.Environment, upcoming, only string) ([]tableTargets, error) {
 	if env.Retired {
 		return nil, nil
@@ -145,10 +147,9 @@ func newOwnedTarget(state *fsm.State, environment string, table *capture.Table, 
 	return on
 }
 
-// lastPublished returns the table's most recently published capture, or nil. It finds the capture even if the
-// configuration called the table something else then, for example because the data source has since been renamed. The
-// capture's file may already have been deleted. The result is always nil until the state format of 0.9.0 is enabled,
-// because earlier formats keep no such history.
+// lastPublished returns the table's most recently published capture, or nil. It also finds a capture that was published
+// under another name, for example before the data source was renamed. The capture's file may already have been deleted.
+// The result is always nil until the state format of 0.9.0 is enabled, because earlier formats keep no such history.
 func (t *target) lastPublished(state *fsm.State) *fsm.Capture {
 	if !state.FormatEnabled(format.TableIdentities) {
 		return nil
@@ -159,7 +160,7 @@ func (t *target) lastPublished(state *fsm.State) *fsm.Capture {
 	return state.TableHistory(t.environment, t.Name, t.Identity()).LastPublished()
 }
 
-// record returns the table's record in the given state, or an empty record if there is none. It never returns nil.
+// record returns the table's entry in the replicated state, or an empty entry if there is none. It never returns nil.
 func (t *target) record(state *fsm.State) *fsm.CapturedTable {
 	return cmp.Or(state.CapturedTable(t.environment, t.Name), &fsm.CapturedTable{})
 }

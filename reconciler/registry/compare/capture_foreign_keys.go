@@ -17,10 +17,10 @@ import (
 // namedReferences is the maximum number of layers that a foreign key warning names.
 const namedReferences = 3
 
-// foreignKeyWarnings returns a warning for each newly captured layer whose table has a foreign key to the table of
-// another captured layer. The result is keyed by layer id. `live` holds the layers whose database can be queried, also
-// keyed by id. Only their foreign keys are looked up. Errors are ignored here, because captureWarnings reports a layer
-// that cannot be read.
+// foreignKeyWarnings returns warnings, by layer id, for the layers in `pairs`, which switch from a live table to
+// captures. A layer gets a warning if its table has a foreign key to the table of another captured layer. Foreign keys
+// are looked up only for the layers in `live`, whose databases can be queried. Errors are ignored here, because
+// captureWarnings reports a layer that cannot be read.
 func foreignKeyWarnings(
 	ctx context.Context, budget *scanBudget, after *model.Model, pairs []catalog.DataPair, live map[string]*registry.Layer,
 ) map[string][]string {

@@ -14,9 +14,9 @@ import (
 )
 
 // addContactSigns flags each column in which readers would get contact details, such as phone numbers, for the first
-// time. It reports the column like a sign of a broken export, with the code "contact-details". `found` has the
-// comparison result for each element of `pairs`, and is updated in place. addContactSigns also appends a result for
-// each private layer whose data is unchanged, but that more people may read.
+// time. The plan lists these columns among the signs of a broken export, with the code "contact-details". `found` has the
+// comparison result for each element of `pairs`, and is updated in place. addContactSigns also appends a result for each
+// private layer that gains readers while its data stays the same.
 func (c *Comparer) addContactSigns(
 	ctx context.Context, from *files, before, after *model.Model, pairs []catalog.DataPair, found []catalog.LayerData,
 ) []catalog.LayerData {
@@ -64,7 +64,7 @@ type contactSearch struct {
 
 	from   *files
 	before *model.Model
-	// served has the layers of s.before, grouped by data source and table (see originKey). It is nil until it is needed.
+	// served has the layers of `before`, grouped by data source and table (see originKey). It is built on first use.
 	served map[string][]catalog.DataPair
 }
 
@@ -72,9 +72,9 @@ func originKey(layer *model.Layer) string {
 	return strings.ToLower(layer.DataSource) + ":" + layer.Table
 }
 
-// complete makes sure that data.Change.Signs flags each column in which the layer of p newly shows contact details.
-// Normally the comparison of the features has already found these columns. A separate search is needed if the layer is
-// new, is too large to compare, or has new readers.
+// complete updates data.Change.Signs so that it flags each column in which p.After shows contact details for the first
+// time. Normally the comparison of the features has already found these columns. A separate search is needed if the layer
+// is new, is too large to compare, or has new readers.
 func (s *contactSearch) complete(ctx context.Context, p catalog.DataPair, data *catalog.LayerData) {
 	signs := slices.Clone(data.Change.Signs) // copy, because the original is cached
 	paired := data.Replaced && data.Change.Compared && p.Before.ReadersInclude(p.After)
@@ -96,9 +96,9 @@ func (s *contactSearch) complete(ctx context.Context, p catalog.DataPair, data *
 	data.Change.Signs = signs
 }
 
-// dialectOf returns the dialect of p.After, which says which release's rules for detecting broken exports apply to it.
-// Normally that is the dialect of the layer's data source. The data source of a capture has a constant dialect, so for a
-// captured layer dialectOf returns the newest dialect that is recorded in the layer's change limits.
+// dialectOf returns the dialect of p.After: the number that selects which Honua release's rules for detecting broken
+// exports apply. Normally that is the dialect of the layer's data source. A capture's data source always has
+// format.DialectCaptures, so for a captured layer dialectOf takes the highest dialect among the layer's change limits.
 func dialectOf(p catalog.DataPair) model.Dialect {
 	if p.NewSource.Type != fileformat.Capture {
 		return p.NewSource.Dialect
@@ -110,8 +110,8 @@ func dialectOf(p catalog.DataPair) model.Dialect {
 	return newest
 }
 
-// gainedColumns returns the columns of p.After that contain contact details. It omits a column if everyone who may read
-// p.After could already get contact details from it before the change.
+// gainedColumns returns the columns of p.After that contain contact details. It omits a column that already showed
+// contact details to all readers of p.After before the change.
 func (s *contactSearch) gainedColumns(ctx context.Context, p catalog.DataPair) ([]string, error) {
 	columns, err := s.contactColumns(ctx, p.NewSource, p.After)
 	if len(columns) == 0 {

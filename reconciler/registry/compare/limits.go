@@ -53,8 +53,7 @@ func unknownLimitColumns(model *model.Model, v *view) (problems []model.Problem)
 }
 
 // asOf returns the commit time of m's data files or, for a capture, the time at which the table was read. It returns the
-// current time if m is nil or has no time. It does the same for a time in the future, because an author can forge the
-// time of a commit.
+// current time instead if m is nil, or if m.AsOf is unset or in the future. An author can forge the time of a commit.
 func asOf(m *model.Model) time.Time {
 	now := time.Now()
 	if m == nil || m.AsOf.IsZero() || m.AsOf.After(now) {

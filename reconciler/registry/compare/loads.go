@@ -38,7 +38,7 @@ func addLoads(data *catalog.LayerData, old, next *view) error {
 	})
 }
 
-// load returns the size and extent of the view's features, and counts the features outside each of the given boxes.
+// load returns the number and the extent of v's features, and counts the features outside each of the given boxes.
 func (v *view) load(boxes []changelimit.Box) *changelimit.Load {
 	var extent changelimit.Extent
 	for _, row := range v.side.Rows {
@@ -70,7 +70,7 @@ func firstPart(g orb.Geometry) orb.Geometry {
 	return g
 }
 
-// countOutside counts the geometries that do not touch a box.
+// countOutside counts the geometries that lie entirely outside `box`. It does not count empty geometries.
 func (v *view) countOutside(box changelimit.Box) (count int) {
 	var parts []orb.Bound
 	for _, part := range (geo.BBox{MinX: box[0], MinY: box[1], MaxX: box[2], MaxY: box[3]}).Parts() {

@@ -120,9 +120,9 @@ func (v *view) key() string {
 	return string(text)
 }
 
-// dateKey returns the part of a comparison's cache key that depends on v.asOf. Change limits treat a date in the data
-// differently if it lies in the future, that is, after v.asOf, so changelimit.Counts can depend on that time. The key is
-// empty if no Counts are computed or the layer has no date column, so most cached results can be reused at any time.
+// dateKey returns the part of a comparison's cache key that depends on v.asOf. Change limits treat dates after v.asOf as
+// future dates, so the result of a comparison can depend on that time. The key is empty if isCounted is false or the
+// layer has no date column, so most cached results can be reused at any time.
 func (v *view) dateKey() string {
 	isDate := func(p model.Property) bool { return p.Type == "date" || p.Type == "datetime" }
 	if !v.isCounted() || !slices.ContainsFunc(v.side.Columns, isDate) {
@@ -131,9 +131,9 @@ func (v *view) dateKey() string {
 	return v.asOf.UTC().Format(time.RFC3339)
 }
 
-// isCounted reports whether changelimit.Counts are computed when v is the new side of a comparison. For a capture they
-// are computed even if its layer has no limits, so that the plan can warn that the capture would exceed the default
-// limits.
+// isCounted reports whether a comparison of older data with v counts the changes for the change limits
+// (changelimit.Counts). A capture's changes are counted even if its layer has no limits, so that the plan can warn if
+// they exceed the default limits.
 func (v *view) isCounted() bool { return v.limited || v.kind == captureView }
 
 // extent returns the box around the features, or nil if it is not known.
@@ -157,8 +157,8 @@ type outcome struct {
 	// Counts is nil unless the new view is limited, or a capture.
 	Counts *changelimit.Counts
 
-	// contactColumns are the columns with contact details. contactSearch shares the cache of comparisons, and stores
-	// outcomes there in which only this field is set.
+	// contactColumns are the columns with contact details. contactSearch stores its results in the comparison cache, as
+	// `outcome` values in which only this field is set.
 	contactColumns []string
 }
 

@@ -72,7 +72,8 @@ func New(config Config) (*Driver, error) {
 	return &Driver{config: config, outlines: index.NewOutlineCache()}, nil
 }
 
-// Open opens files of the repository, or the file that the connection string names; see model.FilePath.
+// Open opens a data source whose files are in the Git repository. For any other data source, it opens the file that the
+// connection string names; see model.FilePath.
 func (d *Driver) Open(ctx context.Context, spec registry.Spec) (registry.Source, error) {
 	s := &source{config: d.config, outlines: d.outlines}
 	s.config.Indexes = d.indexes()

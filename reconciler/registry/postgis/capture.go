@@ -190,7 +190,7 @@ type captureRead struct {
 	table   *table
 	request capturefile.Request
 	header  capturefile.Header
-	// definition and source are known once the table is locked.
+	// `definition` and `source` are set once the table is locked.
 	definition capturefile.Definition
 	source     capturefile.Source
 	// selected and writers have an entry for each column of the header. A geometry has no writer.

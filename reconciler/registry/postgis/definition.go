@@ -99,9 +99,9 @@ func definitionOf(ctx context.Context, conn *pgxpool.Conn, t *table, request cap
 }
 
 // printDefinition runs selectSQL, and returns the digest of its result. If skipLocked is set, it returns "" instead of
-// waiting for a locked table. It runs the query in a savepoint and rolls that back, to release the query's locks at
-// once. Otherwise a load into the base tables of a materialized view would be blocked until the capture has read all
-// rows.
+// waiting for a locked table. It runs the query in a savepoint and rolls that back, to release the query's locks at once.
+// For a materialized view, those locks would otherwise block loads into the view's base tables until the capture has read
+// all rows.
 func printDefinition(ctx context.Context, conn *pgxpool.Conn, t *table, skipLocked bool) (string, error) {
 	begin := "SAVEPOINT definition"
 	if skipLocked {

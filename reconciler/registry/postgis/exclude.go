@@ -96,9 +96,10 @@ func arrayOf(texts []string) string {
 	return "{" + strings.Join(quoted, ",") + "}"
 }
 
-// exclude finds the rows whose geometry the database cannot convert, and records them so that later queries can skip
-// them. It normally searches only the rows of the requested page. It searches the whole table in three cases:
-//   - The query has a bbox or another spatial filter. To evaluate it, the database may convert any row's geometry.
+// exclude finds the rows whose geometry the database cannot convert to another CRS, and records them so that later
+// queries can skip them. It normally searches only the rows of the requested page. It searches the whole table in three
+// cases:
+//   - The query has a bbox or another spatial filter, for which the database may convert any row's geometry.
 //   - The page is sorted, so its rows can be anywhere in the table.
 //   - The query is a download.
 func (s *source) exclude(ctx context.Context, layer *model.Layer, q geo.Query, emitted int) error {

@@ -19,11 +19,11 @@ import (
 )
 
 const (
-	// downloadQueue is the key under which all downloads wait for a database connection. The connection limiter normally
-	// uses one key per table, and never lets one key take the whole pool. Sharing one key therefore keeps downloads from
-	// using up the connections that other requests need.
+	// downloadQueue names the queue in which all downloads wait for a database connection. Other requests wait in one
+	// queue per table. No queue may take the whole connection pool, so downloads cannot use up the connections that other
+	// requests need.
 	downloadQueue = "downloads"
-	// blockingQueue is the limiter's key for the queries that check whether a download blocks another session.
+	// blockingQueue names the connection queue for the queries that check whether a download blocks another session.
 	blockingQueue = "checks of downloads"
 	// blockingInterval is the time between two checks of whether a download blocks another session.
 	blockingInterval = 500 * time.Millisecond
@@ -230,8 +230,9 @@ func (r *snapshotRead) fetchAll(ctx context.Context, p *plan, declare *statement
 		if time.Since(begun) < quickFetch {
 			size = min(2*size, largestFetch)
 		}
-		// Check on the download's own connection whether it blocks another session. watch checks that too, but it needs
-		// a second connection. The pool may have none free, or that connection may go to a different database server.
+		// Check on the download's own connection whether it blocks another session. The method `watch` makes the same
+		// check on a second connection, but the pool may have none free, or that connection may go to a different
+		// database server.
 		if time.Since(checked) >= blockingInterval {
 			blocking, err := r.blocks(ctx, r.conn)
 			if err != nil {

@@ -288,7 +288,7 @@ func (s *source) sortedPage(ctx context.Context, conn *pgxpool.Conn, layer *mode
 	return read, read.more || c.before, err
 }
 
-// sortedBounds returns the sort keys between which the page of a query lies. A nil key means that the range is
+// sortedBounds returns the range of sort keys that contains the page requested by q. A nil key means that the range is
 // unbounded at that end.
 func (s *source) sortedBounds(
 	ctx context.Context, conn *pgxpool.Conn, order *sorting, c *conditions, q geo.Query,
