@@ -79,7 +79,8 @@ func folderRules() []folderRule {
 	}
 }
 
-// dependencyRule says what the packages in a folder and their tests must not depend on, directly or transitively.
+// dependencyRule says what the packages in a folder must not depend on, directly or transitively. The rule also
+// applies to their tests.
 type dependencyRule struct {
 	folder    string
 	forbidden []string // folders
@@ -201,8 +202,8 @@ func TestOnlyMainImportsCommands(t *testing.T) {
 	}
 }
 
-// checkDependencies applies dependencyRules to the imports of the named package. deps maps each import to its
-// transitive dependencies.
+// checkDependencies applies dependencyRules to the imports of the named package. `deps` holds the transitive
+// dependencies of each import.
 func checkDependencies(name string, imports []string, deps map[string][]string) (problems []string) {
 	for _, rule := range dependencyRules() {
 		if !inFolder(name, rule.folder) {

@@ -24,7 +24,7 @@ exec "$GO" "$@"
 `
 
 // goTestCalls runs test.sh with one argument, such as "slow", and returns the arguments of each `go test` that the
-// script starts. The stand-in for go makes all of those fail.
+// script starts. No test really runs, because standInGo replaces the go command.
 func goTestCalls(t *testing.T, run string) (calls [][]string) {
 	t.Helper()
 	realGo, err := exec.LookPath("go")
@@ -92,8 +92,8 @@ func TestTaggedTestsAreRun(t *testing.T) {
 	}
 }
 
-// test.sh lists the slow tests by name, and each of those tests must exist. If a slow test were renamed but the list
-// were not updated, the test would move unnoticed into the default stages of .ci/run, and slow them down.
+// test.sh lists the slow tests by name, and each of those tests must exist. Otherwise a slow test that is renamed would
+// silently drop off the list, and slow down every CI run.
 func TestSlowRunHasEveryTestThatItNames(t *testing.T) {
 	call := goTestCalls(t, "slow")[0]
 	pattern := call[slices.Index(call, "-run")+1]

@@ -72,8 +72,11 @@ func isTestCode(path string) bool {
 	return strings.HasSuffix(path, "_test.go") || (inTestFolder && strings.HasSuffix(path, ".go"))
 }
 
-// pickedPorts returns the variables that are only used to pick a free port: listeners on port 0 that never serve, and httptest
-// servers that are closed before the function returns. It does not follow a variable into other functions.
+// pickedPorts returns the listeners and servers that exist only to pick a free port:
+//   - listeners on port 0 that never serve;
+//   - httptest servers that are closed before the enclosing function returns.
+//
+// pickedPorts does not follow a variable into other functions.
 func pickedPorts(file *ast.File) (picked []*ast.Ident) {
 	for _, declaration := range file.Decls {
 		for node := range ast.Preorder(declaration) {

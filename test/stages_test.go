@@ -12,14 +12,14 @@ import (
 	"testing"
 )
 
-// standInMake is a script that replaces make, which .ci/run and `make test-release` call once for each stage (a make
-// target, such as lint). It records the stage and the seeds that it was given, and fails if $FAILING lists the stage.
+// standInMake is a script that replaces make. .ci/run and `make test-release` call it once for each stage (a make
+// target, such as lint). The script records the stage and its random seeds, and fails if $FAILING lists the stage.
 const standInMake = `#!/bin/sh
 echo "$2 $3 HONUA_TEST_SEED=$HONUA_TEST_SEED" >>"$CALLS"
 case " $FAILING " in *" $2 "*) exit 2 ;; esac
 `
 
-// stagedRun is the result of .ci/run or make test-release with stand-in stages.
+// stagedRun is the result of running .ci/run or `make test-release` with standInMake.
 type stagedRun struct {
 	output string
 	passed bool

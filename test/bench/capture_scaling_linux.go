@@ -79,8 +79,8 @@ func (r *tableRun) compareFirstDeployments(ctx context.Context) error {
 	return err
 }
 
-// deployFirst starts a cluster without layers, commits the given layers, and asks the cluster to sync with Git. It
-// returns the time from that request until the layers are served.
+// deployFirst starts a cluster without layers, commits the given layer definitions, and asks the cluster to sync with
+// Git. It returns the time from that request until the layers are served.
 func (r *tableRun) deployFirst(ctx context.Context, name string, layers []string) (time.Duration, error) {
 	r.layers = map[string][]string{bulkEnvironment: nil, urgentEnvironment: nil}
 	stop, err := r.start(ctx, name, nil)

@@ -58,8 +58,8 @@ func (r *tableRun) compareRowCounts(ctx context.Context) error {
 	return r.compareWithRelease(ctx)
 }
 
-// compareWithRelease records the CPU time that this build and 0.8.0 need to capture the same rows. This build also
-// hashes the values of the rows (capturefile.Digest), which 0.8.0 does not do.
+// compareWithRelease compares the CPU time that this build and 0.8.0 need to capture the same rows. This build must be
+// about as fast, although it does more work: it also hashes the values of the rows (capturefile.Digest).
 func (r *tableRun) compareWithRelease(ctx context.Context) error {
 	folder, err := released.Prepare(released.Eighth)
 	if err != nil {

@@ -25,8 +25,10 @@ type diffRun struct {
 	args         []string
 }
 
-// diffScaling makes three comparisons of the CPU time of `honua diff`: a plain JSON file against the same points as
-// GeoJSON, this build against 0.8.0, and several kinds of input against versions that are ten times as large.
+// diffScaling compares the CPU time of `honua diff`:
+//   - for a plain JSON file, and for the same points as GeoJSON;
+//   - in this build, and in 0.8.0;
+//   - for an input, and for one with ten times as many columns, vertices, tables and so on.
 func diffScaling(ctx context.Context, b *bench) error {
 	defer os.RemoveAll(b.scratch)
 	prepare := func(name string, input diffInput, size int) (diffRun, error) {
@@ -199,7 +201,7 @@ func manyTables(ctx context.Context, dir string, count int) ([]string, error) {
 	return names, nil
 }
 
-// manyLists writes two versions of a JSON file with `count` lists of records, in which every list changes.
+// manyLists writes an old and a new JSON file, each with `count` lists of records. Every list differs between the two.
 func manyLists(_ context.Context, dir string, count int) ([]string, error) {
 	return writePair(dir, ".json", func(isNew bool) string {
 		records := points(`{"name":%q,"seats":%d,"lon":%.6f,"lat":%.6f}`, 50, isNew)

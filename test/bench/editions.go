@@ -51,8 +51,8 @@ func editions(ctx context.Context, b *bench) error {
 	return errors.Join(b.repeatedDownloads(ctx, c.nodes[0]), b.pinnedPages(ctx, c.nodes[0]))
 }
 
-// firstFiles measures the first download of each file format, which makes the node build the file. For comparison, each round
-// also converts source to a GeoPackage with ogr2ogr.
+// firstFiles measures the first download in each file format, for which the node has to build the file. For comparison,
+// each round also converts the GeoJSON file `source` to a GeoPackage with ogr2ogr.
 func (b *bench) firstFiles(ctx context.Context, c *running, source string) error {
 	n := c.nodes[0]
 	times, ratios, peaks := map[string][]float64{}, map[string][]float64{}, map[string][]float64{}
@@ -188,8 +188,8 @@ func download(ctx context.Context, target string, to io.Writer) error {
 	if response.StatusCode != http.StatusOK {
 		return fmt.Errorf("%w: %s: %s", errAnswer, target, response.Status)
 	}
-	// Use a large buffer, because small reads would make the client slower than either server. The wrapper hides the writer's
-	// ReadFrom method, which would bypass that buffer.
+	// Use a large buffer, because with small reads the client would be the bottleneck. The anonymous struct hides the
+	// writer's ReadFrom method, which would bypass the buffer.
 	_, err = io.CopyBuffer(struct{ io.Writer }{to}, response.Body, make([]byte, 1<<20))
 	return err
 }

@@ -119,7 +119,7 @@ func (b *bench) writesBesideRelease(ctx context.Context) error {
 }
 
 // addBesideRelease records the times of this build (times[0]) and of 0.8.0 (times[1]), in milliseconds. This build may
-// take up to noWorse times as long as 0.8.0, or up to 20 ms longer, whichever allows more.
+// be slower than 0.8.0 by the factor `noWorse` or by 20 ms, whichever allows more.
 func (b *bench) addBesideRelease(name string, times [2][]float64) {
 	before := median(times[1])
 	b.add(name+"/"+thisBuild, "ms", atMost(max(noWorse*before, before+20)), times[0]...)

@@ -34,7 +34,7 @@ func lowZoom(ctx context.Context, b *bench) error { return postgis(ctx, b) }
 // manyCaptures fails for the same reason.
 func manyCaptures(ctx context.Context, b *bench) error { return postgis(ctx, b) }
 
-// firstCaptures fails, because the benchmarks can start PostgreSQL only on Linux.
+// firstCaptures is a stub that always fails, because the benchmarks can start PostgreSQL only on Linux.
 func firstCaptures(ctx context.Context, b *bench) error { return postgis(ctx, b) }
 
 // projectedCapture fails for the same reason.

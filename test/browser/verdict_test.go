@@ -168,7 +168,7 @@ func TestNewLayerListsEveryColumn(t *testing.T) {
 }
 
 // In the console, the review page of an environment's first deployment lists the new layers above the other changes. If
-// a later deployment changes only a few values, its page shows them without scrolling.
+// a later deployment changes only a few values, the reviewer sees the new values without scrolling.
 func TestReviewStartsWithWhatMatters(t *testing.T) {
 	c := harness.Start(t, harness.Options{Nodes: 1, Environments: []string{"production"}, Policies: approved, Idle: true})
 	c.Repo.Write("environments/production/appsettings.json", `{"ResponseCaching": {"Enabled": true}}`)
@@ -223,8 +223,8 @@ func TestConfirmationGroupsReasonsAndNamesUnopenedLayers(t *testing.T) {
 	p.await("no unopened layer", `document.querySelector('dialog')?.innerText.includes('not opened') === false`)
 }
 
-// The console must warn that a commit adds a phone number to the layer "valves". The warning must appear even though
-// the reviewer is looking at the layer "hydrants", and the same commit makes another change with a higher risk.
+// The console must warn that a commit adds a phone number to the layer "valves". Two things must not hide the warning:
+// the reviewer is looking at another layer, and the commit also contains a change with a higher risk.
 func TestContactDetailsOfEveryLayerAreAboveTheMapAndInTheConfirmation(t *testing.T) {
 	c := startApproved(t, 1)
 	commit := func(valves string) string {

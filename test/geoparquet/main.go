@@ -118,8 +118,8 @@ func readChunk(group *file.RowGroupReader, index int, kind string) ([]any, error
 	return nil, fmt.Errorf("unexpected type %s", chunk.Type())
 }
 
-// read returns the values of a Parquet column chunk, with nil for each null. It reads and converts one value at a time,
-// because the reader may overwrite a byte array that it has returned when it reads on.
+// read returns the values of a Parquet column chunk, with nil for each null. It converts each value before it reads the
+// next, because Arrow may reuse the memory of a byte array that it has returned.
 func read[T any](batch func(int64, []T, []int16, []int16) (int64, int, error), rows int64, convert func(T) any) ([]any, error) {
 	all := make([]any, rows)
 	value, level := make([]T, 1), make([]int16, 1)

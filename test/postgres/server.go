@@ -52,8 +52,8 @@ type Server struct {
 	reserved *testports.Block
 }
 
-// New starts a server with its data in a folder. It initialises the folder if necessary. If `port` is 0, it reserves a
-// port until Close.
+// New starts a server with its data in `dir`, which it initialises if necessary. If `port` is 0, New picks a port,
+// which stays reserved until Close is called.
 func New(ctx context.Context, dir string, port int) (*Server, error) {
 	if _, err := os.Stat(filepath.Join(Programs, "initdb")); err != nil {
 		return nil, ErrMissing

@@ -77,9 +77,9 @@ func TestAuditArchiveAcrossRestores(t *testing.T) {
 	wantText(t, readFile(t, archive), "after the backup", "before the restore", "the first restore", "after the restore")
 	c.CLI("audit", "export", "--append", archive, "-e", "development").Expect(t, 1)
 
-	// A new cluster that is restored from the backup has only the audit records up to that backup. It can append to an
-	// archive that has no later records. It must refuse an archive that has some, because its own log does not continue
-	// them.
+	// A new cluster that is restored from the backup has only the audit records up to that backup. It can append to
+	// early.jsonl, which was exported before the backup. It must refuse to append to audit.jsonl, whose later records
+	// are missing from the new cluster's audit log.
 	replacement := harness.Start(t, harness.Options{Nodes: 1, Unready: true, Adjust: func(_ *harness.Node, s harness.Section) {
 		s["GitOps"].(harness.Section)["StartPaused"] = true
 	}})

@@ -71,7 +71,7 @@ type markedCluster struct {
 	conn *grpc.ClientConn
 	// active and draft are deployments, by environment.
 	active, draft map[string]string
-	// head is the newest commit. Its deployment has not been allowed to start in any environment.
+	// head is the newest commit. In every environment, its deployment is still waiting for approvals or at a gate.
 	head string
 
 	mu       sync.Mutex

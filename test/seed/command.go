@@ -13,11 +13,11 @@ import (
 	"github.com/honua-io/honua-gitops/internal/syntax/shell"
 )
 
-// LogCommand logs the shell command that repeats a test with the same environment variables, build tags and flags. The
-// given flags come last, so they override those of this run.
+// LogCommand logs the shell command that repeats a test with the same environment variables, build tags and flags.
+// `flags` are added at the end, so they override the flags that the test was started with.
 //
-// Get, Run and Each log the command themselves. Any other randomized test must call LogCommand at its start, such as a
-// test that takes its seed from a flag, or one that leaves its random choices to the property-testing library rapid.
+// Get, Run and Each log the command themselves. A randomized test that uses none of them must call LogCommand at its
+// start. For example, a test may take its seed from a flag, or use the property-testing library rapid.
 //
 // The command is logged immediately, and go test shows it if the test fails. Logging it from t.Cleanup, and only if the
 // test has failed, would not work: a panic or a data race marks a test as failed only after its cleanups have run.

@@ -60,8 +60,8 @@ func Run(t *testing.T, runs int, test func(t *testing.T, random *rand.Rand)) {
 	}
 }
 
-// Each runs `count` independent subtests with consecutive seeds, from HONUA_TEST_SEED on. A subtest is named after its
-// seed, and logs the command that repeats it alone.
+// Each runs `count` independent subtests with consecutive seeds, starting at HONUA_TEST_SEED. Every subtest is named
+// after its seed, and logs the command that repeats only that subtest.
 func Each(t *testing.T, count uint64, test func(t *testing.T, seed uint64)) {
 	t.Helper()
 	first := fromEnvironment(t)

@@ -63,8 +63,8 @@ func TestChaosLeadersStayWithoutGit(t *testing.T) {
 	chaos(t, "--minutes", "0.1", "--faults", "outage")
 }
 
-// This test injects every kind of fault except those that take minutes. Those have their own tests, which are run by
-// `make test-system`.
+// This test injects every kind of fault except those that take minutes. `make test-system` has separate tests for the
+// slow kinds.
 func TestChaosEverything(t *testing.T) {
 	long := []plan.Kind{plan.Degrade, plan.BlockedLog, plan.ClosedLog, plan.HungDisk, plan.NoGit, plan.Outage}
 	kinds := slices.DeleteFunc(plan.Kinds(), func(k plan.Kind) bool { return slices.Contains(long, k) })

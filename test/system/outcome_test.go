@@ -24,15 +24,16 @@ import (
 	"github.com/honua-io/honua-gitops/test/harness"
 )
 
-// claim is what a caller was told about the outcome of a request.
+// claim is what a client was told about the outcome of a request.
 type claim struct {
 	// said is the text of the answer, for the failure message.
 	said string
-	// done and notExecuted are both false for an unknown outcome.
+	// `done` and `notExecuted` are both false if the outcome is unknown.
 	done, notExecuted bool
 }
 
-// caller sends a pause request to one node. If the outcome is unknown, it repeats the request once, as clients are advised to.
+// caller is a function that asks one node to pause an environment, and returns a claim for each attempt. If the outcome
+// is unknown, it retries once with the same request id.
 type caller func(t *testing.T, n *harness.Node, reason string) []claim
 
 const claimTimeout = 2 * time.Second
@@ -81,9 +82,10 @@ func pauseWithClient(t *testing.T, n *harness.Node, reason string) (claims []cla
 	return claims
 }
 
-// pauseWithGRPC is a caller that uses plain gRPC. It reads the outcome from the ErrorInfo metadata of an error, as the
-// API reference describes. outcome=not_executed means that this attempt was not executed, although an earlier one may
-// have been. decided=true means that the cluster refused the request, so no attempt with this request id was executed.
+// pauseWithGRPC implements `caller` with plain gRPC. It reads the outcome from the ErrorInfo metadata of an error, as
+// the API reference describes:
+//   - outcome=not_executed: this attempt was not executed, although an earlier one may have been.
+//   - decided=true: the cluster refused the request, and executed no attempt with this request id.
 func pauseWithGRPC(t *testing.T, n *harness.Node, reason string) (claims []claim) {
 	request := &pb.PauseEnvironmentRequest{Environment: "development", Reason: reason, RequestId: client.NewRequestID(time.Now())}
 	conn, err := n.Conn()
@@ -107,8 +109,8 @@ func pauseWithGRPC(t *testing.T, n *harness.Node, reason string) (claims []claim
 	return claims
 }
 
-// writeStep arranges for the leader to fail at one step of its next write, such as before the Raft proposal, or at the
-// fsync of the log. undo removes the fault.
+// writeStep is a function that makes the leader fail at one step of its next write, such as before the Raft proposal,
+// or at the fsync of the log. The returned function removes the fault.
 type writeStep func(t *testing.T, leader *harness.Node) (undo func())
 
 func failpointOf(n *harness.Node) string { return filepath.Join(n.Dir, "failpoint") }
@@ -122,8 +124,8 @@ func killedAt(window failpoint.Window) writeStep {
 }
 
 // onLog returns a writeStep that uses strace to inject an effect, such as "error=EIO", into a system call on the
-// leader's Raft log file. It also delays the call, so that the followers have stored the new log entry before the
-// leader fails.
+// leader's Raft log file. The call is also delayed, so that the followers store the new log entry before the leader
+// fails.
 func onLog(call, effect string) writeStep {
 	return func(t *testing.T, leader *harness.Node) func() {
 		fault := faults.Fault{Calls: call, Path: filepath.Join(leader.Dir, "cluster", "raft.db"), Effect: effect + ":delay_enter=200ms"}

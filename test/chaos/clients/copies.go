@@ -26,9 +26,9 @@ const (
 	rangeBytes = 8 << 10
 )
 
-// copyTable downloads all features of history.TableLayer, which reads a captured table. It fetches either pages or byte
-// ranges of the layer's Parquet file, and sends each request to a random node. Only a download that finishes is
-// recorded for the checks.
+// copyTable downloads all features of history.TableLayer, which reads a captured table. It fetches either pages of
+// GeoJSON, or the layer's Parquet file in byte ranges. Each request goes to a random node. Only a download that
+// finishes is recorded for the checks.
 func (w *worker) copyTable(ctx context.Context) error {
 	call := history.Call{Client: w.number, Kind: history.CopyTable, Called: time.Since(w.Begun), Outcome: history.OK}
 	if w.random.IntN(2) == 0 {

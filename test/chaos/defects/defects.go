@@ -72,8 +72,8 @@ func All() []Defect {
 			},
 		},
 		{
-			// This defect shows only if a new capture is published while a client is paging through the layer. That
-			// rarely happens while nodes are crashing, so this entry uses plan.Delay instead of crashes.
+			// This defect has an effect only if a new capture is published while a client is paging through the layer.
+			// That rarely happens while nodes are crashing, so the injected fault is network delay.
 			Name: "ignore the edition of a page", Breaks: []string{"I31"}, Faults: []plan.Kind{plan.Delay},
 			Edits: []Edit{{"api/ogc/pinning.go", `case asked == edition && edition != "":`, `case isVersion(asked):`}},
 		},

@@ -99,8 +99,8 @@ func (d *Doer) deployAndSettle(ctx context.Context, slow []*harness.Node) error 
 	return d.awaitLastingTerm(ctx, slow)
 }
 
-// awaitLastingTerm waits until the Raft term has lasted at least as long as settledFor, with a leader that is not one
-// of the unfit nodes.
+// awaitLastingTerm waits until one Raft term has lasted for the duration `settledFor`. The leader of that term must not
+// be one of the nodes in `unfit`.
 func (d *Doer) awaitLastingTerm(ctx context.Context, unfit []*harness.Node) error {
 	var observed uint64
 	var since time.Time

@@ -26,7 +26,7 @@ const (
 	goesOnWithin = time.Minute
 	// outageLasts is how long Git is down for all nodes.
 	outageLasts = 5 * time.Minute
-	// forEver is an strace effect that delays a system call for longer than any round lasts.
+	// forEver is the strace injection option that makes a system call hang: the delay outlasts any chaos test.
 	forEver = "delay_enter=1800s"
 )
 
@@ -97,8 +97,8 @@ func (d *Doer) disable(n *harness.Node, kind plan.Kind) (undo func() error, err 
 }
 
 // filesOf returns the paths on which system calls must hang to simulate a hung disk: all directories of a node, and the
-// files directly in its data directory. This also covers files that the node creates later, because it calls fsync on
-// the directory of each new file, and that call hangs.
+// files directly in its data directory. Files that the node creates later need not be listed: the node calls fsync on
+// the directory of each new file, and hangs there.
 func filesOf(n *harness.Node) (paths []string) {
 	_ = filepath.WalkDir(n.Dir, func(path string, entry fs.DirEntry, err error) error {
 		if err != nil {
@@ -179,7 +179,7 @@ func (d *Doer) outage(ctx context.Context, a *history.Applied) error {
 	if _, now := d.Leader(); now != term {
 		return fmt.Errorf("I32: without Git on any node, the term went from %d to %d", term, now)
 	}
-	// Ask for a poll of Git right away. After the failed polls, the backoff would delay the next one by minutes.
+	// Make the leader poll Git right away. Its polls failed during the outage, so it would back off for minutes.
 	_, err = d.Cluster.Client().Environments().SyncEnvironment(ctx, &pb.SyncEnvironmentRequest{Environment: d.Environment, Actor: "gina"})
 	return err
 }

@@ -12,7 +12,7 @@ type Copy struct {
 	// layer's features, so a correct download has exactly one.
 	Editions []string `json:"editions"`
 	// Announced is what the first response promised: the feature count for "pages", or the file's checksum (its ETag)
-	// for "ranges". Received is the same measure of the data that arrived.
+	// for "ranges". Received is the count or checksum of the data that arrived.
 	Announced string `json:"announced"`
 	Received  string `json:"received"`
 	SHA256    string `json:"sha256"`

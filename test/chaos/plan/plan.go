@@ -65,7 +65,7 @@ const (
 	HungDisk Kind = "hungdisk"
 	// NoGit makes the Git server refuse the leader alone.
 	NoGit Kind = "nogit"
-	// Outage makes the Git server refuse all nodes for five minutes. It must be requested by name, because "all" excludes it.
+	// Outage makes the Git server refuse all nodes for five minutes. `--faults all` does not include it.
 	Outage Kind = "outage"
 )
 

@@ -40,8 +40,8 @@ func TestCapturesOfTheReleasedBuildKeepTheirEffect(t *testing.T) {
 }
 
 // This build opens a data directory that 0.8.0 wrote, without access to the PostGIS database. It must serve the
-// published captures, still report the change limit that a waiting capture exceeds, and refuse to roll back to an
-// erased capture (I27, I29, I30). The expected counts come from test/compat/record/captured.go.
+// published captures, report which change limit holds back an unapproved capture, and refuse to roll back to a capture
+// whose data was erased (I27, I29, I30). The expected counts come from test/compat/record/captured.go.
 func TestLimitsAndErasureOfTheReleasedBuildKeepTheirEffect(t *testing.T) {
 	t.Parallel()
 	c := data.Open(t, data.Limited)

@@ -41,8 +41,8 @@ const (
 	Watched = "watched"
 	// Captured has one node of 0.7.0, with captures that are published, waiting, rejected, rolled back and erased.
 	Captured = "captured"
-	// Limited is a one-node cluster of 0.8.0 with two captured tables. `honua capture erase` was run on the first. The
-	// second has 5,000 rows, its own change limits, and a capture in each of these states: published, awaiting
+	// Limited is a one-node cluster of 0.8.0 with two captured tables. `honua capture erase` was run on "owners".
+	// "parcels" has 5,000 rows, custom change limits, and a capture in each of these states: published, awaiting
 	// approval, rejected, and deleted with `honua data remove`.
 	Limited = "limited"
 )

@@ -23,9 +23,9 @@ var harmless = map[string]string{
 	"api/web.Config: comparable":              "it is filled in and passed on, and has always held functions behind its interfaces",
 }
 
-// A program that was written for the packages of the latest release must build with the current packages. Checking the
-// latest release is enough, because it still exports every identifier of the earlier releases. If you move an identifier,
-// keep an alias at the old place, and mark it Deprecated.
+// A program that was written for the packages of the latest release must build with the current packages. Earlier
+// releases need no check, because the latest release exports all their identifiers too. If you move an identifier, keep
+// an alias at the old place, and mark it Deprecated.
 func TestReleasedNamesStay(t *testing.T) {
 	checkNamesStay(t, released.Newest)
 }

@@ -27,7 +27,8 @@ func TestProgramsGoOnWorking(t *testing.T) {
 	t.Run("released packages", func(t *testing.T) { checkProgramWorks(t, released.Source(t, released.Newest)) })
 }
 
-// checkProgramWorks builds the sample API client against the Honua module in the folder source, and runs it against a new cluster.
+// checkProgramWorks builds the sample API client, and runs it against a new cluster. `source` is the folder of the
+// Honua module that the client is built with.
 func checkProgramWorks(t *testing.T, source string) {
 	t.Helper()
 	program := build(t, source)

@@ -26,8 +26,8 @@ services:
   - id: data
     layers:
 `
-	// capturedLayer is a layer to append to capturedSource. Its arguments are the name of both the layer and its table, and
-	// any further YAML keys.
+	// capturedLayer is the format string of a layer definition to append to capturedSource. Its first argument names
+	// both the layer and the table. The second holds any further YAML keys.
 	capturedLayer = `      - { id: %[1]s, title: Places, datasource: gis, table: %[1]s, geometryColumn: geom, geometryType: Point, srid: 4326,
           properties: [{ name: name, type: string }]%[2]s }
 `
@@ -56,9 +56,9 @@ func captured(t testing.TB) *harness.Cluster {
 	return c.Cluster
 }
 
-// limited starts a one-node cluster that uses the features that 0.8.0 introduced, such as change limits. The table
-// parcels is large enough that another version of the compression library would compress its captures differently.
-// Later builds must recognize the same rows despite that.
+// limited starts a one-node cluster that uses what was new in 0.8.0, such as change limits. The table "parcels" is
+// large enough that its captures compress to different bytes with another version of the compression library. Later
+// builds must still recognize that the rows are the same.
 func limited(t testing.TB) *harness.Cluster {
 	c := publishTables(t, data.Limited,
 		table{name: "owners", rows: 40},
@@ -74,7 +74,7 @@ func limited(t testing.TB) *harness.Cluster {
 	c.CLI("data", "remove", removed.SHA256, "--reason", "personal data").Expect(t, 0)
 	c.load("parcels", "DELETE FROM parcels WHERE id > 4950", "Published")
 
-	// Both of the following loads are within the default change limits, but exceed the limits that the layer parcels sets.
+	// Both of the following loads are within the default change limits, but exceed the custom limits of "parcels".
 	rejected := c.load("parcels", "DELETE FROM parcels WHERE id > 4800", "AwaitingApproval")
 	c.CLI("capture", "reject", rejected.ID, "--approver", "operator", "--reason", "the load was cut off").Expect(t, 0)
 	c.load("parcels", "UPDATE parcels SET name = 'lot ' || id WHERE id <= 300", "AwaitingApproval")

@@ -30,14 +30,14 @@ const (
 	Sixth = "6643afe864d01974c2dd55162666f2c4b1514042"
 	// Seventh is 0.7.0, which brought format 7.
 	Seventh = "bda86a5b4d15f6af243d356f4e84868e7970fa43"
-	// Eighth is the commit of release 0.8.0, which introduced version 8 of the format of the cluster's stored state.
+	// Eighth is the commit of release 0.8.0, which introduced format 8 for the state that the cluster stores.
 	Eighth = "b521a02dd9a527f64f87233ef808b5d8a150e4ec"
 	// Newest is the newest release.
 	Newest = Eighth
 )
 
-// Old returns the releases before Newest, the oldest first. Building them all takes long, so tests that use one of them have the
-// build tag oldreleases, and only `make test-compat` runs those tests.
+// Old returns the releases before Newest, the oldest first. Building them is slow, so tests that use any of them have
+// the build tag "oldreleases", and run only in `make test-compat`.
 func Old() []string { return []string{First, Second, Third, Fourth, Fifth, Sixth, Seventh} }
 
 const buildInfo = "github.com/honua-io/honua-gitops/internal/buildinfo"

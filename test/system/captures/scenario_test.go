@@ -24,7 +24,7 @@ const (
 	live       = "live"
 )
 
-// schema defines the procedure fill(table, rows), which loads points along a line of latitude.
+// schema is SQL that creates the procedure fill(table, rows), which loads points along a line of latitude.
 const schema = `
 CREATE PROCEDURE fill(name text, rows integer) LANGUAGE plpgsql AS $$ BEGIN EXECUTE format($f$
   CREATE TABLE IF NOT EXISTS %1$I (id integer PRIMARY KEY, name text, status text, owner text, geom geometry(Point, 4326));

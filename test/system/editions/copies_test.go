@@ -28,7 +28,8 @@ type event struct {
 	name    string
 	prepare func()
 	happen  func()
-	// changes are the layers whose edition the event replaces, so that their unfinished downloads must fail.
+	// `changes` lists the layers that get a new edition through the event. Unfinished downloads of these layers must
+	// fail.
 	changes []string
 }
 
@@ -76,8 +77,8 @@ func (p *publisher) events(random *rand.Rand, replica *harness.Node) []event {
 }
 
 // I31: whatever happens to the cluster, each finished download of a layer has exactly the rows of one load, never a
-// mixture of two. If a download fails because the layer's edition was replaced, it must succeed when the client starts
-// it again. Some clients pause in the middle of a download while each event happens, and others download continuously.
+// mixture of two. If a download fails because the layer has a new edition, a fresh download must succeed. Some clients
+// pause in the middle of a download while each event happens, and others download continuously.
 func TestEveryFinishedCopyIsOnePublication(t *testing.T) {
 	random := rand.New(rand.NewPCG(seed.Get(t), 0))
 	p := newPublisher(t)
@@ -235,8 +236,8 @@ func (readers *waitingReaders) resume() (expired map[string]int) {
 }
 
 // startAgain repeats the downloads that failed because their edition was replaced. It allows a few attempts, because a
-// lagging node may direct the client to another edition that has been replaced too. A stale response in the nginx cache
-// still fails the test, because every attempt would get it.
+// lagging node may still direct the client to an outdated edition. The retries cannot hide a stale response in the
+// nginx cache, because every attempt would get that same response.
 func (readers *waitingReaders) startAgain(ctx context.Context) {
 	for _, r := range readers.all {
 		for attempt := 0; errors.Is(r.err, errExpired) && attempt < 3; attempt++ {

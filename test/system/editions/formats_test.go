@@ -64,8 +64,8 @@ func readTable(t *testing.T, program string, args ...string) (read table) {
 	return read
 }
 
-// ownFiles returns the built-in test files, by name. They cover every type of column and geometry, and features with
-// integer ids, string ids and no ids.
+// ownFiles returns the input files that the test always uses, by name. They cover every type of column and geometry,
+// and features with integer ids, string ids and no ids.
 func ownFiles() map[string]string {
 	collection := func(features ...string) string {
 		return `{"type":"FeatureCollection","features":[{"type":"Feature",` + strings.Join(features, `},{"type":"Feature",`) + "}]}"
@@ -140,9 +140,9 @@ func TestArrowAndGDALReadTheSameFeatures(t *testing.T) {
 
 // compareTables compares the columns of two files, whatever the order of their rows.
 func compareTables(t *testing.T, parquet, geoPackage table) {
-	// Honua writes integer feature ids to the GeoPackage's fid column. It writes other ids to an extra column after the
-	// properties, even if a property has the same values. That column is the sixth from the end, because read_layer.py
-	// appends the geometry and four bbox columns.
+	// Honua writes integer feature ids to the GeoPackage's fid column. Ids of other types go to an extra column after
+	// the properties, even if that duplicates a property. The extra column is the sixth from the end, because
+	// read_layer.py appends the geometry and four bbox columns.
 	fid, last := geoPackage.Columns[0], geoPackage.Columns[len(geoPackage.Columns)-6]
 	matched := map[string]bool{fid.Name: true, last.Name: last.Name == "id" || last.Name == "id_2"}
 	var others []column

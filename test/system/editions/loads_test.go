@@ -31,8 +31,9 @@ type row struct {
 	Rank int64  `parquet:"rank,optional"`
 }
 
-// rowsOf returns the rows of the load with the given number, ordered by id. Loads differ in their size, their ids and the order
-// of their ranks, so that a mixture of two loads equals neither.
+// rowsOf generates the rows of a load, ordered by id. A load is one complete set of rows for a layer, and the test
+// numbers its loads from 1. Loads differ in their size, their ids and the order of their ranks, so that a mixture of
+// two loads equals neither.
 func rowsOf(load int) (rows []row) {
 	for i := range int64(200 + load%7) {
 		rows = append(rows, row{ID: 1 + i + int64(load%3), Name: fmt.Sprint("load ", load), Rank: i * int64(load+3) % 50})
@@ -119,14 +120,15 @@ func (p *publisher) writeFile(rows []row) {
 	p.Repo.Write("data/stops.geojson", `{"type":"FeatureCollection","features":[`+strings.Join(features, ",\n")+"]}")
 }
 
-// deploy commits the next set of rows to fileLayer's file, and waits until that commit is deployed.
+// deploy commits the next load to fileLayer's file, and waits until that commit is deployed.
 func (p *publisher) deploy() {
 	p.T.Helper()
 	p.writeFile(p.nextLoad())
 	p.Deploy("Publish a load")
 }
 
-// capture loads the next set of rows into capturedLayer's table, and publishes a capture of them, approving it if necessary.
+// capture writes the next load to capturedLayer's table, and publishes a capture of the table. It approves the capture
+// if necessary.
 func (p *publisher) capture() {
 	p.T.Helper()
 	p.writeTable(p.nextLoad())

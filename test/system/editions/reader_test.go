@@ -34,7 +34,7 @@ const requestTimeout = 3 * time.Second
 // its features).
 var errExpired = errors.New("the edition has ended")
 
-// reader is an HTTP client that downloads all features of a layer. It sends its requests to each of hosts in turn.
+// reader is an HTTP client that downloads all features of a layer. It sends its requests to `hosts`, round-robin.
 type reader struct {
 	t     *testing.T
 	layer string
@@ -42,8 +42,9 @@ type reader struct {
 	turn  int
 	// midway is called after each page or byte range of a download, except the last.
 	midway func()
-	// fixed is the URL, with a checksum in it, from which rangesByChecksum starts its next download. A request for a
-	// replaced file gets 410 Gone with a link to the current file, and that link is stored here.
+	// `fixed` is the URL from which rangesByChecksum starts its next download, or empty. The URL contains a checksum,
+	// so it identifies one file. When a request for a replaced file gets 410 Gone, the response links to the current
+	// file, and the reader stores that link here.
 	fixed string
 }
 

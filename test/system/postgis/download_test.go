@@ -32,8 +32,8 @@ type snapshotReader interface {
 	ReadSnapshot(ctx context.Context, layer *model.Layer, q geo.Query, emit func([]byte) error) error
 }
 
-// loadTowns returns SQL that inserts `count` rows, and sets the column "name" of each to the value of `load`. Every
-// seventh row has no rank.
+// loadTowns returns SQL that inserts `count` rows, with ids starting at `from`. Every row has the text `load` as its
+// name. In every seventh row, the column "rank" is NULL.
 func loadTowns(table, load string, from, count int) string {
 	return fmt.Sprintf(`INSERT INTO %s SELECT i, '%s', NULLIF(i %% 7, 0), ST_Point(i %% 180, i %% 80, 4326) FROM generate_series(%d, %d) i;`,
 		table, load, from, from+count-1)
@@ -43,8 +43,8 @@ func townsSchema(table string, count int) string {
 	return "CREATE TABLE " + table + " (id int PRIMARY KEY, name text, rank int, geom geometry(Point, 4326));" + loadTowns(table, "first", 1, count)
 }
 
-// download reads from a table the features that q selects, as Honua does for a client's download. It calls `meanwhile`,
-// if not nil, after the first feature has arrived.
+// download reads the features of a table that match q, as Honua does for a client's download. It calls `meanwhile`, if
+// not nil, after the first feature has arrived.
 func download(ctx context.Context, source registry.Source, table string, q geo.Query, meanwhile func()) (features []string, err error) {
 	if q.Limit == 0 {
 		q.Limit = geo.NoLimit
@@ -127,8 +127,9 @@ func (s *serving) csvOfCities(ctx context.Context) (status int, names []string, 
 	return response.StatusCode, names, nil
 }
 
-// Every download must have all rows of one load, while the table is repeatedly truncated and reloaded. TRUNCATE is not
-// MVCC-safe: a download that took its snapshot and then waited for the TRUNCATE's lock would see an empty table.
+// The test repeatedly truncates and reloads a table. Every download during that time must have all rows of one load.
+// TRUNCATE is not MVCC-safe: a download that took its snapshot and then waited for the TRUNCATE's lock would see an
+// empty table.
 func TestReloadsFinishBesideVisitorsWhoDownloadWithoutPause(t *testing.T) {
 	const rows = 3000
 	d := newDatabase(t, postgres.ForTest(t), "reload", townsSchema("cities", rows))
@@ -161,10 +162,10 @@ func TestReloadsFinishBesideVisitorsWhoDownloadWithoutPause(t *testing.T) {
 	wait.Done(t, visitors.Wait)
 }
 
-// A download must abort when a TRUNCATE is waiting for the lock on its table. The test covers both ways of detecting
-// that, each with a download that would take minutes to finish:
-//   - The sorted download is busy in its first FETCH all the time, so Honua has to check from a second connection.
-//   - The unsorted download has no second connection in its pool, so Honua has to check between two FETCH statements.
+// A download must abort when a TRUNCATE is waiting for the lock on its table. Honua has two ways to detect the waiting
+// TRUNCATE. The test covers each with a download that would take minutes to finish:
+//   - The sorted download is stuck in its first FETCH, so Honua has to check from a second connection.
+//   - The unsorted download has a pool of one connection, so Honua has to check between two FETCH statements.
 func TestDownloadGivesWayToATruncate(t *testing.T) {
 	d := newDatabase(t, postgres.ForTest(t), "giveway", townsSchema("towns", 100_000)+`
 CREATE FUNCTION slow(int) RETURNS int LANGUAGE sql VOLATILE AS 'SELECT $1 FROM pg_sleep(0.001)';
@@ -232,8 +233,8 @@ func TestDownloadsLeaveAConnectionForOtherReaders(t *testing.T) {
 	wait.Done(t, downloads.Wait)
 }
 
-// If PostGIS cannot transform one geometry, the first attempt to read a download fails with geo.ErrRestart. The second
-// attempt returns all rows, with a null geometry in the affected row.
+// If PostGIS cannot transform one geometry, the first call of ReadSnapshot fails with geo.ErrRestart. The second call
+// returns all rows, with a null geometry in the affected row.
 func TestDownloadStartsAgainAfterAnUnconvertibleGeometry(t *testing.T) {
 	d := newDatabase(t, postgres.ForTest(t), "unconvertible", `
 CREATE TABLE plots (id int PRIMARY KEY, geom geometry(Point, 25832));

@@ -1,7 +1,8 @@
 //go:build failing
 
-// Package failing has tests that always fail. The tests of package seed run them, run the command that they log, and
-// expect the same failure again. The failure messages therefore depend on the seed and on the flags.
+// Package failing has tests that always fail. The tests of package seed run such a test, run the command that it logs,
+// and expect the same failure message twice. The messages depend on the seed and the flags, so that a wrong command
+// gives a different message.
 package failing
 
 import (

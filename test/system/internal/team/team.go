@@ -17,7 +17,8 @@ import (
 // readerPassword is the password of the database role honua, which the nodes use to connect.
 const readerPassword = "pw-of-the-reader"
 
-// schema creates the read-only role from the PostGIS guide, which may select from every table that is created later.
+// schema is SQL that creates a read-only role, as the PostGIS guide does. The role may select from every table that
+// is created later.
 const schema = `
 CREATE EXTENSION postgis;
 CREATE ROLE honua LOGIN PASSWORD '` + readerPassword + `';
@@ -31,14 +32,14 @@ type Team struct {
 	// Database is the server on which Team.SQL runs statements. A test that promotes a standby sets this field to the new
 	// primary.
 	Database *postgres.Server
-	// Password is a ${file:…} reference to readerPassword, for use in a connection string.
+	// Password is a placeholder of the form ${file:PATH} for a connection string. Nodes expand it to readerPassword.
 	Password string
 
 	webhook *webhook
 }
 
-// New starts a database without tables, and prepares a cluster whose nodes do not run until Start. The caller writes
-// the data sources and the layers.
+// New starts a database without tables, and prepares a cluster without starting its nodes. The caller writes the data
+// sources and the layers, and then calls Start.
 func New(t *testing.T, options harness.Options) *Team {
 	t.Helper()
 	m := &Team{T: t, Database: postgres.ForTest(t), webhook: newWebhook()}
@@ -63,7 +64,7 @@ func New(t *testing.T, options harness.Options) *Team {
 	return m
 }
 
-// secret writes value to a file, and returns the ${file:…} reference that a node expands to that value.
+// secret writes `value` to a file, and returns the placeholder ${file:PATH}, which a node expands to that value.
 func (m *Team) secret(value string) string {
 	m.T.Helper()
 	file := filepath.Join(m.T.TempDir(), "secret")
@@ -112,7 +113,7 @@ func (m *Team) Define(id, from, more string) {
 `, id, source, table, more))
 }
 
-// Start commits, starts the nodes, and waits until the commit is deployed.
+// Start commits the files written so far, starts the nodes, and waits until the commit is deployed.
 func (m *Team) Start() {
 	m.T.Helper()
 	commit := m.Repo.Commit("Publish the tables")
@@ -122,13 +123,13 @@ func (m *Team) Start() {
 	m.AwaitDeployed(commit)
 }
 
-// Deploy commits, and waits until the commit is deployed.
+// Deploy commits the files written so far, and waits until the commit is deployed.
 func (m *Team) Deploy(message string) {
 	m.T.Helper()
 	m.AwaitDeployed(m.Repo.Commit(message))
 }
 
-// AwaitDeployed waits until every environment serves commit, and has no deployment in progress.
+// AwaitDeployed waits until every environment serves the given commit, and has no deployment in progress.
 func (m *Team) AwaitDeployed(commit string) {
 	m.T.Helper()
 	for _, environment := range m.Environments {

@@ -22,8 +22,8 @@ type Notification struct {
 	} `json:"data"`
 }
 
-// webhook records notifications by id, to drop duplicates: the cluster may send a notification again after its leader
-// is killed.
+// webhook stores received notifications, keyed by id. That drops duplicates, which the cluster may send after a
+// test has killed the leader.
 type webhook struct {
 	mu   sync.Mutex
 	byID map[string]Notification
