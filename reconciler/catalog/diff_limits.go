@@ -15,8 +15,8 @@ const (
 	changeLimitLowered = "change limit lowered"
 )
 
-// changeLimits adds an entry to l if the layer's old and new change limits differ. It adds none if a layer without limits
-// merely gets the default limits because its data source is captured.
+// changeLimits adds an entry to the list if the layer's old and new change limits differ. A captured layer gets the
+// default limits automatically, so going from no limits to those defaults adds no entry.
 func (l *fieldList) changeLimits(p DataPair) {
 	before := p.Before.Limits()
 	after := p.After.Limits()
@@ -60,10 +60,9 @@ func replacedGuards(before, after changelimit.Set) (effects []string) {
 			effects = append(effects, "the limit moved replaces the sign "+model.SignMostMoved)
 		}
 	}
-	// An explicit limit on removed features can also replace the policy's default rule on losing half of the features.
-	// Report that only if the layer already had such a limit. If the limit is new, the code above has already added
-	// "bounds replace the signs ..." or "the limit removed replaces the sign ...". The plan's text for that case must
-	// not change, so it does not get this second message.
+	// An explicit limit "removed" can also replace the policy's default rule against losing more than half of the
+	// features. Report that only if the layer already had such a limit. For a new limit, the code above has already added
+	// a message.
 	if after.ReplacesLossRule() && !before.ReplacesLossRule() && before.StatesRemoved() {
 		effects = append(effects, "from now on the limit removed also replaces the policy's default rule, which holds the loss of more than half of the features")
 	}

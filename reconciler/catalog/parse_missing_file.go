@@ -17,9 +17,9 @@ type missingFile struct {
 	path    string
 }
 
-// noteMissingFile records that a data source refers to a file that does not exist. `name` is the file's path.
-// adviseOnMissingFile uses the record to extend the error message once the source's layer has been parsed. Call
-// noteMissingFile just before adding that error, because it stores the index that the next error will get.
+// noteMissingFile remembers that a data source refers to the nonexistent file `name`, so that adviseOnMissingFile can
+// extend the error message once the source's layer has been parsed. Call noteMissingFile just before adding that error,
+// because it stores the index that the next error will get.
 func (p *parser) noteMissingFile(source, name string) {
 	if p.missingFiles == nil {
 		p.missingFiles = map[string]missingFile{}

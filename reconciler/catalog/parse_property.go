@@ -100,9 +100,9 @@ func (p *parser) property(v value, rules columnRules) model.Property {
 	return property
 }
 
-// describeProperty sets p.Description from v, the value of a property's "description" key. A null or empty value is kept
-// in p.Extra like an unknown key. Earlier releases, which do not know the key, keep it there too, so all releases parse
-// such a file into the same model.
+// describeProperty sets p.Description from v, the value of a property's "description" key. A null or empty description
+// goes into p.Extra instead. Releases that do not know the key store it in p.Extra too, so all releases parse a file with
+// an empty description into the same model.
 func describeProperty(p *model.Property, v value) {
 	if v.kind() != kindNull {
 		p.Description = optionalText(v)

@@ -46,8 +46,7 @@ func (l *LayerData) counts() changelimit.Counts {
 	return counts
 }
 
-// boundedSigns returns the codes of the signs of a broken export that are not checked for a layer with
-// changeLimits.bounds.
+// boundedSigns returns the codes of the broken-export checks that changeLimits.bounds turns off.
 func boundedSigns() []string {
 	return []string{model.SignCountDropped, model.SignMostMoved, model.SignMostReplaced, model.SignOutliers}
 }
@@ -68,7 +67,7 @@ func (l *LayerData) limitReplaces(code string) bool {
 	return false
 }
 
-// limits adds a High risk reason to the plan for each change limit that c exceeds.
+// limits adds a reason with the risk High to the plan for each change limit that the data in c exceeds.
 func (d *differ) limits(s subject, c *LayerData) {
 	for _, violation := range c.Limits().Violations(c.counts()) {
 		d.raise(s, reasonChangeLimit, model.RiskHigh, violation)

@@ -26,7 +26,7 @@ type paster struct {
 	version version
 	rows    []row
 	lastID  int
-	// largest is the row count of the largest published load, and wasEmpty means that a published load had no rows.
+	// largest is the highest row count of any published load. wasEmpty is true if any published load had no rows.
 	largest  int
 	wasEmpty bool
 }

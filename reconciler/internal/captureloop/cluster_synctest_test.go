@@ -61,9 +61,9 @@ type version struct {
 	legacy bool
 	// ownLimits is the value of changeLimits for layer "a" only, or "".
 	ownLimits string
-	// released makes the version look as if release 0.8.0 had deployed it, so that it is parsed by that release's rules.
+	// released, if true, makes the version look as if release 0.8.0 had deployed it, so the rules of 0.8.0 parse it.
 	released bool
-	// private restricts the layers to the readers of their service.
+	// private, if true, restricts the layers to the readers of their service.
 	private bool
 	// renamed gives the data source another id.
 	renamed bool
@@ -71,18 +71,17 @@ type version struct {
 	swapped bool
 	// check is a check of both layers, as JSON, or "".
 	check string
-	// expected is the code of a sign of a broken export, such as "count-dropped", or "". Both layers list it in
-	// expectedChanges.
+	// expected, if not empty, is a code such as "count-dropped" that both layers list in expectedChanges.
 	expected string
 	// projected gives the layers another CRS than WGS 84.
 	projected bool
-	// unlisted leaves out the layers' properties, so that they publish every column.
+	// unlisted, if true, omits the layers' lists of properties, so that the layers publish every column.
 	unlisted bool
-	// disabled disables layer "a", removed omits it from the configuration, and aliased changes its id to "a9".
+	// `disabled` turns layer "a" off, `removed` omits it from the configuration, and `aliased` changes its id to "a9".
 	disabled, removed, aliased bool
-	// shared adds layer "c", which reads the same table as layer "a". withView adds layer "v", which reads a view of table "a".
+	// `shared` adds layer "c", which reads table "a". `withView` adds layer "v", which reads a view of that table.
 	shared, withView bool
-	// role gives the data source a database role that no other environment has.
+	// role, if not empty, gives the data source a database role that no other environment has.
 	role string
 }
 
@@ -91,7 +90,7 @@ func (v version) has(layer string) bool {
 	return map[string]bool{"a": !v.disabled && !v.removed, "b": true, "c": v.shared, "v": v.withView}[layer]
 }
 
-// id returns the id that layer has in this version's configuration.
+// id returns the id of the given layer in this version's configuration.
 func (v version) id(layer string) string {
 	if v.aliased && layer == "a" {
 		return "a9"
@@ -168,7 +167,7 @@ func (v version) files(environment string) []catalog.File {
 	}
 }
 
-// serialOf returns the serial number of the test version that layer belongs to. The tests store that number in the layer's title.
+// serialOf returns the serial number of a layer's version. The tests store that number in the layer's title.
 func serialOf(layer *model.Layer) int {
 	serial, _ := strconv.Atoi(layer.Title)
 	return serial
@@ -559,7 +558,7 @@ func (c *cluster) backup() []byte {
 
 func (c *cluster) restore(file []byte) fsm.Result { return c.restoreWith(file, &pb.RestoreBackup{}) }
 
-// restoreWithoutCaptures restores the backup in file without its captures, as the admin API does for --without-captures.
+// restoreWithoutCaptures restores a backup without its captures, as the admin API does for --without-captures.
 func (c *cluster) restoreWithoutCaptures(file []byte) fsm.Result {
 	saved, err := fsm.ReadSnapshot(bytes.NewReader(file))
 	c.must(err)

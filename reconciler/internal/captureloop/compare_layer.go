@@ -19,12 +19,12 @@ type layerComparison struct {
 	*tableComparison
 
 	layer *model.Layer
-	// servedBy is the table from which the active version serves the layer, and served is that table's published
+	// servedBy is the captured table that the layer reads in the active version, and `served` is that table's published
 	// capture. Both may be nil.
 	servedBy *capture.Table
 	served   *fsm.Capture
-	// base is the capture that the new rows are compared with, or nil. old and oldTable are the layer and table definitions
-	// with which base is read.
+	// base is the capture that the new rows are compared with, or nil. It is read with the layer definition `old` and the
+	// table definition oldTable.
 	base     *fsm.Capture
 	old      *model.Layer
 	oldTable *capture.Table
@@ -81,8 +81,8 @@ func (l *layerComparison) chooseBase() {
 }
 
 // repeatsServedRows reports whether the new rows equal those of the served capture, even if the two files use different
-// versions of the capture file format. It returns false if the table was read for an upcoming deployment instead of the
-// active version.
+// versions of the capture file format. It always returns false if the rows were read for a deployment that is not active
+// yet.
 func (l *layerComparison) repeatsServedRows() bool {
 	return l.on.owner == "" && l.rows.upgrades(l.served, l.layer)
 }
@@ -103,8 +103,8 @@ func (l *layerComparison) compareFeatures(ctx context.Context) {
 		l.change = l.models(ctx, nil, after(l.rows.file, l.layer))
 		l.takeContactSigns(ctx, l.change)
 	case l.repeatsServedRows():
-		// The rows are unchanged, so compare the base with itself. Given identical files, the comparer skips matching
-		// old features to new ones, which could fail for a very large layer.
+		// The rows are unchanged, so compare the base capture with itself. For identical files, the comparison does not
+		// match old features to new ones. Such matching could fail for a very large layer.
 		l.change = l.models(ctx, before(l.old), after(capture.FileOf(l.base), l.layer))
 	case l.on.owner == "" && l.base == l.served:
 		l.change = l.models(ctx, before(l.old), after(l.rows.file, l.layer))
@@ -124,8 +124,8 @@ func (l *layerComparison) compareFeatures(ctx context.Context) {
 	}
 }
 
-// nameIDColumn sets Counts.IDColumn to the layer's idColumn, or else to the table's primary key. The change limit that
-// is set for a column of that name then applies to changes of feature ids.
+// nameIDColumn sets Counts.IDColumn to the layer's idColumn, or else to the table's primary key. If the layer has a
+// change limit for that column, the limit then applies to changes of feature ids.
 func (l *layerComparison) nameIDColumn() {
 	if l.base != nil && l.change.Counts != nil {
 		counts := *l.change.Counts // copy, because the comparer caches the original
@@ -134,10 +134,10 @@ func (l *layerComparison) nameIDColumn() {
 	}
 }
 
-// keepExpectedChanges fills in change.Expected from the layer's expectedChanges if the old and the new file are
-// identical. The comparer leaves the field empty in that case, but addSigns can still report a sign of a broken export,
-// such as a changed view definition. An entry counts only if the old layer lists it too. Otherwise a commit could exempt
-// its own capture from review by adding an entry.
+// keepExpectedChanges sets l.change.Expected if the two compared capture files are identical. The comparison leaves the
+// field empty in that case, but addSigns can still report a sign of a broken export, such as a changed view definition. A
+// code counts as expected only if both the old and the new layer list it in expectedChanges. Otherwise a commit could
+// exempt its own capture from review by adding the code.
 func (l *layerComparison) keepExpectedChanges() {
 	if l.base != nil && !l.change.Replaced {
 		isNew := func(code string) bool { return !slices.Contains(l.old.ExpectedChanges(), code) }
@@ -165,9 +165,9 @@ func sharesColumns(layer *model.Layer, earlier *fsm.Capture, rows rowSet) bool {
 	return header.Has(was)
 }
 
-// takeChecks copies the results of the data checks and of changeLimits.bounds from `checked`, the result for the full
-// layer, into `change`. The comparison that produced `change` used a reduced copy of the layer, which has no checks and
-// only the rows and columns that both captures show (see alignLayers).
+// takeChecks copies the results of the data checks and of changeLimits.bounds from `checked` into `change`. `checked` was
+// computed for the full layer. `change` was computed for a reduced copy of the layer, which has no checks and only the
+// rows and columns that both captures show (see alignLayers).
 func takeChecks(change *catalog.LayerData, checked catalog.LayerData) {
 	change.Problems = checked.Problems
 	change.FailedChecks = checked.FailedChecks

@@ -60,9 +60,9 @@ func TestCommitPublishesNoUnlistedColumnWithoutApproval(t *testing.T) {
 	}
 }
 
-// I30: a capture normally stores the id column twice: as the feature id, and as a property. Filters read properties, so
-// a later commit can hide a feature by its id without a new capture. A version that 0.7.0 deployed (legacy) must not get
-// the extra column: it would change the file's hash, by which that version's rejected captures are recognised.
+// I30: a capture normally stores the id column twice: as the feature id, and as a property. Filters read properties, so a
+// later commit can hide a feature by its id without a new capture. Captures for a version deployed by 0.7.0 must not have
+// the extra column. It would change the file's hash, and the cluster would no longer recognise rejected rows.
 func TestOnlyVersionsWithLimitsCaptureIDsAsProperties(t *testing.T) {
 	for _, legacy := range []bool{false, true} {
 		inCluster(t, func(c *cluster) {

@@ -12,11 +12,10 @@ import (
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
-// takeContactSigns recomputes which columns newly expose contact details, such as phone numbers, and replaces the
-// "contact-details" signs in l.change with the result. It is needed if the new rows were not compared with exactly what
-// readers get now, for example because there is no earlier capture. `alone` is the result of checking the new rows
-// without a comparison, so it flags every column with contact details. takeContactSigns drops the columns in which
-// readers already get contact details, and keeps the rest.
+// takeContactSigns replaces the "contact-details" findings in l.change with one for each column that newly exposes
+// contact details, such as phone numbers. Call it if the new rows were not compared with exactly what readers get now,
+// for example because there is no earlier capture. `alone` is the result of checking the new rows without a comparison,
+// so it flags every column with contact details, whether or not readers already get them.
 func (l *layerComparison) takeContactSigns(ctx context.Context, alone catalog.LayerData) {
 	gained := contactSigns(alone)
 	if len(gained) > 0 {
@@ -59,8 +58,8 @@ func (l *layerComparison) knownContactColumns(ctx context.Context) (columns []st
 	return append(columns, l.liveColumns()...)
 }
 
-// liveColumns returns the columns that the layer's readers already get from the live table, when the layer switches from
-// a live table to captures. It returns nil if there is no such switch, or if the new layer shows other rows or has new
+// liveColumns handles a layer that switches from a live table to captures. It returns the columns that readers already
+// get from the live table. It returns nil if there is no such switch, or if the new layer shows other rows or has new
 // readers.
 func (l *layerComparison) liveColumns() []string {
 	active := l.state.Environment(l.on.environment).Active

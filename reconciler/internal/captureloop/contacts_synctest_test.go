@@ -79,8 +79,8 @@ func TestCaptureOfADeploymentAwaitsItsOwnApprovalForContactDetails(t *testing.T)
 	}
 }
 
-// I30: a rollback brings back an older capture, and the leader then captures the table again. The phone number that it finds was
-// approved before the rollback, so it needs no second approval.
+// I30: a rollback brings back an older capture, and the leader then captures the table again. The phone number in the new
+// capture was approved before the rollback, so it needs no second approval.
 func TestContactDetailsFromBeforeARollbackAreNoSign(t *testing.T) {
 	inCluster(t, func(c *cluster) {
 		c.deploy(version{serial: 1, capture: `{}`})

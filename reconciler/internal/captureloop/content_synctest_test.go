@@ -171,7 +171,7 @@ func TestRemovalAfterTheUpgradeKnowsTheRowsOfAnEarlierCapture(t *testing.T) {
 
 // I27: if a capture was rolled back before a cluster upgrade, the table's next capture after the upgrade still waits for
 // approval. The table's layer is removed before the upgrade, so the leader has to look in an older, retained version to
-// learn which database table the rollback was about.
+// learn which database table the rolled-back capture came from.
 func TestRollbackOfAnEarlierReleaseOutlivesItsLayer(t *testing.T) {
 	upgradeFrom(t, func(c *cluster, upgrade func()) {
 		refusals()["after_rollback"](c)
@@ -182,9 +182,9 @@ func TestRollbackOfAnEarlierReleaseOutlivesItsLayer(t *testing.T) {
 	})
 }
 
-// I30: a backup is taken, the table's layer is removed, and the cluster forgets the table. The cluster is then upgraded,
-// and the backup is restored. The restored capture may have rows that were deleted since, so the table must be captured
-// again.
+// I30: a backup is taken, and the table's layer is then removed, so the cluster drops its state for that table. The
+// cluster is upgraded, and the backup is restored. The restored capture may have rows that were deleted after the backup,
+// so the table must be captured again.
 func TestRestoreOfAForgottenTableReadsItAgain(t *testing.T) {
 	upgradeFrom(t, func(c *cluster, upgrade func()) {
 		backup := c.backup()
@@ -197,8 +197,9 @@ func TestRestoreOfAForgottenTableReadsItAgain(t *testing.T) {
 	})
 }
 
-// I30: a capture taken by 0.8.0 or earlier does not record which tables its rows came from. When a table's captures are
-// erased, any such capture from the same database could come from a view of that table, so it must be deleted too.
+// I30: a capture taken by 0.8.0 or earlier does not record which tables its rows came from. Its rows could come from a
+// view of any table in its database. Erasing the captures of one table must therefore delete all such old captures of the
+// same database.
 func TestErasureCoversTheOlderCapturesOfItsDatabase(t *testing.T) {
 	upgradeFrom(t, func(c *cluster, upgrade func()) {
 		c.db.load("b", withoutPerson()[:90])

@@ -110,9 +110,10 @@ func (t *target) request(state *fsm.State) capturefile.Request {
 	request.AllowVersion2 = state.FormatEnabled(format.StorageGeometries)
 	if state.FormatEnabled(format.DefinitionEffects) {
 		request.Known = capture.ScopeOf(t.lastPublished(state)).Definition
-		// A change of a view is detected by two hashes: SQL, of its text, and Catalog, of its system catalog entries.
-		// Getting the text can block on a lock, so the read may normally skip it and rely on Catalog. A capture from
-		// 0.8.0 has only the SQL hash. To compare with such a capture, the read must wait for the lock.
+		// Two hashes detect a change to a view: SQL is the hash of the view's text, and Catalog is the hash of its system
+		// catalog entries. Getting the text can block on a lock, so the read may normally skip the text and rely on
+		// Catalog. But a capture from 0.8.0 has only the SQL hash. To compare with such a capture, the read must wait for
+		// the lock.
 		request.SkipLockedSQL = request.Known.SQL == "" || request.Known.Catalog != ""
 	}
 	for _, layer := range t.Layers {

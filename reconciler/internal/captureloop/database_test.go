@@ -70,8 +70,8 @@ type database struct {
 	rowSecurity bool
 	// definition stands for the SQL of a view.
 	definition string
-	// effects simulates the row-level security policies that apply. lockedBelow simulates a lock on an underlying table, which
-	// keeps the driver from getting the SQL of a view.
+	// effects is a string that stands for the row-level security policies. lockedBelow simulates a lock on a view's
+	// underlying table, which keeps the driver from getting the view's SQL.
 	effects     string
 	lockedBelow bool
 	// materialized, if not empty, makes "v" a materialized view. Reads report the value in
@@ -84,10 +84,10 @@ type database struct {
 	// version2 makes reads follow the request, as this build's driver does. Otherwise they are those of 0.7.0.
 	version2 bool
 	reads    map[string]int
-	// files has the rows of each file that was written.
+	// files maps the hash of each capture file that was written to its rows.
 	files map[string][]row
 	// readsByFile maps the hash of a capture file's uncompressed bytes to the table reads that produced the file.
-	// uncompressed maps the hash of the compressed file to the hash of its uncompressed bytes.
+	// `uncompressed` maps the hash of the compressed file to the hash of its uncompressed bytes.
 	readsByFile  map[[sha256.Size]byte][]tableRead
 	uncompressed map[string][sha256.Size]byte
 	// lastRequest is the request of the latest read.
@@ -228,8 +228,8 @@ func (d *database) sourceOf(table string) capturefile.Source {
 }
 
 // definitionFor returns the digests of the simulated view and its row-level security policies. Like the PostGIS driver,
-// it needs no lock if request.Known shows that the view is unchanged. Otherwise a lock makes it fail, or omit the SQL
-// digest if request.SkipLockedSQL is set.
+// it ignores table locks if request.Known shows that the view is unchanged. Otherwise, if d.lockedBelow is set, it
+// returns ErrLocked, unless request.SkipLockedSQL allows it to omit the SQL digest.
 func (d *database) definitionFor(request capturefile.Request) (capturefile.Definition, error) {
 	definition := capturefile.Definition{
 		SQL: "digest of " + d.definition, Catalog: "catalog of " + d.definition, Effects: "effects of " + d.effects,
@@ -267,8 +267,8 @@ func writeRows(to io.Writer, header capturefile.Header, request capturefile.Requ
 		if hasOwner {
 			cells = append(cells, fmt.Appendf(nil, `"owner %d"`, r.id))
 		}
-		// The last cell is the geometry in the table's own CRS. The roots give it many irregular digits, so that it
-		// compresses as badly as real coordinates.
+		// The last cell is the geometry in the table's own CRS. The square and cube roots add many irregular digits, so
+		// that the coordinates compress as badly as real ones.
 		cells = append(cells, point(x*1e5+math.Sqrt(float64(r.id)), y*1e5+math.Cbrt(float64(r.id))))
 		for _, cell := range cells[:len(header.Columns)] {
 			if err := w.Cell(cell); err != nil {

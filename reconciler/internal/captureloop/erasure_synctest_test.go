@@ -93,9 +93,9 @@ func TestErasureRenewsACaptureWithTheSameRows(t *testing.T) {
 	})
 }
 
-// `honua capture erase` marks all captures of a table that were read until then as erased. Here the cluster learns of
-// the erasure by restoring a backup, which triggers no immediate read of the table. When the next scheduled read finds
-// the same rows, the leader must record that read, so that the served capture no longer counts as erased.
+// `honua capture erase` marks all existing captures of a table as erased. Here the cluster learns of the erasure by
+// restoring a backup, which triggers no immediate read of the table. When the next scheduled read finds the same rows,
+// the leader must still write that read to the Raft log, so that the served capture no longer counts as erased.
 func TestScheduledReadRenewsAnErasedCapture(t *testing.T) {
 	var backup []byte
 	inCluster(t, func(c *cluster) {

@@ -10,10 +10,10 @@ import (
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
-// identifyTables starts background work that upgrades the fsm.CapturedTable records of env that were written before the
-// cluster finished its upgrade to 0.9.0. Each record gets the names by which its database table is recognised
-// (pb.TableIdentity), and a digest of the rows of each retained capture. identifyTables reports whether any record still
-// has to be upgraded.
+// identifyTables starts background work that upgrades the environment's old fsm.CapturedTable records. A record is old if
+// it was written before the cluster finished its upgrade to 0.9.0. Each old record gets the names that identify its
+// database table (pb.TableIdentity), and a digest of the rows of each retained capture. identifyTables reports whether
+// any old record remains.
 func (t *tenure) identifyTables(ctx context.Context, state *fsm.State, env *fsm.Environment) bool {
 	var names []string
 	for record := range state.CapturedTables(env.Name) {
@@ -58,8 +58,9 @@ func (t *tenure) identify(ctx context.Context, state *fsm.State, env *fsm.Enviro
 }
 
 // contentsOf computes a digest of the rows for each of the table's retained captures that has no digest yet. If a
-// capture's file cannot be read, contentsOf skips the capture, which can then be recognised only by its file hash. An
-// error would keep identifyTables from upgrading the table's record, and so keep the leader from reading the table.
+// capture's file cannot be read, contentsOf skips the capture, which can then be recognised only by its file hash.
+// Returning an error instead would block identifyTables, and the leader does not read the table until identifyTables has
+// upgraded it.
 func (t *tenure) contentsOf(ctx context.Context, state *fsm.State, environment, table string) (contents []*pb.FileContent) {
 	for c := range state.Captures(environment, table) {
 		if !c.Retained || c.Content != "" {

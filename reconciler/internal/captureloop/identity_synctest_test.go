@@ -155,8 +155,9 @@ func TestReturningLayerIsComparedWhileItsCaptureIsRetained(t *testing.T) {
 	})
 }
 
-// I27: a load that edits one row is rejected, and a commit then adds a filter that hides the row. The same load is then
-// published, because readers see no change. A commit that removes the filter must still need approval.
+// I27: a load that edits one row is rejected, and a commit then adds a filter that hides the row. The next capture has
+// the same rows as the rejected one, but is published because readers see no change. A commit that removes the filter
+// would reveal the rejected edit, so its capture must need approval.
 func TestHidingRejectedValuesDoesNotEndTheRejection(t *testing.T) {
 	inCluster(t, func(c *cluster) {
 		c.deployAll(version{limits: `{"changed": 0}`})
@@ -185,9 +186,9 @@ func TestRejectionHoldsANewViewButNoServedOne(t *testing.T) {
 	})
 }
 
-// I27: a commit renames the data source, and its capture of table "a" needs no approval at first. While the commit
-// waits, somebody rolls back the served capture of that table, which is still recorded under the old data source name.
-// The commit's capture must then need approval.
+// I27: a commit renames the data source. Its capture of table "a" needs no approval at first, but the commit waits for
+// table "b". Meanwhile, somebody rolls back the served capture of "a", which is still recorded under the old data source
+// name. The commit's capture of "a" must then need approval.
 func TestRollbackUnderTheOldNameHoldsAPendingCapture(t *testing.T) {
 	inCluster(t, func(c *cluster) {
 		c.deployAll(version{})

@@ -35,9 +35,9 @@ func (t *tenure) knownCapture(state *fsm.State, on *target, m *pb.CreateCapture,
 }
 
 // repeats reports whether the read found the same rows and view definition as the published capture, and wrote them in
-// the same file format, so that no new capture is needed. If the view definition has changed, even equal rows need a
-// review. A capture from 0.7.0 has no recorded definition. repeats returns false for such a capture, so that a new
-// capture records one. Definitions are ignored if the layers have no change limits.
+// the same file format. If so, no new capture is needed. A changed view definition needs a review even if the rows are
+// equal. A capture from 0.7.0 stores no definition, so it never matches, and a new capture is made to store the
+// definition. Definitions are ignored if the layers have no change limits.
 func repeats(published *fsm.Capture, on *target, rows rowSet) bool {
 	scope := capture.ScopeOf(published)
 	sameFile := published.SHA256 == rows.file.SHA256
@@ -51,10 +51,10 @@ func repeats(published *fsm.Capture, on *target, rows rowSet) bool {
 }
 
 // unrefreshedViews returns the materialized views that must still be refreshed before `honua capture erase` is complete
-// for the table. Normally, if a read after the erasure finds the published rows again, that proves that they include no
-// deleted row. But a materialized view keeps a deleted row until it is refreshed. So the first read after the erasure
-// records the state of each view in CapturedTable.Unrefreshed. The erasure completes once every view has been refreshed
-// since then, or once the operator confirms the refresh.
+// for the table. Normally, if a read after the erasure finds the same rows as the published capture, that capture cannot
+// contain a deleted row. But a materialized view keeps deleted rows until it is refreshed. So the first read after the
+// erasure stores the state of each view in CapturedTable.Unrefreshed. The erasure completes once every view has been
+// refreshed since that read, or once the operator confirms the refresh.
 func unrefreshedViews(state *fsm.State, on *target, rows rowSet) []string {
 	record := on.record(state)
 	published := state.Capture(record.Published())
@@ -114,9 +114,9 @@ func addAmendment(m *pb.RecordRead, on *target, read *pb.CreateCapture, rows row
 	}
 }
 
-// endsTrouble reports whether a read that found no new rows, only those of an existing capture (`known`), is still
-// worth a Raft log entry. It is if recording the read would make a waiting capture obsolete, lift a rejection, clear a
-// reported failure, or show that the served rows are up to date again.
+// endsTrouble reports whether a read is worth a Raft log entry although it found only the rows of the existing capture
+// `known`. The entry is needed if it would make a waiting capture obsolete, lift a rejection, clear a reported failure,
+// or show that the served rows are up to date again.
 func endsTrouble(state *fsm.State, record *fsm.CapturedTable, known *fsm.Capture) bool {
 	isPublished := known.ID == record.Published()
 	accepted := !state.FormatEnabled(format.TableIdentities) || (known.Content != "" && known.Content == record.AcceptedContent)

@@ -17,11 +17,11 @@ import (
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
-// Since 0.9.0, two captures are recognised as equal by a digest of their rows (the content digest). A capture that an
-// earlier release rejected or removed may have only the hash of its file. That hash depends on the compression, and on
-// the version of the file format (the layout). To recognise the rows of such a capture, the leader also converts a newly
-// read file to layout version 1, and hashes the result. If it still fails to recognise the rows of a rejected capture,
-// they are not published by mistake: after a rejection, any changed rows of the table wait for approval.
+// Since 0.9.0, the cluster recognises equal captures by a digest of their rows (the content digest). For a capture that
+// was rejected or removed under an earlier release, the cluster may have only the hash of the file. That hash depends on
+// the compression, and on the version of the file format (the layout). To recognise the rows of such a capture, the
+// leader also converts each newly read file to layout version 1, and hashes the result. Even if the hashes do not match,
+// rejected rows are not published by mistake: after a rejection, any change to the table's rows waits for approval.
 
 // digestRows sets rows.content and rows.Version1SHA256, the two hashes by which an earlier capture with the same rows is
 // recognised.
@@ -93,8 +93,8 @@ func mayKnowVersion1(state *fsm.State, on *target, rows rowSet) bool {
 	return false
 }
 
-// areThoseOf reports whether rows equal the rows of the capture c, even if the two files differ in compression or in the
-// version of the file format. c may be nil.
+// areThoseOf reports whether the capture c has the same rows as this rowSet, even if the two files differ in compression
+// or in the version of the file format. c may be nil.
 func (rows rowSet) areThoseOf(c *fsm.Capture) bool {
 	if c == nil || c.SHA256 == "" {
 		return false
@@ -102,9 +102,10 @@ func (rows rowSet) areThoseOf(c *fsm.Capture) bool {
 	return c.SHA256 == rows.file.SHA256 || c.SHA256 == rows.Version1SHA256 || (c.Content != "" && c.Content == rows.content)
 }
 
-// upgrades reports whether rows can replace the capture c without any change for the clients of the given layers. That
-// requires the same rows. Each layer's filter must also select the same rows from both files. A filter on a char(n)
-// column may not, because only version 2 of the file format marks such a column as padded with spaces. c may be nil.
+// upgrades reports whether this rowSet can replace the capture c without any change for the clients of the given layers.
+// Both must have the same rows, and each layer's filter must select the same rows from both files. A filter on a char(n)
+// column can select different rows, because only version 2 of the file format marks such a column as padded with spaces.
+// c may be nil.
 func (rows rowSet) upgrades(c *fsm.Capture, layers ...*model.Layer) bool {
 	if !rows.areThoseOf(c) {
 		return false

@@ -19,8 +19,8 @@ type rowSet struct {
 	file  capture.File
 	count uint64
 	taken time.Time
-	// content is a digest of the rows that does not depend on the file's format or compression. source names the tables
-	// and views that the rows came from. Both are empty until the cluster has finished its upgrade to 0.9.0.
+	// content is a digest of the rows that does not depend on the file's format or compression. `source` lists the tables
+	// and views that the rows came from. Both fields are empty until the cluster has finished its upgrade to 0.9.0.
 	content string
 	source  capturefile.Source
 	// misfits say why the table does not fit its layers. There is no file then.

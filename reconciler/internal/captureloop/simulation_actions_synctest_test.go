@@ -11,13 +11,14 @@ import (
 	"github.com/honua-io/honua-gitops/test/seed"
 )
 
-// action is something that the simulation does to a layer, its table or its environment. Exactly one of load, commit and do is set.
+// action is something that the simulation does to a layer, its table or its environment. Exactly one of the functions
+// `load`, `commit` and `do` is set.
 type action struct {
 	// weight is how often the action is picked, relative to the other actions.
 	weight int
 	name   string
 
-	// load returns the next rows of the table. It may modify rows in place.
+	// load returns the table's new rows, given its current ones. It may modify `rows` in place.
 	load func(s *simulation, rows []row) []row
 	// commit modifies v, a copy of the active version, to produce the version to commit.
 	commit func(s *simulation, v *version)
@@ -201,7 +202,7 @@ func editShare(edit func(*row)) func(*simulation, []row) []row {
 }
 
 // swapTable switches layer "a" to the other of its two tables. It usually also copies the rows of the old table into the
-// new one, but leaves out any row that was once deleted from the new one.
+// new table. The copy omits rows that were deleted from the new table earlier in the run, so those rows stay deleted.
 func swapTable(s *simulation, v *version) {
 	rows := s.db.rows(v.table("a"))
 	v.swapped = !v.swapped
@@ -269,7 +270,7 @@ func changeEverything(s *simulation, v *version) {
 }
 
 // addCheck adds a data check to v that requires a minimum number of rows. It chooses the minimum so that the current rows
-// in the database pass. The published captures may have fewer rows, and fail.
+// in the database pass. A published capture with fewer rows can fail the check.
 func addCheck(s *simulation, v *version) {
 	count := func(layer string) int { return len(visible(s.db.rows(v.table(layer)), true)) }
 	s.requireRows(v, max(1, min(count("a"), count("b"))))
@@ -316,8 +317,8 @@ func (s *simulation) rejectCapture(c *fsm.Capture) {
 	s.ask("ann", &pb.RejectCaptureCommand{CaptureId: c.ID, Reason: "wrong"})
 }
 
-// shrinkLoad deletes all but two of the rows that a rejected load added, so that the table differs from its served
-// capture by less than the change limits.
+// shrinkLoad deletes all but two of the rows that a rejected load added, so that the next capture stays within the change
+// limits.
 func (s *simulation) shrinkLoad(at layerKey) {
 	table := baseTableOf(s.activeVersion(at.env).table(at.id))
 	served := idsOf(s.in(at.env).served(at.id))

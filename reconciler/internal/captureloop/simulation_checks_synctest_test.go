@@ -16,10 +16,11 @@ import (
 // invariant is violated.
 type check struct {
 	rule string
-	// since is the first format version of the replicated state in which the invariant holds, or 0 if it always holds.
+	// since is the lowest format version of the replicated state for which the invariant is checked, or 0 for all
+	// formats.
 	since uint32
 
-	// atEntry runs after each Raft log entry is applied, but before the reference model m is updated with its changes.
+	// atEntry runs after the cluster applies each Raft log entry, but before the reference model m learns of that entry.
 	atEntry func(m *oracle, e *entry) error
 	// atRead runs whenever the leader queries the database to capture a layer's table.
 	atRead func(m *oracle, layer *model.Layer) error
@@ -90,10 +91,10 @@ func eachNewRow(rule func(*oracle, change, rowKey) error) func(*oracle, *entry) 
 	})
 }
 
-// eachUnapprovedChange turns a rule into a function for the field check.atEntry. That function calls the rule whenever
-// a new capture with different rows replaces a layer's capture without approval. Both the old and the new rows are
-// passed through the filter that the layer had before the change. If a commit changes the filter, the rows that it
-// hides or reveals therefore do not count as changes. They were approved with the commit.
+// eachUnapprovedChange turns a rule into a function for the field check.atEntry. That function calls the rule whenever a
+// new capture with different rows replaces a layer's capture without approval. Both the old and the new rows are passed
+// through the filter that the layer had before the change. Rows that a commit hides or reveals with a new filter
+// therefore do not count as changes. Approving the commit covers those rows.
 func eachUnapprovedChange(rule func(c change, old, next []row) error) func(*oracle, *entry) error {
 	return eachChange(func(m *oracle, c change) error {
 		history := m.capture(c.next.captureID())
@@ -169,7 +170,7 @@ func checkFilter(m *oracle, c change) error {
 	return nil
 }
 
-// isServed reports whether any layer was served from the capture id just before the current log entry.
+// isServed reports whether any layer was served from the given capture just before the current log entry.
 func (m *oracle) isServed(id string) bool {
 	return slices.ContainsFunc(m.layers, func(layer *layerHistory) bool { return layer.captureID() == id })
 }
@@ -247,8 +248,8 @@ func checkOwedReads(m *oracle, state *fsm.State) error {
 	return nil
 }
 
-// checkWaitsHaveReasons checks that the API reports a reason for every deployment or rollback that still waits. It must
-// run after the cluster has finished its work, because the API gives no reason for the brief waits between normal steps.
+// checkWaitsHaveReasons checks that the API reports a reason for every deployment or rollback that still waits. Run this
+// check only when the cluster is idle, because the API gives no reason for the brief waits between normal steps.
 func checkWaitsHaveReasons(_ *oracle, state *fsm.State) error {
 	for env := range state.Environments() {
 		for _, id := range env.Waiting {

@@ -137,8 +137,8 @@ func checkIndependence(s *simulation) error {
 	if err := s.complete(production, version{filtered: true, capture: `{"every": "1h"}`}); err != nil {
 		return err
 	}
-	// First approve a capture of new rows for both tables. After a rejection or rollback earlier in the run, the
-	// captures of "b" could otherwise need approval, which is not what this check is about.
+	// First load new rows into both tables, and approve their captures. Otherwise a rejection or rollback earlier in the
+	// run could make the later captures of "b" wait for approval, and fail this check.
 	s.load("a", s.withNewRows(nil, initialRows))
 	s.load("b", s.withNewRows(nil, initialRows))
 	s.take("a")

@@ -18,12 +18,12 @@ func exactly(count int) allowance { return func(int) int { return count } }
 type limitChoice struct {
 	text                           string
 	removed, added, moved, changed allowance
-	// bounded means that text contains simulatedBounds.
+	// bounded is true if `text` contains simulatedBounds.
 	bounded bool
 }
 
-// simulatedBounds is the changeLimits.bounds setting of the simulation. Its bounding box is so tight that an easternmost
-// test row is outside it once two loads have moved that row.
+// simulatedBounds is the changeLimits.bounds setting of the simulation. The bounding box is tight in the east: any of the
+// easternmost test rows leaves the box after two loads have moved that row.
 const simulatedBounds = `"bounds": {"min": 60, "max": 115, "bbox": [9, 49, 10.12015, 51]}`
 
 func exceedsBounds(rows []row) bool {
@@ -48,8 +48,8 @@ type limitModel struct {
 	inEffect, previous []limitChoice
 }
 
-// ownLimits returns only the change limits that v's version configures. After a rollback, the limits of the version that
-// was rolled back can apply as well, but the result does not include them.
+// ownLimits returns only the change limits that v.version configures. After a rollback, the limits of the previously
+// active version can apply as well, but the result does not include them.
 func (v view) ownLimits() *limitModel {
 	return &limitModel{inEffect: slices.DeleteFunc(limitChoices(), func(choice limitChoice) bool {
 		return v.absent || v.version.capture == notCaptured || choice.text != v.version.limits
