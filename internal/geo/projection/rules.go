@@ -15,7 +15,7 @@ type Rules struct {
 	strict bool
 	// spellings accepts further names of the datum of WGS 84.
 	spellings bool
-	// `extrapolates` means that the nearest datum shift is used for a point that no shift's area of use contains.
+	// `extrapolates` means that the nearest datum shift is used for a point outside every shift's area of use.
 	extrapolates bool
 }
 

@@ -245,8 +245,8 @@ func (v version) withLayer() version {
 	return v
 }
 
-// changeCompression makes later reads compress the same rows differently. It does nothing until the cluster is upgraded,
-// because 0.8.0 recognises rows only by the hash of their file.
+// changeCompression changes how later capture files are compressed, so that the same rows give a different file. It does
+// nothing until the cluster is upgraded, because 0.8.0 recognises rows only by the hash of their file.
 func changeCompression(s *simulation, _ layerKey) {
 	if s.upgraded() {
 		s.db.locked(func() { s.db.recompress = !s.db.recompress })

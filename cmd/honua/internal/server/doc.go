@@ -13,7 +13,7 @@
 //
 // # Files on disk
 //
-// A node keeps these files below Cluster.DataDirectory, with mode 0600. All have checksums.
+// A node keeps these files below Cluster.DataDirectory, with mode 0600. Those that hold state have checksums.
 //
 //   - raft.db, snapshots/: the log and the snapshots of raft.
 //   - bundles/<digest>.bundle: the files of one version of an environment, compressed.
