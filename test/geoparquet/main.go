@@ -7,6 +7,7 @@ import (
 	"encoding/hex"
 	"encoding/json"
 	"fmt"
+	"math"
 	"os"
 	"time"
 
@@ -97,7 +98,7 @@ func readChunk(group *file.RowGroupReader, index int, kind string) ([]any, error
 	case *file.BooleanColumnChunkReader:
 		return read(chunk.ReadBatch, rows, func(v bool) any { return v })
 	case *file.Float64ColumnChunkReader:
-		return read(chunk.ReadBatch, rows, func(v float64) any { return v })
+		return read(chunk.ReadBatch, rows, floatValue)
 	case *file.Int32ColumnChunkReader:
 		return read(chunk.ReadBatch, rows, func(v int32) any { return time.Unix(0, 0).UTC().AddDate(0, 0, int(v)).Format(time.DateOnly) })
 	case *file.Int64ColumnChunkReader:
@@ -116,6 +117,14 @@ func readChunk(group *file.RowGroupReader, index int, kind string) ([]any, error
 		})
 	}
 	return nil, fmt.Errorf("unexpected type %s", chunk.Type())
+}
+
+// floatValue returns v, or the string "NaN", because JSON has no such number.
+func floatValue(v float64) any {
+	if math.IsNaN(v) {
+		return "NaN"
+	}
+	return v
 }
 
 // read returns the values of a Parquet column chunk, with nil for each null. It converts each value before it reads the

@@ -81,6 +81,9 @@ func ownFiles() map[string]string {
 			`"id":"b","properties":{"n":2},"geometry":{"type":"Polygon","coordinates":[[[0,0],[9,0],[9,9],[0,0]],[[5,1],[6,2],[6,1],[5,1]]]}`,
 			`"id":"c","properties":{"n":3},"geometry":{"type":"MultiPoint","coordinates":[[1,2,3],[4,5,6]]}`,
 			`"id":"d","properties":{"n":4},"geometry":{"type":"GeometryCollection","geometries":[{"type":"Point","coordinates":[1,2]}]}`),
+		"streets.geojson": collection(
+			`"id":1,"properties":{"n":1},"geometry":{"type":"LineString","coordinates":[]}`,
+			`"id":2,"properties":{"n":2},"geometry":{"type":"LineString","coordinates":[[1,2],[3,4]]}`),
 		"districts.geojson": collection(
 			`"properties":{"n":1},"geometry":{"type":"Polygon","coordinates":[[[0,0],[9,0],[9,9],[0,0]]]}`,
 			`"properties":{"n":1},"geometry":{"type":"MultiPolygon","coordinates":[[[[10,0],[19,0],[19,9],[10,0]]],[[[20,0],[21,0],[21,1],[20,0]]]]}`),
@@ -172,7 +175,7 @@ func rowsAsText(columns []column) []string {
 	rows := make([]string, len(columns[0].Values))
 	for _, c := range columns {
 		for i, value := range c.Values {
-			if c.Type == "number" && value != nil { // Python writes 3.0 where Go writes 3
+			if c.Type == "number" && isNumber(value) { // Python writes 3.0 where Go writes 3
 				value = number(value)
 			}
 			rows[i] += fmt.Sprintf("%s=%#v ", c.Name, value)
@@ -180,6 +183,12 @@ func rowsAsText(columns []column) []string {
 	}
 	slices.Sort(rows)
 	return rows
+}
+
+// isNumber is false for null, and for the string "NaN" in the box of an empty geometry.
+func isNumber(value any) bool {
+	_, ok := value.(json.Number)
+	return ok
 }
 
 func number(value any) float64 {
@@ -215,7 +224,7 @@ func checkMetadata(t *testing.T, file table) {
 			extreme, pick = math.Inf(-1), math.Max
 		}
 		for _, value := range c.Values {
-			if value != nil {
+			if isNumber(value) {
 				extreme = pick(extreme, number(value))
 			}
 		}

@@ -32,8 +32,11 @@ def shape_of(geometry):
     """Returns the WKB and the four sides of the box."""
     if geometry is None:
         return [None] * 5
+    wkb = geometry.ExportToIsoWkb(ogr.wkbNDR).hex()
+    if geometry.IsEmpty():
+        return [wkb] + ["NaN"] * 4
     west, east, south, north = geometry.GetEnvelope()
-    return [geometry.ExportToIsoWkb(ogr.wkbNDR).hex(), west, south, east, north]
+    return [wkb, west, south, east, north]
 
 
 def column(name, kind):
