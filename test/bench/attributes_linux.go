@@ -180,7 +180,7 @@ func deleteColumns(ctx context.Context, n *node) error {
 // firstAttributeQueries compares requests without column indexes with those of 0.4.0. That release keeps sorted orders in
 // memory, so it is restarted before a sort.
 func (b *bench) firstAttributeQueries(ctx context.Context, repo *parcelRepository, n *node) error {
-	folder, err := released.Prepare(released.Fourth)
+	folder, err := prepareRelease(released.Fourth)
 	if err != nil {
 		return err
 	}

@@ -61,7 +61,7 @@ func (r *tableRun) compareRowCounts(ctx context.Context) error {
 // compareWithRelease compares the CPU time that this build and 0.8.0 need to capture the same rows. This build must be
 // about as fast, although it does more work: it also hashes the values of the rows (capturefile.Digest).
 func (r *tableRun) compareWithRelease(ctx context.Context) error {
-	folder, err := released.Prepare(released.Eighth)
+	folder, err := prepareRelease(released.Eighth)
 	if err != nil {
 		return err
 	}

@@ -28,7 +28,7 @@ const noWorse = 1.1
 
 // besideRelease returns the specs of two equal sites, one with this build and one with the last release.
 func (b *bench) besideRelease(layers int) ([]siteSpec, error) {
-	folder, err := released.Prepare(released.Fifth)
+	folder, err := prepareRelease(released.Fifth)
 	return []siteSpec{{thisBuild, b.program, 1, layers}, {lastRelease, filepath.Join(folder, "honua"), 1, layers}}, err
 }
 
@@ -82,7 +82,7 @@ func costOfLayers(ctx context.Context, b *bench) error {
 const commitPause = 2 * time.Second
 
 func costOfCommit(ctx context.Context, b *bench) error {
-	folder, err := released.Prepare(released.Sixth)
+	folder, err := prepareRelease(released.Sixth)
 	if err != nil {
 		return err
 	}

@@ -41,7 +41,7 @@ func diffScaling(ctx context.Context, b *bench) error {
 	}
 	features, featuresErr := prepare("geojson", pointsAsGeoJSON, b.rows/5)
 	records, recordsErr := prepare("records", pointsAsRecords, b.rows/5)
-	release, releaseErr := released.Prepare(released.Eighth)
+	release, releaseErr := prepareRelease(released.Eighth)
 	if err := errors.Join(featuresErr, recordsErr, releaseErr); err != nil {
 		return err
 	}

@@ -14,7 +14,6 @@ import (
 	"github.com/honua-io/honua-gitops/internal/platform/clock"
 	"github.com/honua-io/honua-gitops/internal/scaffold"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
-	"github.com/honua-io/honua-gitops/test/compat/released"
 )
 
 const (
@@ -79,7 +78,7 @@ func (b *bench) smallRelease(ctx context.Context, commit string, pollSeconds int
 
 // withRelease returns a copy of b that runs the honua binary of the release at commit, and has its own scratch folder.
 func (b *bench) withRelease(commit string) (*bench, error) {
-	release, err := released.Prepare(commit)
+	release, err := prepareRelease(commit)
 	if err != nil {
 		return nil, err
 	}

@@ -15,7 +15,7 @@ import (
 
 // indexed compares layers that are served from an index with 0.4.0.
 func indexed(ctx context.Context, b *bench) error {
-	folder, err := released.Prepare(released.Fourth)
+	folder, err := prepareRelease(released.Fourth)
 	if err != nil {
 		return err
 	}

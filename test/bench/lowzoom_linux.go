@@ -60,7 +60,7 @@ type tileCost struct{ time, nodeCPU, databaseCPU, bytes float64 }
 
 // lowZoom measures tiles that cover a whole layer.
 func lowZoom(ctx context.Context, b *bench) (err error) {
-	folder, err := released.Prepare(released.Sixth)
+	folder, err := prepareRelease(released.Sixth)
 	if err != nil {
 		return err
 	}

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"os/exec"
 	"os/signal"
 	"path/filepath"
 	"regexp"
@@ -170,6 +169,9 @@ func measure(ctx context.Context, args []string) error {
 			return err
 		}
 	}
+	if err := dropFromPageCache(*program); err != nil {
+		return err
+	}
 	report, err := newReport(ctx, *out, os.Stdout)
 	if err != nil {
 		return err
@@ -202,14 +204,4 @@ func listMeasurements(w io.Writer) error {
 		fmt.Fprintf(table, "%s\t%s\n", m.name, m.about)
 	}
 	return table.Flush()
-}
-
-// build builds the binary that is measured, with the same flags as a release.
-func build(ctx context.Context, program string) error {
-	command := exec.CommandContext(ctx, "go", "build", "-trimpath", "-o", program, "github.com/honua-io/honua-gitops/cmd/honua")
-	command.Env = append(os.Environ(), "CGO_ENABLED=0")
-	if output, err := command.CombinedOutput(); err != nil {
-		return fmt.Errorf("build honua: %w\n%s", err, output)
-	}
-	return nil
 }

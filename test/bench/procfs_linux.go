@@ -176,3 +176,16 @@ func kernel() string {
 	}
 	return strings.TrimSpace(string(content))
 }
+
+// dropFromPageCache makes the next use of a file read it from disk. Pages that a running process has mapped stay.
+func dropFromPageCache(path string) error {
+	file, err := os.Open(path)
+	if err != nil {
+		return err
+	}
+	defer file.Close()
+	if err := file.Sync(); err != nil { // dirty pages cannot be dropped
+		return err
+	}
+	return unix.Fadvise(int(file.Fd()), 0, 0, unix.FADV_DONTNEED)
+}

@@ -30,3 +30,6 @@ func load() string { return "unknown" }
 func processor() string { return "unknown" }
 
 func kernel() string { return "unknown" }
+
+// dropFromPageCache does nothing on this system, which has no portable way to drop one file's pages.
+func dropFromPageCache(string) error { return nil }

@@ -40,7 +40,7 @@ func (b *bench) atEachLatency(ctx context.Context, measure func(context.Context,
 	if err != nil {
 		return err
 	}
-	release, err := released.Prepare(released.Seventh)
+	release, err := prepareRelease(released.Seventh)
 	if err != nil {
 		return err
 	}

@@ -30,7 +30,7 @@ type slowLeaderSide func(ctx context.Context, b *bench, measure func(pid int, wr
 
 // slowLeader measures write latency while only the leader's disk is slow, for this build, 0.7.0 and etcd. Each round uses a new cluster.
 func slowLeader(ctx context.Context, b *bench) error {
-	release, err := released.Prepare(released.Seventh)
+	release, err := prepareRelease(released.Seventh)
 	if err != nil {
 		return err
 	}
