@@ -25,10 +25,19 @@ func (m *scenario) wantReason(layer, reason string) *view.Capture {
 	return c
 }
 
+// newScenarioWithReview returns a scenario in which a High risk commit, such as one that raises a limit, needs approval.
+func newScenarioWithReview(t *testing.T) *scenario {
+	policy := unattended()
+	policy["MinimumRiskLevelForApproval"] = "High"
+	return newScenario(t, harness.Options{
+		Nodes: 1, Environments: []string{production}, Policies: map[string]harness.Section{production: policy},
+	})
+}
+
 // I29: the configuration that one review prints is enough for a table that keeps shrinking and growing.
 func TestPrintedConfigurationLetsATableFluctuate(t *testing.T) {
 	t.Parallel()
-	m := newScenario(t, harness.Options{Nodes: 1})
+	m := newScenarioWithReview(t)
 	m.SQL("CALL fill('works', 300)")
 	m.Define("works", "gis:works", named)
 	m.Start()
@@ -62,7 +71,7 @@ func TestPrintedConfigurationLetsATableFluctuate(t *testing.T) {
 // suggested bounds must let normal loads through, and hold back a damaged one.
 func TestListedBoundsFitAFeed(t *testing.T) {
 	t.Parallel()
-	m := newScenario(t, harness.Options{Nodes: 1})
+	m := newScenarioWithReview(t)
 	m.SQL("CALL fill('outages', 40)")
 	m.Define("outages", "gis:outages", named)
 	m.Start()
