@@ -403,7 +403,10 @@ func TestSortsEndWithTheirContext(t *testing.T) {
 		if checks < len(s.rows) {
 			t.Errorf("%s checks its context %d times", name, checks)
 		}
-		for left := 0; left < checks; left += checks / 20 {
+		// Pivots are random, so another run may need a few checks less. The last step stays well before the end.
+		const steps = 20
+		for step := range steps {
+			left := step * checks / steps
 			ctx := &countdown{Context: t.Context(), left: left}
 			if err := work(ctx); !errors.Is(err, context.Canceled) || ctx.left < -20 {
 				t.Errorf("%s, ended at check %d: %v after %d more", name, left, err, -ctx.left)
