@@ -28,7 +28,7 @@ func (r Request) addAdvice(plan *catalog.Plan, changes []catalog.LayerData) {
 	reasons := map[string][]string{}
 	for _, reason := range plan.Reasons {
 		isSign := model.SignDialect(reason.Code) != 0
-		if isSign || reason.Code == reasonChangeLimit || reason.Code == reasonFeaturesRemoved {
+		if isSign || reason.Code == model.ReasonChangeLimit || reason.Code == model.ReasonFeaturesRemoved {
 			reasons[reason.Subject] = append(reasons[reason.Subject], reason.Code)
 		}
 	}
@@ -47,13 +47,6 @@ func (r Request) addAdvice(plan *catalog.Plan, changes []catalog.LayerData) {
 		}
 	}
 }
-
-// A plan can get a suggestion if catalog.Plan.Reasons has one of these codes, or a sign of a broken export
-// (model.SignCodes).
-const (
-	reasonChangeLimit     = "change-limit"
-	reasonFeaturesRemoved = "features-removed"
-)
 
 // advisor suggests changeLimits and expectedChanges for one layer.
 type advisor struct {

@@ -8,9 +8,6 @@ import (
 	"github.com/honua-io/honua-gitops/internal/model"
 )
 
-// reasonChangeLimit is the code of a change that exceeds a limit.
-const reasonChangeLimit = "change-limit"
-
 // suggestionsTitle introduces the suggestions of a plan.
 const suggestionsTitle = "If such changes are normal, this configuration lets them pass the limits and signs:"
 
@@ -70,6 +67,6 @@ func (l *LayerData) limitReplaces(code string) bool {
 // limits adds a reason with the risk High to the plan for each change limit that the data in c exceeds.
 func (d *differ) limits(s subject, c *LayerData) {
 	for _, violation := range c.Limits().Violations(c.counts()) {
-		d.raise(s, reasonChangeLimit, model.RiskHigh, violation)
+		d.raise(s, model.ReasonChangeLimit, model.RiskHigh, violation)
 	}
 }
