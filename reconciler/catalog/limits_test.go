@@ -146,6 +146,13 @@ func TestBoundsAreObeyedOrRefused(t *testing.T) {
 	}
 }
 
+func TestExpectedChangeOfAnotherTypeIsReportedOnce(t *testing.T) {
+	m, problems := Parse("production", limitedFiles(`{}`, `"expectedChanges": [7]`))
+	if m != nil || len(problems) != 1 || !strings.Contains(problems[0].Message, "string") {
+		t.Errorf("problems: %v", problems)
+	}
+}
+
 func TestContactDetailsAreExpectedForOneColumn(t *testing.T) {
 	parsed := ParseIn(model.NewestDialect, "production", limitedFiles(`{}`, `"expectedChanges": ["Contact-Details: Tel:1", "outliers"]`))
 	layer, _ := parsed.Model.Layer("roads")

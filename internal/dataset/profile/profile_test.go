@@ -70,6 +70,22 @@ func TestGeneratedIdsAreNoContactDetails(t *testing.T) {
 	}
 }
 
+func TestOnlyTextHasContactDetails(t *testing.T) {
+	for encoded, want := range map[string]bool{
+		``:                         false,
+		`null`:                     false,
+		`0.0301234567`:             false,
+		`555.123e4567`:             false,
+		`"geo\u0040example.org"`:   true,
+		`["030 1234567"]`:          true,
+		`{"to":"geo@example.org"}`: true,
+	} {
+		if got := HasContactDetails([]byte(encoded)); got != want {
+			t.Errorf("%s: %t, want %t", encoded, got, want)
+		}
+	}
+}
+
 func TestOtherNumbersAreNoPhoneNumbers(t *testing.T) {
 	for _, value := range []any{
 		"2024-01-02", "2024-01-02T03:04:05.0123456789+01:00", "01.02.2024 10:30", "01-02-2024 1030", "01/02/24 - 03/04/24",
