@@ -2,7 +2,7 @@
 //
 // A test can find a free port by listening on port 0 and closing the listener. But any other listener or outgoing
 // connection can then take the port before the test uses it. This package hands out ports in blocks below the ephemeral
-// range, where the kernel never assigns ports by itself. A test locks a block against other tests by listening on one
+// range, which the kernel never assigns automatically. A test locks a block against other tests by listening on one
 // extra port at the end of the block.
 //
 // No reservation is needed for a server that is given an open listener and keeps it until the test ends. Such a test can

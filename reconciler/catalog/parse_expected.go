@@ -36,7 +36,7 @@ func expectsContactDetails(v value) bool {
 		return false
 	}
 	if column == "" {
-		v.fail(model.CodeInvalid, "must name the column that may have contact details, as in %q", model.ContactEntry("phone"))
+		v.fail(model.CodeInvalid, "must name the column in which contact details are allowed, as in %q", model.ContactEntry("phone"))
 	}
 	v.needDialect(format.DialectContactDetails, "the sign "+model.SignContactDetails)
 	return true

@@ -218,7 +218,8 @@ func startReaders(ctx context.Context, t *testing.T, routes [][]string) *waiting
 	return readers
 }
 
-// resume lets the paused readers finish. It returns, by layer, how many downloads failed because their edition was replaced.
+// resume lets the paused readers finish. For each layer, it returns the number of downloads that failed because their
+// edition was replaced.
 func (readers *waitingReaders) resume() (expired map[string]int) {
 	close(readers.resumed)
 	wait.Done(readers.t, readers.ended.Wait)

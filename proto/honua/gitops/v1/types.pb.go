@@ -4972,7 +4972,7 @@ func (x *LayerLimits) GetBounds() *LayerBounds {
 	return nil
 }
 
-// LayerBounds judge each load of a layer by itself.
+// LayerBounds limit the size and the area of each load, whatever the previous load contained.
 type LayerBounds struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The fewest features with a geometry, and the most features.
