@@ -143,6 +143,34 @@ func TestWhatKeepsAnEnvironment(t *testing.T) {
 	}
 }
 
+// Resuming an environment does not repair it, so the reason names both the failure and the pause.
+func TestPauseHidesNoFailure(t *testing.T) {
+	n := admintest.New(t)
+	repair := n.Create("development", "new")
+	tomorrow := admintest.Epoch.Add(24 * time.Hour).UnixMilli()
+	for _, test := range []struct {
+		name        string
+		until       int64
+		waiting     []string
+		needsAction bool
+	}{
+		{"a pause without an end", 0, []string{repair}, true},
+		{"the failure outlasts the pause", tomorrow, nil, true},
+		{"a deployment starts after the pause", tomorrow, []string{repair}, false},
+	} {
+		state := n.Store().State()
+		env := *state.Environment("development")
+		env.Health = fsm.Unhealthy
+		env.HealthMessage = "the table is gone"
+		env.Pause = &fsm.Pause{Actor: "grace", Reason: "holidays", Until: test.until}
+		env.Waiting = test.waiting
+		const want = ", which is Unhealthy: the table is gone, and development is paused by grace"
+		if got, needsAction := standing(state, &env); !strings.HasPrefix(got, want) || needsAction != test.needsAction {
+			t.Errorf("%s: %q, %t", test.name, got, needsAction)
+		}
+	}
+}
+
 // gated is a cluster whose production waits for development.
 type gated struct{ *admintest.Node }
 
