@@ -123,7 +123,8 @@ func (l Limits) within(bounds *Bounds) Limits {
 }
 
 // fitted returns l with its limits raised so that each of the given changes passes. It skips a change that could pass
-// only if one load were allowed to remove or move all features; see the method covering.
+// only if one load were allowed to remove or move all features; see the method covering. If no limits suit two changes
+// at once, the newer change wins.
 func (l Limits) fitted(changes []Change) Limits {
 	if l.Removed.allowsAll() {
 		l.Removed = ""
@@ -136,20 +137,31 @@ func (l Limits) fitted(changes []Change) Limits {
 	// Second, a count that replaces a percentage may be too low for an older load, from when the layer was larger.
 	const rounds = 3
 	for range rounds {
-		for _, c := range changes {
+		for i, c := range changes {
 			raised, fits := l.covering(c)
-			if !fits {
+			if !fits || l.excludesAny(raised, changes[:i]) {
 				continue
 			}
 			resized := slices.ContainsFunc(Set{l}.Exceeded(c.Counts), Usage.resizes)
 			l = raised
 			// A table that shrinks usually grows again, and vice versa, so allow the reverse change too.
-			if back, fits := l.covering(Change{Counts: c.reversed()}); resized && fits {
+			back, fits := l.covering(Change{Counts: c.reversed()})
+			if resized && fits && !l.excludesAny(back, changes[:i+1]) {
 				l = back
 			}
 		}
 	}
 	return l
+}
+
+// excludesAny reports whether one of the changes can be covered starting from l, but not starting from `raised`. This
+// happens if a percentage replaces a count: for a load of a small layer, the percentage may allow less than the count did.
+func (l Limits) excludesAny(raised Limits, changes []Change) bool {
+	return slices.ContainsFunc(changes, func(c Change) bool {
+		_, fitsBefore := l.covering(c)
+		_, fitsAfter := raised.covering(c)
+		return fitsBefore && !fitsAfter
+	})
 }
 
 // covering returns l with its limits raised so that c passes with some room to spare. It does not change the bounds.

@@ -79,6 +79,18 @@ func TestSuggestionFitsTheRecentLoads(t *testing.T) {
 	}
 }
 
+// The older load needs a percentage in place of the count, and no percentage below 100 would let the newest load pass.
+func TestOlderLoadDoesNotExcludeANewerOne(t *testing.T) {
+	newest := step(10, 0, 0)
+	newest.Moved = 9
+	older := step(100, 0, 0)
+	older.Moved = 56
+	own := Limits{Moved: "30", Dialect: NewestRules}
+	if got := own.Suggest([]Change{newest, older}, true).Format(YAML); got != "{ moved: 30 }" {
+		t.Errorf("got %s", got)
+	}
+}
+
 func TestNoBoundsAreSuggestedBeforeTheirDialect(t *testing.T) {
 	if got := (Limits{Removed: Any, Added: "110%"}).Suggest([]Change{step(24, 6, 40)}, false).Format(YAML); got != "{ removed: 80%, added: 44 }" {
 		t.Errorf("got %s", got)
