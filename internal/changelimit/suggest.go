@@ -154,8 +154,9 @@ func (l Limits) fitted(changes []Change) Limits {
 	return l
 }
 
-// excludesAny reports whether one of the changes can be covered starting from l, but not starting from `raised`. This
-// happens if a percentage replaces a count: for a load of a small layer, the percentage may allow less than the count did.
+// excludesAny reports whether replacing l with `raised` would leave one of the changes without safe limits; see the
+// method covering. This can happen when a percentage replaces a count, because for a small layer the percentage may
+// allow fewer features than the count did.
 func (l Limits) excludesAny(raised Limits, changes []Change) bool {
 	return slices.ContainsFunc(changes, func(c Change) bool {
 		_, fitsBefore := l.covering(c)
