@@ -79,7 +79,8 @@ func TestSuggestionFitsTheRecentLoads(t *testing.T) {
 	}
 }
 
-// The older load needs a percentage in place of the count, and no percentage below 100 would let the newest load pass.
+// Allowing the older load would turn the limit of 30 moved features into a percentage. The newest load moves 9 of 10
+// features, so that percentage would have to rise to 100%. Without bounds that is unsafe, and the limit of 30 stays.
 func TestOlderLoadDoesNotExcludeANewerOne(t *testing.T) {
 	newest := step(10, 0, 0)
 	newest.Moved = 9
