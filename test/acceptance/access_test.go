@@ -44,6 +44,7 @@ func TestDefaultEnvironmentStays(t *testing.T) {
 	c.Repo.WriteMetadata("draft", harness.Layer{ID: "cities", Title: "Cities", Source: "files"})
 	c.Repo.WriteSources("draft", "cities.geojson")
 	commit := c.Repo.Commit("Add an environment")
+	awaitRecordedSettingsFiles(t, c)
 	for i, lost := range []string{"cluster/default-environment.json", "nothing", "cluster"} {
 		n := c.Nodes[i]
 		if lost == "cluster" {

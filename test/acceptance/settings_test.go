@@ -1,12 +1,15 @@
 package acceptance
 
 import (
+	"bytes"
 	"encoding/json"
+	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
 
+	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/test/harness"
 )
 
@@ -89,4 +92,28 @@ func settingsFile(t *testing.T, c *harness.Cluster, environments ...string) stri
 		t.Fatal(err)
 	}
 	return path
+}
+
+// awaitRecordedSettingsFiles waits until the leader has recorded the settings file of every node. An earlier edit would
+// count as the file of a new machine, which the cluster does not apply.
+func awaitRecordedSettingsFiles(t *testing.T, c *harness.Cluster) {
+	t.Helper()
+	backup := filepath.Join(t.TempDir(), "state.snap")
+	harness.Eventually(t, harness.StartWithin, func() error {
+		c.CLI("cluster", "snapshot", "save", backup).Expect(t, 0)
+		content, err := os.ReadFile(backup)
+		if err != nil {
+			return err
+		}
+		state, err := fsm.ReadSnapshot(bytes.NewReader(content))
+		if err != nil {
+			return err
+		}
+		for _, n := range c.Nodes {
+			if state.SettingsFile(n.ID) == nil {
+				return fmt.Errorf("the settings file of %s is not recorded", n.ID)
+			}
+		}
+		return nil
+	})
 }
