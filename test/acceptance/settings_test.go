@@ -1,7 +1,6 @@
 package acceptance
 
 import (
-	"bytes"
 	"encoding/json"
 	"fmt"
 	"os"
@@ -9,7 +8,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/test/harness"
 )
 
@@ -98,17 +96,8 @@ func settingsFile(t *testing.T, c *harness.Cluster, environments ...string) stri
 // count as the file of a new machine, which the cluster does not apply.
 func awaitRecordedSettingsFiles(t *testing.T, c *harness.Cluster) {
 	t.Helper()
-	backup := filepath.Join(t.TempDir(), "state.snap")
 	harness.Eventually(t, harness.StartWithin, func() error {
-		c.CLI("cluster", "snapshot", "save", backup).Expect(t, 0)
-		content, err := os.ReadFile(backup)
-		if err != nil {
-			return err
-		}
-		state, err := fsm.ReadSnapshot(bytes.NewReader(content))
-		if err != nil {
-			return err
-		}
+		state := c.ReplicatedState()
 		for _, n := range c.Nodes {
 			if state.SettingsFile(n.ID) == nil {
 				return fmt.Errorf("the settings file of %s is not recorded", n.ID)

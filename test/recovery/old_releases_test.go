@@ -3,13 +3,10 @@
 package recovery
 
 import (
-	"bytes"
 	"fmt"
-	"os"
 	"path/filepath"
 	"testing"
 
-	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/test/compat/released"
 	"github.com/honua-io/honua-gitops/test/harness"
 )
@@ -65,18 +62,16 @@ func TestFilesOfTheThirdFormatMoveToTheStore(t *testing.T) {
 	n.Start()
 	n.AwaitReady()
 	deployCity(c, "Bari") // through the log
-	before, after := filepath.Join(c.Dir, "before.snap"), filepath.Join(c.Dir, "after.snap")
+	before := filepath.Join(c.Dir, "before.snap")
 	c.CLI("cluster", "snapshot", "save", before).Expect(t, 0)
 	defer c.Repo.Hide()()
 	c.CLI("cluster", "finish-upgrade").Expect(t, 0)
 	harness.Eventually(t, harness.DeployWithin, func() error {
-		c.CLI("cluster", "snapshot", "save", after).Expect(t, 0)
-		content, _ := os.ReadFile(after)
-		state, err := fsm.ReadSnapshot(bytes.NewReader(content))
-		if err == nil && (!state.DataFile(first.hash).Detached || state.MaxDataBytes() != 512<<20) {
-			err = fmt.Errorf("the limit is %d, and the file %+v", state.MaxDataBytes(), state.DataFile(first.hash))
+		state := c.ReplicatedState()
+		if !state.DataFile(first.hash).Detached || state.MaxDataBytes() != 512<<20 {
+			return fmt.Errorf("the limit is %d, and the file %+v", state.MaxDataBytes(), state.DataFile(first.hash))
 		}
-		return err
+		return nil
 	})
 	first.rollBackTo(t, c)
 	other := harness.Start(t, harness.Options{})
