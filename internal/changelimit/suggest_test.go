@@ -79,8 +79,8 @@ func TestSuggestionFitsTheRecentLoads(t *testing.T) {
 	}
 }
 
-// Allowing the older load would turn the limit of 30 moved features into a percentage. The newest load moves 9 of 10
-// features, so that percentage would have to rise to 100%. Without bounds that is unsafe, and the limit of 30 stays.
+// The older load moves 56 of 100 features, and the newest moves 9 of 10. A percentage that allows both with a margin
+// would be 100%. Suggest never proposes that for a layer without bounds, so it keeps the limit of 30 features.
 func TestOlderLoadDoesNotExcludeANewerOne(t *testing.T) {
 	newest := step(10, 0, 0)
 	newest.Moved = 9

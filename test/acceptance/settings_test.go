@@ -92,8 +92,8 @@ func settingsFile(t *testing.T, c *harness.Cluster, environments ...string) stri
 	return path
 }
 
-// awaitRecordedSettingsFiles waits until the leader has recorded the settings file of every node. An earlier edit would
-// count as the file of a new machine, which the cluster does not apply.
+// awaitRecordedSettingsFiles waits until the leader has recorded the settings file of every node. The cluster
+// detects edits by comparing a file with that record, so it does not apply an edit that was made earlier.
 func awaitRecordedSettingsFiles(t *testing.T, c *harness.Cluster) {
 	t.Helper()
 	harness.Eventually(t, harness.StartWithin, func() error {
