@@ -3,6 +3,7 @@
 package data_test
 
 import (
+	"path/filepath"
 	"strings"
 	"testing"
 
@@ -72,6 +73,55 @@ func TestLimitsAndErasureOfTheReleasedBuildKeepTheirEffect(t *testing.T) {
 	wantFeatures(t, c, "parcels", 4799)
 	c.CLI("capture", "rollback", "parcels", "-e", "production", "--to", earlier.ID, "--reason", "a test").Expect(t, 0)
 	wantFeatures(t, c, "parcels", 4999)
+}
+
+// The bounds and guards of 0.9.0 keep their effect without the database (I27, I29). The expected counts come from
+// test/compat/record/captured.go.
+func TestBoundsAndGuardsOfTheReleasedBuildKeepTheirEffect(t *testing.T) {
+	t.Parallel()
+	c := data.Open(t, data.Guarded)
+	c.Nodes[0].Start()
+	c.AwaitReady()
+	c.Leader()
+	wantFeatures(t, c, "kiosks", 40)
+	wantFeatures(t, c, "outages", 15)
+
+	guards := map[string]bool{}
+	for table := range c.ReplicatedState().CapturedTables("production") {
+		guards[strings.Join(table.Layers, ",")] = table.AfterRollback || table.Rejected != ""
+	}
+	if !guards["kiosks"] || !guards["benches"] || guards["outages"] {
+		t.Errorf("guards by layer: %v; want those of kiosks and of the removed layer benches", guards)
+	}
+
+	waiting := capturesOf(t, c, "outages")[0]
+	if reasons := strings.Join(waiting.Reasons, "; "); !strings.Contains(reasons, "10") {
+		t.Errorf("the waiting capture does not name the lower bound: %s", reasons)
+	}
+	c.CLI("capture", "approve", waiting.ID, "--approver", "operator").Expect(t, 0)
+	wantFeatures(t, c, "outages", 3)
+}
+
+// The recent commits of 0.9.0 answer without Git, and its audit archive can be continued (I16).
+func TestCommitsAndAuditArchiveOfTheReleasedBuildContinue(t *testing.T) {
+	t.Parallel()
+	c := data.Open(t, data.Guarded)
+	commits := strings.Fields(c.Repo.Git("rev-list", "HEAD"))
+	c.Repo.Hide()
+	c.Nodes[0].Start()
+	c.AwaitReady()
+	c.Leader()
+	for _, commit := range commits {
+		c.CLI("environment", "wait", "production", "--commit", commit).Expect(t, 0)
+	}
+
+	archive := filepath.Join(c.Dir, data.AuditArchive)
+	before := c.CLI("audit", "verify", archive).Expect(t, 0).Out
+	c.CLI("environment", "pause", "production", "--reason", "a test").Expect(t, 0)
+	c.CLI("audit", "export", "--append", archive).Expect(t, 0)
+	if after := c.CLI("audit", "verify", archive).Expect(t, 0).Out; after == before {
+		t.Errorf("the archive has no new record: %s", after)
+	}
 }
 
 // capturesOf returns the captures of a layer, the newest first. Each recorded table has at least two.

@@ -20,7 +20,7 @@ import (
 
 // Clusters returns the names of all recorded clusters.
 func Clusters() []string {
-	return []string{Single, Three, Informed, Gated, Tagged, Checked, Watched, Captured, Limited}
+	return []string{Single, Three, Informed, Gated, Tagged, Checked, Watched, Captured, Limited, Guarded}
 }
 
 // These are the recorded clusters.
@@ -45,7 +45,13 @@ const (
 	// "parcels" has 5,000 rows, custom change limits, and a capture in each of these states: published, awaiting
 	// approval, rejected, and deleted with `honua data remove`.
 	Limited = "limited"
+	// Guarded is a one-node cluster of 0.9.0. A load of "outages" waits because of its bounds, and "kiosks" was rolled
+	// back. A load of "benches" was rejected, and a later commit removed that layer. The last commit deploys nothing.
+	Guarded = "guarded"
 )
+
+// AuditArchive is the file in the folder of Guarded that `honua audit export --append` wrote.
+const AuditArchive = "audit.jsonl"
 
 // DatabaseVariable is the name of the environment variable that holds the connection string for captured tables. The
 // data sources of the recorded clusters (see Clusters) refer to it.
@@ -57,6 +63,7 @@ func CapturedLayers(cluster string) []string {
 	return map[string][]string{
 		Captured: {"benches", "homes", "kiosks", "trees", "wells"},
 		Limited:  {"owners", "parcels"},
+		Guarded:  {"kiosks", "outages"},
 	}[cluster]
 }
 
@@ -81,6 +88,7 @@ func File(t testing.TB, cluster, name string) []byte {
 func Host(cluster string) func(i int) string {
 	third := map[string]int{
 		Single: 1, Informed: 2, Three: 3, Gated: 4, Tagged: 5, Checked: 6, Watched: 7, Captured: 8, Limited: 9,
+		Guarded: 10,
 	}[cluster]
 	return func(i int) string { return fmt.Sprintf("127.77.%d.%d", third, i+1) }
 }

@@ -5,6 +5,7 @@ package main
 import (
 	"fmt"
 	"os/exec"
+	"path/filepath"
 	"strings"
 	"testing"
 
@@ -81,6 +82,30 @@ func limited(t testing.TB) *harness.Cluster {
 	return c.Cluster
 }
 
+// guarded starts a one-node cluster that uses the features of format 9.
+func guarded(t testing.TB) *harness.Cluster {
+	kiosks := table{name: "kiosks", rows: 40}
+	outages := table{name: "outages", rows: 40, keys: ", changeLimits: { bounds: { min: 10, max: 60, bbox: [9, 49, 11, 51] } }"}
+	c := publishTables(t, data.Guarded, kiosks, outages, table{name: "benches", rows: 40})
+
+	rejected := c.load("benches", "DELETE FROM benches WHERE id > 10", "AwaitingApproval")
+	c.CLI("capture", "reject", rejected.ID, "--approver", "operator", "--reason", "the load was cut off").Expect(t, 0)
+	c.deploy("Remove the benches", kiosks, outages)
+
+	c.load("kiosks", "DELETE FROM kiosks WHERE id = 1", "Published")
+	c.CLI("capture", "rollback", "kiosks", "-e", production, "--approver", "operator", "--reason", "it is open").Expect(t, 0)
+
+	c.load("outages", "DELETE FROM outages WHERE id > 15", "Published")
+	c.load("outages", "DELETE FROM outages WHERE id > 3", "AwaitingApproval")
+
+	c.Repo.Write("README.md", "The town's layers.\n")
+	described := c.Repo.Commit("Describe the repository")
+	c.CLI("environment", "sync", production).Expect(t, 0)
+	c.CLI("environment", "wait", production, "--commit", described).Expect(t, 0)
+	c.CLI("audit", "export", "--append", filepath.Join(c.Dir, data.AuditArchive)).Expect(t, 0)
+	return c.Cluster
+}
+
 // table describes a table of points, and the layer of the same name.
 type table struct {
 	name string
@@ -100,10 +125,8 @@ type capturingCluster struct {
 func publishTables(t testing.TB, name string, tables ...table) *capturingCluster {
 	c := &capturingCluster{t: t, database: postgres.ForTest(t)}
 	c.sql("CREATE EXTENSION postgis")
-	var layers strings.Builder
 	for _, table := range tables {
 		c.sql(fmt.Sprintf(capturedTable, table.name, table.rows))
-		fmt.Fprintf(&layers, capturedLayer, table.name, table.keys)
 	}
 	c.Cluster = harness.Start(t, harness.Options{
 		Nodes: 1, Host: data.Host(name), Environments: []string{development, production},
@@ -118,13 +141,22 @@ func publishTables(t testing.TB, name string, tables ...table) *capturingCluster
 		},
 	})
 	c.AwaitServed(development, c.Repo.Commits()[0])
+	c.deploy("Publish the town's tables", tables...)
+	return c
+}
+
+// deploy commits and approves a version of production that has one layer for each table.
+func (c *capturingCluster) deploy(message string, tables ...table) {
+	var layers strings.Builder
+	for _, table := range tables {
+		fmt.Fprintf(&layers, capturedLayer, table.name, table.keys)
+	}
 	c.Repo.Write("environments/production/layers/town.yaml", capturedSource+layers.String())
 	c.Repo.Write("environments/production/metadata.json", `{"include":["layers/*.yaml"],"services":[]}`)
-	changed := c.Repo.Commit("Publish the town's tables")
-	c.CLI("environment", "sync", production).Expect(t, 0)
-	approve(t, c.Cluster, changed)
+	changed := c.Repo.Commit(message)
+	c.CLI("environment", "sync", production).Expect(c.t, 0)
+	approve(c.t, c.Cluster, changed)
 	c.AwaitSettled(production)
-	return c
 }
 
 func (c *capturingCluster) sql(statement string) {

@@ -41,6 +41,7 @@ func clusters() map[string]recorded {
 		data.Watched:  {released.Sixth, watched},
 		data.Captured: {released.Seventh, captured},
 		data.Limited:  {released.Eighth, limited},
+		data.Guarded:  {released.Ninth, guarded},
 	}
 }
 

@@ -32,13 +32,15 @@ const (
 	Seventh = "bda86a5b4d15f6af243d356f4e84868e7970fa43"
 	// Eighth is the commit of release 0.8.0, which introduced format 8 for the state that the cluster stores.
 	Eighth = "b521a02dd9a527f64f87233ef808b5d8a150e4ec"
+	// Ninth is 0.9.0, which introduced format 9.
+	Ninth = "00f7786cc50de35361010e98237673d1b7246584"
 	// Newest is the newest release.
-	Newest = Eighth
+	Newest = Ninth
 )
 
 // Old returns the releases before Newest, the oldest first. Building them is slow, so tests that use any of them have
 // the build tag "oldreleases", and run only in `make test-compat`.
-func Old() []string { return []string{First, Second, Third, Fourth, Fifth, Sixth, Seventh} }
+func Old() []string { return []string{First, Second, Third, Fourth, Fifth, Sixth, Seventh, Eighth} }
 
 const buildInfo = "github.com/honua-io/honua-gitops/internal/buildinfo"
 
