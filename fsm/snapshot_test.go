@@ -26,7 +26,7 @@ var update = flag.Bool("update", false, "write the newest golden files")
 // v1.snap never changes, because clusters have such files. The same is true for
 // this one once a release has written it. Until then, write it again (-update)
 // when records get a new field.
-const newestGolden = "v9.snap"
+const newestGolden = "v10.snap"
 
 // newestReleasedFormat is the newest format whose golden snapshot -update must leave alone.
 const newestReleasedFormat = 9
@@ -197,15 +197,16 @@ func TestGoldenSnapshots(t *testing.T) {
 // wrote the files. If one changes, nodes with different builds have different
 // hashes.
 var goldenHashes = map[string]string{
-	"v1.snap": "37394a2bc354138c789852ab8f7c4b619dfd9d4e39f095ff016206f60715937b",
-	"v2.snap": "687652c5a83f65127a3b8ead219084f5881e61a11c78acd969d998c3bdc8f7dc",
-	"v3.snap": "e08884230749ccb98731dd4a86d0b7ac3626ad736201c158ff3490469a5c6e2c",
-	"v4.snap": "3f530dc89f617485cc72521115d0a87fefe0329c583db3ff04700d64f4acbf2d",
-	"v5.snap": "24bc5cf31715439d0468551d1d48b002a337b82e8cd7c0bff754433abe8b3396",
-	"v6.snap": "f4aeb4ed0495479a7d10a8bff2e475f6c2210d1579a0b46581c1f63f6af3ddb2",
-	"v7.snap": "fbd07abe70ecd917cb884e38164378eb70923346dcb42ed30939bae6174649cc",
-	"v8.snap": "ad05575ad03bd5d43c9f4e8c37050006f828b8d598613c79f2f61cee0e740f9b",
-	"v9.snap": "150b6866d1bc0f37d646fa2b44359842dcc3dcf32e501a92c56efa8d595faa5e",
+	"v1.snap":  "37394a2bc354138c789852ab8f7c4b619dfd9d4e39f095ff016206f60715937b",
+	"v2.snap":  "687652c5a83f65127a3b8ead219084f5881e61a11c78acd969d998c3bdc8f7dc",
+	"v3.snap":  "e08884230749ccb98731dd4a86d0b7ac3626ad736201c158ff3490469a5c6e2c",
+	"v4.snap":  "3f530dc89f617485cc72521115d0a87fefe0329c583db3ff04700d64f4acbf2d",
+	"v5.snap":  "24bc5cf31715439d0468551d1d48b002a337b82e8cd7c0bff754433abe8b3396",
+	"v6.snap":  "f4aeb4ed0495479a7d10a8bff2e475f6c2210d1579a0b46581c1f63f6af3ddb2",
+	"v7.snap":  "fbd07abe70ecd917cb884e38164378eb70923346dcb42ed30939bae6174649cc",
+	"v8.snap":  "ad05575ad03bd5d43c9f4e8c37050006f828b8d598613c79f2f61cee0e740f9b",
+	"v9.snap":  "150b6866d1bc0f37d646fa2b44359842dcc3dcf32e501a92c56efa8d595faa5e",
+	"v10.snap": "2c80e07b54fc599840dff4f3adfe07ac2e206886822cb678b04a4b8b1c2d8af7",
 }
 
 func TestSnapshotInfo(t *testing.T) {
