@@ -124,10 +124,10 @@ test-system-short: $(TEST_BIN) ## the tests that need root and Debian packages; 
 
 .PHONY: test-system
 test-system: test-system-short ## the same, and then in bulk (LEADERS=…, PARTITIONS=…)
-	go test -count=1 -vet=off -tags system -run '^TestChaos(Leaders|Partitions|Power|Killed)' ./test/system -timeout 30m -leader-kills $(LEADERS) -partitions $(PARTITIONS)
+	go test -count=1 -vet=off -tags system,bulk -run '^TestChaos' ./test/system -timeout 30m -leader-kills $(LEADERS) -partitions $(PARTITIONS)
 	go test -count=1 -vet=off -tags system -run '^TestRandomFilters$$' ./test/system/postgis -filters 10000
 	go test -count=1 -vet=off -tags system -run '^TestEveryProjectedCRS$$' ./test/system -timeout 30m -crs-step 1
-	HONUA_TEST_FEATURES=500000 go test -count=1 -vet=off -tags system -run '^TestDenseTilesShowTheWholeTown$$' ./reconciler/registry/geojson ./test/system/postgis
+	HONUA_TEST_FEATURES=500000 go test -count=1 -vet=off -tags system,slow -run '^TestDenseTilesShowTheWholeTown$$' ./reconciler/registry/geojson ./test/system/postgis
 	go test -count=1 -vet=off -run '^TestSecondExport$$' ./cmd/honua/internal/layeredit -exports 2000
 
 .PHONY: test-kubernetes
@@ -215,7 +215,7 @@ test-swaps: ## 100 clients read from PostGIS while 200 commits are deployed; Deb
 
 .PHONY: corruptions
 corruptions: ## damage CORRUPTIONS files of the nodes of a running cluster, one after the other; Debian packages needed
-	go test -count=1 -tags system -run '^TestCorruptions$$' -timeout 0 ./test/system -v -corruptions $(CORRUPTIONS) | grep -v '^ *\(=== \|--- the end\)'
+	go test -count=1 -tags system,slow -run '^TestCorruptions$$' -timeout 0 ./test/system -v -corruptions $(CORRUPTIONS) | grep -v '^ *\(=== \|--- the end\)'
 
 .PHONY: bench
 bench: ## measure real clusters on this machine; results in dist/bench (BENCH_FLAGS='-run failover -n 20')

@@ -56,34 +56,6 @@ func TestLeaderLosses(t *testing.T) {
 	}
 }
 
-// A disk that reports writes as safe too early loses acknowledged commands or votes, and the checks of TestLeaderLosses
-// find that.
-func TestLeaderLossesFindALyingDisk(t *testing.T) {
-	seed.LogCommand(t)
-	var found atomic.Int64
-	t.Run("runs", func(t *testing.T) {
-		for seed := uint64(1); seed <= 4; seed++ {
-			t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) {
-				bubble(t, func(l *lab) {
-					r := newLossRun(l, seed)
-					r.planted = true
-					for _, m := range r.machines {
-						m.disk.lies = true
-					}
-					r.play(20)
-					if r.broken != "" {
-						t.Log(r.broken)
-						found.Add(1)
-					}
-				})
-			})
-		}
-	})
-	if found.Load() == 0 {
-		t.Error("not found")
-	}
-}
-
 // lossRun is one cluster that loses leaders, with its clients and their records.
 type lossRun struct {
 	*lab

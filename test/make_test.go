@@ -3,6 +3,7 @@
 package test
 
 import (
+	"go/build"
 	"io/fs"
 	"os"
 	"os/exec"
@@ -55,71 +56,75 @@ func TestRunsContinueAfterAFailure(t *testing.T) {
 	}
 }
 
-// Every test with the build tag "system" or "oldreleases" must be run by some make target, because a plain
-// `go test ./...` skips it.
-func TestTaggedTestsAreRun(t *testing.T) {
-	calls := map[string][][]string{
-		"system":      slices.Concat(goTestCalls(t, "system"), goTestCalls(t, "slow")),
-		"oldreleases": goTestCalls(t, "compat"),
+// A plain `go test ./...` skips a test that needs a build tag, so the target for that tag must run it.
+func TestTaggedTestsAreRunByTheirTarget(t *testing.T) {
+	// A test belongs to the first target whose tags it has.
+	type target struct {
+		name  string
+		tags  []string
+		calls [][]string
 	}
-	_, bulk, _ := strings.Cut(source(t, "../Makefile"), "\ntest-system:")
-	bulk, _, _ = strings.Cut(bulk, "\n\n")
-	for line := range strings.Lines(strings.NewReplacer("'", "", "$$", "$").Replace(bulk)) {
-		calls["system"] = append(calls["system"], strings.Fields(line))
+	targets := []target{
+		{"test-compat", []string{"oldreleases"}, goTestCalls(t, "compat")},
+		{"test-system", []string{"system", "bulk"}, recipeOf(t, "test-system")},
+		{"test-bulk", []string{"bulk"}, goTestCalls(t, "bulk")},
+		{"test-slow", []string{"slow"}, goTestCalls(t, "slow")},
+		{"test-system-short", []string{"system"}, goTestCalls(t, "system")},
 	}
-
 	testName := regexp.MustCompile(`(?m)^func (Test\w+)\(\w+ \*testing\.T\)`)
 	checked := map[string]int{}
 	for path, content := range testFiles(t) {
-		tag := "system"
-		if hasBuildTag(content, "oldreleases") {
-			tag = "oldreleases"
-		}
-		if !hasBuildTag(content, tag) {
+		lacks := func(tag string) bool { return !hasBuildTag(content, tag) }
+		i := slices.IndexFunc(targets, func(candidate target) bool { return !slices.ContainsFunc(candidate.tags, lacks) })
+		if i < 0 || !isBuilt(t, path, "system,slow,bulk,oldreleases") { // the file may be for another operating system
 			continue
 		}
-		folder := "./" + filepath.Dir(path)
 		for _, match := range testName.FindAllStringSubmatch(content, -1) {
-			checked[tag]++
-			runsIt := func(call []string) bool { return runsTest(call, tag, folder, match[1]) }
-			if !slices.ContainsFunc(calls[tag], runsIt) {
-				t.Errorf("no target of make runs %s of %s", match[1], folder)
+			checked[targets[i].name]++
+			runsIt := func(call []string) bool { return runsTest(t, call, path, match[1]) }
+			if !slices.ContainsFunc(targets[i].calls, runsIt) {
+				t.Errorf("make %s does not run %s of %s", targets[i].name, match[1], path)
 			}
 		}
 	}
-	if checked["system"] < 100 || checked["oldreleases"] < 10 {
-		t.Errorf("too few tests were found: %v", checked)
+	if len(checked) != len(targets) {
+		t.Errorf("no tests were found for some targets: %v", checked)
 	}
 }
 
-// test.sh lists the slow tests by name, and each of those tests must exist. Otherwise a slow test that is renamed would
-// silently drop off the list, and slow down every CI run.
-func TestSlowRunHasEveryTestThatItNames(t *testing.T) {
-	call := goTestCalls(t, "slow")[0]
-	pattern := call[slices.Index(call, "-run")+1]
-	files := testFiles(t)
-	for name := range strings.SplitSeq(strings.Trim(pattern, "^()$"), "|") {
-		found := false
-		for path, content := range files {
-			declares := strings.Contains(content, "\nfunc "+name+"(")
-			found = found || (declares && slices.Contains(call, "./"+filepath.Dir(path)))
-		}
-		if !found {
-			t.Errorf("test.sh slow does not run %s", name)
-		}
+// recipeOf returns the words of each command of a target in the Makefile.
+func recipeOf(t *testing.T, target string) (calls [][]string) {
+	t.Helper()
+	_, recipe, _ := strings.Cut(source(t, "../Makefile"), "\n"+target+":")
+	recipe, _, _ = strings.Cut(recipe, "\n\n")
+	for line := range strings.Lines(strings.NewReplacer("'", "", "$$", "$").Replace(recipe)) {
+		calls = append(calls, strings.Fields(line))
 	}
+	return calls
 }
 
-// runsTest reports whether `go test`, called with the given arguments, would run a certain test. The test is identified
-// by its build tag, its folder and its name.
-func runsTest(call []string, tag, folder, name string) bool {
+// isBuilt reports whether a build with these comma-separated tags has the file.
+func isBuilt(t *testing.T, path, tags string) bool {
+	t.Helper()
+	config := build.Default
+	config.BuildTags = strings.Split(tags, ",")
+	built, err := config.MatchFile(filepath.Split("../" + path))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return built
+}
+
+// runsTest reports whether `go test`, called with the given arguments, would run the test with this file and name.
+func runsTest(t *testing.T, call []string, path, name string) bool {
+	t.Helper()
 	value := func(flag, fallback string) string {
 		if i := slices.Index(call, flag); i >= 0 {
 			return call[i+1]
 		}
 		return fallback
 	}
-	built := slices.Contains(call, folder) && slices.Contains(strings.Split(value("-tags", ""), ","), tag)
+	built := slices.Contains(call, "./"+filepath.Dir(path)) && isBuilt(t, path, value("-tags", ""))
 	selected := regexp.MustCompile(value("-run", "")).MatchString(name)
 	skipped := regexp.MustCompile(value("-skip", "^$")).MatchString(name)
 	return built && selected && !skipped

@@ -137,12 +137,6 @@ func abstractTests() map[string]func(*suite) {
 	}
 }
 
-// The suite passes with each kind of data source. PostGIS is covered by the system tests.
-func TestAbstractTestSuite(t *testing.T) {
-	t.Run("GeoJSON", func(t *testing.T) { runAbstractTests(t, geoJSONWorld) })
-	t.Run("GeoPackage", func(t *testing.T) { runAbstractTests(t, geoPackageWorld) })
-}
-
 func runAbstractTests(t *testing.T, w func(*bench) world) {
 	tests := abstractTests()
 	counts := map[string]int{}

@@ -13,7 +13,6 @@ import (
 	"net/http/httptest"
 	"os"
 	"path/filepath"
-	"runtime"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -141,25 +140,6 @@ func TestLeftDownloadsAreRemoved(t *testing.T) {
 	}
 }
 
-// The memory of a download does not grow with the layer: after 40,000 features of 450 bytes it is the same as before.
-func TestDownloadsKeepNothingInMemory(t *testing.T) {
-	h := scriptedHandler(t, scripted{failAfter: -1})
-	h.config.Scratch = t.TempDir()
-	for _, f := range []string{"csv", "gpkg"} {
-		var before, during runtime.MemStats
-		runtime.GC()
-		runtime.ReadMemStats(&before)
-		measured := discardingAt{discarding{http.Header{}}, func() {
-			runtime.GC()
-			runtime.ReadMemStats(&during)
-		}}
-		h.ServeHTTP(measured, httptest.NewRequest(http.MethodGet, fmt.Sprintf("/ogc/collections/towns/items?limit=40000&f=%s", f), nil))
-		if during.HeapAlloc == 0 || during.HeapAlloc > before.HeapAlloc+8<<20 { // 4 MiB are the cache of SQLite
-			t.Errorf("%s: %d bytes before, %d while it is sent", f, before.HeapAlloc, during.HeapAlloc)
-		}
-	}
-}
-
 // I31: a download must be a single query, because the data could change between two queries.
 func TestDownloadIsOneQuery(t *testing.T) {
 	for _, file := range []bool{true, false} {
@@ -215,15 +195,6 @@ func TestTextDownloadsAreCompressed(t *testing.T) {
 		t.Errorf("%s %v", got.Status, got.Header)
 	}
 }
-
-// discardingAt is a client that calls begins when the response begins.
-type discardingAt struct {
-	discarding
-
-	begins func()
-}
-
-func (d discardingAt) WriteHeader(int) { d.begins() }
 
 // Features have ids of their own, and some files also have a property of that name. A download has both.
 func TestDownloadsKeepIDsAndProperties(t *testing.T) {
@@ -287,7 +258,8 @@ type failing struct{}
 var errFull = errors.New("no space left on device")
 
 func (failing) Add(context.Context, []byte) error { return errFull }
-func (failing) Close(context.Context) error       { return nil }
+
+func (failing) Close(context.Context) error { return nil }
 
 // An error of this node's disk is not one of the data source.
 func TestDownloadsThatCannotBeWritten(t *testing.T) {

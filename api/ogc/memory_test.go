@@ -1,6 +1,9 @@
+//go:build !quickrace
+
 package ogc
 
 import (
+	"fmt"
 	"net/http"
 	"net/http/httptest"
 	"runtime"
@@ -17,7 +20,8 @@ type weighing struct {
 }
 
 func (w *weighing) Header() http.Header { return w.header }
-func (w *weighing) WriteHeader(int)     {}
+
+func (w *weighing) WriteHeader(int) {}
 
 func (w *weighing) Write(part []byte) (int, error) {
 	w.parts++
@@ -75,3 +79,31 @@ func TestMemoryDoesNotGrowWithTheLayer(t *testing.T) {
 		}
 	}
 }
+
+// The memory of a download does not grow with the layer: after 40,000 features of 450 bytes it is the same as before.
+func TestDownloadsKeepNothingInMemory(t *testing.T) {
+	h := scriptedHandler(t, scripted{failAfter: -1})
+	h.config.Scratch = t.TempDir()
+	for _, f := range []string{"csv", "gpkg"} {
+		var before, during runtime.MemStats
+		runtime.GC()
+		runtime.ReadMemStats(&before)
+		measured := discardingAt{discarding{http.Header{}}, func() {
+			runtime.GC()
+			runtime.ReadMemStats(&during)
+		}}
+		h.ServeHTTP(measured, httptest.NewRequest(http.MethodGet, fmt.Sprintf("/ogc/collections/towns/items?limit=40000&f=%s", f), nil))
+		if during.HeapAlloc == 0 || during.HeapAlloc > before.HeapAlloc+8<<20 { // 4 MiB are the cache of SQLite
+			t.Errorf("%s: %d bytes before, %d while it is sent", f, before.HeapAlloc, during.HeapAlloc)
+		}
+	}
+}
+
+// discardingAt is a client that calls begins when the response begins.
+type discardingAt struct {
+	discarding
+
+	begins func()
+}
+
+func (d discardingAt) WriteHeader(int) { d.begins() }

@@ -1,4 +1,4 @@
-//go:build system
+//go:build system && slow
 
 package browser
 
@@ -11,9 +11,6 @@ import (
 
 	"github.com/honua-io/honua-gitops/test/harness"
 )
-
-// steps is the JavaScript for the boxes of the pipelines, in reading order.
-const steps = "[...document.querySelectorAll('.pipeline article')]"
 
 // showsSteps waits until the first boxes match these regular expressions.
 func (p *page) showsSteps(patterns ...string) {

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/chromedp/chromedp"
+	"github.com/chromedp/chromedp/kb"
 
 	"github.com/honua-io/honua-gitops/test/harness"
 	"github.com/honua-io/honua-gitops/test/wait"
@@ -168,3 +169,22 @@ func quote(text string) string {
 	}
 	return string(quoted)
 }
+
+// steps is the JavaScript for the boxes of the pipelines, in reading order.
+const steps = "[...document.querySelectorAll('.pipeline article')]"
+
+// openLayer is the text of the current entry in the list of layers.
+const openLayer = "(document.querySelector('.layer-list [aria-current]')?.textContent ?? '')"
+
+// enter reaches a button with the tab key, and presses it.
+func (p *page) enter(text string) {
+	p.t.Helper()
+	p.tabTo(text)
+	p.do(chromedp.KeyEvent(kb.Enter))
+}
+
+const (
+	streetsSwitch = "document.querySelector('.map-streets input')"
+	// foreignRequests lists what a page has requested from other origins.
+	foreignRequests = "performance.getEntriesByType('resource').map((r) => r.name).filter((name) => !name.startsWith(location.origin))"
+)

@@ -1,4 +1,4 @@
-//go:build system
+//go:build system && slow
 
 package browser
 
@@ -14,16 +14,6 @@ import (
 	"github.com/honua-io/honua-gitops/test/harness"
 	"github.com/honua-io/honua-gitops/test/postgres"
 )
-
-// openLayer is the text of the current entry in the list of layers.
-const openLayer = "(document.querySelector('.layer-list [aria-current]')?.textContent ?? '')"
-
-// enter reaches a button with the tab key, and presses it.
-func (p *page) enter(text string) {
-	p.t.Helper()
-	p.tabTo(text)
-	p.do(chromedp.KeyEvent(kb.Enter))
-}
 
 // commitLayers commits a layer for each CSV file, and returns the commit. members has extra JSON members, by layer id.
 func commitLayers(c *harness.Cluster, files, members map[string]string) string {

@@ -1,4 +1,4 @@
-//go:build system
+//go:build system && slow
 
 package browser
 
@@ -18,12 +18,6 @@ import (
 	"github.com/chromedp/chromedp"
 
 	"github.com/honua-io/honua-gitops/test/harness"
-)
-
-const (
-	streetsSwitch = "document.querySelector('.map-streets input')"
-	// foreignRequests lists what a page has requested from other origins.
-	foreignRequests = "performance.getEntriesByType('resource').map((r) => r.name).filter((name) => !name.startsWith(location.origin))"
 )
 
 // awaitTiles waits until a map shows the red tiles of startTileServer, or no longer does. It looks at screenshots, because

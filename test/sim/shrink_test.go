@@ -1,3 +1,5 @@
+//go:build bulk
+
 package sim
 
 import (

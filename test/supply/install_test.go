@@ -1,3 +1,5 @@
+//go:build bulk
+
 package supply
 
 import (

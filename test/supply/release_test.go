@@ -1,3 +1,4 @@
+// Package supply checks what the program is built from, and that it is built the same way everywhere.
 package supply
 
 import (
@@ -11,6 +12,8 @@ import (
 	"github.com/honua-io/honua-gitops/test/gitserver"
 	"github.com/honua-io/honua-gitops/test/pages"
 )
+
+const root = "../.."
 
 func writeFiles(t *testing.T, dir string, files map[string]string) {
 	t.Helper()

@@ -1,4 +1,5 @@
-// Package supply checks what the program is built from, and that it is built the same way everywhere.
+//go:build bulk
+
 package supply
 
 import (
@@ -10,8 +11,6 @@ import (
 	"strings"
 	"testing"
 )
-
-const root = "../.."
 
 // copyTree copies the files that Git knows of, as they are now.
 func copyTree(t *testing.T, to string) {

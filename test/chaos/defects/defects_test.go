@@ -1,7 +1,6 @@
 package defects
 
 import (
-	"os/exec"
 	"slices"
 	"testing"
 )
@@ -22,23 +21,6 @@ func TestDefectsFitTheProduct(t *testing.T) {
 		if _, err := d.overlay(t.Context(), t.TempDir()); err != nil {
 			t.Error(err)
 		}
-	}
-}
-
-func TestProductCompilesWithAllDefects(t *testing.T) {
-	together := Defect{Name: "all of them"}
-	for _, d := range All() {
-		together.Edits = append(together.Edits, d.Edits...)
-	}
-	overlay, err := together.overlay(t.Context(), t.TempDir())
-	if err != nil {
-		t.Fatal(err)
-	}
-	packages := []string{"./cluster", "./fsm", "./reconciler/node"}
-	command := exec.CommandContext(t.Context(), "go", append([]string{"build", "-tags", "chaos", "-overlay", overlay}, packages...)...)
-	command.Dir = "../../.."
-	if output, err := command.CombinedOutput(); err != nil {
-		t.Errorf("%v\n%s", err, output)
 	}
 }
 

@@ -12,7 +12,9 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"os"
+	"os/exec"
 	"runtime"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -20,6 +22,7 @@ import (
 	"time"
 
 	"github.com/honua-io/honua-gitops/api/ogc"
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 	"github.com/honua-io/honua-gitops/reconciler/registry/postgis"
@@ -223,4 +226,78 @@ func held() uint64 {
 	var m runtime.MemStats
 	runtime.ReadMemStats(&m)
 	return m.HeapInuse + m.StackInuse
+}
+
+const mercatorURI = "http://www.opengis.net/def/crs/EPSG/0/3857"
+
+// psql runs SQL as the superuser, from a terminal in UTF-8.
+func (d *database) psql(sql string) string {
+	d.t.Helper()
+	command := exec.CommandContext(d.t.Context(), postgres.Programs+"/psql", "-XAtq", d.server.URL(postgres.Admin, postgres.AdminPassword, d.name), "-c", sql)
+	command.Env = append(os.Environ(), "PGCLIENTENCODING=UTF8", "PGOPTIONS=-c client_min_messages=error")
+	out, err := command.CombinedOutput()
+	if err != nil {
+		d.t.Fatalf("%s: %v: %s", sql, err, out)
+	}
+	return strings.TrimSpace(string(out))
+}
+
+// build stages layers of the source db.
+func (s *serving) build(layers ...string) (*registry.Catalog, []model.Problem) {
+	model := parseLayers(s.t, s.template, layers...)
+	return s.registry.Build(s.t.Context(), registry.BuildInput{Environment: "production", Digest: "d", Model: model, Checks: registry.Strict})
+}
+
+// publish stages layers and serves them. It returns the warnings.
+func (s *serving) publish(layers ...string) []model.Problem {
+	s.t.Helper()
+	built, problems := s.build(layers...)
+	if built == nil {
+		s.t.Fatal(problems)
+	}
+	s.registry.Swap("production", built)
+	return problems
+}
+
+func (s *serving) get(path string, status int) []byte {
+	s.t.Helper()
+	request, err := http.NewRequestWithContext(s.t.Context(), http.MethodGet, s.server.URL+strings.TrimPrefix(path, s.server.URL), nil)
+	if err != nil {
+		s.t.Fatal(err)
+	}
+	response, err := s.server.Client().Do(request)
+	if err != nil {
+		s.t.Fatal(err)
+	}
+	defer response.Body.Close()
+	body, err := io.ReadAll(response.Body)
+	if err != nil || response.StatusCode != status {
+		s.t.Fatalf("%s: status %d, want %d: %.300s (%v)", path, response.StatusCode, status, body, err)
+	}
+	return body
+}
+
+// pages follows the links to the next page, and returns n and name of all features, sorted.
+func (s *serving) pages(path string) (rows []string) {
+	s.t.Helper()
+	for path != "" {
+		var page struct {
+			Features []struct{ Properties map[string]any }
+			Links    []struct{ Rel, Href string }
+		}
+		if err := json.Unmarshal(s.get(path, http.StatusOK), &page); err != nil {
+			s.t.Fatal(err)
+		}
+		for _, f := range page.Features {
+			rows = append(rows, fmt.Sprint(f.Properties["n"])+fmt.Sprint(f.Properties["name"]))
+		}
+		path = ""
+		for _, link := range page.Links {
+			if link.Rel == "next" {
+				path = link.Href
+			}
+		}
+	}
+	slices.Sort(rows)
+	return rows
 }

@@ -1,0 +1,25 @@
+//go:build bulk
+
+package defects
+
+import (
+	"os/exec"
+	"testing"
+)
+
+func TestProductCompilesWithAllDefects(t *testing.T) {
+	together := Defect{Name: "all of them"}
+	for _, d := range All() {
+		together.Edits = append(together.Edits, d.Edits...)
+	}
+	overlay, err := together.overlay(t.Context(), t.TempDir())
+	if err != nil {
+		t.Fatal(err)
+	}
+	packages := []string{"./cluster", "./fsm", "./reconciler/node"}
+	command := exec.CommandContext(t.Context(), "go", append([]string{"build", "-tags", "chaos", "-overlay", overlay}, packages...)...)
+	command.Dir = "../../.."
+	if output, err := command.CombinedOutput(); err != nil {
+		t.Errorf("%v\n%s", err, output)
+	}
+}
