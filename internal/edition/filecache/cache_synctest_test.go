@@ -218,6 +218,20 @@ func TestEraseEndsBuildsAndTransfersOfEndedEditionsOnly(t *testing.T) {
 	})
 }
 
+// No time passes, and no build is cancelled, so only Erase itself can delete the file.
+func TestEraseDeletesAnIdleFileBeforeItReturns(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l, a := newLab(t, 0), &source{letter: "a"}
+		l.read(a)
+		synctest.Wait()
+		a.ended.Store(true)
+		if err := l.Erase(t.Context()); err != nil {
+			t.Error(err)
+		}
+		l.expectOnDisk("")
+	})
+}
+
 func TestEraseReportsAFileThatStaysOpen(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l, a := newLab(t, 0), &source{letter: "a"}
