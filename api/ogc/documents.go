@@ -139,10 +139,11 @@ func (x *exchange) collectionDocument(served *registry.Layer) collection {
 			{Href: at + "/items?f=json", Rel: "items", Type: typeJSON, Title: titleOf(layer)},
 		},
 	}
-	document.Links = slices.Concat(document.Links, x.fileLinks(served), []link{
-		{Href: at + "/items?f=csv", Rel: "enclosure", Type: typeCSV, Title: "Download as CSV"},
-		{Href: at + "/items?f=gpkg", Rel: "enclosure", Type: typeGeoPackage, Title: "Download as GeoPackage"},
-		{Href: at + "/items?f=" + formatGeoJSONFile, Rel: "enclosure", Type: typeGeoJSON, Title: "Download as GeoJSON"},
+	document.Links = append(document.Links, x.fileLinks(served)...)
+	for _, f := range downloadsOf(routeItems) {
+		document.Links = append(document.Links, f.enclosure(at+"/items?f="+f.name))
+	}
+	document.Links = slices.Concat(document.Links, []link{
 		{Href: at + "/tiles", Rel: relVectorTiles, Type: typeJSON, Title: "Vector tiles"},
 		{Href: at + "/queryables", Rel: relQueryables, Type: typeSchema, Title: "Queryables"},
 		{Href: at + "/sortables", Rel: relSortables, Type: typeSchema, Title: "Sortables"},

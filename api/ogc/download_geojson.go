@@ -9,9 +9,6 @@ import (
 	"github.com/honua-io/honua-gitops/reconciler/registry/geojson"
 )
 
-// formatGeoJSONFile is the value of f for all selected features as GeoJSON. f=geojson is one page of them.
-const formatGeoJSONFile = "geojson-file"
-
 // geoJSONWriter writes the features of a collection, one on each line.
 type geoJSONWriter struct {
 	out       *bufio.Writer

@@ -159,7 +159,7 @@ func TestDownloadStartsAgainAfterALostSnapshot(t *testing.T) {
 	h := townBench(t, nil).handler
 	for losses, wantErr := range map[int]error{maxRestarts: nil, maxRestarts + 1: geo.ErrRestart} {
 		attempts := 0
-		job := fileJob{format: newDownload("csv", typeCSV, ".csv"), read: func(_ context.Context, emit func([]byte) error) error {
+		job := fileJob{format: downloadFormats[0], read: func(_ context.Context, emit func([]byte) error) error {
 			attempts++
 			if err := emit(fmt.Appendf(nil, `{"id":%d}`, attempts)); err != nil || attempts > losses {
 				return err

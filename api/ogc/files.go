@@ -31,11 +31,11 @@ func (x *exchange) fileLinks(layer *registry.Layer) []link {
 	if !x.offersFiles() || layer.Edition() == "" {
 		return nil
 	}
-	id := layer.Definition().ID
-	return []link{
-		{Href: fileURL(x.base, id, "", ".gpkg"), Rel: "enclosure", Type: typeGeoPackage, Title: "Download as GeoPackage"},
-		{Href: fileURL(x.base, id, "", ".parquet"), Rel: "enclosure", Type: typeParquet, Title: "Download as GeoParquet"},
+	var links []link
+	for _, f := range downloadsOf(routeFile) {
+		links = append(links, f.enclosure(fileURL(x.base, layer.Definition().ID, "", f.extension)))
 	}
+	return links
 }
 
 // fileURL returns the URL of the layer's file with the given checksum, or of its current file if `checksum` is empty.
@@ -94,19 +94,19 @@ func (x *exchange) varyOnlyByReader() {
 }
 
 // requestedFile returns the format of the file that the path names, or answers 404.
-func (x *exchange) requestedFile(layer *registry.Layer) (chosen format, exists bool) {
+func (x *exchange) requestedFile(layer *registry.Layer) (chosen *downloadFormat, exists bool) {
 	if x.h.config.Files == nil || layer.Edition() == "" {
 		x.problem(http.StatusNotFound, "This collection has no editions, and so no files. Download its items with f=gpkg.")
-		return format{}, false
+		return nil, false
 	}
 	id := layer.Definition().ID
-	for _, offer := range x.h.offers.files {
+	for _, offer := range downloadsOf(routeFile) {
 		if x.at.file == id+offer.extension || x.at.file == x.at.collection+offer.extension {
 			return offer, true
 		}
 	}
-	x.problem(http.StatusNotFound, "The files of this collection are "+id+".gpkg and "+id+".parquet.")
-	return format{}, false
+	x.problem(http.StatusNotFound, "The files of this collection are "+enumerate(editionFileNames(id), "and")+".")
+	return nil, false
 }
 
 func isChecksum(text string) bool {
@@ -116,7 +116,7 @@ func isChecksum(text string) bool {
 
 // describeFile sets the response headers for the file that `info` describes. If err is not nil, or the checksum in the URL
 // is not the file's, it returns false. It has then already sent an error response or marked the request for a retry.
-func (x *exchange) describeFile(ctx context.Context, layer *registry.Layer, chosen format, info filecache.Info, err error) bool {
+func (x *exchange) describeFile(ctx context.Context, layer *registry.Layer, chosen *downloadFormat, info filecache.Info, err error) bool {
 	header := x.w.Header()
 	for _, name := range fileHeaders {
 		header.Del(name)
@@ -151,16 +151,16 @@ func (x *exchange) describeFile(ctx context.Context, layer *registry.Layer, chos
 // gone answers 410 to a request whose URL has the checksum of a file other than the current one. The response links to
 // the current file. `checksum` is the current file's checksum, or empty if unknown. The link includes the checksum if
 // possible, because an HTTP cache may still serve the old file at the URL that has no checksum.
-func (x *exchange) gone(layer *registry.Layer, chosen format, checksum string) {
+func (x *exchange) gone(layer *registry.Layer, chosen *downloadFormat, checksum string) {
 	current := fileURL(x.base, layer.Definition().ID, checksum, chosen.extension)
 	x.problemWith(http.StatusGone, "The current edition has no file with this checksum, and earlier editions are not kept. "+
 		"Begin again at "+current, link{Href: current, Rel: "latest-version", Type: chosen.mediaType, Title: "Current file"})
 }
 
 // serveFile sends a file, or the ranges of it that the request names.
-func (x *exchange) serveFile(out *transfer, chosen format, content io.ReadSeeker) {
+func (x *exchange) serveFile(out *transfer, chosen *downloadFormat, content io.ReadSeeker) {
 	header := x.w.Header()
-	header["Content-Type"] = chosen.header
+	header.Set("Content-Type", chosen.mediaType)
 	// Pass no modification time, so that only the ETag validates conditional requests. The time is unreliable: two editions can
 	// be published in the same second, and restoring a backup moves a layer's update time backwards.
 	http.ServeContent(out, x.r, "", time.Time{}, content)
@@ -182,15 +182,16 @@ func (x *exchange) serveFile(out *transfer, chosen format, content io.ReadSeeker
 	}
 }
 
-// fileKey returns the cache key for the layer's current edition in the chosen format. It fails if the layer's data
+// fileKey returns the cache key for the layer's current edition in the chosen *downloadFormat. It fails if the layer's data
 // source cannot be read.
-func fileKey(ctx context.Context, environment string, layer *registry.Layer, chosen format) (filecache.Key, error) {
+func fileKey(ctx context.Context, environment string, layer *registry.Layer, chosen *downloadFormat) (filecache.Key, error) {
 	definition := layer.Definition()
 	// The node reads the layer's features from a local index, and layer.Version changes when a damaged index is rebuilt.
 	// The key includes that value, so that files built from the damaged index are no longer served.
 	variant, err := layer.Version(ctx)
-	if chosen.mediaType == typeGeoPackage {
-		variant += " " + strconv.FormatInt(lastChange(layer).UnixMilli(), 10) + " " + definition.Description
+	variant += " " + definition.Description
+	if !chosen.omitsTime {
+		variant += " " + strconv.FormatInt(lastChange(layer).UnixMilli(), 10)
 	}
 	return filecache.Key{
 		Environment: environment, Layer: definition.ID, Edition: layer.Edition(), Format: chosen.name, Variant: variant,
@@ -199,7 +200,7 @@ func fileKey(ctx context.Context, environment string, layer *registry.Layer, cho
 
 // editionFile returns the callbacks with which the cache builds the file that `key` identifies. A build can outlast the
 // request, so the callbacks look the layer up again instead of holding on to the request's catalog.
-func (h *Handler) editionFile(key filecache.Key, chosen format) filecache.File {
+func (h *Handler) editionFile(key filecache.Key, chosen *downloadFormat) filecache.File {
 	withLayer := func(ctx context.Context, use func(*registry.Layer) error) error {
 		layer, release := h.servedLayer(key.Environment, key.Layer)
 		defer release()
@@ -225,7 +226,7 @@ func (h *Handler) editionFile(key filecache.Key, chosen format) filecache.File {
 	return filecache.File{Key: key, Current: current, Write: write}
 }
 
-func (h *Handler) writeEditionFile(ctx context.Context, layer *registry.Layer, chosen format, path string) error {
+func (h *Handler) writeEditionFile(ctx context.Context, layer *registry.Layer, chosen *downloadFormat, path string) error {
 	room := min(h.spool.Available()/downloadsAtOnce, h.config.Files.Budget())
 	if room <= 0 {
 		return filecache.ErrNoRoom
@@ -233,6 +234,9 @@ func (h *Handler) writeEditionFile(ctx context.Context, layer *registry.Layer, c
 	job, err := newFileJob(ctx, layer, layer.Definition(), chosen, geo.Query{Limit: geo.NoLimit}, nil)
 	if err != nil {
 		return err
+	}
+	if chosen.spatialOrder {
+		job.read = func(ctx context.Context, emit func([]byte) error) error { return readByLocation(ctx, layer, emit) }
 	}
 	return h.writeFile(ctx, job, path, room)
 }

@@ -33,7 +33,7 @@ var (
 // fileJob describes the format and the content of a file to write: either a download for one request, or the cached
 // GeoPackage or GeoParquet file of an edition.
 type fileJob struct {
-	format  format
+	format  *downloadFormat
 	content export.Layer
 	// `read` calls `emit` for each feature. All features come from one consistent snapshot of the layer.
 	read func(ctx context.Context, emit func(feature []byte) error) error
@@ -48,7 +48,7 @@ type fileJob struct {
 // newFileJob returns the job that writes the features selected by q. `definition` supplies the file's title and
 // description.
 func newFileJob(
-	ctx context.Context, layer *registry.Layer, definition *model.Layer, chosen format, q geo.Query, columns map[string]bool,
+	ctx context.Context, layer *registry.Layer, definition *model.Layer, chosen *downloadFormat, q geo.Query, columns map[string]bool,
 ) (fileJob, error) {
 	description, err := layer.Describe(ctx)
 	if err != nil {
@@ -70,14 +70,9 @@ func newFileJob(
 			content.IDs = p.Name
 		}
 	}
+	content.IDsComplete = description.Key != "" && content.IDs != ""
 	job := fileJob{format: chosen, content: content, columns: columns}
 	job.read = func(ctx context.Context, emit func([]byte) error) error { return layer.ReadSnapshot(ctx, q, emit) }
-	if chosen.mediaType == typeParquet {
-		job.read = func(ctx context.Context, emit func([]byte) error) error { return readByLocation(ctx, layer, emit) }
-		if description.Key != "" && content.IDs != "" { // the id column holds every feature's id, so no separate column is needed
-			job.content.Key = content.IDs
-		}
-	}
 	return job, nil
 }
 
@@ -155,8 +150,8 @@ func (h *Handler) writeUntilItFits(ctx context.Context, job fileJob, path string
 }
 
 func (h *Handler) writeOnce(ctx context.Context, job fileJob, path string, limit int64) (err error) {
-	if job.format.mediaType == typeGeoPackage {
-		writer, err := export.NewGeoPackage(ctx, path, job.content, limit)
+	if job.format.newFile != nil {
+		writer, err := job.format.newFile(ctx, path, job, limit)
 		if err != nil {
 			return fmt.Errorf("%w: %w", errWriting, err)
 		}
@@ -176,22 +171,11 @@ func (h *Handler) writeOnce(ctx context.Context, job fileJob, path string, limit
 		target = zipper
 	}
 	out := bufio.NewWriterSize(&limited{target, limit}, 64<<10) // Flush reports the first write error
-	writer, err := job.newWriter(out)
+	writer, err := job.format.newStream(out, job)
 	if err != nil {
 		return err
 	}
 	return errors.Join(job.fill(ctx, writer), out.Flush())
-}
-
-// newWriter returns a writer for a format that is written sequentially, which is any format but GeoPackage.
-func (job fileJob) newWriter(out *bufio.Writer) (export.Writer, error) {
-	switch job.format.mediaType {
-	case typeParquet:
-		return export.NewParquet(out, job.content), nil
-	case typeGeoJSON:
-		return newGeoJSONWriter(out, job.content.SRID, job.columns), nil
-	}
-	return export.NewCSV(out, job.content, job.spreadsheet)
 }
 
 // fill writes all features, and closes the writer.

@@ -418,9 +418,9 @@ func (d *pageData) complete(query url.Values, properties []model.Property) {
 	if sorted := query.Get(sortParameter); sorted != "" {
 		selected.Set(sortParameter, sorted)
 	}
-	for _, file := range []crumb{{"CSV", "csv"}, {"GeoPackage", "gpkg"}, {"GeoJSON", formatGeoJSONFile}} {
-		selected.Set("f", file.Path)
-		d.Downloads = append(d.Downloads, crumb{file.Title, collection + "/items?" + selected.Encode()})
+	for _, f := range downloadsOf(routeItems) {
+		selected.Set("f", f.name)
+		d.Downloads = append(d.Downloads, crumb{f.title, collection + "/items?" + selected.Encode()})
 	}
 }
 

@@ -2,6 +2,7 @@ package ogc
 
 import (
 	"net/url"
+	"slices"
 	"strconv"
 
 	"github.com/honua-io/honua-gitops/internal/geo"
@@ -81,8 +82,9 @@ func appendText(out []byte, text string) []byte {
 // link has the parameter f only if the request has it.
 func (l *linkList) representations(offers []format, chosen format) {
 	l.add("", "", "self", chosen.mediaType, "This document")
-	for _, offer := range offers {
-		if offer.name != chosen.name && offer.name != formatGeoJSONFile { // one link for each media type
+	for i, offer := range offers {
+		repeated := slices.ContainsFunc(offers[:i], func(f format) bool { return f.mediaType == offer.mediaType })
+		if offer.name != chosen.name && !repeated { // one link for each media type
 			l.add("f", offer.name, "alternate", offer.mediaType, "This document as "+offer.mediaType)
 		}
 	}

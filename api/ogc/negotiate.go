@@ -19,38 +19,33 @@ const (
 type format struct {
 	name      string // value of the parameter f
 	mediaType string
-	header    []string // mediaType, ready for the header map
-	extension string   // of the file, if it is a download
+	header    []string        // mediaType, ready for the header map
+	download  *downloadFormat // nil unless it is a download
 }
 
 // offers lists the formats of each kind of resource. The first of a list is the default.
-type offers struct{ document, api, features, items, files, schema, tileset, tile []format }
+type offers struct{ document, api, features, items, schema, tileset, tile []format }
 
 func newOffers() offers {
+	items := []format{newFormat("geojson", typeGeoJSON), newFormat("json", typeJSON)}
+	for _, download := range downloadsOf(routeItems) {
+		offer := newFormat(download.name, download.mediaType)
+		offer.download = download
+		items = append(items, offer)
+	}
 	return offers{
 		document: []format{newFormat("json", typeJSON)},
 		api:      []format{newFormat("json", typeOpenAPI), newFormat("", typeJSON)},
 		features: []format{newFormat("geojson", typeGeoJSON), newFormat("json", typeJSON)},
-		items: []format{
-			newFormat("geojson", typeGeoJSON), newFormat("json", typeJSON),
-			newDownload("csv", typeCSV, ".csv"), newDownload("gpkg", typeGeoPackage, ".gpkg"),
-			newDownload(formatGeoJSONFile, typeGeoJSON, ".geojson"),
-		},
-		files:   []format{newDownload("gpkg", typeGeoPackage, ".gpkg"), newDownload("parquet", typeParquet, ".parquet")},
-		tileset: []format{newFormat("json", typeJSON), newFormat("tilejson", typeTileJSON)},
-		tile:    []format{newFormat("mvt", typeTile)},
-		schema:  []format{newFormat("json", typeSchema), newFormat("", typeJSON)},
+		items:    items,
+		tileset:  []format{newFormat("json", typeJSON), newFormat("tilejson", typeTileJSON)},
+		tile:     []format{newFormat("mvt", typeTile)},
+		schema:   []format{newFormat("json", typeSchema), newFormat("", typeJSON)},
 	}
 }
 
 func newFormat(name, mediaType string) format {
 	return format{name: name, mediaType: mediaType, header: []string{mediaType}}
-}
-
-func newDownload(name, mediaType, extension string) format {
-	f := newFormat(name, mediaType)
-	f.extension = extension
-	return f
 }
 
 // negotiate picks the format that the parameter f names, otherwise the one with the greatest weight in the header

@@ -192,19 +192,27 @@ func featuresReply(schema string) object {
 // itemsReply describes the response of items: a page of features, or a file with all of them.
 func itemsReply() object {
 	answer := featuresReply("featureCollection")
-	content, _ := answer["content"].(object)
-	for _, mediaType := range []string{typeCSV, typeGeoPackage} {
-		content[mediaType] = object{"schema": object{"type": "string", "format": "binary"}}
-	}
+	pages, _ := answer["content"].(object)
+	content := downloadContent(routeItems)
+	maps.Copy(content, pages) // GeoJSON is both, and keeps the schema of a page
+	answer["content"] = content
 	return answer
 }
 
-// filePaths returns the OpenAPI paths for the GeoPackage and GeoParquet files of a layer's edition.
+// downloadContent describes the downloads of a route, by media type.
+func downloadContent(route string) object {
+	content := object{}
+	for _, f := range downloadsOf(route) {
+		content[f.mediaType] = object{"schema": object{"type": "string", "format": "binary"}}
+	}
+	return content
+}
+
+// filePaths returns the OpenAPI paths for the files of a layer's edition.
 func filePaths() object {
-	binary := object{"schema": object{"type": "string", "format": "binary"}}
 	file := func(description string) object {
 		return object{
-			"description": description, "content": object{typeGeoPackage: binary, typeParquet: binary},
+			"description": description, "content": downloadContent(routeFile),
 			"headers": object{
 				editionHeader:      textHeader("The edition of the features."),
 				"Content-Location": textHeader("The URL of exactly these bytes."),
@@ -223,7 +231,7 @@ func filePaths() object {
 	}
 	name := object{
 		"name": "fileName", "in": "path", "required": true, "schema": object{"type": "string"},
-		"description": "The id of the collection, followed by .gpkg or .parquet.",
+		"description": "The id of the collection, followed by " + enumerate(editionFileNames(""), "or") + ".",
 	}
 	checksum := object{
 		"name": "sha256", "in": "path", "required": true, "schema": object{"type": "string", "pattern": "^[0-9a-f]{64}$"},

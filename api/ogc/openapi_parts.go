@@ -52,8 +52,9 @@ func apiParameters(settings model.OgcSettings, layers []*registry.Layer) object 
 		"documentFormat": query("f", "Format of the response.", object{"type": "string", "enum": []string{"json"}}),
 		"format": query("f", "Format of the response; the header Accept decides otherwise.", object{
 			"type": "string", "enum": []string{"geojson", "json"}}),
-		"itemsFormat": query("f", "Format of the response; the header Accept decides otherwise. csv, gpkg and geojson-file are downloads of all selected features, or of as many as limit says.",
-			object{"type": "string", "enum": []string{"geojson", "json", "csv", "gpkg", formatGeoJSONFile}}),
+		"itemsFormat": query("f", "Format of the response; the header Accept decides otherwise. "+
+			enumerate(downloadNames(), "and")+" are downloads of all selected features, or of as many as limit says.",
+			object{"type": "string", "enum": append([]string{"geojson", "json"}, downloadNames()...)}),
 	}
 }
 

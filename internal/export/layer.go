@@ -21,6 +21,8 @@ type Layer struct {
 	// IDs is the property that holds the ids of the features, also if several features can have the same. It is empty if the
 	// ids are not a property.
 	IDs string
+	// IDsComplete means that the property IDs holds the id of every feature, so that no separate column is needed.
+	IDsComplete bool
 	// GeometryType is the type of all geometries, such as Point. It is empty or Geometry if they have
 	// several types.
 	GeometryType string

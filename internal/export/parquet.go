@@ -53,6 +53,9 @@ type Parquet struct {
 
 // NewParquet begins a file. The features must be in CRS84.
 func NewParquet(out io.Writer, layer Layer) *Parquet {
+	if layer.IDsComplete {
+		layer.Key = layer.IDs
+	}
 	p := &Parquet{
 		layer: layer, bound: nowhere(), types: map[uint32]bool{},
 		row: newRow(layer), shape: newShape(layer), values: make([]parquet.Row, 1),

@@ -43,6 +43,9 @@ func (l Layer) Adapted(m *Misfit) Layer {
 	if l.Key == m.Property {
 		l.Key = ""
 	}
+	if l.IDs == m.Property {
+		l.IDsComplete = false
+	}
 	return l
 }
 
