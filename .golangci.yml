@@ -57,7 +57,7 @@ linters:
           msg: take the caller's context; only main and tests begin one
         - pattern: ^print(ln)?$
           msg: left over from debugging
-        - pattern: ^((fsm\.)?(Second|Third|Fourth|Fifth|Sixth)Format|((catalog|model)\.)?DialectV\d)$
+        - pattern: ^((fsm\.)?(Second|Third|Fourth|Fifth|Sixth)Format|((catalog|model)\.)?DialectV\d+)$
           msg: name the feature, with a constant of internal/format
     gocritic:
       disabled-checks:

@@ -97,8 +97,8 @@ func TestDocumentedTags(t *testing.T) {
 			}
 		}
 	}
-	releases := regexp.MustCompile("(?m)^## (0\\.[1-4]\\.0) \\(`(\\w+)`\\)$").FindAllStringSubmatch(source(t, "CHANGELOG.md"), -1)
-	if len(releases) != 4 {
+	releases := regexp.MustCompile("(?m)^## (\\d+\\.\\d+\\.\\d+) \\(`(\\w+)`\\)$").FindAllStringSubmatch(source(t, "CHANGELOG.md"), -1)
+	if len(releases) < 9 {
 		t.Fatalf("the changelog names %q", releases)
 	}
 	for _, release := range releases {
