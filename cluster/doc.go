@@ -16,6 +16,27 @@
 // the others whether its disk is an older copy, and whether it runs elsewhere. Gossip finds the
 // other nodes; only raft's configuration decides who is a member.
 //
+// # Files
+//
+//   - The node's lifecycle: node.go, config.go and run.go; aside.go for a node that serves without taking part in
+//     Raft.
+//   - A command, in order: propose.go, forward.go, authorize.go, inflight.go, apply.go, adapter.go and commits.go.
+//     Linearizable reads are in read.go.
+//   - Forming a cluster: bootstrap.go, marker.go and announce.go. waiting.go and explain.go say why a node still
+//     waits.
+//   - Membership: member*.go, admission.go, invite.go, reconcile.go, moves.go, leave.go, departures.go, removal.go
+//     and holders.go.
+//   - Leadership: terms.go, time.go, timeouts.go, failover.go, handover.go, yield.go and watchdog.go.
+//   - Slow disks: diskmonitor.go, survey.go and slowleader.go.
+//   - Raft's transport: transport.go, stream.go, network.go, inbound.go, outbound.go, heartbeats.go, batches.go and
+//     contacts.go. The gRPC calls between nodes are in service.go and peers.go.
+//   - Identity and keys: greeting.go, ungreeted.go, addressee.go, selfid.go, naming.go, tlsrole.go and rotate.go.
+//   - Detecting lost, reverted and cloned disks: lostlog.go, staledisk.go, copies.go, histories.go and statehash.go.
+//   - Disaster recovery: recover.go, survivors.go, rejoin.go and skip.go.
+//   - Compaction and removed data: compact.go, erase.go and cleanaside.go.
+//   - Upgrades: format.go and upgrade.go.
+//   - Status and errors: status.go, stats.go, errors.go and rpcerrors.go.
+//
 // # Concurrency
 //
 // Raft applies entries in one goroutine. Readers use [Node.Store] without a lock. One

@@ -1,4 +1,4 @@
-# Publishes a release for a tag such as v0.5.0. CONTRIBUTING.md has the procedure.
+# Publishes a release for a tag such as v0.5.0. docs/development/releasing.md has the procedure.
 name: Release
 on:
   push:
