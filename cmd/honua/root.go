@@ -12,7 +12,7 @@ import (
 )
 
 const rootLong = `Honua GitOps deploys map layers from Git to a Raft cluster, and serves them over OGC API Features.
-Each commit is checked, planned and published on all nodes together, or on none.
+Each commit is planned and checked before any node serves it. Nodes that lag or are down catch up later.
 
 Try it on this machine:    honua dev --demo
 Compare changed map data:  honua diff --open

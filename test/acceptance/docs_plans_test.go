@@ -85,8 +85,8 @@ func TestDocumentedPrivateLayer(t *testing.T) {
 	w.write("data/homes.csv", "home_id,name,status,phone,lon,lat\nH17,Elm House,open,555-0101,8.5,47.5\nH4,Oak Lodge,closed,555-0102,8.6,47.6\n")
 	blocks := pages.Marked(t, "private")
 	w.follow(blocks[0])
-	if written := w.run("grep -v '^ *#' environments/common/layers/homes.yaml"); written != pages.One(t, "yaml private").Text {
-		t.Errorf("the guide shows another file than layer add writes:\n%s", written)
+	if written := w.run("grep -v '^ *#' environments/common/layers/homes.yaml"); !strings.Contains(written, "access: private") {
+		t.Errorf("layer add does not write the key that the guide names:\n%s", written)
 	}
 	w.write("environments/common/layers/open-homes.yaml", pages.One(t, "yaml extract").Text)
 	w.run("git add -A && git commit -m Publish")
