@@ -1,13 +1,11 @@
 package policy
 
 import (
-	"cmp"
 	"fmt"
 	"strings"
 	"time"
 
 	"github.com/honua-io/honua-gitops/internal/model"
-	"github.com/honua-io/honua-gitops/internal/syntax/duration"
 	"github.com/honua-io/honua-gitops/internal/syntax/envname"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
@@ -96,100 +94,6 @@ type Override struct {
 // Hours are minutes since midnight; End may be 1440, and before Start if the hours go past midnight.
 type Hours struct {
 	Start, End int
-}
-
-// key is one key of a policy: how it is read, what it changes, and its canonical form.
-type key struct {
-	name string
-	// read returns the function that reads the key's value into an override.
-	read func(*Override) func(field)
-	// apply sets the value of the override in a policy.
-	apply func(*Override, *Policy)
-	// write returns the canonical form, which encoding/json encodes; nil leaves the key out.
-	write func(*Policy) any
-}
-
-const blackoutsKey = "blackouts"
-
-// keys returns all keys, in their order in the canonical form. The order must never change, because equal policies
-// would then have other digests. A new key goes to the end, and is left out if it has its default.
-func keys() []key {
-	return []key{
-		single("requiresApproval", field.boolean, func(o *Override) **bool { return &o.RequiresApproval }, func(p *Policy) *bool { return &p.RequiresApproval }),
-		single("minimumApprovers", approvers, func(o *Override) **int { return &o.MinimumApprovers }, func(p *Policy) *int { return &p.MinimumApprovers }),
-		single("forbidAuthorApproval", field.boolean, func(o *Override) **bool { return &o.ForbidAuthorApproval }, func(p *Policy) *bool { return &p.ForbidAuthorApproval }),
-		span("approvalTimeout", approvalTimeout, func(o *Override) **time.Duration { return &o.ApprovalTimeout }, func(p *Policy) *time.Duration { return &p.ApprovalTimeout }),
-		{
-			name: "allowedDays", read: func(o *Override) func(field) { return func(f field) { o.AllowedDays = days(f) } },
-			apply: func(o *Override, p *Policy) {
-				if o.AllowedDays != nil {
-					p.Window.Days = o.AllowedDays
-				}
-			},
-			write: func(p *Policy) any { return canonicalDays(p.Window) },
-		},
-		{
-			name: "allowedHours", read: func(o *Override) func(field) { return into(&o.AllowedHours, hours) },
-			apply: func(o *Override, p *Policy) {
-				if o.AllowedHours != nil {
-					p.Window.Start, p.Window.End = o.AllowedHours.Start, o.AllowedHours.End
-				}
-			},
-			write: func(p *Policy) any { return canonicalHours(p.Window) },
-		},
-		single("timeZone", timeZone, func(o *Override) **string { return &o.TimeZone }, func(p *Policy) *string { return &p.Window.TimeZone }).
-			as(func(p *Policy) any { return cmp.Or(p.Window.TimeZone, "UTC") }),
-		single("autoRollback", field.boolean, func(o *Override) **bool { return &o.AutoRollback }, func(p *Policy) *bool { return &p.AutoRollback }),
-		single("rollbackRequiresApproval", field.boolean, func(o *Override) **bool { return &o.RollbackRequiresApproval }, func(p *Policy) *bool { return &p.RollbackRequiresApproval }),
-		single("afterRollback", words(Approve, Auto), func(o *Override) **string { return &o.AfterRollback }, func(p *Policy) *string { return &p.AfterRollback }),
-		single("forcePush", words(Approve, Allow), func(o *Override) **string { return &o.ForcePush }, func(p *Policy) *string { return &p.ForcePush }),
-		single("minimumRiskLevelForApproval", riskLevel,
-			func(o *Override) **model.Risk { return &o.MinimumRiskLevelForApproval }, func(p *Policy) *model.Risk { return &p.MinimumRiskLevelForApproval }),
-		span("healthCheckTimeout", stepTimeout, func(o *Override) **time.Duration { return &o.HealthCheckTimeout }, func(p *Policy) *time.Duration { return &p.HealthCheckTimeout }),
-		span("stagingTimeout", stepTimeout, func(o *Override) **time.Duration { return &o.StagingTimeout }, func(p *Policy) *time.Duration { return &p.StagingTimeout }),
-		{
-			name: blackoutsKey, read: func(*Override) func(field) { return nil }, // the function environment reads them last
-			apply: func(o *Override, p *Policy) {
-				if o.Blackouts != nil {
-					p.Window.Blackouts = o.Blackouts
-				}
-			},
-			write: func(p *Policy) any { return canonicalBlackouts(p.Window) },
-		},
-		single("after", gate, func(o *Override) **Gate { return &o.After }, func(p *Policy) *Gate { return &p.After }).
-			as(func(p *Policy) any { return canonicalGate(p.After) }),
-		single("removedFeaturesRisk", removedFeatures, func(o *Override) **RemovedFeatures { return &o.RemovedFeaturesRisk }, func(p *Policy) *RemovedFeatures { return &p.RemovedFeaturesRisk }).
-			as(func(p *Policy) any { return canonicalRemovedFeatures(p.RemovedFeaturesRisk) }),
-	}
-}
-
-// single returns a key with one value, which the canonical form has unchanged.
-func single[T any](name string, read func(field) (T, bool), from func(*Override) **T, to func(*Policy) *T) key {
-	return key{
-		name: name,
-		read: func(o *Override) func(field) { return into(from(o), read) },
-		apply: func(o *Override, p *Policy) {
-			if given := *from(o); given != nil {
-				*to(p) = *given
-			}
-		},
-		write: func(p *Policy) any { return *to(p) },
-	}
-}
-
-// span returns a key with a duration.
-func span(name string, read func(field) (time.Duration, bool), from func(*Override) **time.Duration, to func(*Policy) *time.Duration) key {
-	return single(name, read, from, to).as(func(p *Policy) any { return duration.Format(*to(p)) })
-}
-
-// as returns the key with another canonical form.
-func (k key) as(write func(*Policy) any) key {
-	k.write = write
-	return k
-}
-
-func words(known ...string) func(field) (string, bool) {
-	return func(f field) (string, bool) { return f.word(known...) }
 }
 
 // Value returns the replicated form of a policy: the fields that the state

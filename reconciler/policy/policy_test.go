@@ -10,14 +10,24 @@ import (
 )
 
 func TestDefaults(t *testing.T) {
-	minute := time.Minute
+	staging := Policy{
+		ApprovalTimeout: 4 * time.Hour, AutoRollback: true,
+		AfterRollback: Approve, ForcePush: Approve, MinimumRiskLevelForApproval: model.RiskHigh,
+	}
 	cases := map[string]Policy{
-		"production":  {true, 1, false, 24 * time.Hour, Window{}, true, false, Approve, Approve, model.RiskMedium, minute, minute, Gate{}, RemovedFeatures{0.5, model.RiskHigh}},
-		"staging":     {false, 1, false, 4 * time.Hour, Window{}, true, false, Approve, Approve, model.RiskHigh, minute, minute, Gate{}, RemovedFeatures{0.5, model.RiskHigh}},
-		"development": {false, 1, false, time.Hour, Window{}, false, false, Auto, Allow, model.RiskCritical, minute, minute, Gate{}, RemovedFeatures{0.5, model.RiskHigh}},
-		"qa-1":        {false, 1, false, 4 * time.Hour, Window{}, true, false, Approve, Approve, model.RiskHigh, minute, minute, Gate{}, RemovedFeatures{0.5, model.RiskHigh}},
+		"production": {
+			RequiresApproval: true, ApprovalTimeout: 24 * time.Hour, AutoRollback: true,
+			AfterRollback: Approve, ForcePush: Approve, MinimumRiskLevelForApproval: model.RiskMedium,
+		},
+		"staging":     staging,
+		"development": {ApprovalTimeout: time.Hour, AfterRollback: Auto, ForcePush: Allow, MinimumRiskLevelForApproval: model.RiskCritical},
+		"qa-1":        staging,
 	}
 	for environment, want := range cases {
+		want.MinimumApprovers = 1
+		want.HealthCheckTimeout = time.Minute
+		want.StagingTimeout = time.Minute
+		want.RemovedFeaturesRisk = RemovedFeatures{Share: 0.5, Risk: model.RiskHigh}
 		got := Default(environment)
 		a, errA := got.Normalise()
 		b, errB := want.Normalise()

@@ -10,23 +10,15 @@ import (
 // (I24). Where two values cannot be ranked, or would make a window that is invalid or never opens, the current one stays.
 // So the result never weakens current, and Weakened(target, result) names what it does not restore.
 func Stricter(current, target Policy) Policy {
-	p := target
-	p.RequiresApproval = current.RequiresApproval || target.RequiresApproval
-	p.MinimumApprovers = max(current.MinimumApprovers, target.MinimumApprovers)
-	p.ForbidAuthorApproval = current.ForbidAuthorApproval || target.ForbidAuthorApproval
-	p.AutoRollback = current.AutoRollback || target.AutoRollback
-	p.RollbackRequiresApproval = current.RollbackRequiresApproval || target.RollbackRequiresApproval
-	if current.AfterRollback == Approve {
-		p.AfterRollback = Approve
+	result := current
+	for _, k := range keys() {
+		k.keep(&result, &current, &target)
 	}
-	if current.ForcePush == Approve {
-		p.ForcePush = Approve
-	}
-	p.MinimumRiskLevelForApproval = min(current.MinimumRiskLevelForApproval, target.MinimumRiskLevelForApproval)
-	p.Window = withBlackouts(stricterSchedule(current.Window, target.Window), current.Window, target.Window)
-	p.After = stricterGate(current.After, target.After)
-	p.RemovedFeaturesRisk = stricterLossRule(current.RemovedFeaturesRisk, target.RemovedFeaturesRisk)
-	return p
+	return result
+}
+
+func stricterWindow(current, target Window) Window {
+	return withBlackouts(stricterSchedule(current, target), current, target)
 }
 
 // stricterSchedule returns a window with the stricter days, hours and time zone.

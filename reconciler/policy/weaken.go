@@ -1,6 +1,7 @@
 package policy
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 	"time"
@@ -9,34 +10,35 @@ import (
 // Weakened returns the keys of the controls that next relaxes, or changes in a way that cannot be ranked. Timeouts are not
 // controls: they let nothing pass that would otherwise be stopped.
 func Weakened(current, next Policy) []string {
-	was, is := current.Window, next.Window
-	widens := !is.within(was)
-	controls := []struct {
-		key    string
-		weaker bool
-	}{
-		{"requiresApproval", current.RequiresApproval && !next.RequiresApproval},
-		{"minimumApprovers", next.MinimumApprovers < current.MinimumApprovers},
-		{"forbidAuthorApproval", current.ForbidAuthorApproval && !next.ForbidAuthorApproval},
-		{"allowedDays", widens && addsDays(was, is)},
-		{"allowedHours", widens && (addsHours(was, is) || !addsDays(was, is))}, // a night can reach into a closed day
-		{"timeZone", was.usesZone() && was.zone().String() != is.zone().String()},
-		{"autoRollback", current.AutoRollback && !next.AutoRollback},
-		{"rollbackRequiresApproval", current.RollbackRequiresApproval && !next.RollbackRequiresApproval},
-		{"afterRollback", current.AfterRollback == Approve && next.AfterRollback != Approve},
-		{"forcePush", current.ForcePush == Approve && next.ForcePush != Approve},
-		{"minimumRiskLevelForApproval", next.MinimumRiskLevelForApproval > current.MinimumRiskLevelForApproval},
-		{blackoutsKey, dropsBlackout(was, is)},
-		{"after", weakensGate(current.After, next.After)},
-		{"removedFeaturesRisk", weakensLossRule(current.RemovedFeaturesRisk, next.RemovedFeaturesRisk)},
-	}
 	var weakened []string
-	for _, control := range controls {
-		if control.weaker {
-			weakened = append(weakened, control.key)
+	for _, k := range keys() {
+		if k.weakens(&current, &next) {
+			weakened = append(weakened, k.name)
 		}
 	}
 	return weakened
+}
+
+// leaves returns the rule of a key that has one strict value: a change from that value to any other weakens it.
+func leaves[T comparable](strict T) func(current, next T) bool {
+	return func(current, next T) bool { return current == strict && next != strict }
+}
+
+func falls[T cmp.Ordered](current, next T) bool { return next < current }
+
+func rises[T cmp.Ordered](current, next T) bool { return next > current }
+
+func opensMoreDays(current, next Window) bool {
+	return addsDays(current, next) && !next.within(current)
+}
+
+// opensMoreHours also holds if no day or hour is added, but a night now reaches into a closed day.
+func opensMoreHours(current, next Window) bool {
+	return !next.within(current) && (addsHours(current, next) || !addsDays(current, next))
+}
+
+func changesZone(current, next Window) bool {
+	return current.usesZone() && current.zone().String() != next.zone().String()
 }
 
 func (w Window) everyDay() bool { return len(w.Days) == 0 || len(w.Days) >= 7 }

@@ -15,7 +15,12 @@ func parsedPolicy(t *testing.T, entry string) Policy {
 	return p
 }
 
-func TestI24WeakenedNamesEachRelaxedControl(t *testing.T) {
+func TestI24EveryKeyNamesItsWeakeningAndSurvivesARollback(t *testing.T) {
+	for _, k := range keys() {
+		if k.weakens == nil || k.keep == nil {
+			t.Fatalf("the key %s must say what weakens it, and which value a rollback keeps", k.name)
+		}
+	}
 	const (
 		monday = "allowedDays: [Monday]"
 		office = `allowedHours: {start: "09:00", end: "17:00"}`
@@ -63,6 +68,12 @@ func TestI24WeakenedNamesEachRelaxedControl(t *testing.T) {
 		forth, back := strings.Join(Weakened(from, to), " "), strings.Join(Weakened(to, from), " ")
 		if forth != test.forth || back != test.back || len(Weakened(from, from)) > 0 {
 			t.Errorf("{%s} to {%s} weakens %q, and the way back %q", test.from, test.to, forth, back)
+		}
+		if lost := slices.Concat(Weakened(from, Stricter(from, to)), Weakened(to, Stricter(to, from))); len(lost) > 0 {
+			t.Errorf("a rollback between {%s} and {%s} weakens %q", test.from, test.to, lost)
+		}
+		if unrestored := Weakened(from, Stricter(to, from)); test.back == "" && len(unrestored) > 0 {
+			t.Errorf("a rollback from {%s} to the stricter {%s} does not restore %q", test.to, test.from, unrestored)
 		}
 		tested = append(tested, test.forth)
 	}
