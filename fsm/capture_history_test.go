@@ -74,6 +74,32 @@ func TestRejectionGuardsEveryServedNameOfATableUntilItsOwnApproval(t *testing.T)
 	}
 }
 
+// I27, I28: a view has the rows of its table, so a new layer on it could publish the rows that somebody refused.
+func TestNewViewInheritsTheRejectionOrRollbackOfItsTable(t *testing.T) {
+	roads := []string{"public.roads@/1"}
+	for name, test := range map[string]struct {
+		table CapturedTable
+		want  guards
+	}{
+		"a rejection":      {CapturedTable{Rejected: "bad"}, guards{rejection: true}},
+		"a rollback":       {CapturedTable{AfterRollback: true}, guards{rollback: true}},
+		"approval: always": {CapturedTable{AfterApproveAlways: true}, guards{}},
+	} {
+		test.table.Name = "db:roads"
+		test.table.BaseTables = roads
+		c := withTables(test.table)
+		view := &CapturedTable{Environment: "production", Name: "db:main_roads", BaseTables: roads}
+		first := &Capture{DeploymentID: "adds the view"}
+		if got := c.guardsOf(view, first); got != test.want {
+			t.Errorf("after %s, a new view has the guards %+v, want %+v", name, got, test.want)
+		}
+		view.Use = &TableUse{}
+		if got := c.guardsOf(view, first); got != (guards{}) {
+			t.Errorf("after %s, a view that is already served has the guards %+v", name, got)
+		}
+	}
+}
+
 func TestOnlyUnguardedDormantTablesAreTrimmed(t *testing.T) {
 	tables := []CapturedTable{{Name: "guarded", Dormant: true, AfterRollback: true}, {Name: "served"}, {Name: "oldest", Dormant: true}}
 	for i := range maxDormantTables {
