@@ -29,7 +29,7 @@ func advisories() []advisory {
 		{"google.golang.org/protobuf", "v1.33.0", "CVE-2024-24786: endless loop in JSON"},
 		{"github.com/go-jose/go-jose/v4", "v4.0.5", "CVE-2025-27144: memory of malformed tokens"},
 		{"github.com/go-git/go-git/v5", "v5.13.0", "CVE-2025-21613, CVE-2025-21614: arguments to git, memory"},
-		{"github.com/jackc/pgx/v5", "v5.13.0", "GHSA-95fj-3fxw-g62g, GHSA-w9rp-vfrh-q8vv: channel binding, a panic"},
+		{"github.com/jackc/pgx/v5", "v5.14.1", "GHSA-w722-7wvf-5whx, GHSA-m6r9-8553-h4xj: verify-ca accepts any host, SQL injection"},
 		{"github.com/cloudflare/circl", "v1.6.1", "CVE-2025-8556: points of FourQ"},
 		{"go.yaml.in/yaml/v3", "v3.0.2", "CVE-2022-28948: panic"},
 	}
