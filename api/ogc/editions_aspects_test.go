@@ -72,6 +72,7 @@ func fieldChanges(b *bench) map[string]fieldChange {
 		"Layer.Info":           {keepsEdition, func(l *layer, _ *source) { l.Info.Contact = &datasetinfo.Contact{Name: "Other"} }},
 		"Layer.Time":           {changesFeatures, func(l *layer, _ *source) { l.Time = &datasetinfo.Time{Start: "closed", End: "closed"} }},
 		"Layer.CRS":            {keepsEdition, func(l *layer, _ *source) { l.CRS = []int{25832} }},
+		"Layer.VisibleIDs":     {eitherWay, func(l *layer, _ *source) { l.VisibleIDs = true }},
 
 		"Layer.Properties":             {changesFeatures, func(l *layer, _ *source) { l.Properties = l.Properties[1:] }},
 		"Layer.Properties, reordered":  {changesFeatures, func(l *layer, _ *source) { slices.Reverse(l.Properties) }},

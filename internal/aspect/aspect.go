@@ -29,7 +29,7 @@ const (
 	Database
 	// Connection is the whole connection string, including hosts, password, pool sizes and timeouts.
 	Connection
-	// Import is how files are parsed.
+	// Import is how files and captures are read. It can change with the dialect, without an edit.
 	Import
 	// Geometry is the geometry column and its CRS.
 	Geometry

@@ -239,7 +239,8 @@ func TestPlanShowsEachFieldOfALayerThatHasAnAspect(t *testing.T) {
 		before, after := sample("table"), sample("table")
 		layer := &after.Services[0].Layers[0]
 		alter(reflect.ValueOf(layer).Elem().FieldByName(field.Name))
-		hasAspect := aspect.Changed(&before.Services[0].Layers[0], layer) != aspect.None
+		// No edit sets a layer's Import: it follows from the dialect, and the plan counts its effect on the data.
+		hasAspect := aspect.Changed(&before.Services[0].Layers[0], layer).Any(aspect.All &^ aspect.Import)
 		plan := catalog.Diff(before, after)
 		shown := len(plan.Added)+len(plan.Modified) > 0
 		if shown != hasAspect {

@@ -61,6 +61,7 @@ var tables = map[string][]field{
 		{name: "Info", aspect: Labels},
 		{name: "Time", aspect: Listing},
 		{name: "CRS", aspect: Listing},
+		{name: "VisibleIDs", aspect: Import},
 	},
 	"DataSource": {
 		{name: "ID", aspect: SourceName},

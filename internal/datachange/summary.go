@@ -37,6 +37,9 @@ type Summary struct {
 	// features whose value in it is missing or repeats another.
 	StableIDColumn string `json:"stableIdColumn,omitempty"`
 	StableIDGaps   int    `json:"stableIdGaps,omitempty"`
+	// ReassignedIDs counts the earlier features that get another id because model.Layer.VisibleIDs changes. They are not
+	// among Renumbered, because the data do not cause that. A plan stores the number in a warning.
+	ReassignedIDs int `json:"-"`
 	// Signs are the signs of a broken export. Plans of releases before 0.5.0 have none.
 	Signs []Sign `json:"signs,omitempty"`
 	// Replaced are those of Moved that keep less than half of their values, and of their texts.

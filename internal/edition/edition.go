@@ -15,7 +15,7 @@ import (
 
 const (
 	// featureAspects selects the fields of a layer's definition that can change its features.
-	featureAspects = aspect.Table | aspect.Geometry | aspect.Shape | aspect.Filter | aspect.Columns
+	featureAspects = aspect.Table | aspect.Import | aspect.Geometry | aspect.Shape | aspect.Filter | aspect.Columns
 
 	idBytes = 8
 )

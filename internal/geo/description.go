@@ -10,6 +10,8 @@ type Description struct {
 	// Filterable are the properties that the layer's own filter can use, also those that only hidden features have, and
 	// those of UnlistedInFilter. If it is empty, they are the same as Properties.
 	Filterable []model.Property
+	// Empty means that the source is a file without rows. It may have no columns either, so any filter fits it.
+	Empty bool
 	// Key names the unique key, such as a column, from whose values pages continue. It is empty if the layer has no
 	// unique key without nulls; pages then continue from offsets.
 	Key string

@@ -44,6 +44,9 @@ type Layer struct {
 	Time *datasetinfo.Time `json:",omitempty"`
 	// CRS are the EPSG codes that the layer asks for besides WGS 84, Web Mercator and its SRID.
 	CRS []int `json:",omitempty"`
+	// VisibleIDs means that the rows which Filter hides do not compete for feature ids. The parser sets it for filtered
+	// layers on files of the repository and on captures, from format.DialectVisibleIDs on.
+	VisibleIDs bool `json:",omitempty"`
 }
 
 // Property is a column that features show. Type is one of PropertyTypes.

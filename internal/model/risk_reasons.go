@@ -5,4 +5,5 @@ const (
 	ReasonChangeLimit      = "change-limit"      // the new data exceed a change limit
 	ReasonFeaturesRemoved  = "features-removed"  // the layer loses more features than the policy allows
 	ReasonComparisonFailed = "comparison-failed" // the new data could not be compared with the old
+	ReasonRefusedRows      = "refused-rows"      // the same rows were rejected or rolled back under another table name
 )

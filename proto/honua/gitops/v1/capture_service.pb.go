@@ -795,7 +795,7 @@ type RollbackCaptureRequest struct {
 	Reason string `protobuf:"bytes,4,opt,name=reason,proto3" json:"reason,omitempty"`
 	// Refused with ABORTED unless this capture is the published one. May be empty.
 	FromId string `protobuf:"bytes,5,opt,name=from_id,json=fromId,proto3" json:"from_id,omitempty"`
-	// Empty for the newest earlier capture that serves the layers and was not rolled back.
+	// Empty for the newest earlier capture that serves the layers, was not undone, and gives readers other features.
 	ToId          string `protobuf:"bytes,6,opt,name=to_id,json=toId,proto3" json:"to_id,omitempty"`
 	Actor         string `protobuf:"bytes,7,opt,name=actor,proto3" json:"actor,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -882,9 +882,11 @@ func (x *RollbackCaptureRequest) GetActor() string {
 }
 
 type RollbackCaptureResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Capture       *Capture               `protobuf:"bytes,1,opt,name=capture,proto3" json:"capture,omitempty"`
-	AppliedIndex  uint64                 `protobuf:"varint,2,opt,name=applied_index,json=appliedIndex,proto3" json:"applied_index,omitempty"`
+	state        protoimpl.MessageState `protogen:"open.v1"`
+	Capture      *Capture               `protobuf:"bytes,1,opt,name=capture,proto3" json:"capture,omitempty"`
+	AppliedIndex uint64                 `protobuf:"varint,2,opt,name=applied_index,json=appliedIndex,proto3" json:"applied_index,omitempty"`
+	// The other served tables and views of the environment that share rows with this one. They are not rolled back.
+	RelatedTables []string `protobuf:"bytes,3,rep,name=related_tables,json=relatedTables,proto3" json:"related_tables,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -931,6 +933,13 @@ func (x *RollbackCaptureResponse) GetAppliedIndex() uint64 {
 		return x.AppliedIndex
 	}
 	return 0
+}
+
+func (x *RollbackCaptureResponse) GetRelatedTables() []string {
+	if x != nil {
+		return x.RelatedTables
+	}
+	return nil
 }
 
 var File_honua_gitops_v1_capture_service_proto protoreflect.FileDescriptor
@@ -1002,10 +1011,11 @@ const file_honua_gitops_v1_capture_service_proto_rawDesc = "" +
 	"\x06reason\x18\x04 \x01(\tR\x06reason\x12\x17\n" +
 	"\afrom_id\x18\x05 \x01(\tR\x06fromId\x12\x13\n" +
 	"\x05to_id\x18\x06 \x01(\tR\x04toId\x12\x14\n" +
-	"\x05actor\x18\a \x01(\tR\x05actor\"r\n" +
+	"\x05actor\x18\a \x01(\tR\x05actor\"\x99\x01\n" +
 	"\x17RollbackCaptureResponse\x122\n" +
 	"\acapture\x18\x01 \x01(\v2\x18.honua.gitops.v1.CaptureR\acapture\x12#\n" +
-	"\rapplied_index\x18\x02 \x01(\x04R\fappliedIndex2\xb9\x05\n" +
+	"\rapplied_index\x18\x02 \x01(\x04R\fappliedIndex\x12%\n" +
+	"\x0erelated_tables\x18\x03 \x03(\tR\rrelatedTables2\xb9\x05\n" +
 	"\x0eCaptureService\x12m\n" +
 	"\x12ListCapturedTables\x12*.honua.gitops.v1.ListCapturedTablesRequest\x1a+.honua.gitops.v1.ListCapturedTablesResponse\x12[\n" +
 	"\fListCaptures\x12$.honua.gitops.v1.ListCapturesRequest\x1a%.honua.gitops.v1.ListCapturesResponse\x12U\n" +

@@ -225,7 +225,9 @@ type DataFile struct {
 	// The environments that keep a version with the file.
 	Environments []string `protobuf:"bytes,10,rep,name=environments,proto3" json:"environments,omitempty"`
 	// The nodes that have it.
-	Nodes         []string `protobuf:"bytes,11,rep,name=nodes,proto3" json:"nodes,omitempty"`
+	Nodes []string `protobuf:"bytes,11,rep,name=nodes,proto3" json:"nodes,omitempty"`
+	// An environment serves the file, so it has to be replaced before it can be removed.
+	Served        bool `protobuf:"varint,12,opt,name=served,proto3" json:"served,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -335,6 +337,13 @@ func (x *DataFile) GetNodes() []string {
 		return x.Nodes
 	}
 	return nil
+}
+
+func (x *DataFile) GetServed() bool {
+	if x != nil {
+		return x.Served
+	}
+	return false
 }
 
 type RemoveDataFileRequest struct {
@@ -466,7 +475,7 @@ const file_honua_gitops_v1_data_service_proto_rawDesc = "" +
 	"\x11RemovedDataPlaces\x12\x17\n" +
 	"\anode_id\x18\x01 \x01(\tR\x06nodeId\x12\x16\n" +
 	"\x06places\x18\x02 \x03(\tR\x06places\x12\x14\n" +
-	"\x05error\x18\x03 \x01(\tR\x05error\"\xbb\x02\n" +
+	"\x05error\x18\x03 \x01(\tR\x05error\"\xd3\x02\n" +
 	"\bDataFile\x12\x16\n" +
 	"\x06sha256\x18\x01 \x01(\tR\x06sha256\x12\x12\n" +
 	"\x04size\x18\x02 \x01(\x03R\x04size\x12\x12\n" +
@@ -480,7 +489,8 @@ const file_honua_gitops_v1_data_service_proto_rawDesc = "" +
 	"\x0fcommitted_at_ms\x18\t \x01(\x03R\rcommittedAtMs\x12\"\n" +
 	"\fenvironments\x18\n" +
 	" \x03(\tR\fenvironments\x12\x14\n" +
-	"\x05nodes\x18\v \x03(\tR\x05nodes\"f\n" +
+	"\x05nodes\x18\v \x03(\tR\x05nodes\x12\x16\n" +
+	"\x06served\x18\f \x01(\bR\x06served\"f\n" +
 	"\x15RemoveDataFileRequest\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x01 \x01(\tR\trequestId\x12\x16\n" +

@@ -36,8 +36,12 @@ type EraseCapturesRequest struct {
 	AllTables bool `protobuf:"varint,7,opt,name=all_tables,json=allTables,proto3" json:"all_tables,omitempty"`
 	// The covered materialized views were refreshed after the rows were deleted, so unchanged rows finish the erasure.
 	ConfirmRefreshed bool `protobuf:"varint,8,opt,name=confirm_refreshed,json=confirmRefreshed,proto3" json:"confirm_refreshed,omitempty"`
-	unknownFields    protoimpl.UnknownFields
-	sizeCache        protoimpl.SizeCache
+	// A filter in CQL2 text for the rows that must be gone. The captures of the layer's own tables are searched for them
+	// first, and nothing is erased if the filter cannot be tested. To verify the erasure, send it again in a dry run once
+	// the tables have been read. It is never logged or stored. It needs format 10, and older nodes ignore it.
+	Where         string `protobuf:"bytes,9,opt,name=where,proto3" json:"where,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *EraseCapturesRequest) Reset() {
@@ -124,6 +128,13 @@ func (x *EraseCapturesRequest) GetConfirmRefreshed() bool {
 		return x.ConfirmRefreshed
 	}
 	return false
+}
+
+func (x *EraseCapturesRequest) GetWhere() string {
+	if x != nil {
+		return x.Where
+	}
+	return ""
 }
 
 type EraseCapturesResponse struct {
@@ -213,7 +224,11 @@ type ErasedTable struct {
 	// The hashes of its captures. The cluster keeps a file for as long as the table has the same rows.
 	Files []string `protobuf:"bytes,3,rep,name=files,proto3" json:"files,omitempty"`
 	// The table is read again.
-	Reading       bool `protobuf:"varint,4,opt,name=reading,proto3" json:"reading,omitempty"`
+	Reading bool `protobuf:"varint,4,opt,name=reading,proto3" json:"reading,omitempty"`
+	// The digest of the rows that are served, before this request takes effect. Empty if none are served.
+	ServedRows string `protobuf:"bytes,5,opt,name=served_rows,json=servedRows,proto3" json:"served_rows,omitempty"`
+	// Set if the request has a filter, and the table is one of the layer's own.
+	Search        *RowSearch `protobuf:"bytes,6,opt,name=search,proto3" json:"search,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -276,11 +291,81 @@ func (x *ErasedTable) GetReading() bool {
 	return false
 }
 
+func (x *ErasedTable) GetServedRows() string {
+	if x != nil {
+		return x.ServedRows
+	}
+	return ""
+}
+
+func (x *ErasedTable) GetSearch() *RowSearch {
+	if x != nil {
+		return x.Search
+	}
+	return nil
+}
+
+// RowSearch is the result of testing a filter on the served, waiting and retained captures of a table, including the rows
+// that layers hide. If both fields are empty, no capture has a matching row.
+type RowSearch struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// A capture that has a matching row.
+	FoundIn string `protobuf:"bytes,1,opt,name=found_in,json=foundIn,proto3" json:"found_in,omitempty"`
+	// Why a capture could not be searched.
+	Error         string `protobuf:"bytes,2,opt,name=error,proto3" json:"error,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RowSearch) Reset() {
+	*x = RowSearch{}
+	mi := &file_honua_gitops_v1_erasure_service_proto_msgTypes[3]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RowSearch) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RowSearch) ProtoMessage() {}
+
+func (x *RowSearch) ProtoReflect() protoreflect.Message {
+	mi := &file_honua_gitops_v1_erasure_service_proto_msgTypes[3]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RowSearch.ProtoReflect.Descriptor instead.
+func (*RowSearch) Descriptor() ([]byte, []int) {
+	return file_honua_gitops_v1_erasure_service_proto_rawDescGZIP(), []int{3}
+}
+
+func (x *RowSearch) GetFoundIn() string {
+	if x != nil {
+		return x.FoundIn
+	}
+	return ""
+}
+
+func (x *RowSearch) GetError() string {
+	if x != nil {
+		return x.Error
+	}
+	return ""
+}
+
 var File_honua_gitops_v1_erasure_service_proto protoreflect.FileDescriptor
 
 const file_honua_gitops_v1_erasure_service_proto_rawDesc = "" +
 	"\n" +
-	"%honua/gitops/v1/erasure_service.proto\x12\x0fhonua.gitops.v1\"\x80\x02\n" +
+	"%honua/gitops/v1/erasure_service.proto\x12\x0fhonua.gitops.v1\"\x96\x02\n" +
 	"\x14EraseCapturesRequest\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x01 \x01(\tR\trequestId\x12 \n" +
@@ -291,19 +376,26 @@ const file_honua_gitops_v1_erasure_service_proto_rawDesc = "" +
 	"\x05actor\x18\x06 \x01(\tR\x05actor\x12\x1d\n" +
 	"\n" +
 	"all_tables\x18\a \x01(\bR\tallTables\x12+\n" +
-	"\x11confirm_refreshed\x18\b \x01(\bR\x10confirmRefreshed\"\xfa\x01\n" +
+	"\x11confirm_refreshed\x18\b \x01(\bR\x10confirmRefreshed\x12\x14\n" +
+	"\x05where\x18\t \x01(\tR\x05where\"\xfa\x01\n" +
 	"\x15EraseCapturesResponse\x124\n" +
 	"\x06tables\x18\x01 \x03(\v2\x1c.honua.gitops.v1.ErasedTableR\x06tables\x12-\n" +
 	"\x12other_environments\x18\x02 \x03(\tR\x11otherEnvironments\x12\x18\n" +
 	"\arequest\x18\x03 \x01(\x04R\arequest\x12#\n" +
 	"\rapplied_index\x18\x04 \x01(\x04R\fappliedIndex\x12=\n" +
 	"\vnot_covered\x18\x05 \x03(\v2\x1c.honua.gitops.v1.ErasedTableR\n" +
-	"notCovered\"s\n" +
+	"notCovered\"\xc8\x01\n" +
 	"\vErasedTable\x12 \n" +
 	"\venvironment\x18\x01 \x01(\tR\venvironment\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x14\n" +
 	"\x05files\x18\x03 \x03(\tR\x05files\x12\x18\n" +
-	"\areading\x18\x04 \x01(\bR\areading2p\n" +
+	"\areading\x18\x04 \x01(\bR\areading\x12\x1f\n" +
+	"\vserved_rows\x18\x05 \x01(\tR\n" +
+	"servedRows\x122\n" +
+	"\x06search\x18\x06 \x01(\v2\x1a.honua.gitops.v1.RowSearchR\x06search\"<\n" +
+	"\tRowSearch\x12\x19\n" +
+	"\bfound_in\x18\x01 \x01(\tR\afoundIn\x12\x14\n" +
+	"\x05error\x18\x02 \x01(\tR\x05error2p\n" +
 	"\x0eErasureService\x12^\n" +
 	"\rEraseCaptures\x12%.honua.gitops.v1.EraseCapturesRequest\x1a&.honua.gitops.v1.EraseCapturesResponseBAZ?github.com/honua-io/honua-gitops/proto/honua/gitops/v1;gitopsv1b\x06proto3"
 
@@ -319,22 +411,24 @@ func file_honua_gitops_v1_erasure_service_proto_rawDescGZIP() []byte {
 	return file_honua_gitops_v1_erasure_service_proto_rawDescData
 }
 
-var file_honua_gitops_v1_erasure_service_proto_msgTypes = make([]protoimpl.MessageInfo, 3)
+var file_honua_gitops_v1_erasure_service_proto_msgTypes = make([]protoimpl.MessageInfo, 4)
 var file_honua_gitops_v1_erasure_service_proto_goTypes = []any{
 	(*EraseCapturesRequest)(nil),  // 0: honua.gitops.v1.EraseCapturesRequest
 	(*EraseCapturesResponse)(nil), // 1: honua.gitops.v1.EraseCapturesResponse
 	(*ErasedTable)(nil),           // 2: honua.gitops.v1.ErasedTable
+	(*RowSearch)(nil),             // 3: honua.gitops.v1.RowSearch
 }
 var file_honua_gitops_v1_erasure_service_proto_depIdxs = []int32{
 	2, // 0: honua.gitops.v1.EraseCapturesResponse.tables:type_name -> honua.gitops.v1.ErasedTable
 	2, // 1: honua.gitops.v1.EraseCapturesResponse.not_covered:type_name -> honua.gitops.v1.ErasedTable
-	0, // 2: honua.gitops.v1.ErasureService.EraseCaptures:input_type -> honua.gitops.v1.EraseCapturesRequest
-	1, // 3: honua.gitops.v1.ErasureService.EraseCaptures:output_type -> honua.gitops.v1.EraseCapturesResponse
-	3, // [3:4] is the sub-list for method output_type
-	2, // [2:3] is the sub-list for method input_type
-	2, // [2:2] is the sub-list for extension type_name
-	2, // [2:2] is the sub-list for extension extendee
-	0, // [0:2] is the sub-list for field type_name
+	3, // 2: honua.gitops.v1.ErasedTable.search:type_name -> honua.gitops.v1.RowSearch
+	0, // 3: honua.gitops.v1.ErasureService.EraseCaptures:input_type -> honua.gitops.v1.EraseCapturesRequest
+	1, // 4: honua.gitops.v1.ErasureService.EraseCaptures:output_type -> honua.gitops.v1.EraseCapturesResponse
+	4, // [4:5] is the sub-list for method output_type
+	3, // [3:4] is the sub-list for method input_type
+	3, // [3:3] is the sub-list for extension type_name
+	3, // [3:3] is the sub-list for extension extendee
+	0, // [0:3] is the sub-list for field type_name
 }
 
 func init() { file_honua_gitops_v1_erasure_service_proto_init() }
@@ -348,7 +442,7 @@ func file_honua_gitops_v1_erasure_service_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_honua_gitops_v1_erasure_service_proto_rawDesc), len(file_honua_gitops_v1_erasure_service_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   3,
+			NumMessages:   4,
 			NumExtensions: 0,
 			NumServices:   1,
 		},
