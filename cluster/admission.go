@@ -72,7 +72,7 @@ func (n *Node) demote(ctx context.Context, lead *leadership, server raft.Server)
 		return err
 	}
 	err := n.await(ctx, func() raft.Future {
-		return lead.raft.DemoteVoter(server.ID, 0, n.electionTimeout())
+		return lead.raft.DemoteVoter(server.ID, 0, n.electionTime())
 	})
 	if err != nil {
 		return raftError(err)
@@ -145,9 +145,9 @@ func recorded(record *fsm.Node, r *pb.JoinRequest) bool {
 func (n *Node) configureServer(ctx context.Context, lead *leadership, s raft.Server) error {
 	err := n.await(ctx, func() raft.Future {
 		if s.Suffrage == raft.Voter {
-			return lead.raft.AddVoter(s.ID, s.Address, 0, n.electionTimeout())
+			return lead.raft.AddVoter(s.ID, s.Address, 0, n.electionTime())
 		}
-		return lead.raft.AddNonvoter(s.ID, s.Address, 0, n.electionTimeout())
+		return lead.raft.AddNonvoter(s.ID, s.Address, 0, n.electionTime())
 	})
 	if err != nil {
 		return raftError(err)

@@ -92,7 +92,7 @@ func (n *Node) apply(ctx context.Context, r *raft.Raft, data []byte) (fsm.Result
 		defer n.informOfAwaited()
 		defer n.proposals.leave(start)
 		failpoint.Reach(failpoint.BeforePropose)
-		future := r.ApplyLog(storage.Seal(data), n.electionTimeout())
+		future := r.ApplyLog(storage.Seal(data), n.electionTime())
 		if err := future.Error(); err != nil {
 			n.proposals.alarm()
 			done <- outcome{err: raftError(err)}

@@ -10,7 +10,6 @@ import (
 
 	"google.golang.org/grpc/status"
 
-	"github.com/honua-io/honua-gitops/cluster/internal/failover"
 	"github.com/honua-io/honua-gitops/cluster/internal/gossip"
 	"github.com/honua-io/honua-gitops/cluster/internal/identity"
 	"github.com/honua-io/honua-gitops/cluster/internal/storage"
@@ -49,7 +48,7 @@ func openAside(cfg Config) (*Node, error) {
 	n.fenced.Store(n.hasRemovalMarker())
 	n.obstacle.Store(&obstacle{reason: cfg.Aside, since: time.Now()})
 	n.peers = newPeers(&n.cfg, n)
-	n.failover = failover.New(cfg.NodeID, failoverGroup{n}, cfg.baseTimeout(), n.log)
+	n.initFailover()
 	n.gossip, err = gossip.New(n.gossipConfig())
 	if err != nil {
 		return nil, errors.Join(err, n.peers.close())

@@ -20,14 +20,6 @@ import (
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
-// Raft's times for a RaftMultiplier of 1. Replacing a silent leader takes about twice
-// the heartbeat timeout, because both survivors must have missed it. A leader whose
-// process exits is replaced at once: see package failover.
-const (
-	heartbeatTimeout = 300 * time.Millisecond
-	leaseTimeout     = 200 * time.Millisecond
-)
-
 // commitTimeout is how long followers may not know of a commit that nobody there waits for: up to twice as long. Every
 // time an idle leader sends them an empty request. It is not multiplied: a change of an address waits for that request.
 const commitTimeout = 100 * time.Millisecond
@@ -224,14 +216,6 @@ func (c Config) withDefaults() Config {
 	}
 	return c
 }
-
-// baseTimeout is raft's heartbeat timeout, and its election timeout on fast disks.
-func (c *Config) baseTimeout() time.Duration {
-	return time.Duration(c.RaftMultiplier) * heartbeatTimeout
-}
-
-// contactWithin is the silence after which a leader and a follower consider each other lost.
-func (c *Config) contactWithin() time.Duration { return 3 * c.baseTimeout() }
 
 // role is the name that every node's certificate holds.
 func (c *Config) role() string { return "server." + c.ClusterName + ".honua" }

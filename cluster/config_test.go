@@ -5,7 +5,6 @@ import (
 	"log/slog"
 	"strings"
 	"testing"
-	"time"
 )
 
 func validConfig() Config {
@@ -61,14 +60,25 @@ func TestAllProblemsAtOnce(t *testing.T) {
 	}
 }
 
-func TestRaftTimes(t *testing.T) {
-	c := validConfig()
-	c.RaftMultiplier = 3
-	n := &Node{cfg: c.withDefaults(), log: c.Logger}
-	got := n.raftConfig()
-	if got.HeartbeatTimeout != 900*time.Millisecond || got.ElectionTimeout != 900*time.Millisecond ||
-		got.LeaderLeaseTimeout != 600*time.Millisecond || got.CommitTimeout != commitTimeout || got.ShutdownOnRemove {
-		t.Errorf("%+v", got)
+func TestRaftMultiplierOnlyLengthensTheTimeouts(t *testing.T) {
+	// The heartbeat timeout, the election timeout, the lease and the silence, in milliseconds.
+	for multiplier, want := range map[int][4]int64{
+		0:  {1100, 1100, 1000, 1000},
+		3:  {1100, 1100, 1000, 1000},
+		4:  {1200, 1200, 1000, 1100},
+		10: {3000, 3000, 2000, 2900},
+	} {
+		c := validConfig()
+		c.RaftMultiplier = multiplier
+		n := &Node{cfg: c.withDefaults(), log: c.Logger}
+		r := n.raftConfig()
+		got := [4]int64{
+			r.HeartbeatTimeout.Milliseconds(), r.ElectionTimeout.Milliseconds(),
+			r.LeaderLeaseTimeout.Milliseconds(), n.cfg.silenceLimit().Milliseconds(),
+		}
+		if got != want || r.CommitTimeout != commitTimeout || r.ShutdownOnRemove {
+			t.Errorf("multiplier %d: %v, want %v: %+v", multiplier, got, want, r)
+		}
 	}
 }
 

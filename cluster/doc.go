@@ -26,7 +26,8 @@
 //     waits.
 //   - Membership: member*.go, admission.go, invite.go, reconcile.go, moves.go, leave.go, departures.go, removal.go
 //     and holders.go.
-//   - Leadership: terms.go, time.go, timeouts.go, failover.go, handover.go, yield.go and watchdog.go.
+//   - Leadership: terms.go, time.go, timeouts.go, failover.go, handover.go, yield.go, watchdog.go and
+//     leaderchanges.go.
 //   - Slow disks: diskmonitor.go, survey.go and slowleader.go.
 //   - Raft's transport: transport.go, stream.go, network.go, inbound.go, outbound.go, heartbeats.go, batches.go and
 //     contacts.go. The gRPC calls between nodes are in service.go and peers.go.
@@ -47,8 +48,8 @@
 //
 //   - A node is known by its id, its data directory (incarnation) and its process (start), and never
 //     by its address. Each connection begins with a greeting that names them; see greeting.go.
-//   - A read counts only the responses of voters (internal/quorum), and a leader whose process has exited
-//     is replaced without waiting for a timeout (internal/failover).
+//   - A read counts only the responses of voters (internal/quorum), and a leader that has exited or is silent
+//     is replaced without waiting for raft's timeout (internal/failover).
 //   - After a failed write the node leaves Raft, because the content of the disk is unknown.
 //   - No other package imports raft, raft-boltdb or memberlist. The files on disk are in
 //     internal/storage, and gossip is in internal/gossip.

@@ -120,6 +120,7 @@ func TestWhyNoLeaderAnswers(t *testing.T) {
 		l.settle(ms...)
 		ms[1].kill()
 		ms[2].kill()
+		l.eventually(5*time.Second, "nobody leads", func() bool { return l.leader() == nil })
 		if _, err := ms[0].propose(5*time.Second, poll("r")); !errors.Is(err, ErrNoLeader) || !strings.Contains(err.Error(), "its certificate has expired") {
 			l.t.Errorf("%v", err)
 		}

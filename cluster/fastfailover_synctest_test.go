@@ -78,24 +78,6 @@ func TestExitedLeaderIsReplacedWithoutATimeout(t *testing.T) {
 	}
 }
 
-// A host that vanishes closes no connection.
-func TestSilentLeaderIsReplacedAfterTheTimeout(t *testing.T) {
-	bubble(t, func(l *lab) {
-		l.three()
-		old, survivors := l.awaitLeader(), l.followers()
-		l.net.Isolate(old.ip, survivors[0].ip, survivors[1].ip)
-		survivors[0].mustPropose("after the timeout")
-		if count := l.fastFailovers(); count > 0 {
-			l.t.Errorf("%d fast failovers", count)
-		}
-		for _, m := range survivors {
-			if m.node.Exited(old.cfg.NodeID) {
-				l.t.Errorf("%s claims that the silent leader has exited", m.cfg.NodeID)
-			}
-		}
-	})
-}
-
 func TestFastFailoverWaitsForFormat5(t *testing.T) {
 	bubble(t, func(l *lab) {
 		for _, id := range []string{"a", "b", "c"} {

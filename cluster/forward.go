@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/honua-io/honua-gitops/cluster/internal/failover"
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/internal/platform/clock"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
@@ -46,11 +47,17 @@ func (n *Node) ask(ctx context.Context, leader string, call func(context.Context
 }
 
 func (n *Node) cancelOnChange(ctx context.Context, cancel context.CancelFunc, leader string) {
+	var asked failover.Leader
+	if r := n.raft.Load(); r != nil {
+		asked = currentLeader(r)
+	}
 	for {
 		changed := n.leaders.changed()
 		if id, _ := n.leader(); id != leader {
-			// The answer may be about to arrive, for example if the leader gave its leadership away.
-			clock.Sleep(ctx, n.cfg.baseTimeout())
+			// Unless the leader is lost, its answer may be about to arrive, for example after a handover.
+			if !n.failover.Observed(failover.Loss{Leader: asked, Silent: true}) {
+				clock.Sleep(ctx, n.cfg.baseTimeout())
+			}
 			cancel()
 			return
 		}

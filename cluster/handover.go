@@ -9,8 +9,29 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/honua-io/honua-gitops/internal/leaderchange"
 	"github.com/honua-io/honua-gitops/internal/platform/clock"
 )
+
+// handover is an attempt to hand over the leadership of a term.
+type handover struct {
+	term  uint64
+	cause leaderchange.Cause
+}
+
+// beginHandover remembers the cause in ctx. It explains the end of the term only if a successor starts its election.
+func (n *Node) beginHandover(ctx context.Context, r *raft.Raft) {
+	if term, leads := leadingTerm(r); leads {
+		n.handover.Store(&handover{term: term, cause: leaderchange.CauseOf(ctx)})
+	}
+}
+
+// handedOver is called when a successor has accepted the request to start an election.
+func (n *Node) handedOver() {
+	if h := n.handover.Load(); h != nil {
+		n.explainTermEnd(h.term, h.cause)
+	}
+}
 
 // handOver transfers the leadership to a current voter with a good disk. If none answers within half of the time that is
 // left, raft chooses by the length of the logs.
@@ -23,6 +44,7 @@ func (n *Node) handOver(ctx context.Context, r *raft.Raft) error {
 	}
 	successor, found := n.surveyDisks(surveying, r, voterDisk.ideal).best()
 	if !found {
+		n.beginHandover(ctx, r)
 		return transferError(n.await(ctx, r.LeadershipTransfer))
 	}
 	return n.transferTo(ctx, r, successor.server, n.othersInContact())
@@ -30,6 +52,7 @@ func (n *Node) handOver(ctx context.Context, r *raft.Raft) error {
 
 // transferTo transfers the leadership to a voter. othersElect means that the other voters can elect it without this node.
 func (n *Node) transferTo(ctx context.Context, r *raft.Raft, successor raft.Server, othersElect bool) error {
+	n.beginHandover(ctx, r)
 	// Raft's transfer waits for this node's disk. In return this node can vote, and so starts no election of its own.
 	own := n.disk.Latency()
 	blocked := own.Pending > 0 && max(own.Last, own.Pending) > maxVoterWrite

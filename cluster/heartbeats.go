@@ -10,10 +10,13 @@ import (
 
 const (
 	// heartbeatQueueTime is how long a heartbeat waits for raft's main loop before the transport may answer it.
-	heartbeatQueueTime = leaseTimeout / 10
+	heartbeatQueueTime = 20 * time.Millisecond
 	// heartbeatSpacing is the time after a successful request in which a follower needs no heartbeat. Raft would send
-	// one every 30 to 60 ms, on top of its other requests, and those are most of the work of an idle cluster.
-	heartbeatSpacing = heartbeatTimeout / 5
+	// one every 110 to 220 ms, on top of its other requests, and those are most of the work of an idle cluster.
+	heartbeatSpacing = 60 * time.Millisecond
+	// maxMessageGap is the longest time between two messages to a follower, with the default timeouts. It has to stay
+	// below 300 ms, which is the heartbeat timeout of 0.9.0, and also what the lease leaves after a pause of 0.7 s (I33).
+	maxMessageGap = heartbeatSpacing + minHeartbeatTimeout/5
 )
 
 // SetHeartbeatHandler does nothing: raft's fast path for heartbeats changes the
@@ -33,6 +36,7 @@ func (t *transport) receiveHeartbeat(request raft.RPC) {
 		return
 	}
 	arrived := time.Now()
+	t.callers.noteLeader(request)
 	for t.callers.inbox.Offer(request, heartbeatQueueTime) {
 		if response := t.busyResponse(args.Term); response != nil {
 			request.Respond(response, nil)

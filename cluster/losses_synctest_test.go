@@ -25,7 +25,7 @@ const lossesPerRun = 50
 // up from it, and the simulated disks and clients use lower stream numbers.
 const firstRoundStream = 1000
 
-// Clusters of three and five nodes lose one leader after the other: by crashes, network cuts, power cuts, failing or slow
+// Clusters of three and five nodes lose one leader after the other: by crashes, freezes, network cuts, power cuts, failing or slow
 // disks and orderly stops, on good and bad networks, and with nodes that are mistaken for others. Every acknowledged command
 // is there exactly once (I3), reads see it (I8) and never go back (I9), commands commit while there is a majority (I14), each
 // term has one leader (I15), and equal indexes have equal hashes (I11). The seed decides on the faults, but not on the order
@@ -184,7 +184,7 @@ func (r *lossRun) loseLeader() {
 		r.confuse(leader)
 		return
 	}
-	switch r.random.IntN(9) {
+	switch r.random.IntN(12) {
 	case 0, 1, 2:
 		r.end(leader, false)
 		r.others(leader)
@@ -221,6 +221,21 @@ func (r *lossRun) loseLeader() {
 		for _, m := range r.machines {
 			r.begin(m)
 		}
+	case 9: // the old leader's messages arrive after the election
+		resume := r.net.Stall(leader.ip)
+		r.others(leader)
+		resume()
+	case 10: // they arrive during the election, or just before it
+		resume := r.net.Stall(leader.ip)
+		time.Sleep(time.Duration(900+r.random.IntN(150)) * time.Millisecond)
+		resume()
+		time.Sleep(100 * time.Millisecond)
+	case 11:
+		for _, m := range r.apart(leader) {
+			r.net.CutOneWay(m.ip, leader.ip)
+		}
+		r.others(leader)
+		r.net.Heal()
 	}
 	r.ready()
 }

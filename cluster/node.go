@@ -17,6 +17,9 @@ import (
 	"github.com/honua-io/honua-gitops/cluster/internal/identity"
 	"github.com/honua-io/honua-gitops/cluster/internal/storage"
 	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/internal/leaderchange"
+	"github.com/honua-io/honua-gitops/internal/platform/pauses"
+	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
 // Node is one node's place in the cluster.
@@ -45,6 +48,12 @@ type Node struct {
 	// transport is set before raft is.
 	transport *transport
 	failover  *failover.Coordinator
+	pauses    pauses.Monitor
+	// leaderChanges has the recent changes of leader, and termEnds the causes that are yet to be sent to the other nodes.
+	leaderChanges *leaderchange.History
+	termEnds      chan *pb.ReportTermEndRequest
+	// handover is this node's newest attempt to hand over the leadership, or nil.
+	handover atomic.Pointer[handover]
 
 	// raft is nil until this node has founded, joined or resumed a cluster.
 	raft atomic.Pointer[raft.Raft]
@@ -182,7 +191,7 @@ func newNode(cfg Config, disk *storage.Disk) (*Node, error) {
 		return nil, err
 	}
 	n.peers = newPeers(&n.cfg, n)
-	n.failover = failover.New(cfg.NodeID, failoverGroup{n}, cfg.baseTimeout(), n.log)
+	n.initFailover()
 	n.gossip, err = gossip.New(n.gossipConfig())
 	if err != nil {
 		return nil, err

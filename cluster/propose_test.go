@@ -328,7 +328,7 @@ func TestRequestsThatAreRepeated(t *testing.T) {
 			err   error
 			takes time.Duration
 			calls int
-		}{"it succeeds": {nil, 0, 1}, "it fails at once": {io.ErrClosedPipe, 0, 2}, "it fails late": {io.ErrClosedPipe, heartbeatTimeout, 1}} {
+		}{"it succeeds": {nil, 0, 1}, "it fails at once": {io.ErrClosedPipe, 0, 2}, "it fails late": {io.ErrClosedPipe, timeoutUnit, 1}} {
 			calls := 0
 			err := twice(func() error {
 				calls++

@@ -13,6 +13,7 @@ import (
 	"github.com/honua-io/honua-gitops/cluster/internal/identity"
 	"github.com/honua-io/honua-gitops/cluster/internal/raftlog"
 	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/internal/leaderchange"
 	"github.com/honua-io/honua-gitops/internal/platform/clock"
 )
 
@@ -88,6 +89,9 @@ func (n *Node) start(ctx, work context.Context, background *backgroundTasks) err
 		{"compaction", n.compact},
 		{"erasure", n.eraseRemoved},
 		{"failover", n.failover.Run},
+		{"pause monitor", n.pauses.Run},
+		{"heartbeat timeout", n.enforceHeartbeatTimeout},
+		{"reports of leader changes", n.reportTermEnds},
 		{"departures", departures{n}.run},
 		{"disk monitor", n.monitorDisk},
 		{"log file monitor", n.watchLogFile},
@@ -111,10 +115,11 @@ func (n *Node) startRaftWith(diskChecked bool) (err error) {
 		return err
 	}
 	stream.connected = n.failover.Connected
+	stream.leaderHeard = n.failover.Heard
 	stream.diskChecked.Store(diskChecked)
 	logger := raftlog.New(n.log)
 	n.transport = newTransport(stream, n.contacts, n, logger)
-	n.transport.hooks = replicationHooks{awaitStored: n.disk.AwaitStored, accepted: n.sendCommitNotice}
+	n.transport.hooks = replicationHooks{awaitStored: n.disk.AwaitStored, accepted: n.sendCommitNotice, handedOver: n.handedOver}
 	defer func() {
 		if cause := recover(); cause != nil { // raft panics on a log that it cannot read, or a term that it cannot store
 			if err = n.disk.Failure(); err == nil {
@@ -139,12 +144,11 @@ func (n *Node) startRaftWith(diskChecked bool) (err error) {
 }
 
 func (n *Node) raftConfig() *raft.Config {
-	times := time.Duration(n.cfg.RaftMultiplier)
 	c := raft.DefaultConfig()
 	c.LocalID = raft.ServerID(n.cfg.NodeID)
-	c.HeartbeatTimeout = times * heartbeatTimeout
-	c.ElectionTimeout = times * heartbeatTimeout
-	c.LeaderLeaseTimeout = times * leaseTimeout
+	c.HeartbeatTimeout = n.cfg.heartbeatTimeout()
+	c.ElectionTimeout = n.cfg.heartbeatTimeout()
+	c.LeaderLeaseTimeout = n.cfg.leaseTimeout()
 	c.CommitTimeout = commitTimeout
 	c.SnapshotThreshold = n.cfg.SnapshotThreshold
 	c.SnapshotInterval = n.cfg.SnapshotInterval
@@ -155,7 +159,7 @@ func (n *Node) raftConfig() *raft.Config {
 	return c
 }
 
-// observe tells everyone who waits for a leader that there is news.
+// observe tells everyone who waits for a leader that there is news, and records the changes of leader.
 func (n *Node) observe(ctx context.Context) error {
 	r := n.raft.Load()
 	news := make(chan raft.Observation, observerBuffer)
@@ -168,8 +172,10 @@ func (n *Node) observe(ctx context.Context) error {
 	})
 	r.RegisterObserver(observer)
 	defer r.DeregisterObserver(observer)
+	watch := leaderWatch{n: n}
 	for {
 		n.leaders.notify()
+		watch.update(r)
 		select {
 		case <-ctx.Done():
 			return nil
@@ -246,8 +252,18 @@ func (n *Node) stop(cancel context.CancelFunc, background *backgroundTasks, leav
 // giveAway waits for the commands in flight, and transfers the leadership.
 func (n *Node) giveAway() {
 	r := n.raft.Load()
-	if r == nil || n.adapter.failure() != nil || n.disk.Failure() != nil {
+	if r == nil || n.adapter.failure() != nil {
 		return
+	}
+	term, leads := leadingTerm(r)
+	if n.disk.Failure() != nil {
+		if leads {
+			n.explainTermEnd(term, leaderchange.Disk)
+		}
+		return
+	}
+	if leads { // the term ends even if no handover succeeds
+		defer n.explainTermEnd(term, leaderchange.Shutdown)
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), drainTimeout) //nolint:forbidigo // stopping begins when the context has ended
 	n.proposals.drain(ctx)
@@ -259,7 +275,7 @@ func (n *Node) giveAway() {
 			err = n.awaitCurrentVoter(ctx, r)
 		}
 		if err == nil {
-			err = n.handOver(ctx, r)
+			err = n.handOver(leaderchange.WithCause(ctx, leaderchange.Shutdown), r)
 		}
 		if err != nil {
 			n.log.Warn("leadership not transferred", "try", try+1, "error", err)

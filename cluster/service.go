@@ -25,6 +25,7 @@ func (n *Node) RegisterPeerService(registrar grpc.ServiceRegistrar) {
 	peers := &peerService{n: n}
 	pb.RegisterPeerServiceServer(registrar, peers)
 	pb.RegisterFailoverServiceServer(registrar, &failoverService{peers: peers, coordinator: n.failover})
+	pb.RegisterLeadershipServiceServer(registrar, &leadershipService{peers: peers})
 	pb.RegisterReplicaServiceServer(registrar, &replicaService{peers: peers})
 }
 

@@ -7,6 +7,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/honua-io/honua-gitops/cluster/internal/storage"
+	"github.com/honua-io/honua-gitops/internal/leaderchange"
 	"github.com/honua-io/honua-gitops/internal/platform/clock"
 )
 
@@ -14,7 +15,7 @@ import (
 // hides a slow follower. A leader with a slow disk therefore yields to a voter with a much faster one.
 
 const (
-	// slowTimeouts is for how many heartbeat timeouts a leader's disk has to be slow before it looks for a successor.
+	// slowTimeouts is for how many base timeouts a leader's disk has to be slow before it looks for a successor.
 	slowTimeouts = 10
 	// fasterBy is how many times as fast a successor's disk has to be. Nodes on equally slow storage stay far below it.
 	fasterBy = 4
@@ -36,7 +37,7 @@ func (n *Node) yieldWhenSlow(ctx context.Context) error {
 		survey := n.surveyDisks(ctx, r, nil)
 		own := sustainedWrite(n.disk.Latency(), period) // the disk may have recovered meanwhile
 		if successor, found := fasterVoter(survey, own); found {
-			n.yield(ctx, r, successor, survey)
+			n.yield(leaderchange.WithCause(ctx, leaderchange.Disk), r, successor, survey)
 		}
 		clock.Sleep(ctx, surveyPause)
 	}

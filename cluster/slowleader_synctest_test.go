@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/honua-io/honua-gitops/internal/leaderchange"
 	"github.com/honua-io/honua-gitops/internal/platform/clock"
 	"github.com/honua-io/honua-gitops/test/wait"
 )
@@ -63,6 +64,7 @@ func TestSlowLeaderYieldsOnce(t *testing.T) {
 				}
 				l.writeFor(20*time.Second, client)
 				l.wantTerm(client, term+1)
+				l.wantCause(leader, leaderchange.Disk, client)
 				l.wantNoExit(ms)
 				setFsync(0, ms...)
 			})

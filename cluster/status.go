@@ -6,6 +6,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/honua-io/honua-gitops/internal/health"
+	"github.com/honua-io/honua-gitops/internal/leaderchange"
 )
 
 // State is what a node does in the group.
@@ -57,6 +58,8 @@ type Status struct {
 	WaitsFor string
 	// Fatal is why the node halted, or nil.
 	Fatal error
+	// LeaderChanges has the changes of leader that this node has seen.
+	LeaderChanges *leaderchange.History
 }
 
 // Status returns this node's view of the cluster.
@@ -66,7 +69,7 @@ func (n *Node) Status() Status {
 		NodeID: n.cfg.NodeID, Incarnation: n.Incarnation(), ClusterID: n.clusterID(),
 		State: StateJoining, AppliedIndex: n.store.State().Index(),
 		CaughtUp: n.caughtUp.Load(), Fatal: n.adapter.failure(), Writing: disk.Writing, Fsync: disk.Fsync,
-		WaitsFor: n.waiting(),
+		WaitsFor: n.waiting(), LeaderChanges: n.leaderChanges,
 	}
 	if other := n.otherSide.Load(); s.WaitsFor == "" && other != nil {
 		s.WaitsFor = *other

@@ -54,6 +54,8 @@ type streamLayer struct {
 	ungreeted atomic.Uint64
 	refused   refusedCallers
 
+	// leaderHeard is called for each message of a leader. It can be nil, and must be set before diskChecked.
+	leaderHeard func(term uint64)
 	// diskChecked: this node may take part. Until then nothing comes in or goes out.
 	diskChecked atomic.Bool
 	accepted    chan net.Conn

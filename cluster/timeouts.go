@@ -1,11 +1,66 @@
 package cluster
 
 import (
+	"context"
+	"math/rand/v2"
 	"sync"
 	"time"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/honua-io/honua-gitops/internal/platform/clock"
 )
+
+// A node has to bear a pause of 0.7 s, its own or that of any other node (I33). A leader that stays silent for longer is
+// replaced by package failover, just before raft's own timeout. Config.RaftMultiplier can only lengthen these times.
+const (
+	minLeaseTimeout     = time.Second
+	minHeartbeatTimeout = 1100 * time.Millisecond
+	// timeoutUnit and leaseUnit are what Config.RaftMultiplier multiplies.
+	timeoutUnit = 300 * time.Millisecond
+	leaseUnit   = 200 * time.Millisecond
+)
+
+// baseTimeout is how long an exchange between healthy nodes may take. Other limits are multiples of it.
+func (c *Config) baseTimeout() time.Duration { return time.Duration(c.RaftMultiplier) * timeoutUnit }
+
+// contactWithin is the silence after which a leader and a follower no longer count as in contact.
+func (c *Config) contactWithin() time.Duration { return 3 * c.baseTimeout() }
+
+// heartbeatTimeout is the silence after which raft makes a follower campaign.
+func (c *Config) heartbeatTimeout() time.Duration { return max(minHeartbeatTimeout, c.baseTimeout()) }
+
+// leaseTimeout is how long a leader continues without responses from a majority.
+func (c *Config) leaseTimeout() time.Duration {
+	return max(minLeaseTimeout, time.Duration(c.RaftMultiplier)*leaseUnit)
+}
+
+// silenceLimit is the silence after which a majority replaces the leader.
+func (c *Config) silenceLimit() time.Duration {
+	return c.heartbeatTimeout() - (minHeartbeatTimeout - minLeaseTimeout)
+}
+
+// enforceHeartbeatTimeout makes a follower campaign soon after its heartbeat timeout has expired. Raft itself only checks
+// every one to two timeouts, which would delay the first election after a start, and any that package failover cannot start.
+func (n *Node) enforceHeartbeatTimeout(ctx context.Context) error {
+	r := n.raft.Load()
+	timeout := n.cfg.heartbeatTimeout()
+	remaining := func() time.Duration { return max(0, timeout-time.Since(r.LastContact())) }
+	base := n.cfg.baseTimeout()
+	for clock.Sleep(ctx, remaining()+base+rand.N(base)) { // the random part avoids split votes
+		overdue := time.Since(r.LastContact()) >= timeout+base // package failover has had the time for an attempt
+		if !overdue || r.State() != raft.Follower || !n.takesPart() {
+			continue
+		}
+		// Raft checks at once when its timeout is lowered. The election that may follow begins with a pre-vote.
+		for _, value := range []time.Duration{timeout - time.Nanosecond, timeout} {
+			if err := n.reloadRaft(func(c *raft.ReloadableConfig) { c.HeartbeatTimeout = value }); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
 
 // An election needs several writes in a row, so its timeout follows the latency of the disks. The heartbeat timeout and
 // the lease need not, because heartbeats do not wait for a disk: see heartbeats.go. Each node has its own value, and
@@ -15,7 +70,7 @@ const (
 	// writesPerVote are the term and the vote. The candidate stores both, and then each voter does.
 	writesPerVote = 2
 	// maxElectionTimeout suffices for about a second per fsync, because raft waits for up to twice its timeout.
-	maxElectionTimeout = 16 * heartbeatTimeout
+	maxElectionTimeout = 4800 * time.Millisecond
 	// voteMemory is how long a slow vote lengthens the timeout.
 	voteMemory = 15 * time.Second
 )
@@ -44,9 +99,14 @@ func (v *voteLatency) recent() time.Duration {
 	return v.took
 }
 
-// electionTimeout returns the time that an election needs now, and at least the configured timeout. It rises after one
-// slow write, and falls after two fast ones.
+// electionTimeout is how long raft waits for the result of an election.
 func (n *Node) electionTimeout() time.Duration {
+	return max(n.cfg.heartbeatTimeout(), n.electionTime())
+}
+
+// electionTime returns the time that an election needs now, and at least the base timeout. It rises after one
+// slow write, and falls after two fast ones.
+func (n *Node) electionTime() time.Duration {
 	latency := n.disk.Latency()
 	vote := max(writesPerVote*max(latency.Last, latency.Median), n.votes.recent())
 	return max(n.cfg.baseTimeout(), min(2*vote, maxElectionTimeout))

@@ -75,6 +75,8 @@ type replicationHooks struct {
 	awaitStored func(index uint64, stop <-chan struct{}) error
 	// accepted is called after a follower has accepted entries.
 	accepted func(raft.ServerID, raft.ServerAddress)
+	// handedOver is called after a follower has accepted the request to take over.
+	handedOver func()
 }
 
 // identified gives raft's transport the addresses together with whom they are for.
@@ -175,13 +177,17 @@ func (t *transport) RequestPreVote(id raft.ServerID, target raft.ServerAddress, 
 
 // TimeoutNow transfers the leadership to a peer.
 func (t *transport) TimeoutNow(id raft.ServerID, target raft.ServerAddress, args *raft.TimeoutNowRequest, resp *raft.TimeoutNowResponse) error {
-	return t.outbound.call(id, func(peer *raft.NetworkTransport) error { return peer.TimeoutNow(id, target, args, resp) })
+	err := t.outbound.call(id, func(peer *raft.NetworkTransport) error { return peer.TimeoutNow(id, target, args, resp) })
+	if err == nil {
+		t.hooks.handedOver()
+	}
+	return err
 }
 
 func twice(call func() error) error {
 	start := time.Now()
 	err := call()
-	if err == nil || time.Since(start) >= heartbeatTimeout {
+	if err == nil || time.Since(start) >= timeoutUnit {
 		return err
 	}
 	return call()

@@ -8,6 +8,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/honua-io/honua-gitops/internal/leaderchange"
 	"github.com/honua-io/honua-gitops/internal/platform/clock"
 )
 
@@ -15,7 +16,7 @@ const (
 	// idleProbe is the time without a write after which the leader commits a barrier, which every node has to store. It
 	// is longer than the default poll interval, because recording a poll tests the disks just as well.
 	idleProbe = time.Minute
-	// stallElections is the number of election timeouts after which a leader gives up.
+	// stallElections is the multiple of electionTime after which a leader gives up.
 	stallElections = 5
 	// ticksPerElection is how finely the watchdog counts.
 	ticksPerElection = 5
@@ -53,7 +54,11 @@ func (n *Node) watchdog(ctx context.Context) error {
 func (n *Node) abdicate(ctx context.Context, r *raft.Raft, survey diskSurvey) bool {
 	term := r.CurrentTerm()
 	if successor, found := survey.best(); found {
-		n.yield(ctx, r, successor, survey)
+		cause := leaderchange.Stuck
+		if n.disk.Latency().Pending > 0 {
+			cause = leaderchange.Disk
+		}
+		n.yield(leaderchange.WithCause(ctx, cause), r, successor, survey)
 	}
 	// If another node has taken over, waiting holds up nobody, and a write that is merely slow gets the time to end.
 	grace := n.cfg.baseTimeout()
@@ -78,7 +83,7 @@ func (n *Node) awaitSuspicion(ctx context.Context, r *raft.Raft) bool {
 		waiting := len(n.proposals.slots) > 0
 		var check <-chan time.Time
 		if r.State() == raft.Leader {
-			check = time.After(n.electionTimeout())
+			check = time.After(n.electionTime())
 		}
 		select {
 		case <-ctx.Done():
@@ -89,14 +94,14 @@ func (n *Node) awaitSuspicion(ctx context.Context, r *raft.Raft) bool {
 		case <-check:
 			latency := n.disk.Latency()
 			stuck := waiting && n.proposals.finished() == finished
-			if stuck || latency.Pending > n.electionTimeout() || time.Since(latency.LastAt) >= idleProbe {
+			if stuck || latency.Pending > n.electionTime() || time.Since(latency.LastAt) >= idleProbe {
 				return true
 			}
 		}
 	}
 }
 
-func (n *Node) stallLimit() time.Duration { return stallElections * n.electionTimeout() }
+func (n *Node) stallLimit() time.Duration { return stallElections * n.electionTime() }
 
 // probe waits for a barrier to commit. It reports a stall, with the state of the other voters, if that takes too long and
 // replacing this leader would help. It counts time in ticks, so that a gap counts as one tick if the process was stopped
@@ -151,7 +156,7 @@ func replacementHelps(survey diskSurvey, writing bool) bool {
 // commitBarrier returns once a barrier committed, or this node leads no more.
 func (n *Node) commitBarrier(ctx context.Context, r *raft.Raft) {
 	for r.State() == raft.Leader {
-		err := r.Barrier(n.electionTimeout()).Error()
+		err := r.Barrier(n.electionTime()).Error()
 		if err == nil || errors.Is(err, raft.ErrRaftShutdown) {
 			return
 		}

@@ -156,7 +156,7 @@ func TestWatchdogWaitsForAPeerThatCatchesUp(t *testing.T) {
 		m, disk := l.hanging(3)
 		defer disk.release()
 		m.node.proposals.alarm()
-		const often = heartbeatTimeout / ticksPerElection / 2
+		const often = timeoutUnit / ticksPerElection / 2
 		for range 15 * time.Second / often {
 			m.node.contacts.advance()
 			time.Sleep(often)

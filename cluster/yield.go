@@ -10,6 +10,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/honua-io/honua-gitops/cluster/internal/storage"
+	"github.com/honua-io/honua-gitops/internal/leaderchange"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -86,7 +87,7 @@ func (n *Node) awaitTaskEnd(ctx context.Context, r *raft.Raft, t *tenure) {
 			n.log.Error("the leader's task does not end: this node cannot lead until it is restarted", "term", t.number)
 		}
 		if r.State() == raft.Leader {
-			n.passOn(ctx, r)
+			n.passOn(leaderchange.WithCause(ctx, leaderchange.Stuck), r)
 		}
 		timer.Reset(taskPause)
 	}

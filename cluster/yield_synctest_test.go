@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/honua-io/honua-gitops/internal/leaderchange"
 )
 
 func (m *machine) yieldToAny() error {
@@ -151,6 +153,7 @@ func TestNodeWithAStuckTaskPassesTheLeadershipOn(t *testing.T) {
 			l.t.Fatal(err)
 		}
 		l.commitsWithin(5*time.Second, next, "after the stuck node was elected")
+		l.wantCause(stuck, leaderchange.Stuck, next)
 		if len(l.exits) > 0 {
 			l.t.Error("a process has exited")
 		}

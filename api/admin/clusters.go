@@ -5,6 +5,9 @@ import (
 	"context"
 	"time"
 
+	"google.golang.org/protobuf/types/known/durationpb"
+	"google.golang.org/protobuf/types/known/timestamppb"
+
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -37,6 +40,12 @@ func (s *clusters) GetStatus(ctx context.Context, r *pb.GetStatusRequest) (*pb.G
 	}
 	if meta.Settings != nil {
 		answer.SettingsDigest = meta.Settings.FileDigest
+	}
+	for _, change := range status.LeaderChanges {
+		answer.LeaderChanges = append(answer.LeaderChanges, &pb.LeaderChange{
+			Time: timestamppb.New(change.Time), Term: change.Term, OldLeaderId: change.OldLeader, NewLeaderId: change.NewLeader,
+			Leaderless: durationpb.New(change.Leaderless), Cause: string(change.Cause), Description: change.Cause.Description(),
+		})
 	}
 	answer.Attention = s.attention(ctx, state, answer, members)
 	return answer, nil

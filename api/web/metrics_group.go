@@ -4,6 +4,8 @@ import (
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/honua-io/honua-gitops/internal/leaderchange"
 )
 
 // Group has the measurements of a node's replication and gossip. Counters begin with the process.
@@ -26,6 +28,8 @@ type Group struct {
 	PeerContact map[string]time.Duration
 	// FastFailovers are the elections that this node started because the leader's process had exited.
 	FastFailovers uint64
+	// LeaderChanges counts the changes of leader that this node has seen.
+	LeaderChanges map[leaderchange.Cause]uint64
 	// MembersAlive and MembersFailed count the members as gossip sees them.
 	MembersAlive, MembersFailed int
 }
@@ -34,7 +38,7 @@ type Group struct {
 type groupCollector struct {
 	group func() Group
 
-	commit, logWrites, inFlight, proposals, leaderContact, peerContact, fastFailovers, members *prometheus.Desc
+	commit, logWrites, inFlight, proposals, leaderContact, peerContact, fastFailovers, leaderChanges, members *prometheus.Desc
 }
 
 // NewGroupCollector makes the metrics of what group returns at each scrape.
@@ -51,13 +55,14 @@ func NewGroupCollector(group func() Group) prometheus.Collector {
 		leaderContact: d("raft_leader_last_contact_seconds", "Time since this node last heard from the leader; 0 on the leader."),
 		peerContact:   d("raft_peer_last_contact_seconds", "Time since a follower last responded to this leader.", "peer"),
 		fastFailovers: d("raft_fast_failovers_total", "Elections that this node started without a timeout, because the leader's process had exited."),
+		leaderChanges: d("raft_leader_changes_total", "Changes of leader that this node has seen, by the cause that it knew a second later.", "cause"),
 		members:       d("gossip_members", "Gossip members that this node knows, by status.", "status"),
 	}
 }
 
 // Describe sends the descriptions.
 func (c *groupCollector) Describe(out chan<- *prometheus.Desc) {
-	for _, d := range []*prometheus.Desc{c.commit, c.logWrites, c.inFlight, c.proposals, c.leaderContact, c.peerContact, c.fastFailovers, c.members} {
+	for _, d := range []*prometheus.Desc{c.commit, c.logWrites, c.inFlight, c.proposals, c.leaderContact, c.peerContact, c.fastFailovers, c.leaderChanges, c.members} {
 		out <- d
 	}
 }
@@ -79,6 +84,9 @@ func (c *groupCollector) Collect(out chan<- prometheus.Metric) {
 		gauge(out, c.peerContact, since.Seconds(), peer)
 	}
 	out <- prometheus.MustNewConstMetric(c.fastFailovers, prometheus.CounterValue, float64(g.FastFailovers))
+	for cause, count := range g.LeaderChanges {
+		out <- prometheus.MustNewConstMetric(c.leaderChanges, prometheus.CounterValue, float64(count), string(cause))
+	}
 	gauge(out, c.members, float64(g.MembersAlive), "alive")
 	gauge(out, c.members, float64(g.MembersFailed), "failed")
 }

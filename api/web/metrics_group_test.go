@@ -10,6 +10,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus/testutil"
 
 	"github.com/honua-io/honua-gitops/api/admin/admintest"
+	"github.com/honua-io/honua-gitops/internal/leaderchange"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -18,6 +19,7 @@ func testGroup() Group {
 		Commits: 3, CommitTime: 30 * time.Millisecond, CommitBuckets: map[time.Duration]uint64{time.Millisecond: 1, time.Second: 3},
 		InFlight: 2, Refused: 4, Unknown: 5, LogWrites: 7, LogWriteTime: time.Second,
 		PeerContact: map[string]time.Duration{"n2": 20 * time.Millisecond}, MembersAlive: 2, MembersFailed: 1,
+		LeaderChanges: map[leaderchange.Cause]uint64{leaderchange.Paused: 1},
 	}
 }
 

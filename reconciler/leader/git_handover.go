@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/honua-io/honua-gitops/gitsync"
+	"github.com/honua-io/honua-gitops/internal/leaderchange"
 	"github.com/honua-io/honua-gitops/internal/platform/clock"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
@@ -83,7 +84,7 @@ func (p *poller) yieldForGit(ctx context.Context, fault gitFault) (found bool) {
 	if len(able) == 0 || recovered(lastGitTry) || ctx.Err() != nil {
 		return false
 	}
-	if err := p.Yield(ctx, "it cannot read the repository: "+fault.text, able); err != nil && ctx.Err() == nil {
+	if err := p.Yield(leaderchange.WithCause(ctx, leaderchange.Git), "it cannot read the repository: "+fault.text, able); err != nil && ctx.Err() == nil {
 		p.Logger.WarnContext(ctx, msgNoHandover, "to", able, "error", err)
 	}
 	return true

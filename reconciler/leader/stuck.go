@@ -5,6 +5,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/honua-io/honua-gitops/internal/leaderchange"
 	"github.com/honua-io/honua-gitops/internal/platform/clock"
 )
 
@@ -86,7 +87,7 @@ func (t *tenure) yieldWhenStuck(ctx context.Context) {
 			t.Logger.ErrorContext(ctx, "the leader's control loop is stuck", "step", name)
 		}
 		if t.Yield != nil {
-			err := t.Yield(ctx, "its control loop is stuck in "+name, t.otherVoters())
+			err := t.Yield(leaderchange.WithCause(ctx, leaderchange.Stuck), "its control loop is stuck in "+name, t.otherVoters())
 			if err != nil && !reported && ctx.Err() == nil {
 				t.Logger.WarnContext(ctx, msgNoHandover, "error", err)
 			}

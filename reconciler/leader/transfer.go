@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/honua-io/honua-gitops/gitsync"
+	"github.com/honua-io/honua-gitops/internal/leaderchange"
 	"github.com/honua-io/honua-gitops/internal/platform/clock"
 )
 
@@ -36,7 +37,12 @@ func (t *tenure) transferIfUnable(ctx context.Context) {
 			continue
 		}
 		t.Logger.WarnContext(ctx, "this node cannot store the commit, and hands the leadership over", "commit", c.Commit, "to", to, "error", c.Err)
+		cause := leaderchange.Disk
+		if c.Code == codeImportFailed {
+			cause = leaderchange.Git
+		}
 		t.workers.Go(func() {
+			ctx := leaderchange.WithCause(ctx, cause)
 			if err := t.Yield(ctx, "it cannot store commit "+c.Commit, to); err != nil && clock.Sleep(ctx, transferPause) { // the term goes on
 				t.Logger.WarnContext(ctx, msgNoHandover, "to", to, "error", err)
 				t.transferred.CompareAndDelete(c.Branch, c.Commit)

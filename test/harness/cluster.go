@@ -13,6 +13,7 @@ import (
 	"slices"
 	"strconv"
 	"sync"
+	"syscall"
 	"testing"
 	"time"
 
@@ -302,6 +303,32 @@ func (c *Cluster) Leader() *Node {
 		return err
 	})
 	return leader
+}
+
+// Term returns the current term. If an election is due, it waits for the result.
+func (c *Cluster) Term() uint64 {
+	c.t.Helper()
+	ctx, cancel := context.WithTimeout(c.t.Context(), StartWithin)
+	defer cancel()
+	status, err := c.Client().Cluster().GetStatus(ctx, &pb.GetStatusRequest{Consistency: pb.Consistency_CONSISTENCY_LINEARIZABLE})
+	if err != nil {
+		c.t.Fatal(err)
+	}
+	return status.GetTerm()
+}
+
+// Freeze stops the processes of nodes until resume is called.
+func (c *Cluster) Freeze(nodes ...*Node) (resume func()) {
+	c.t.Helper()
+	send := func(signal syscall.Signal) {
+		for _, n := range nodes {
+			if err := n.Signal(signal); err != nil {
+				c.t.Errorf("%s: %v", n.ID, err)
+			}
+		}
+	}
+	send(syscall.SIGSTOP)
+	return func() { send(syscall.SIGCONT) }
 }
 
 // TransferLeader makes a node the leader, as soon as that is possible.

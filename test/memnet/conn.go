@@ -52,6 +52,8 @@ func pipe() (net.Conn, net.Conn) {
 
 // Write sends p, or loses it without an error if the hosts are cut off from each other.
 func (c *conn) Write(p []byte) (int, error) {
+	c.net.awaitResumed(c.from)
+	c.net.awaitResumed(c.to)
 	c.net.mu.Lock()
 	cut := c.net.isCut(c.from, c.to)
 	if cut {

@@ -31,13 +31,14 @@ type Network struct {
 	conns     map[*conn]struct{}
 	cuts      map[[2]string]bool
 	down      map[string]bool
+	stalls    map[string]chan struct{}
 	weather   Weather
 }
 
 // New returns an empty network.
 func New() *Network {
 	return &Network{
-		listeners: map[string]*listener{}, gossips: map[string]*Gossip{},
+		listeners: map[string]*listener{}, gossips: map[string]*Gossip{}, stalls: map[string]chan struct{}{},
 		conns: map[*conn]struct{}{}, cuts: map[[2]string]bool{}, down: map[string]bool{},
 	}
 }
@@ -48,9 +49,35 @@ func (n *Network) Host(ip string) *Host { return &Host{n, ip} }
 // Cut makes two hosts lose everything that they send each other. They get no
 // error.
 func (n *Network) Cut(a, b string) {
+	n.CutOneWay(a, b)
+	n.CutOneWay(b, a)
+}
+
+// CutOneWay loses everything that one host sends to another. Neither can open a connection to the other.
+func (n *Network) CutOneWay(from, to string) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	n.cuts[pair(a, b)] = true
+	n.cuts[[2]string{from, to}] = true
+}
+
+// Stall holds back everything that is written to or from a host's connections until resume is called. To the other
+// hosts, it looks like a frozen process.
+func (n *Network) Stall(ip string) (resume func()) {
+	resumed := make(chan struct{})
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	n.stalls[ip] = resumed
+	return func() { close(resumed) }
+}
+
+// awaitResumed waits until a host is not stalled.
+func (n *Network) awaitResumed(ip string) {
+	n.mu.Lock()
+	resumed := n.stalls[ip]
+	n.mu.Unlock()
+	if resumed != nil {
+		<-resumed
+	}
 }
 
 // Isolate cuts a host off from the others.
@@ -107,14 +134,7 @@ func (n *Network) Up(ip string) {
 	delete(n.down, ip)
 }
 
-func (n *Network) isCut(a, b string) bool { return n.cuts[pair(a, b)] }
-
-func pair(a, b string) [2]string {
-	if a > b {
-		a, b = b, a
-	}
-	return [2]string{a, b}
-}
+func (n *Network) isCut(from, to string) bool { return n.cuts[[2]string{from, to}] }
 
 // Host is one machine's view of the network.
 type Host struct {
@@ -159,7 +179,7 @@ func (h *Host) dial(ctx context.Context, space, address string) (net.Conn, error
 		return nil, err
 	}
 	h.net.mu.Lock()
-	down, cut, l := h.net.down[h.ip], h.net.isCut(h.ip, ip), h.net.listeners[space+address]
+	down, cut, l := h.net.down[h.ip], h.net.isCut(h.ip, ip) || h.net.isCut(ip, h.ip), h.net.listeners[space+address]
 	h.net.mu.Unlock()
 	switch {
 	case down:

@@ -2,17 +2,13 @@ package recovery
 
 import (
 	"fmt"
+	"sync"
 	"testing"
 	"time"
 
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 	"github.com/honua-io/honua-gitops/test/harness"
 )
-
-// longTimeouts keeps a busy machine from causing an election, or from outlasting the fast path.
-func longTimeouts(_ *harness.Node, settings harness.Section) {
-	settings["Cluster"].(harness.Section)["RaftMultiplier"] = 5
-}
 
 func fastFailovers(t *testing.T, nodes []*harness.Node) (count float64) {
 	t.Helper()
@@ -50,7 +46,7 @@ func TestKilledLeaderIsReplacedByTheFastPath(t *testing.T) {
 		for _, secure := range []bool{false, true} {
 			t.Run(fmt.Sprintf("voters=%d,tls=%t", voters, secure), func(t *testing.T) {
 				t.Parallel()
-				c := harness.Start(t, harness.Options{Nodes: voters, Secure: secure, PollSeconds: 3600, Adjust: longTimeouts})
+				c := harness.Start(t, harness.Options{Nodes: voters, Secure: secure, PollSeconds: 3600})
 				for range voters / 2 { // five voters lose a second leader while the first is down
 					leader := c.Leader()
 					var survivors []*harness.Node
@@ -76,7 +72,7 @@ func TestKilledLeaderIsReplacedByTheFastPath(t *testing.T) {
 // has been silent for two seconds.
 func TestNewLeaderResumesADeploymentAtOnce(t *testing.T) {
 	t.Parallel()
-	c := harness.Start(t, harness.Options{Environments: []string{development, "staging"}, Adjust: longTimeouts})
+	c := harness.Start(t, harness.Options{Environments: []string{development, "staging"}})
 	replica := startReplica(c, 0)
 	unblock := blockDownload(t, replica, "Aosta")
 	commit, _ := commitCity(c.Repo, "Aosta")
@@ -105,5 +101,35 @@ func TestNewLeaderResumesADeploymentAtOnce(t *testing.T) {
 	}
 	if elected.IsZero() || unavailable.IsZero() || unavailable.Sub(elected) > 1500*time.Millisecond {
 		t.Errorf("the new leader took a write at %v, and only the timeout made the old one unavailable, at %v", elected, unavailable)
+	}
+}
+
+// A frozen leader is replaced, and explains the change once it runs again.
+func TestFrozenLeaderIsReplacedAndReportsItsPause(t *testing.T) {
+	t.Parallel()
+	c := harness.Start(t, harness.Options{Secure: true})
+	c.AwaitEqualStates()
+	leader := c.Leader()
+	resume := sync.OnceFunc(c.Freeze(leader))
+	defer resume()
+	awaitCause(t, "silent", c.Others(leader))
+	if count := fastFailovers(t, c.Others(leader)); count != 0 {
+		t.Errorf("%v elections were counted as those after an exit", count)
+	}
+	resume()
+	awaitCause(t, "paused", c.Nodes)
+}
+
+// awaitCause waits until the nodes give a cause for their newest change of leader.
+func awaitCause(t *testing.T, cause string, nodes []*harness.Node) {
+	t.Helper()
+	for _, n := range nodes {
+		harness.Eventually(t, harness.StartWithin, func() error {
+			status, err := n.Status(t.Context())
+			if changes := status.GetLeaderChanges(); err == nil && (len(changes) == 0 || changes[0].GetCause() != cause) {
+				return fmt.Errorf("%s has the changes %v, want the cause %s", n.ID, changes, cause)
+			}
+			return err
+		})
 	}
 }

@@ -20,13 +20,25 @@ const (
 	stragglerShare = 10
 )
 
+// Config configures a Coordinator. All fields are required.
+type Config struct {
+	// Self is the id of this node.
+	Self  string
+	Group Group
+	// Timeout limits one attempt to start an election.
+	Timeout time.Duration
+	// Silence is the time without a message after which the leader counts as lost.
+	Silence time.Duration
+	// Paused returns for how long this process has not run since a time.
+	Paused func(since time.Time) time.Duration
+	Logger *slog.Logger
+}
+
 // Coordinator runs fast failover on one node. It is safe for concurrent use.
 type Coordinator struct {
-	self     string
-	group    Group
-	timeout  time.Duration
-	log      *slog.Logger
+	cfg      Config
 	detector *detector
+	silence  silence
 
 	elections atomic.Uint64
 	replaced  atomic.Pointer[Leader]
@@ -38,9 +50,33 @@ type Coordinator struct {
 	endorsedTerm uint64
 }
 
-// New returns the coordinator of the node self. An attempt ends after timeout, when raft's own heartbeat timeout is due.
-func New(self string, group Group, timeout time.Duration, log *slog.Logger) *Coordinator {
-	return &Coordinator{self: self, group: group, timeout: timeout, log: log, detector: newDetector()}
+// New returns the coordinator of one node.
+func New(cfg Config) *Coordinator {
+	return &Coordinator{cfg: cfg, detector: newDetector(), silence: silence{paused: cfg.Paused}}
+}
+
+// Heard records a message from the leader of a term.
+func (c *Coordinator) Heard(term uint64) {
+	c.silence.heard(term)
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if term == c.endorsedTerm { // the leader is back, and the next loss may need another candidate
+		c.endorsedTerm = 0
+	}
+}
+
+// LastHeard returns the time of the newest message from the leader of one of the last two terms, or the zero time.
+func (c *Coordinator) LastHeard(term uint64) time.Time { return c.silence.lastHeard(term) }
+
+// Observed reports whether this node's own observations support a loss.
+func (c *Coordinator) Observed(loss Loss) bool {
+	exited, _ := c.detector.isLost(loss.Leader)
+	return exited || (loss.Silent && c.untilSilent(loss.Leader) <= 0)
+}
+
+// untilSilent returns the time after which a leader is silent, unless it sends a message.
+func (c *Coordinator) untilSilent(leader Leader) time.Duration {
+	return c.cfg.Silence - c.silence.length(leader.Term)
 }
 
 // Connected records an inbound raft connection from a process. Call the result when raft has closed the connection, and
@@ -50,10 +86,10 @@ func (c *Coordinator) Connected(process string) (closed func()) {
 	return sync.OnceFunc(func() { c.detector.closed(process) })
 }
 
-// Elections returns the number of elections that this node has started by the fast path.
+// Elections returns the number of elections that this node has started because the leader had exited.
 func (c *Coordinator) Elections() uint64 { return c.elections.Load() }
 
-// Replaced returns the leader against which this node last started an election, or the zero value.
+// Replaced returns the exited leader against which this node last started an election, or the zero value.
 func (c *Coordinator) Replaced() Leader {
 	if leader := c.replaced.Load(); leader != nil {
 		return *leader
@@ -61,51 +97,61 @@ func (c *Coordinator) Replaced() Leader {
 	return Leader{}
 }
 
-// Run reacts to closed connections until the context ends.
+// Run reacts to closed connections and to silence until the context ends.
 func (c *Coordinator) Run(ctx context.Context) error {
 	for {
+		wait := c.cfg.Silence
+		if view, ok := c.cfg.Group.View(); ok {
+			wait = c.untilSilent(view.Leader)
+			if wait <= 0 {
+				c.attempt(ctx, Loss{Leader: view.Leader, Silent: true})
+				wait = c.cfg.Timeout / stragglerShare // the other voters may notice the silence later
+			}
+		}
 		select {
 		case <-ctx.Done():
 			return nil
+		case <-time.After(wait):
 		case <-c.detector.disconnected:
-			c.attempt(ctx)
+			if view, ok := c.cfg.Group.View(); ok && c.detect(ctx, view.Leader) {
+				c.attempt(ctx, Loss{Leader: view.Leader})
+			}
 		}
 	}
 }
 
-func (c *Coordinator) attempt(ctx context.Context) {
-	ctx, cancel := context.WithTimeout(ctx, c.timeout)
+// attempt starts an election if a majority confirms the loss, and this node is the best candidate.
+func (c *Coordinator) attempt(ctx context.Context, loss Loss) {
+	ctx, cancel := context.WithTimeout(ctx, c.cfg.Timeout)
 	var requests sync.WaitGroup
 	defer requests.Wait()
 	defer cancel()
 
-	view, ok := c.group.View()
-	if !ok || !c.detect(ctx, view.Leader) {
-		return
-	}
-	view, ok = c.viewAfterLoss(view.Leader) // the log has its final length only now
+	view, ok := c.viewAfterLoss(loss) // the log has its final length only now
 	if !ok {
 		return
 	}
-	self := Candidate{ID: c.self, Log: view.Log}
-	confirmed := c.gatherConfirmations(ctx, &requests, view)
+	self := Candidate{ID: c.cfg.Self, Log: view.Log}
+	confirmed := c.gatherConfirmations(ctx, &requests, loss, view)
 	if !isMajority(len(confirmed)+1, view) {
-		c.log.Debug("no majority confirms that the leader has exited", "leader", view.Leader.ID, "term", view.Leader.Term)
+		c.cfg.Logger.Debug("no majority confirms the loss of the leader", "leader", view.Leader.ID, "term", view.Leader.Term)
 		return
 	}
 	if slices.ContainsFunc(confirmed, func(other Candidate) bool { return outranks(other, self) }) {
 		return // that voter has made the same observation, and campaigns
 	}
-	if !c.Endorse(view.Leader, self) || !c.gatherEndorsements(ctx, &requests, view, confirmed) {
+	if !c.Endorse(loss, self) || !c.gatherEndorsements(ctx, &requests, loss, view, confirmed) {
 		return
 	}
-	c.campaign(ctx, view.Leader)
+	c.campaign(ctx, loss)
 }
 
 // detect reports whether the leader's process has exited.
 func (c *Coordinator) detect(ctx context.Context, leader Leader) bool {
+	ctx, cancel := context.WithTimeout(ctx, c.cfg.Timeout)
+	defer cancel()
 	for pause := firstProbePause; !c.detector.connected(leader.Process); pause *= 2 {
-		switch c.group.Probe(ctx, leader) {
+		switch c.cfg.Group.Probe(ctx, leader) {
 		case Alive:
 			return false
 		case Exited:
@@ -120,24 +166,26 @@ func (c *Coordinator) detect(ctx context.Context, leader Leader) bool {
 }
 
 func (c *Coordinator) follows(leader Leader) bool {
-	view, ok := c.group.View()
+	view, ok := c.cfg.Group.View()
 	return ok && view.Leader == leader
 }
 
 // viewAfterLoss returns the view if this node still follows the leader, and has found it lost.
-func (c *Coordinator) viewAfterLoss(leader Leader) (View, bool) {
-	view, ok := c.group.View()
-	lost, _ := c.detector.isLost(leader)
-	return view, ok && view.Leader == leader && lost
+func (c *Coordinator) viewAfterLoss(loss Loss) (View, bool) {
+	if !c.Observed(loss) {
+		return View{}, false
+	}
+	view, ok := c.cfg.Group.View()
+	return view, ok && view.Leader == loss.Leader
 }
 
 // gatherConfirmations returns the other voters that confirm the loss.
-func (c *Coordinator) gatherConfirmations(ctx context.Context, requests *sync.WaitGroup, view View) []Candidate {
-	others := slices.DeleteFunc(slices.Clone(view.Voters), func(id string) bool { return id == c.self || id == view.Leader.ID })
+func (c *Coordinator) gatherConfirmations(ctx context.Context, requests *sync.WaitGroup, loss Loss, view View) []Candidate {
+	others := slices.DeleteFunc(slices.Clone(view.Voters), func(id string) bool { return id == c.cfg.Self || id == view.Leader.ID })
 	responses := make(chan *Candidate, len(others))
 	for _, id := range others {
 		requests.Go(func() {
-			if log, ok := c.group.Confirm(ctx, id, view.Leader); ok {
+			if log, ok := c.cfg.Group.Confirm(ctx, id, loss); ok {
 				responses <- &Candidate{ID: id, Log: log}
 			} else {
 				responses <- nil
@@ -156,17 +204,19 @@ func (c *Coordinator) gatherConfirmations(ctx context.Context, requests *sync.Wa
 			}
 		}
 		if stragglers == nil && isMajority(len(confirmed)+1, view) {
-			stragglers = time.After(c.timeout / stragglerShare)
+			stragglers = time.After(c.cfg.Timeout / stragglerShare)
 		}
 	}
 	return confirmed
 }
 
 // gatherEndorsements reports whether a majority endorses this node, which has endorsed itself.
-func (c *Coordinator) gatherEndorsements(ctx context.Context, requests *sync.WaitGroup, view View, voters []Candidate) bool {
+func (c *Coordinator) gatherEndorsements(ctx context.Context, requests *sync.WaitGroup, loss Loss, view View, voters []Candidate) bool {
 	responses := make(chan bool, len(voters))
 	for _, voter := range voters {
-		requests.Go(func() { responses <- c.group.Endorse(ctx, voter.ID, view.Leader, Candidate{ID: c.self, Log: view.Log}) })
+		requests.Go(func() {
+			responses <- c.cfg.Group.Endorse(ctx, voter.ID, loss, Candidate{ID: c.cfg.Self, Log: view.Log})
+		})
 	}
 	endorsements := 1
 	for range voters {
@@ -180,52 +230,61 @@ func (c *Coordinator) gatherEndorsements(ctx context.Context, requests *sync.Wai
 	return false
 }
 
-func (c *Coordinator) campaign(ctx context.Context, leader Leader) {
-	started := c.group.Campaign(ctx, func() bool {
-		_, unchanged := c.viewAfterLoss(leader)
-		if unchanged {
-			c.replaced.Store(&leader) // before the election, whose winner reads it
+func (c *Coordinator) campaign(ctx context.Context, loss Loss) {
+	started := c.cfg.Group.Campaign(ctx, func() bool {
+		_, unchanged := c.viewAfterLoss(loss)
+		if unchanged && !loss.Silent {
+			c.replaced.Store(&loss.Leader) // before the election, whose winner reads it
 		}
 		return unchanged
 	})
-	if started {
+	switch {
+	case !started:
+	case loss.Silent:
+		c.cfg.Logger.Info("a majority has heard nothing from the leader: starting an election", "leader", loss.ID, "term", loss.Term)
+	default:
 		c.elections.Add(1)
-		c.log.Info("the leader's process has exited: starting an election", "leader", leader.ID, "term", leader.Term)
+		c.cfg.Logger.Info("the leader's process has exited: starting an election", "leader", loss.ID, "term", loss.Term)
 	}
 }
 
-// Confirm reports whether this node has found the leader lost, and returns the end of its log. The caller may have noticed
+// Confirm reports whether this node has observed a loss, and returns the end of its log. The caller may have noticed
 // the loss a moment earlier, so Confirm waits for this node's own verdict until the context ends.
-func (c *Coordinator) Confirm(ctx context.Context, leader Leader) (Position, bool) {
-	ctx, cancel := context.WithTimeout(ctx, c.timeout)
+func (c *Coordinator) Confirm(ctx context.Context, loss Loss) (Position, bool) {
+	ctx, cancel := context.WithTimeout(ctx, c.cfg.Timeout)
 	defer cancel()
-	for c.follows(leader) {
-		lost, changed := c.detector.isLost(leader)
-		if lost {
-			view, ok := c.viewAfterLoss(leader)
-			return view.Log, ok
+	for c.follows(loss.Leader) {
+		_, exited := c.detector.isLost(loss.Leader)
+		if view, ok := c.viewAfterLoss(loss); ok {
+			return view.Log, true
+		}
+		var silent <-chan time.Time
+		if loss.Silent {
+			silent = time.After(c.untilSilent(loss.Leader))
 		}
 		select {
 		case <-ctx.Done():
 			return Position{}, false
-		case <-changed:
+		case <-exited:
+		case <-silent:
 		}
 	}
 	return Position{}, false
 }
 
 // Endorse reports whether this node endorses a candidate as the successor of a lost leader.
-func (c *Coordinator) Endorse(leader Leader, candidate Candidate) bool {
-	view, ok := c.viewAfterLoss(leader)
+func (c *Coordinator) Endorse(loss Loss, candidate Candidate) bool {
+	view, ok := c.viewAfterLoss(loss)
 	if !ok || !slices.Contains(view.Voters, candidate.ID) || candidate.Log.compare(view.Log) < 0 {
 		return false
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if leader.Term > c.endorsedTerm {
-		c.endorsed, c.endorsedTerm = candidate.ID, leader.Term
+	if loss.Term > c.endorsedTerm {
+		c.endorsed = candidate.ID
+		c.endorsedTerm = loss.Term
 	}
-	return c.endorsedTerm == leader.Term && c.endorsed == candidate.ID
+	return c.endorsedTerm == loss.Term && c.endorsed == candidate.ID
 }
 
 func isMajority(count int, view View) bool { return 2*count > len(view.Voters) }

@@ -5,6 +5,7 @@ import (
 	"log/slog"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -12,7 +13,10 @@ import (
 	"github.com/honua-io/honua-gitops/test/wait"
 )
 
-const testTimeout = 300 * time.Millisecond
+const (
+	testTimeout = 300 * time.Millisecond
+	testSilence = time.Second
+)
 
 func testLeader() Leader { return Leader{Term: 4, ID: "leader", Process: "leader/1/x"} }
 
@@ -39,6 +43,8 @@ type fakeNode struct {
 	probes []Liveness
 	// frozen nodes do not respond.
 	frozen bool
+	// paused is for how many nanoseconds the node has not run.
+	paused atomic.Int64
 	// beforeCampaign runs just before the election would start.
 	beforeCampaign func()
 }
@@ -53,11 +59,15 @@ func inGroup(t *testing.T, followers []string, test func(t *testing.T, g *fakeGr
 		defer cancel()
 		for _, id := range followers {
 			n := &fakeNode{group: g, id: id, leader: testLeader(), log: Position{Term: 4, Index: 10}, probes: []Liveness{Exited}}
-			n.Coordinator = New(id, fakePort{n}, testTimeout, slog.New(slog.DiscardHandler))
+			n.Coordinator = New(Config{
+				Self: id, Group: fakePort{n}, Timeout: testTimeout, Silence: testSilence, Logger: slog.New(slog.DiscardHandler),
+				Paused: func(time.Time) time.Duration { return time.Duration(n.paused.Load()) },
+			})
 			n.disconnect = n.Connected(n.leader.Process)
 			g.nodes[id] = n
 			running.Go(func() { _ = n.Run(ctx) })
 		}
+		synctest.Wait()
 		test(t, g)
 	})
 }
@@ -67,7 +77,12 @@ func (g *fakeGroup) disconnect(ids ...string) []string {
 	for _, id := range ids {
 		g.nodes[id].disconnect()
 	}
-	time.Sleep(2 * testTimeout)
+	return g.campaignsAfter(2 * testTimeout)
+}
+
+// campaignsAfter waits, and returns who has campaigned.
+func (g *fakeGroup) campaignsAfter(d time.Duration) []string {
+	time.Sleep(d)
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	return g.campaigns
@@ -90,17 +105,17 @@ func (p fakePort) Probe(context.Context, Leader) Liveness {
 	return result
 }
 
-func (p fakePort) Confirm(ctx context.Context, voter string, leader Leader) (Position, bool) {
+func (p fakePort) Confirm(ctx context.Context, voter string, loss Loss) (Position, bool) {
 	peer := p.n.group.nodes[voter]
 	if peer.frozen {
 		<-ctx.Done()
 		return Position{}, false
 	}
-	return peer.Confirm(ctx, leader)
+	return peer.Confirm(ctx, loss)
 }
 
-func (p fakePort) Endorse(_ context.Context, voter string, leader Leader, candidate Candidate) bool {
-	return p.n.group.nodes[voter].Endorse(leader, candidate)
+func (p fakePort) Endorse(_ context.Context, voter string, loss Loss, candidate Candidate) bool {
+	return p.n.group.nodes[voter].Endorse(loss, candidate)
 }
 
 func (p fakePort) Campaign(_ context.Context, unchanged func() bool) bool {
@@ -114,6 +129,9 @@ func (p fakePort) Campaign(_ context.Context, unchanged func() bool) bool {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	g.campaigns = append(g.campaigns, p.n.id)
+	for _, n := range g.nodes {
+		n.leader.Term++
+	}
 	return true
 }
 
@@ -211,7 +229,7 @@ func TestEndorse(t *testing.T) {
 	inGroup(t, []string{"a", "b", "c", "d"}, func(t *testing.T, g *fakeGroup) {
 		d, leader := g.nodes["d"], testLeader()
 		own := d.log
-		if d.Endorse(leader, Candidate{ID: "a", Log: own}) {
+		if d.Endorse(Loss{Leader: leader}, Candidate{ID: "a", Log: own}) {
 			t.Error("endorsed while the leader is connected")
 		}
 		g.disconnect("d")
@@ -229,7 +247,7 @@ func TestEndorse(t *testing.T) {
 			{"the same candidate again", leader, Candidate{"b", own}, true},
 			{"a second candidate", leader, Candidate{"a", Position{own.Term, own.Index + 1}}, false},
 		} {
-			if got := d.Endorse(step.leader, step.candidate); got != step.want {
+			if got := d.Endorse(Loss{Leader: step.leader}, step.candidate); got != step.want {
 				t.Errorf("%s: endorsed = %t", step.name, got)
 			}
 		}

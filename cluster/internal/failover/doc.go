@@ -1,9 +1,14 @@
-// Package failover starts an election as soon as the leader's process has exited, instead of after two heartbeat
-// timeouts.
+// Package failover starts an election as soon as a majority of the voters has lost the leader. Raft alone would take
+// about two heartbeat timeouts, because each follower times out at a random moment.
 //
-// When a process exits, its kernel closes its connections and refuses new ones. A voter considers the leader lost when it
-// sees both: no connection from the leader's process is left, and the leader's port refuses or another process answers
-// there. Then:
+// A voter considers the leader lost in two cases:
+//
+//   - The leader has exited. Its kernel has then closed all its connections, and its port refuses new ones, or another
+//     process answers there.
+//   - The leader is silent: it has sent nothing for Config.Silence, not counting the voter's own pauses. A silent leader
+//     may be alive, so any message from it revokes the verdict, up to the last step.
+//
+// The voter then takes these steps:
 //
 //  1. It asks the other voters to confirm the loss for this term. Each one answers from its own observation, with the
 //     end of its log. Without a majority nothing happens, so one broken link causes no election.
@@ -12,5 +17,5 @@
 //  3. With a majority of endorsements it hands raft a TimeoutNow request, which starts an election without a pre-vote.
 //
 // The election itself is raft's, and so is its safety (I15). This package only decides when it starts. If a step fails,
-// or if the leader's host vanishes without closing its connections, raft's timeouts apply.
+// raft's timeouts apply.
 package failover

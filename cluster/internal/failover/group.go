@@ -12,6 +12,12 @@ type Leader struct {
 	Process string
 }
 
+// Loss is the claim that a leader has exited, or else that it is silent. Silence does not confirm an exit.
+type Loss struct {
+	Leader
+	Silent bool
+}
+
 // Position is the last entry of a log.
 type Position struct{ Term, Index uint64 }
 
@@ -53,9 +59,9 @@ type Group interface {
 	// Probe connects to the leader's raft port.
 	Probe(ctx context.Context, leader Leader) Liveness
 	// Confirm calls Coordinator.Confirm on another voter. It returns false if that fails.
-	Confirm(ctx context.Context, voter string, leader Leader) (Position, bool)
+	Confirm(ctx context.Context, voter string, loss Loss) (Position, bool)
 	// Endorse calls Coordinator.Endorse on another voter. It returns false if that fails.
-	Endorse(ctx context.Context, voter string, leader Leader, candidate Candidate) bool
+	Endorse(ctx context.Context, voter string, loss Loss, candidate Candidate) bool
 	// Campaign starts an election if unchanged returns true at the moment of delivery, and reports whether it did.
 	Campaign(ctx context.Context, unchanged func() bool) bool
 }

@@ -63,6 +63,7 @@ var readOnly = map[string]bool{
 	pb.EnvironmentService_CheckDrift_FullMethodName:        true,
 	pb.EnvironmentService_WatchEnvironments_FullMethodName: true,
 
+	pb.LeadershipService_ReportTermEnd_FullMethodName:   false,
 	pb.FailoverService_ConfirmLeaderLoss_FullMethodName: false,
 	pb.FailoverService_EndorseCandidate_FullMethodName:  false,
 

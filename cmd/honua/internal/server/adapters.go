@@ -179,7 +179,7 @@ func (m *membership) Status() admin.Status {
 	status := admin.Status{
 		NodeID: s.NodeID, ClusterID: s.ClusterID, LeaderID: s.LeaderID, LeaderAddress: s.LeaderGRPC, Term: s.Term,
 		AppliedIndex: s.AppliedIndex, CommitIndex: s.CommitIndex, HasQuorum: s.HasQuorum, Halted: s.Fatal, WaitsFor: s.WaitsFor,
-		Removed: s.State == cluster.StateRemoved,
+		Removed: s.State == cluster.StateRemoved, LeaderChanges: s.LeaderChanges.Changes(),
 	}
 	for _, server := range s.Servers {
 		status.Servers = append(status.Servers, admin.RaftServer{ID: server.ID, RaftAddress: server.Address, Voter: server.Voter})

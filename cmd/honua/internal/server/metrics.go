@@ -41,6 +41,7 @@ func (srv *Server) groupNumbers() web.Group {
 		LogWrites: s.LogWrites, LogWriteTime: s.LogWriteTime,
 		LastContact: s.LastContact, PeerContact: s.PeerContact, FastFailovers: s.FastFailovers,
 		MembersAlive: s.MembersAlive, MembersFailed: s.MembersFailed,
+		LeaderChanges: srv.cluster.Status().LeaderChanges.Counts(),
 	}
 }
 

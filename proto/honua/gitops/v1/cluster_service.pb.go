@@ -9,6 +9,8 @@ package gitopsv1
 import (
 	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
 	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
+	durationpb "google.golang.org/protobuf/types/known/durationpb"
+	timestamppb "google.golang.org/protobuf/types/known/timestamppb"
 	reflect "reflect"
 	sync "sync"
 	unsafe "unsafe"
@@ -613,7 +615,9 @@ type GetStatusResponse struct {
 	// Where people find the console of the node that answered; empty where it is off.
 	ConsoleUrl string `protobuf:"bytes,20,opt,name=console_url,json=consoleUrl,proto3" json:"console_url,omitempty"`
 	// What the caller should know. Absent, as opposed to empty, in the answers of releases before 0.5.0.
-	Attention     *Attention `protobuf:"bytes,21,opt,name=attention,proto3" json:"attention,omitempty"`
+	Attention *Attention `protobuf:"bytes,21,opt,name=attention,proto3" json:"attention,omitempty"`
+	// The last 20 changes of leader that the answering node has seen since it started, the newest first.
+	LeaderChanges []*LeaderChange `protobuf:"bytes,22,rep,name=leader_changes,json=leaderChanges,proto3" json:"leader_changes,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -746,6 +750,111 @@ func (x *GetStatusResponse) GetAttention() *Attention {
 	return nil
 }
 
+func (x *GetStatusResponse) GetLeaderChanges() []*LeaderChange {
+	if x != nil {
+		return x.LeaderChanges
+	}
+	return nil
+}
+
+// LeaderChange is one change of leader, as one node saw it. The old and the new leader can be the same node.
+type LeaderChange struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// When the node learned of the new leader.
+	Time *timestamppb.Timestamp `protobuf:"bytes,1,opt,name=time,proto3" json:"time,omitempty"`
+	// The new leader's term.
+	Term        uint64 `protobuf:"varint,2,opt,name=term,proto3" json:"term,omitempty"`
+	OldLeaderId string `protobuf:"bytes,3,opt,name=old_leader_id,json=oldLeaderId,proto3" json:"old_leader_id,omitempty"`
+	NewLeaderId string `protobuf:"bytes,4,opt,name=new_leader_id,json=newLeaderId,proto3" json:"new_leader_id,omitempty"`
+	// The time from the node's last contact with the old leader until it knew the new one.
+	Leaderless *durationpb.Duration `protobuf:"bytes,5,opt,name=leaderless,proto3" json:"leaderless,omitempty"`
+	// `exited`, `silent`, `paused`, `lost_quorum`, `shutdown`, `transfer`, `disk`, `git`, `stuck` or `unknown`.
+	Cause string `protobuf:"bytes,6,opt,name=cause,proto3" json:"cause,omitempty"`
+	// The cause in words.
+	Description   string `protobuf:"bytes,7,opt,name=description,proto3" json:"description,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *LeaderChange) Reset() {
+	*x = LeaderChange{}
+	mi := &file_honua_gitops_v1_cluster_service_proto_msgTypes[8]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *LeaderChange) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*LeaderChange) ProtoMessage() {}
+
+func (x *LeaderChange) ProtoReflect() protoreflect.Message {
+	mi := &file_honua_gitops_v1_cluster_service_proto_msgTypes[8]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use LeaderChange.ProtoReflect.Descriptor instead.
+func (*LeaderChange) Descriptor() ([]byte, []int) {
+	return file_honua_gitops_v1_cluster_service_proto_rawDescGZIP(), []int{8}
+}
+
+func (x *LeaderChange) GetTime() *timestamppb.Timestamp {
+	if x != nil {
+		return x.Time
+	}
+	return nil
+}
+
+func (x *LeaderChange) GetTerm() uint64 {
+	if x != nil {
+		return x.Term
+	}
+	return 0
+}
+
+func (x *LeaderChange) GetOldLeaderId() string {
+	if x != nil {
+		return x.OldLeaderId
+	}
+	return ""
+}
+
+func (x *LeaderChange) GetNewLeaderId() string {
+	if x != nil {
+		return x.NewLeaderId
+	}
+	return ""
+}
+
+func (x *LeaderChange) GetLeaderless() *durationpb.Duration {
+	if x != nil {
+		return x.Leaderless
+	}
+	return nil
+}
+
+func (x *LeaderChange) GetCause() string {
+	if x != nil {
+		return x.Cause
+	}
+	return ""
+}
+
+func (x *LeaderChange) GetDescription() string {
+	if x != nil {
+		return x.Description
+	}
+	return ""
+}
+
 // Attention lists what needs attention, the most urgent first. It covers only the environments that the caller may see.
 type Attention struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -756,7 +865,7 @@ type Attention struct {
 
 func (x *Attention) Reset() {
 	*x = Attention{}
-	mi := &file_honua_gitops_v1_cluster_service_proto_msgTypes[8]
+	mi := &file_honua_gitops_v1_cluster_service_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -768,7 +877,7 @@ func (x *Attention) String() string {
 func (*Attention) ProtoMessage() {}
 
 func (x *Attention) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_cluster_service_proto_msgTypes[8]
+	mi := &file_honua_gitops_v1_cluster_service_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -781,7 +890,7 @@ func (x *Attention) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Attention.ProtoReflect.Descriptor instead.
 func (*Attention) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_cluster_service_proto_rawDescGZIP(), []int{8}
+	return file_honua_gitops_v1_cluster_service_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *Attention) GetEntries() []*AttentionEntry {
@@ -813,7 +922,7 @@ type AttentionEntry struct {
 
 func (x *AttentionEntry) Reset() {
 	*x = AttentionEntry{}
-	mi := &file_honua_gitops_v1_cluster_service_proto_msgTypes[9]
+	mi := &file_honua_gitops_v1_cluster_service_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -825,7 +934,7 @@ func (x *AttentionEntry) String() string {
 func (*AttentionEntry) ProtoMessage() {}
 
 func (x *AttentionEntry) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_cluster_service_proto_msgTypes[9]
+	mi := &file_honua_gitops_v1_cluster_service_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -838,7 +947,7 @@ func (x *AttentionEntry) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AttentionEntry.ProtoReflect.Descriptor instead.
 func (*AttentionEntry) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_cluster_service_proto_rawDescGZIP(), []int{9}
+	return file_honua_gitops_v1_cluster_service_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *AttentionEntry) GetCode() string {
@@ -905,7 +1014,7 @@ type ListMembersRequest struct {
 
 func (x *ListMembersRequest) Reset() {
 	*x = ListMembersRequest{}
-	mi := &file_honua_gitops_v1_cluster_service_proto_msgTypes[10]
+	mi := &file_honua_gitops_v1_cluster_service_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -917,7 +1026,7 @@ func (x *ListMembersRequest) String() string {
 func (*ListMembersRequest) ProtoMessage() {}
 
 func (x *ListMembersRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_cluster_service_proto_msgTypes[10]
+	mi := &file_honua_gitops_v1_cluster_service_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -930,7 +1039,7 @@ func (x *ListMembersRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListMembersRequest.ProtoReflect.Descriptor instead.
 func (*ListMembersRequest) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_cluster_service_proto_rawDescGZIP(), []int{10}
+	return file_honua_gitops_v1_cluster_service_proto_rawDescGZIP(), []int{11}
 }
 
 // Member is a node as gossip sees it.
@@ -951,7 +1060,7 @@ type Member struct {
 
 func (x *Member) Reset() {
 	*x = Member{}
-	mi := &file_honua_gitops_v1_cluster_service_proto_msgTypes[11]
+	mi := &file_honua_gitops_v1_cluster_service_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -963,7 +1072,7 @@ func (x *Member) String() string {
 func (*Member) ProtoMessage() {}
 
 func (x *Member) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_cluster_service_proto_msgTypes[11]
+	mi := &file_honua_gitops_v1_cluster_service_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -976,7 +1085,7 @@ func (x *Member) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Member.ProtoReflect.Descriptor instead.
 func (*Member) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_cluster_service_proto_rawDescGZIP(), []int{11}
+	return file_honua_gitops_v1_cluster_service_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *Member) GetId() string {
@@ -1044,7 +1153,7 @@ type ListMembersResponse struct {
 
 func (x *ListMembersResponse) Reset() {
 	*x = ListMembersResponse{}
-	mi := &file_honua_gitops_v1_cluster_service_proto_msgTypes[12]
+	mi := &file_honua_gitops_v1_cluster_service_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1056,7 +1165,7 @@ func (x *ListMembersResponse) String() string {
 func (*ListMembersResponse) ProtoMessage() {}
 
 func (x *ListMembersResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_cluster_service_proto_msgTypes[12]
+	mi := &file_honua_gitops_v1_cluster_service_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1069,7 +1178,7 @@ func (x *ListMembersResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListMembersResponse.ProtoReflect.Descriptor instead.
 func (*ListMembersResponse) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_cluster_service_proto_rawDescGZIP(), []int{12}
+	return file_honua_gitops_v1_cluster_service_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *ListMembersResponse) GetMembers() []*Member {
@@ -1090,7 +1199,7 @@ type AddServerRequest struct {
 
 func (x *AddServerRequest) Reset() {
 	*x = AddServerRequest{}
-	mi := &file_honua_gitops_v1_cluster_service_proto_msgTypes[13]
+	mi := &file_honua_gitops_v1_cluster_service_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1102,7 +1211,7 @@ func (x *AddServerRequest) String() string {
 func (*AddServerRequest) ProtoMessage() {}
 
 func (x *AddServerRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_cluster_service_proto_msgTypes[13]
+	mi := &file_honua_gitops_v1_cluster_service_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1115,7 +1224,7 @@ func (x *AddServerRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddServerRequest.ProtoReflect.Descriptor instead.
 func (*AddServerRequest) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_cluster_service_proto_rawDescGZIP(), []int{13}
+	return file_honua_gitops_v1_cluster_service_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *AddServerRequest) GetRequestId() string {
@@ -1142,7 +1251,7 @@ type AddServerResponse struct {
 
 func (x *AddServerResponse) Reset() {
 	*x = AddServerResponse{}
-	mi := &file_honua_gitops_v1_cluster_service_proto_msgTypes[14]
+	mi := &file_honua_gitops_v1_cluster_service_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1154,7 +1263,7 @@ func (x *AddServerResponse) String() string {
 func (*AddServerResponse) ProtoMessage() {}
 
 func (x *AddServerResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_cluster_service_proto_msgTypes[14]
+	mi := &file_honua_gitops_v1_cluster_service_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1167,7 +1276,7 @@ func (x *AddServerResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddServerResponse.ProtoReflect.Descriptor instead.
 func (*AddServerResponse) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_cluster_service_proto_rawDescGZIP(), []int{14}
+	return file_honua_gitops_v1_cluster_service_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *AddServerResponse) GetAppliedIndex() uint64 {
@@ -1196,7 +1305,7 @@ type RemoveServerRequest struct {
 
 func (x *RemoveServerRequest) Reset() {
 	*x = RemoveServerRequest{}
-	mi := &file_honua_gitops_v1_cluster_service_proto_msgTypes[15]
+	mi := &file_honua_gitops_v1_cluster_service_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1208,7 +1317,7 @@ func (x *RemoveServerRequest) String() string {
 func (*RemoveServerRequest) ProtoMessage() {}
 
 func (x *RemoveServerRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_cluster_service_proto_msgTypes[15]
+	mi := &file_honua_gitops_v1_cluster_service_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1221,7 +1330,7 @@ func (x *RemoveServerRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveServerRequest.ProtoReflect.Descriptor instead.
 func (*RemoveServerRequest) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_cluster_service_proto_rawDescGZIP(), []int{15}
+	return file_honua_gitops_v1_cluster_service_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *RemoveServerRequest) GetRequestId() string {
@@ -1254,7 +1363,7 @@ type RemoveServerResponse struct {
 
 func (x *RemoveServerResponse) Reset() {
 	*x = RemoveServerResponse{}
-	mi := &file_honua_gitops_v1_cluster_service_proto_msgTypes[16]
+	mi := &file_honua_gitops_v1_cluster_service_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1266,7 +1375,7 @@ func (x *RemoveServerResponse) String() string {
 func (*RemoveServerResponse) ProtoMessage() {}
 
 func (x *RemoveServerResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_cluster_service_proto_msgTypes[16]
+	mi := &file_honua_gitops_v1_cluster_service_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1279,7 +1388,7 @@ func (x *RemoveServerResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveServerResponse.ProtoReflect.Descriptor instead.
 func (*RemoveServerResponse) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_cluster_service_proto_rawDescGZIP(), []int{16}
+	return file_honua_gitops_v1_cluster_service_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *RemoveServerResponse) GetAppliedIndex() uint64 {
@@ -1299,7 +1408,7 @@ type TransferLeadershipRequest struct {
 
 func (x *TransferLeadershipRequest) Reset() {
 	*x = TransferLeadershipRequest{}
-	mi := &file_honua_gitops_v1_cluster_service_proto_msgTypes[17]
+	mi := &file_honua_gitops_v1_cluster_service_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1311,7 +1420,7 @@ func (x *TransferLeadershipRequest) String() string {
 func (*TransferLeadershipRequest) ProtoMessage() {}
 
 func (x *TransferLeadershipRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_cluster_service_proto_msgTypes[17]
+	mi := &file_honua_gitops_v1_cluster_service_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1324,7 +1433,7 @@ func (x *TransferLeadershipRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransferLeadershipRequest.ProtoReflect.Descriptor instead.
 func (*TransferLeadershipRequest) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_cluster_service_proto_rawDescGZIP(), []int{17}
+	return file_honua_gitops_v1_cluster_service_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *TransferLeadershipRequest) GetId() string {
@@ -1344,7 +1453,7 @@ type TransferLeadershipResponse struct {
 
 func (x *TransferLeadershipResponse) Reset() {
 	*x = TransferLeadershipResponse{}
-	mi := &file_honua_gitops_v1_cluster_service_proto_msgTypes[18]
+	mi := &file_honua_gitops_v1_cluster_service_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1356,7 +1465,7 @@ func (x *TransferLeadershipResponse) String() string {
 func (*TransferLeadershipResponse) ProtoMessage() {}
 
 func (x *TransferLeadershipResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_cluster_service_proto_msgTypes[18]
+	mi := &file_honua_gitops_v1_cluster_service_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1369,7 +1478,7 @@ func (x *TransferLeadershipResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransferLeadershipResponse.ProtoReflect.Descriptor instead.
 func (*TransferLeadershipResponse) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_cluster_service_proto_rawDescGZIP(), []int{18}
+	return file_honua_gitops_v1_cluster_service_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *TransferLeadershipResponse) GetLeaderId() string {
@@ -1395,7 +1504,7 @@ type FinishUpgradeRequest struct {
 
 func (x *FinishUpgradeRequest) Reset() {
 	*x = FinishUpgradeRequest{}
-	mi := &file_honua_gitops_v1_cluster_service_proto_msgTypes[19]
+	mi := &file_honua_gitops_v1_cluster_service_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1407,7 +1516,7 @@ func (x *FinishUpgradeRequest) String() string {
 func (*FinishUpgradeRequest) ProtoMessage() {}
 
 func (x *FinishUpgradeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_cluster_service_proto_msgTypes[19]
+	mi := &file_honua_gitops_v1_cluster_service_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1420,7 +1529,7 @@ func (x *FinishUpgradeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FinishUpgradeRequest.ProtoReflect.Descriptor instead.
 func (*FinishUpgradeRequest) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_cluster_service_proto_rawDescGZIP(), []int{19}
+	return file_honua_gitops_v1_cluster_service_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *FinishUpgradeRequest) GetRequestId() string {
@@ -1443,7 +1552,7 @@ type FinishUpgradeResponse struct {
 
 func (x *FinishUpgradeResponse) Reset() {
 	*x = FinishUpgradeResponse{}
-	mi := &file_honua_gitops_v1_cluster_service_proto_msgTypes[20]
+	mi := &file_honua_gitops_v1_cluster_service_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1455,7 +1564,7 @@ func (x *FinishUpgradeResponse) String() string {
 func (*FinishUpgradeResponse) ProtoMessage() {}
 
 func (x *FinishUpgradeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_cluster_service_proto_msgTypes[20]
+	mi := &file_honua_gitops_v1_cluster_service_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1468,7 +1577,7 @@ func (x *FinishUpgradeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FinishUpgradeResponse.ProtoReflect.Descriptor instead.
 func (*FinishUpgradeResponse) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_cluster_service_proto_rawDescGZIP(), []int{20}
+	return file_honua_gitops_v1_cluster_service_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *FinishUpgradeResponse) GetAppliedIndex() uint64 {
@@ -1501,7 +1610,7 @@ type SaveSnapshotRequest struct {
 
 func (x *SaveSnapshotRequest) Reset() {
 	*x = SaveSnapshotRequest{}
-	mi := &file_honua_gitops_v1_cluster_service_proto_msgTypes[21]
+	mi := &file_honua_gitops_v1_cluster_service_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1513,7 +1622,7 @@ func (x *SaveSnapshotRequest) String() string {
 func (*SaveSnapshotRequest) ProtoMessage() {}
 
 func (x *SaveSnapshotRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_cluster_service_proto_msgTypes[21]
+	mi := &file_honua_gitops_v1_cluster_service_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1526,7 +1635,7 @@ func (x *SaveSnapshotRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SaveSnapshotRequest.ProtoReflect.Descriptor instead.
 func (*SaveSnapshotRequest) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_cluster_service_proto_rawDescGZIP(), []int{21}
+	return file_honua_gitops_v1_cluster_service_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *SaveSnapshotRequest) GetConsistency() Consistency {
@@ -1545,7 +1654,7 @@ type SaveSnapshotResponse struct {
 
 func (x *SaveSnapshotResponse) Reset() {
 	*x = SaveSnapshotResponse{}
-	mi := &file_honua_gitops_v1_cluster_service_proto_msgTypes[22]
+	mi := &file_honua_gitops_v1_cluster_service_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1557,7 +1666,7 @@ func (x *SaveSnapshotResponse) String() string {
 func (*SaveSnapshotResponse) ProtoMessage() {}
 
 func (x *SaveSnapshotResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_cluster_service_proto_msgTypes[22]
+	mi := &file_honua_gitops_v1_cluster_service_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1570,7 +1679,7 @@ func (x *SaveSnapshotResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SaveSnapshotResponse.ProtoReflect.Descriptor instead.
 func (*SaveSnapshotResponse) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_cluster_service_proto_rawDescGZIP(), []int{22}
+	return file_honua_gitops_v1_cluster_service_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *SaveSnapshotResponse) GetData() []byte {
@@ -1590,7 +1699,7 @@ type RestoreSnapshotRequest struct {
 
 func (x *RestoreSnapshotRequest) Reset() {
 	*x = RestoreSnapshotRequest{}
-	mi := &file_honua_gitops_v1_cluster_service_proto_msgTypes[23]
+	mi := &file_honua_gitops_v1_cluster_service_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1602,7 +1711,7 @@ func (x *RestoreSnapshotRequest) String() string {
 func (*RestoreSnapshotRequest) ProtoMessage() {}
 
 func (x *RestoreSnapshotRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_cluster_service_proto_msgTypes[23]
+	mi := &file_honua_gitops_v1_cluster_service_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1615,7 +1724,7 @@ func (x *RestoreSnapshotRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RestoreSnapshotRequest.ProtoReflect.Descriptor instead.
 func (*RestoreSnapshotRequest) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_cluster_service_proto_rawDescGZIP(), []int{23}
+	return file_honua_gitops_v1_cluster_service_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *RestoreSnapshotRequest) GetHeader() *RestoreSnapshotHeader {
@@ -1650,7 +1759,7 @@ type RestoreSnapshotHeader struct {
 
 func (x *RestoreSnapshotHeader) Reset() {
 	*x = RestoreSnapshotHeader{}
-	mi := &file_honua_gitops_v1_cluster_service_proto_msgTypes[24]
+	mi := &file_honua_gitops_v1_cluster_service_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1662,7 +1771,7 @@ func (x *RestoreSnapshotHeader) String() string {
 func (*RestoreSnapshotHeader) ProtoMessage() {}
 
 func (x *RestoreSnapshotHeader) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_cluster_service_proto_msgTypes[24]
+	mi := &file_honua_gitops_v1_cluster_service_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1675,7 +1784,7 @@ func (x *RestoreSnapshotHeader) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RestoreSnapshotHeader.ProtoReflect.Descriptor instead.
 func (*RestoreSnapshotHeader) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_cluster_service_proto_rawDescGZIP(), []int{24}
+	return file_honua_gitops_v1_cluster_service_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *RestoreSnapshotHeader) GetRequestId() string {
@@ -1755,7 +1864,7 @@ type RestoreSnapshotResponse struct {
 
 func (x *RestoreSnapshotResponse) Reset() {
 	*x = RestoreSnapshotResponse{}
-	mi := &file_honua_gitops_v1_cluster_service_proto_msgTypes[25]
+	mi := &file_honua_gitops_v1_cluster_service_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1767,7 +1876,7 @@ func (x *RestoreSnapshotResponse) String() string {
 func (*RestoreSnapshotResponse) ProtoMessage() {}
 
 func (x *RestoreSnapshotResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_cluster_service_proto_msgTypes[25]
+	mi := &file_honua_gitops_v1_cluster_service_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1780,7 +1889,7 @@ func (x *RestoreSnapshotResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RestoreSnapshotResponse.ProtoReflect.Descriptor instead.
 func (*RestoreSnapshotResponse) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_cluster_service_proto_rawDescGZIP(), []int{25}
+	return file_honua_gitops_v1_cluster_service_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *RestoreSnapshotResponse) GetAppliedIndex() uint64 {
@@ -1857,7 +1966,7 @@ var File_honua_gitops_v1_cluster_service_proto protoreflect.FileDescriptor
 
 const file_honua_gitops_v1_cluster_service_proto_rawDesc = "" +
 	"\n" +
-	"%honua/gitops/v1/cluster_service.proto\x12\x0fhonua.gitops.v1\x1a\x1bhonua/gitops/v1/types.proto\"\x8f\x01\n" +
+	"%honua/gitops/v1/cluster_service.proto\x12\x0fhonua.gitops.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x1bhonua/gitops/v1/types.proto\"\x8f\x01\n" +
 	"\x16ChangeGossipKeyRequest\x12A\n" +
 	"\toperation\x18\x01 \x01(\x0e2#.honua.gitops.v1.GossipKeyOperationR\toperation\x12\x10\n" +
 	"\x03key\x18\x02 \x01(\fR\x03key\x12 \n" +
@@ -1898,7 +2007,7 @@ const file_honua_gitops_v1_cluster_service_proto_rawDesc = "" +
 	"\bwarnings\x18\x13 \x03(\tR\bwarnings\x12\x1c\n" +
 	"\tcondition\x18\x14 \x01(\tR\tcondition\"R\n" +
 	"\x10GetStatusRequest\x12>\n" +
-	"\vconsistency\x18\x01 \x01(\x0e2\x1c.honua.gitops.v1.ConsistencyR\vconsistency\"\xda\x03\n" +
+	"\vconsistency\x18\x01 \x01(\x0e2\x1c.honua.gitops.v1.ConsistencyR\vconsistency\"\xa0\x04\n" +
 	"\x11GetStatusResponse\x12\x1b\n" +
 	"\tleader_id\x18\x01 \x01(\tR\bleaderId\x12\x12\n" +
 	"\x04term\x18\x02 \x01(\x04R\x04term\x12\x16\n" +
@@ -1917,7 +2026,18 @@ const file_honua_gitops_v1_cluster_service_proto_rawDesc = "" +
 	"\twaits_for\x18\f \x01(\tR\bwaitsFor\x12\x1f\n" +
 	"\vconsole_url\x18\x14 \x01(\tR\n" +
 	"consoleUrl\x128\n" +
-	"\tattention\x18\x15 \x01(\v2\x1a.honua.gitops.v1.AttentionR\tattention\"F\n" +
+	"\tattention\x18\x15 \x01(\v2\x1a.honua.gitops.v1.AttentionR\tattention\x12D\n" +
+	"\x0eleader_changes\x18\x16 \x03(\v2\x1d.honua.gitops.v1.LeaderChangeR\rleaderChanges\"\x8d\x02\n" +
+	"\fLeaderChange\x12.\n" +
+	"\x04time\x18\x01 \x01(\v2\x1a.google.protobuf.TimestampR\x04time\x12\x12\n" +
+	"\x04term\x18\x02 \x01(\x04R\x04term\x12\"\n" +
+	"\rold_leader_id\x18\x03 \x01(\tR\voldLeaderId\x12\"\n" +
+	"\rnew_leader_id\x18\x04 \x01(\tR\vnewLeaderId\x129\n" +
+	"\n" +
+	"leaderless\x18\x05 \x01(\v2\x19.google.protobuf.DurationR\n" +
+	"leaderless\x12\x14\n" +
+	"\x05cause\x18\x06 \x01(\tR\x05cause\x12 \n" +
+	"\vdescription\x18\a \x01(\tR\vdescription\"F\n" +
 	"\tAttention\x129\n" +
 	"\aentries\x18\x01 \x03(\v2\x1f.honua.gitops.v1.AttentionEntryR\aentries\"\xf5\x01\n" +
 	"\x0eAttentionEntry\x12\x12\n" +
@@ -2024,7 +2144,7 @@ func file_honua_gitops_v1_cluster_service_proto_rawDescGZIP() []byte {
 }
 
 var file_honua_gitops_v1_cluster_service_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_honua_gitops_v1_cluster_service_proto_msgTypes = make([]protoimpl.MessageInfo, 26)
+var file_honua_gitops_v1_cluster_service_proto_msgTypes = make([]protoimpl.MessageInfo, 27)
 var file_honua_gitops_v1_cluster_service_proto_goTypes = []any{
 	(GossipKeyOperation)(0),            // 0: honua.gitops.v1.GossipKeyOperation
 	(*ChangeGossipKeyRequest)(nil),     // 1: honua.gitops.v1.ChangeGossipKeyRequest
@@ -2035,68 +2155,74 @@ var file_honua_gitops_v1_cluster_service_proto_goTypes = []any{
 	(*Server)(nil),                     // 6: honua.gitops.v1.Server
 	(*GetStatusRequest)(nil),           // 7: honua.gitops.v1.GetStatusRequest
 	(*GetStatusResponse)(nil),          // 8: honua.gitops.v1.GetStatusResponse
-	(*Attention)(nil),                  // 9: honua.gitops.v1.Attention
-	(*AttentionEntry)(nil),             // 10: honua.gitops.v1.AttentionEntry
-	(*ListMembersRequest)(nil),         // 11: honua.gitops.v1.ListMembersRequest
-	(*Member)(nil),                     // 12: honua.gitops.v1.Member
-	(*ListMembersResponse)(nil),        // 13: honua.gitops.v1.ListMembersResponse
-	(*AddServerRequest)(nil),           // 14: honua.gitops.v1.AddServerRequest
-	(*AddServerResponse)(nil),          // 15: honua.gitops.v1.AddServerResponse
-	(*RemoveServerRequest)(nil),        // 16: honua.gitops.v1.RemoveServerRequest
-	(*RemoveServerResponse)(nil),       // 17: honua.gitops.v1.RemoveServerResponse
-	(*TransferLeadershipRequest)(nil),  // 18: honua.gitops.v1.TransferLeadershipRequest
-	(*TransferLeadershipResponse)(nil), // 19: honua.gitops.v1.TransferLeadershipResponse
-	(*FinishUpgradeRequest)(nil),       // 20: honua.gitops.v1.FinishUpgradeRequest
-	(*FinishUpgradeResponse)(nil),      // 21: honua.gitops.v1.FinishUpgradeResponse
-	(*SaveSnapshotRequest)(nil),        // 22: honua.gitops.v1.SaveSnapshotRequest
-	(*SaveSnapshotResponse)(nil),       // 23: honua.gitops.v1.SaveSnapshotResponse
-	(*RestoreSnapshotRequest)(nil),     // 24: honua.gitops.v1.RestoreSnapshotRequest
-	(*RestoreSnapshotHeader)(nil),      // 25: honua.gitops.v1.RestoreSnapshotHeader
-	(*RestoreSnapshotResponse)(nil),    // 26: honua.gitops.v1.RestoreSnapshotResponse
-	(*ServedBy)(nil),                   // 27: honua.gitops.v1.ServedBy
-	(*BackupStatus)(nil),               // 28: honua.gitops.v1.BackupStatus
-	(Consistency)(0),                   // 29: honua.gitops.v1.Consistency
-	(*Deployment)(nil),                 // 30: honua.gitops.v1.Deployment
+	(*LeaderChange)(nil),               // 9: honua.gitops.v1.LeaderChange
+	(*Attention)(nil),                  // 10: honua.gitops.v1.Attention
+	(*AttentionEntry)(nil),             // 11: honua.gitops.v1.AttentionEntry
+	(*ListMembersRequest)(nil),         // 12: honua.gitops.v1.ListMembersRequest
+	(*Member)(nil),                     // 13: honua.gitops.v1.Member
+	(*ListMembersResponse)(nil),        // 14: honua.gitops.v1.ListMembersResponse
+	(*AddServerRequest)(nil),           // 15: honua.gitops.v1.AddServerRequest
+	(*AddServerResponse)(nil),          // 16: honua.gitops.v1.AddServerResponse
+	(*RemoveServerRequest)(nil),        // 17: honua.gitops.v1.RemoveServerRequest
+	(*RemoveServerResponse)(nil),       // 18: honua.gitops.v1.RemoveServerResponse
+	(*TransferLeadershipRequest)(nil),  // 19: honua.gitops.v1.TransferLeadershipRequest
+	(*TransferLeadershipResponse)(nil), // 20: honua.gitops.v1.TransferLeadershipResponse
+	(*FinishUpgradeRequest)(nil),       // 21: honua.gitops.v1.FinishUpgradeRequest
+	(*FinishUpgradeResponse)(nil),      // 22: honua.gitops.v1.FinishUpgradeResponse
+	(*SaveSnapshotRequest)(nil),        // 23: honua.gitops.v1.SaveSnapshotRequest
+	(*SaveSnapshotResponse)(nil),       // 24: honua.gitops.v1.SaveSnapshotResponse
+	(*RestoreSnapshotRequest)(nil),     // 25: honua.gitops.v1.RestoreSnapshotRequest
+	(*RestoreSnapshotHeader)(nil),      // 26: honua.gitops.v1.RestoreSnapshotHeader
+	(*RestoreSnapshotResponse)(nil),    // 27: honua.gitops.v1.RestoreSnapshotResponse
+	(*ServedBy)(nil),                   // 28: honua.gitops.v1.ServedBy
+	(*BackupStatus)(nil),               // 29: honua.gitops.v1.BackupStatus
+	(Consistency)(0),                   // 30: honua.gitops.v1.Consistency
+	(*timestamppb.Timestamp)(nil),      // 31: google.protobuf.Timestamp
+	(*durationpb.Duration)(nil),        // 32: google.protobuf.Duration
+	(*Deployment)(nil),                 // 33: honua.gitops.v1.Deployment
 }
 var file_honua_gitops_v1_cluster_service_proto_depIdxs = []int32{
 	0,  // 0: honua.gitops.v1.ChangeGossipKeyRequest.operation:type_name -> honua.gitops.v1.GossipKeyOperation
 	3,  // 1: honua.gitops.v1.ChangeGossipKeyResponse.nodes:type_name -> honua.gitops.v1.NodeGossipKeys
 	3,  // 2: honua.gitops.v1.ListGossipKeysResponse.nodes:type_name -> honua.gitops.v1.NodeGossipKeys
-	27, // 3: honua.gitops.v1.Server.serves:type_name -> honua.gitops.v1.ServedBy
-	28, // 4: honua.gitops.v1.Server.backup:type_name -> honua.gitops.v1.BackupStatus
-	29, // 5: honua.gitops.v1.GetStatusRequest.consistency:type_name -> honua.gitops.v1.Consistency
+	28, // 3: honua.gitops.v1.Server.serves:type_name -> honua.gitops.v1.ServedBy
+	29, // 4: honua.gitops.v1.Server.backup:type_name -> honua.gitops.v1.BackupStatus
+	30, // 5: honua.gitops.v1.GetStatusRequest.consistency:type_name -> honua.gitops.v1.Consistency
 	6,  // 6: honua.gitops.v1.GetStatusResponse.servers:type_name -> honua.gitops.v1.Server
-	9,  // 7: honua.gitops.v1.GetStatusResponse.attention:type_name -> honua.gitops.v1.Attention
-	10, // 8: honua.gitops.v1.Attention.entries:type_name -> honua.gitops.v1.AttentionEntry
-	12, // 9: honua.gitops.v1.ListMembersResponse.members:type_name -> honua.gitops.v1.Member
-	29, // 10: honua.gitops.v1.SaveSnapshotRequest.consistency:type_name -> honua.gitops.v1.Consistency
-	25, // 11: honua.gitops.v1.RestoreSnapshotRequest.header:type_name -> honua.gitops.v1.RestoreSnapshotHeader
-	30, // 12: honua.gitops.v1.RestoreSnapshotResponse.approved_deployments:type_name -> honua.gitops.v1.Deployment
-	7,  // 13: honua.gitops.v1.ClusterService.GetStatus:input_type -> honua.gitops.v1.GetStatusRequest
-	11, // 14: honua.gitops.v1.ClusterService.ListMembers:input_type -> honua.gitops.v1.ListMembersRequest
-	14, // 15: honua.gitops.v1.ClusterService.AddServer:input_type -> honua.gitops.v1.AddServerRequest
-	16, // 16: honua.gitops.v1.ClusterService.RemoveServer:input_type -> honua.gitops.v1.RemoveServerRequest
-	18, // 17: honua.gitops.v1.ClusterService.TransferLeadership:input_type -> honua.gitops.v1.TransferLeadershipRequest
-	20, // 18: honua.gitops.v1.ClusterService.FinishUpgrade:input_type -> honua.gitops.v1.FinishUpgradeRequest
-	1,  // 19: honua.gitops.v1.ClusterService.ChangeGossipKey:input_type -> honua.gitops.v1.ChangeGossipKeyRequest
-	4,  // 20: honua.gitops.v1.ClusterService.ListGossipKeys:input_type -> honua.gitops.v1.ListGossipKeysRequest
-	22, // 21: honua.gitops.v1.ClusterService.SaveSnapshot:input_type -> honua.gitops.v1.SaveSnapshotRequest
-	24, // 22: honua.gitops.v1.ClusterService.RestoreSnapshot:input_type -> honua.gitops.v1.RestoreSnapshotRequest
-	8,  // 23: honua.gitops.v1.ClusterService.GetStatus:output_type -> honua.gitops.v1.GetStatusResponse
-	13, // 24: honua.gitops.v1.ClusterService.ListMembers:output_type -> honua.gitops.v1.ListMembersResponse
-	15, // 25: honua.gitops.v1.ClusterService.AddServer:output_type -> honua.gitops.v1.AddServerResponse
-	17, // 26: honua.gitops.v1.ClusterService.RemoveServer:output_type -> honua.gitops.v1.RemoveServerResponse
-	19, // 27: honua.gitops.v1.ClusterService.TransferLeadership:output_type -> honua.gitops.v1.TransferLeadershipResponse
-	21, // 28: honua.gitops.v1.ClusterService.FinishUpgrade:output_type -> honua.gitops.v1.FinishUpgradeResponse
-	2,  // 29: honua.gitops.v1.ClusterService.ChangeGossipKey:output_type -> honua.gitops.v1.ChangeGossipKeyResponse
-	5,  // 30: honua.gitops.v1.ClusterService.ListGossipKeys:output_type -> honua.gitops.v1.ListGossipKeysResponse
-	23, // 31: honua.gitops.v1.ClusterService.SaveSnapshot:output_type -> honua.gitops.v1.SaveSnapshotResponse
-	26, // 32: honua.gitops.v1.ClusterService.RestoreSnapshot:output_type -> honua.gitops.v1.RestoreSnapshotResponse
-	23, // [23:33] is the sub-list for method output_type
-	13, // [13:23] is the sub-list for method input_type
-	13, // [13:13] is the sub-list for extension type_name
-	13, // [13:13] is the sub-list for extension extendee
-	0,  // [0:13] is the sub-list for field type_name
+	10, // 7: honua.gitops.v1.GetStatusResponse.attention:type_name -> honua.gitops.v1.Attention
+	9,  // 8: honua.gitops.v1.GetStatusResponse.leader_changes:type_name -> honua.gitops.v1.LeaderChange
+	31, // 9: honua.gitops.v1.LeaderChange.time:type_name -> google.protobuf.Timestamp
+	32, // 10: honua.gitops.v1.LeaderChange.leaderless:type_name -> google.protobuf.Duration
+	11, // 11: honua.gitops.v1.Attention.entries:type_name -> honua.gitops.v1.AttentionEntry
+	13, // 12: honua.gitops.v1.ListMembersResponse.members:type_name -> honua.gitops.v1.Member
+	30, // 13: honua.gitops.v1.SaveSnapshotRequest.consistency:type_name -> honua.gitops.v1.Consistency
+	26, // 14: honua.gitops.v1.RestoreSnapshotRequest.header:type_name -> honua.gitops.v1.RestoreSnapshotHeader
+	33, // 15: honua.gitops.v1.RestoreSnapshotResponse.approved_deployments:type_name -> honua.gitops.v1.Deployment
+	7,  // 16: honua.gitops.v1.ClusterService.GetStatus:input_type -> honua.gitops.v1.GetStatusRequest
+	12, // 17: honua.gitops.v1.ClusterService.ListMembers:input_type -> honua.gitops.v1.ListMembersRequest
+	15, // 18: honua.gitops.v1.ClusterService.AddServer:input_type -> honua.gitops.v1.AddServerRequest
+	17, // 19: honua.gitops.v1.ClusterService.RemoveServer:input_type -> honua.gitops.v1.RemoveServerRequest
+	19, // 20: honua.gitops.v1.ClusterService.TransferLeadership:input_type -> honua.gitops.v1.TransferLeadershipRequest
+	21, // 21: honua.gitops.v1.ClusterService.FinishUpgrade:input_type -> honua.gitops.v1.FinishUpgradeRequest
+	1,  // 22: honua.gitops.v1.ClusterService.ChangeGossipKey:input_type -> honua.gitops.v1.ChangeGossipKeyRequest
+	4,  // 23: honua.gitops.v1.ClusterService.ListGossipKeys:input_type -> honua.gitops.v1.ListGossipKeysRequest
+	23, // 24: honua.gitops.v1.ClusterService.SaveSnapshot:input_type -> honua.gitops.v1.SaveSnapshotRequest
+	25, // 25: honua.gitops.v1.ClusterService.RestoreSnapshot:input_type -> honua.gitops.v1.RestoreSnapshotRequest
+	8,  // 26: honua.gitops.v1.ClusterService.GetStatus:output_type -> honua.gitops.v1.GetStatusResponse
+	14, // 27: honua.gitops.v1.ClusterService.ListMembers:output_type -> honua.gitops.v1.ListMembersResponse
+	16, // 28: honua.gitops.v1.ClusterService.AddServer:output_type -> honua.gitops.v1.AddServerResponse
+	18, // 29: honua.gitops.v1.ClusterService.RemoveServer:output_type -> honua.gitops.v1.RemoveServerResponse
+	20, // 30: honua.gitops.v1.ClusterService.TransferLeadership:output_type -> honua.gitops.v1.TransferLeadershipResponse
+	22, // 31: honua.gitops.v1.ClusterService.FinishUpgrade:output_type -> honua.gitops.v1.FinishUpgradeResponse
+	2,  // 32: honua.gitops.v1.ClusterService.ChangeGossipKey:output_type -> honua.gitops.v1.ChangeGossipKeyResponse
+	5,  // 33: honua.gitops.v1.ClusterService.ListGossipKeys:output_type -> honua.gitops.v1.ListGossipKeysResponse
+	24, // 34: honua.gitops.v1.ClusterService.SaveSnapshot:output_type -> honua.gitops.v1.SaveSnapshotResponse
+	27, // 35: honua.gitops.v1.ClusterService.RestoreSnapshot:output_type -> honua.gitops.v1.RestoreSnapshotResponse
+	26, // [26:36] is the sub-list for method output_type
+	16, // [16:26] is the sub-list for method input_type
+	16, // [16:16] is the sub-list for extension type_name
+	16, // [16:16] is the sub-list for extension extendee
+	0,  // [0:16] is the sub-list for field type_name
 }
 
 func init() { file_honua_gitops_v1_cluster_service_proto_init() }
@@ -2111,7 +2237,7 @@ func file_honua_gitops_v1_cluster_service_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_honua_gitops_v1_cluster_service_proto_rawDesc), len(file_honua_gitops_v1_cluster_service_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   26,
+			NumMessages:   27,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -126,7 +126,9 @@ type LostLeader struct {
 	Term   uint64                 `protobuf:"varint,1,opt,name=term,proto3" json:"term,omitempty"`
 	NodeId string                 `protobuf:"bytes,2,opt,name=node_id,json=nodeId,proto3" json:"node_id,omitempty"`
 	// The name under which the process campaigned.
-	Process       string `protobuf:"bytes,3,opt,name=process,proto3" json:"process,omitempty"`
+	Process string `protobuf:"bytes,3,opt,name=process,proto3" json:"process,omitempty"`
+	// The caller has only heard nothing from the process, and has not seen it exit.
+	Silent        bool `protobuf:"varint,4,opt,name=silent,proto3" json:"silent,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -182,6 +184,102 @@ func (x *LostLeader) GetProcess() string {
 	return ""
 }
 
+func (x *LostLeader) GetSilent() bool {
+	if x != nil {
+		return x.Silent
+	}
+	return false
+}
+
+type ReportTermEndRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Term  uint64                 `protobuf:"varint,1,opt,name=term,proto3" json:"term,omitempty"`
+	// A code of LeaderChange.cause.
+	Cause         string `protobuf:"bytes,2,opt,name=cause,proto3" json:"cause,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ReportTermEndRequest) Reset() {
+	*x = ReportTermEndRequest{}
+	mi := &file_honua_gitops_v1_group_service_proto_msgTypes[3]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ReportTermEndRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ReportTermEndRequest) ProtoMessage() {}
+
+func (x *ReportTermEndRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_honua_gitops_v1_group_service_proto_msgTypes[3]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ReportTermEndRequest.ProtoReflect.Descriptor instead.
+func (*ReportTermEndRequest) Descriptor() ([]byte, []int) {
+	return file_honua_gitops_v1_group_service_proto_rawDescGZIP(), []int{3}
+}
+
+func (x *ReportTermEndRequest) GetTerm() uint64 {
+	if x != nil {
+		return x.Term
+	}
+	return 0
+}
+
+func (x *ReportTermEndRequest) GetCause() string {
+	if x != nil {
+		return x.Cause
+	}
+	return ""
+}
+
+type ReportTermEndResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ReportTermEndResponse) Reset() {
+	*x = ReportTermEndResponse{}
+	mi := &file_honua_gitops_v1_group_service_proto_msgTypes[4]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ReportTermEndResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ReportTermEndResponse) ProtoMessage() {}
+
+func (x *ReportTermEndResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_honua_gitops_v1_group_service_proto_msgTypes[4]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ReportTermEndResponse.ProtoReflect.Descriptor instead.
+func (*ReportTermEndResponse) Descriptor() ([]byte, []int) {
+	return file_honua_gitops_v1_group_service_proto_rawDescGZIP(), []int{4}
+}
+
 // LogPosition is the last entry of a Raft log.
 type LogPosition struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -193,7 +291,7 @@ type LogPosition struct {
 
 func (x *LogPosition) Reset() {
 	*x = LogPosition{}
-	mi := &file_honua_gitops_v1_group_service_proto_msgTypes[3]
+	mi := &file_honua_gitops_v1_group_service_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -205,7 +303,7 @@ func (x *LogPosition) String() string {
 func (*LogPosition) ProtoMessage() {}
 
 func (x *LogPosition) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_group_service_proto_msgTypes[3]
+	mi := &file_honua_gitops_v1_group_service_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -218,7 +316,7 @@ func (x *LogPosition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogPosition.ProtoReflect.Descriptor instead.
 func (*LogPosition) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_group_service_proto_rawDescGZIP(), []int{3}
+	return file_honua_gitops_v1_group_service_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *LogPosition) GetTerm() uint64 {
@@ -244,7 +342,7 @@ type ConfirmLeaderLossRequest struct {
 
 func (x *ConfirmLeaderLossRequest) Reset() {
 	*x = ConfirmLeaderLossRequest{}
-	mi := &file_honua_gitops_v1_group_service_proto_msgTypes[4]
+	mi := &file_honua_gitops_v1_group_service_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -256,7 +354,7 @@ func (x *ConfirmLeaderLossRequest) String() string {
 func (*ConfirmLeaderLossRequest) ProtoMessage() {}
 
 func (x *ConfirmLeaderLossRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_group_service_proto_msgTypes[4]
+	mi := &file_honua_gitops_v1_group_service_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -269,7 +367,7 @@ func (x *ConfirmLeaderLossRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfirmLeaderLossRequest.ProtoReflect.Descriptor instead.
 func (*ConfirmLeaderLossRequest) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_group_service_proto_rawDescGZIP(), []int{4}
+	return file_honua_gitops_v1_group_service_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *ConfirmLeaderLossRequest) GetLeader() *LostLeader {
@@ -289,7 +387,7 @@ type ConfirmLeaderLossResponse struct {
 
 func (x *ConfirmLeaderLossResponse) Reset() {
 	*x = ConfirmLeaderLossResponse{}
-	mi := &file_honua_gitops_v1_group_service_proto_msgTypes[5]
+	mi := &file_honua_gitops_v1_group_service_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -301,7 +399,7 @@ func (x *ConfirmLeaderLossResponse) String() string {
 func (*ConfirmLeaderLossResponse) ProtoMessage() {}
 
 func (x *ConfirmLeaderLossResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_group_service_proto_msgTypes[5]
+	mi := &file_honua_gitops_v1_group_service_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -314,7 +412,7 @@ func (x *ConfirmLeaderLossResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfirmLeaderLossResponse.ProtoReflect.Descriptor instead.
 func (*ConfirmLeaderLossResponse) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_group_service_proto_rawDescGZIP(), []int{5}
+	return file_honua_gitops_v1_group_service_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *ConfirmLeaderLossResponse) GetConfirmed() bool {
@@ -342,7 +440,7 @@ type EndorseCandidateRequest struct {
 
 func (x *EndorseCandidateRequest) Reset() {
 	*x = EndorseCandidateRequest{}
-	mi := &file_honua_gitops_v1_group_service_proto_msgTypes[6]
+	mi := &file_honua_gitops_v1_group_service_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -354,7 +452,7 @@ func (x *EndorseCandidateRequest) String() string {
 func (*EndorseCandidateRequest) ProtoMessage() {}
 
 func (x *EndorseCandidateRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_group_service_proto_msgTypes[6]
+	mi := &file_honua_gitops_v1_group_service_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -367,7 +465,7 @@ func (x *EndorseCandidateRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndorseCandidateRequest.ProtoReflect.Descriptor instead.
 func (*EndorseCandidateRequest) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_group_service_proto_rawDescGZIP(), []int{6}
+	return file_honua_gitops_v1_group_service_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *EndorseCandidateRequest) GetLeader() *LostLeader {
@@ -400,7 +498,7 @@ type EndorseCandidateResponse struct {
 
 func (x *EndorseCandidateResponse) Reset() {
 	*x = EndorseCandidateResponse{}
-	mi := &file_honua_gitops_v1_group_service_proto_msgTypes[7]
+	mi := &file_honua_gitops_v1_group_service_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -412,7 +510,7 @@ func (x *EndorseCandidateResponse) String() string {
 func (*EndorseCandidateResponse) ProtoMessage() {}
 
 func (x *EndorseCandidateResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_group_service_proto_msgTypes[7]
+	mi := &file_honua_gitops_v1_group_service_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -425,7 +523,7 @@ func (x *EndorseCandidateResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndorseCandidateResponse.ProtoReflect.Descriptor instead.
 func (*EndorseCandidateResponse) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_group_service_proto_rawDescGZIP(), []int{7}
+	return file_honua_gitops_v1_group_service_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *EndorseCandidateResponse) GetEndorsed() bool {
@@ -445,7 +543,7 @@ type LeaveRequest struct {
 
 func (x *LeaveRequest) Reset() {
 	*x = LeaveRequest{}
-	mi := &file_honua_gitops_v1_group_service_proto_msgTypes[8]
+	mi := &file_honua_gitops_v1_group_service_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -457,7 +555,7 @@ func (x *LeaveRequest) String() string {
 func (*LeaveRequest) ProtoMessage() {}
 
 func (x *LeaveRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_group_service_proto_msgTypes[8]
+	mi := &file_honua_gitops_v1_group_service_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -470,7 +568,7 @@ func (x *LeaveRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeaveRequest.ProtoReflect.Descriptor instead.
 func (*LeaveRequest) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_group_service_proto_rawDescGZIP(), []int{8}
+	return file_honua_gitops_v1_group_service_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *LeaveRequest) GetNodeId() string {
@@ -495,7 +593,7 @@ type LeaveResponse struct {
 
 func (x *LeaveResponse) Reset() {
 	*x = LeaveResponse{}
-	mi := &file_honua_gitops_v1_group_service_proto_msgTypes[9]
+	mi := &file_honua_gitops_v1_group_service_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -507,7 +605,7 @@ func (x *LeaveResponse) String() string {
 func (*LeaveResponse) ProtoMessage() {}
 
 func (x *LeaveResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_group_service_proto_msgTypes[9]
+	mi := &file_honua_gitops_v1_group_service_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -520,7 +618,7 @@ func (x *LeaveResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeaveResponse.ProtoReflect.Descriptor instead.
 func (*LeaveResponse) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_group_service_proto_rawDescGZIP(), []int{9}
+	return file_honua_gitops_v1_group_service_proto_rawDescGZIP(), []int{11}
 }
 
 var File_honua_gitops_v1_group_service_proto protoreflect.FileDescriptor
@@ -532,12 +630,17 @@ const file_honua_gitops_v1_group_service_proto_rawDesc = "" +
 	"\x06branch\x18\x01 \x01(\tR\x06branch\x12\x14\n" +
 	"\x05fetch\x18\x02 \x01(\bR\x05fetch\"/\n" +
 	"\x17CheckRepositoryResponse\x12\x14\n" +
-	"\x05error\x18\x01 \x01(\tR\x05error\"S\n" +
+	"\x05error\x18\x01 \x01(\tR\x05error\"k\n" +
 	"\n" +
 	"LostLeader\x12\x12\n" +
 	"\x04term\x18\x01 \x01(\x04R\x04term\x12\x17\n" +
 	"\anode_id\x18\x02 \x01(\tR\x06nodeId\x12\x18\n" +
-	"\aprocess\x18\x03 \x01(\tR\aprocess\"7\n" +
+	"\aprocess\x18\x03 \x01(\tR\aprocess\x12\x16\n" +
+	"\x06silent\x18\x04 \x01(\bR\x06silent\"@\n" +
+	"\x14ReportTermEndRequest\x12\x12\n" +
+	"\x04term\x18\x01 \x01(\x04R\x04term\x12\x14\n" +
+	"\x05cause\x18\x02 \x01(\tR\x05cause\"\x17\n" +
+	"\x15ReportTermEndResponse\"7\n" +
 	"\vLogPosition\x12\x12\n" +
 	"\x04term\x18\x01 \x01(\x04R\x04term\x12\x14\n" +
 	"\x05index\x18\x02 \x01(\x04R\x05index\"O\n" +
@@ -558,7 +661,9 @@ const file_honua_gitops_v1_group_service_proto_rawDesc = "" +
 	"\rLeaveResponse2\xe6\x01\n" +
 	"\x0fFailoverService\x12j\n" +
 	"\x11ConfirmLeaderLoss\x12).honua.gitops.v1.ConfirmLeaderLossRequest\x1a*.honua.gitops.v1.ConfirmLeaderLossResponse\x12g\n" +
-	"\x10EndorseCandidate\x12(.honua.gitops.v1.EndorseCandidateRequest\x1a).honua.gitops.v1.EndorseCandidateResponse2X\n" +
+	"\x10EndorseCandidate\x12(.honua.gitops.v1.EndorseCandidateRequest\x1a).honua.gitops.v1.EndorseCandidateResponse2s\n" +
+	"\x11LeadershipService\x12^\n" +
+	"\rReportTermEnd\x12%.honua.gitops.v1.ReportTermEndRequest\x1a&.honua.gitops.v1.ReportTermEndResponse2X\n" +
 	"\x0eReplicaService\x12F\n" +
 	"\x05Leave\x12\x1d.honua.gitops.v1.LeaveRequest\x1a\x1e.honua.gitops.v1.LeaveResponse2y\n" +
 	"\x11RepositoryService\x12d\n" +
@@ -576,37 +681,41 @@ func file_honua_gitops_v1_group_service_proto_rawDescGZIP() []byte {
 	return file_honua_gitops_v1_group_service_proto_rawDescData
 }
 
-var file_honua_gitops_v1_group_service_proto_msgTypes = make([]protoimpl.MessageInfo, 10)
+var file_honua_gitops_v1_group_service_proto_msgTypes = make([]protoimpl.MessageInfo, 12)
 var file_honua_gitops_v1_group_service_proto_goTypes = []any{
 	(*CheckRepositoryRequest)(nil),    // 0: honua.gitops.v1.CheckRepositoryRequest
 	(*CheckRepositoryResponse)(nil),   // 1: honua.gitops.v1.CheckRepositoryResponse
 	(*LostLeader)(nil),                // 2: honua.gitops.v1.LostLeader
-	(*LogPosition)(nil),               // 3: honua.gitops.v1.LogPosition
-	(*ConfirmLeaderLossRequest)(nil),  // 4: honua.gitops.v1.ConfirmLeaderLossRequest
-	(*ConfirmLeaderLossResponse)(nil), // 5: honua.gitops.v1.ConfirmLeaderLossResponse
-	(*EndorseCandidateRequest)(nil),   // 6: honua.gitops.v1.EndorseCandidateRequest
-	(*EndorseCandidateResponse)(nil),  // 7: honua.gitops.v1.EndorseCandidateResponse
-	(*LeaveRequest)(nil),              // 8: honua.gitops.v1.LeaveRequest
-	(*LeaveResponse)(nil),             // 9: honua.gitops.v1.LeaveResponse
+	(*ReportTermEndRequest)(nil),      // 3: honua.gitops.v1.ReportTermEndRequest
+	(*ReportTermEndResponse)(nil),     // 4: honua.gitops.v1.ReportTermEndResponse
+	(*LogPosition)(nil),               // 5: honua.gitops.v1.LogPosition
+	(*ConfirmLeaderLossRequest)(nil),  // 6: honua.gitops.v1.ConfirmLeaderLossRequest
+	(*ConfirmLeaderLossResponse)(nil), // 7: honua.gitops.v1.ConfirmLeaderLossResponse
+	(*EndorseCandidateRequest)(nil),   // 8: honua.gitops.v1.EndorseCandidateRequest
+	(*EndorseCandidateResponse)(nil),  // 9: honua.gitops.v1.EndorseCandidateResponse
+	(*LeaveRequest)(nil),              // 10: honua.gitops.v1.LeaveRequest
+	(*LeaveResponse)(nil),             // 11: honua.gitops.v1.LeaveResponse
 }
 var file_honua_gitops_v1_group_service_proto_depIdxs = []int32{
-	2, // 0: honua.gitops.v1.ConfirmLeaderLossRequest.leader:type_name -> honua.gitops.v1.LostLeader
-	3, // 1: honua.gitops.v1.ConfirmLeaderLossResponse.log:type_name -> honua.gitops.v1.LogPosition
-	2, // 2: honua.gitops.v1.EndorseCandidateRequest.leader:type_name -> honua.gitops.v1.LostLeader
-	3, // 3: honua.gitops.v1.EndorseCandidateRequest.log:type_name -> honua.gitops.v1.LogPosition
-	4, // 4: honua.gitops.v1.FailoverService.ConfirmLeaderLoss:input_type -> honua.gitops.v1.ConfirmLeaderLossRequest
-	6, // 5: honua.gitops.v1.FailoverService.EndorseCandidate:input_type -> honua.gitops.v1.EndorseCandidateRequest
-	8, // 6: honua.gitops.v1.ReplicaService.Leave:input_type -> honua.gitops.v1.LeaveRequest
-	0, // 7: honua.gitops.v1.RepositoryService.CheckRepository:input_type -> honua.gitops.v1.CheckRepositoryRequest
-	5, // 8: honua.gitops.v1.FailoverService.ConfirmLeaderLoss:output_type -> honua.gitops.v1.ConfirmLeaderLossResponse
-	7, // 9: honua.gitops.v1.FailoverService.EndorseCandidate:output_type -> honua.gitops.v1.EndorseCandidateResponse
-	9, // 10: honua.gitops.v1.ReplicaService.Leave:output_type -> honua.gitops.v1.LeaveResponse
-	1, // 11: honua.gitops.v1.RepositoryService.CheckRepository:output_type -> honua.gitops.v1.CheckRepositoryResponse
-	8, // [8:12] is the sub-list for method output_type
-	4, // [4:8] is the sub-list for method input_type
-	4, // [4:4] is the sub-list for extension type_name
-	4, // [4:4] is the sub-list for extension extendee
-	0, // [0:4] is the sub-list for field type_name
+	2,  // 0: honua.gitops.v1.ConfirmLeaderLossRequest.leader:type_name -> honua.gitops.v1.LostLeader
+	5,  // 1: honua.gitops.v1.ConfirmLeaderLossResponse.log:type_name -> honua.gitops.v1.LogPosition
+	2,  // 2: honua.gitops.v1.EndorseCandidateRequest.leader:type_name -> honua.gitops.v1.LostLeader
+	5,  // 3: honua.gitops.v1.EndorseCandidateRequest.log:type_name -> honua.gitops.v1.LogPosition
+	6,  // 4: honua.gitops.v1.FailoverService.ConfirmLeaderLoss:input_type -> honua.gitops.v1.ConfirmLeaderLossRequest
+	8,  // 5: honua.gitops.v1.FailoverService.EndorseCandidate:input_type -> honua.gitops.v1.EndorseCandidateRequest
+	3,  // 6: honua.gitops.v1.LeadershipService.ReportTermEnd:input_type -> honua.gitops.v1.ReportTermEndRequest
+	10, // 7: honua.gitops.v1.ReplicaService.Leave:input_type -> honua.gitops.v1.LeaveRequest
+	0,  // 8: honua.gitops.v1.RepositoryService.CheckRepository:input_type -> honua.gitops.v1.CheckRepositoryRequest
+	7,  // 9: honua.gitops.v1.FailoverService.ConfirmLeaderLoss:output_type -> honua.gitops.v1.ConfirmLeaderLossResponse
+	9,  // 10: honua.gitops.v1.FailoverService.EndorseCandidate:output_type -> honua.gitops.v1.EndorseCandidateResponse
+	4,  // 11: honua.gitops.v1.LeadershipService.ReportTermEnd:output_type -> honua.gitops.v1.ReportTermEndResponse
+	11, // 12: honua.gitops.v1.ReplicaService.Leave:output_type -> honua.gitops.v1.LeaveResponse
+	1,  // 13: honua.gitops.v1.RepositoryService.CheckRepository:output_type -> honua.gitops.v1.CheckRepositoryResponse
+	9,  // [9:14] is the sub-list for method output_type
+	4,  // [4:9] is the sub-list for method input_type
+	4,  // [4:4] is the sub-list for extension type_name
+	4,  // [4:4] is the sub-list for extension extendee
+	0,  // [0:4] is the sub-list for field type_name
 }
 
 func init() { file_honua_gitops_v1_group_service_proto_init() }
@@ -620,9 +729,9 @@ func file_honua_gitops_v1_group_service_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_honua_gitops_v1_group_service_proto_rawDesc), len(file_honua_gitops_v1_group_service_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   10,
+			NumMessages:   12,
 			NumExtensions: 0,
-			NumServices:   3,
+			NumServices:   4,
 		},
 		GoTypes:           file_honua_gitops_v1_group_service_proto_goTypes,
 		DependencyIndexes: file_honua_gitops_v1_group_service_proto_depIdxs,

@@ -27,7 +27,7 @@ const (
 //
 // For semantics around ctx use and closing/ending streaming RPCs, please refer to https://pkg.go.dev/google.golang.org/grpc/?tab=doc#ClientConn.NewStream.
 //
-// FailoverService lets voters agree that the leader's process has exited, and on who starts the election. Only nodes call
+// FailoverService lets voters agree that the leader has exited or is silent, and on who starts the election. Only nodes call
 // it, and only from format 5 on.
 type FailoverServiceClient interface {
 	// ConfirmLeaderLoss asks whether the peer has observed the loss too.
@@ -68,7 +68,7 @@ func (c *failoverServiceClient) EndorseCandidate(ctx context.Context, in *Endors
 // All implementations must embed UnimplementedFailoverServiceServer
 // for forward compatibility.
 //
-// FailoverService lets voters agree that the leader's process has exited, and on who starts the election. Only nodes call
+// FailoverService lets voters agree that the leader has exited or is silent, and on who starts the election. Only nodes call
 // it, and only from format 5 on.
 type FailoverServiceServer interface {
 	// ConfirmLeaderLoss asks whether the peer has observed the loss too.
@@ -162,6 +162,114 @@ var FailoverService_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "EndorseCandidate",
 			Handler:    _FailoverService_EndorseCandidate_Handler,
+		},
+	},
+	Streams:  []grpc.StreamDesc{},
+	Metadata: "honua/gitops/v1/group_service.proto",
+}
+
+const (
+	LeadershipService_ReportTermEnd_FullMethodName = "/honua.gitops.v1.LeadershipService/ReportTermEnd"
+)
+
+// LeadershipServiceClient is the client API for LeadershipService service.
+//
+// For semantics around ctx use and closing/ending streaming RPCs, please refer to https://pkg.go.dev/google.golang.org/grpc/?tab=doc#ClientConn.NewStream.
+//
+// LeadershipService tells a node why the leader changed. Only nodes call it. Nodes before 0.10.0 do not have it.
+type LeadershipServiceClient interface {
+	// ReportTermEnd says why a leader's term ended.
+	ReportTermEnd(ctx context.Context, in *ReportTermEndRequest, opts ...grpc.CallOption) (*ReportTermEndResponse, error)
+}
+
+type leadershipServiceClient struct {
+	cc grpc.ClientConnInterface
+}
+
+func NewLeadershipServiceClient(cc grpc.ClientConnInterface) LeadershipServiceClient {
+	return &leadershipServiceClient{cc}
+}
+
+func (c *leadershipServiceClient) ReportTermEnd(ctx context.Context, in *ReportTermEndRequest, opts ...grpc.CallOption) (*ReportTermEndResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(ReportTermEndResponse)
+	err := c.cc.Invoke(ctx, LeadershipService_ReportTermEnd_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+// LeadershipServiceServer is the server API for LeadershipService service.
+// All implementations must embed UnimplementedLeadershipServiceServer
+// for forward compatibility.
+//
+// LeadershipService tells a node why the leader changed. Only nodes call it. Nodes before 0.10.0 do not have it.
+type LeadershipServiceServer interface {
+	// ReportTermEnd says why a leader's term ended.
+	ReportTermEnd(context.Context, *ReportTermEndRequest) (*ReportTermEndResponse, error)
+	mustEmbedUnimplementedLeadershipServiceServer()
+}
+
+// UnimplementedLeadershipServiceServer must be embedded to have
+// forward compatible implementations.
+//
+// NOTE: this should be embedded by value instead of pointer to avoid a nil
+// pointer dereference when methods are called.
+type UnimplementedLeadershipServiceServer struct{}
+
+func (UnimplementedLeadershipServiceServer) ReportTermEnd(context.Context, *ReportTermEndRequest) (*ReportTermEndResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method ReportTermEnd not implemented")
+}
+func (UnimplementedLeadershipServiceServer) mustEmbedUnimplementedLeadershipServiceServer() {}
+func (UnimplementedLeadershipServiceServer) testEmbeddedByValue()                           {}
+
+// UnsafeLeadershipServiceServer may be embedded to opt out of forward compatibility for this service.
+// Use of this interface is not recommended, as added methods to LeadershipServiceServer will
+// result in compilation errors.
+type UnsafeLeadershipServiceServer interface {
+	mustEmbedUnimplementedLeadershipServiceServer()
+}
+
+func RegisterLeadershipServiceServer(s grpc.ServiceRegistrar, srv LeadershipServiceServer) {
+	// If the following call panics, it indicates UnimplementedLeadershipServiceServer was
+	// embedded by pointer and is nil.  This will cause panics if an
+	// unimplemented method is ever invoked, so we test this at initialization
+	// time to prevent it from happening at runtime later due to I/O.
+	if t, ok := srv.(interface{ testEmbeddedByValue() }); ok {
+		t.testEmbeddedByValue()
+	}
+	s.RegisterService(&LeadershipService_ServiceDesc, srv)
+}
+
+func _LeadershipService_ReportTermEnd_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(ReportTermEndRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(LeadershipServiceServer).ReportTermEnd(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: LeadershipService_ReportTermEnd_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(LeadershipServiceServer).ReportTermEnd(ctx, req.(*ReportTermEndRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+// LeadershipService_ServiceDesc is the grpc.ServiceDesc for LeadershipService service.
+// It's only intended for direct use with grpc.RegisterService,
+// and not to be introspected or modified (even as a copy)
+var LeadershipService_ServiceDesc = grpc.ServiceDesc{
+	ServiceName: "honua.gitops.v1.LeadershipService",
+	HandlerType: (*LeadershipServiceServer)(nil),
+	Methods: []grpc.MethodDesc{
+		{
+			MethodName: "ReportTermEnd",
+			Handler:    _LeadershipService_ReportTermEnd_Handler,
 		},
 	},
 	Streams:  []grpc.StreamDesc{},
