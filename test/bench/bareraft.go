@@ -21,7 +21,7 @@ import (
 // bareCommand makes this program run as a process that has only raft.
 const bareCommand = "bare-raft"
 
-// These are the times of a node with a RaftMultiplier of 1.
+// These are short timeouts, with which bare raft fails over as fast as it reasonably can.
 const (
 	bareHeartbeat = 300 * time.Millisecond
 	bareLease     = 200 * time.Millisecond

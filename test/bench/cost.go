@@ -21,6 +21,7 @@ const (
 	sixthRelease   = "0.6.0"
 	seventhRelease = "0.7.0"
 	eighthRelease  = "0.8.0"
+	ninthRelease   = "0.9.0"
 )
 
 // noWorse is the goal of a ratio that should be 1 at most. It allows for the noise between two equal clusters.

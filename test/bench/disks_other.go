@@ -18,3 +18,13 @@ func slowStable(ctx context.Context, b *bench) error { return slowDisks(ctx, b) 
 func quiet(context.Context, *bench) error {
 	return errors.New("disk writes are counted on Linux only")
 }
+
+func mixedReleases(context.Context, *bench) error {
+	return errors.New("mixed releases are measured on Linux only")
+}
+
+func partition(ctx context.Context, _ *bench) error { return runPartition(ctx, nil) }
+
+func runPartition(context.Context, []string) error {
+	return errors.New("packets are dropped on Linux only")
+}

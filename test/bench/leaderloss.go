@@ -13,10 +13,14 @@ import (
 	"github.com/honua-io/honua-gitops/test/harness"
 )
 
-// killsPerFreeze is the number of killed leaders for each frozen one.
-const killsPerFreeze = 2
+const (
+	// silentLeaderRatio is the goal for replacing a frozen or partitioned leader, as a multiple of etcd's time.
+	silentLeaderRatio = 1.15
+	// partitionCommand is the first argument of the child process of partition.
+	partitionCommand = "partition-child"
+)
 
-// leaderLoss kills and freezes leaders, in turns with 0.6.0 and etcd.
+// leaderLoss kills leaders, in turns with 0.6.0 and etcd.
 func leaderLoss(ctx context.Context, b *bench) error {
 	etcd, err := exec.LookPath(etcdProgram)
 	if err != nil {
@@ -38,10 +42,7 @@ func leaderLoss(ctx context.Context, b *bench) error {
 		return err
 	}
 	defer endOld()
-	if err := b.killsBeside(ctx, cluster, old, peer); err != nil {
-		return err
-	}
-	return b.freezesBeside(ctx, cluster, old, peer)
+	return b.killsBeside(ctx, cluster, old, peer)
 }
 
 func (b *bench) killsBeside(ctx context.Context, cluster, old *running, peer *etcdCluster) error {
@@ -109,31 +110,6 @@ func elections(ctx context.Context, nodes []*node) (fast, term float64, err erro
 		fast, term = fast+ownFast, max(term, ownTerm)
 	}
 	return fast, term, nil
-}
-
-func (b *bench) freezesBeside(ctx context.Context, cluster, old *running, peer *etcdCluster) error {
-	times := map[*running][]float64{}
-	var others []float64
-	for round := range max(1, b.rounds/killsPerFreeze) {
-		for _, c := range []*running{cluster, old} {
-			took, err := loseLeader(ctx, c, round, syscall.SIGSTOP)
-			if err != nil {
-				return err
-			}
-			times[c] = append(times[c], milliseconds(took))
-		}
-		other, err := peer.loseLeader(ctx, syscall.SIGSTOP)
-		if err != nil {
-			return err
-		}
-		others = append(others, other)
-	}
-	b.add("leaderloss/freeze/honua", "ms", goal{}, times[cluster]...)
-	b.add("leaderloss/freeze/0.6.0", "ms", goal{}, times[old]...)
-	b.add("leaderloss/freeze/etcd", "ms", goal{}, others...)
-	// Election timeouts are random, so that medians of equal builds differ by up to a tenth.
-	b.add("leaderloss/freeze/ratio-to-0.6.0", "times", atMost(1.1), median(times[cluster])/median(times[old]))
-	return nil
 }
 
 // loseLeader returns the milliseconds from a signal to etcd's leader until the next accepted write.

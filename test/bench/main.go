@@ -25,11 +25,14 @@ type measurement struct {
 func measurements() []measurement {
 	return []measurement{
 		{"failover", "kill -9 of the leader to the next accepted write, against bare raft", 20, failover},
-		{"leaderloss", "killed and frozen leaders, in turns with 0.6.0 and etcd, if that is on the PATH", 50, leaderLoss},
-		{"gooddisks", "writes, killed and frozen leaders, and idle CPU, in turns with 0.8.0 and etcd; etcd needed", 30, goodDisks},
+		{"leaderloss", "killed leaders, in turns with 0.6.0 and etcd, if that is on the PATH", 50, leaderLoss},
+		{"gooddisks", "writes, killed and frozen leaders, and idle CPU, in turns with 0.9.0 and etcd; etcd needed", 30, goodDisks},
+		{"partition", "a leader whose packets are all dropped, in turns with etcd; etcd, nft and root needed", 30, partition},
+		{"pauses", "elections after pauses of 0.7 s of the leader, both followers and all nodes, beside 0.9.0", 20, shortPauses},
+		{"mixed", "elections in a cluster of 0.9.0 and this build, under either leader; a round is a minute", 3, mixedReleases},
 		{"slowleader", "steady writes 15 s after the leader's disk became slow, in turns with 0.7.0 and etcd; etcd and strace needed", 3, slowLeader},
-		{"slowdisks", "a write, a deployment, a rollback and a killed leader at 50, 120 and 250 ms per fsync, in turns with 0.7.0 and etcd; etcd and strace needed", 5, slowDisks},
-		{"slowstable", "elections under steady writes at 50, 120 and 250 ms per fsync, beside 0.7.0 and etcd; a round is a minute; etcd and strace needed", 5, slowStable},
+		{"slowdisks", "a write, a deployment, a rollback and a killed leader at 50, 120 and 250 ms per fsync, in turns with 0.9.0 and etcd; etcd and strace needed", 5, slowDisks},
+		{"slowstable", "elections under steady writes at 50, 120 and 250 ms per fsync, beside 0.9.0 and etcd; a round is a minute; etcd and strace needed", 5, slowStable},
 		{"graceful", "SIGTERM to the leader: the longest gap between two accepted writes", 10, graceful},
 		{"deploy", "environment sync to served on all nodes: 1 and 100 layers, 3 and 5 nodes", 20, deploy},
 		{"webhook", "a webhook at any node to served on all nodes: 1 layer on 3 and 5 nodes, 100 layers on 3", 20, webhook},
@@ -67,6 +70,9 @@ func measurements() []measurement {
 		{"indexed", "pages, boxes, filters and first tiles of 200,000 points, in turns with 0.4.0", 3, indexed},
 		{"import", "100 MB of each format into an index, in turns with ogr2ogr; GDAL needed", 3, imports},
 		{"crowd", "200 visitors, a quarter of them slow, on every public route of a leader with large geometries", 1, crowd},
+		{"busy-leader", "elections, rollbacks and a small layer while 64 and 1,000 connections read from the leader; root, wrk and Debian packages needed", 5, busyLeader},
+		{"busy-rates", "the rates of those readers alone, in turns with 0.9.0; root, wrk and Debian packages needed", 5, busyRates},
+		{"busy-limits", "mixed load and a rolling restart on three nodes with TLS, in cgroups with a pod's limits; root, wrk and Debian packages needed", 30, busyLimits},
 		{"postgis", "the same from a PostGIS on this machine; Debian packages needed", 5, postgis},
 		{"attributes", "filters, sorts and downloads of 1,000,000 rows in a file, beside an indexed PostGIS table, 0.4.0 and ogr2ogr; Debian packages needed", 3, attributes},
 		{"tables", "the plan for a table of 1,000,000 rows, small swaps beside ten times that, and watching 60 and 600 tables; Debian packages needed", 5, tables},
@@ -98,6 +104,10 @@ type bench struct {
 	versions int
 	// rows is the number of addresses for attribute queries.
 	rows int
+	// loads selects the kinds of read load.
+	loads *regexp.Regexp
+	// ungroupedDatabase leaves the database of those loads in the cgroup of the nodes.
+	ungroupedDatabase bool
 	// program is the honua binary.
 	program string
 	// scratch is a temporary folder for this measurement.
@@ -123,6 +133,8 @@ func dispatch(ctx context.Context, args []string) error {
 		switch args[0] {
 		case bareCommand:
 			return runBare(ctx, args[1:])
+		case partitionCommand:
+			return runPartition(ctx, args[1:])
 		case snapshotCommand:
 			return runSnapshot(args[1:])
 		}
@@ -142,6 +154,9 @@ func measure(ctx context.Context, args []string) error {
 	bulkMegabytes := flags.Int("isolation-mb", 400, "isolation: the size of the other environment's file")
 	versions := flags.Int("versions", 1000, "nightly: how many versions of the file")
 	rows := flags.Int("rows", 1_000_000, "attributes, capture-projected, captures, diff, editions, tables: how many rows; at least 20,000")
+	loads := new(regexp.Regexp)
+	flags.TextVar(loads, "loads", regexp.MustCompile("."), "busy-leader, busy-rates: the kinds of request, as a regular expression")
+	ungrouped := flags.Bool("ungrouped-database", false, "busy-leader, busy-rates: do not give the database a cgroup of its own")
 	keep := flags.Bool("keep", false, "keep the folder in which everything ran, and name it")
 	list := flags.Bool("list", false, "list what can be measured")
 	if err := flags.Parse(args); err != nil {
@@ -186,6 +201,8 @@ func measure(ctx context.Context, args []string) error {
 		b.bulkMegabytes = *bulkMegabytes
 		b.versions = *versions
 		b.rows = *rows
+		b.loads = loads
+		b.ungroupedDatabase = *ungrouped
 		if *rounds > 0 {
 			b.rounds = *rounds
 		}

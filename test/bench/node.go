@@ -20,6 +20,8 @@ import (
 type process struct {
 	name, program, logFile string
 	args                   []string
+	// deliver, if set, is called instead of sending a signal.
+	deliver func(syscall.Signal) error
 	*harness.Process
 }
 
@@ -32,7 +34,12 @@ func (p *process) start() (err error) {
 }
 
 // signal sends a signal, and does not wait for the effect.
-func (p *process) signal(s syscall.Signal) error { return syscall.Kill(p.PID, s) }
+func (p *process) signal(s syscall.Signal) error {
+	if p.deliver != nil {
+		return p.deliver(s)
+	}
+	return syscall.Kill(p.PID, s)
+}
 
 // stop asks the process to end, and kills it if it does not end in time.
 func (p *process) stop() {

@@ -39,3 +39,12 @@ func firstCaptures(ctx context.Context, b *bench) error { return postgis(ctx, b)
 
 // projectedCapture fails for the same reason.
 func projectedCapture(ctx context.Context, b *bench) error { return postgis(ctx, b) }
+
+// busyLeader fails for the same reason.
+func busyLeader(ctx context.Context, b *bench) error { return postgis(ctx, b) }
+
+// busyRates fails for the same reason.
+func busyRates(ctx context.Context, b *bench) error { return postgis(ctx, b) }
+
+// busyLimits fails for the same reason.
+func busyLimits(ctx context.Context, b *bench) error { return postgis(ctx, b) }

@@ -32,6 +32,9 @@ func atMost(limit float64) goal  { return goal{limit: limit} }
 func atLeast(limit float64) goal { return goal{limit: limit, atLeast: true} }
 func always(limit float64) goal  { return goal{limit: limit, worst: true} }
 
+// never is the goal for a count that has to be zero. A limit of 0 would be no goal.
+func never() goal { return always(0.5) }
+
 // missedBecause returns the goal with an explanation, which the report prints if it is missed.
 func (g goal) missedBecause(gap string) goal {
 	g.gap = gap

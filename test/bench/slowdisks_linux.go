@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"os"
 	"os/exec"
 	"path/filepath"
 	"slices"
@@ -16,6 +17,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/api/client"
 	"github.com/honua-io/honua-gitops/internal/platform/clock"
+	"github.com/honua-io/honua-gitops/internal/platform/pauses"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 	"github.com/honua-io/honua-gitops/test/compat/released"
 	"github.com/honua-io/honua-gitops/test/faults"
@@ -28,23 +30,23 @@ const (
 	slowAfterwork = 2 * time.Second
 )
 
-// slowDisks delays each fsync of all nodes, in turns with 0.7.0 and etcd.
+// slowDisks delays each fsync of all nodes, in turns with 0.9.0 and etcd.
 func slowDisks(ctx context.Context, b *bench) error { return b.atEachLatency(ctx, b.slowBeside) }
 
 // slowStable counts elections while all disks are slow. The three clusters run at the same time.
 func slowStable(ctx context.Context, b *bench) error { return b.atEachLatency(ctx, b.stableBeside) }
 
-// atEachLatency starts this build, 0.7.0 and etcd, and calls measure for each latency of an fsync.
+// atEachLatency starts this build, 0.9.0 and etcd, and calls measure for each latency of an fsync.
 func (b *bench) atEachLatency(ctx context.Context, measure func(context.Context, []*site, *etcdCluster, time.Duration) error) error {
 	etcd, err := exec.LookPath(etcdProgram)
 	if err != nil {
 		return err
 	}
-	release, err := prepareRelease(released.Seventh)
+	release, err := prepareRelease(released.Ninth)
 	if err != nil {
 		return err
 	}
-	specs := []siteSpec{{thisBuild, b.program, 1, 1}, {seventhRelease, filepath.Join(release, "honua"), 1, 1}}
+	specs := []siteSpec{{thisBuild, b.program, 1, 1}, {ninthRelease, filepath.Join(release, "honua"), 1, 1}}
 	return b.withSites(ctx, specs, func(sites []*site) error {
 		peer, err := startEtcd(ctx, etcd, b.scratch)
 		if err != nil {
@@ -85,15 +87,11 @@ func (b *bench) slowBeside(ctx context.Context, sites []*site, peer *etcdCluster
 		}
 	}
 	name := fmt.Sprint("slowdisks/", fsync)
-	sides, own, old := [2]string{thisBuild, seventhRelease}, times[0], times[1]
-	var faster goal
-	if fsync == 50*time.Millisecond {
-		faster = atMost(0.6)
-	}
+	sides, own, old := [2]string{thisBuild, ninthRelease}, times[0], times[1]
 	b.addRatio(name+"/write", "ms", sides, [2][]float64{own.write, old.write}, goal{})
 	b.add(name+"/write/etcd", "ms", goal{}, others.write...)
-	b.addRatio(name+"/deployment", "ms", sides, [2][]float64{own.deployment, old.deployment}, faster)
-	b.addRatio(name+"/rollback", "ms", sides, [2][]float64{own.rollback, old.rollback}, faster)
+	b.addRatio(name+"/deployment", "ms", sides, [2][]float64{own.deployment, old.deployment}, atMost(noWorse))
+	b.addRatio(name+"/rollback", "ms", sides, [2][]float64{own.rollback, old.rollback}, atMost(noWorse))
 	b.addRatio(name+"/failover", "ms", sides, [2][]float64{own.failover, old.failover}, atMost(1.2))
 	b.add(name+"/failover/slowest", "ms", always(15_000), slices.Max(own.failover))
 	b.add(name+"/failover/etcd", "ms", goal{}, others.failover...)
@@ -101,11 +99,19 @@ func (b *bench) slowBeside(ctx context.Context, sites []*site, peer *etcdCluster
 }
 
 func (b *bench) stableBeside(ctx context.Context, sites []*site, peer *etcdCluster, fsync time.Duration) error {
-	names := []string{thisBuild, seventhRelease, etcdProgram}
+	names := []string{thisBuild, ninthRelease, etcdProgram}
 	leaders := []func(context.Context) (string, error){sites[0].cluster.leaderAndTerm, sites[1].cluster.leaderAndTerm, peer.leaderPID}
 	writers := []func(context.Context) error{sites[0].cluster.writeOnce, sites[1].cluster.writeOnce, peer.write}
 	changes := make([]float64, len(names))
 	pids := slices.Concat(sites[0].cluster.pids(), sites[1].cluster.pids(), peer.pids())
+	var own pauses.Monitor
+	var monitor errgroup.Group
+	monitoring, stop := context.WithCancel(ctx)
+	monitor.Go(func() error { return own.Run(monitoring) })
+	defer func() {
+		stop()
+		_ = monitor.Wait() // it cannot fail
+	}()
 	for range b.rounds {
 		err := b.whileSlow(ctx, pids, fsync, func(ctx context.Context) error {
 			group, ctx := errgroup.WithContext(ctx)
@@ -122,9 +128,12 @@ func (b *bench) stableBeside(ctx context.Context, sites []*site, peer *etcdClust
 			return err
 		}
 	}
-	goals := []goal{always(0.5), {}, {}} // none: a limit of 0 would be no goal
+	goals := []goal{never(), {}, {}}
 	for side, name := range names {
 		b.add(fmt.Sprint("slowstable/", fsync, "/", name), "leader-changes", goals[side], changes[side])
+	}
+	if changes[0] > 0 {
+		return sites[0].cluster.printLeaderChanges(ctx, &own)
 	}
 	return nil
 }
@@ -157,13 +166,20 @@ func (c *running) leaderAndTerm(ctx context.Context) (string, error) {
 	return fmt.Sprint(status.GetLeaderId(), "/", status.GetTerm()), err
 }
 
-func (c *running) writeOnce(ctx context.Context) error {
+// printLeaderChanges prints the causes that the cluster knows, and the longest pause of this process, which shows whether
+// the whole machine stood still.
+func (c *running) printLeaderChanges(ctx context.Context, own *pauses.Monitor) error {
 	all, err := c.client(0)
 	if err != nil {
 		return err
 	}
 	defer all.Close()
-	return write(ctx, all, "development", 0)
+	status, err := all.Cluster().GetStatus(ctx, &pb.GetStatusRequest{})
+	for _, change := range status.GetLeaderChanges() {
+		fmt.Fprintf(os.Stderr, "  term %d: %s: %s\n", change.GetTerm(), change.GetCause(), change.GetDescription())
+	}
+	fmt.Fprintf(os.Stderr, "  the longest pause of the benchmark itself: %s\n", own.Longest())
+	return err
 }
 
 func (c *etcdCluster) leaderPID(ctx context.Context) (string, error) {

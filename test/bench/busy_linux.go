@@ -1,0 +1,162 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/honua-io/honua-gitops/internal/platform/clock"
+	"github.com/honua-io/honua-gitops/test/compat/released"
+	"github.com/honua-io/honua-gitops/test/harness"
+)
+
+const (
+	// busyRound is the length of one round of read load.
+	busyRound = 2 * time.Second
+	// probeInterval is the time between two probes of a busy node.
+	probeInterval = 100 * time.Millisecond
+)
+
+// busyConnections returns the numbers of connections with which each load is measured.
+func busyConnections() []int { return []int{64, 1000} }
+
+// withLiveTable runs a measurement that uses the test harness. It passes the connection string of a table of points.
+//
+// The database gets a cgroup of its own, with the default weight and no limit, as a service or a container does. With
+// -ungrouped-database, the kernel gives each of its processes as much CPU time as a thread of a node or of the CLI.
+func (b *bench) withLiveTable(ctx context.Context, measure func(t testing.TB, database string)) error {
+	if err := errors.Join(os.MkdirAll(b.scratch, 0o700), harness.SetBinary(b.program)); err != nil {
+		return err
+	}
+	return harness.Outside(ctx, b.scratch, func(t testing.TB) {
+		group := newCgroup(t, "database", "cpu", "cpu.idle", "cpu.idle", "0")
+		server, end, err := pointServer(ctx)
+		if err != nil {
+			t.Fatal(err)
+		}
+		t.Cleanup(func() {
+			if err := end(); err != nil {
+				t.Error(err)
+			}
+		})
+		if !b.ungroupedDatabase {
+			if err := os.WriteFile(group, fmt.Append(nil, server.PID()), 0o600); err != nil {
+				t.Fatal(err)
+			}
+		}
+		measure(t, server.Net(readerName, readerPassword, "postgres"))
+	})
+}
+
+// eachLoad calls measure for the selected loads with each number of connections, after it has warmed the leaders' caches.
+func (b *bench) eachLoad(sites []*busySite, measure func(name string, load readLoad, connections int)) {
+	for _, load := range readLoads() {
+		if !b.loads.MatchString(load.name) {
+			continue
+		}
+		for _, s := range sites {
+			harness.Eventually(s.t, time.Minute, func() error {
+				if got := s.read(s.Leader(), load, 4, time.Second)(); got.served == 0 || got.refused > 0 {
+					return fmt.Errorf("%s: %+v", load.name, got)
+				}
+				return nil
+			})
+		}
+		for _, connections := range busyConnections() {
+			measure(fmt.Sprintf("%s/%d", load.name, connections), load, connections)
+		}
+	}
+}
+
+// busyRates compares what readers alone get from this build and from the last release.
+func busyRates(ctx context.Context, b *bench) error {
+	earlier, err := b.withRelease(released.Ninth)
+	if err != nil {
+		return err
+	}
+	return b.withLiveTable(ctx, func(t testing.TB, database string) {
+		sites := []*busySite{
+			startBusySite(t, database, harness.Options{Nodes: 1}),
+			startBusySite(t, database, harness.Options{Nodes: 1, Program: earlier.program}),
+		}
+		b.eachLoad(sites, func(name string, load readLoad, connections int) {
+			var rates [2][]float64
+			unit := "per-s"
+			for range b.rounds {
+				for side, s := range sites {
+					got := s.read(s.Nodes[0], load, connections, busyRound)()
+					if load.name == "file" { // few of the files are complete when a round ends
+						unit = "MB-per-s"
+						got.served = got.megabytes
+					}
+					rates[side] = append(rates[side], got.served)
+					clock.Sleep(ctx, busyRound/8) // the node drops the abandoned requests
+				}
+			}
+			b.addRatio("busy-rates/"+name, unit, [2]string{thisBuild, ninthRelease}, rates, atLeast(0.9))
+		})
+	})
+}
+
+// busyLeader measures what readers of the leader cost the cluster's own work.
+func busyLeader(ctx context.Context, b *bench) error {
+	return b.withLiveTable(ctx, func(t testing.TB, database string) {
+		s := startBusySite(t, database, harness.Options{})
+		length := time.Duration(b.rounds) * busyRound
+		idle := s.operate(ctx, length, s.Leader()).rollbacks
+		b.add("busy-leader/idle/rollback", "ms", goal{}, idle...)
+		b.eachLoad([]*busySite{s}, func(name string, load readLoad, connections int) {
+			name = "busy-leader/" + name
+			leader := s.Leader()
+			wait := s.read(leader, load, connections, length+busyRound)
+			clock.Sleep(ctx, busyRound/2)
+			got := s.operate(ctx, length, leader)
+			b.add(name+"/served", "per-s", goal{}, wait().served)
+			slowdown := atMost(3)
+			if load.cheap {
+				slowdown = atMost(5)
+			}
+			b.add(name+"/rollback", "times", slowdown, median(got.rollbacks)/median(idle))
+			b.add(name+"/small-layer", "ms", atMost(30), got.reads...)
+			b.add(name+"/elections", "elections", never(), got.elections)
+			b.add(name+"/failed-probes", "requests", never(), got.failedProbes)
+		})
+	})
+}
+
+// controlResult is what an operator and a load balancer saw. Times are in milliseconds.
+type controlResult struct {
+	rollbacks, reads        []float64
+	elections, failedProbes float64
+}
+
+// operate deploys and rolls back for a time. Meanwhile it probes the readiness and the small layer of some nodes.
+func (s *busySite) operate(ctx context.Context, length time.Duration, nodes ...*harness.Node) (got controlResult) {
+	term := s.Term()
+	probing, cancel := context.WithTimeout(ctx, length)
+	var probes sync.WaitGroup
+	defer probes.Wait()
+	defer cancel()
+	probes.Go(func() {
+		for clock.Sleep(probing, probeInterval) {
+			for _, n := range nodes {
+				took, served := timeGet(ctx, n, "/ogc/collections/shelters/items")
+				got.reads = append(got.reads, took)
+				took, ready := timeGet(ctx, n, "/health/ready")
+				if !served || !ready || took > 1000 { // Kubernetes gives a probe one second by default
+					got.failedProbes++
+				}
+			}
+		}
+	})
+	for clock.Sleep(probing, probeInterval) {
+		got.rollbacks = append(got.rollbacks, s.deployAndRollBack())
+	}
+	probes.Wait()
+	got.elections = float64(s.Term() - term)
+	return got
+}

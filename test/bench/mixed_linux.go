@@ -1,0 +1,53 @@
+package main
+
+import (
+	"context"
+	"errors"
+
+	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
+	"github.com/honua-io/honua-gitops/test/compat/released"
+)
+
+// mixedReleases counts elections during an upgrade: under a leader of this build whose followers both run the last
+// release, and the other way round.
+func mixedReleases(ctx context.Context, b *bench) error {
+	cluster, end, err := b.smallRelease(ctx, released.Ninth, defaultPollSeconds)
+	if err != nil {
+		return err
+	}
+	defer end()
+	all, err := cluster.client(0)
+	if err != nil {
+		return err
+	}
+	defer all.Close()
+	for _, step := range []struct {
+		name             string
+		upgraded, leader *node
+	}{
+		{thisBuild, cluster.nodes[0], cluster.nodes[0]},
+		{ninthRelease, cluster.nodes[1], cluster.nodes[2]},
+	} {
+		step.upgraded.stop()
+		step.upgraded.program = b.program
+		if err := errors.Join(step.upgraded.start(), cluster.awaitReady(ctx), cluster.awaitHealthy(ctx)); err != nil {
+			return err
+		}
+		if _, err := all.Cluster().TransferLeadership(ctx, &pb.TransferLeadershipRequest{Id: step.leader.id}); err != nil {
+			return err
+		}
+		var changes []float64
+		for range b.rounds {
+			count, err := leaderChanges(ctx, cluster.leaderAndTerm, cluster.writeOnce)
+			if err != nil {
+				return err
+			}
+			changes = append(changes, float64(count))
+		}
+		if leader, err := cluster.leader(ctx); err != nil || leader != step.leader {
+			return errors.Join(errors.New("the leadership did not stay with "+step.name), err)
+		}
+		b.add("mixed/led-by-"+step.name, "leader-changes", never(), changes...)
+	}
+	return nil
+}

@@ -1,0 +1,112 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"path/filepath"
+	"slices"
+	"syscall"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"github.com/honua-io/honua-gitops/internal/platform/clock"
+	"github.com/honua-io/honua-gitops/test/compat/released"
+)
+
+// shortPause is the longest pause that must cause no election (I33).
+const shortPause = 700 * time.Millisecond
+
+// shortPauses counts the elections after pauses of the leader, both followers and all nodes. Each case has a cluster of
+// its own, and all run at the same time.
+func shortPauses(ctx context.Context, b *bench) error {
+	earlier, err := b.withRelease(released.Ninth)
+	if err != nil {
+		return err
+	}
+	type trial struct {
+		name              string
+		build             bench
+		leader, followers bool
+		goal              goal
+		elections         float64
+	}
+	trials := []*trial{
+		{name: "leader/" + thisBuild, build: *b, leader: true, goal: never()},
+		{name: "followers/" + thisBuild, build: *b, followers: true, goal: never()},
+		{name: "all/" + thisBuild, build: *b, leader: true, followers: true, goal: never()},
+		{name: "leader/" + ninthRelease, build: *earlier, leader: true},
+	}
+	var group errgroup.Group
+	for _, t := range trials {
+		t.build.scratch = filepath.Join(b.scratch, t.name)
+		cluster, end, err := t.build.small(ctx, defaultPollSeconds)
+		if err != nil {
+			return errors.Join(err, group.Wait())
+		}
+		defer end() //nolint:revive // all clusters run until the measurement ends
+		group.Go(func() (err error) {
+			t.elections, err = cluster.pauseRepeatedly(ctx, b.rounds, t.leader, t.followers)
+			return err
+		})
+	}
+	if err := group.Wait(); err != nil {
+		return err
+	}
+	for _, t := range trials {
+		b.add("pauses/"+t.name, "elections", t.goal, t.elections)
+	}
+	return nil
+}
+
+// pauseRepeatedly returns by how much the term has grown.
+func (c *running) pauseRepeatedly(ctx context.Context, rounds int, pauseLeader, pauseFollowers bool) (float64, error) {
+	_, before, err := elections(ctx, c.nodes)
+	if err != nil {
+		return 0, err
+	}
+	for range rounds {
+		leader, err := c.leader(ctx)
+		if err != nil {
+			return 0, err
+		}
+		paused := slices.DeleteFunc(slices.Clone(c.nodes), func(n *node) bool {
+			if n == leader {
+				return !pauseLeader
+			}
+			return !pauseFollowers
+		})
+		clock.Sleep(ctx, rand.N(settleMost)) // to any point between two heartbeats
+		err = signalAll(paused, syscall.SIGSTOP)
+		clock.Sleep(ctx, shortPause)
+		if err := errors.Join(err, signalAll(paused, syscall.SIGCONT)); err != nil {
+			return 0, err
+		}
+		clock.Sleep(ctx, settleMost)
+		if err := c.writeOnce(ctx); err != nil { // waits for the election if the leader has stepped down
+			return 0, err
+		}
+	}
+	_, after, err := elections(ctx, c.nodes)
+	return after - before, err
+}
+
+func signalAll(nodes []*node, signal syscall.Signal) (err error) {
+	for _, n := range nodes {
+		if failure := n.signal(signal); failure != nil {
+			err = errors.Join(err, fmt.Errorf("%s: %w", n.id, failure))
+		}
+	}
+	return err
+}
+
+func (c *running) writeOnce(ctx context.Context) error {
+	all, err := c.client(0)
+	if err != nil {
+		return err
+	}
+	defer all.Close()
+	return write(ctx, all, "development", 0)
+}
