@@ -2,19 +2,16 @@ package ogc
 
 import (
 	"context"
-	"runtime"
-	"time"
 
 	"golang.org/x/sync/semaphore"
 
 	"github.com/honua-io/honua-gitops/api/ogc/internal/spool"
 	"github.com/honua-io/honua-gitops/internal/network/admission"
+	"github.com/honua-io/honua-gitops/internal/platform/cpubudget"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 )
 
 const (
-	// admissionTimeout is how long a request waits while others are worked on.
-	admissionTimeout = 20 * time.Second
 	// Responses that clients have not read yet may take this much memory and disk.
 	spoolMemoryBytes = 32 << 20
 	spoolDiskBytes   = 1 << 30
@@ -24,7 +21,7 @@ const (
 	// diskReserve is the room that responses leave to the node's own files.
 	diskReserve = 128 << 20
 	// unspooledAtOnce limits the responses that are sent while they are made, because the spool has no room for them. Their
-	// clients decide how long they occupy a slot or a connection to a database.
+	// clients decide how long they occupy a connection to a database.
 	unspooledAtOnce = 2
 )
 
@@ -40,12 +37,14 @@ type capacity struct {
 }
 
 func newCapacity(config Config) capacity {
-	// More slots than processors let short requests pass long ones. Many more would delay the heartbeats of the cluster.
-	n := max(2, runtime.GOMAXPROCS(0))
+	readers := cpubudget.Get().Readers
+	slots := readers + cpubudget.ExtraSlots
 	return capacity{
-		slots: admission.NewLimiter(admission.Limits{Total: 4 * n, PerClient: 3 * n, PerResource: 2 * n, Timeout: admissionTimeout}),
+		slots: admission.NewLimiter(admission.Limits{
+			Total: slots, PerClient: slots - 1, PerResource: readers, Reserved: 1, Timeout: admission.Timeout,
+		}),
 		downloads: admission.NewLimiter(admission.Limits{
-			Total: downloadsAtOnce, PerClient: downloadsAtOnce, PerResource: downloadsAtOnce, Timeout: admissionTimeout,
+			Total: downloadsAtOnce, PerClient: downloadsAtOnce, PerResource: downloadsAtOnce, Timeout: admission.Timeout,
 		}),
 		spool: &spool.Pool{
 			Memory: admission.NewQuota(spoolMemoryBytes), Disk: admission.NewQuota(spoolDiskBytes),
@@ -93,6 +92,7 @@ func (x *exchange) busy() {
 		x.aborted = true // the client has closed the connection
 		return
 	}
+	admission.Refused(x.r.Context())
 	x.unavailable("The server is busy. Try again in a moment.")
 }
 

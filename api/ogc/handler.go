@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/honua-io/honua-gitops/internal/network/admission"
+	"github.com/honua-io/honua-gitops/internal/platform/lru"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 )
 
@@ -25,6 +26,7 @@ type Handler struct {
 	documentCaches sync.Map  // from an environment's name to its latest *documentCache
 	buffers        sync.Pool // of *stream
 	zippers        sync.Pool // of *gzip.Writer
+	tileETags      *lru.Cache[tileIdentity, string]
 	logged         atomic.Int64
 
 	pageBytes int // the greatest size of a document from which an HTML page is made
@@ -36,6 +38,7 @@ func New(config Config) (*Handler, error) {
 		return nil, err
 	}
 	h := &Handler{config: config.withDefaults(), offers: newOffers(), pageBytes: maxDocumentBytes}
+	h.tileETags = lru.New[tileIdentity, string](maxTileETags, maxTileETags)
 	h.capacity = newCapacity(h.config)
 	if h.config.Pages != nil {
 		h.offers.features = append(h.offers.features, newFormat("html", typeHTML))
@@ -79,7 +82,9 @@ type exchange struct {
 
 // ServeHTTP answers one request.
 func (h *Handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	r = r.WithContext(admission.WithClient(r.Context(), r.RemoteAddr))
+	if admission.Client(r.Context()) == "" {
+		r = r.WithContext(admission.WithClient(r.Context(), r.RemoteAddr))
+	}
 	if h.wantsPage(r) {
 		h.servePage(w, r)
 		return

@@ -73,7 +73,7 @@ func (h *Handler) wantsPage(r *http.Request) bool {
 	if h.config.Pages == nil || (r.Method != http.MethodGet && r.Method != http.MethodHead) {
 		return false
 	}
-	if strings.ContainsAny(r.URL.RawQuery, "f%") { // the name f may be percent-encoded
+	if hasFormatParam(r.URL.RawQuery) {
 		if query := r.URL.Query(); query.Has("f") {
 			return query.Get("f") == "html" && h.routeOf(r) != routeFile
 		}

@@ -38,12 +38,14 @@ func reserved() []string {
 func filterable(layer *model.Layer) []model.Property {
 	var properties []model.Property
 	for _, p := range layer.Properties {
-		if p.Type != "json" && !isReserved(p.Name) {
+		if isFilterable(p) {
 			properties = append(properties, p)
 		}
 	}
 	return properties
 }
+
+func isFilterable(p model.Property) bool { return p.Type != "json" && !isReserved(p.Name) }
 
 // itemParams returns all parameters that a request for a layer's items may have.
 func itemParams(layer *model.Layer) []string {
@@ -154,9 +156,9 @@ func count(text string) (int, error) {
 // parseFilters reads the parameters that have the name of a property.
 func parseFilters(p params, layer *model.Layer) ([]cql.Node, error) {
 	var filters []cql.Node
-	for _, property := range filterable(layer) {
+	for _, property := range layer.Properties {
 		text, given := p.lookup(property.Name)
-		if !given {
+		if !given || !isFilterable(property) {
 			continue
 		}
 		filter, must := equality(property, text)

@@ -138,3 +138,13 @@ func (x *exchange) onlyParams(known ...string) bool {
 	x.problem(http.StatusBadRequest, "This resource does not know the parameter "+strings.Join(unknown, ", ")+".")
 	return false
 }
+
+// hasFormatParam reports whether a raw query has the parameter f. It is cheaper than parsing the query.
+func hasFormatParam(raw string) bool {
+	for pair := range strings.SplitSeq(raw, "&") {
+		if name, _, _ := strings.Cut(pair, "="); name == "f" || name == "%66" {
+			return true
+		}
+	}
+	return false
+}

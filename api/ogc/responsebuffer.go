@@ -48,7 +48,7 @@ func (b *responseBuffer) Write(part []byte) (int, error) {
 // its text, so few are decoded at once. If the response is no document, use gets nil and the status becomes an error.
 func (h *Handler) decode(ctx context.Context, b *responseBuffer, use func(document map[string]any) error) error {
 	defer b.body.Close()
-	ctx, cancel := context.WithTimeout(ctx, admissionTimeout)
+	ctx, cancel := context.WithTimeout(ctx, admission.Timeout)
 	defer cancel()
 	release, err := h.slots.Acquire(ctx, "")
 	if err != nil {

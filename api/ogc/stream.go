@@ -60,7 +60,7 @@ func (s *stream) freeZipper() {
 	}
 }
 
-// sendBody answers with a body that is in memory, and does not hold on to it while the client reads.
+// sendBody answers with a body that is in memory.
 func (x *exchange) sendBody(body []byte) { x.sendPrecompressed(body, nil) }
 
 // sendPrecompressed is sendBody for a body whose gzip form may exist already.
@@ -72,14 +72,32 @@ func (x *exchange) sendPrecompressed(body, compressed []byte) {
 		s.precompressed = true
 		body = compressed
 	}
-	err := s.write(body)
-	if err == nil {
-		err = s.finish()
-	}
+	err := s.send(body)
 	x.aborted = err != nil && s.started
 	if !s.started {
 		x.busy()
 	}
+}
+
+// send sends a whole response. A cached tile is not copied to the spool if the spool's memory quota has room for it.
+func (s *stream) send(body []byte) error {
+	client, memory := admission.Client(s.x.r.Context()), s.x.h.spool.Memory
+	if s.precompressed && len(body) > streamBytes && memory.Take(client, int64(len(body))) {
+		defer memory.Return(client, int64(len(body)))
+		return s.sendAsIs(body)
+	}
+	if err := s.write(body); err != nil {
+		return err
+	}
+	return s.finish()
+}
+
+func (s *stream) sendAsIs(body []byte) error {
+	s.x.w.Header().Set("Content-Length", strconv.Itoa(len(body)))
+	s.x.releaseSlot()
+	s.start()
+	_, err := s.x.w.Write(body)
+	return err
 }
 
 func (s *stream) write(part []byte) error {
@@ -95,15 +113,11 @@ func (s *stream) write(part []byte) error {
 	return nil
 }
 
-// finish frees the request's slot and sends the response. A small one that is not compressed has a Content-Length.
+// finish frees the request's slot and sends the response.
 func (s *stream) finish() error {
 	if s.spooled == nil && (!s.zip || len(s.buffer) < minGzipBytes) {
 		s.zip = false
-		s.x.w.Header().Set("Content-Length", strconv.Itoa(len(s.buffer)))
-		s.x.releaseSlot()
-		s.start()
-		_, err := s.x.w.Write(s.buffer)
-		return err
+		return s.sendAsIs(s.buffer)
 	}
 	err := s.flush()
 	if err == nil && s.zipper != nil {
@@ -114,6 +128,8 @@ func (s *stream) finish() error {
 	if err != nil || s.started {
 		return err
 	}
+	// Without a length, net/http would send chunks, with twice as many system calls.
+	s.x.w.Header().Set("Content-Length", strconv.FormatInt(s.spooled.Len(), 10))
 	return s.sendSpooled()
 }
 
@@ -164,6 +180,7 @@ func (w encodedWriter) Write(part []byte) (n int, err error) {
 			return n, err
 		}
 		w.unspooled = true
+		w.x.releaseSlot() // the client sets the pace from now on
 		if err := w.sendSpooled(); err != nil {
 			return n, err
 		}

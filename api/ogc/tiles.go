@@ -10,10 +10,12 @@ import (
 	"net/url"
 	"strconv"
 	"strings"
+	"weak"
 
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/geo/mvt"
 	"github.com/honua-io/honua-gitops/internal/model"
+	"github.com/honua-io/honua-gitops/internal/network/admission"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 )
 
@@ -92,10 +94,15 @@ func (x *exchange) tile(ctx context.Context, layer *registry.Layer) {
 	}
 	ctx, cancel := context.WithTimeoutCause(ctx, x.h.config.FilterTime, errFilterTime)
 	defer cancel()
+	if layer.Remote() {
+		ctx = x.h.slots.Defer(ctx, x.collection)
+	}
 	encoded, err := layer.EncodedTile(ctx, t)
 	switch {
 	case err == nil:
 		x.sendTile(encoded, chosen)
+	case errors.Is(err, admission.ErrBusy):
+		x.busy()
 	case errors.Is(err, mvt.ErrTooDense):
 		x.problem(http.StatusBadRequest, "The tile has too many overlapping polygons. Zoom in, or add a filter.")
 	case errors.Is(context.Cause(ctx), errFilterTime) && !errors.Is(err, registry.ErrBusy):
@@ -109,10 +116,7 @@ func (x *exchange) tile(ctx context.Context, layer *registry.Layer) {
 func (x *exchange) sendTile(tile registry.EncodedTile, chosen format) {
 	header := x.w.Header()
 	if header["Etag"] == nil {
-		hash := sha256.New()
-		hash.Write([]byte(x.view.layer.Revision()))
-		hash.Write(tile.Plain)
-		etag := `W/"` + hex.EncodeToString(hash.Sum(nil)[:12]) + `"`
+		etag := x.tileETag(tile.Plain)
 		header["Etag"] = []string{etag}
 		if x.unmodified(etag) {
 			return
@@ -128,6 +132,34 @@ func (x *exchange) sendTile(tile registry.EncodedTile, chosen format) {
 	}
 	header["Content-Type"] = chosen.header
 	x.sendPrecompressed(tile.Plain, tile.Gzip)
+}
+
+// maxTileETags is how many ETags of tiles a handler remembers.
+const maxTileETags = 4096
+
+// tileIdentity identifies the bytes of a tile, which never change, without keeping them in memory.
+type tileIdentity struct {
+	first    weak.Pointer[byte]
+	size     int
+	revision string
+}
+
+// tileETag returns a hash of a tile. It remembers the result, because hashing a cached tile takes longer than sending it.
+func (x *exchange) tileETag(tile []byte) string {
+	key := tileIdentity{size: len(tile), revision: x.view.layer.Revision()}
+	if len(tile) > 0 {
+		key.first = weak.Make(&tile[0])
+	}
+	if etag, found := x.h.tileETags.Get(key); found {
+		return etag
+	}
+	admission.Pace(x.r.Context())
+	hash := sha256.New()
+	hash.Write([]byte(key.revision))
+	hash.Write(tile)
+	etag := `W/"` + hex.EncodeToString(hash.Sum(nil)[:12]) + `"`
+	x.h.tileETags.Add(key, etag, 1)
+	return etag
 }
 
 // nameList percent-encodes names for a header. A list that would overflow the buffers of proxies ends with "*".

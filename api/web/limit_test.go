@@ -112,3 +112,43 @@ func TestListenerWaitsAtItsLimitUntilAConnectionOrItselfIsClosed(t *testing.T) {
 		}
 	})
 }
+
+// I33. Each client keeps its connection if it may.
+func TestKeptConnectionsGiveWayToNewOnes(t *testing.T) {
+	node, _ := serving(t)
+	server, _ := newTestServer(t, node, after(0), func(c *Config) { c.MaxConnections = 4 })
+	l := listenOnLoopback(t)
+	served := make(chan error, 1)
+	go func() { served <- server.Serve(l) }()
+	get := func(path string) (closed bool) {
+		client := &http.Client{Transport: &http.Transport{}, Timeout: wait.Limit}
+		t.Cleanup(client.CloseIdleConnections)
+		request, err := http.NewRequestWithContext(t.Context(), http.MethodGet, "http://"+l.Addr().String()+path, nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		answer, err := client.Do(request)
+		if err != nil {
+			t.Fatal(err)
+		}
+		_, err = io.Copy(io.Discard, answer.Body)
+		if err := errors.Join(err, answer.Body.Close()); err != nil {
+			t.Fatal(err)
+		}
+		return answer.Close
+	}
+	if get("/reader") {
+		t.Error("the only connection is closed")
+	}
+	get("/health/live")
+	get("/health/live")
+	if !get("/reader") {
+		t.Error("a reader keeps the last connection")
+	}
+	for range 3 { // these need the slots of idle connections
+		get("/health/live")
+	}
+	if err := errors.Join(server.Shutdown(t.Context()), <-served); err != nil {
+		t.Error(err)
+	}
+}

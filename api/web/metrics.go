@@ -9,6 +9,8 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/collectors"
 	"github.com/prometheus/client_golang/prometheus/promhttp"
+
+	"github.com/honua-io/honua-gitops/internal/network/admission"
 )
 
 // ErrConfig says that a configuration of this package cannot be used.
@@ -32,6 +34,7 @@ type Metrics struct {
 	node     Node
 	registry *prometheus.Registry
 	requests *requestMetrics
+	queues   admission.Stats
 	git      *gitMetrics
 	denied   *prometheus.CounterVec
 	webhooks *prometheus.CounterVec
@@ -53,7 +56,7 @@ func NewMetrics(cfg MetricsConfig) (*Metrics, error) {
 		newDeliveryCollector(cfg.Node), newNotificationCollector(cfg.Node, cfg.Now),
 		m.denied, m.webhooks, buildInfo(cfg),
 	}
-	parts = append(parts, m.requests.collectors()...)
+	parts = append(parts, m.requests.collectors(&m.queues)...)
 	parts = append(parts, m.git.collectors()...)
 	for _, part := range parts {
 		if err := m.Register(part); err != nil {

@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/honua-io/honua-gitops/internal/network/admission"
 )
 
 // Request describes one request for features, for the metrics.
@@ -56,8 +58,19 @@ func newRequestMetrics() *requestMetrics {
 	}
 }
 
-func (r *requestMetrics) collectors() []prometheus.Collector {
-	return []prometheus.Collector{r.duration, r.collection, r.aborted}
+func (r *requestMetrics) collectors(queues *admission.Stats) []prometheus.Collector {
+	return []prometheus.Collector{
+		r.duration, r.collection, r.aborted,
+		prometheus.NewGaugeFunc(prometheus.GaugeOpts{
+			Name: "honua_ogc_queued_requests", Help: "Requests of readers that are waiting for a CPU, a build or a database connection.",
+		}, func() float64 { return float64(queues.Queued.Load()) }),
+		prometheus.NewCounterFunc(prometheus.CounterOpts{
+			Name: "honua_ogc_queued_seconds_total", Help: "Time that requests of readers have spent in queues. Its rate is the mean number of waiting requests.",
+		}, func() float64 { return float64(queues.WaitedMicroseconds.Load()) / 1e6 }),
+		prometheus.NewCounterFunc(prometheus.CounterOpts{
+			Name: "honua_ogc_refused_requests_total", Help: "Requests of readers that got 503 because the node was busy.",
+		}, func() float64 { return float64(queues.Refused.Load()) }),
+	}
 }
 
 // ObserveRequest counts one request for features.

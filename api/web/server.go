@@ -12,7 +12,9 @@ import (
 	"strings"
 	"time"
 
+	"github.com/honua-io/honua-gitops/internal/network/admission"
 	"github.com/honua-io/honua-gitops/internal/network/origin"
+	"github.com/honua-io/honua-gitops/internal/platform/cpubudget"
 )
 
 // Config is what a Server needs.
@@ -91,15 +93,21 @@ func New(cfg Config) (*Server, error) {
 	if cfg.WriteTimeout == 0 {
 		cfg.WriteTimeout = 5 * time.Minute
 	}
+	gate := admission.NewGate(cpubudget.Get().Readers, &cfg.Metrics.queues)
+	cfg.TLS = gatedTLS(gate, cfg.TLS)
 	s := &Server{
-		main:    cfg.server(cfg.Origin.Handler(cfg.routes())),
+		main:    cfg.server(cfg.Origin.Handler(gated(gate, cfg.routes()))),
 		metrics: cfg.server(cfg.metricsRoutes()),
-		console: cfg.server(cfg.ConsoleOrigin.Handler(cfg.consoleRoutes())),
+		console: cfg.server(cfg.ConsoleOrigin.Handler(gated(gate, cfg.consoleRoutes()))),
 		limit:   cfg.MaxConnections,
 		drainer: newDrainer(),
 	}
 	for _, server := range []*http.Server{s.main, s.metrics, s.console} {
-		server.ConnState = s.drainer.track
+		server.ConnContext = withListener
+		server.ConnState = func(conn net.Conn, state http.ConnState) {
+			s.drainer.track(conn, state)
+			trackIdle(conn, state)
+		}
 	}
 	return s, nil
 }

@@ -316,3 +316,13 @@ groups:
           summary: "The newest backup of {{ $labels.instance }} is older than two intervals"
           description: "It is {{ $value | humanizeDuration }} old"
           remedy: "honua cluster status shows the cause; until it is fixed, run honua cluster snapshot save FILE"
+
+      - alert: HonuaReadersQueued
+        expr: max by (job, instance) (rate(honua_ogc_queued_seconds_total[5m]) > 20 or rate(honua_ogc_refused_requests_total[5m]) > 0.1)
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.instance }} has more readers than it can serve"
+          description: "More than 20 requests are waiting on average, or requests get 503"
+          remedy: "add a read replica; if the CPUs of the node are not busy, capture the slow tables"

@@ -20,10 +20,11 @@ package scheduler
 import (
 	"context"
 	"errors"
-	"runtime"
 	"slices"
 	"sync"
 	"time"
+
+	"github.com/honua-io/honua-gitops/internal/platform/cpubudget"
 )
 
 // Class selects the slots in which a job runs.
@@ -89,7 +90,7 @@ type Scheduler struct {
 // New returns a scheduler. It has no goroutine of its own.
 func New(config Config) *Scheduler {
 	if config.BulkSlots <= 0 {
-		config.BulkSlots = min(max(runtime.GOMAXPROCS(0), 2), 4)
+		config.BulkSlots = min(max(cpubudget.Get().CPUs, 2), 4)
 	}
 	return &Scheduler{
 		slots:      [classes]int{Bulk: config.BulkSlots, Small: 1, Download: downloadSlots},

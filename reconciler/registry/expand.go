@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"github.com/honua-io/honua-gitops/internal/geo"
+	"github.com/honua-io/honua-gitops/internal/network/admission"
 )
 
 // maxSecretBytes limits the size of the file of a ${file:PATH}.
@@ -139,7 +140,7 @@ func (x expansion) redactError(err error) error {
 	}
 	sentinels := []error{
 		context.Canceled, context.DeadlineExceeded, errors.ErrUnsupported,
-		ErrBusy, ErrLocked, ErrTimeout, ErrUnreachable, ErrConnectionString,
+		admission.ErrBusy, ErrBusy, ErrLocked, ErrTimeout, ErrUnreachable, ErrConnectionString,
 		geo.ErrUnavailable, geo.ErrFeatureNotFound, geo.ErrCRS, geo.ErrCursor,
 	}
 	wrapped := slices.DeleteFunc(sentinels, func(sentinel error) bool { return !errors.Is(err, sentinel) })

@@ -3,6 +3,8 @@ package registry
 import (
 	"context"
 	"sync"
+
+	"github.com/honua-io/honua-gitops/internal/network/admission"
 )
 
 // tileFlights lets simultaneous requests for a tile share one drawing. Unlike with package singleflight, the drawing runs in
@@ -25,6 +27,7 @@ type tileFlight struct {
 func (fs *tileFlights) do(ctx context.Context, key tileKey, draw func() (EncodedTile, error)) (EncodedTile, error) {
 	f, leads := fs.join(key)
 	for ; !leads; f, leads = fs.join(key) {
+		admission.EndTurn(ctx)
 		select {
 		case <-f.done:
 		case <-ctx.Done():

@@ -781,3 +781,33 @@ tests:
       - alertname: HonuaBackupOverdue
         eval_time: 200m
         exp_alerts: []
+
+  - name: HonuaReadersQueued fires
+    interval: 1m
+    input_series:
+      - {series: 'honua_ogc_queued_seconds_total{job="honua",instance="node1:5000"}', values: '0+3000x30'}
+      - {series: 'honua_ogc_refused_requests_total{job="honua",instance="node2:5000"}', values: '0+60x30'}
+    alert_rule_test:
+      - alertname: HonuaReadersQueued
+        eval_time: 20m
+        exp_alerts:
+          - exp_labels: {severity: 'warning', job: 'honua', instance: 'node1:5000'}
+            exp_annotations:
+              summary: 'node1:5000 has more readers than it can serve'
+              description: 'More than 20 requests are waiting on average, or requests get 503'
+              remedy: 'add a read replica; if the CPUs of the node are not busy, capture the slow tables'
+          - exp_labels: {severity: 'warning', job: 'honua', instance: 'node2:5000'}
+            exp_annotations:
+              summary: 'node2:5000 has more readers than it can serve'
+              description: 'More than 20 requests are waiting on average, or requests get 503'
+              remedy: 'add a read replica; if the CPUs of the node are not busy, capture the slow tables'
+
+  - name: HonuaReadersQueued does not fire for a short queue or one burst
+    interval: 1m
+    input_series:
+      - {series: 'honua_ogc_queued_seconds_total{job="honua",instance="node1:5000"}', values: '0+300x30'}
+      - {series: 'honua_ogc_refused_requests_total{job="honua",instance="node1:5000"}', values: '0x16 500x13'}
+    alert_rule_test:
+      - alertname: HonuaReadersQueued
+        eval_time: 20m
+        exp_alerts: []

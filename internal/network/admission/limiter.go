@@ -1,5 +1,9 @@
 // Package admission shares the processors, memory and disk of a node between its clients, so that none of them can
 // exhaust the node or block the others.
+//
+// Two stages bound the CPU time of readers (I33). Every request takes a short turn at the [Gate], which is all that a cheap
+// one needs. Work that can take long, such as a query, also takes a slot of a [Limiter]. The stages cannot deadlock,
+// because a turn expires.
 package admission
 
 import (
@@ -8,161 +12,224 @@ import (
 	"slices"
 	"sync"
 	"time"
+
+	"github.com/honua-io/honua-gitops/internal/platform/clock"
 )
 
-// ErrBusy means that a request was not admitted in time, or that its client has too many waiting already.
+// ErrBusy means that a request was not admitted in time, or that too many are waiting already.
 var ErrBusy = errors.New("too many requests")
 
-// maxQueued limits the waiting requests of one client.
-const maxQueued = 1024
+const (
+	// Timeout is how long a reader's request waits in one queue.
+	Timeout = 20 * time.Second
+	// maxQueued limits the waiting requests of one client for one resource, and maxQueuedInTotal those of all clients.
+	maxQueued        = 1024
+	maxQueuedInTotal = 2048
+	// refusalDelay keeps clients that retry at once from using the CPU time that refusing them is meant to save.
+	refusalDelay = 500 * time.Millisecond
+)
 
 // Limits say how many requests may work at once.
 type Limits struct {
 	// Total counts all requests, and PerClient those of one client. Beyond PerResource requests, a client gets only one slot
 	// for each further resource. All clients behind a proxy can look like one, and slow resources then block no others.
 	Total, PerClient, PerResource int
+	// Reserved is how many of the slots are only for resources that have none, so that a crowd at one blocks no other.
+	Reserved int
 	// Timeout is how long a request waits.
 	Timeout time.Duration
+	// Lease is the time after which a request loses its slot if others are waiting. The default is for ever.
+	Lease time.Duration
 }
 
 // Limiter admits a bounded number of requests. A free slot goes to the client that has the fewest, and there to the resource
 // that has the fewest.
 type Limiter struct {
-	limits Limits
+	limits  Limits
+	created time.Time
 
 	mu      sync.Mutex
-	running int
-	clients map[string]*client
-	uses    map[use]int // running requests
-	waiting []*waiter   // in the order of their arrival
-}
-
-type client struct {
-	running, queued int
-}
-
-// use is a resource as one client uses it.
-type use struct {
-	client   *client
-	resource string
-}
-
-type waiter struct {
-	use
-	admitted chan struct{} // closed when the request may work; nil if it did not have to wait
-	left     bool
+	running []*ticket
+	queue   *queue
+	queued  int
+	// expiring means that a timer will call expireLeases.
+	expiring bool
 }
 
 // NewLimiter returns a limiter without requests.
 func NewLimiter(limits Limits) *Limiter {
-	return &Limiter{limits: limits, clients: make(map[string]*client), uses: make(map[use]int)}
+	return &Limiter{limits: limits, created: time.Now(), queue: newQueue()}
 }
 
 // Acquire waits for a slot for the client of ctx. It fails with ErrBusy or the error of ctx. After a success, call release;
 // later calls of it do nothing.
 func (l *Limiter) Acquire(ctx context.Context, resource string) (release func(), err error) {
-	name := Client(ctx)
-	w := l.enqueue(name, resource)
-	if w == nil {
-		return nil, ErrBusy
+	t, err := l.acquire(ctx, resource)
+	if err != nil {
+		return nil, err
 	}
-	release = func() { l.leave(name, w) }
-	if w.admitted == nil {
-		return release, nil
-	}
-	select {
-	case <-w.admitted:
-		return release, nil
-	case <-time.After(l.limits.Timeout):
-		err = ErrBusy
-	case <-ctx.Done():
-		err = ctx.Err()
-	}
-	release()
-	return nil, err
+	return func() { l.leave(t) }, nil
 }
 
-// enqueue adds a request, or returns nil if its client has too many.
-func (l *Limiter) enqueue(name, resource string) *waiter {
+func (l *Limiter) acquire(ctx context.Context, resource string) (*ticket, error) {
+	t := l.enqueue(flowKey{client: Client(ctx), resource: resource})
+	if t == nil {
+		EndTurn(ctx)
+		clock.Sleep(ctx, refusalDelay)
+		return nil, ErrBusy
+	}
+	if t.admitted != nil {
+		if err := l.await(ctx, t); err != nil {
+			l.leave(t)
+			return nil, err
+		}
+	}
+	// The lease begins only now that the request runs. So at most Total requests are ever waiting for a processor.
+	t.started.Store(l.now())
+	return t, nil
+}
+
+func (l *Limiter) await(ctx context.Context, t *ticket) error {
+	defer Queued(ctx)()
+	select {
+	case <-t.admitted:
+		return nil
+	case <-time.After(l.limits.Timeout):
+		return ErrBusy
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+}
+
+// now returns a monotonic time in nanoseconds, which is never 0.
+func (l *Limiter) now() int64 { return int64(time.Since(l.created)) + 1 }
+
+// enqueue adds a request, or returns nil if too many are waiting.
+func (l *Limiter) enqueue(key flowKey) *ticket {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	c := l.clients[name]
-	if c == nil {
-		c = &client{}
-		l.clients[name] = c
+	l.expireLeases()
+	f := l.queue.flowOf(key)
+	t := &ticket{flow: f}
+	if l.eligible(f) { // no waiting request is eligible, or it would have the slot
+		l.start(t)
+		return t
 	}
-	if c.queued == maxQueued {
+	crowded := l.queued >= maxQueuedInTotal && f.resource.place != nil // a quiet resource always gets a place
+	if crowded || f.waiting.Len() == maxQueued {
+		l.queue.forgetIfIdle(f)
 		return nil
 	}
-	w := &waiter{use: use{c, resource}}
-	c.queued++
-	l.waiting = append(l.waiting, w)
-	if l.admit() != w {
-		w.admitted = make(chan struct{})
+	t.admitted = make(chan struct{})
+	l.queue.push(t)
+	l.queued++
+	l.scheduleExpiry()
+	return t
+}
+
+func (l *Limiter) eligible(f *flow) bool {
+	free := l.limits.Total - len(l.running)
+	if f.resource.running > 0 {
+		free -= l.limits.Reserved
 	}
-	return w
+	held := f.client.running
+	return free > 0 && held < l.limits.PerClient && (held < l.limits.PerResource || f.running == 0)
+}
+
+func (l *Limiter) start(t *ticket) {
+	l.running = append(l.running, t)
+	t.flow.addRunning(1)
 }
 
 // leave removes a request, whether it waits or works.
-func (l *Limiter) leave(name string, w *waiter) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	if w.left {
+func (l *Limiter) leave(t *ticket) {
+	if t.left.Load() {
 		return
 	}
-	w.left = true
-	c := w.client
-	if i := slices.Index(l.waiting, w); i >= 0 {
-		l.waiting = slices.Delete(l.waiting, i, i+1)
-		c.queued--
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.remove(t)
+}
+
+func (l *Limiter) remove(t *ticket) {
+	if t.left.Swap(true) {
+		return
+	}
+	if t.place != nil {
+		l.queue.remove(t)
+		l.queued--
 	} else {
-		l.running--
-		c.running--
-		l.uses[w.use]--
-		if l.uses[w.use] == 0 {
-			delete(l.uses, w.use)
+		l.running = slices.DeleteFunc(l.running, func(other *ticket) bool { return other == t })
+		t.flow.addRunning(-1)
+	}
+	l.queue.forgetIfIdle(t.flow)
+	for len(l.running) < l.limits.Total {
+		next := l.queue.pop(l.eligible)
+		if next == nil {
+			return
 		}
-	}
-	if c.running+c.queued == 0 {
-		delete(l.clients, name)
-	}
-	if next := l.admit(); next != nil {
+		l.queued--
+		l.start(next)
 		close(next.admitted)
 	}
 }
 
-// admit gives a slot to the next request, and returns it, or nil if none may work. One request that comes or goes admits
-// one at most.
-func (l *Limiter) admit() *waiter {
-	if l.running == l.limits.Total {
-		return nil
+// expireLeases takes the slots from the requests that have had them for too long, if no slot is free.
+func (l *Limiter) expireLeases() {
+	if l.limits.Lease == 0 {
+		return
 	}
-	next := -1
-	for i, w := range l.waiting {
-		if l.eligible(w) && (next < 0 || l.precedes(w, l.waiting[next])) {
-			next = i
+	for len(l.running) == l.limits.Total {
+		deadline := l.now() - int64(l.limits.Lease)
+		i := slices.IndexFunc(l.running, func(t *ticket) bool {
+			started := t.started.Load()
+			return started != 0 && started <= deadline
+		})
+		if i < 0 {
+			return
 		}
+		l.remove(l.running[i])
 	}
-	if next < 0 {
-		return nil
-	}
-	w := l.waiting[next]
-	l.waiting = slices.Delete(l.waiting, next, next+1)
-	l.running++
-	w.client.queued--
-	w.client.running++
-	l.uses[w.use]++
-	return w
 }
 
-func (l *Limiter) eligible(w *waiter) bool {
-	running := w.client.running
-	return running < l.limits.PerClient && (running < l.limits.PerResource || l.uses[w.use] == 0)
+// scheduleExpiry keeps one timer running while requests wait. A timer for each lease would wake a thread for each request.
+func (l *Limiter) scheduleExpiry() {
+	if l.limits.Lease == 0 || l.expiring || l.queued == 0 {
+		return
+	}
+	l.expiring = true
+	time.AfterFunc(l.limits.Lease, func() {
+		l.mu.Lock()
+		defer l.mu.Unlock()
+		l.expiring = false
+		l.expireLeases()
+		l.scheduleExpiry()
+	})
 }
 
-func (l *Limiter) precedes(w, other *waiter) bool {
-	if w.client != other.client {
-		return w.client.running < other.client.running
+type slotKey struct{}
+
+// slotSource is where a request gets its slot.
+type slotSource struct {
+	limiter  *Limiter
+	resource string
+}
+
+// Defer returns a context in which Compute takes a slot of l. It is for a request that waits for a database most of the
+// time, and so must not hold a slot throughout.
+func (l *Limiter) Defer(ctx context.Context, resource string) context.Context {
+	return context.WithValue(ctx, slotKey{}, slotSource{limiter: l, resource: resource})
+}
+
+// Compute runs work that needs only the CPU, in a slot if ctx comes from Limiter.Defer. Without a slot, it fails
+// with ErrBusy.
+func Compute(ctx context.Context, work func() error) error {
+	if source, ok := ctx.Value(slotKey{}).(slotSource); ok {
+		release, err := source.limiter.Acquire(ctx, source.resource)
+		if err != nil {
+			return ErrBusy // also if the deadline of ctx has passed: it was not the work that took too long
+		}
+		defer release()
 	}
-	return l.uses[w.use] < l.uses[other.use]
+	return work()
 }

@@ -3,6 +3,7 @@ package admission
 import (
 	"context"
 	"errors"
+	"strconv"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -51,11 +52,54 @@ func TestWhoIsAdmitted(t *testing.T) {
 			}
 			stop()
 			synctest.Wait()
-			if strings.Join(got, " ") != test.admitted || l.running != 0 || len(l.clients)+len(l.uses) != 0 {
-				t.Errorf("%s: admitted %v, want %s; %d requests of %d clients are left", name, got, test.admitted, l.running, len(l.clients))
+			if strings.Join(got, " ") != test.admitted || len(l.running)+l.queued+len(l.queue.clients)+len(l.queue.resources)+len(l.queue.flows) != 0 {
+				t.Errorf("%s: admitted %v, want %s; %d requests of %d clients are left", name, got, test.admitted, len(l.running), len(l.queue.clients))
 			}
 		})
 	}
+}
+
+// A crowd at one resource leaves another one a slot, and a place in the queue.
+func TestCrowdBlocksNoOtherResource(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l := NewLimiter(Limits{Total: 3, PerClient: 2, PerResource: 1, Reserved: 1, Timeout: time.Minute})
+		var admitted, refused atomic.Int64
+		for i := range 2 + maxQueuedInTotal + 5 {
+			go func() {
+				if _, err := l.Acquire(WithClient(t.Context(), strconv.Itoa(i)), "crowded"); err == nil {
+					admitted.Add(1)
+				} else {
+					refused.Add(1)
+				}
+			}()
+		}
+		time.Sleep(time.Second)
+		if admitted.Load() != 2 || refused.Load() != 5 {
+			t.Errorf("%d are admitted and %d refused, want 2 and 5", admitted.Load(), refused.Load())
+		}
+		release, err := l.Acquire(t.Context(), "quiet")
+		if err != nil {
+			t.Fatal(err)
+		}
+		time.AfterFunc(time.Second, release)
+		if _, err := l.Acquire(t.Context(), "also quiet"); err != nil {
+			t.Error(err)
+		}
+	})
+}
+
+func TestDeferredWorkTakesASlotOnlyWhileItComputes(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l := NewLimiter(Limits{Total: 1, PerClient: 1, PerResource: 1, Timeout: time.Minute})
+		first, second := l.Defer(t.Context(), "a"), l.Defer(t.Context(), "b")
+		nothing := func() error { return nil }
+		if err := Compute(first, func() error { return Compute(second, nothing) }); !errors.Is(err, ErrBusy) {
+			t.Errorf("beside another computation: %v", err)
+		}
+		if err := Compute(second, func() error { return Compute(t.Context(), nothing) }); err != nil {
+			t.Errorf("the node's own work needs a slot: %v", err)
+		}
+	})
 }
 
 func TestWaitingIsBounded(t *testing.T) {

@@ -40,6 +40,7 @@ type fairLimiter struct {
 	blocked map[string]error // tables that another session has locked, with the error of the last request
 	waiting []*waiter        // in the order of their arrival
 	crowded time.Time        // since when requests wait for an open connection, or since when another was opened; zero if none waits
+	looking bool             // a timer will call next
 }
 
 // waiter is a request that waits.
@@ -57,6 +58,7 @@ func newFairLimiter(total int, open func() int) *fairLimiter {
 
 // take waits until a request for a table may use a connection. After a success, the caller must call done.
 func (t *fairLimiter) take(ctx context.Context, table string) error {
+	defer admission.Queued(ctx)()
 	t.mu.Lock()
 	if len(t.waiting) >= maxWaiting {
 		defer t.mu.Unlock()
@@ -72,22 +74,11 @@ func (t *fairLimiter) take(ctx context.Context, table string) error {
 	t.waiting = append(t.waiting, one)
 	t.next()
 	t.mu.Unlock()
-	patience, look := time.NewTimer(queueTimeout), time.NewTicker(openAfter)
-	defer patience.Stop()
-	defer look.Stop()
-	for waits := true; waits; {
-		select {
-		case err := <-one.ready:
-			return err
-		case <-look.C:
-			t.mu.Lock()
-			t.next()
-			t.mu.Unlock()
-		case <-patience.C:
-			waits = false
-		case <-ctx.Done():
-			waits = false
-		}
+	select {
+	case err := <-one.ready:
+		return err
+	case <-time.After(queueTimeout):
+	case <-ctx.Done():
 	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -156,6 +147,7 @@ func (t *fairLimiter) next() {
 		}
 		one := t.waiting[chosen]
 		if t.held[one.table] > 0 && t.taken >= max(warmConnections, t.open()) && !t.mayOpen() {
+			t.lookAgain()
 			return
 		}
 		t.waiting = slices.Delete(t.waiting, chosen, chosen+1)
@@ -164,6 +156,20 @@ func (t *fairLimiter) next() {
 		t.held[one.table]++
 		one.ready <- nil
 	}
+}
+
+// lookAgain calls next when it is time to open another connection. One timer serves all waiting requests.
+func (t *fairLimiter) lookAgain() {
+	if t.looking {
+		return
+	}
+	t.looking = true
+	time.AfterFunc(openAfter-time.Since(t.crowded), func() {
+		t.mu.Lock()
+		defer t.mu.Unlock()
+		t.looking = false
+		t.next()
+	})
 }
 
 // mayOpen reports whether requests have waited so long for an open connection that another one is to be opened.

@@ -13,6 +13,7 @@ import (
 	"github.com/honua-io/honua-gitops/internal/geo/projection"
 	"github.com/honua-io/honua-gitops/internal/geo/wkb"
 	"github.com/honua-io/honua-gitops/internal/model"
+	"github.com/honua-io/honua-gitops/internal/network/admission"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 )
 
@@ -90,6 +91,7 @@ func (s *source) allPoints(ctx context.Context, conn *pgxpool.Conn, p *plan, st 
 	all := &points{plan: p}
 	all.onMap.Grow(min(expected+expected/16, limit/mvt.PointBytes))
 	for answer.NextRow() && all.size <= limit {
+		admission.Pace(ctx)
 		all.add(answer.Values())
 	}
 	err = answer.Close()

@@ -10,6 +10,7 @@ import (
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/geo/wkb"
 	"github.com/honua-io/honua-gitops/internal/model"
+	"github.com/honua-io/honua-gitops/internal/network/admission"
 )
 
 // featureBytes is the initial size of a feature's buffer. Buffers of up to keptBytes are used again.
@@ -42,6 +43,7 @@ func (s *source) rows(ctx context.Context, conn *pgxpool.Conn, layer *model.Laye
 	unchecked := conn.Conn().PgConn().ParameterStatus("server_encoding") == rawEncoding
 	var stopped error
 	for stopped == nil && answer.NextRow() {
+		admission.Pace(ctx)
 		row := answer.Values()
 		if taken == 0 && !st.hasSortKey && len(row) > p.width() && len(row[p.width()]) == 8 {
 			read.counted = int(binary.BigEndian.Uint64(row[p.width()]))

@@ -123,7 +123,7 @@ func (c *coarseScan) read(ctx context.Context) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	return builder.Bytes(ctx)
+	return encodeTile(ctx, builder)
 }
 
 func (c *coarseScan) selectGeometries() *statement {

@@ -14,6 +14,7 @@ import (
 	"github.com/honua-io/honua-gitops/internal/geo/cql"
 	"github.com/honua-io/honua-gitops/internal/geo/mvt"
 	"github.com/honua-io/honua-gitops/internal/geo/wkb"
+	"github.com/honua-io/honua-gitops/internal/network/admission"
 )
 
 // selectTileRows reads rows, in WGS 84 if that is the table's system, and otherwise in Web Mercator. A process of the database
@@ -79,7 +80,16 @@ func (s *source) drawRows(ctx context.Context, conn *pgxpool.Conn, p *plan, t ge
 	if err != nil {
 		return nil, err
 	}
-	return builder.Bytes(ctx)
+	return encodeTile(ctx, builder)
+}
+
+// encodeTile finishes a tile. That can take long and needs no database, so it takes one of the readers' slots.
+func encodeTile(ctx context.Context, builder *mvt.Builder) (tile []byte, err error) {
+	err = admission.Compute(ctx, func() error {
+		tile, err = builder.Bytes(ctx)
+		return err
+	})
+	return tile, err
 }
 
 // eachRow visits the rows of a statement until the first error.
@@ -89,6 +99,7 @@ func (s *source) eachRow(ctx context.Context, conn *pgxpool.Conn, st *statement,
 		return s.classify(ctx, err)
 	}
 	for err == nil && answer.NextRow() {
+		admission.Pace(ctx)
 		err = visit(answer.Values())
 	}
 	if err := answer.Close(); err != nil {

@@ -13,6 +13,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/internal/buildinfo"
 	"github.com/honua-io/honua-gitops/internal/config"
+	"github.com/honua-io/honua-gitops/internal/platform/cpubudget"
 	"github.com/honua-io/honua-gitops/internal/platform/logging"
 )
 
@@ -48,6 +49,7 @@ func Serve(ctx context.Context, file string, log *logging.Buffer) error {
 	signal.Notify(hangups, syscall.SIGHUP)
 	defer signal.Stop(hangups)
 	limitMemory()
+	cpubudget.Apply()
 	defer reserveHeap()()
 	settings, err := config.Load(file, os.Environ())
 	if err != nil {
@@ -95,7 +97,7 @@ func Serve(ctx context.Context, file string, log *logging.Buffer) error {
 	return nil
 }
 
-// supervised runs the node. Beside it, it reports to systemd and reads the configuration again on SIGHUP.
+// supervised runs the node. Beside it, it reports to systemd, paces the garbage collector, and reads the configuration again on SIGHUP.
 func supervised(ctx context.Context, servers *supervisor, hangups *reloading) error {
 	supervision, err := newSupervision(servers.current.Load, servers.process.Logger.With("component", "systemd"))
 	if err != nil {
@@ -105,6 +107,7 @@ func supervised(ctx context.Context, servers *supervisor, hangups *reloading) er
 	var group sync.WaitGroup
 	group.Go(func() { supervision.run(beside) })
 	group.Go(func() { hangups.run(beside, supervision.reload) })
+	group.Go(func() { paceCollector(beside) })
 	err = servers.run(ctx)
 	stop()
 	group.Wait()

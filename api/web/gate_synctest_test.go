@@ -1,0 +1,37 @@
+package web
+
+import (
+	"net/http"
+	"net/http/httptest"
+	"testing"
+	"testing/synctest"
+
+	"github.com/honua-io/honua-gitops/internal/network/admission"
+)
+
+// I33. A gate without turns stands for a node that is overloaded.
+func TestOverloadedNodeRefusesOnlyReaders(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var stats admission.Stats
+		handler := gated(admission.NewGate(0, &stats), http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))
+		get := func(path string) *httptest.ResponseRecorder {
+			response := httptest.NewRecorder()
+			handler.ServeHTTP(response, httptest.NewRequestWithContext(t.Context(), http.MethodGet, path, nil))
+			return response
+		}
+		for _, path := range []string{"/health/ready", "/health/live", "/metrics", "/webhooks/git", "/ui/api/rollback"} {
+			if code := get(path).Code; code != http.StatusOK {
+				t.Errorf("%s: %d", path, code)
+			}
+		}
+		readers := []string{"/", "/ogc/collections/health/items", "/environments/a/ogc", "/ui/static/page.js", "/nothing"}
+		for _, path := range readers {
+			if response := get(path); response.Code != http.StatusServiceUnavailable || response.Header().Get("Retry-After") == "" {
+				t.Errorf("%s: %d with %v", path, response.Code, response.Header())
+			}
+		}
+		if refused := stats.Refused.Load(); refused != int64(len(readers)) {
+			t.Errorf("%d refusals were counted", refused)
+		}
+	})
+}

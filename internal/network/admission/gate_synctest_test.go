@@ -1,0 +1,85 @@
+package admission
+
+import (
+	"context"
+	"slices"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+)
+
+func enter(t *testing.T, g *Gate, resource string) context.Context {
+	t.Helper()
+	ctx, err := g.Enter(t.Context(), resource)
+	if err != nil {
+		t.Error(err)
+	}
+	return ctx
+}
+
+// None of these requests ends its turn, as if each waited for a slow client.
+func TestBlockedRequestsLoseTheirTurns(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var stats Stats
+		g := NewGate(2, &stats)
+		var entered atomic.Int64
+		for range 6 {
+			go func() {
+				enter(t, g, "layer")
+				entered.Add(1)
+			}()
+		}
+		for _, want := range []int64{2, 4, 6} {
+			synctest.Wait()
+			if entered.Load() != want || stats.Queued.Load() != 6-want {
+				t.Errorf("%d have entered and %d wait, want %d and %d", entered.Load(), stats.Queued.Load(), want, 6-want)
+			}
+			time.Sleep(turnLength)
+		}
+		if waited := stats.WaitedMicroseconds.Load(); waited != (2+2*2)*turnLength.Microseconds() {
+			t.Errorf("they waited for %d µs", waited)
+		}
+	})
+}
+
+func TestOtherLayersAndBegunRequestsPassAFlood(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		g := NewGate(1, &Stats{})
+		begun := enter(t, g, "flooded")
+		EndTurn(begun)
+		order := make(chan string, 52)
+		for _, resource := range append(slices.Repeat([]string{"flooded"}, 50), "small") {
+			go func() {
+				enter(t, g, resource)
+				order <- resource
+			}()
+			synctest.Wait()
+		}
+		Pace(begun)
+		order <- "begun"
+		time.Sleep(time.Second)
+		var got []string
+		for len(order) > 0 {
+			got = append(got, <-order)
+		}
+		if want := []string{"flooded", "flooded", "small", "begun", "flooded"}; !slices.Equal(got[:5], want) {
+			t.Errorf("the order begins with %v, want %v", got[:5], want)
+		}
+	})
+}
+
+func TestWaitingForASlotEndsTheTurn(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var stats Stats
+		g := NewGate(1, &stats)
+		full := NewLimiter(Limits{Timeout: time.Minute})
+		waiting := enter(t, g, "layer")
+		go func() { _, _ = full.Acquire(waiting, "layer") }()
+		synctest.Wait()
+		enter(t, g, "layer")
+		if stats.Queued.Load() != 1 || stats.WaitedMicroseconds.Load() != 0 {
+			t.Errorf("%d requests wait, and the second one waited for %d µs", stats.Queued.Load(), stats.WaitedMicroseconds.Load())
+		}
+	})
+}
