@@ -35,9 +35,6 @@ func TestWorkForACommitFollowsItsChange(t *testing.T) {
 	c := harness.Start(t, harness.Options{
 		Idle: true, Environments: environments, PollSeconds: 3600,
 		Policies: map[string]harness.Section{"lab": {"RequiresApproval": false}},
-		Adjust: func(_ *harness.Node, settings harness.Section) {
-			settings["Cluster"].(harness.Section)["RaftMultiplier"] = 5 // another leader would start with empty caches
-		},
 	})
 	for _, environment := range environments {
 		folder := "environments/" + environment

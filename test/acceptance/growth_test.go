@@ -20,8 +20,7 @@ func TestNodeDoesNotGrowWithCommits(t *testing.T) {
 	t.Parallel()
 	c := harness.Start(t, harness.Options{
 		Nodes: 1, PollSeconds: 30, Policies: map[string]harness.Section{development: unattended()},
-		Adjust: func(n *harness.Node, settings harness.Section) {
-			stableLeader(n, settings)
+		Adjust: func(_ *harness.Node, settings harness.Section) {
 			settings["GitOps"].(harness.Section)["HistoryLimit"] = 10
 			delete(settings, "Serilog")
 		},

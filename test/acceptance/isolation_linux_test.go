@@ -27,18 +27,12 @@ func unattended() harness.Section {
 	return harness.Section{"RequiresApproval": false, "MinimumRiskLevelForApproval": "Critical", "AfterRollback": "auto"}
 }
 
-// stableLeader keeps a busy machine from causing an election, after which another node would do the work that a test holds.
-func stableLeader(_ *harness.Node, settings harness.Section) {
-	settings["Cluster"].(harness.Section)["RaftMultiplier"] = 5
-}
-
 // startUnattended starts a cluster in which production serves a small CSV file, which needs a child process like a large one.
 // Development serves a small GeoJSON file.
 func startUnattended(t *testing.T, options harness.Options) *harness.Cluster {
 	t.Helper()
 	options.Idle = true
 	options.Environments = []string{development, production}
-	options.Adjust = stableLeader
 	if options.Policies == nil {
 		options.Policies = map[string]harness.Section{development: unattended(), production: unattended()}
 	}

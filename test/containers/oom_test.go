@@ -92,7 +92,6 @@ func startWithContainer(t *testing.T, id string) (c *harness.Cluster, container 
 			}
 			return git.URL + "/" + filepath.Base(dir)
 		},
-		Adjust: func(_ *harness.Node, s harness.Section) { s["Cluster"].(harness.Section)["RaftMultiplier"] = 6 },
 		Launch: func(n *harness.Node, command *exec.Cmd) *exec.Cmd {
 			if n.ID != id {
 				return command

@@ -92,10 +92,7 @@ func (a *abuser) counts() (opened int, closed map[string]int) {
 func TestSlowClientsStarveNobody(t *testing.T) {
 	t.Parallel()
 	const perPort = 200
-	c := harness.Start(t, harness.Options{Secure: true, Adjust: func(_ *harness.Node, settings harness.Section) {
-		// The test shows that the connections change nothing, not how fast this machine is.
-		settings["Cluster"].(harness.Section)["RaftMultiplier"] = 10
-	}})
+	c := harness.Start(t, harness.Options{Secure: true})
 	c.AwaitServed(development, c.Repo.Commits()[0])
 	leader, term := leadership(t, c)
 	ctx, stop := context.WithCancel(t.Context())

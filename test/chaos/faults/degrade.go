@@ -23,7 +23,7 @@ const (
 	degradeStep   = 2 * time.Second
 	// settledFor is how long one term has to last. A leader that is going to yield does so within that time.
 	settledFor = 8 * time.Second
-	// maxElections allows one handover, and two elections that a busy machine causes.
+	// maxElections allows one handover, and two elections that slow disks leave without a winner.
 	maxElections = 3
 )
 

@@ -143,6 +143,10 @@ func (d *Doer) do(ctx context.Context, a *history.Applied) error {
 		return d.killChild(ctx, a)
 	case plan.Throttle:
 		return d.throttle(ctx, a)
+	case plan.Readers:
+		return d.readers(ctx, a)
+	case plan.Steady:
+		return d.steady(ctx, a)
 	case plan.Lag:
 		return d.lag(ctx, a)
 	case plan.Remove:

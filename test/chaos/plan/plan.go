@@ -49,6 +49,10 @@ const (
 	Child Kind = "child"
 	// Throttle lets a node, or only its child processes, run for a small part of the time.
 	Throttle Kind = "throttle"
+	// Readers keeps a node busy with requests for pages and tiles.
+	Readers Kind = "readers"
+	// Steady puts read load on the leader, then pauses the leader, the followers and all nodes, and expects no election.
+	Steady Kind = "steady"
 	// Lag moves the branch every two seconds, beside a slow Git server and a voter that imports slowly.
 	Lag Kind = "lag"
 	// Remove removes a running voter, and restarts it after a deployment.
@@ -72,14 +76,14 @@ const (
 // ChecksProgress reports whether a kind of fault expects deployments to complete. Other faults and the clients' pauses
 // would excuse a standstill, so it is done once in each round, after the schedule.
 func (k Kind) ChecksProgress() bool {
-	return slices.Contains([]Kind{Lag, Remove, BlockedLog, ClosedLog, HungDisk, NoGit, SlowDisks, Degrade, Outage}, k)
+	return slices.Contains([]Kind{Steady, Lag, Remove, BlockedLog, ClosedLog, HungDisk, NoGit, SlowDisks, Degrade, Outage}, k)
 }
 
 // Kinds are all kinds, in the order in which they are shown.
 func Kinds() []Kind {
 	return []Kind{
 		Kill, Leader, Pause, Partition, Loss, Delay, Disk, Power, Clock, Git, Restart, Webhook, Window, Transfer, Replica, Child,
-		Throttle, Lag, Remove, BlockedLog, ClosedLog, HungDisk, NoGit, SlowDisks, Degrade, Outage,
+		Throttle, Readers, Steady, Lag, Remove, BlockedLog, ClosedLog, HungDisk, NoGit, SlowDisks, Degrade, Outage,
 	}
 }
 

@@ -109,7 +109,6 @@ func TestEveryCommandMovesOnFromAHungFollower(t *testing.T) {
 		Adjust: func(_ *harness.Node, settings harness.Section) {
 			cluster := settings["Cluster"].(harness.Section)
 			cluster["GossipKey"] = gossipKey('a')
-			cluster["RaftMultiplier"] = 3 // a busy machine must not cause elections
 			settings["Notifications"].(harness.Section)["refusing"] = harness.Section{"Type": "webhook", "Url": "${file:" + hook + "}"}
 		},
 	})}
