@@ -2,6 +2,7 @@ package scaffold
 
 import (
 	"fmt"
+	"io/fs"
 	"os"
 	"path"
 	"slices"
@@ -15,8 +16,11 @@ const emptyMetadata = `{
 }
 `
 
-// Extend adds the environments and the policy to a folder with other files, and returns the paths of the new files. It writes
-// no example, and leaves alone each environment and a policy that exist.
+// exampleFiles are the names of the files that only a new repository gets. Any repository gets all others.
+var exampleFiles = []string{"README.md", ".gitignore", "datasources.json", CitiesFile}
+
+// Extend adds the configuration to a folder with other files, and returns the paths of the new files. It writes no example,
+// and changes no file or environment that exists. It therefore adds shared settings only if there is no environment yet.
 // It fails if it would have to leave alone the settings of an environment that is to be private.
 func Extend(dir string, all []File, private []string) (added []string, err error) {
 	root, err := os.OpenRoot(dir) // links in somebody's repository must not lead the files elsewhere
@@ -30,9 +34,11 @@ func Extend(dir string, all []File, private []string) (added []string, err error
 			return err == nil
 		})
 	}
+	environments, _ := fs.Glob(root.FS(), "environments/*/metadata.*") // the pattern is well-formed
 	missing := slices.DeleteFunc(all, func(f File) bool {
 		folder, name := path.Split(f.Path)
-		return !slices.Contains([]string{"metadata.json", "appsettings.json", "deployment-policy.yaml"}, name) || exists(f.Path) || exists(folder+"metadata")
+		changesEnvironment := exists(folder+"metadata") || (f.Path == SharedSettingsPath && len(environments) > 0)
+		return slices.Contains(exampleFiles, name) || exists(f.Path) || changesEnvironment
 	})
 	for _, environment := range private {
 		settings := settingsPath(environment)

@@ -20,6 +20,9 @@ const CitiesFile = "cities.geojson"
 // CitiesPath is the path of the sample data in a new repository.
 const CitiesPath = "environments/common/data/" + CitiesFile
 
+// SharedSettingsPath is the path of the settings that apply to all environments.
+const SharedSettingsPath = "environments/common/shared-config.json"
+
 // environmentMark stands for the environment's name in a template.
 const environmentMark = "{{environment}}"
 
@@ -57,7 +60,7 @@ func Files() ([]File, error) {
 		add("README.md", "README.md", ""),
 		add(".gitignore", "gitignore", ""),
 		add(".gitops/deployment-policy.yaml", "deployment-policy.yaml", ""),
-		add("environments/common/shared-config.json", "shared-config.json", ""),
+		add(SharedSettingsPath, "shared-config.json", ""),
 	)
 	files = append(files, File{Path: CitiesPath, Content: Cities()})
 	for _, environment := range Environments() {

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"os"
 	"path/filepath"
+	"reflect"
 	"strings"
 	"testing"
 
@@ -32,6 +33,36 @@ func TestEveryEnvironmentIsValid(t *testing.T) {
 		}
 		if layer, ok := model.Layer("cities"); !ok || layer.DataSource == "" {
 			t.Errorf("%s has no cities", environment)
+		}
+	}
+}
+
+func TestExistingRepositoryGetsTheSettingsOfANewOne(t *testing.T) {
+	dir := t.TempDir()
+	files, err := PrivateFiles([]string{"staging"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	var fresh, extended []catalog.File
+	for _, file := range files {
+		fresh = append(fresh, catalog.File{Path: file.Path, Content: file.Content})
+	}
+	added, err := Extend(dir, files, []string{"staging"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, path := range added {
+		content, err := os.ReadFile(filepath.Join(dir, path))
+		if err != nil {
+			t.Fatal(err)
+		}
+		extended = append(extended, catalog.File{Path: path, Content: content})
+	}
+	for _, environment := range Environments() {
+		want, _ := catalog.Parse(environment, fresh)
+		got, problems := catalog.Parse(environment, extended)
+		if got == nil || !got.Settings.Ogc.ConsistentPaging || !reflect.DeepEqual(got.Settings, want.Settings) {
+			t.Errorf("%s: got %+v, want the settings %+v: %v", environment, got, want.Settings, problems)
 		}
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -82,6 +83,10 @@ func initExisting(s *cli.Session, dir string, files []scaffold.File, private []s
 	made.Files, err = scaffold.Extend(dir, files, private)
 	if err != nil {
 		return err
+	}
+	if !slices.Contains(made.Files, scaffold.SharedSettingsPath) {
+		fmt.Fprintf(s.Err, "note: the shared settings were left as they are. To keep paged copies from mixing old and new data, "+
+			"enable Ogc.ConsistentPaging in %s.\n", scaffold.SharedSettingsPath)
 	}
 	flag := ""
 	if filepath.Clean(dir) != "." {
