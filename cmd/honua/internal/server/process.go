@@ -65,7 +65,8 @@ func Serve(ctx context.Context, file string, log *logging.Buffer) error {
 		return err
 	}
 	logger, err := logging.New(logging.Config{
-		Output: io.MultiWriter(process.Recent, log), Format: settings.Logging.Format, Levels: levels, Time: os.Getenv("JOURNAL_STREAM") == "",
+		Output: io.MultiWriter(process.Recent, log), Format: settings.Logging.Format, Levels: levels,
+		Time: !logging.IsJournal(os.Stderr, os.Getenv("JOURNAL_STREAM")),
 	})
 	if err != nil {
 		return err
