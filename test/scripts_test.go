@@ -63,6 +63,16 @@ func TestGitLabTemplatesRunNoJobTwice(t *testing.T) {
 	}
 }
 
+// The first rule that matches decides, so the exemption has to precede the rule that skips a pipeline.
+func TestGitLabTemplatesKeepThePipelinesOfProtectedBranches(t *testing.T) {
+	const exemption = `- if: $CI_COMMIT_REF_PROTECTED == "true" || $CI_COMMIT_BRANCH == $CI_DEFAULT_BRANCH` + "\n    - "
+	for _, name := range []string{"gitlab.yml", "gitlab-diff.yml"} {
+		if before, _, _ := strings.Cut(source(t, "../deploy/ci/"+name), "when: never"); !strings.Contains(before, exemption) {
+			t.Errorf("%s can skip the pipeline of a protected branch", name)
+		}
+	}
+}
+
 func TestDiffTemplatesTakeOnlyCodesFromLabels(t *testing.T) {
 	const labels = "bug,expect:outliers,expect:$(echo x),expect:a --to=b,no expect:duplicates,expect:count-dropped"
 	for _, name := range []string{"github-diff.yml", "gitlab-diff.yml"} {
