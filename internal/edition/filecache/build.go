@@ -95,7 +95,9 @@ func (c *Cache) finish(e *entry, path string, info Info, err error, took time.Du
 	if err == nil {
 		e.info = info
 		c.used += info.Size
-		if !c.evict(available) { // no room, even after evicting every file that is not being sent
+		if c.canFit(available) {
+			c.evict(available)
+		} else {
 			c.used -= info.Size
 			err = ErrNoRoom
 		}

@@ -156,6 +156,18 @@ func TestFilesThatAreBeingSentCountForTheBudget(t *testing.T) {
 	})
 }
 
+func TestFileThatCannotFitEvictsNothing(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l, large := newLab(t, 2*fileBytes), &source{letter: "ll"}
+		defer l.open(&source{letter: "s"}, nil).Close()
+		l.read(&source{letter: "i"})
+		if _, err := l.Stat(t.Context(), large.file()); !errors.Is(err, ErrNoRoom) {
+			t.Errorf("beside a file that is being sent: %v", err)
+		}
+		l.expectOnDisk("si")
+	})
+}
+
 func TestFilesGiveWayOnADiskThatFillsUp(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := newLab(t, 0)

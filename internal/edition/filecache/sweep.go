@@ -107,28 +107,42 @@ func (c *Cache) sweep(ctx context.Context) {
 	c.evict(available)
 }
 
-// evict drops files until the cache is small enough, and reports whether it succeeded. It drops the least recently used
-// files first, and never one that has readers. The cache must fit within Config.Budget. The cache must also be no larger
-// than the remaining free disk space, because deployments and the Raft log need room too. `available` is the free disk
-// space before the eviction. The caller holds c.mu.
-func (c *Cache) evict(available int64) bool {
-	limit := min(c.config.Budget, c.used/2+available/2)
-	if c.used <= limit {
-		return true
-	}
-	var idle []*entry
+// sizeLimit returns how large the cache may be. It must fit within Config.Budget. It must also be no larger than the
+// remaining free disk space, because deployments and the Raft log need room too. `available` is the free disk space
+// before any eviction. The caller holds c.mu.
+func (c *Cache) sizeLimit(available int64) int64 { return min(c.config.Budget, c.used/2+available/2) }
+
+// idle returns the entries whose files have no readers, the least recently used first. The caller holds c.mu.
+func (c *Cache) idle() (idle []*entry) {
 	for _, e := range c.entries {
 		if e.blob != nil && e.blob.readers == 0 {
 			idle = append(idle, e)
 		}
 	}
 	slices.SortFunc(idle, func(a, b *entry) int { return a.blob.usedAt.Compare(b.blob.usedAt) })
-	for _, e := range idle {
+	return idle
+}
+
+// canFit reports whether evicting idle files can bring the cache within its limit. The caller holds c.mu.
+func (c *Cache) canFit(available int64) bool {
+	remaining := c.used
+	for _, e := range c.idle() {
+		remaining -= e.blob.size
+	}
+	return remaining <= c.sizeLimit(available)
+}
+
+// evict drops idle files until the cache is within its limit, or none is left. The caller holds c.mu.
+func (c *Cache) evict(available int64) {
+	limit := c.sizeLimit(available)
+	if c.used <= limit {
+		return
+	}
+	for _, e := range c.idle() {
 		if c.used > limit {
 			c.drop(e)
 		}
 	}
-	return c.used <= limit
 }
 
 // drop removes e's file, if there is one, from the cache, and queues the file for deletion in c.trash. The caller holds
