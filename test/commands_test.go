@@ -85,6 +85,10 @@ func parsed() map[string][]string {
 		"it needs a history of loads; test/system/captures types the same for its own tables": {
 			`honua capture rollback cities -e development --reason "wrong year"`, `honua capture erase owners -e production --reason "request of 12 March"`,
 		},
+		"it needs a public DNS name and a public CA": {
+			"ssh -t 10.0.0.1 'sudo apt-get update && sudo apt-get install nginx python3-certbot-nginx'",
+			`ssh -t 10.0.0.1 'sudo certbot certonly --nginx -d maps.example.org --deploy-hook "systemctl reload nginx"'`,
+		},
 		"README.md has it too, where it is typed": {"make run", "make build"},
 		"the program comes from an archive; other tests type the same": {
 			"./honua cluster snapshot inspect before-the-upgrade.snap", "./honua config check appsettings.Production.json",

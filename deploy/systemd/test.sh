@@ -525,12 +525,12 @@ run operator 'systemd single'
 shown 'systemd single'
 add_deploy_key
 run operator 'systemd single-node'
-# What the reader has: a DNS name, and a certificate for it.
+# What the reader has: a DNS name, and a certificate where Certbot stores it.
 root operator "echo '${ip[node1]} maps.example.org' >>/etc/hosts"
-root node1 'mkdir /etc/nginx/tls; cd /etc/nginx/tls
-  openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes -keyout maps.key -out maps.crt \
+root node1 'mkdir -p /etc/letsencrypt/live/maps.example.org; cd /etc/letsencrypt/live/maps.example.org
+  openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes -keyout privkey.pem -out fullchain.pem \
     -subj /CN=maps.example.org -addext subjectAltName=DNS:maps.example.org 2>/dev/null
-  cat maps.crt' | operator 'cat >>~/gis.crt'
+  cat fullchain.pem' | operator 'cat >>~/gis.crt'
 sed -n '/^```text one-server$/,/^```$/{/^```/!p}' docs/operations/one-server.md | operator 'cat >honua.conf'
 run operator 'systemd single-https'
 run operator 'systemd single-publish' "$confirm"

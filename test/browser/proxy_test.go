@@ -15,6 +15,8 @@ import (
 	"github.com/honua-io/honua-gitops/test/pages"
 )
 
+const citiesFile = "/ogc/collections/cities/files/cities.gpkg"
+
 // newProxied starts the nodes. The settings tell the first one its public address, and the other one its proxy.
 func newProxied(t *testing.T) *proxied {
 	t.Helper()
@@ -23,13 +25,19 @@ func newProxied(t *testing.T) *proxied {
 	p := &proxied{t: t, dir: t.TempDir()}
 	p.documented, p.ingress = fmt.Sprintf("https://localhost:%d/geo", ports.Base()), fmt.Sprintf("https://localhost:%d/geo", ports.Base()+1)
 	start := func(sections harness.Section) string {
-		return harness.Start(t, harness.Options{Nodes: 1, Adjust: func(_ *harness.Node, settings harness.Section) {
+		c := harness.Start(t, harness.Options{Nodes: 1, Adjust: func(_ *harness.Node, settings harness.Section) {
 			pages.Merge(settings, harness.Section{"Auth": harness.Section{"AdminToken": proxyToken, "Oidc": harness.Section{
 				"Issuer": issuer.URL, "ClientId": authtest.ClientID, "ClientSecret": authtest.ClientSecret,
 				"Groups": harness.Section{"gis": harness.Section{"Roles": []string{"deployer"}}},
 			}}})
 			pages.Merge(settings, sections)
-		}}).Nodes[0].HTTP
+		}})
+		c.Repo.WriteCities("development", "Tokyo", 60) // a file of the repository has editions
+		c.Repo.Commit("Publish the cities")
+		harness.Eventually(t, harness.StartWithin, func() error {
+			return exec.CommandContext(t.Context(), "curl", "-sfI", "http://"+c.Nodes[0].HTTP+citiesFile).Run()
+		})
+		return c.Nodes[0].HTTP
 	}
 	settled := pages.Settings(t, pages.One(t, "json proxy"))
 	pages.Translate(settled, documentedURL, p.documented)
@@ -43,6 +51,8 @@ func newProxied(t *testing.T) *proxied {
 		"listen 443", fmt.Sprintf("listen 127.0.0.1:%d", ports.Base()), "gis.example.org", "localhost",
 		"/etc/nginx/tls/gis.crt", p.certificate(), "/etc/nginx/tls/gis.key", key,
 	).Replace(pages.One(t, "text nginx").Text)
+	const cache = "proxy_cache_path cache keys_zone=added:1m;\nserver {\nproxy_cache added;" // an operator may add one
+	manual = strings.Replace(manual, "server {", cache, 1)
 	p.startNginx(manual + "\n" + p.ingressServer(second, ports.Base()+1, key))
 	return p
 }
@@ -69,6 +79,9 @@ func TestBehindAProxy(t *testing.T) {
 	}
 	if out := p.run("curl", "-s", "-o", "/dev/null", "-w", "%{http_code}", p.documented+"/metrics"); out != "404" {
 		t.Errorf("the public can read the metrics: %s", out)
+	}
+	if out := p.run("curl", "-sf", "-r", "0-5", p.documented+citiesFile); out != "SQLite" {
+		t.Errorf("a request for six bytes gets %d", len(out))
 	}
 	p.checkDocumentedCommands()
 }
