@@ -48,11 +48,12 @@ func (c *cors) exposeEdition(header http.Header, file bool) {
 	header.Set("Access-Control-Expose-Headers", strings.TrimPrefix(c.exposed+", "+names, ", "))
 }
 
-// allowRanges adds Range and If-Range to the allowed headers of a successful preflight, so that pages can read parts of a file.
+// allowRanges adds the headers of range and conditional requests to those that a successful preflight allows.
 func allowRanges(header http.Header) {
 	const allowedHeaders = "Access-Control-Allow-Headers"
+	const added = ", Range, If-Range, If-Match, If-None-Match, If-Unmodified-Since"
 	if header.Get("Access-Control-Allow-Methods") != "" {
-		header.Set(allowedHeaders, strings.TrimPrefix(header.Get(allowedHeaders)+", Range, If-Range", ", "))
+		header.Set(allowedHeaders, strings.TrimPrefix(header.Get(allowedHeaders)+added, ", "))
 	}
 }
 

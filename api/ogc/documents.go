@@ -139,11 +139,7 @@ func (x *exchange) collectionDocument(served *registry.Layer) collection {
 			{Href: at + "/items?f=json", Rel: "items", Type: typeJSON, Title: titleOf(layer)},
 		},
 	}
-	document.Links = append(document.Links, x.fileLinks(served)...)
-	for _, f := range downloadsOf(routeItems) {
-		document.Links = append(document.Links, f.enclosure(at+"/items?f="+f.name))
-	}
-	document.Links = slices.Concat(document.Links, []link{
+	document.Links = slices.Concat(document.Links, x.enclosures(served), []link{
 		{Href: at + "/tiles", Rel: relVectorTiles, Type: typeJSON, Title: "Vector tiles"},
 		{Href: at + "/queryables", Rel: relQueryables, Type: typeSchema, Title: "Queryables"},
 		{Href: at + "/sortables", Rel: relSortables, Type: typeSchema, Title: "Sortables"},
@@ -151,6 +147,19 @@ func (x *exchange) collectionDocument(served *registry.Layer) collection {
 		{Href: at + "/schema/feature", Rel: relDescribedBy, Type: typeSchema, Title: "Schema of a feature in GeoJSON"},
 	}, licenseLinks(layer.Terms.License), publisherLinks(x.withCatalogTerms(layer.Links())))
 	return document
+}
+
+// enclosures returns the links to a layer's downloads, beginning with the files of its edition.
+func (x *exchange) enclosures(layer *registry.Layer) []link {
+	links := x.fileLinks(layer)
+	for _, f := range downloadsOf(routeItems) {
+		download := f.enclosure(collectionURL(x.base, layer.Definition().ID) + "/items?f=" + f.name)
+		if slices.ContainsFunc(links, func(l link) bool { return l.Title == download.Title }) {
+			download.Title += ", generated for each request"
+		}
+		links = append(links, download)
+	}
+	return links
 }
 
 // extentOf returns the known extent of a layer, or nil.

@@ -49,11 +49,23 @@ func (h *Handler) servedLayer(environment, id string) (layer *registry.Layer, re
 	return layer, release
 }
 
-// servesOtherEdition reports whether this node has replaced or removed the layer's edition since the request began.
-func (x *exchange) servesOtherEdition(layer *registry.Layer) bool {
-	now, release := x.h.servedLayer(x.at.environment, layer.Definition().ID)
-	defer release()
-	return now == nil || now.Edition() != layer.Edition()
+// awaitLayer reports whether this node has removed the layer since the request began, or serves one for which `differs`
+// is true. If `wait` is true, it waits up to catchUpTime for that.
+func (x *exchange) awaitLayer(ctx context.Context, layer *registry.Layer, wait bool, differs func(*registry.Layer) bool) bool {
+	ctx, cancel := context.WithTimeout(ctx, catchUpTime)
+	defer cancel()
+	for {
+		now, release := x.h.servedLayer(x.at.environment, layer.Definition().ID)
+		changed := now == nil || differs(now)
+		release()
+		if changed || !wait || !clock.Sleep(ctx, catchUpPoll) {
+			return changed
+		}
+	}
+}
+
+func (x *exchange) stillBehind() {
+	x.unavailable("This node does not serve the current edition of the collection yet.")
 }
 
 // answeredByCatchingUp handles a request whose URL names an edition or file checksum that this node does not serve. The
@@ -68,19 +80,14 @@ func (x *exchange) answeredByCatchingUp(ctx context.Context, layer *registry.Lay
 	published := x.h.config.PublishedEdition(ctx, x.at.environment, layer.Definition().ID)
 	isWanted := published != "" && (wanted == "" || wanted == published)
 	behind := isWanted && published != layer.Edition()
-	ctx, cancel := context.WithTimeout(ctx, catchUpTime)
-	defer cancel()
-	for !x.servesOtherEdition(layer) {
-		if !behind {
-			return false
-		}
-		if !clock.Sleep(ctx, catchUpPoll) {
-			x.unavailable("This node does not serve the current edition of the collection yet.")
-			return true
-		}
+	changed := x.awaitLayer(ctx, layer, behind, func(now *registry.Layer) bool { return now.Edition() != layer.Edition() })
+	switch {
+	case changed:
+		x.answerAgain()
+	case behind:
+		x.stillBehind()
 	}
-	x.answerAgain()
-	return true
+	return changed || behind
 }
 
 // answerAgain makes the handler retry the request on the current catalog, which also repeats the access check.

@@ -9,7 +9,6 @@ import (
 	"io"
 	"net/http"
 	"net/url"
-	"strconv"
 	"strings"
 	"time"
 
@@ -38,12 +37,13 @@ func (x *exchange) fileLinks(layer *registry.Layer) []link {
 	return links
 }
 
-// fileURL returns the URL of the layer's file with the given checksum, or of its current file if `checksum` is empty.
-func fileURL(base, id, checksum, extension string) string {
-	if checksum != "" {
-		checksum += "/"
+// fileURL returns the URL of the layer's file whose checksum or key is `version`. If `version` is empty, it returns the
+// stable URL, which always has the current file.
+func fileURL(base, id, version, extension string) string {
+	if version != "" {
+		version += "/"
 	}
-	return collectionURL(base, id) + "/files/" + checksum + url.PathEscape(id) + extension
+	return collectionURL(base, id) + "/files/" + version + url.PathEscape(id) + extension
 }
 
 // file answers a request for the GeoPackage or GeoParquet file of the layer's edition.
@@ -57,12 +57,22 @@ func (x *exchange) file(ctx context.Context, layer *registry.Layer) {
 		x.gone(layer, chosen, "")
 		return
 	}
-	key, err := fileKey(ctx, x.at.environment, layer, chosen)
+	x.ignoreUnknownRangeUnit(ctx)
+	legacy := x.h.legacyFiles()
+	if own := fileKey(layer, chosen, legacy); x.at.key != "" && x.at.key != own {
+		x.otherKey(ctx, layer, chosen, own)
+		return
+	}
+	if x.modifiedSince(updatedOf(layer)) {
+		x.problem(http.StatusPreconditionFailed, "The file has changed since the time in If-Unmodified-Since.")
+		return
+	}
+	key, err := cacheKey(ctx, x.at.environment, layer, chosen, legacy)
 	if err != nil {
 		x.fail(layer.Definition(), err)
 		return
 	}
-	file := x.h.editionFile(key, chosen)
+	file := x.h.editionFile(key, chosen, legacy)
 	info, err := x.h.config.Files.Stat(ctx, file)
 	if !x.describeFile(ctx, layer, chosen, info, err) || x.unmodified(x.w.Header().Get("Etag")) {
 		return
@@ -80,6 +90,21 @@ func (x *exchange) file(ctx context.Context, layer *registry.Layer) {
 	if x.describeFile(ctx, layer, chosen, info, err) {
 		x.serveFile(out, chosen, opened.File)
 	}
+}
+
+// ignoreUnknownRangeUnit removes a Range header that does not count bytes (RFC 9110, 14.2). http.ServeContent would
+// refuse it.
+func (x *exchange) ignoreUnknownRangeUnit(ctx context.Context) {
+	if ranges := x.r.Header.Get("Range"); ranges != "" && !strings.HasPrefix(ranges, "bytes=") {
+		x.r = x.r.Clone(ctx)
+		x.r.Header.Del("Range")
+	}
+}
+
+// modifiedSince reports whether the precondition If-Unmodified-Since fails. If-Match overrides it (RFC 9110, 13.1.4).
+func (x *exchange) modifiedSince(updated time.Time) bool {
+	since, err := http.ParseTime(x.r.Header.Get("If-Unmodified-Since"))
+	return err == nil && x.r.Header.Get("If-Match") == "" && updated.Truncate(time.Second).After(since)
 }
 
 // varyOnlyByReader removes the content negotiation headers from Vary, so that a cache stores each file only once. Headers that
@@ -154,14 +179,14 @@ func (x *exchange) describeFile(ctx context.Context, layer *registry.Layer, chos
 func (x *exchange) gone(layer *registry.Layer, chosen *downloadFormat, checksum string) {
 	current := fileURL(x.base, layer.Definition().ID, checksum, chosen.extension)
 	x.problemWith(http.StatusGone, "The current edition has no file with this checksum, and earlier editions are not kept. "+
-		"Begin again at "+current, link{Href: current, Rel: "latest-version", Type: chosen.mediaType, Title: "Current file"})
+		"Begin again at "+current, chosen.latestVersion(current))
 }
 
 // serveFile sends a file, or the ranges of it that the request names.
 func (x *exchange) serveFile(out *transfer, chosen *downloadFormat, content io.ReadSeeker) {
 	header := x.w.Header()
 	header.Set("Content-Type", chosen.mediaType)
-	// Pass no modification time, so that only the ETag validates conditional requests. The time is unreliable: two editions can
+	// Pass no modification time, so that only the ETag shows that a copy is current. The time is unreliable: two editions can
 	// be published in the same second, and restoring a backup moves a layer's update time backwards.
 	http.ServeContent(out, x.r, "", time.Time{}, content)
 	x.status = out.status
@@ -182,17 +207,16 @@ func (x *exchange) serveFile(out *transfer, chosen *downloadFormat, content io.R
 	}
 }
 
-// fileKey returns the cache key for the layer's current edition in the chosen *downloadFormat. It fails if the layer's data
+// cacheKey returns the cache key for the layer's current edition in the chosen *downloadFormat. It fails if the layer's data
 // source cannot be read.
-func fileKey(ctx context.Context, environment string, layer *registry.Layer, chosen *downloadFormat) (filecache.Key, error) {
+func cacheKey(
+	ctx context.Context, environment string, layer *registry.Layer, chosen *downloadFormat, legacy bool,
+) (filecache.Key, error) {
 	definition := layer.Definition()
 	// The node reads the layer's features from a local index, and layer.Version changes when a damaged index is rebuilt.
 	// The key includes that value, so that files built from the damaged index are no longer served.
 	variant, err := layer.Version(ctx)
-	variant += " " + definition.Description
-	if !chosen.omitsTime {
-		variant += " " + strconv.FormatInt(lastChange(layer).UnixMilli(), 10)
-	}
+	variant += " " + fileKey(layer, chosen, legacy)
 	return filecache.Key{
 		Environment: environment, Layer: definition.ID, Edition: layer.Edition(), Format: chosen.name, Variant: variant,
 	}, err
@@ -200,14 +224,14 @@ func fileKey(ctx context.Context, environment string, layer *registry.Layer, cho
 
 // editionFile returns the callbacks with which the cache builds the file that `key` identifies. A build can outlast the
 // request, so the callbacks look the layer up again instead of holding on to the request's catalog.
-func (h *Handler) editionFile(key filecache.Key, chosen *downloadFormat) filecache.File {
+func (h *Handler) editionFile(key filecache.Key, chosen *downloadFormat, legacy bool) filecache.File {
 	withLayer := func(ctx context.Context, use func(*registry.Layer) error) error {
 		layer, release := h.servedLayer(key.Environment, key.Layer)
 		defer release()
 		if layer == nil || layer.Edition() != key.Edition {
 			return filecache.ErrEnded
 		}
-		if current, err := fileKey(ctx, key.Environment, layer, chosen); err != nil || current != key {
+		if current, err := cacheKey(ctx, key.Environment, layer, chosen, h.legacyFiles()); err != nil || current != key {
 			return filecache.ErrEnded
 		}
 		return use(layer)
@@ -221,12 +245,12 @@ func (h *Handler) editionFile(key filecache.Key, chosen *downloadFormat) filecac
 			return admission.ErrBusy
 		}
 		defer release()
-		return withLayer(ctx, func(layer *registry.Layer) error { return h.writeEditionFile(ctx, layer, chosen, path) })
+		return withLayer(ctx, func(layer *registry.Layer) error { return h.writeEditionFile(ctx, layer, chosen, legacy, path) })
 	}
 	return filecache.File{Key: key, Current: current, Write: write}
 }
 
-func (h *Handler) writeEditionFile(ctx context.Context, layer *registry.Layer, chosen *downloadFormat, path string) error {
+func (h *Handler) writeEditionFile(ctx context.Context, layer *registry.Layer, chosen *downloadFormat, legacy bool, path string) error {
 	room := min(h.spool.Available()/downloadsAtOnce, h.config.Files.Budget())
 	if room <= 0 {
 		return filecache.ErrNoRoom
@@ -235,6 +259,7 @@ func (h *Handler) writeEditionFile(ctx context.Context, layer *registry.Layer, c
 	if err != nil {
 		return err
 	}
+	job.content.Legacy = legacy
 	if chosen.spatialOrder {
 		job.read = func(ctx context.Context, emit func([]byte) error) error { return readByLocation(ctx, layer, emit) }
 	}

@@ -121,7 +121,8 @@ func TestFileOfAnEditionIsAnOrdinaryFile(t *testing.T) {
 				t.Errorf("%s: the ranges are %q and %q", at, part.body, tail.body)
 			}
 			b.get(at, "Range", "bytes=0-1,5-6").expect(t, http.StatusPartialContent, cacheable).shows(t, "Content-Range: bytes 5-6/")
-			for _, wrong := range []string{"bytes=9-1", "bytes=a-b", "pages=1", "bytes=99999999-"} {
+			b.get(at, "Range", "pages=1").expect(t, http.StatusOK, cacheable)
+			for _, wrong := range []string{"bytes=9-1", "bytes=a-b", "bytes=99999999-"} {
 				refused := b.get(at, "Range", wrong).expect(t, http.StatusRequestedRangeNotSatisfiable, "no-store")
 				refused.shows(t, "bytes=0-1023")
 				if refused.Header.Get("Repr-Digest")+refused.Header.Get("Content-Disposition") != "" {
@@ -147,6 +148,18 @@ func TestRangesDoNotMixEditions(t *testing.T) {
 		}
 		b.get(path, "If-Modified-Since", old.Get("Last-Modified")).expect(t, http.StatusOK, cacheable)
 	}
+}
+
+func TestFilesObeyIfUnmodifiedSince(t *testing.T) {
+	const condition, earlier = "If-Unmodified-Since", "Sun, 09 Sep 2001 01:46:39 GMT"
+	b := fileBench(t, nil)
+	b.publishAt(towns(3, "a"), time.Unix(1e9, 5e8))
+	path := bothFiles[0]
+	current := b.get(path).Header
+	b.get(path, condition, earlier, "Range", "bytes=10-").expect(t, http.StatusPreconditionFailed, "no-store")
+	b.get(path, condition, current.Get("Last-Modified")).expect(t, http.StatusOK, cacheable)
+	b.get(path, condition, "yesterday").expect(t, http.StatusOK, cacheable)
+	b.get(path, condition, earlier, "If-Match", current.Get("Etag")).expect(t, http.StatusOK, cacheable)
 }
 
 // publishAt is like publish, but also sets the time at which the layer was last updated.
@@ -218,8 +231,9 @@ func TestFilesOfAPrivateLayerReachNoStranger(t *testing.T) {
 	b := fileBench(t, func(c *Config) { c.Identify = identifyByService })
 	b.publish(towns(20, "a"))
 	public := b.get(bothFiles[0]).Header
+	paths := []string{bothFiles[0], b.buttons()[0], townFiles + "key-00/towns.gpkg"}
 	b.publish(towns(20, "a"), func(m *model.Model) { m.Services[0].Layers[0].Private = true }) // the edition stays the same
-	for _, path := range []string{bothFiles[0], strings.TrimPrefix(public.Get("Content-Location"), b.server.URL)} {
+	for _, path := range append(paths, strings.TrimPrefix(public.Get("Content-Location"), b.server.URL)) {
 		for _, method := range []string{http.MethodGet, http.MethodHead} {
 			b.do(method, path, "Authorization", "gis-service").expect(t, http.StatusOK, "private, no-store")
 			b.do(method, path, "Authorization", "other", "Range", "bytes=0-9").expect(t, http.StatusNotFound, "no-store")
@@ -346,8 +360,10 @@ func TestFilesAreLinkedAndExplained(t *testing.T) {
 	b := fileBench(t, nil)
 	b.publish(towns(3, "a"))
 	var enclosures []string
+	titles := map[string]bool{}
 	for _, l := range decode[collection](t, b.get("/ogc/collections/towns")).Links {
 		if l.Rel == "enclosure" {
+			titles[l.Title] = true
 			enclosures = append(enclosures, strings.TrimPrefix(l.Href, b.server.URL+"/ogc/collections/towns/"))
 			if got := b.get(strings.TrimPrefix(l.Href, b.server.URL)); got.Header.Get("Content-Type") != l.Type {
 				t.Errorf("%+v: %s %v", l, got.Status, got.Header)
@@ -355,11 +371,11 @@ func TestFilesAreLinkedAndExplained(t *testing.T) {
 		}
 	}
 	const want = "files/towns.gpkg files/towns.parquet items?f=csv items?f=gpkg items?f=geojson-file"
-	if got := strings.Join(enclosures, " "); got != want {
-		t.Errorf("the enclosures are %s", got)
+	if got := strings.Join(enclosures, " "); got != want || len(titles) != len(enclosures) {
+		t.Errorf("the enclosures are %s, with the titles %v", got, titles)
 	}
 	page := b.get("/ogc/collections/towns?f=html")
-	page.shows(t, `href="`+bothFiles[0]+`"`, `href="`+bothFiles[1]+`"`, "/vsicurl/"+b.server.URL+bothFiles[0],
+	page.shows(t, "/vsicurl/"+b.server.URL+bothFiles[0],
 		"read_parquet('"+b.server.URL+bothFiles[1]+"')", "geopandas.read_parquet")
 	if count := strings.Count(string(page.body), "Download as GeoPackage"); count != 1 {
 		t.Errorf("the page has %d buttons for a GeoPackage", count)
@@ -379,7 +395,8 @@ func TestPagesOfOtherSitesMayReadRanges(t *testing.T) {
 		m.Settings.Cors.Enabled = true
 		m.Settings.Cors.AllowedOrigins = []string{"https://maps.example"}
 	})
-	for origin, want := range map[string]string{"https://maps.example": "Range, If-Range", "https://other.example": ""} {
+	const allowed = "Range, If-Range, If-Match, If-None-Match, If-Unmodified-Since"
+	for origin, want := range map[string]string{"https://maps.example": allowed, "https://other.example": ""} {
 		got := b.do(http.MethodOptions, bothFiles[1], "Origin", origin, "Access-Control-Request-Method", "GET").Header
 		if got.Get("Access-Control-Allow-Headers") != want {
 			t.Errorf("%s: %v", origin, got)

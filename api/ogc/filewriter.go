@@ -45,8 +45,8 @@ type fileJob struct {
 	compressed bool
 }
 
-// newFileJob returns the job that writes the features selected by q. `definition` supplies the file's title and
-// description.
+// newFileJob returns the job that writes the features selected by q. `definition` supplies the file's texts,
+// which embeddedTexts must list too.
 func newFileJob(
 	ctx context.Context, layer *registry.Layer, definition *model.Layer, chosen *downloadFormat, q geo.Query, columns map[string]bool,
 ) (fileJob, error) {
@@ -55,12 +55,13 @@ func newFileJob(
 		return fileJob{}, err
 	}
 	content := export.Layer{
-		Name: definition.ID, Title: titleOf(definition), Description: definition.Description, Properties: description.Properties,
+		Name: definition.ID, Title: titleOf(definition), Description: definition.Description, Terms: definition.Terms,
+		Properties:   withTexts(description.Properties, definition),
 		GeometryType: definition.GeometryType, SRID: q.CRS.SRID, Compact: isIndexed(ctx, layer), Updated: lastChange(layer),
 	}
 	if columns != nil {
 		isLeftOut := func(p model.Property) bool { return !columns[p.Name] }
-		content.Properties = slices.DeleteFunc(slices.Clone(content.Properties), isLeftOut)
+		content.Properties = slices.DeleteFunc(content.Properties, isLeftOut)
 	}
 	for _, p := range content.Properties {
 		if p.Name == description.Key && !description.OwnIDs {
@@ -74,6 +75,20 @@ func newFileJob(
 	job := fileJob{format: chosen, content: content, columns: columns}
 	job.read = func(ctx context.Context, emit func([]byte) error) error { return layer.ReadSnapshot(ctx, q, emit) }
 	return job, nil
+}
+
+// withTexts returns a copy of `properties` with the aliases and descriptions that the layer's definition gives them.
+func withTexts(properties []model.Property, definition *model.Layer) []model.Property {
+	declared := make(map[string]model.Property, len(definition.Properties))
+	for _, p := range definition.Properties {
+		declared[p.Name] = p
+	}
+	properties = slices.Clone(properties)
+	for i, p := range properties {
+		properties[i].Extra = declared[p.Name].Extra
+		properties[i].Description = declared[p.Name].Description
+	}
+	return properties
 }
 
 // lastChange returns the last_change time for a GeoPackage. For an edition without an update time, it returns the Unix
@@ -113,6 +128,7 @@ func readByLocation(ctx context.Context, layer *registry.Layer, emit func([]byte
 func (h *Handler) writeFile(ctx context.Context, job fileJob, path string, room int64) error {
 	ctx, cancel := context.WithTimeoutCause(ctx, h.config.DownloadTime, errDownloadTime)
 	defer cancel()
+	job.content.MaxBytes = h.config.DownloadBytes
 	limit := min(h.config.DownloadBytes, room)
 	err := h.writeUntilItFits(ctx, job, path, limit)
 	if err == nil {
@@ -136,7 +152,7 @@ func (h *Handler) writeUntilItFits(ctx context.Context, job fileJob, path string
 		err := h.writeOnce(ctx, job, path, limit)
 		misfit, misfits := errors.AsType[*export.Misfit](err)
 		switch {
-		case misfits: // at most twice for each property
+		case misfits: // at most twice for each property, and three times for the geometry
 			job.content = job.content.Adapted(misfit)
 		case errors.Is(err, geo.ErrRestart) && restarts < maxRestarts:
 			restarts++

@@ -30,7 +30,7 @@ type downloadFormat struct {
 	gzip bool
 	// spatialOrder means that an edition's file has nearby features next to each other.
 	spatialOrder bool
-	// omitsTime means that the file does not record when the layer was updated, so that time is not in its cache key.
+	// omitsTime means that the file does not record when the layer was updated, so that time is not in its key.
 	omitsTime bool
 
 	// A format has newStream if it is written sequentially, and newFile if its writer needs random access.
@@ -97,6 +97,11 @@ func editionFileNames(id string) (names []string) {
 // enclosure returns the link to a download in this format.
 func (f *downloadFormat) enclosure(href string) link {
 	return link{Href: href, Rel: "enclosure", Type: f.mediaType, Title: "Download as " + f.title}
+}
+
+// latestVersion returns the link from an error about an earlier file to the current one.
+func (f *downloadFormat) latestVersion(href string) link {
+	return link{Href: href, Rel: "latest-version", Type: f.mediaType, Title: "Current file"}
 }
 
 // enumerate joins two or more words, as in "a, b and c".

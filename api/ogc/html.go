@@ -167,6 +167,7 @@ type pageData struct {
 	PageSizes []pageSize
 	// Downloads are the files with the selected features.
 	Downloads []crumb
+	Edition   pageEdition
 	// Usages are ways to use the layer in programs. WebClosed means that pages of other sites cannot read it.
 	Usages    []Usage
 	WebClosed bool
@@ -192,6 +193,7 @@ func (d pageData) Enclosures() (found []crumb) {
 		href, mediaType := cellText(one["href"]), cellText(one["type"])
 		if one["rel"] == "enclosure" && !d.IsPublisherLink(href) && !seen[mediaType] {
 			seen[mediaType] = true
+			href = cmp.Or(d.Edition.resumable[href], href)
 			found = append(found, crumb{cellText(one["title"]), localPath(href)})
 		}
 	}
@@ -264,6 +266,7 @@ func (h *Handler) servePage(w http.ResponseWriter, r *http.Request) {
 	x.offerSignIn(&data, w, r)
 	data.Others = x.otherEnvironments(w, prefix)
 	if x.collection != "" {
+		data.Edition = x.pageEdition(x.view.layer)
 		data.Usages = usages(x.base, x.collection, x.view.private)
 		if len(x.fileLinks(x.view.layer)) > 0 {
 			data.Usages = slices.Insert(data.Usages, firstWebUsage(data.Usages), fileUsages(x.base, x.collection, x.view.private)...)

@@ -234,14 +234,17 @@ func filePaths() object {
 		"description": "The id of the collection, followed by " + enumerate(editionFileNames(""), "or") + ".",
 	}
 	checksum := object{
-		"name": "sha256", "in": "path", "required": true, "schema": object{"type": "string", "pattern": "^[0-9a-f]{64}$"},
-		"description": "The SHA-256 of the file. Only that of the current edition is served.",
+		"name": "sha256", "in": "path", "required": true, "schema": object{"type": "string", "pattern": "^([0-9a-f]{64}|key-[0-9a-f]+)$"},
+		"description": "The SHA-256 of the file, or the key in the portal's link to it. Only the current file is served.",
 	}
+	exact := operation("file-by-checksum", "The file with a checksum or a key",
+		append(references("collectionId"), checksum, name), "410", "412", "416")
+	responses, _ := operationOf(exact)["responses"].(object)
+	responses["307"] = object{"description": "The key is that of an earlier file, and the request has no header Range"}
 	return object{
 		"/collections/{collectionId}/files/{fileName}": operation("file", "The current edition as a file",
 			append(references("collectionId"), name), "412", "416"),
-		"/collections/{collectionId}/files/{sha256}/{fileName}": operation("file-by-checksum", "The file with a checksum",
-			append(references("collectionId"), checksum, name), "410", "412", "416"),
+		"/collections/{collectionId}/files/{sha256}/{fileName}": exact,
 	}
 }
 

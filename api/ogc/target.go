@@ -47,6 +47,7 @@ type target struct {
 	feature     string
 	file        string
 	checksum    string    // of the file, if the path names one
+	key         string    // likewise; see fileKey
 	tile        [3]string // matrix, row and column
 }
 
@@ -129,6 +130,10 @@ func (at target) within(rest string) (target, bool) {
 	case len(parts) == 3 && parts[1] == "files":
 		at.route = routeFile
 		at.file = parts[2]
+	case len(parts) == 4 && parts[1] == "files" && strings.HasPrefix(parts[2], keyPrefix):
+		at.route = routeFile
+		at.key = parts[2]
+		at.file = parts[3]
 	case len(parts) == 4 && parts[1] == "files":
 		at.route = routeFile
 		at.checksum = parts[2]

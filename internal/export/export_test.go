@@ -229,12 +229,12 @@ func TestGeoPackageKeepsLongNumbers(t *testing.T) {
 // A key whose values are missing, equal or no whole numbers is an ordinary column: SQLite would invent numbers.
 func TestGeoPackageInventsNoIDs(t *testing.T) {
 	row := func(id, value string) string {
-		return fmt.Sprintf(`{"type":"Feature","id":%s,"geometry":null,"properties":{"id":%s}}`, id, value)
+		return fmt.Sprintf(`{"type":"Feature","id":%s,"geometry":null,"properties":{"fid":%s}}`, id, value)
 	}
 	for name, values := range map[string][2]string{"missing": {"1", "null"}, "equal": {"1", "1"}, "too long": {"1", "12345678901234567891"}} {
-		l := Layer{Name: "t", Key: "id", Properties: []model.Property{{Name: "id", Type: "integer"}}}
+		l := Layer{Name: "t", Key: "fid", Properties: []model.Property{{Name: "fid", Type: "integer"}}}
 		ask := made(t, l, row("17", values[0]), row("18", values[1]))
-		if got := ask("SELECT group_concat(fid || ':' || coalesce(id, 'null'), ' ') FROM t"); got != "17:"+values[0]+" 18:"+values[1] {
+		if got := ask("SELECT group_concat(fid_2 || ':' || coalesce(fid, 'null'), ' ') FROM t"); got != "17:"+values[0]+" 18:"+values[1] {
 			t.Errorf("%s: %s", name, got)
 		}
 	}

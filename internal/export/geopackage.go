@@ -1,6 +1,7 @@
 package export
 
 import (
+	"cmp"
 	"context"
 	"database/sql"
 	"encoding/binary"
@@ -22,6 +23,7 @@ import (
 	"github.com/honua-io/honua-gitops/internal/geo/projection"
 	"github.com/honua-io/honua-gitops/internal/geo/rawjson"
 	"github.com/honua-io/honua-gitops/internal/geo/stored"
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 // ErrTooLarge says that a file would exceed its limit.
@@ -33,10 +35,12 @@ var ErrColumns = errors.New("too many columns")
 const (
 	// pageBytes is the SQLite page size, and therefore the size of each write. With SQLite's default of 4 KiB, the
 	// finished file downloads about a third slower: Linux caches a file in chunks as large as the writes that created it,
-	// and small chunks are slower to send. A 16 KiB page also matches the size of GDAL's HTTP range requests.
-	pageBytes = 16 << 10
+	// and small chunks are slower to send. With 16 KiB, GDAL fetches twice as much to open a remote file, because each
+	// small table has a page of its own.
+	pageBytes       = 8 << 10
+	legacyPageBytes = 16 << 10
 	// minPages is enough pages for the tables of a GeoPackage without features.
-	minPages = 16
+	minPages = 24
 	// maxColumns is the greatest number of columns in a table of SQLite.
 	maxColumns = 2000
 	// ownColumns is how many columns a table may need besides the layer's properties: the primary key, the geometry, and
@@ -44,6 +48,13 @@ const (
 	ownColumns = 3
 	// timestampLayout is the only timestamp format that the GeoPackage standard allows.
 	timestampLayout = "2006-01-02T15:04:05.000Z"
+)
+
+// The flags in the header of a geometry (clause 2.1.3).
+const (
+	flagLittleEndian = 0x01
+	flagEnvelope     = 0x02
+	flagEmpty        = 0x10
 )
 
 // GeoPackage writes a GeoPackage 1.3 (OGC 12-128r17) with one table of features.
@@ -56,6 +67,8 @@ type GeoPackage struct {
 	ids    string // column for ids that are not whole numbers; empty until there is one
 	bound  orb.Bound
 	srid   int
+	count  int  // of the features
+	broken bool // Add has failed, so the file will be discarded
 
 	table, geometry, fid string
 	columns              []string // the column names of the properties
@@ -86,8 +99,12 @@ INSERT INTO gpkg_spatial_ref_sys VALUES ('Undefined Cartesian', -1, 'NONE', -1, 
 // NewGeoPackage begins a new file, which can have at most limit bytes. There must be no file at the path. After ctx has
 // ended, the writer cannot continue.
 func NewGeoPackage(ctx context.Context, path string, layer Layer, limit int64) (*GeoPackage, error) {
+	pageSize := int64(pageBytes)
+	if layer.Legacy {
+		pageSize = legacyPageBytes
+	}
 	name := url.URL{Scheme: "file", Path: filepath.ToSlash(path), RawQuery: url.Values{"_pragma": {
-		fmt.Sprintf("page_size(%d)", pageBytes), fmt.Sprintf("max_page_count(%d)", max(minPages, limit/pageBytes)),
+		fmt.Sprintf("page_size(%d)", pageSize), fmt.Sprintf("max_page_count(%d)", max(minPages, limit/pageSize)),
 		// If the file is not completed, it is useless, so nothing protects it against a crash.
 		"journal_mode(OFF)", "synchronous(OFF)", "cache_size(-4096)",
 	}}.Encode()}
@@ -132,17 +149,37 @@ func (g *GeoPackage) run(ctx context.Context, statement string, args ...any) err
 	return err
 }
 
-// createTable makes the table of features. If the key of the layer is a whole number, it becomes the primary key.
+// statement is SQL with its arguments.
+type statement struct {
+	text string
+	args []any
+}
+
+func query(text string, args ...any) statement { return statement{text, args} }
+
+func (g *GeoPackage) runAll(ctx context.Context, statements ...statement) error {
+	for _, s := range statements {
+		if err := g.run(ctx, s.text, s.args...); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// isPrimaryKey reports whether a property is stored only as the table's primary key. GDAL and GeoPandas hide that column,
+// so a key with a name of its own is an ordinary column, beside a `fid` with the same values.
+func (g *GeoPackage) isPrimaryKey(p model.Property) bool {
+	isKey := p.Name != "" && p.Name == g.layer.Key && p.Type == "integer"
+	return isKey && (g.layer.Legacy || strings.EqualFold(p.Name, "fid"))
+}
+
+// createTable creates the table of features, and the tables that describe it.
 func (g *GeoPackage) createTable(ctx context.Context) error {
 	kind := strings.ToUpper(g.layer.GeometryType)
 	if kind == "" {
 		kind = "GEOMETRY"
 	}
-	for i, p := range g.layer.Properties {
-		if p.Name != "" && p.Name == g.layer.Key && p.Type == "integer" {
-			g.key = i
-		}
-	}
+	g.key = slices.IndexFunc(g.layer.Properties, g.isPrimaryKey)
 	if needed := len(g.layer.Properties) + ownColumns; needed > maxColumns {
 		return fmt.Errorf("%w: %d, and at most %d are possible", ErrColumns, needed, maxColumns)
 	}
@@ -164,18 +201,20 @@ func (g *GeoPackage) createTable(ctx context.Context) error {
 	if updated.IsZero() {
 		updated = time.Now()
 	}
-	for _, step := range []struct {
-		statement string
-		args      []any
-	}{
-		{"CREATE TABLE " + stored.Quote(table) + " (" + strings.Join(columns, ", ") + ")", nil},
-		{"INSERT INTO gpkg_contents (table_name, data_type, identifier, description, last_change, srs_id) VALUES (?, 'features', ?, ?, ?, ?)",
-			[]any{table, g.layer.Name, g.layer.Description, updated.UTC().Format(timestampLayout), g.srid}},
-		{"INSERT INTO gpkg_geometry_columns VALUES (?, ?, ?, ?, 0, 0)", []any{table, g.geometry, kind, g.srid}},
-	} {
-		if err := g.run(ctx, step.statement, step.args...); err != nil {
-			return err
-		}
+	identifier := g.layer.Name
+	var metadata []statement
+	if !g.layer.Legacy {
+		identifier = cmp.Or(g.layer.Title, identifier)
+		metadata = slices.Concat([]statement{query(countTable), query(extensionsTable)}, g.layerMetadata(), g.columnMetadata())
+	}
+	required := []statement{
+		query("CREATE TABLE " + stored.Quote(table) + " (" + strings.Join(columns, ", ") + ")"),
+		query("INSERT INTO gpkg_contents (table_name, data_type, identifier, description, last_change, srs_id) VALUES (?, 'features', ?, ?, ?, ?)",
+			table, identifier, g.layer.Description, updated.UTC().Format(timestampLayout), g.srid),
+		query("INSERT INTO gpkg_geometry_columns VALUES (?, ?, ?, ?, 0, 0)", table, g.geometry, kind, g.srid),
+	}
+	if err := g.runAll(ctx, slices.Concat(required, metadata)...); err != nil {
+		return err
 	}
 	return g.prepare(ctx)
 }
@@ -195,6 +234,8 @@ func (g *GeoPackage) nameColumns() {
 	g.geometry = g.taken.take("geom")
 	if g.key < 0 {
 		g.fid = g.taken.take("fid")
+	} else {
+		g.fid = g.columns[g.key]
 	}
 }
 
@@ -234,6 +275,15 @@ func columnType(propertyType string) string {
 
 // Add writes a feature.
 func (g *GeoPackage) Add(ctx context.Context, text []byte) error {
+	if err := g.add(ctx, text); err != nil {
+		g.broken = true
+		return err
+	}
+	g.count++
+	return nil
+}
+
+func (g *GeoPackage) add(ctx context.Context, text []byte) error {
 	if err := g.row.read(text); err != nil {
 		return err
 	}
@@ -325,17 +375,19 @@ func (g *GeoPackage) blob(geometry geometry) (any, error) {
 	if err := shape.read(geometry); err != nil {
 		return nil, err
 	}
-	const littleEndian, empty, withEnvelope = 1, 0x10, 2
-	flags := byte(littleEndian)
+	if misfit := g.observeType(typeNames[shape.kind]); misfit != nil {
+		return nil, misfit
+	}
+	flags := byte(flagLittleEndian)
 	bound := shape.bound
 	switch {
 	case bound.IsEmpty():
-		flags |= empty
+		flags |= flagEmpty
 	case shape.kind != wkbPoint:
-		flags |= withEnvelope
+		flags |= flagEnvelope
 	}
 	out := binary.LittleEndian.AppendUint32(append(g.buffer[:0], 'G', 'P', 0, flags), uint32(int32(g.srid)))
-	if flags&withEnvelope != 0 {
+	if flags&flagEnvelope != 0 {
 		for _, v := range []float64{bound.Min[0], bound.Max[0], bound.Min[1], bound.Max[1]} {
 			out = binary.LittleEndian.AppendUint64(out, math.Float64bits(v))
 		}
@@ -347,10 +399,25 @@ func (g *GeoPackage) blob(geometry geometry) (any, error) {
 	return g.buffer, nil
 }
 
-// Close writes the extent of the features and completes the file.
+// observeType returns a Misfit unless the geometry column has the narrowest type for all geometries so far. A layer's
+// definition is more lenient than the standard: a layer of polygons may have multipolygons too.
+func (g *GeoPackage) observeType(found string) *Misfit {
+	if g.layer.typeObserved {
+		found = commonType(g.layer.GeometryType, found)
+	}
+	g.layer.typeObserved = true
+	if found == g.layer.GeometryType || g.layer.Legacy {
+		return nil
+	}
+	return &Misfit{GeometryType: found}
+}
+
+// Close completes the file with the extent, the number and the spatial index of its features.
 func (g *GeoPackage) Close(ctx context.Context) error {
-	err := g.complete(ctx)
-	return errors.Join(g.failed(err), g.db.Close())
+	if err := g.complete(ctx); err != nil {
+		return errors.Join(g.failed(err), g.tx.Rollback(), g.db.Close())
+	}
+	return errors.Join(g.failed(g.tx.Commit()), g.db.Close())
 }
 
 func (g *GeoPackage) complete(ctx context.Context) error {
@@ -360,16 +427,22 @@ func (g *GeoPackage) complete(ctx context.Context) error {
 			heights = 2
 		}
 		if err := g.run(ctx, "UPDATE gpkg_geometry_columns SET z = ?", heights); err != nil {
-			return errors.Join(err, g.tx.Rollback())
+			return err
 		}
 	}
 	if g.bound.Min[0] <= g.bound.Max[0] {
 		err := g.run(ctx, "UPDATE gpkg_contents SET min_x = ?, min_y = ?, max_x = ?, max_y = ?", g.bound.Min[0], g.bound.Min[1], g.bound.Max[0], g.bound.Max[1])
 		if err != nil {
-			return errors.Join(err, g.tx.Rollback())
+			return err
 		}
 	}
-	return g.tx.Commit()
+	if g.layer.Legacy || g.broken {
+		return nil
+	}
+	if err := g.runAll(ctx, g.featureCount()...); err != nil {
+		return err
+	}
+	return g.addIndex(ctx, runCells)
 }
 
 // failed adds ErrTooLarge to the error of a full database.

@@ -2,6 +2,7 @@ package export
 
 import (
 	"context"
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -11,9 +12,13 @@ import (
 	"github.com/honua-io/honua-gitops/internal/model"
 )
 
+// Version changes whenever a writer, or a library that it uses, may write other bytes for the same Layer and features.
+const Version = 2
+
 // Layer describes the features of a file.
 type Layer struct {
 	Name, Title, Description string
+	Terms                    model.Terms
 	// Properties are the columns, in their order.
 	Properties []model.Property
 	// Key is the property that holds the ids of the features, if each has its own. It is empty if there is none.
@@ -34,6 +39,23 @@ type Layer struct {
 	TextIDs bool
 	// Updated is when the features last changed. If it is zero, a GeoPackage records the time at which it was written instead.
 	Updated time.Time
+	// MaxBytes is the size that a GeoPackage's spatial index must not make the file exceed. Zero means no limit.
+	MaxBytes int64
+	// Legacy selects the bytes that 0.9.0 wrote: no spatial index, count or metadata, and Parquet's delta encoding.
+	Legacy bool
+
+	// typeObserved means that GeometryType comes from the features, and no longer from the layer's definition.
+	typeObserved bool
+}
+
+// metadataItems returns the layer's texts as the items of GDAL's default metadata domain.
+func (l Layer) metadataItems() map[string]string {
+	items := map[string]string{
+		"TITLE": l.Title, "DESCRIPTION": l.Description, "ATTRIBUTION": l.Terms.Attribution,
+		"LICENSE": l.Terms.License.Name, "LICENSE_URL": l.Terms.License.URL,
+	}
+	maps.DeleteFunc(items, func(_, text string) bool { return text == "" })
+	return items
 }
 
 // Writer writes one file.

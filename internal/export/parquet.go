@@ -1,6 +1,7 @@
 package export
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"io"
@@ -38,7 +39,8 @@ var boxFields = []string{"xmin", "ymin", "xmax", "ymax"}
 type Parquet struct {
 	layer         Layer
 	writer        *parquet.GenericWriter[any]
-	geometry, box string // the names of these columns
+	geometry, box string   // the names of these columns
+	names         []string // the column names of the properties
 	// groupRows and groupBytes measure the current row group.
 	groupRows, groupBytes int
 
@@ -62,29 +64,34 @@ func NewParquet(out io.Writer, layer Layer) *Parquet {
 	}
 	schema := parquet.NewSchema("schema", p.columns())
 	pageSize := min(max(pageBufferBytes/len(schema.Columns()), smallestPage), largestPage)
-	p.writer = parquet.NewGenericWriter[any](out, schema,
+	options := []parquet.WriterOption{
+		schema,
 		parquet.Compression(&zstd.Codec{}),
 		parquet.DataPageVersion(1), // every reader supports it
 		parquet.PageBufferSize(pageSize),
 		parquet.DataPageStatistics(false),
 		parquet.SkipPageBounds(p.geometry), // min and max statistics of WKB are meaningless, and can be huge
-	)
+	}
+	if !layer.Legacy {
+		// The library's default is DELTA_LENGTH_BYTE_ARRAY, which fastparquet and older versions of Spark cannot read.
+		options = append(options, parquet.DefaultEncodingFor(parquet.ByteArray, &parquet.Plain))
+	}
+	p.writer = parquet.NewGenericWriter[any](out, options...)
 	return p
 }
 
 // columns returns the file's schema. If names collide, a property keeps its name, and the id, geometry or bbox column gets a suffix.
 func (p *Parquet) columns() parquet.Node {
 	taken := columnNames{}
-	var names []string
 	for _, property := range p.layer.Properties {
-		names = append(names, taken.take(property.Name))
+		p.names = append(p.names, taken.take(property.Name))
 	}
 	var all orderedGroup
 	if p.layer.Key == "" {
 		all.add(taken.take("id"), parquet.Optional(parquetType(p.idType())))
 	}
 	for i, property := range p.layer.Properties {
-		all.add(names[i], parquet.Optional(parquetType(property.Type)))
+		all.add(p.names[i], parquet.Optional(parquetType(property.Type)))
 	}
 	p.geometry = taken.take("geometry")
 	all.add(p.geometry, parquet.Optional(parquet.Leaf(parquet.ByteArrayType)))
@@ -213,7 +220,7 @@ func (p *Parquet) addID() error {
 }
 
 // addGeometry adds the geometry and its bounding box. The specification requires a box for every geometry, so an empty
-// geometry gets a box of NaNs.
+// geometry gets one from +Inf to -Inf. Unlike NaN, that affects neither min(xmin) nor max(xmax).
 func (p *Parquet) addGeometry() error {
 	if len(p.row.geometry.kind) == 0 {
 		for range 1 + len(boxFields) {
@@ -227,7 +234,7 @@ func (p *Parquet) addGeometry() error {
 	}
 	p.addValue(parquet.ByteArrayValue(shape.wkb))
 	for _, side := range sidesOf(shape.bound) {
-		if shape.bound.IsEmpty() {
+		if p.layer.Legacy && shape.bound.IsEmpty() {
 			side = math.NaN()
 		}
 		p.addValue(parquet.DoubleValue(side))
@@ -245,12 +252,45 @@ func sidesOf(b orb.Bound) []float64 { return []float64{b.Min[0], b.Min[1], b.Max
 
 // Close writes the metadata and completes the file.
 func (p *Parquet) Close(context.Context) error {
-	metadata, err := json.Marshal(p.metadata())
-	if err != nil {
-		return err
+	documents := map[string]any{"geo": p.metadata()}
+	if !p.layer.Legacy {
+		documents["gdal:metadata"] = map[string]any{"": p.layer.metadataItems()} // by metadata domain
+		documents["gdal:schema"] = map[string]any{"columns": p.gdalColumns()}
 	}
-	p.writer.SetKeyValueMetadata("geo", string(metadata))
+	for _, key := range slices.Sorted(maps.Keys(documents)) {
+		text, err := json.Marshal(documents[key])
+		if err != nil {
+			return err
+		}
+		p.writer.SetKeyValueMetadata(key, string(text))
+	}
 	return p.writer.Close()
+}
+
+// gdalColumn describes a column to GDAL's Parquet driver.
+type gdalColumn struct {
+	Type    string `json:"type"`
+	Subtype string `json:"subtype,omitempty"`
+	Alias   string `json:"alternative_name,omitempty"`
+	Comment string `json:"comment,omitempty"`
+}
+
+// gdalColumns returns the columns that have an alias or a description, by name.
+func (p *Parquet) gdalColumns() map[string]gdalColumn {
+	types := map[string]gdalColumn{
+		"integer": {Type: "Integer64"}, "number": {Type: "Real"}, "boolean": {Type: "Integer", Subtype: "Boolean"},
+		"date": {Type: "Date"}, "datetime": {Type: "DateTime"},
+	}
+	columns := map[string]gdalColumn{}
+	for i, property := range p.layer.Properties {
+		column := cmp.Or(types[property.Type], gdalColumn{Type: "String"})
+		column.Alias = property.Alias()
+		column.Comment = property.Description
+		if column.Alias != "" || column.Comment != "" {
+			columns[p.names[i]] = column
+		}
+	}
+	return columns
 }
 
 // metadata returns the file's GeoParquet metadata. It omits the crs member, which then defaults to CRS84.

@@ -126,7 +126,7 @@ func TestParquetMetadataDescribeTheGeometries(t *testing.T) {
 	}
 }
 
-// Readers skip row groups by the min and max statistics of the bbox columns, so an empty geometry's NaNs must not affect those.
+// Readers skip row groups by the min and max statistics of the bbox columns, so an empty geometry must not hide any feature.
 func TestParquetRowGroupsStateTheirBoxes(t *testing.T) {
 	var features []string
 	for i := range rowGroupRows + 2 {
@@ -140,8 +140,40 @@ func TestParquetRowGroupsStateTheirBoxes(t *testing.T) {
 		least, greatest, _ := group.ColumnChunks()[xmin.ColumnIndex].(*parquet.FileColumnChunk).Bounds()
 		ranges = append(ranges, fmt.Sprint(least, greatest))
 	}
-	if got := strings.Join(ranges, ", "); got != "0 19999, 20000 20001" {
+	if got := strings.Join(ranges, ", "); got != "0 19999, 20000 +Inf" {
 		t.Error(got)
+	}
+}
+
+func TestParquetBoxOfAnEmptyGeometryExtendsNoExtent(t *testing.T) {
+	got := columnsOf(t, madeParquet(t, Layer{}, `{"geometry":{"type":"Point","coordinates":[]}}`))[1:]
+	want := []string{"bbox.xmin DOUBLE|+Inf", "bbox.ymin DOUBLE|+Inf", "bbox.xmax DOUBLE|-Inf", "bbox.ymax DOUBLE|-Inf"}
+	if diff := cmp.Diff(want, got); diff != "" {
+		t.Error(diff)
+	}
+}
+
+func TestParquetUsesOnlyUniversalEncodings(t *testing.T) {
+	for _, column := range madeParquet(t, layer(), fmt.Sprintf(full, `"a"`)).Metadata().RowGroups[0].Columns {
+		for _, encoding := range column.MetaData.Encoding {
+			if name := encoding.String(); name != "PLAIN" && name != "RLE" && name != "RLE_DICTIONARY" {
+				t.Errorf("%s uses %s", column.MetaData.PathInSchema, name)
+			}
+		}
+	}
+}
+
+func TestParquetCarriesTheLayersTexts(t *testing.T) {
+	file := madeParquet(t, describedLayer())
+	for key, want := range map[string]string{
+		"gdal:metadata": `{"":{"ATTRIBUTION":"\u003cTown\u003e","LICENSE":"CC0-1.0",` +
+			`"LICENSE_URL":"https://example.org/cc0","TITLE":"Parks"}}`,
+		"gdal:schema": `{"columns":{"A_2":{"type":"String","alternative_name":"Area"},` +
+			`"a":{"type":"Real","alternative_name":"Area","comment":"In m²"}}}`,
+	} {
+		if got, _ := file.Lookup(key); got != want {
+			t.Errorf("%s is %s", key, got)
+		}
 	}
 }
 

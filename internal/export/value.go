@@ -22,6 +22,8 @@ type Misfit struct {
 	// TextIDs means that the problem is not in a property, but in the feature ids: some are not integers, so the ids need
 	// a string column.
 	TextIDs bool
+	// GeometryType, if set, is the type that the geometry column needs. The problem is then not in a property either.
+	GeometryType string
 }
 
 func (m *Misfit) Error() string {
@@ -30,6 +32,11 @@ func (m *Misfit) Error() string {
 
 // Adapted returns the layer with a column that takes the values of the misfit.
 func (l Layer) Adapted(m *Misfit) Layer {
+	if m.GeometryType != "" {
+		l.GeometryType = m.GeometryType
+		l.typeObserved = true
+		return l
+	}
 	if m.TextIDs {
 		l.TextIDs = true
 		return l

@@ -34,6 +34,19 @@ var typeNames = []string{
 	"", "Point", "LineString", "Polygon", "MultiPoint", "MultiLineString", "MultiPolygon", "GeometryCollection",
 }
 
+// commonType returns the narrowest type of a column that holds geometries of two types. Single geometries can be promoted
+// to their multi type.
+func commonType(a, b string) string {
+	single := strings.TrimPrefix(a, "Multi")
+	switch {
+	case a == b:
+		return a
+	case single == strings.TrimPrefix(b, "Multi"):
+		return "Multi" + single
+	}
+	return "Geometry"
+}
+
 // shape is a geometry in ISO well-known binary. It is converted straight from the GeoJSON text, because decoding the
 // coordinates into slices would dominate the time needed to write a file. Each call of shape.read overwrites it.
 type shape struct {

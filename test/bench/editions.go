@@ -79,10 +79,11 @@ func (b *bench) firstFiles(ctx context.Context, c *running, source string) error
 			peaks[format] = append(peaks[format], peak)
 		}
 	}
+	goals := map[string]goal{"gpkg": atMost(0.35), "parquet": atMost(1)}
 	for _, format := range formats {
 		name := "editions/first-" + format
 		b.add(name, "ms", goal{}, times[format]...)
-		b.add(name+"/beside-ogr2ogr", "times", atMost(1), ratios[format]...)
+		b.add(name+"/beside-ogr2ogr", "times", goals[format], ratios[format]...)
 		b.add(name+"/peak-memory", "MB", always(300), peaks[format]...)
 	}
 	return nil

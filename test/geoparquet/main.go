@@ -119,10 +119,10 @@ func readChunk(group *file.RowGroupReader, index int, kind string) ([]any, error
 	return nil, fmt.Errorf("unexpected type %s", chunk.Type())
 }
 
-// floatValue returns v, or the string "NaN", because JSON has no such number.
+// floatValue returns v, or a string such as "+Inf" if JSON has no such number.
 func floatValue(v float64) any {
-	if math.IsNaN(v) {
-		return "NaN"
+	if math.IsNaN(v) || math.IsInf(v, 0) {
+		return fmt.Sprint(v)
 	}
 	return v
 }

@@ -5,6 +5,8 @@ import (
 	"slices"
 
 	"github.com/paulmach/orb"
+
+	"github.com/honua-io/honua-gitops/internal/geo/rtree"
 )
 
 // box is a range of longitude and latitude that includes its boundary.
@@ -37,15 +39,7 @@ func boxOf(b orb.Bound) box { return box{b.Min[0], b.Min[1], b.Max[0], b.Max[1]}
 type box32 struct{ minX, minY, maxX, maxY float32 }
 
 func (b box) rounded() box32 {
-	return box32{roundDown(b.minX), roundDown(b.minY), -roundDown(-b.maxX), -roundDown(-b.maxY)}
-}
-
-func roundDown(v float64) float32 {
-	near := float32(v)
-	if float64(near) > v {
-		return math.Nextafter32(near, float32(math.Inf(-1)))
-	}
-	return near
+	return box32{rtree.RoundDown(b.minX), rtree.RoundDown(b.minY), rtree.RoundUp(b.maxX), rtree.RoundUp(b.maxY)}
 }
 
 func (b box32) wide() box {
@@ -66,37 +60,12 @@ const (
 	fanout     = 1 << fanoutBits
 )
 
-// sortTiles returns the items whose boxes are not empty in the order of the tree, each in the lower half of a key. Plain
-// numbers sort several times as fast as items that have to be looked up.
+// sortTiles returns the items whose boxes are not empty in the order of the tree, each in the lower half of a key.
 func sortTiles(scratch []uint64, count int, boxAt func(item uint32) box32) []uint64 {
-	keys := slices.Grow(scratch, count)
-	for item := range uint32(count) {
-		if b := boxAt(item); !b.wide().empty() {
-			keys = append(keys, tileKey(b.minX+b.maxX, item))
-		}
-	}
-	slices.Sort(keys)
-	tiles := max(1, int(math.Ceil(math.Sqrt(float64(len(keys))/fanout))))
-	for strip := range slices.Chunk(keys, (len(keys)/tiles/fanout+1)*fanout) {
-		for i, key := range strip {
-			b := boxAt(uint32(key))
-			strip[i] = tileKey(b.minY+b.maxY, uint32(key))
-		}
-		slices.Sort(strip)
-	}
-	return keys
-}
-
-// tileKey returns a number that sorts like the coordinate.
-func tileKey(coordinate float32, item uint32) uint64 {
-	const sign = 1 << 31
-	ordered := math.Float32bits(coordinate)
-	if ordered&sign != 0 {
-		ordered = ^ordered
-	} else {
-		ordered |= sign
-	}
-	return uint64(ordered)<<32 | uint64(item)
+	return rtree.SortTiles(scratch, count, fanout, func(item uint32) (x, y float32, ok bool) {
+		b := boxAt(item)
+		return b.minX + b.maxX, b.minY + b.maxY, !b.wide().empty()
+	})
 }
 
 // appendParents adds the box around each group of a level.

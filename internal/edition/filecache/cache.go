@@ -40,6 +40,9 @@ type Config struct {
 	// Available returns the free disk space in bytes. The cache evicts files until its total size is no larger than the
 	// free space. If Available is nil, only Budget limits the cache.
 	Available func() int64
+	// Legacy reports whether a node of the cluster may still run 0.9.0, so that files must be written as that release
+	// writes them. If Legacy is nil, no node does.
+	Legacy func() bool
 }
 
 // Key identifies a file. Two files with the same Key have the same bytes.
@@ -123,6 +126,9 @@ func New(config Config) *Cache {
 
 // Budget returns the limit for all files, in bytes.
 func (c *Cache) Budget() int64 { return c.config.Budget }
+
+// Legacy returns the answer of Config.Legacy.
+func (c *Cache) Legacy() bool { return c.config.Legacy != nil && c.config.Legacy() }
 
 // Stat returns the checksum and size of a file. It builds the file only if they are not known yet.
 func (c *Cache) Stat(ctx context.Context, file File) (info Info, err error) {

@@ -21,6 +21,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/test/harness"
 	"github.com/honua-io/honua-gitops/test/pages"
+	"github.com/honua-io/honua-gitops/test/postgres"
 )
 
 // table is the content of a file, as an independent reader (Apache Arrow or GDAL) prints it.
@@ -125,6 +126,10 @@ func TestArrowAndGDALReadTheSameFeatures(t *testing.T) {
 	if err != nil || len(layers) < len(commands)-1 {
 		t.Fatal(layers, err)
 	}
+	database := postgres.ForTest(t)
+	if err := database.Run(t.Context(), "postgres", "CREATE DATABASE copies TEMPLATE "+postgres.Template); err != nil {
+		t.Fatal(err)
+	}
 	for _, layer := range layers {
 		t.Run(layer, func(t *testing.T) {
 			at := "http://" + n.HTTP + "/ogc/collections/" + layer + "/files/" + layer
@@ -136,8 +141,22 @@ func TestArrowAndGDALReadTheSameFeatures(t *testing.T) {
 			parquet := readTable(t, arrow, path)
 			compareTables(t, parquet, readTable(t, "/usr/bin/python3", "testdata/read_layer.py", "/vsicurl/"+at+".gpkg"))
 			checkMetadata(t, parquet)
+			checkGeoPackage(t, at+".gpkg", database.URL(postgres.Admin, postgres.AdminPassword, "copies"))
 			t.Logf("%d features with %d columns", len(parquet.Columns[0].Values), len(parquet.Columns))
 		})
+	}
+}
+
+// checkGeoPackage has GDAL validate a file, load it into PostGIS and edit it.
+func checkGeoPackage(t *testing.T, url, database string) {
+	got, err := harness.Get(t.Context(), url)
+	path := filepath.Join(t.TempDir(), "layer.gpkg")
+	if err != nil || os.WriteFile(path, got.Body, 0o600) != nil {
+		t.Fatal(err)
+	}
+	check := exec.CommandContext(t.Context(), "/usr/bin/python3", "testdata/check_geopackage.py", path, database)
+	if out, err := check.CombinedOutput(); err != nil {
+		t.Errorf("%v\n%.2000s", err, out)
 	}
 }
 
@@ -185,7 +204,7 @@ func rowsAsText(columns []column) []string {
 	return rows
 }
 
-// isNumber is false for null, and for the string "NaN" in the box of an empty geometry.
+// isNumber is false for null, and for the strings "+Inf" and "-Inf" in the box of an empty geometry.
 func isNumber(value any) bool {
 	_, ok := value.(json.Number)
 	return ok

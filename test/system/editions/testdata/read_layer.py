@@ -34,7 +34,7 @@ def shape_of(geometry):
         return [None] * 5
     wkb = geometry.ExportToIsoWkb(ogr.wkbNDR).hex()
     if geometry.IsEmpty():
-        return [wkb] + ["NaN"] * 4
+        return [wkb, "+Inf", "+Inf", "-Inf", "-Inf"]
     west, east, south, north = geometry.GetEnvelope()
     return [wkb, west, south, east, north]
 

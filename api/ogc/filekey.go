@@ -1,0 +1,79 @@
+package ogc
+
+import (
+	"context"
+	"crypto/sha256"
+	"encoding/hex"
+	"encoding/json"
+	"net/http"
+
+	"github.com/honua-io/honua-gitops/internal/export"
+	"github.com/honua-io/honua-gitops/internal/model"
+	"github.com/honua-io/honua-gitops/reconciler/registry"
+)
+
+// A file's key is a hash of everything that its bytes depend on. Like the checksum, it names one file on all nodes, but it
+// is known without building the file. The portal links to URLs with a key, so that a resumed download cannot continue in
+// another file (I31).
+
+// keyPrefix tells a key from a checksum.
+const keyPrefix = "key-"
+
+// legacyFiles reports whether files must have the bytes and URLs of 0.9.0, because a node may still run that release.
+func (h *Handler) legacyFiles() bool { return h.config.Files != nil && h.config.Files.Legacy() }
+
+// fileKey returns the key of the layer's current file in a format.
+func fileKey(layer *registry.Layer, chosen *downloadFormat, legacy bool) string {
+	inputs := []any{export.Version, legacy, chosen.name, layer.Edition(), embeddedTexts(layer.Definition())}
+	if !chosen.omitsTime {
+		inputs = append(inputs, lastChange(layer).UnixMilli())
+	}
+	hash := sha256.New()
+	_ = json.NewEncoder(hash).Encode(inputs) // encoding strings and numbers cannot fail
+	return keyPrefix + hex.EncodeToString(hash.Sum(nil)[:12])
+}
+
+// embeddedTexts returns the texts of a layer's definition that newFileJob passes to a writer.
+func embeddedTexts(layer *model.Layer) []string {
+	terms := layer.Terms
+	texts := []string{layer.ID, titleOf(layer), layer.Description, terms.License.Name, terms.License.URL, terms.Attribution}
+	for _, p := range layer.Properties {
+		texts = append(texts, p.Alias(), p.Description)
+	}
+	return texts
+}
+
+// resumableURL returns the URL of the layer's current file with its key. During an upgrade it has no key, which a node of
+// 0.9.0 would refuse.
+func (x *exchange) resumableURL(layer *registry.Layer, chosen *downloadFormat) string {
+	key := ""
+	if !x.h.legacyFiles() {
+		key = fileKey(layer, chosen, false)
+	}
+	return fileURL(x.base, layer.Definition().ID, key, chosen.extension)
+}
+
+// otherKey answers a request whose URL has a key other than `own`, the key of the file that this node serves.
+func (x *exchange) otherKey(ctx context.Context, layer *registry.Layer, chosen *downloadFormat, own string) {
+	published := x.h.config.PublishedEdition(ctx, x.at.environment, layer.Definition().ID)
+	// A node that lags may have the right edition, and still lack a new title or licence.
+	lagging := published != ""
+	changed := x.awaitLayer(ctx, layer, lagging, func(now *registry.Layer) bool {
+		return fileKey(now, chosen, x.h.legacyFiles()) != own
+	})
+	current := x.resumableURL(layer, chosen)
+	switch {
+	case changed:
+		x.answerAgain()
+	case lagging && published != layer.Edition():
+		x.stillBehind()
+	case x.r.Header.Get("Range") != "":
+		x.problemWith(http.StatusGone, "The file has changed, so this download cannot be resumed. Begin again at "+current,
+			chosen.latestVersion(current))
+	default: // a bookmark, or a page that has been open for a while
+		x.w.Header().Set("Cache-Control", "no-store")
+		x.w.Header().Set("Location", current)
+		x.status = http.StatusTemporaryRedirect
+		x.w.WriteHeader(x.status)
+	}
+}
