@@ -13,6 +13,7 @@ import (
 	"testing"
 
 	"github.com/honua-io/honua-gitops/test/harness"
+	"github.com/honua-io/honua-gitops/test/pages"
 )
 
 // leafletFolder is where Debian's package libjs-leaflet has the library.
@@ -28,7 +29,9 @@ const tile = async (template) => {
 window.maplibregl = { Map: function ({ container, bounds, style: { sources, layers } }) {
 	const points = layers.find((layer) => layer.type === 'circle');
 	if (document.getElementById(container) && bounds.length === 4 && points['source-layer'] === 'cities') tile(sources[points.source].tiles[0]);
+	this.getSource = (id) => sources[id] && { setTiles: (tiles) => { window.switched = tiles[0] !== sources[id].tiles[0]; } };
 } };
+window.setInterval = (callback) => { window.tick = callback; };
 function Options(options) { Object.assign(this, options); }
 window.ol = {
 	source: { VectorTile: Options }, layer: { VectorTile: Options }, format: { MVT: Options }, proj: { transformExtent: (box) => box },
@@ -83,6 +86,7 @@ func TestSamplesOfALayerRun(t *testing.T) {
 		}
 	}
 
+	onPage["following"] = strings.TrimSuffix(onPage["MapLibre"], "</script>") + pages.One(t, "text maplibre").Text + "</script>"
 	site := sampleSite(t, onPage)
 	for _, library := range []string{"MapLibre", "OpenLayers", "Leaflet"} {
 		p.open(site + "/" + library)
@@ -95,4 +99,11 @@ func TestSamplesOfALayerRun(t *testing.T) {
 			t.Errorf("%s: %v\n%.500s", script, err, out)
 		}
 	}
+
+	// With the guide's addition, the MapLibre sample follows a publication.
+	p.open(site + "/following")
+	p.await("the timer", "Boolean(window.tick)")
+	c.Repo.WriteCities("development", "Tōkyō", 300)
+	c.AwaitServed("development", c.Repo.Commit("Rename a city"))
+	p.await("the new tiles", "(window.tick(), window.switched)")
 }
