@@ -60,8 +60,34 @@ func TestEpochIsObeyedAndNeverGuessed(t *testing.T) {
 	}
 }
 
-func TestLikelyEpochSkipsOnlyMissingValuesAndWrittenDates(t *testing.T) {
-	for other, want := range map[string]bool{"null": true, `"2026-01-02"`: true, `"spring"`: false} {
+func TestDeclaredDatesOfGeoJSONAreServedAsRFC3339(t *testing.T) {
+	for _, test := range []struct{ kind, value, want string }{
+		{"datetime", `"2024\/01\/02 03:04:05+00"`, `"2024-01-02T03:04:05Z"`},
+		{"datetime", `"2024-01-02 03:04:05.5+0530"`, `"2024-01-02T03:04:05.5+05:30"`},
+		{"datetime", `"2024-01-02T03:04:05.000+00:00"`, `"2024-01-02T03:04:05.000+00:00"`},
+		{"datetime", `"2024-01-02"`, `"2024-01-02"`},
+		{"date", `"2024/01/02"`, `"2024-01-02"`},
+		{"date", "20240102", "20240102"},
+		{"string", `"2024/01/02"`, `"2024/01/02"`},
+	} {
+		for dialect, want := range map[model.Dialect]string{9: test.value, 10: test.want} {
+			l := newLab(t)
+			files := l.commit(`{"type":"Feature","properties":{"at":` + test.value + `},"geometry":null}`).Files
+			source := model.DataSource{Type: fileformat.GeoJSON, Dialect: dialect, Files: files}
+			layer := &model.Layer{Properties: []model.Property{{Name: "at", Type: test.kind}}}
+			x := l.open(l.start(Config{}), SpecOf(source, layer))
+			if got := string(rawjson.Member(x.Properties(0), "at")); got != want {
+				t.Errorf("dialect %d, %+v: got %s", dialect, test, got)
+			}
+		}
+	}
+}
+
+func TestLikelyEpochSkipsOnlyMissingValuesOpenEndsAndWrittenDates(t *testing.T) {
+	for other, want := range map[string]bool{
+		"null": true, `"2026-01-02"`: true, `"spring"`: false,
+		"253402214400000": true, "95617584000000": false, // 9999-12-31 and 5000-01-01
+	} {
 		l := newLab(t)
 		const feature = `{"type":"Feature","geometry":null,"properties":{"at":`
 		spec := l.commit(`{"type":"FeatureCollection","features":[` + feature + "1767225600000}}," + feature + other + "}}]}")

@@ -54,8 +54,12 @@ type Spec struct {
 // so that layers share an index where they can.
 func SpecOf(source model.DataSource, layer *model.Layer) Spec {
 	spec := specWithoutEpochs(source, layer)
+	// The readers of the other formats convert each value to its declared type themselves.
+	isJSON := source.Type == model.TypeGeoJSON || source.Type == fileformat.JSON
+	convertsDates := isJSON && source.Dialect >= format.DialectStandardDates
 	for _, p := range layer.Properties {
-		if p.Epoch == "" {
+		isConvertedDate := convertsDates && (p.Type == "date" || p.Type == "datetime")
+		if p.Epoch == "" && !isConvertedDate {
 			continue
 		}
 		if spec.Epochs == nil {

@@ -54,6 +54,9 @@ func (w *Writer) convertEpochs(object []byte) []byte {
 // already formatted, because the data's publisher may switch from timestamps to formatted dates. Any other value is
 // appended unchanged, so that the layer's validation can report the feature.
 func appendDate(out, value []byte, epoch reader.Epoch) []byte {
+	if epoch.Unit == "" {
+		return appendStandardDate(out, value)
+	}
 	if !rawjson.IsString(value) && !rawjson.IsNumber(value) {
 		return append(out, value...)
 	}
@@ -67,6 +70,21 @@ func appendDate(out, value []byte, epoch reader.Epoch) []byte {
 	}
 	if converted, ok := cell.Append(out, epoch.Type, text, '.'); ok {
 		return converted
+	}
+	return append(out, value...)
+}
+
+// appendStandardDate appends a date such as GDAL's "2024/01/02 03:04:05+00" in the form of RFC 3339. It appends a value
+// unchanged if it has that form already, or is no date.
+func appendStandardDate(out, value []byte) []byte {
+	text := rawjson.Plain(value)
+	if new(time.Time).UnmarshalText(text) == nil {
+		return append(out, value...)
+	}
+	if k := kindOf(value); k == kindDate || k == kindDateTime {
+		if converted, ok := cell.Append(out, k.String(), text, '.'); ok {
+			return converted
+		}
 	}
 	return append(out, value...)
 }
@@ -96,6 +114,8 @@ func (x *Index) LikelyEpoch(column string) (epoch reader.Epoch, ok bool) {
 	// Plausible timestamps lie between the years 1973 and 2200. Smaller numbers are more likely to be years, or
 	// dates such as 20301231.
 	const leastSeconds, mostSeconds, secondsPerDay = 1e8, 7.3e9, 24 * 60 * 60
+	// Many databases write a day in the year 9999 for "no end".
+	isOpenEnd := func(seconds float64) bool { return time.Unix(int64(seconds), 0).UTC().Year() == 9999 }
 	var largest float64
 	wholeDays := map[string]bool{model.EpochSeconds: true, model.EpochMilliseconds: true}
 	for row := range x.Len() {
@@ -107,7 +127,9 @@ func (x *Index) LikelyEpoch(column string) (epoch reader.Epoch, ok bool) {
 		if err != nil {
 			return epoch, false
 		}
-		largest = max(largest, math.Abs(number))
+		if !isOpenEnd(number) && !isOpenEnd(number/1000) {
+			largest = max(largest, math.Abs(number))
+		}
 		wholeDays[model.EpochSeconds] = wholeDays[model.EpochSeconds] && math.Mod(number, secondsPerDay) == 0
 		wholeDays[model.EpochMilliseconds] = wholeDays[model.EpochMilliseconds] && math.Mod(number, 1000*secondsPerDay) == 0
 	}

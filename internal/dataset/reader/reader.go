@@ -92,6 +92,7 @@ type Options struct {
 // Epoch describes a column that holds Unix timestamps.
 type Epoch struct {
 	// Unit is model.EpochSeconds or model.EpochMilliseconds. Type is the type after the conversion: date or datetime.
+	// Without a Unit, the column holds formatted dates, which are converted to RFC 3339.
 	Unit, Type string
 }
 
