@@ -33,11 +33,20 @@ const (
 	firstFetch   = 100
 	largestFetch = 10_000
 	quickFetch   = 100 * time.Millisecond
-
-	// selectBlocking reports whether any session waits for a lock that is held by the backend with the process id $1.
-	selectBlocking = "SELECT EXISTS (SELECT FROM pg_catalog.pg_locks " +
-		"WHERE NOT granted AND $1::int4 = ANY (pg_catalog.pg_blocking_pids(pid)))"
 )
+
+// selectBlocking reports whether the backend with the process id $1 holds up work on one of its tables. pg_blocking_pids alone
+// cannot tell that, for two reasons:
+//   - It names no blockers of the process that replays the WAL on a standby. That process waits for an exclusive lock.
+//   - CREATE INDEX CONCURRENTLY waits for every older transaction, whichever table that reads.
+const selectBlocking = `
+WITH locks AS (SELECT * FROM pg_catalog.pg_locks),
+  ours AS (SELECT database, relation FROM locks WHERE pid = $1::int4 AND locktype = 'relation' AND granted)
+SELECT EXISTS (SELECT FROM locks w WHERE NOT w.granted AND CASE
+  WHEN w.locktype = 'relation' AND w.mode = 'AccessExclusiveLock' THEN (w.database, w.relation) IN (TABLE ours)
+  WHEN w.locktype = 'virtualxid' AND NOT EXISTS (
+    SELECT FROM locks JOIN ours USING (database, relation) WHERE pid = w.pid AND mode = 'ShareUpdateExclusiveLock') THEN false
+  ELSE $1::int4 = ANY (pg_catalog.pg_blocking_pids(w.pid)) END)`
 
 // errGaveWay aborts a download that blocks another database session. Otherwise any client could delay a load of the table
 // by downloading it.
@@ -50,6 +59,11 @@ func (s *source) ReadSnapshot(ctx context.Context, layer *model.Layer, q geo.Que
 	unavailable := s.borrow(ctx, downloadQueue, func(conn *pgxpool.Conn) error {
 		read := snapshotRead{source: s, conn: conn, layer: layer, query: q, emit: emit}
 		readErr = read.run(ctx)
+		if readErr == nil && !read.foundRows {
+			// Our lock does not reach the tables behind a foreign table or a function. If the cursor had to wait for a
+			// TRUNCATE there, it found them empty; see begin. A new transaction sees the new rows.
+			readErr = read.run(ctx)
+		}
 		return nil // given a lock error, the limiter would apply it to the downloads of all tables
 	})
 	err := cmp.Or(unavailable, readErr)
@@ -82,7 +96,8 @@ type snapshotRead struct {
 	query  geo.Query
 	emit   func([]byte) error
 	// backend is the process id of the PostgreSQL backend. Behind a connection pooler, it is valid only within the transaction.
-	backend int32
+	backend   int32
+	foundRows bool
 }
 
 func (r *snapshotRead) run(ctx context.Context) error {
@@ -222,6 +237,7 @@ func (r *snapshotRead) fetchAll(ctx context.Context, p *plan, declare *statement
 		fetched := 0
 		_, err := s.rows(ctx, r.conn, r.layer, p, fetch, r.query.CRS, func(feature []byte) (bool, error) {
 			fetched++
+			r.foundRows = true
 			return true, r.emit(feature)
 		})
 		if err != nil || fetched < size {
