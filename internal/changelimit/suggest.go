@@ -62,7 +62,7 @@ func (c Change) multiplies() bool {
 }
 
 // boundsFor returns the bounds to suggest. If l has no bounds, boundsFor derives them from the published loads, and
-// returns nil if none of those loads has a geometry. If all loads in `changes` are within l.Bounds, it returns l.Bounds.
+// returns nil if none of those loads has a geometry. If all published loads are within l.Bounds, it returns l.Bounds.
 // Otherwise it widens l.Bounds, but only to fit the published loads.
 func (l Limits) boundsFor(changes []Change) *Bounds {
 	var published []*Load
@@ -76,7 +76,7 @@ func (l Limits) boundsFor(changes []Change) *Bounds {
 	switch {
 	case l.Bounds == nil:
 		return around
-	case slices.ContainsFunc(changes, func(c Change) bool { return !l.Bounds.admits(c.To) }):
+	case slices.ContainsFunc(changes, func(c Change) bool { return c.Published && !l.Bounds.admits(c.To) }):
 		return l.Bounds.union(around)
 	}
 	return l.Bounds

@@ -68,7 +68,7 @@ func TestSuggestionFitsTheRecentLoads(t *testing.T) {
 		"an approved empty table":  {Limits{}, []Change{step(8, 8, 0)}, "{ bounds: { min: 0, max: 16, " + box + " }"},
 		"the advice of 0.8.0":      {Limits{Removed: Any, Added: "6930%", Moved: "0"}, []Change{moved}, "{ bounds: { min: 150, max: 600, " + box + " }"},
 
-		"damage widens no bound":   {bounded, []Change{waiting(step(20, 0, 200))}, "{ bounds: { min: 10, max: 40, " + box + " }"},
+		"damage widens no bound":   {bounded, []Change{waiting(step(20, 0, 200))}, "{ bounds: { min: 10, max: 40, bbox: [9.5, 49, 13, 53] } }"},
 		"an approved load does":    {bounded, []Change{step(20, 0, 30)}, "{ bounds: { min: 10, max: 100, " + box + " }"},
 		"limits beside the bounds": {statesBoth, []Change{step(20, 20, 20)}, "{ bounds: { min: 10, max: 40, bbox: [9.5, 49, 13, 53] }, moved: 0 }"},
 	} {
