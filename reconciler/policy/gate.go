@@ -158,8 +158,8 @@ func canonicalGate(g Gate) any {
 	return fields
 }
 
-func canonicalRemovedFeatures(r RemovedFeatures) any {
-	if r == defaultRemovedFeatures() {
+func canonicalRemovedFeatures(r lossRule) any {
+	if !r.stated {
 		return nil
 	}
 	return struct {

@@ -98,10 +98,11 @@ func keys() []key {
 			func(o *Override) **Gate { return &o.After },
 			func(p *Policy) *Gate { return &p.After }).
 			as(func(p *Policy) any { return canonicalGate(p.After) }),
-		control("removedFeaturesRisk", removedFeatures, weakensLossRule, stricterLossRule,
+		single("removedFeaturesRisk", removedFeatures,
 			func(o *Override) **RemovedFeatures { return &o.RemovedFeaturesRisk },
 			func(p *Policy) *RemovedFeatures { return &p.RemovedFeaturesRisk }).
-			as(func(p *Policy) any { return canonicalRemovedFeatures(p.RemovedFeaturesRisk) }),
+			as(func(p *Policy) any { return canonicalRemovedFeatures(p.lossRule()) }).
+			guardedBy(weakensLossRule, keepLossRule),
 	}
 }
 
@@ -158,6 +159,13 @@ func timeout(
 func (k key) ofWindow(weakens func(current, next Window) bool) key {
 	k.weakens = func(current, next *Policy) bool { return weakens(current.Window, next.Window) }
 	k.keep = func(result, current, target *Policy) { result.Window = stricterWindow(current.Window, target.Window) }
+	return k
+}
+
+// guardedBy returns the key with its own functions weakens and keep.
+func (k key) guardedBy(weakens func(current, next *Policy) bool, keep func(result, current, target *Policy)) key {
+	k.weakens = weakens
+	k.keep = keep
 	return k
 }
 

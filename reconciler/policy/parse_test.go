@@ -122,7 +122,7 @@ func TestParseMeaning(t *testing.T) {
 		After: Gate{Environment: "staging", HealthyFor: 24 * time.Hour}, RemovedFeaturesRisk: RemovedFeatures{0.25, model.RiskCritical},
 	}
 	got.Window.location = nil
-	if diff := cmp.Diff(want, got, cmp.AllowUnexported(Window{})); diff != "" {
+	if diff := cmp.Diff(want, got, cmp.AllowUnexported(Policy{}, Window{})); diff != "" {
 		t.Errorf("policy (-want +got):\n%s", diff)
 	}
 	if staging := resolve(t, "staging", doc.For("staging")); staging.Window.Start != 22*60 || staging.Window.End != minutesPerDay {

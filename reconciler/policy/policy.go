@@ -38,6 +38,9 @@ type Policy struct {
 	StagingTimeout              time.Duration // how long staging may take; 1 s to 24 hours
 	After                       Gate          // what another environment has to serve first
 	RemovedFeaturesRisk         RemovedFeatures
+
+	// statesDefaultLossRule means that a stored policy states RemovedFeaturesRisk with the values of the default.
+	statesDefaultLossRule bool
 }
 
 // LongName returns the name under which Default knows an environment: production for prod, staging for stage and

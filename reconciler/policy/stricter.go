@@ -99,17 +99,3 @@ func stricterGate(current, target Gate) Gate {
 	g.Feeds = strings.Join(feeds, " ")
 	return g
 }
-
-func stricterLossRule(current, target RemovedFeatures) RemovedFeatures {
-	switch {
-	case !weakensLossRule(current, target):
-		return target
-	case !weakensLossRule(target, current):
-		return current
-	}
-	rule := RemovedFeatures{Share: min(current.Share, target.Share), Risk: max(current.Risk, target.Risk)}
-	if current.IsDefault() || target.IsDefault() {
-		rule.Share = min(rule.Share, countDropped)
-	}
-	return rule
-}

@@ -52,6 +52,11 @@ func TestI24StricterTakesEachFieldOnItsOwn(t *testing.T) {
 		},
 		{"after: {environment: staging}", "after: {environment: test, healthyFor: 2h}", "after: {environment: staging}", "after"},
 		{"removedFeaturesRisk: {share: 0.1, risk: Medium}", "", "removedFeaturesRisk: {share: 0.1, risk: High}", ""},
+		{"removedFeaturesRisk: {share: 0.5, risk: High}", "", "removedFeaturesRisk: {share: 0.2, risk: High}", ""},
+		{
+			"removedFeaturesRisk: {share: 0.5, risk: Medium}", "removedFeaturesRisk: {share: 0.8, risk: High}",
+			"removedFeaturesRisk: {share: 0.5, risk: High}", "",
+		},
 		{"", "removedFeaturesRisk: {share: 0.4, risk: Critical}", "removedFeaturesRisk: {share: 0.2, risk: Critical}", ""},
 	} {
 		target := parsedPolicy(t, test.target)

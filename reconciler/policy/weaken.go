@@ -88,16 +88,6 @@ func weakensGate(current, next Gate) bool {
 	return otherSource || moreFeeds || next.HealthyFor < current.HealthyFor
 }
 
-// countDropped is the share of the sign that any rule but the default replaces.
-const countDropped = 0.2
-
-func weakensLossRule(current, next RemovedFeatures) bool {
-	if current.IsDefault() && !next.IsDefault() {
-		current.Share = countDropped
-	}
-	return next.Share > current.Share || next.Risk < current.Risk
-}
-
 func subset[T comparable](part, whole []T) bool {
 	return !slices.ContainsFunc(part, func(v T) bool { return !slices.Contains(whole, v) })
 }

@@ -61,6 +61,10 @@ func TestI24EveryKeyNamesItsWeakeningAndSurvivesARollback(t *testing.T) {
 		{"removedFeaturesRisk: {share: 0.3, risk: High}", "removedFeaturesRisk: {share: 0.3, risk: Low}", "removedFeaturesRisk", ""},
 		// Any rule of its own replaces the sign count-dropped, which is stricter than this one.
 		{"removedFeaturesRisk: {share: 0.4, risk: High}", "", "removedFeaturesRisk", "removedFeaturesRisk"},
+		// It also applies to the layers that have their own limits, unlike the default.
+		{"removedFeaturesRisk: {share: 0.5, risk: High}", "", "removedFeaturesRisk", "removedFeaturesRisk"},
+		{"removedFeaturesRisk: {share: 0.8, risk: Medium}", "", "removedFeaturesRisk", "removedFeaturesRisk"},
+		{"", "removedFeaturesRisk: {share: 1, risk: High}", "removedFeaturesRisk", ""},
 		{"minimumApprovers: 2", "forbidAuthorApproval: true", "minimumApprovers", "forbidAuthorApproval"},
 		{"approvalTimeout: 1h, healthCheckTimeout: 1h, stagingTimeout: 1h", "", "", ""},
 	} {
