@@ -67,3 +67,16 @@ func (t *Table) compareAgain(last *planning.LastCapture, layer *model.Layer, bas
 	last.Counts.Columns = changes[0].Counts.Columns
 	last.ContactDetails = slices.ContainsFunc(changes[0].Change.Signs, datachange.Sign.IsContactDetails)
 }
+
+// ServedModel returns a model with only one layer of the active version, which reads its published capture and has no checks.
+// It returns nil if the layer is not captured.
+func ServedModel(versions *planning.Versions, state *fsm.State, environment, layerID string) *model.Model {
+	tables, _ := Active(versions, state, state.Environment(environment)) // as in LastChanges
+	table, layer := TableOf(tables, layerID)
+	if table == nil {
+		return nil
+	}
+	unchecked := *layer
+	unchecked.Checks = nil
+	return table.Model(environment, FileOf(state.Capture(state.CapturedTable(environment, table.Name).Published())), &unchecked)
+}

@@ -268,3 +268,10 @@ func NameColumns(names []string) string {
 const MaxEnumerated = 100
 
 func enumerate(texts []string) string { return quantity.List(texts, MaxEnumerated) }
+
+// ForeignKeyWarning is the warning for a captured layer whose table refers to those of other captured layers.
+func ForeignKeyWarning(layers []string) string {
+	const named = 3
+	return "its table has a foreign key to that of " + quantity.List(layers, named) +
+		". Tables are captured and published separately, so readers can get features that refer to missing ones"
+}

@@ -68,7 +68,7 @@ type advisor struct {
 }
 
 func (r Request) advisor(layer *model.Layer, isFeed bool) *advisor {
-	upgraded := r.ClusterDialect == 0 || r.ClusterDialect >= changelimit.NewestRules
+	upgraded := r.enables(changelimit.NewestRules)
 	return &advisor{
 		layer: layer, isFeed: isFeed, upgraded: upgraded,
 		lossRule: policy.LossIn(r.policyOf(r.Before)), keepsLossRule: r.hasOwnLossRule() || !upgraded,
@@ -149,6 +149,9 @@ func (a *advisor) signsToExpect(newestPasses bool) (signs []string) {
 	expected := a.layer.ExpectedChanges()
 	for _, code := range model.SignCodes() {
 		if model.GuardsPrivateData(code) || slices.Contains(replaced, code) || model.ExpectsSign(expected, code) {
+			continue
+		}
+		if code == model.SignNotCompared && a.records[0].Counts.Compared { // listing it excuses only a layer that is too large
 			continue
 		}
 		earlier := 0

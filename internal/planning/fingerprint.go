@@ -8,8 +8,9 @@ import (
 	"github.com/honua-io/honua-gitops/internal/model"
 )
 
-// visible has the aspects of a layer that its readers can notice.
-const visible = aspect.All &^ (aspect.SourceName | aspect.Checks | aspect.Limits)
+// visible has the aspects of a layer that its readers can notice. Import is left out, so that the same commit has the same
+// fingerprints in environments that deployed it before and after an upgrade.
+const visible = aspect.All &^ (aspect.SourceName | aspect.Import | aspect.Checks | aspect.Limits)
 
 // LayerFingerprint identifies a layer as it is served.
 type LayerFingerprint struct {

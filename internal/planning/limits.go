@@ -84,9 +84,9 @@ func (r Request) lastCapturesNote(layers []*model.Layer, hadLimits bool) string 
 }
 
 // ReviewsLastCaptures reports whether the plan from `before` to `after` will check each layer's last capture against new
-// change limits. Such a plan can be slow to compute, because it must compare each of those captures with the one before.
+// change limits, or a new rule for ids. Such a plan can be slow to compute, because it must read those captures.
 func ReviewsLastCaptures(before, after *model.Model) bool {
-	return len(newlyLimited(before, after))+len(gainingNewestRules(before, after)) > 0
+	return len(newlyLimited(before, after))+len(gainingNewestRules(before, after))+len(gainingVisibleIDs(before, after)) > 0
 }
 
 // gainingNewestRules returns the layers whose change limits follow the rules of 0.8.0 in the old model (`before`), and

@@ -6,6 +6,7 @@ import (
 	"fmt"
 
 	"github.com/honua-io/honua-gitops/internal/changelimit"
+	"github.com/honua-io/honua-gitops/internal/format"
 	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/policy"
@@ -30,15 +31,21 @@ func (r Request) judgeLosses(changes []catalog.LayerData) {
 	}
 }
 
-// hasOwnLossRule reports whether the policy sets removedFeaturesRisk explicitly. That rule then replaces the built-in
-// check for a shrinking layer (model.SignCountDropped).
+// hasOwnLossRule reports whether the policy sets removedFeaturesRisk explicitly, so that no layer is exempt from it.
 //
 // Normally the policy of r.Before decides. But 0.8.0 and earlier left the rule out of the stored policy if it was set to
-// its default value. So hasOwnLossRule also returns true if the new commit's policy file sets the default value. A commit
-// that adds that value thus changes the check for its own data. Its author gains nothing by this: a plan does not treat
-// the addition as a policy change, so it would not be reviewed in a separate commit either.
+// its default value. So hasOwnLossRule also returns true if the new commit's policy file sets the default value.
 func (r Request) hasOwnLossRule() bool {
 	return statesLossRule(r.policyOf(r.Before)) || statesDefaultLossRule(r.After.PolicyFile.For(r.Environment))
+}
+
+// replacesCountDropped reports whether the policy's own rule turns off the sign count-dropped. Only the policy of r.Before
+// can do that, or a commit could free its own data.
+func (r Request) replacesCountDropped() bool {
+	if !r.enables(format.DialectStatedLossRule) {
+		return r.hasOwnLossRule()
+	}
+	return statesLossRule(r.policyOf(r.Before))
 }
 
 func statesLossRule(normalised []byte) bool {
@@ -70,10 +77,14 @@ func defaultLossRuleSuffix() []byte {
 	return fmt.Appendf(nil, `,"removedFeaturesRisk":{"share":%g,"risk":%q}}`, rule.Share, rule.Risk)
 }
 
-// withoutNewDefaultLossRule returns r.After.Policy, prepared for a comparison with the old policy. If the old policy has
-// no removedFeaturesRisk and the new one sets the default value, the result omits the rule. Otherwise an unchanged policy
-// file could look changed after an upgrade: 0.9.0 stores an explicit default value, but earlier releases do not.
+// withoutNewDefaultLossRule returns r.After.Policy, prepared for a comparison with the old policy. Versions before
+// format.DialectOneLossRule do not store a removedFeaturesRisk that has the default value. If the old version is one of
+// those, the result omits such a rule too. Otherwise an unchanged policy file would look changed after an upgrade.
 func (r Request) withoutNewDefaultLossRule() []byte {
+	wouldBeStored := r.Before.Model != nil && (r.Before.Dialect == 0 || r.Before.Dialect >= format.DialectOneLossRule)
+	if wouldBeStored && r.enables(format.DialectStatedLossRule) {
+		return r.After.Policy
+	}
 	rest, statesDefault := bytes.CutSuffix(r.After.Policy, defaultLossRuleSuffix())
 	if !statesDefault || statesLossRule(r.policyOf(r.Before)) {
 		return r.After.Policy

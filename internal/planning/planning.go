@@ -91,6 +91,7 @@ func Make(r Request) (catalog.Plan, []model.Problem) {
 	}
 	r.announceDefaultLimits(&plan)
 	r.announceNewestRules(&plan)
+	r.announceReassignedIDs(&plan, changes)
 	plan, errs := r.complete(plan, changes)
 	return plan, append(errs, catalog.IntroducedErrors(r.Before.Model, r.After.Model)...)
 }
@@ -102,9 +103,8 @@ func (r Request) diff(changes []catalog.LayerData) catalog.Plan {
 	// Exempt the settings from the risk only once every node supports the exemption. Otherwise a node of an older release
 	// could become the leader and plan the deployment again. That leader would count the settings as a risk that the
 	// approvers have not seen, and discard the approvals given so far.
-	isEnabled := r.ClusterDialect == 0 || r.ClusterDialect >= format.DialectFirstSettings
-	if r.Before.Model != nil || r.After.Model == nil || !isEnabled {
-		return catalog.DiffWithData(r.earlierModel(), r.After.Model, changes)
+	if r.Before.Model != nil || r.After.Model == nil || !r.enables(format.DialectFirstSettings) {
+		return catalog.DiffWithData(r.earlierModel(), r.laterModel(), changes)
 	}
 	rated, unrated := splitSettings(r.After.Model)
 	plan := catalog.DiffWithData(nil, rated, changes)
@@ -112,6 +112,22 @@ func (r Request) diff(changes []catalog.LayerData) catalog.Plan {
 	plan.Added = append(plan.Added, listed.Added...)
 	plan.Modified = append(plan.Modified, listed.Modified...)
 	return plan
+}
+
+// enables reports whether every node knows the rules of a dialect.
+func (r Request) enables(dialect model.Dialect) bool {
+	return r.ClusterDialect == 0 || r.ClusterDialect >= dialect
+}
+
+// laterModel returns r.After.Model with the fields that only a plan needs. It may be nil.
+func (r Request) laterModel() *model.Model {
+	if r.After.Model == nil {
+		return nil
+	}
+	later := *r.After.Model // it is shared
+	later.AsOf = r.After.Time
+	later.RiskDialect = r.ClusterDialect
+	return &later
 }
 
 // splitSettings splits m into two models. `settings` has the settings and the top-level key `catalog`, which describes
@@ -142,7 +158,7 @@ func (r Request) replacesRules() bool {
 // because later changes of the policy would bypass the review.
 func (r Request) adoptsPolicy() bool {
 	// A leader of an earlier build would find a new risk when it plans again, and drop the approvals.
-	if r.ClusterDialect != 0 && r.ClusterDialect < format.DialectAdoptedPolicy {
+	if !r.enables(format.DialectAdoptedPolicy) {
 		return false
 	}
 	return len(r.Before.Policy) == 0 && len(catalog.DiffJSON(r.policyOf(r.Before), r.After.Policy)) == 0
@@ -167,12 +183,7 @@ func (r Request) compare() []catalog.LayerData {
 	if r.Compare == nil {
 		return nil
 	}
-	after := r.After.Model
-	if after != nil {
-		after = new(*after) // it is shared
-		after.AsOf = r.After.Time
-	}
-	return r.Compare(r.Before.Model, after)
+	return r.Compare(r.Before.Model, r.laterModel())
 }
 
 // Promotion is Make for two environments: After is the one whose configuration Before gets. Policies are not compared.

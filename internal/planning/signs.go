@@ -26,6 +26,8 @@ type SignRules struct {
 	IgnoreLimits bool
 	// LastCaptures returns what the last capture of each layer changed, by the layer's id in lower case. It may be nil.
 	LastCaptures func(Compare) map[string]LastCapture
+	// ServedCapture returns a model with only one layer, which reads its published capture, or nil. It may be nil itself.
+	ServedCapture func(layerID string) *model.Model
 }
 
 // LastCapture describes the changes that a layer's newest capture made.
@@ -55,7 +57,7 @@ func (s SignRules) IsFeed(layer string) bool {
 func (r Request) applySignRules(changes []catalog.LayerData) {
 	rules := r.Signs
 	rules.Feeds = slices.Concat(rules.Feeds, r.Before.PolicyFile.Feeds(r.Environment))
-	ownLossRule := r.hasOwnLossRule()
+	ownLossRule := r.replacesCountDropped()
 	for i := range changes {
 		c := &changes[i]
 		c.Feed, c.WarnOnly = rules.IsFeed(c.Layer.ID), rules.WarnOnly

@@ -80,3 +80,44 @@ func TestLayerThatMovesToALaxerSourceIsHigh(t *testing.T) {
 		}
 	}
 }
+
+func TestRiskOfANewLayer(t *testing.T) {
+	const sameDatabase = "Host=standby;Database=gis;Username=other"
+	for name, test := range map[string]struct {
+		connection, table string
+		private, captured bool
+		dialect           model.Dialect
+		want              model.Risk
+	}{
+		"public":                     {connection: sameDatabase, table: "railroads", want: model.RiskMedium},
+		"private":                    {connection: sameDatabase, table: "railroads", private: true, want: model.RiskLow},
+		"live on the captured table": {connection: sameDatabase, table: "roads", want: model.RiskHigh},
+		"and private":                {connection: sameDatabase, table: "roads", private: true, want: model.RiskHigh},
+		"in another spelling":        {connection: sameDatabase, table: `public."roads"`, want: model.RiskHigh},
+		"through a placeholder":      {connection: "${DB}", table: "roads", want: model.RiskHigh},
+		"of another database":        {connection: "Host=db;Database=archive", table: "roads", want: model.RiskMedium},
+		"captured too":               {connection: sameDatabase, table: "roads", captured: true, want: model.RiskMedium},
+		"during the upgrade":         {connection: sameDatabase, table: "roads", dialect: format.DialectNewLayerRisks - 1, want: model.RiskLow},
+	} {
+		before, _ := Parse("production", capturedFiles(`{}`))
+		after, _ := Parse("production", capturedFiles(`{}`))
+		after.RiskDialect = test.dialect
+		source := model.DataSource{ID: "second", Type: model.TypePostgreSQL, ConnectionString: test.connection}
+		if test.captured {
+			source.Capture = &model.Capture{}
+		}
+		after.DataSources = append(after.DataSources, source)
+		layer := after.Services[0].Layers[0]
+		layer.ID = "new"
+		layer.DataSource = source.ID
+		layer.Table = test.table
+		layer.Private = test.private
+		after.Services[0].Layers = append(after.Services[0].Layers, layer)
+		if plan := Diff(before, after); plan.Risk != test.want {
+			t.Errorf("%s: %s, because of %+v", name, plan.Risk, plan.Reasons)
+		}
+		if plan := Diff(nil, after); plan.Risk != model.RiskLow && !test.private {
+			t.Errorf("%s: a first deployment has the reasons %+v", name, plan.Reasons)
+		}
+	}
+}

@@ -99,6 +99,9 @@ func (p DataPair) changed() aspect.Set {
 	if p.Old.SHA256 != p.New.SHA256 { // a caller may have set the files without the sources' Data
 		changed |= aspect.Table
 	}
+	if p.OldSource.IsDatabase() && p.NewSource.IsDatabase() { // the table is the same, however its captures are read
+		changed &^= aspect.Import
+	}
 	return changed
 }
 

@@ -1,7 +1,11 @@
 package catalog
 
 import (
+	"slices"
+	"strings"
+
 	"github.com/honua-io/honua-gitops/internal/model"
+	"github.com/honua-io/honua-gitops/internal/syntax/connstring"
 	"github.com/honua-io/honua-gitops/internal/syntax/duration"
 )
 
@@ -59,6 +63,36 @@ func (l *fieldList) captureOfLayer(p DataPair) {
 		return
 	}
 	*l = append(*l, change)
+}
+
+// capturedLayers returns a pair with Before and OldSource for each captured layer of a model.
+func capturedLayers(m *model.Model) []DataPair {
+	return slices.DeleteFunc(ChangedLayers(m, nil), func(p DataPair) bool { return p.OldSource == nil || p.OldSource.Capture == nil })
+}
+
+// bypasses reports whether the new layer may read the table of a captured layer live.
+func (p DataPair) bypasses(captured DataPair) bool {
+	live := p.NewSource
+	if live == nil || live.Type != model.TypePostgreSQL || live.Capture != nil {
+		return false
+	}
+	return mayBeSameTable(p.After.Table, captured.Before.Table) &&
+		mayBeSameDatabase(live.ConnectionString, captured.OldSource.ConnectionString)
+}
+
+// mayBeSameTable compares two names of tables. Only the database knows the schema of an unqualified name.
+func mayBeSameTable(a, b string) bool {
+	a = "." + fold(strings.ReplaceAll(a, `"`, ""))
+	b = "." + fold(strings.ReplaceAll(b, `"`, ""))
+	return strings.HasSuffix(a, b) || strings.HasSuffix(b, a)
+}
+
+// mayBeSameDatabase compares the databases of two connection strings by name. A placeholder or a service can stand for any.
+func mayBeSameDatabase(a, b string) bool {
+	unknown := func(name string) bool { return strings.HasPrefix(name, "\x00") || strings.Contains(name, "${") }
+	a = connstring.DatabaseName(a)
+	b = connstring.DatabaseName(b)
+	return a == b || unknown(a) || unknown(b)
 }
 
 // captureText describes the capture settings c for a plan. A nil c means that capturing is off.

@@ -3,6 +3,7 @@ package catalog
 import (
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/honua-io/honua-gitops/internal/model"
 )
@@ -44,6 +45,7 @@ func (d *differ) layers(before, after *model.Model, gains *exposureDiff) {
 	old, now := model.LayersByID(before), model.LayersByID(after)
 	pair := pairer(before, after)
 	public := PublicTablesOf(before, after)
+	captured := sync.OnceValue(func() []DataPair { return capturedLayers(before) })
 	d.plan.Removal.LayersBefore = before.LayerCount()
 	for layer := range after.Layers() {
 		p := pair(old[fold(layer.ID)], layer)
@@ -54,6 +56,7 @@ func (d *differ) layers(before, after *model.Model, gains *exposureDiff) {
 		exposure := append(gains.changes(p.Before, layer), public.WithTable(table).hiddenChecks(p)...)
 		if p.Before == nil {
 			d.addedLayer(p, exposure)
+			d.judgeAddedLayer(p, captured)
 		} else {
 			d.modifiedLayer(p, exposure)
 		}
@@ -82,6 +85,21 @@ func (d *differ) addedLayer(p DataPair, exposure []fieldChange) {
 	d.added(s)
 	for _, c := range exposure {
 		d.judgeField(s, c)
+	}
+}
+
+// judgeAddedLayer rates what a new layer publishes. captured returns the captured layers of the earlier model.
+func (d *differ) judgeAddedLayer(p DataPair, captured func() []DataPair) {
+	if !d.ratesNewLayers {
+		return
+	}
+	s := layerSubject(p.After)
+	if !p.After.Private {
+		d.judge(s, changeAddedPublic, "a new layer is public")
+	}
+	if at := slices.IndexFunc(captured(), p.bypasses); at >= 0 {
+		d.judge(s, changeAddedLive, "it serves the captured table of layer "+captured()[at].Before.ID+
+			" live, so loads reach readers without review, even those that wait or were rejected")
 	}
 }
 

@@ -123,7 +123,10 @@ func TestEmptyFilesAreNotTheSameData(t *testing.T) {
 
 func TestKnownColumnsOfANewLayer(t *testing.T) {
 	before, after := modeltest.FromText("y h=1 a,b"), modeltest.FromText("y h=1 a,b; x h=1")
-	for columns, want := range map[string]string{"a b": "", "a b phone": "x: shows the column phone, which layer y of the same data withholds"} {
+	for columns, want := range map[string]string{
+		"a b":       "x: a new layer is public",
+		"a b phone": "x: shows the column phone, which layer y of the same data withholds x: a new layer is public",
+	} {
 		plan := DiffWithData(before, after, []LayerData{{Layer: &after.Services[0].Layers[1], Columns: strings.Fields(columns)}})
 		if got := strings.Trim(fmt.Sprint(plan.Reasons), "[]"); got != want || !strings.HasSuffix(plan.Added[0].Detail, strings.ReplaceAll(columns, " ", ", ")) {
 			t.Errorf("%s: %q, %q", columns, got, plan.Added[0].Detail)

@@ -34,7 +34,7 @@ func TestEqualSidecarsDoNotIdentifyData(t *testing.T) {
 	if !strings.Contains(fmt.Sprint(stored), "nests.csvt") {
 		t.Errorf("the stored form has changed: %v", stored)
 	}
-	if plan := Diff(nests.Restricted(stored), both); plan.Risk != model.RiskLow {
+	if plan := Diff(nests.Restricted(stored), both); plan.Risk != model.RiskMedium {
 		t.Errorf("an unrelated layer is added: %v", plan.Reasons)
 	}
 	if exposures, kept := both.Exposures(), both.KeptPrivate(stored); len(exposures)+len(kept) > 0 {

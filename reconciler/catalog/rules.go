@@ -26,6 +26,8 @@ func (k Kind) Qualify(id string) string { return string(k) + " " + id }
 // Changes that are no field's name.
 const (
 	changeAdded           = "added"
+	changeAddedPublic     = "added as public"
+	changeAddedLive       = "added live on captured table"
 	changeRemoved         = "removed"
 	changeUnknown         = "unknown property" // a property that this version does not know
 	changePropertyRemoved = "property removed"
@@ -84,6 +86,8 @@ func Rules() []Rule {
 		{KindService, changeUnknown, model.RiskMedium, false, ""},
 
 		{KindLayer, changeAdded, model.RiskLow, false, ""},
+		{KindLayer, changeAddedPublic, model.RiskMedium, false, ""},
+		{KindLayer, changeAddedLive, model.RiskHigh, false, ""},
 		{KindLayer, changeRemoved, model.RiskHigh, true, "the layer is removed"},
 		{KindLayer, "id", model.RiskHigh, true, "the id is spelled differently"},
 		{KindLayer, "service", model.RiskHigh, true, "the layer moves to another service"},

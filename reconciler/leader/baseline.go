@@ -48,6 +48,7 @@ func (w *BranchWatcher) baseline(state *fsm.State, env *fsm.Environment) (*basel
 	b.signs.LastCaptures = func(compare planning.Compare) map[string]planning.LastCapture {
 		return capture.LastChanges(state, env.Name, compare)
 	}
+	b.signs.ServedCapture = func(layerID string) *model.Model { return capture.ServedModel(w.versions, state, env.Name, layerID) }
 	b.commit = env.SyncedCommit
 	if b.commit == "" {
 		b.commit = env.Active.Commit
@@ -73,7 +74,7 @@ func readActive(versions *planning.Versions, state *fsm.State, env *fsm.Environm
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", errActiveUnreadable, err)
 	}
-	b := &baseline{digest: stored.Digest, policy: version.Policy, model: version.Model, warnings: version.Warnings}
+	b := &baseline{digest: stored.Digest, policy: version.Policy, model: version.Model, warnings: version.Warnings, activeDialect: version.Dialect}
 	inDataFolder := func(f model.FileDigest) bool { return catalog.InDataFolder(env.Name, f.Path) }
 	if len(stored.Data) == 0 && !slices.ContainsFunc(b.model.Files, inDataFolder) {
 		return b, nil

@@ -25,6 +25,9 @@ func (l *Layer) fixedFilter(ctx context.Context) (*cql.Filter, error) {
 	if err != nil {
 		return nil, err
 	}
+	if description.Empty {
+		return parseFilter("FALSE", nil)
+	}
 	properties := description.Filterable
 	if len(properties) == 0 {
 		properties = description.Properties

@@ -74,7 +74,7 @@ func TestPagesFitOnATelephone(t *testing.T) {
 
 // A list with its filters has an address that shows others the same, and a key jumps to any layer.
 func TestFindAndShare(t *testing.T) {
-	open := harness.Section{"RequiresApproval": false}
+	open := harness.Section{"RequiresApproval": false, "MinimumRiskLevelForApproval": "High"}
 	c := harness.Start(t, harness.Options{
 		Nodes: 1, Environments: []string{"production", "staging"}, Policies: map[string]harness.Section{"production": open, "staging": open},
 	})

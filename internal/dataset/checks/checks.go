@@ -47,7 +47,7 @@ func Run(ctx context.Context, x *index.Index, layer *model.Layer, path string) (
 		var where string
 		err := x.Guard(func() (err error) {
 			failed, err = evaluate(ctx, x, layer, check)
-			where = failed.describe(ctx, x, layer, path)
+			where = failed.describe(x, layer, path)
 			return err
 		})
 		switch {
@@ -156,11 +156,11 @@ func scan(ctx context.Context, x *index.Index, fails func(row int) bool) (failed
 }
 
 // describe returns a text such as "lines 12, 17, 40 of data/stops.csv", or for a capture "ids 12, 17 of gis:stops".
-func (f failedRows) describe(ctx context.Context, x *index.Index, layer *model.Layer, path string) string {
+func (f failedRows) describe(x *index.Index, layer *model.Layer, path string) string {
 	var ids, parts []string
 	var origins []index.Origin
 	for _, row := range f.first {
-		if id := publicID(ctx, x, layer, row); id != "" {
+		if id := publicID(x, layer, row); id != "" {
 			ids = append(ids, id)
 		} else {
 			origins = append(origins, x.Origin(row))
@@ -184,12 +184,12 @@ func (f failedRows) describe(ctx context.Context, x *index.Index, layer *model.L
 
 // publicID returns the id of a capture's row as JSON, or "". Messages reach notifications and every viewer, so they never have
 // the id of a private or hidden row.
-func publicID(ctx context.Context, x *index.Index, layer *model.Layer, row int) string {
+func publicID(x *index.Index, layer *model.Layer, row int) string {
 	const maxIDBytes = 64
 	if !x.IsCapture() || layer.Private {
 		return ""
 	}
-	visible, err := x.Visible(ctx, layer)
+	visible, err := x.Visible(layer)
 	if err != nil || !visible(row) {
 		return ""
 	}

@@ -18,7 +18,7 @@ import (
 // Check returns what is wrong with a layer of these data.
 func (x *Index) Check(layer *model.Layer) []geo.Finding {
 	findings := x.check(layer)
-	if ids := x.IDs(layer.IDColumn); x.Len() > 0 && !ids.given && layer.IDColumn == "" {
+	if ids := x.LayerIDs(layer); x.Len() > 0 && !ids.given && layer.IDColumn == "" {
 		findings = append(findings, geo.Finding{Field: "idColumn", Code: geo.CodeOrder, Warning: true,
 			Message: "the features have no ids of their own: their positions in the file are their ids, so these change when features " +
 				"are added or removed, and the layer gets slower from page to page; set idColumn if a column is unique"})
@@ -30,7 +30,7 @@ func (x *Index) Check(layer *model.Layer) []geo.Finding {
 func (x *Index) check(layer *model.Layer) []geo.Finding {
 	findings := x.checkReferenceSystem(layer.SRID)
 	findings = append(findings, x.checkGeometryType(layer.GeometryType)...)
-	findings = append(findings, x.checkIDs(layer.IDColumn)...)
+	findings = append(findings, x.checkIDs(layer)...)
 	findings = append(findings, x.Warnings()...)
 	findings = append(findings, x.checkAdditionalCRS(layer)...)
 	for i := range layer.Properties {
@@ -65,8 +65,9 @@ func (x *Index) checkGeometryType(declared string) []geo.Finding {
 }
 
 // checkIDs reports features whose ids do not come from the file.
-func (x *Index) checkIDs(column string) []geo.Finding {
-	index := x.IDs(column)
+func (x *Index) checkIDs(layer *model.Layer) []geo.Finding {
+	column := layer.IDColumn
+	index := x.LayerIDs(layer)
 	allFromFile := index.made == 0 && (index.given || column == "")
 	if x.Len() == 0 || allFromFile {
 		return nil

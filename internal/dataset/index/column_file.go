@@ -57,7 +57,7 @@ func (x *Index) checksum() uint32 {
 
 // key returns a feature's value in the form that is compared, or nil.
 func (x *Index) key(c Column, feature int) any {
-	return cql.Key(scalar(rawjson.Member(x.Properties(feature), c.Name)), c.Type)
+	return cql.Key(Scalar(rawjson.Member(x.Properties(feature), c.Name)), c.Type)
 }
 
 // WriteColumn sorts the features by a column, and writes its index. It stops soon after the context has ended.

@@ -32,7 +32,7 @@ func (o *ordering) readCursor(ids *IDs, q geo.Query, visible func(feature int) b
 		if !json.Valid([]byte(*parts[i])) {
 			return nil, geo.ErrCursor
 		}
-		values[i] = cql.Key(scalar([]byte(*parts[i])), key.Type)
+		values[i] = cql.Key(Scalar([]byte(*parts[i])), key.Type)
 	}
 	feature, exists, err := o.data.named(ids, *parts[len(o.keys)], visible)
 	if err != nil {

@@ -10,6 +10,7 @@ import (
 	"sync"
 
 	"github.com/honua-io/honua-gitops/internal/geo/rawjson"
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 // IDs are the ids of the features for all layers that name the same column, or none. Ids from the file are always kept.
@@ -55,7 +56,11 @@ func hashID(text []byte) uint64 {
 type idCache struct {
 	mu       sync.Mutex
 	byColumn map[string]*IDs
+	// byFilter has the results of LayerIDs that differ from those of their column.
+	byFilter map[filteredIDs]*IDs
 }
+
+type filteredIDs struct{ column, filter string }
 
 // IDs returns the ids that the features are served with in a layer with this idColumn. Unless the index was built for that
 // column, the first call reads all features.
@@ -78,9 +83,54 @@ func (x *Index) IDs(column string) *IDs {
 	}
 	ids := &IDs{data: x, column: column, table: table.keys, texts: table.texts, given: len(table.keys) > 0}
 	ids.findMissing()
-	ids.findDuplicates()
+	ids.findDuplicates(func(int) bool { return true })
 	x.ids.byColumn[column] = ids
 	return ids
+}
+
+// LayerIDs returns the ids that a layer serves. With Layer.VisibleIDs, an id belongs to the first visible feature that has it,
+// and hidden features are no duplicates. So the current row of a history table keeps the id that its old versions share.
+func (x *Index) LayerIDs(layer *model.Layer) *IDs {
+	all := x.IDs(layer.IDColumn)
+	if !layer.VisibleIDs || layer.Filter == "" || all.duplicate == 0 {
+		return all
+	}
+	x.ids.mu.Lock()
+	defer x.ids.mu.Unlock()
+	key := filteredIDs{all.column, layer.Filter}
+	if ids := x.ids.byFilter[key]; ids != nil {
+		return ids
+	}
+	visible, err := x.Visible(layer)
+	if err != nil {
+		return all // the layer is not served at all
+	}
+	ids := &IDs{data: x, column: all.column, table: visibleFirst(all.table, visible), texts: all.texts, given: all.given}
+	ids.findMissing()
+	ids.findDuplicates(visible)
+	if x.ids.byFilter == nil {
+		x.ids.byFilter = map[filteredIDs]*IDs{}
+	}
+	x.ids.byFilter[key] = ids
+	return ids
+}
+
+// visibleFirst returns the keys of an idTable, with the visible features first among those that have the same hash.
+func visibleFirst(keys []uint64, visible func(feature int) bool) []uint64 {
+	ordered := make([]uint64, 0, len(keys))
+	var hidden []uint64
+	for at, key := range keys {
+		switch {
+		case at+1 == len(keys) || keys[at+1]>>32 != key>>32: // the last with its hash needs no test
+			ordered = append(append(ordered, key), hidden...)
+			hidden = hidden[:0]
+		case visible(int(uint32(key))):
+			ordered = append(ordered, key)
+		default:
+			hidden = append(hidden, key)
+		}
+	}
+	return ordered
 }
 
 func (ids *IDs) findMissing() {
@@ -100,8 +150,8 @@ func (ids *IDs) findMissing() {
 	}
 }
 
-// findDuplicates reads only the ids whose hashes are equal.
-func (ids *IDs) findDuplicates() {
+// findDuplicates reads only the ids whose hashes are equal. Only visible features lose their ids.
+func (ids *IDs) findDuplicates(visible func(feature int) bool) {
 	var taken map[string]bool // the ids with the present hash
 	for at := 1; at < len(ids.table); at++ {
 		previous, key := ids.table[at-1], ids.table[at]
@@ -117,6 +167,9 @@ func (ids *IDs) findDuplicates() {
 			continue
 		}
 		feature := int(uint32(key))
+		if !visible(feature) {
+			continue
+		}
 		ids.own[feature/64] &^= 1 << (feature % 64)
 		ids.made++
 		if ids.duplicate == 0 || feature < ids.duplicate {

@@ -21,7 +21,7 @@ func (x *Index) ReadByLocation(ctx context.Context, layer *model.Layer, emit fun
 	if err != nil {
 		return err
 	}
-	visible, err := x.Visible(ctx, layer)
+	visible, err := x.Visible(layer)
 	if err != nil {
 		return fmt.Errorf("%w: the layer's filter cannot be read: %w", geo.ErrUnavailable, err)
 	}

@@ -55,7 +55,7 @@ func (x *Index) newSearch(ctx context.Context, layer *model.Layer, q geo.Query, 
 		s.order.keys = append(s.order.keys, sortKey{Column: c, descending: by.Descending, index: columns.get(c)})
 	}
 	if q.From != nil {
-		shown, err := x.Visible(ctx, layer)
+		shown, err := x.Visible(layer)
 		if err != nil {
 			return nil, err
 		}

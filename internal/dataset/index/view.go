@@ -29,7 +29,7 @@ func (x *Index) view(layer *model.Layer, crs geo.CRS) (view, error) {
 	if x.meta.Summary.hasExactly(names) {
 		names = nil
 	}
-	v := view{data: x, ids: x.IDs(layer.IDColumn), whole: len(names) == 0, row: x.newRow(names)}
+	v := view{data: x, ids: x.LayerIDs(layer), whole: len(names) == 0, row: x.newRow(names)}
 	if x.isStorageCRS(crs.EPSG()) {
 		v.storage = new(crs)
 		return v, nil

@@ -166,7 +166,7 @@ func (m *matcher) pairs(limit int) iter.Seq2[int32, int32] {
 // hashCell hashes a value with its column. A new type is reported for the column, and not again for each value.
 func (m *matcher) hashCell(column int, value []byte) uint64 {
 	if m.columns[column].retyped {
-		value = unquoted(value)
+		value = untyped(value)
 	}
 	return rawjson.MixHashes(uint64(column), rawjson.Hash(m.seed, value))
 }

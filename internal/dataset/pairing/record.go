@@ -1,7 +1,9 @@
 package pairing
 
 import (
+	"bytes"
 	"encoding/json"
+	"slices"
 
 	"github.com/honua-io/honua-gitops/internal/geo/rawjson"
 )
@@ -50,6 +52,14 @@ func (r *record) read(properties []byte) {
 
 // blank reports whether a value says nothing. Exports of tables write an empty text for a lost value.
 func blank(value []byte) bool { return value == nil || string(value) == `""` }
+
+// untyped returns a value in the form in which it is compared with one of another type. Midnight in UTC equals its date.
+func untyped(value []byte) []byte {
+	if date, isMidnight := bytes.CutSuffix(value, []byte(`T00:00:00Z"`)); isMidnight {
+		return append(slices.Clip(date), '"')
+	}
+	return unquoted(value)
+}
 
 // unquoted returns 12 for "12" and true for "true", and any other value as it is: "012" has lost something as 12.
 func unquoted(value []byte) []byte {

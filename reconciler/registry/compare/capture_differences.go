@@ -25,7 +25,9 @@ func (c *Comparer) addCaptureDifferences(ctx context.Context, before, after *mod
 	var live []model.Layer
 	for _, p := range pairs {
 		if inUse[connectionOf(p.OldSource)] {
-			live = append(live, *p.Before)
+			layer := *p.Before
+			layer.VisibleIDs = p.After.VisibleIDs
+			live = append(live, layer)
 		}
 	}
 	layers, release := Bind(ctx, c.Registry, before, live)

@@ -2,20 +2,16 @@ package compare
 
 import (
 	"context"
-	"fmt"
 	"slices"
 	"strings"
 
+	"github.com/honua-io/honua-gitops/internal/datachange"
 	"github.com/honua-io/honua-gitops/internal/dataset/reader/capturefile"
 	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/internal/syntax/connstring"
-	"github.com/honua-io/honua-gitops/internal/syntax/quantity"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 )
-
-// namedReferences is the maximum number of layers that a foreign key warning names.
-const namedReferences = 3
 
 // foreignKeyWarnings returns warnings, by layer id, for the layers in `pairs`, which switch from a live table to
 // captures. A layer gets a warning if its table has a foreign key to the table of another captured layer. Foreign keys
@@ -42,8 +38,7 @@ func foreignKeyWarnings(
 	warnings := map[string][]string{}
 	for _, p := range pairs {
 		if ids := referencedLayers(p, captured, keys); len(ids) > 0 {
-			warnings[p.After.ID] = []string{fmt.Sprintf("its table has a foreign key to that of %s. Tables are captured and "+
-				"published separately, so readers can get features that refer to missing ones", quantity.List(ids, namedReferences))}
+			warnings[p.After.ID] = []string{datachange.ForeignKeyWarning(ids)}
 		}
 	}
 	return warnings

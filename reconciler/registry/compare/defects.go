@@ -44,7 +44,7 @@ func (v *view) misshapenRows(kind reader.Defect, problem string) defects {
 // repeatedIDs counts the visible features that lose their id. The rows include those that keep it, which may be the new ones.
 func (v *view) repeatedIDs() defects {
 	d := defects{singular: "id is repeated", plural: "ids are repeated"}
-	for row, owner := range v.index.IDs(v.layer.IDColumn).Repeated() {
+	for row, owner := range v.index.LayerIDs(v.layer).Repeated() {
 		if v.shows(row) {
 			d.count++
 			d.rows = append(d.rows, uint32(owner), uint32(row))

@@ -96,7 +96,7 @@ func hiddenRowsSign(ctx context.Context, old, next *view, r revelation) []pairin
 func (v *view) excludingColumns(ctx context.Context) (columns []string) {
 	filter, err := cql.ParseText(v.layer.Filter, cql.Schema{Properties: v.index.Describe(ctx, v.layer).Filterable, EPSG: geo.WGS84})
 	if err != nil {
-		return nil // not reached: the view has evaluated the filter
+		return nil // the file is empty
 	}
 	add := func(negated bool, column, columnType string) {
 		if negated && columnType == "string" && !slices.Contains(columns, column) {

@@ -24,6 +24,7 @@ func (c *Comparer) countsWithOneFilter(ctx context.Context, from *files, p catal
 func (c *Comparer) countsWithFilter(ctx context.Context, from *files, p catalog.DataPair, filter string) *changelimit.Counts {
 	open := func(source *model.DataSource, layer model.Layer) *view {
 		layer.Filter = filter
+		layer.VisibleIDs = p.Before.VisibleIDs || p.After.VisibleIDs
 		v, _ := from.view(ctx, source, &layer) // nil if the file lacks a column of the filter
 		return v
 	}
@@ -42,7 +43,7 @@ func (c *Comparer) countsWithFilter(ctx context.Context, from *files, p catalog.
 // unknownLimitColumns returns an error for each limit on a column that a file lacks. v may be nil. Captures have their own
 // test, because only their header names the key of the table.
 func unknownLimitColumns(model *model.Model, v *view) (problems []model.Problem) {
-	if v == nil || v.kind == captureView {
+	if v == nil || v.kind == captureView || v.hasUnknownColumns() {
 		return nil
 	}
 	for _, message := range v.layer.UnknownLimitColumns(v.side.Columns, "") {

@@ -71,7 +71,7 @@ services:
 	if parsed.Model == nil {
 		t.Fatal(parsed.Problems)
 	}
-	return planning.Version{Model: parsed.Model}
+	return planning.Version{Model: parsed.Model, Dialect: dialect}
 }
 
 func (s store) plan(t *testing.T, before, after planning.Version) (catalog.Plan, []model.Problem) {

@@ -216,3 +216,82 @@ func TestDateIsExemptUpToADayAfterItsCommit(t *testing.T) {
 		}
 	}
 }
+
+func TestStatingTheDefaultLossRuleIsAPolicyChangeAndFreesNoData(t *testing.T) {
+	for dialect, want := range map[model.Dialect]string{
+		format.DialectOneLossRule:  "count-dropped policy-value",
+		format.DialectChangeLimits: "count-dropped", // its policy file may have stated the rule already
+	} {
+		s := store{}
+		before := s.wellVersionIn(t, dialect, wellRows(100))
+		after := s.wellVersion(t, wellRows(55))
+		before.Policy = lossPolicy(t, "")
+		after.Policy = lossPolicy(t, defaultLossRule)
+		after.PolicyFile, _ = policy.Parse(policy.File, []byte("environments: {production: {"+defaultLossRule+"}}"))
+		if plan, _ := s.plan(t, before, after); distinctCodes(plan) != want {
+			t.Errorf("after dialect %d, the reasons are %+v, want %s", dialect, plan.Reasons, want)
+		}
+	}
+}
+
+func TestFeedMayBecomeEmptyWithinItsBounds(t *testing.T) {
+	listed := []model.Property{{Name: "name", Type: "string"}}
+	for name, test := range map[string]struct {
+		layer          model.Layer
+		min            int
+		empties, fills string
+	}{
+		"listed columns":             {model.Layer{Properties: listed}, 0, "", ""},
+		"a filter on another column": {model.Layer{Properties: listed, Filter: "size > 1"}, 0, "", ""},
+		"no list":                    {model.Layer{Filter: "size > 1"}, 0, "", "layer-unlisted-column"},
+		"below its bounds":           {model.Layer{Properties: listed, Filter: "size > 1"}, 1, "change-limit", ""},
+	} {
+		s := store{}
+		test.layer.ChangeLimits = &changelimit.Limits{
+			Dialect: changelimit.NewestRules, Columns: map[string]changelimit.Limit{"name": "0"},
+			Bounds: &changelimit.Bounds{Min: test.min, Max: 9, Box: changelimit.Box{-180, -90, 180, 90}},
+		}
+		busy := planning.Version{Model: s.model(test.layer, collection(tree(1, 1, `"name":"oak","size":2`)))}
+		quiet := planning.Version{Model: s.model(test.layer, collection())}
+		if plan, problems := s.plan(t, busy, quiet); distinctCodes(plan) != test.empties || len(problems) > 0 {
+			t.Errorf("%s: the empty load has the reasons %+v, and the problems %v", name, plan.Reasons, problems)
+		}
+		if plan, problems := s.plan(t, quiet, busy); distinctCodes(plan) != test.fills || len(problems) > 0 {
+			t.Errorf("%s: the next load has the reasons %+v, and the problems %v", name, plan.Reasons, problems)
+		}
+	}
+}
+
+func TestDamagedLoadPromptsNoWiderBounds(t *testing.T) {
+	const tight = "changeLimits: {bounds: {min: 90, max: 110, bbox: [8, 47, 12, 49]}}"
+	s := store{}
+	plan, _ := s.plan(t, s.wellVersion(t, wellRows(100), tight), s.wellVersion(t, wellRows(3), tight))
+	if distinctCodes(plan) != "change-limit" || len(plan.Suggestions) > 0 {
+		t.Errorf("the reasons are %+v, and the advice is %s", plan.Reasons, plan.SuggestionsText())
+	}
+}
+
+// A history table keeps the old versions of a row under the same id, and its layer hides them.
+func TestNewRuleForIDsIsCountedButHoldsNoLoad(t *testing.T) {
+	history := func(versions int) []well {
+		return append(edited(versions, func(w *well) { w.status = "old" })[:versions], wellRows(100)...)
+	}
+	lines := []string{`filter: "status = 'open'"`, "changeLimits: {}"}
+	for dialect, wantWarning := range map[model.Dialect]bool{format.DialectVisibleIDs - 1: true, format.DialectVisibleIDs: false} {
+		s := store{}
+		plan, _ := s.plan(t, s.wellVersionIn(t, dialect, history(40), lines...), s.wellVersion(t, history(70), lines...))
+		warns := len(plan.Warnings) > 0
+		if plan.Risk != model.RiskLow || warns != wantWarning || (warns && !strings.HasPrefix(plan.Warnings[0], "wells: 40 feature ids change")) {
+			t.Errorf("after dialect %d, the reasons are %+v, and the warnings %q", dialect, plan.Reasons, plan.Warnings)
+		}
+	}
+}
+
+func TestDateThatBecomesATimeIsComparedByValue(t *testing.T) {
+	s := store{}
+	before := s.model(model.Layer{}, collection(tree(1, 1, `"at":"2026-03-01"`), tree(2, 2, `"at":"2026-03-02"`)))
+	after := s.model(model.Layer{}, collection(tree(1, 1, `"at":"2026-03-01T00:00:00Z"`), tree(2, 2, `"at":"2026-03-01T23:00:00Z"`)))
+	if columns := new(Comparer).Models(t.Context(), before, after, s.open)[0].Change.Columns; columns.Changed["at"] != 1 {
+		t.Errorf("the columns change by %+v, want one value", columns)
+	}
+}

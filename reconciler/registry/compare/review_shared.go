@@ -21,8 +21,8 @@ func narrowToShared(ctx context.Context, old, next *view) (narrowed bool, err er
 	if err != nil {
 		return false, err
 	}
-	old.narrow(ctx, next, withdrawn)
-	next.narrow(ctx, old, revealed)
+	old.narrow(next, withdrawn)
+	next.narrow(old, revealed)
 	return size() < before, nil
 }
 
@@ -41,8 +41,8 @@ func (v *view) rowsHiddenIn(ctx context.Context, other *view) ([]int, error) {
 }
 
 // narrow removes some rows, and those rows and columns that the definition of the other layer hides.
-func (v *view) narrow(ctx context.Context, other *view, rows []int) {
-	passes, err := v.index.Visible(ctx, other.layer)
+func (v *view) narrow(other *view, rows []int) {
+	passes, err := v.index.Visible(other.layer)
 	v.side.Rows = slices.DeleteFunc(v.side.Rows, func(row int32) bool {
 		_, listed := slices.BinarySearch(rows, int(row))
 		return listed || err != nil || !passes(int(row)) // a filter that does not fit this file may mean any row

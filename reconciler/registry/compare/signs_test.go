@@ -223,7 +223,7 @@ func policyFile(t *testing.T, entries string) (*policy.Document, []byte) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return document, normalised
+	return document, planning.WithStatedLossRule(normalised, document.For("production"))
 }
 
 func TestWhichSignsCount(t *testing.T) {

@@ -72,6 +72,9 @@ func (t *tableChange) profile(ctx context.Context, budget *scanBudget, public ca
 		change.Signs = datachange.CountDropped(*change.Before, next.Rows)
 	case next.Rows == 0:
 		t.warn(model, emptyLayer())
+	case change.WholeTable && t.Before != nil && t.After.Filter != "" && t.After.Filter != t.Before.Filter:
+		t.warn(model, geo.Finding{Field: "filter", Code: geo.CodeData, Warning: true,
+			Message: "the plan has not run the new filter, so it cannot tell how many features the layer keeps; it may become empty"})
 	}
 }
 

@@ -1,6 +1,7 @@
 package compare
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"encoding/json"
@@ -53,11 +54,11 @@ func (t indexTable) ID(row int, scratch []byte) []byte { return t.ids.At(row, sc
 func newView(ctx context.Context, x *index.Index, layer *model.Layer) (*view, error) {
 	v := &view{index: x, layer: layer}
 	err := x.Guard(func() error {
-		visible, err := x.Visible(ctx, layer)
+		visible, err := x.Visible(layer)
 		if err != nil {
 			return err
 		}
-		ids := x.IDs(layer.IDColumn)
+		ids := x.LayerIDs(layer)
 		v.side = pairing.Side{Table: indexTable{x, ids}, Rows: make([]int32, 0, x.Len()), Columns: x.Published(ctx, layer)}
 		v.side.HasIDs, v.side.IDColumn = ids.Given(), layer.IDColumn
 		for row := range x.Len() {
@@ -73,6 +74,30 @@ func newView(ctx context.Context, x *index.Index, layer *model.Layer) (*view, er
 	}
 	return v, nil
 }
+
+// adoptIDRule makes the view assign its ids by the rule of a later layer, so that a new rule does not count as a change of the
+// data. It returns the number of visible features whose id that changes.
+func (v *view) adoptIDRule(later *model.Layer) (reassigned int, err error) {
+	if later.Filter == "" || later.VisibleIDs == v.layer.VisibleIDs { // without a filter, the rules agree
+		return 0, nil
+	}
+	v.layer = new(*v.layer)
+	v.layer.VisibleIDs = later.VisibleIDs
+	err = v.guard(func() error {
+		before := v.side.Table
+		v.side.Table = indexTable{v.index, v.index.LayerIDs(v.layer)}
+		for _, row := range v.side.Rows {
+			if !bytes.Equal(before.ID(int(row), nil), v.side.Table.ID(int(row), nil)) {
+				reassigned++
+			}
+		}
+		return nil
+	})
+	return reassigned, err
+}
+
+// hasUnknownColumns reports whether the layer takes its columns from its features, and has none.
+func (v *view) hasUnknownColumns() bool { return v.count() == 0 && len(v.layer.Properties) == 0 }
 
 func (v *view) close() {
 	if v != nil {
@@ -116,7 +141,7 @@ func (v *view) guard(read func() error) error {
 
 // key names a view by everything on which a comparison depends.
 func (v *view) key() string {
-	text, _ := json.Marshal([]any{v.indexKey, v.layer.IDColumn, v.layer.Filter, v.side.Columns}) // they were read from JSON
+	text, _ := json.Marshal([]any{v.indexKey, v.layer.IDColumn, v.layer.Filter, v.layer.VisibleIDs, v.side.Columns}) // they were read from JSON
 	return string(text)
 }
 

@@ -31,14 +31,14 @@ type jobSide struct {
 	Properties                        []model.Property
 	Kind                              viewKind
 	SRID                              int
-	Limited                           bool
+	Limited, VisibleIDs               bool
 	AsOf                              time.Time
 }
 
 func (v *view) jobSide() jobSide {
 	return jobSide{
 		Index: v.index.Path(), FileName: v.fileName, Kind: v.kind, Limited: v.limited, SRID: v.layer.SRID, AsOf: v.asOf,
-		IDColumn: v.layer.IDColumn, Filter: v.layer.Filter, Properties: v.layer.Properties,
+		IDColumn: v.layer.IDColumn, Filter: v.layer.Filter, Properties: v.layer.Properties, VisibleIDs: v.layer.VisibleIDs,
 	}
 }
 
@@ -47,7 +47,8 @@ func (s jobSide) open(ctx context.Context) (*view, error) {
 	if err != nil {
 		return nil, err
 	}
-	v, err := newView(ctx, x, &model.Layer{IDColumn: s.IDColumn, Filter: s.Filter, Properties: s.Properties, SRID: s.SRID})
+	layer := &model.Layer{IDColumn: s.IDColumn, Filter: s.Filter, Properties: s.Properties, SRID: s.SRID, VisibleIDs: s.VisibleIDs}
+	v, err := newView(ctx, x, layer)
 	if err != nil {
 		return nil, err
 	}

@@ -48,7 +48,7 @@ func (s *Stream) Each(ctx context.Context, layer *model.Layer, visit func(Featur
 		return err
 	}
 	defer x.Close()
-	visible, err := x.Visible(ctx, layer)
+	visible, err := x.Visible(layer)
 	if err != nil {
 		return fmt.Errorf("%w: %w", ErrFilter, err)
 	}

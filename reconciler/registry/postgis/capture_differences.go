@@ -29,7 +29,7 @@ func (s *source) CaptureDifferences(ctx context.Context, layer *model.Layer, whe
 		}
 		found = capturefile.Differences{NullIDs: counts[0] > 0, Empty: counts[1] > 0, Curves: counts[2] > 0}
 		if p.key() == "" {
-			counts, err = s.aggregate(ctx, conn, p, where, p.selectRepeatedIDs)
+			counts, err = s.aggregate(ctx, conn, p, where, func(s *statement, c *conditions) { p.selectRepeatedIDs(s, c, layer.VisibleIDs) })
 			if err != nil {
 				return err
 			}
@@ -56,14 +56,18 @@ func (p *plan) selectIrregularRows(s *statement, c *conditions) {
 	c.where(s)
 }
 
-// selectRepeatedIDs counts the ids that a selected row shares with any other, because a capture has the hidden rows too.
-func (p *plan) selectRepeatedIDs(s *statement, c *conditions) {
+// selectRepeatedIDs counts the ids that a selected row shares with another. Without visibleIDs, that may be a hidden one.
+func (p *plan) selectRepeatedIDs(s *statement, c *conditions, visibleIDs bool) {
+	selected := "1"
+	if visibleIDs {
+		selected = "2"
+	}
 	s.add("SELECT count(*) FROM (SELECT")
 	p.addFrom(s)
 	s.add(" WHERE ", p.quoted(p.id), " IS NOT NULL GROUP BY ", p.quoted(p.id), asText, byCodePoint)
 	s.add(" HAVING count(*) > 1 AND count(*) FILTER (")
 	c.whereWith(s, func(s *statement) { s.add("true") })
-	s.add(") > 0) g")
+	s.add(") >= ", selected, ") g")
 }
 
 // selectMisplaced counts the geometries that are no longitudes and latitudes in WGS 84. It fails if one cannot be converted.

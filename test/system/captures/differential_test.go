@@ -177,7 +177,7 @@ func TestPlanThatTurnsCaptureOnWarnsOfEachDifference(t *testing.T) {
 	t.Parallel()
 	m := newScenario(t, harness.Options{Nodes: 1})
 	m.SQL(`CREATE TABLE odd (id integer, kind text, geom geometry(Geometry, 4326));
-		INSERT INTO odd VALUES (1, 'plain', 'POINT(8 47)'), (2, 'twice', 'POINT(8 47)'), (2, 'hidden', 'POINT(8 48)'),
+		INSERT INTO odd VALUES (1, 'plain', 'POINT(8 47)'), (2, 'twice', 'POINT(8 47)'), (2, 'twice', 'POINT(8 48)'), (1, 'hidden', 'POINT(8 48)'),
 			(NULL, 'nameless', 'POINT(8 47)'), (3, 'far', 'POINT(8 470)'), (4, 'empty', 'LINESTRING EMPTY'),
 			(5, 'round', 'CIRCULARSTRING(8 47, 8.02 47.02, 8.04 47)');
 		INSERT INTO odd SELECT i, 'plain', 'POINT(8 47)' FROM generate_series(10, 2000) i;
