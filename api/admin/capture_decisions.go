@@ -135,39 +135,3 @@ func (s *captures) RejectCapture(ctx context.Context, r *pb.RejectCaptureRequest
 	}
 	return &pb.RejectCaptureResponse{Capture: m, AppliedIndex: index}, nil
 }
-
-// RollbackCapture publishes the rows of an earlier capture again.
-func (s *captures) RollbackCapture(ctx context.Context, r *pb.RollbackCaptureRequest) (*pb.RollbackCaptureResponse, error) {
-	var c check
-	c.requestID(r.GetRequestId())
-	c.name("environment", r.GetEnvironment())
-	c.name("layer", r.GetLayer())
-	c.optionalName("from_id", r.GetFromId())
-	c.optionalName("to_id", r.GetToId())
-	c.optionalName("actor", r.GetActor())
-	c.reason(r.GetReason())
-	if err := c.err(); err != nil {
-		return nil, err
-	}
-	state, err := s.stateForChange(ctx, r.GetEnvironment(), Approver)
-	if err != nil {
-		return nil, err
-	}
-	subject, err := s.findCaptured(state, r.GetEnvironment(), r.GetLayer())
-	if err != nil {
-		return nil, err
-	}
-	if subject.Active == nil {
-		return nil, notServed(r.GetLayer(), "commit it again, or undo that change with honua deployment rollback")
-	}
-	command := &pb.RollbackCaptureCommand{
-		Environment: r.GetEnvironment(), Table: subject.Active.Name, Reason: r.GetReason(), FromId: r.GetFromId(), ToId: r.GetToId(),
-	}
-	result, state, err := s.execute(ctx, change{
-		requestID: r.GetRequestId(), actor: r.GetActor(), payload: &pb.Payload{Command: &pb.Payload_RollbackCapture{RollbackCapture: command}},
-	})
-	if err != nil {
-		return nil, err
-	}
-	return &pb.RollbackCaptureResponse{Capture: captureMessage(state, state.Capture(result.Message)), AppliedIndex: state.Index()}, nil
-}

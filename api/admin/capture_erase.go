@@ -1,11 +1,15 @@
 package admin
 
 import (
+	"cmp"
 	"context"
+	"errors"
+	"fmt"
 	"slices"
 
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/internal/capture"
+	"github.com/honua-io/honua-gitops/internal/dataset"
 	"github.com/honua-io/honua-gitops/internal/format"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
@@ -24,6 +28,7 @@ func (s *erasures) EraseCaptures(ctx context.Context, r *pb.EraseCapturesRequest
 	c.name("environment", r.GetEnvironment())
 	c.name("layer", r.GetLayer())
 	c.optionalName("actor", r.GetActor())
+	c.text("where", r.GetWhere())
 	c.reason(r.GetReason())
 	if err := c.err(); err != nil {
 		return nil, err
@@ -43,12 +48,19 @@ func (s *erasures) EraseCaptures(ctx context.Context, r *pb.EraseCapturesRequest
 		return nil, &problem{failure: Precondition, reason: "format_not_in_force",
 			message: "these options need format 9: upgrade every node, then run honua cluster finish-upgrade"}
 	}
+	if r.GetWhere() != "" && !state.FormatEnabled(format.VerifiedErasures) {
+		return nil, &problem{failure: Precondition, reason: "format_not_in_force",
+			message: "a filter needs format 10: upgrade every node, then run honua cluster finish-upgrade"}
+	}
 	subject, err := s.findSubject(state, r.GetEnvironment(), r.GetLayer())
 	if err != nil {
 		return nil, err
 	}
 	erasure := subject.Erasure(s.versions, state, r.GetAllTables())
 	answer := describeErasure(state, r, erasure)
+	if err := s.searchTables(ctx, state, subject, r.GetWhere(), answer.GetTables()); err != nil {
+		return nil, err
+	}
 	if r.GetDryRun() {
 		return answer, nil
 	}
@@ -71,6 +83,34 @@ func (s *erasures) EraseCaptures(ctx context.Context, r *pb.EraseCapturesRequest
 	return answer, nil
 }
 
+// searchTables tests a filter on those of the tables that are the subject's own, and sets their Search. The filter is personal
+// data, so it must not reach a log, an error or the replicated command.
+func (s *erasures) searchTables(ctx context.Context, state *fsm.State, subject *capture.Subject, filter string, tables []*pb.ErasedTable) error {
+	hasRow := func(c *fsm.Capture) (bool, error) {
+		file := s.dataFile(ctx, state, c.SHA256)
+		if file == nil {
+			return false, errors.New("this node cannot get the capture's file")
+		}
+		return dataset.CaptureHasRow(ctx, file, filter)
+	}
+	for _, t := range tables {
+		record := state.CapturedTable(t.GetEnvironment(), t.GetName())
+		if filter == "" || !subject.Owns(record) {
+			continue
+		}
+		result, err := capture.Search(state, record, hasRow)
+		if err != nil {
+			return &problem{failure: Precondition, reason: "not_searchable",
+				message: fmt.Sprintf("table %s in %s cannot be searched: %v", t.GetName(), t.GetEnvironment(), err)}
+		}
+		t.Search = &pb.RowSearch{FoundIn: result.FoundIn}
+		if result.Err != nil {
+			t.Search.Error = result.Err.Error()
+		}
+	}
+	return nil
+}
+
 // describeErasure lists the tables whose captures an erasure removes. So that the operator does not assume that more was
 // erased, it also lists what the erasure leaves alone: other tables of the same database, and other environments that
 // have a layer with the requested id.
@@ -83,6 +123,9 @@ func describeErasure(state *fsm.State, r *pb.EraseCapturesRequest, erasure captu
 			last = &pb.ErasedTable{Environment: c.Environment, Name: c.Table}
 			answer.Tables = append(answer.Tables, last)
 			covered = append(covered, c.Environment)
+		}
+		if c.ID == state.CapturedTable(c.Environment, c.Table).Published() {
+			last.ServedRows = cmp.Or(c.Content, c.SHA256)
 		}
 		if !slices.Contains(last.GetFiles(), c.SHA256) {
 			last.Files = append(last.Files, c.SHA256)

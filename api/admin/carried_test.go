@@ -128,7 +128,7 @@ func TestMessagesAreWhole(t *testing.T) {
 		}},
 		"audit record": {auditMessage(audited), audited, filled.Names{"hash": other}},
 		"activation":   {activationMessage(activation), activation, filled.Names{"kind": other}},
-		"data file":    {dataFileMessage(state, file), file, filled.Names{"contents": "Refs", "nodes": other, "commit": other, "committed_at_ms": other, "environments": other}},
+		"data file":    {dataFileMessage(state, file), file, filled.Names{"contents": "Refs", "nodes": other, "commit": other, "committed_at_ms": other, "environments": other, "served": other}},
 		"node keys":    {nodeKeys([]NodeKeys{*keys})[0], keys, filled.Names{"error": "Problem"}},
 		"progress":     {progressMessage(*progress), progress, filled.Names{"done_bytes": "Done", "total_bytes": "Total"}},
 		"token":        {tokenMessage(token), token, filled.Names{"service": other}},

@@ -101,7 +101,7 @@ func against(answer *pb.PlanDeploymentResponse, state *fsm.State, d, other *fsm.
 	request := planning.Request{
 		Environment: d.Environment, Fallback: planning.FallbackPolicy(state, d.Environment), Compare: features,
 		Signs:  planning.SignRulesOf(state, d.Environment),
-		Before: planning.Version{Commit: other.Commit, Model: before.Parse(d.Environment).Model, Policy: before.Policy},
+		Before: planning.Version{Commit: other.Commit, Model: before.Parse(d.Environment).Model, Policy: before.Policy, Dialect: before.Dialect},
 		After:  planning.Version{Commit: d.Commit, Model: next.Parse(d.Environment).Model, Policy: next.Policy},
 	}
 	if answer.GetRollback() {
@@ -120,14 +120,14 @@ func against(answer *pb.PlanDeploymentResponse, state *fsm.State, d, other *fsm.
 type features func(before, after *model.Model) []catalog.LayerData
 
 // features returns a function that compares the data files of a state.
-func (s *deployments) features(ctx context.Context, state *fsm.State) features {
+func (c *core) features(ctx context.Context, state *fsm.State) features {
 	return func(before, after *model.Model) []catalog.LayerData {
-		if s.Compare == nil {
+		if c.Compare == nil {
 			return nil
 		}
-		slot := s.comparing
+		slot := c.comparing
 		if scheduler.RequesterOf(ctx).Priority == scheduler.Rollback {
-			slot = s.comparingRollback
+			slot = c.comparingRollback
 		}
 		select {
 		case slot <- struct{}{}:
@@ -135,16 +135,19 @@ func (s *deployments) features(ctx context.Context, state *fsm.State) features {
 		case <-ctx.Done():
 			return nil // nobody waits any more
 		}
-		return s.Compare(ctx, before, after, func(sha256 string) io.WriterTo {
-			if s.Data != nil {
-				return s.Data.File(ctx, sha256)
-			}
-			if file := state.DataFile(sha256); file != nil && file.Complete() {
-				return file
-			}
-			return nil
-		})
+		return c.Compare(ctx, before, after, func(sha256 string) io.WriterTo { return c.dataFile(ctx, state, sha256) })
 	}
+}
+
+// dataFile returns the content of a data file, or nil if this node cannot get it.
+func (c *core) dataFile(ctx context.Context, state *fsm.State, sha256 string) io.WriterTo {
+	if c.Data != nil {
+		return c.Data.File(ctx, sha256)
+	}
+	if file := state.DataFile(sha256); file != nil && file.Complete() {
+		return file
+	}
+	return nil
 }
 
 // fileDifferences compares two sets of files. Secrets in them are removed, because people who may read plans may not be

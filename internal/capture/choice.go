@@ -192,11 +192,15 @@ func (c *Choice) choose(t *Table, candidates ...*fsm.Capture) {
 // the newest first.
 func publishedCaptures(state *fsm.State, environment, table string) (found []*fsm.Capture) {
 	served := state.CapturedTable(environment, table).Published()
+	var undone map[string]bool
+	if state.FormatEnabled(format.VisibleRollbacks) { // all nodes have to make the same choice
+		undone = undoneCaptures(state, environment, table)
+	}
 	for c := range state.Captures(environment, table) {
 		switch {
 		case c.ID == served:
 			found = slices.Insert(found, 0, c)
-		case c.State == fsm.CapturePublished:
+		case c.State == fsm.CapturePublished && !undone[c.ID]:
 			found = append(found, c)
 		}
 	}

@@ -50,7 +50,7 @@ func (s *Subject) Erasure(versions *planning.Versions, state *fsm.State, allTabl
 		}
 	}
 	if state.FormatEnabled(format.BaseTables) {
-		origins = slices.Concat(origins, relations, anyTableOf(origins), anyTableOf(neighbourOrigins))
+		origins = slices.Concat(origins, relations, viewsOf(state, neighbours, relations), anyTableOf(origins), anyTableOf(neighbourOrigins))
 		if allTables || s.lacksBaseTables() {
 			origins = append(origins, anyTableOf(relations)...)
 		}
@@ -82,6 +82,19 @@ func (s *Subject) sources(versions *planning.Versions, state *fsm.State) (origin
 		}
 	}
 	return origins, sortedSet(relations)
+}
+
+// viewsOf returns the identifiers of the captured views that have ever read one of the relations. A view follows its table
+// when that is renamed, so its later captures have the same rows under another base table.
+func viewsOf(state *fsm.State, tables []*fsm.CapturedTable, relations []string) (views []string) {
+	for _, table := range tables {
+		for c := range state.Captures(table.Environment, table.Name) {
+			if overlap(c.BaseTables, relations) {
+				views = append(views, c.Relation)
+			}
+		}
+	}
+	return views
 }
 
 // lacksBaseTables reports whether the tables in s were captured only before the upgrade to 0.9.0. Such captures do not

@@ -29,11 +29,29 @@ func relationIn(database, relation string) string {
 // relationOf is like relationIn, but derives the identifier of `table` from the configuration alone. It has to guess the
 // schema of an unqualified name, so the database may resolve the name to a different table or view.
 func relationOf(source *model.DataSource, table string) string {
+	return relationIn(connstring.DatabaseName(source.ConnectionString), qualifiedName(source, table))
+}
+
+func qualifiedName(source *model.DataSource, table string) string {
 	name := strings.ReplaceAll(table, `"`, "")
-	if !strings.Contains(name, ".") {
-		name = connstring.DefaultSchema(source.ConnectionString) + "." + name
+	if strings.Contains(name, ".") {
+		return name
 	}
-	return relationIn(connstring.DatabaseName(source.ConnectionString), name)
+	return connstring.DefaultSchema(source.ConnectionString) + "." + name
+}
+
+// RelationNames returns the "schema.name" of each identifier that a capture records, sorted.
+func RelationNames(relations []string) (names []string) {
+	for _, relation := range relations {
+		names = append(names, strings.TrimSuffix(relation, "@"+databaseOf(relation)))
+	}
+	return sortedSet(names)
+}
+
+// RefersTo reports whether a read of the table has found a foreign key to another table.
+func (t *Table) RefersTo(read Read, other *Table) bool {
+	return len(read.Referenced) > 0 && slices.Contains(read.Referenced, qualifiedName(other.Source, other.Layers[0].Table)) &&
+		connstring.DatabaseName(t.Source.ConnectionString) == connstring.DatabaseName(other.Source.ConnectionString)
 }
 
 // originOf returns the origin of `table`, which is the identifier by which 0.8.0 matches captures to erasures. It has

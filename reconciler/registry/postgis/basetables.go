@@ -35,10 +35,12 @@ WITH RECURSIVE relations(oid) AS (
 // REFRESH CONCURRENTLY.
 const selectSource = withBaseTables + `
 SELECT pg_catalog.current_database()::text, ARRAY(SELECT name FROM base ORDER BY 1),
-  ARRAY(SELECT pg_catalog.concat(oid, ' ', relfilenode) FROM base WHERE relkind = 'm' ORDER BY oid)`
+  ARRAY(SELECT pg_catalog.concat(oid, ' ', relfilenode) FROM base WHERE relkind = 'm' ORDER BY oid), ` + referencedTables
 
 const selectForeignKeys = withBaseTables + `
-SELECT ARRAY(SELECT name FROM base ORDER BY 1), ARRAY(
+SELECT ARRAY(SELECT name FROM base ORDER BY 1), ` + referencedTables
+
+const referencedTables = `ARRAY(
   SELECT DISTINCT pg_catalog.concat(n.nspname, '.', c.relname) COLLATE "C" FROM base
   JOIN pg_catalog.pg_constraint k ON k.conrelid = base.oid AND k.contype = 'f'
   JOIN pg_catalog.pg_class c ON c.oid = k.confrelid JOIN pg_catalog.pg_namespace n ON n.oid = c.relnamespace ORDER BY 1)`
@@ -46,7 +48,7 @@ SELECT ARRAY(SELECT name FROM base ORDER BY 1), ARRAY(
 // sourceOf says where the rows of a table or view come from.
 func sourceOf(ctx context.Context, q rowQuerier, t *table) (capturefile.Source, error) {
 	found := capturefile.Source{Relation: t.schema + "." + t.name}
-	err := q.QueryRow(ctx, selectSource, t.quoted).Scan(&found.Database, &found.BaseTables, &found.Materialized)
+	err := q.QueryRow(ctx, selectSource, t.quoted).Scan(&found.Database, &found.BaseTables, &found.Materialized, &found.Referenced)
 	return found, err
 }
 

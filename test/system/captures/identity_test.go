@@ -40,7 +40,7 @@ func TestErasureFollowsTheRowsIntoViews(t *testing.T) {
 	}
 	m.serves("citymap", 99, "place 18")
 	m.SQL("REFRESH MATERIALIZED VIEW stored; REFRESH MATERIALIZED VIEW few")
-	m.Honua(0, "No member of the cluster has a capture", erase...)
+	m.Honua(0, "Earlier captures are deleted", erase...)
 	m.Honua(3, "--confirm-refreshed", erase...)
 	m.Honua(0, "gis:shops: unchanged", append(erase, "--confirm-refreshed", "--all-tables")...)
 	if left := m.copies(); len(left) > 0 {

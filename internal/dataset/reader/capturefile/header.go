@@ -63,6 +63,11 @@ type Column struct {
 	UUID   bool `json:"uuid,omitempty"`
 }
 
+// IsProperty reports whether the column is neither an id nor a geometry.
+func (c Column) IsProperty() bool {
+	return c.Type != TypeID && c.Type != TypeGeometry && c.Type != TypeStorageGeometry
+}
+
 // View is the part of a capture that one layer needs.
 type View struct {
 	// IDColumn is empty for the table's key.
@@ -125,6 +130,17 @@ func (h *Header) Published(layer *model.Layer) (properties []model.Property) {
 		}
 	}
 	return properties
+}
+
+// Stored returns a property with the type in which the capture has it: its own if possible, and otherwise another one.
+func (h *Header) Stored(p model.Property) (stored model.Property, found bool) {
+	for _, c := range h.Columns {
+		if c.Name == p.Name && c.IsProperty() && (!found || c.Type == p.Type) {
+			stored = model.Property{Name: c.Name, Type: c.Type}
+			found = true
+		}
+	}
+	return stored, found
 }
 
 // HasStorageGeometry reports whether a capture has the coordinates that the table stores for a layer.

@@ -53,6 +53,32 @@ func Read(from io.Reader, v *View, out reader.Sink, idColumn func(string)) error
 	return readFeatures(in, p, keys, out)
 }
 
+// Scan calls visit with the cells of each row of a capture, until visit returns an error. The cells are valid only during the
+// call.
+func Scan(from io.Reader, visit func(h *Header, cells [][]byte) error) error {
+	in, err := open(from)
+	if err != nil {
+		return err
+	}
+	defer in.close()
+	return in.eachRow(func(cells [][]byte) error { return visit(&in.header, cells) })
+}
+
+// Stream passes the content of a file to a function that reads it.
+func Stream(file io.WriterTo, read func(io.Reader) error) error {
+	from, to := io.Pipe()
+	written := make(chan struct{})
+	go func() {
+		defer close(written)
+		_, err := file.WriteTo(to)
+		to.CloseWithError(err)
+	}()
+	err := read(from)
+	from.CloseWithError(err) // unblock the writer if read has stopped early
+	<-written
+	return err
+}
+
 // traits returns nil for Version1.
 func (h *Header) traits(p projection) *reader.Traits {
 	if h.Version == Version1 {

@@ -10,6 +10,8 @@ type Source struct {
 	// Materialized has one opaque value for each materialized view in BaseTables. The value changes when the view is refreshed,
 	// unless the refresh is concurrent.
 	Materialized []string
+	// Referenced lists the tables to which the foreign keys of BaseTables refer.
+	Referenced []string
 }
 
 // Definition holds hashes of the views and row-level security policies that determine which rows a query of a captured

@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"io"
@@ -24,6 +25,16 @@ type removedDataView struct {
 	Remains []dataRemainsView `json:"remains"`
 	// StillServed are the captures from before an erasure that readers still get.
 	StillServed []*view.Capture `json:"stillServed,omitempty"`
+	// OtherVersions are the files of the same path that the cluster still stores, oldest first.
+	OtherVersions []fileVersion `json:"otherVersions,omitempty"`
+}
+
+// fileVersion is one stored version of a path.
+type fileVersion struct {
+	SHA256 string `json:"sha256"`
+	Path   string `json:"path"`
+	Commit string `json:"commit,omitempty"`
+	Served bool   `json:"served"`
 }
 
 // notErased is what the command says of the copies that it cannot reach.
@@ -85,6 +96,7 @@ func removedData(ctx context.Context, s *cli.Session, hash string, async bool, r
 		return err
 	}
 	shown := removedDataView{SHA256: hash, Unknown: removal.GetUnknown(), Remains: remainsOf(files)}
+	shown.OtherVersions = otherVersions(files.GetFiles(), hash)
 	var served []string
 	for _, c := range files.GetErasedCaptures() {
 		shown.StillServed = append(shown.StillServed, view.NewCapture(c))
@@ -96,8 +108,42 @@ func removedData(ctx context.Context, s *cli.Session, hash string, async bool, r
 		}
 		_, err := fmt.Fprintf(w, "Removed %s: it is refused from now on, and %s.\n%s", terminal.Sanitize(hash), done, notErased)
 		cli.PrintLines(w, "Earlier captures of the table are removed as soon as they are no longer served:\n", "  ", served)
+		printOtherVersions(w, shown.OtherVersions)
 		return err
 	})
+}
+
+func otherVersions(files []*pb.DataFile, hash string) (versions []fileVersion) {
+	at := slices.IndexFunc(files, func(f *pb.DataFile) bool { return f.GetSha256() == hash })
+	if at < 0 {
+		return nil
+	}
+	byAge := func(a, b *pb.DataFile) int { return cmp.Compare(a.GetCommittedAtMs(), b.GetCommittedAtMs()) }
+	for _, f := range slices.SortedStableFunc(slices.Values(files), byAge) {
+		if f != files[at] && f.GetPath() == files[at].GetPath() && f.GetRemovedAtMs() == 0 {
+			versions = append(versions, fileVersion{SHA256: f.GetSha256(), Path: f.GetPath(), Commit: f.GetCommit(), Served: f.GetServed()})
+		}
+	}
+	return versions
+}
+
+func printOtherVersions(w io.Writer, versions []fileVersion) {
+	if len(versions) == 0 {
+		return
+	}
+	var commands []string
+	for _, v := range versions {
+		command := "honua data remove " + v.SHA256 + " --reason WHY"
+		switch {
+		case v.Served:
+			command += "  # served now: replace it first"
+		case v.Commit != "":
+			command += fmt.Sprintf("  # commit %.7s", v.Commit)
+		}
+		commands = append(commands, command)
+	}
+	const title = "\nThe cluster still stores other versions of %s, which a rollback can serve. Remove those that have the same data:\n"
+	cli.PrintLines(w, fmt.Sprintf(title, terminal.Sanitize(versions[0].Path)), "  ", commands)
 }
 
 // printUnknownData helps to find the right hash. That of a working copy differs if Git changed its line endings.

@@ -93,6 +93,8 @@ func newCaptureRejectCommand(s *cli.Session) *cobra.Command {
 	return command
 }
 
+const relatedTitle = "These tables share rows with this one, and may still serve the load. Roll them back separately:\n"
+
 func newCaptureRollbackCommand(s *cli.Session) *cobra.Command {
 	var write cli.WriteFlags
 	request := &pb.RollbackCaptureRequest{}
@@ -110,13 +112,14 @@ despite a pause. Afterwards, every capture of the table needs approval until one
 			request.Actor = write.Approver
 			return decideCapture(cmd.Context(), s, &write, func(ctx context.Context, c *client.Client) (*pb.Capture, error) {
 				answer, err := c.Captures().RollbackCapture(ctx, request)
+				cli.PrintLines(s.Err, relatedTitle, "  ", answer.GetRelatedTables())
 				return answer.GetCapture(), err
 			})
 		},
 	}
 	command.Flags().StringVarP(&request.Environment, "environment", "e", "", "the environment (required)")
 	command.Flags().StringVar(&request.FromId, "from", "", "roll back only if this capture is still the published one")
-	command.Flags().StringVar(&request.ToId, "to", "", "the capture to serve; by default the one before the published one")
+	command.Flags().StringVar(&request.ToId, "to", "", "the capture to serve; by default the last one that gave readers other features")
 	cli.RequireFlag(command, "environment")
 	write.RequireReason(command)
 	write.Register(command.Flags())

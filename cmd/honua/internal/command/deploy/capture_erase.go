@@ -2,6 +2,7 @@ package deploy
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"slices"
@@ -9,7 +10,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/honua-io/honua-gitops/api/client"
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/cli"
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/terminal"
 	"github.com/honua-io/honua-gitops/cmd/honua/view"
@@ -18,14 +18,19 @@ import (
 )
 
 const (
-	erasureDone = `No member of the cluster has a capture from before the erasure any more.
+	erasureDone = `Earlier captures are deleted from every member of the cluster.
 This command does not reach backups, nodes that were removed, or copies in browsers, proxies and API clients.`
+	rowsRemain = `The database still returned the rows. Check that the DELETE is committed, that standbys and copies have it, and that
+materialized views were refreshed afterwards, innermost first. Then run this command again.`
 	withdrawAtOnce = `
 To withdraw a row at once, even without the database, commit a filter for its layer, such as:
   "filter": "id <> 17"`
 	notCoveredTitle = `
 Not covered: these tables of the same database may have copies of the rows, or read them through a function.
 To cover them too, add --all-tables.
+`
+	sharedTitle = `
+These environments read a database of the same name, so the erasure also takes their earlier captures and rollback targets:
 `
 	removedTitle = `
 Removed. If you must keep an older backup, restore it only with --without-captures.
@@ -46,7 +51,9 @@ type erasureView struct {
 	// contain copies of the rows that the user wants to erase.
 	NotCovered []erasedTable `json:"notCovered"`
 
-	warnings []string
+	// environment is the one that the user named.
+	environment string
+	warnings    []string
 }
 
 // erasedTable says what has become of one table.
@@ -57,6 +64,8 @@ type erasedTable struct {
 	// AwaitsRefresh means that the table is, or reads from, a materialized view whose rows have not changed since
 	// `capture erase` was run. The view may therefore still contain the rows that the user wants to erase.
 	AwaitsRefresh bool `json:"awaitsRefresh,omitempty"`
+	// Verification is missing for a table that is not covered, and in a dry run.
+	Verification *verification `json:"verification,omitempty"`
 }
 
 func newCaptureEraseCommand(s *cli.Session) *cobra.Command {
@@ -68,8 +77,11 @@ func newCaptureEraseCommand(s *cli.Session) *cobra.Command {
 		Long: `Remove all earlier captures of a layer's present and former tables from every node and environment, together with those
 of the views and tables that share their rows. The layer may be disabled or removed. Delete the rows from the database
 and refresh its materialized views first: the tables are read again. No rollback or restore serves an earlier capture
-afterwards. The command exits with 3 while one is still served.`,
-		Example: `  honua capture erase owners -e production --reason "a request to be forgotten"`,
+afterwards. The command exits with 3 while one is still served.
+
+A new read does not prove that the rows are gone: a standby may lag, or an environment may read a copy. Name the rows
+with --where, and the command also exits with 3 if a capture of the layer's tables still has one.`,
+		Example: `  honua capture erase owners -e production --where "id = 17" --reason "a request to be forgotten"`,
 		Args: func(cmd *cobra.Command, args []string) error {
 			if !request.GetDryRun() {
 				cli.RequireFlag(cmd, "environment")
@@ -81,6 +93,9 @@ afterwards. The command exits with 3 while one is still served.`,
 			if err := s.CheckFormat(); err != nil {
 				return err
 			}
+			if cmd.Flags().Changed("where") && request.GetWhere() == "" { // such as an unset variable in a script
+				return errors.New("--where is empty: name the rows that must be gone")
+			}
 			request.RequestId = write.ID()
 			request.Layer = args[0]
 			request.Reason = write.Reason
@@ -89,6 +104,7 @@ afterwards. The command exits with 3 while one is still served.`,
 		},
 	}
 	command.Flags().StringVarP(&request.Environment, "environment", "e", "", "the environment (required; with --dry-run, only if there are several)")
+	command.Flags().StringVar(&request.Where, "where", "", "verify that no capture has the rows that this CQL2 filter selects")
 	command.Flags().BoolVar(&request.DryRun, "dry-run", false, "only show what would be erased")
 	command.Flags().BoolVar(&request.AllTables, "all-tables", false, "also erase the other captured tables of the layer's database")
 	command.Flags().BoolVar(&request.ConfirmRefreshed, "confirm-refreshed", false,
@@ -104,39 +120,74 @@ func eraseCaptures(ctx context.Context, s *cli.Session, request *pb.EraseCapture
 			return err
 		}
 	}
-	var answer *pb.EraseCapturesResponse
-	err := s.Call(ctx, func(ctx context.Context, c *client.Client) (err error) {
-		answer, err = c.Erasures().EraseCaptures(ctx, request)
-		return err
-	})
+	if request.GetWhere() != "" { // an older node would ignore it
+		if err := cli.RequireFormat(ctx, s, format.VerifiedErasures, "--where"); err != nil {
+			return err
+		}
+	}
+	answer, err := requestErasure(ctx, s, request)
 	if err != nil {
 		return err
 	}
-	shown := &erasureView{
-		DryRun: request.GetDryRun(), Tables: []erasedTable{}, Removed: []string{}, StillServed: []*view.Capture{},
-		OtherEnvironments: append([]string{}, answer.GetOtherEnvironments()...), NotCovered: []erasedTable{},
-	}
-	for _, t := range answer.GetNotCovered() {
-		shown.NotCovered = append(shown.NotCovered, erasedTable{Environment: t.GetEnvironment(), Table: t.GetName(), Message: "not covered"})
-	}
-	for _, t := range answer.GetTables() {
-		shown.Tables = append(shown.Tables, erasedTable{Environment: t.GetEnvironment(), Table: t.GetName(), Message: "covered"})
-		shown.Removed = append(shown.Removed, t.GetFiles()...)
-	}
-	slices.Sort(shown.Removed)
-	shown.Removed = slices.Compact(shown.Removed)
+	shown := newErasureView(request, answer)
 	if !shown.DryRun {
 		if err := shown.follow(ctx, s, answer); err != nil {
+			return err
+		}
+		if err := shown.verify(ctx, s, request, answer); err != nil {
 			return err
 		}
 	}
 	if err := s.Print(shown, shown.print); err != nil {
 		return err
 	}
-	if len(shown.StillServed) > 0 {
+	found := shown.environmentsWithRows()
+	switch {
+	case len(found) > 0:
+		return fmt.Errorf("%w: the rows are still captured in %s, so the erasure must be repeated", cli.ErrUnfinished, strings.Join(found, ", "))
+	case len(shown.StillServed) > 0:
 		return fmt.Errorf("%w: the erasure completes automatically when a new capture is published", cli.ErrUnfinished)
 	}
 	return nil
+}
+
+func requestErasure(ctx context.Context, s *cli.Session, request *pb.EraseCapturesRequest) (*pb.EraseCapturesResponse, error) {
+	c, err := s.Client()
+	if err != nil {
+		return nil, err
+	}
+	timeout := s.Flags.ForCall()
+	if request.GetWhere() != "" { // the search reads whole captures
+		timeout = s.Flags.ForOutcome()
+	}
+	ctx, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
+	return c.Erasures().EraseCaptures(ctx, request)
+}
+
+func newErasureView(request *pb.EraseCapturesRequest, answer *pb.EraseCapturesResponse) *erasureView {
+	v := &erasureView{
+		DryRun: request.GetDryRun(), Tables: []erasedTable{}, Removed: []string{}, StillServed: []*view.Capture{},
+		OtherEnvironments: append([]string{}, answer.GetOtherEnvironments()...), NotCovered: []erasedTable{},
+		environment: request.GetEnvironment(),
+	}
+	for _, t := range answer.GetNotCovered() {
+		v.NotCovered = append(v.NotCovered, erasedTable{Environment: t.GetEnvironment(), Table: t.GetName(), Message: "not covered"})
+	}
+	for _, t := range answer.GetTables() {
+		message := "covered"
+		if sameTable(answer.GetNotCovered(), t) != nil {
+			message = "only some of its earlier captures are covered"
+		}
+		if v.DryRun && t.GetSearch() != nil {
+			message += "; " + describeSearch(t.GetSearch())
+		}
+		v.Tables = append(v.Tables, erasedTable{Environment: t.GetEnvironment(), Table: t.GetName(), Message: message})
+		v.Removed = append(v.Removed, t.GetFiles()...)
+	}
+	slices.Sort(v.Removed)
+	v.Removed = slices.Compact(v.Removed)
+	return v
 }
 
 // follow waits for the reads of an erasure, and then for the nodes.
@@ -187,13 +238,19 @@ func (t erasedTable) warning(served *pb.Capture) string {
 		return cli.ServedAfterErasure(served)
 	}
 	return terminal.Sanitize(fmt.Sprintf("%s: table %s has the rows of a materialized view, which have not changed: refresh it, and run "+
-		"this command again. If it was refreshed after the rows were deleted, add --confirm-refreshed.", t.Environment, t.Table))
+		"this command again. If it reads other materialized views, refresh those first. "+
+		"If it was refreshed after the rows were deleted, add --confirm-refreshed.", t.Environment, t.Table))
 }
 
 func (v *erasureView) print(w io.Writer) error {
+	var shared []string
 	for _, t := range v.Tables {
 		fmt.Fprintln(w, terminal.Sanitize(t.Environment+": "+t.Table+": "+t.Message))
+		if t.Environment != v.environment {
+			shared = append(shared, t.Environment)
+		}
 	}
+	cli.PrintLines(w, sharedTitle, "  ", slices.Compact(shared))
 	title := removedTitle
 	summary := erasureDone
 	switch {
@@ -202,6 +259,8 @@ func (v *erasureView) print(w io.Writer) error {
 		summary = "Nothing was changed."
 	case len(v.StillServed) > 0:
 		summary = strings.Join(v.warnings, "\n") + withdrawAtOnce
+	case len(v.environmentsWithRows()) > 0:
+		summary = rowsRemain + withdrawAtOnce
 	}
 	cli.PrintLines(w, title, "  ", v.Removed)
 	var others []string
@@ -210,6 +269,7 @@ func (v *erasureView) print(w io.Writer) error {
 	}
 	cli.PrintLines(w, notCoveredTitle, "  ", others)
 	cli.PrintLines(w, "\nThese environments have a layer of that id, but do not capture the same table. Erase them separately:\n", "  ", v.OtherEnvironments)
+	cli.PrintLines(w, "\n", "", v.verdicts())
 	_, err := fmt.Fprintf(w, "\n%s\n", summary)
 	return err
 }

@@ -259,6 +259,9 @@ func rollbackLines(head string, e *pb.Environment, operation uint64) []string {
 	if op.GetId() != operation || op.GetAwaitingApproval() {
 		return []string{head}
 	}
+	if reason := e.GetCurrentDeployment().GetWaitingFor(); reason != "" { // no node is staging yet
+		return []string{head, "  waiting: " + terminal.Sanitize(reason)}
+	}
 	if phase := view.Name(op.GetPhase()); phase != "" {
 		head += " / " + phase
 	}
