@@ -58,10 +58,9 @@ func (r *tableRun) compareRowCounts(ctx context.Context) error {
 	return r.compareWithRelease(ctx)
 }
 
-// compareWithRelease compares the CPU time that this build and 0.8.0 need to capture the same rows. This build must be
-// about as fast, although it does more work: it also hashes the values of the rows (capturefile.Digest).
+// compareWithRelease compares the CPU time that this build and 0.9.0 need to capture the same rows.
 func (r *tableRun) compareWithRelease(ctx context.Context) error {
-	folder, err := prepareRelease(released.Eighth)
+	folder, err := prepareRelease(released.Ninth)
 	if err != nil {
 		return err
 	}
@@ -91,7 +90,7 @@ func (r *tableRun) compareWithRelease(ctx context.Context) error {
 		return milliseconds(took.cpu), err
 	})
 	if err == nil {
-		r.addRatio("captures/cpu", "ms", [2]string{thisBuild, eighthRelease}, values, atMost(noWorse))
+		r.addRatio("captures/cpu", "ms", [2]string{thisBuild, ninthRelease}, values, atMost(noWorse))
 	}
 	return err
 }

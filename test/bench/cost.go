@@ -20,7 +20,6 @@ const (
 	lastRelease    = "0.5.0"
 	sixthRelease   = "0.6.0"
 	seventhRelease = "0.7.0"
-	eighthRelease  = "0.8.0"
 	ninthRelease   = "0.9.0"
 )
 

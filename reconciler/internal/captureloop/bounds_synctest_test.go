@@ -1,7 +1,6 @@
 package captureloop_test
 
 import (
-	"io"
 	"strings"
 	"testing"
 
@@ -67,6 +66,37 @@ func TestBoundsJudgeTheCaptureOfADeployment(t *testing.T) {
 	}
 }
 
+func TestApprovedLoadOutsideItsBoundsDoesNotWaitAgain(t *testing.T) {
+	bounds := boundedBy(`"min": 90, "max": 110`)
+	for name, versions := range map[string][]version{
+		"the source is renamed": {{ownLimits: bounds, renamed: true}},
+		"the layer is back":     {{disabled: true}, {ownLimits: bounds}},
+		"its capture is gone":   {{disabled: true}, {disabled: true}, {ownLimits: bounds}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			inCluster(t, func(c *cluster) {
+				c.deployAll(version{ownLimits: bounds})
+				c.loadAndTake("a", places(80))
+				c.approve("a", "ann", "bob")
+				c.deployAll(versions...)
+				c.want("a", 80, -1)
+			})
+		})
+	}
+}
+
+// I31.
+func TestEmptyReadIsRepeatedOnce(t *testing.T) {
+	inCluster(t, func(c *cluster) {
+		c.deployAll(version{limits: boundedBy(`"min": 0, "max": 500`)})
+		c.db.locked(func() { c.db.emptyReads = 1 })
+		c.loadAndTake("a", places(120))
+		c.want("a", 120, -1)
+		c.loadAndTake("a", nil)
+		c.want("a", 0, -1)
+	})
+}
+
 func TestVersionOfTheLastReleaseKeepsItsRulesUntilTheNextDeployment(t *testing.T) {
 	withPhone := places(12)
 	withPhone[0].phone = true
@@ -113,12 +143,13 @@ func (c *cluster) planFor(v version) catalog.Plan {
 	next, _ := catalog.Parse(c.env, v.files(c.env))
 	plan, _ := planning.Make(planning.Request{
 		Environment: c.env, Before: active, After: planning.Version{Model: next},
-		Signs: planning.SignRules{LastCaptures: func(compare planning.Compare) map[string]planning.LastCapture {
-			return capture.LastChanges(state, c.env, compare)
-		}},
-		Compare: func(before, after *model.Model) []catalog.LayerData {
-			return c.comparer.Models(c.t.Context(), before, after, func(hash string) io.WriterTo { return c.blobs.File(hash) })
+		Signs: planning.SignRules{
+			LastCaptures: func(compare planning.Compare) map[string]planning.LastCapture {
+				return capture.LastChanges(state, c.env, compare)
+			},
+			ServedCapture: func(layer string) *model.Model { return capture.ServedModel(c.versions, state, c.env, layer) },
 		},
+		Compare: c.compare,
 	})
 	return plan
 }

@@ -54,6 +54,10 @@ func voters() []string { return []string{"n1", "n2", "n3"} }
 type version struct {
 	serial   int
 	filtered bool
+	// byStatus makes the filter select the same rows by another column, which earlier captures may lack.
+	byStatus bool
+	// area, if not empty, publishes the column "area" with this type.
+	area string
 	// capture are the settings of the data source, as JSON.
 	capture string
 	// limits is the value of changeLimits, or "". legacy gives the version the dialect of 0.7.0, which has no limits.
@@ -121,10 +125,16 @@ func (v version) tableName(layer string) string { return v.source() + ":" + v.ta
 
 func (v version) files(environment string) []catalog.File {
 	keys := ""
-	if !v.unlisted {
+	switch {
+	case v.area != "":
+		keys = `, "properties": [{"name": "name", "type": "string"}, {"name": "area", "type": "` + v.area + `"}]`
+	case !v.unlisted:
 		keys = `, "properties": [{"name": "name", "type": "string"}]`
 	}
-	if v.filtered {
+	switch {
+	case v.filtered && v.byStatus:
+		keys += `, "filter": "status = 'open'"`
+	case v.filtered:
 		keys += `, "filter": "secret = false"`
 	}
 	if v.private {
@@ -548,6 +558,28 @@ func (c *cluster) deploy(v version) {
 
 func (c *cluster) take(name string) {
 	c.ask("loader", &pb.RequestCapture{Environment: c.env, Tables: []string{c.tableName(name)}})
+}
+
+// compare is the planning.Compare of the API and of the leader.
+func (c *cluster) compare(before, after *model.Model) []catalog.LayerData {
+	return c.comparer.Models(c.t.Context(), before, after, func(hash string) io.WriterTo { return c.blobs.File(hash) })
+}
+
+// requestRollback rolls back the capture of a layer as the admin API does. It reports whether the cluster accepted that.
+func (c *cluster) requestRollback(name string) bool {
+	state := c.store.State()
+	command := &pb.RollbackCaptureCommand{Environment: c.env, Table: c.tableName(name), Reason: "wrong"}
+	active, err := capture.Active(c.versions, state, state.Environment(c.env))
+	c.must(err)
+	if table := capture.Named(active, command.GetTable()); table != nil && state.FormatEnabled(format.VisibleRollbacks) {
+		target := table.RollbackTarget(state, c.env, c.compare)
+		if target == nil {
+			return false
+		}
+		command.FromId = state.CapturedTable(c.env, table.Name).Published()
+		command.ToId = target.ID
+	}
+	return c.ask("ann", command).Err() == nil
 }
 
 func (c *cluster) backup() []byte {

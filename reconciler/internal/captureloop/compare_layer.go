@@ -5,6 +5,7 @@ import (
 	"context"
 	"io"
 	"slices"
+	"strings"
 
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/internal/capture"
@@ -30,18 +31,25 @@ type layerComparison struct {
 	oldTable *capture.Table
 
 	change catalog.LayerData
+	// results says what became of each column that the layer publishes.
+	results map[string]columnResult
 }
 
 // compareLayer compares the new rows with an earlier capture, and runs the layer's data checks. It looks only at the
 // rows and columns that the layer shows.
 func (c *tableComparison) compareLayer(ctx context.Context, layer *model.Layer) *layerComparison {
-	l := &layerComparison{tableComparison: c, layer: layer}
+	l := &layerComparison{tableComparison: c, layer: layer, results: map[string]columnResult{}}
 	l.findServedCapture()
 	l.chooseBase()
 	l.compareFeatures(ctx)
+	l.exemptColumns()
+	l.compareRestoredColumns(ctx)
+	l.compareWholeTable(ctx)
 	l.nameIDColumn()
 	l.keepExpectedChanges()
 	l.addSigns()
+	l.requireEvidence()
+	l.holdRefusedRows()
 	if len(l.change.Limits()) > 0 {
 		l.change.History = capture.History(slices.Collect(c.state.Captures(c.on.environment, c.on.Name)), layer, &c.rows.Header)
 	}
@@ -69,7 +77,7 @@ func (l *layerComparison) chooseBase() {
 		l.old = l.layer
 		l.oldTable = l.on.Table
 	case l.served == nil:
-		// There is no base: this is the layer's first capture, or its last capture is no longer retained.
+		// There is no base: this is the table's first capture, or its last one is gone or lacks what the layer needs.
 	case newer != nil && !l.repeatsServedRows() && sharesColumns(l.layer, newer, l.rows):
 		// A rollback has brought back an older capture, which may have rows that were since deleted from the table.
 		// Compare with the capture that was served just before the rollback. That capture already lacks those rows, so
@@ -90,38 +98,69 @@ func (l *layerComparison) repeatsServedRows() bool {
 // compareFeatures sets l.change. It matches the features of the base capture with the new features to find what changed,
 // and runs the layer's data checks.
 func (l *layerComparison) compareFeatures(ctx context.Context) {
-	before := func(layer *model.Layer) *model.Model {
-		return l.oldTable.Model(l.on.environment, capture.FileOf(l.base), layer)
-	}
-	after := func(file capture.File, layer *model.Layer) *model.Model {
-		m := l.on.Model(l.on.environment, file, layer)
-		m.AsOf = l.rows.taken
-		return m
-	}
 	switch {
 	case l.base == nil:
-		l.change = l.models(ctx, nil, after(l.rows.file, l.layer))
+		l.change = l.models(ctx, nil, l.newModel(l.rows.file, l.layer))
 		l.takeContactSigns(ctx, l.change)
+		if l.repeatsLastLoad() {
+			l.change.Counts.To = nil // without it, the bounds are not tested
+		}
 	case l.repeatsServedRows():
 		// The rows are unchanged, so compare the base capture with itself. For identical files, the comparison does not
 		// match old features to new ones. Such matching could fail for a very large layer.
-		l.change = l.models(ctx, before(l.old), after(capture.FileOf(l.base), l.layer))
+		l.change = l.models(ctx, l.oldModel(l.base, l.old), l.newModel(capture.FileOf(l.base), l.layer))
 	case l.on.owner == "" && l.base == l.served:
-		l.change = l.models(ctx, before(l.old), after(l.rows.file, l.layer))
+		l.change = l.compareWith(ctx, l.base, l.old, l.layer)
 	default:
-		// The layer may be defined differently for the two captures. If a commit hides or reveals rows or columns, the
-		// commit's own plan already rates that risk. So compare only the rows and columns that both definitions show.
-		baseHeader := capture.ScopeOf(l.base).Header
-		was, is := alignLayers(l.old, l.layer, &baseHeader, &l.rows.Header)
-		l.change = l.models(ctx, before(was), after(l.rows.file, is))
-		whole := *l.layer
-		whole.RetainedLimits = whole.RetainedLimits.With(l.old.Limits()...) // also check the old layer's bounds
-		checked := l.models(ctx, nil, after(l.rows.file, &whole))
-		takeChecks(&l.change, checked)
-		l.takeContactSigns(ctx, checked)
-		shownHeader := capture.ScopeOf(cmp.Or(l.served, l.base)).Header
-		addUnlistedColumns(&l.change, l.layer, &shownHeader, &l.rows.Header)
+		l.compareAligned(ctx)
 	}
+}
+
+func (l *layerComparison) oldModel(earlier *fsm.Capture, layer *model.Layer) *model.Model {
+	return cmp.Or(l.oldTable, l.on.Table).Model(l.on.environment, capture.FileOf(earlier), layer)
+}
+
+func (l *layerComparison) newModel(file capture.File, layer *model.Layer) *model.Model {
+	m := l.on.Model(l.on.environment, file, layer)
+	m.AsOf = l.rows.taken
+	return m
+}
+
+// compareWith compares an earlier capture, read as the layer `was`, with the new rows, read as the layer `is`. It records
+// the result of the columns that both have.
+func (l *layerComparison) compareWith(ctx context.Context, earlier *fsm.Capture, was, is *model.Layer) catalog.LayerData {
+	change := l.models(ctx, l.oldModel(earlier, was), l.newModel(l.rows.file, is))
+	header := capture.ScopeOf(earlier).Header
+	_, common := commonProperties(was, is, &header, &l.rows.Header)
+	l.setResult(resultOf(change), withGeometry(common))
+	return change
+}
+
+// compareAligned handles a layer that may be defined differently for the two captures. If a commit hides or reveals rows
+// or columns, the commit's own plan already rates that risk. So it compares only what both definitions show.
+func (l *layerComparison) compareAligned(ctx context.Context) {
+	baseHeader := capture.ScopeOf(l.base).Header
+	was, is := alignLayers(l.old, l.layer, &baseHeader, &l.rows.Header)
+	l.change = l.compareWith(ctx, l.base, was, is)
+
+	whole := *l.layer
+	whole.RetainedLimits = whole.RetainedLimits.With(l.old.Limits()...) // also check the old layer's bounds
+	checked := l.models(ctx, nil, l.newModel(l.rows.file, &whole))
+	takeChecks(&l.change, checked)
+	l.takeBounds(checked)
+	l.takeContactSigns(ctx, checked)
+
+	shownHeader := capture.ScopeOf(cmp.Or(l.served, l.base)).Header
+	addUnlistedColumns(&l.change, l.layer, &shownHeader, &l.rows.Header)
+}
+
+// repeatsLastLoad reports whether a layer with bounds returns with the load that it last published.
+func (l *layerComparison) repeatsLastLoad() bool {
+	if l.change.Counts == nil || !l.rows.areThoseOf(l.last) {
+		return false
+	}
+	last, found := capture.CountsOf(l.last)[strings.ToLower(l.layer.ID)]
+	return found && last.After == l.change.Counts.After
 }
 
 // nameIDColumn sets Counts.IDColumn to the layer's idColumn, or else to the table's primary key. If the layer has a
@@ -151,12 +190,15 @@ func (l *layerComparison) addSigns() {
 	signs := l.change.Change.Signs
 	earlier := l.base
 	if earlier == nil {
-		signs = slices.Concat(firstSigns(l.change.Change, l.servedBy != nil), signs)
+		signs = slices.Concat(firstSigns(l.change.Change), signs)
 		// The layer has no base, but the table may have an earlier capture that was taken for another layer, with other columns.
 		earlier = cmp.Or(l.state.Capture(l.on.record(l.state).Published()), l.last)
 	}
 	l.change.Change.Signs = slices.Concat(signs, scopeSigns(capture.ScopeOf(earlier), l.rows, l.layer))
 }
+
+// lostCapture reports whether a restore has left the layer without a capture.
+func (l *layerComparison) lostCapture() bool { return l.servedBy != nil && l.served == nil }
 
 // sharesColumns reports whether an earlier capture has a layer's filter, and some of its columns.
 func sharesColumns(layer *model.Layer, earlier *fsm.Capture, rows rowSet) bool {
@@ -165,34 +207,45 @@ func sharesColumns(layer *model.Layer, earlier *fsm.Capture, rows rowSet) bool {
 	return header.Has(was)
 }
 
-// takeChecks copies the results of the data checks and of changeLimits.bounds from `checked` into `change`. `checked` was
-// computed for the full layer. `change` was computed for a reduced copy of the layer, which has no checks and only the
-// rows and columns that both captures show (see alignLayers).
+// takeChecks copies the results of the data checks from `checked` into `change`. `checked` was computed for the full layer.
+// `change` was computed for a reduced copy of the layer, which has no checks and only the rows and columns that both
+// captures show (see alignLayers).
 func takeChecks(change *catalog.LayerData, checked catalog.LayerData) {
 	change.Problems = checked.Problems
 	change.FailedChecks = checked.FailedChecks
 	change.Failure = cmp.Or(change.Failure, checked.Failure)
-	switch {
-	case checked.Counts == nil: // the layer has no bounds
-	case change.Counts == nil: // the files are equal, but the real layer may show more of their rows
-		change.Counts = checked.Counts
-		change.LimitsBefore = checked.Layer.Limits()
-	default:
-		change.Counts.To = checked.Counts.To
-	}
 	if checked.ImportError != nil {
 		change.ImportError = checked.ImportError
 	}
 }
 
-// addUnlistedColumns adds the columns that a table has gained, and that a layer without properties would publish. No commit
-// asked for them, but alignLayers has left them out.
+// takeBounds makes the layer's bounds apply to all rows that it shows. `checked` is as in takeChecks.
+func (l *layerComparison) takeBounds(checked catalog.LayerData) {
+	switch {
+	case checked.Counts == nil: // the layer has no bounds
+	case l.change.Counts != nil:
+		l.change.Counts.To = checked.Counts.To
+	case l.old.Filter != l.layer.Filter || l.showsMoreThanBase(): // the files are equal, but readers get other rows of them
+		l.change.Counts = checked.Counts
+		l.change.LimitsBefore = checked.Layer.Limits()
+	}
+}
+
+// showsMoreThanBase reports whether a layer that is not served now may show rows or columns that nobody had of its base.
+func (l *layerComparison) showsMoreThanBase() bool {
+	return l.served == nil && l.on.ShowsMoreThanCapture(l.base)
+}
+
+// addUnlistedColumns adds the columns that a layer without properties gains or loses with its table. No commit
+// asked for that, but alignLayers has left them out.
 func addUnlistedColumns(change *catalog.LayerData, layer *model.Layer, oldHeader, nextHeader *capturefile.Header) {
 	if len(layer.Properties) > 0 || !oldHeader.All || change.Change.Columns == nil {
 		return
 	}
 	change.Change.Columns = new(*change.Change.Columns) // they are shared
-	change.Change.Columns.Added = datachange.DiffColumns(oldHeader.Published(layer), nextHeader.Published(layer)).Added
+	columns := datachange.DiffColumns(oldHeader.Published(layer), nextHeader.Published(layer))
+	change.Change.Columns.Added = columns.Added
+	change.Change.Columns.Removed = columns.Removed
 	change.Layer = layer
 	change.Listed = false
 }
@@ -210,12 +263,9 @@ func scopeSigns(published capture.Scope, rows rowSet, layer *model.Layer) (signs
 	return signs
 }
 
-// firstSigns returns the signs of a layer's first capture. lost means that a restore has left it without a published one.
-func firstSigns(change datachange.Summary, lost bool) []datachange.Sign {
-	switch {
-	case lost:
-		return []datachange.Sign{{Code: model.SignNotCompared, Message: "there is no published capture to compare with"}}
-	case change.After != nil && *change.After == 0:
+// firstSigns returns the signs of a capture that has no base.
+func firstSigns(change datachange.Summary) []datachange.Sign {
+	if change.After != nil && *change.After == 0 {
 		return []datachange.Sign{{Code: model.SignCountDropped, Message: "the layer has no features"}}
 	}
 	return nil
@@ -239,26 +289,34 @@ func (t *tenure) models(ctx context.Context, before, after *model.Model) catalog
 // alignLayers returns two definitions of a layer that show the same rows and columns, so that what a commit itself hides or
 // reveals raises no sign. If the captures lack the columns for that, each side keeps its own.
 func alignLayers(old, next *model.Layer, oldHeader, nextHeader *capturefile.Header) (was, is *model.Layer) {
-	common := commonProperties(old, next, oldHeader, nextHeader)
+	was, is = new(*old), new(*next)
+	was.Properties, is.Properties = commonProperties(old, next, oldHeader, nextHeader)
 	for _, filter := range []string{old.Filter, next.Filter} {
-		was, is = new(*old), new(*next)
 		for _, side := range []*model.Layer{was, is} {
 			side.Filter = filter
-			side.Properties = common
+			side.VisibleIDs = old.VisibleIDs || next.VisibleIDs
 			side.Checks = nil
 		}
-		if len(common) > 0 && oldHeader.Has(was) && nextHeader.Has(is) {
+		if len(is.Properties) > 0 && oldHeader.Has(was) && nextHeader.Has(is) {
 			return was, is
 		}
 	}
 	return old, next
 }
 
-func commonProperties(old, next *model.Layer, oldHeader, nextHeader *capturefile.Header) []model.Property {
-	before := slices.DeleteFunc(oldHeader.Published(old), func(p model.Property) bool {
-		return !slices.ContainsFunc(oldHeader.Columns, func(c capturefile.Column) bool { return c.Name == p.Name && c.Type == p.Type })
-	})
-	return slices.DeleteFunc(nextHeader.Published(next), func(p model.Property) bool {
-		return !slices.ContainsFunc(before, func(b model.Property) bool { return b.Name == p.Name && b.Type == p.Type })
-	})
+// commonProperties returns the columns that both layers publish and both captures have, each with the type that it has on
+// that side.
+func commonProperties(old, next *model.Layer, oldHeader, nextHeader *capturefile.Header) (was, is []model.Property) {
+	before := oldHeader.Published(old)
+	for _, p := range nextHeader.Published(next) {
+		at := slices.IndexFunc(before, func(b model.Property) bool { return b.Name == p.Name })
+		if at < 0 {
+			continue
+		}
+		if stored, found := oldHeader.Stored(before[at]); found {
+			was = append(was, stored)
+			is = append(is, p)
+		}
+	}
+	return was, is
 }

@@ -55,6 +55,11 @@ func (t *tenure) copyTable(ctx context.Context, on *target, lease *blobstore.Lea
 		return err
 	}
 	hash, size, err := lease.Write(write)
+	if err == nil && result.Rows == 0 {
+		// A read that had to wait for a TRUNCATE behind a foreign table or a function finds no rows, even if the same
+		// transaction has refilled the table. A new transaction sees them.
+		hash, size, err = lease.Write(write)
+	}
 	for relax(&request, err) {
 		if request.OmitStorageGeometry {
 			t.config.Logger.WarnContext(ctx, "a table is read again without its own coordinates",
@@ -79,6 +84,7 @@ func (t *tenure) copyTable(ctx context.Context, on *target, lease *blobstore.Lea
 	rows.Read = capture.Read{Header: result.Header, Definition: result.Definition, IndexLimited: request.MaxIndexBytes > 0}
 	if state.FormatEnabled(format.DefinitionEffects) {
 		rows.source = result.Source
+		rows.Referenced = result.Source.Referenced
 	} else {
 		rows.Definition = capturefile.Definition{SQL: result.Definition.SQL}
 	}

@@ -29,6 +29,8 @@ type row struct {
 	moves, edits int
 	// phone puts a phone number into the row's name.
 	phone bool
+	// noArea makes the row's column "area" null.
+	noArea bool
 }
 
 // places returns rows with the ids 1 to count, of which every tenth is secret.
@@ -66,6 +68,8 @@ type database struct {
 	tables map[string][]row
 	// err fails every read.
 	err error
+	// emptyReads is the number of coming reads that find no rows, as they do behind a foreign table that is being reloaded.
+	emptyReads int
 	// rowSecurity says whether row-level security applies to reads.
 	rowSecurity bool
 	// definition stands for the SQL of a view.
@@ -159,6 +163,10 @@ func (d *database) Capture(_ context.Context, request capturefile.Request, to io
 	case !exists:
 		return capturefile.Result{Misfits: map[string][]geo.Finding{layer.ID: {{Message: "found no table"}}}}, nil
 	}
+	if d.emptyReads > 0 {
+		d.emptyReads--
+		rows = nil
+	}
 	header := capturefile.Header{Version: capturefile.Version1, Key: "id", RowSecurity: d.rowSecurity, Columns: []capturefile.Column{
 		{Name: "id", Type: capturefile.TypeID},
 		{Name: "geom", Type: capturefile.TypeGeometry, LayerSRID: layer.SRID, SRID: geo.WGS84},
@@ -169,6 +177,7 @@ func (d *database) Capture(_ context.Context, request capturefile.Request, to io
 	if d.hasOwner {
 		header.Columns = append(header.Columns, capturefile.Column{Name: "owner", Type: "string", Natural: true})
 	}
+	header.Columns = append(header.Columns, requestedColumns(request)...)
 	if d.version2 && request.AllowVersion2 && !request.OmitStorageGeometry {
 		header.Version = capturefile.Version2
 		header.Columns = append(header.Columns, capturefile.Column{
@@ -194,6 +203,33 @@ func (d *database) Capture(_ context.Context, request capturefile.Request, to io
 	result := capturefile.Result{Header: header, Rows: uint64(len(rows)), Source: d.sourceOf(layer.Table)}
 	result.Definition, err = d.definitionFor(request)
 	return result, err
+}
+
+// requestedColumns returns the columns that a capture has only if a layer needs them. "area" has the type that the layer
+// declares, as if the load had changed it. "status" repeats "secret" in words.
+func requestedColumns(request capturefile.Request) (columns []capturefile.Column) {
+	view := capturefile.ViewOf(request.Layers[0])
+	for _, c := range view.Properties {
+		if c.Name == "area" {
+			c.Natural = true
+			columns = append(columns, c)
+		}
+	}
+	if slices.Contains(view.Unlisted, "status") || slices.Contains(request.Optional, "status") {
+		columns = append(columns, capturefile.Column{Name: "status", Type: "string", Natural: true})
+	}
+	return columns
+}
+
+// cell returns the row's value in one of the requestedColumns.
+func (r row) cell(c capturefile.Column) []byte {
+	switch {
+	case c.Name == "status":
+		return []byte(map[bool]string{false: `"open"`, true: `"secret"`}[r.secret])
+	case r.noArea:
+		return nil
+	}
+	return fmt.Appendf(nil, map[string]string{"integer": "%d", "number": "%d.0", "string": `"%d"`}[c.Type], 100+r.id%50)
 }
 
 // compress takes a capture file, and returns it unchanged or, if d.recompress is set, compressed with other settings. It also
@@ -251,6 +287,7 @@ func writeRows(to io.Writer, header capturefile.Header, request capturefile.Requ
 		return err
 	}
 	hasOwner := slices.ContainsFunc(header.Columns, func(c capturefile.Column) bool { return c.Name == "owner" })
+	requested := requestedColumns(request)
 	for _, r := range rows {
 		// Give each row its own position. Otherwise a row that replaces another would look like the same feature with a new id.
 		x := 10 + float64(r.id%13)/100 + float64(r.moves)/10_000
@@ -266,6 +303,9 @@ func writeRows(to io.Writer, header capturefile.Header, request capturefile.Requ
 		}
 		if hasOwner {
 			cells = append(cells, fmt.Appendf(nil, `"owner %d"`, r.id))
+		}
+		for _, c := range requested {
+			cells = append(cells, r.cell(c))
 		}
 		// The last cell is the geometry in the table's own CRS. The square and cube roots add many irregular digits, so
 		// that the coordinates compress as badly as real ones.

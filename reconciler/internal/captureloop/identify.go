@@ -82,15 +82,10 @@ func digestOf(file io.WriterTo) (string, error) {
 	if file == nil {
 		return "", fsm.ErrDetached
 	}
-	from, to := io.Pipe()
-	written := make(chan struct{})
-	go func() {
-		defer close(written)
-		_, err := file.WriteTo(to)
-		to.CloseWithError(err)
-	}()
-	content, err := capturefile.Digest(from)
-	from.CloseWithError(err) // unblock the writer if Digest stopped early on a damaged file
-	<-written
+	var content string
+	err := capturefile.Stream(file, func(from io.Reader) (err error) {
+		content, err = capturefile.Digest(from)
+		return err
+	})
 	return content, err
 }

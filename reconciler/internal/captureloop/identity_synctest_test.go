@@ -141,7 +141,7 @@ func TestPublishedRowsReturnWithoutApproval(t *testing.T) {
 }
 
 // I29.
-func TestReturningLayerIsComparedWhileItsCaptureIsRetained(t *testing.T) {
+func TestReturningLayerIsComparedOrWaits(t *testing.T) {
 	inCluster(t, func(c *cluster) {
 		c.deployAll(version{}, version{disabled: true})
 		c.db.load("a", places(50))
@@ -150,8 +150,7 @@ func TestReturningLayerIsComparedWhileItsCaptureIsRetained(t *testing.T) {
 	inCluster(t, func(c *cluster) {
 		c.deployAll(version{}, version{disabled: true}, version{disabled: true})
 		c.db.load("a", places(50))
-		c.deployAll(version{})
-		c.want("a", 50, -1)
+		c.wantSign(version{}, "not-compared")
 	})
 }
 

@@ -46,7 +46,9 @@ func (c *cluster) wantLayout(want int) {
 
 func (c *cluster) rollBackRows(name string) {
 	c.t.Helper()
-	c.must(c.ask("ann", &pb.RollbackCaptureCommand{Environment: production, Table: c.tableName(name), Reason: "wrong"}).Err())
+	if !c.requestRollback(name) {
+		c.t.Fatalf("table %s cannot be rolled back", name)
+	}
 	c.settle()
 }
 

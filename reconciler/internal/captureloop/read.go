@@ -29,7 +29,10 @@ type rowSet struct {
 
 // rowsOf returns the rows of a retained capture.
 func rowsOf(c *fsm.Capture) rowSet {
-	return rowSet{Read: capture.ScopeOf(c).Read, file: capture.FileOf(c), count: c.Rows, content: c.Content, taken: time.UnixMilli(c.Taken)}
+	return rowSet{
+		Read: capture.ScopeOf(c).Read, file: capture.FileOf(c), count: c.Rows, content: c.Content, taken: time.UnixMilli(c.Taken),
+		source: capturefile.Source{BaseTables: capture.RelationNames(c.BaseTables)},
+	}
 }
 
 // errUnrested means that a scheduled read would need a person, and that the table may still be loading.

@@ -35,10 +35,14 @@ func actions() []action {
 		{weight: 5, name: "replace a share of the rows", load: replaceShare},
 		{weight: 3, name: "move a share of the rows", load: editShare(func(r *row) { r.moves++ })},
 		{weight: 3, name: "rename a share of the rows", load: editShare(func(r *row) { r.edits++ })},
+		{weight: 2, name: "empty the area of a share of the rows", load: editShare(func(r *row) { r.noArea = true })},
+		{weight: 2, name: "rename the secret rows", load: editSecretRows},
 		{weight: 1, name: "load none or half of the rows", load: truncateRows},
 		{weight: 3, name: "load the initial rows", load: func(*simulation, []row) []row { return places(initialRows) }},
 
 		{weight: 7, name: "toggle the filter", commit: toggleFilter},
+		{weight: 2, name: "filter by another column", commit: changeFilterColumn},
+		{weight: 2, name: "change the type of a column", commit: changeType},
 		{weight: 4, name: "rename the data source", commit: renameSource},
 		{weight: 3, name: "swap the table", commit: swapTable},
 		{weight: 4, name: "change the capture settings", commit: changeCaptureSettings},
@@ -57,6 +61,8 @@ func actions() []action {
 		{weight: 5, name: "take the layer away for a while", do: takeLayerAway},
 		{weight: 3, name: "remove the layer, and roll that back", do: rollBackRemoval},
 		{weight: 6, name: "refuse a load, and take a detour", do: refuseAndTakeDetour},
+		{weight: 6, name: "leave a load undecided, and take a detour", do: leaveLoadAndTakeDetour},
+		{weight: 2, name: "roll back behind a change of hidden rows", do: rollBackBehindHiddenChange},
 		{weight: 2, name: "reject secret rows, hide them, and show them", do: hideRejectedRows},
 		{weight: 1, name: "restore the backups from both sides of a rename", do: restoreAcrossRename},
 
@@ -68,6 +74,7 @@ func actions() []action {
 		{weight: 2, name: "take a backup", do: takeBackup},
 		{weight: 3, name: "restore a backup", do: thenMaybeRest(restoreBackup)},
 		{weight: 2, name: "delete a row and erase it", do: eraseRow},
+		{weight: 4, name: "erase a row that a stale copy still has", do: eraseFromStaleCopy},
 		{weight: 1, name: "erase without deleting a row", do: func(s *simulation, at layerKey) { s.eraseLayer(at) }},
 
 		{weight: 3, name: "elect another leader", do: func(s *simulation, _ layerKey) { s.elect() }},
@@ -199,6 +206,24 @@ func editShare(edit func(*row)) func(*simulation, []row) []row {
 		}
 		return rows
 	}
+}
+
+func editSecretRows(_ *simulation, rows []row) []row {
+	for i := range rows {
+		if rows[i].secret {
+			rows[i].edits++
+		}
+	}
+	return rows
+}
+
+func changeType(_ *simulation, v *version) {
+	v.area = map[string]string{"integer": "number", "number": "string", "string": "integer"}[v.area]
+}
+
+func changeFilterColumn(_ *simulation, v *version) {
+	v.filtered = true
+	v.byStatus = !v.byStatus
 }
 
 // swapTable switches layer "a" to the other of its two tables. It usually also copies the rows of the old table into the
@@ -356,7 +381,7 @@ func thenMaybeRest(do func(*simulation, layerKey)) func(*simulation, layerKey) {
 }
 
 func rollBackCapture(s *simulation, at layerKey) {
-	s.ask("ann", &pb.RollbackCaptureCommand{Environment: at.env, Table: s.in(at.env).tableName(at.id), Reason: "wrong"})
+	s.in(at.env).requestRollback(at.id)
 }
 
 func rollBackDeployment(s *simulation, at layerKey) {
@@ -385,12 +410,9 @@ func eraseRow(s *simulation, at layerKey) {
 		return
 	}
 	id := seed.Pick(s.random, last.rows...).id
-	for _, table := range databaseTables() {
-		if mayRead(at.id, table) || mayRead(at.id, viewOf(table)) {
-			s.load(table, slices.DeleteFunc(s.db.rows(table), func(r row) bool { return r.id == id }))
-		}
-	}
+	s.deleteEverywhere(at, id)
 	layer := last.version.id(at.id)
+	s.deleteBackupsOfForgottenTables()
 	err := s.in(at.env).erase(layer).Err()
 	s.locked(func() {
 		if err == nil {
@@ -401,8 +423,20 @@ func eraseRow(s *simulation, at layerKey) {
 	})
 }
 
+// deleteEverywhere deletes a row from every table that a layer can read.
+func (s *simulation) deleteEverywhere(at layerKey, id int) {
+	for _, table := range databaseTables() {
+		if mayRead(at.id, table) || mayRead(at.id, viewOf(table)) {
+			s.load(table, slices.DeleteFunc(s.db.rows(table), func(r row) bool { return r.id == id }))
+		}
+	}
+}
+
 // eraseLayer erases the captures of a layer, even if the layer now reads a live table or has been removed.
-func (s *simulation) eraseLayer(at layerKey) { s.in(at.env).erase(s.activeVersion(at.env).id(at.id)) }
+func (s *simulation) eraseLayer(at layerKey) {
+	s.deleteBackupsOfForgottenTables()
+	s.in(at.env).erase(s.activeVersion(at.env).id(at.id))
+}
 
 func setDatabaseError(err error) func(*simulation, layerKey) {
 	return func(s *simulation, _ layerKey) { s.db.fail(err) }

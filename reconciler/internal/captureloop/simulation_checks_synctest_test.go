@@ -48,6 +48,8 @@ func checks() []check {
 		{rule: "I30: a table whose deleted rows have returned is read again", since: format.TableIdentities, atRest: checkOwedReads},
 		{rule: "I30: an erased capture is retained only while it keeps its audience", atEntry: checkErasedCaptures},
 		{rule: "I30: no capture has the row of a finished erasure", atEntry: checkErasedRows},
+		{rule: "I30: a verified erasure leaves its row to no rollback", atEntry: checkVerifiedRows},
+		{rule: "a rollback of a capture changes what readers get", since: format.VisibleRollbacks, atEntry: checkRollbackIsVisible},
 		{rule: "a table and its captures agree on which ones are in use", atEntry: checkCapturesInUse},
 		{rule: "I20: the cluster has the files of retained captures, and no others", since: format.TableIdentities, atEntry: checkFileReferences},
 		{rule: "a deployment that does not progress says why", since: format.TableIdentities, atRest: checkWaitsHaveReasons},
@@ -202,7 +204,7 @@ func checkLimits(c change, old, next []row) error {
 	if c.renames() {
 		limits = c.next.ownLimits()
 	}
-	if excess := limits.exceeded(old, next); excess != "" {
+	if excess := limits.exceeded(old, next, c.next.shown()); excess != "" {
 		return errors.New(excess)
 	}
 	return nil
@@ -298,6 +300,19 @@ func checkErasedRows(m *oracle, e *entry) error {
 			if (finished || allFinished) && erased.table == table && slices.ContainsFunc(rows, isErased) {
 				return fmt.Errorf("capture %s of %s has row %d", c.ID, c.Table, erased.id)
 			}
+		}
+	}
+	return nil
+}
+
+func checkRollbackIsVisible(m *oracle, e *entry) error {
+	if e.payload.GetRollbackCapture() == nil {
+		return nil
+	}
+	rollback := e.after.Capture(e.result.Message)
+	for _, layer := range m.readersOf(rollback.Environment, tableOf(rollback)) {
+		if layer.capture != nil && slices.Equal(layer.shown(), visible(m.db.file(rollback.SHA256), layer.version.filtered)) {
+			return fmt.Errorf("%v gets the same rows from capture %s", layer.layerKey, rollback.RollbackTo)
 		}
 	}
 	return nil

@@ -134,7 +134,7 @@ func checkNewCluster(s *simulation) error {
 // checkIndependence leaves a capture of table "a" and a commit waiting for approval. It checks that neither blocks captures of
 // table "b", or a deployment that needs no new capture.
 func checkIndependence(s *simulation) error {
-	if err := s.complete(production, version{filtered: true, capture: `{"every": "1h"}`}); err != nil {
+	if err := s.complete(production, version{area: "integer", filtered: true, capture: `{"every": "1h"}`}); err != nil {
 		return err
 	}
 	// First load new rows into both tables, and approve their captures. Otherwise a rejection or rollback earlier in the
@@ -148,8 +148,8 @@ func checkIndependence(s *simulation) error {
 	s.load("a", s.db.rows("a")[:10])
 	s.take("a")
 	s.settle()
-	s.deploy(s.newVersion(production, version{filtered: true, capture: `{"every": "2h"}`}))
-	s.commit(s.newVersion(production, version{capture: `{"every": "2h"}`}), true)
+	s.deploy(s.newVersion(production, version{area: "integer", filtered: true, capture: `{"every": "2h"}`}))
+	s.commit(s.newVersion(production, version{area: "integer", capture: `{"every": "2h"}`}), true)
 	s.load("b", s.db.rows("b")[1:])
 	s.take("b")
 	s.settle()

@@ -70,9 +70,10 @@ func (l *limitModel) follow(c change) {
 	}
 }
 
-// exceeded says which limit a change of the visible rows exceeds, or returns "".
-func (l *limitModel) exceeded(old, next []row) string {
-	var removed, moved, changed int
+// exceeded says which limit a change of the visible rows exceeds, or returns "". `old` and `next` have the same filter. The
+// bounds apply to `shown`, the rows that readers then get.
+func (l *limitModel) exceeded(old, next, shown []row) string {
+	var removed, moved, names, areas int
 	for _, was := range old {
 		at := slices.IndexFunc(next, func(is row) bool { return is.id == was.id })
 		if at < 0 {
@@ -83,14 +84,18 @@ func (l *limitModel) exceeded(old, next []row) string {
 			moved++
 		}
 		if next[at].edits != was.edits {
-			changed++
+			names++
+		}
+		if next[at].noArea != was.noArea {
+			areas++
 		}
 	}
+	changed := max(names, areas)
 	added := len(next) - len(old) + removed
 	for _, c := range l.inEffect {
 		size := len(old)
-		if c.bounded && !slices.Equal(old, next) && exceedsBounds(next) {
-			return fmt.Sprintf("%d rows are outside the bounds of %q", len(next), c.text)
+		if c.bounded && !slices.Equal(old, next) && exceedsBounds(shown) {
+			return fmt.Sprintf("%d rows are outside the bounds of %q", len(shown), c.text)
 		}
 		if removed > c.removed(size) || added > c.added(size) || moved > c.moved(size) || changed > c.changed(size) {
 			return fmt.Sprintf("%d rows: %d removed, %d added, %d moved, %d changed; the limits are %q", size, removed, added, moved, changed, c.text)

@@ -30,6 +30,7 @@ type oracle struct {
 	// erasedRows has the rows that `honua capture erase` is meant to remove. A row's value becomes true once the cluster
 	// no longer uses any erased capture.
 	erasedRows map[rowKey]bool
+	verified   map[verifiedRow]bool
 	// tablesOfLayer maps a layer to the tables that it has been served from. A layer that is renamed in the configuration
 	// gets a separate entry under its new id.
 	tablesOfLayer map[layerKey]map[string]bool
@@ -196,7 +197,7 @@ func (c change) approveAlways() bool {
 func newOracle(db *database) *oracle {
 	m := &oracle{
 		db: db, deletedAt: map[rowKey]int{}, captures: map[string]*captureHistory{},
-		erasedReads: map[string]int{}, erasedRows: map[rowKey]bool{},
+		erasedReads: map[string]int{}, erasedRows: map[rowKey]bool{}, verified: map[verifiedRow]bool{},
 		tablesOfLayer: map[layerKey]map[string]bool{}, tables: map[tableKey]*tableHistory{}, published: map[string][][]row{},
 	}
 	for _, env := range environments() {
@@ -267,6 +268,7 @@ func (m *oracle) noteLoad(table string, rows []row) {
 }
 
 func (m *oracle) noteRead(read *model.Layer) {
+	m.endVerifications(read.Table)
 	for _, layer := range m.layers {
 		if layer.env == m.versions[serialOf(read)].env && layer.table == read.Table {
 			layer.owesRead = false

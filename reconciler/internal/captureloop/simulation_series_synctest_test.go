@@ -136,3 +136,50 @@ func restoreAcrossRename(sim *simulation, at layerKey) {
 		s.settleAll()
 	}
 }
+
+// approveLoad publishes a small load, with approval if it needs one. That ends the guards of earlier actions, which would hide
+// whether the comparison alone holds a later load.
+func (s series) approveLoad() {
+	s.loadChange(func(s *simulation, rows []row) []row { return s.withNewRows(rows, max(2, initialRows-len(rows))) })
+	s.takeAndSettle()
+	if waiting := s.in(s.at.env).waiting(s.at.id); waiting != nil {
+		s.approveCapture(waiting)
+		s.settleAll()
+	}
+}
+
+// leaveLoadAndTakeDetour damages the table, and lets the capture wait without a decision, which sets no guard. Commits then take
+// away what a comparison needs.
+func leaveLoadAndTakeDetour(sim *simulation, at layerKey) {
+	s := sim.seriesIn(at)
+	s.approveLoad()
+	s.loadChange(func(_ *simulation, rows []row) []row {
+		for i := range len(rows) / 2 {
+			rows[i].noArea = !rows[i].noArea
+		}
+		return rows
+	})
+	s.takeAndSettle()
+	renameAndFilter := func(s *simulation, v *version) {
+		v.aliased = !v.aliased
+		changeFilterColumn(s, v)
+	}
+	type commits = []func(*simulation, *version)
+	for _, change := range seed.Pick(s.random,
+		commits{changeType},
+		commits{renameAndFilter},
+		commits{removeLayer, changeTitles, addLayer}, // the second deployment drops the retained captures
+	) {
+		s.commitChange(change)
+	}
+}
+
+func rollBackBehindHiddenChange(sim *simulation, at layerKey) {
+	s := sim.seriesIn(at)
+	s.commitChange(func(_ *simulation, v *version) { v.filtered = true })
+	s.approveLoad()
+	s.loadChange(editSecretRows)
+	s.takeAndSettle()
+	rollBackCapture(sim, s.at)
+	s.settleAll()
+}

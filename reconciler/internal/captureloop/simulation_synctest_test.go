@@ -38,7 +38,9 @@ func TestCapturesAgainstModel(t *testing.T) {
 			s := newSimulation(c, random)
 			defer s.printTraceOfFailure()
 			for _, env := range environments() {
-				c.in(env).deploy(s.newVersion(env, version{capture: `{}`, filtered: random.IntN(2) == 0, role: seed.Pick(random, "", "web")}))
+				c.in(env).deploy(s.newVersion(env, version{
+					capture: `{}`, area: "integer", filtered: random.IntN(2) == 0, role: seed.Pick(random, "", "web"),
+				}))
 			}
 			if !s.upgraded() && random.IntN(2) == 0 { // create format 8 records that the upgrade must repair
 				restoreAcrossRename(s, layerKey{env: production})

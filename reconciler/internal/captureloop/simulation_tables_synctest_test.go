@@ -201,8 +201,8 @@ func checkRevivedTable(m *oracle, c change) error {
 	case slices.Equal(old, c.next.shown()):
 	case table.approveAlways:
 		return errors.New("every change needed approval")
-	case isRetained(c.entry.before, table.last.captureID()):
-		if excess := c.next.ownLimits().exceeded(old, c.next.shown()); excess != "" {
+	default: // readers do not care whether the cluster has retained that capture
+		if excess := c.next.ownLimits().exceeded(old, c.next.shown(), c.next.shown()); excess != "" {
 			return errors.New(excess)
 		}
 	}

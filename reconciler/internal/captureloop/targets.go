@@ -21,6 +21,8 @@ type target struct {
 	owner string
 	// active lists the captured tables of the active version. A new capture is compared with their published captures.
 	active []*capture.Table
+	// siblings lists the captured tables of the same version, including this one.
+	siblings []*capture.Table
 	// definition is a digest of the inputs for comparing a new capture, such as the layers' settings. The policy and this
 	// table's published capture are tracked separately. If the digest changes, a capture that is waiting to be published
 	// must be compared again.
@@ -80,7 +82,8 @@ func findTargets(versions *planning.Versions, state *fsm.State, env *fsm.Environ
 	skipped := func(table *capture.Table) bool { return only != "" && table.Name != only }
 	var found []tableTargets
 	for _, table := range slices.DeleteFunc(slices.Clone(active), skipped) {
-		found = append(found, tableTargets{active: &target{Table: table, environment: env.Name, active: active, definition: table.Definition()}})
+		on := &target{Table: table, environment: env.Name, active: active, siblings: active, definition: table.Definition()}
+		found = append(found, tableTargets{active: on})
 	}
 	owner, choice, err := nextVersion(versions, state, env, upcoming)
 	for _, table := range slices.DeleteFunc(slices.Clone(choice.Tables), skipped) {
@@ -101,6 +104,7 @@ func findTargets(versions *planning.Versions, state *fsm.State, env *fsm.Environ
 		if needsCapture {
 			found[at].upcoming = newOwnedTarget(state, env.Name, table, owner, active)
 			found[at].upcoming.unchecked = unchecked
+			found[at].upcoming.siblings = choice.Tables
 		}
 	}
 	return found, err
@@ -158,6 +162,38 @@ func (t *target) lastPublished(state *fsm.State) *fsm.Capture {
 		return own // prefer this record's capture, even if another role has published newer rows
 	}
 	return state.TableHistory(t.environment, t.Name, t.Identity()).LastPublished()
+}
+
+// replacedTables returns the names of the served tables whose place this one takes. If one of them publishes a later read, the
+// state machine drops this table's waiting capture, which may have rows that were deleted in between (I30).
+func (t *target) replacedTables(state *fsm.State) []string {
+	names := t.Predecessors(t.active)
+	if t.owner == "" || !state.FormatEnabled(format.TableIdentities) {
+		return names
+	}
+	// A commit that renames both the layer and its data source leaves only the database table in common.
+	for _, record := range state.TableHistory(t.environment, t.Name, t.Identity()).Same {
+		if record.Use != nil && capture.Named(t.siblings, record.Name) == nil && !slices.Contains(names, record.Name) {
+			names = append(names, record.Name)
+		}
+	}
+	return names
+}
+
+// wasPublished reports whether readers ever had a capture of the table. The record of that capture may be gone, because many
+// later ones waited in vain, but each of those names it as its base.
+func (t *target) wasPublished(state *fsm.State) bool {
+	if !state.FormatEnabled(format.TableIdentities) {
+		return false // see lastPublished
+	}
+	for _, record := range state.TableHistory(t.environment, t.Name, t.Identity()).Records() {
+		for c := range state.Captures(t.environment, record.Name) {
+			if c.PublishedAt != 0 || c.Base != "" {
+				return true
+			}
+		}
+	}
+	return false
 }
 
 // record returns the table's entry in the replicated state, or an empty entry if there is none. It never returns nil.
