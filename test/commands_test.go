@@ -83,7 +83,8 @@ func parsed() map[string][]string {
 			"honua login node1,node2,node3 --ca ca.pem --name production", "honua context use staging", "honua whoami",
 		},
 		"it needs a history of loads; test/system/captures types the same for its own tables": {
-			`honua capture rollback cities -e development --reason "wrong year"`, `honua capture erase owners -e production --reason "request of 12 March"`,
+			`honua capture rollback cities -e development --reason "wrong year"`,
+			`honua capture erase owners -e production --where "id = 17" --reason "request of 12 March"`,
 		},
 		"it needs a public DNS name and a public CA": {
 			"ssh -t 10.0.0.1 'sudo apt-get update && sudo apt-get install nginx python3-certbot-nginx'",
