@@ -207,7 +207,7 @@ func (x *exchange) serveFile(out *transfer, chosen *downloadFormat, content io.R
 	}
 }
 
-// cacheKey returns the cache key for the layer's current edition in the chosen *downloadFormat. It fails if the layer's data
+// cacheKey returns the cache key for the layer's current edition in the chosen format. It fails if the layer's data
 // source cannot be read.
 func cacheKey(
 	ctx context.Context, environment string, layer *registry.Layer, chosen *downloadFormat, legacy bool,
