@@ -259,6 +259,8 @@ tests:
       - {alertname: HonuaBackupFailed, eval_time: 23h, exp_alerts: []}
       - {alertname: HonuaBackupOverdue, eval_time: 2h, exp_alerts: []}
       - {alertname: HonuaBackupOverdue, eval_time: 23h, exp_alerts: []}
+      - {alertname: HonuaReadersQueued, eval_time: 2h, exp_alerts: []}
+      - {alertname: HonuaReadersQueued, eval_time: 23h, exp_alerts: []}
       - {alertname: HonuaAvailabilityBurnsFast, eval_time: 2h, exp_alerts: []}
       - {alertname: HonuaAvailabilityBurnsFast, eval_time: 23h, exp_alerts: []}
       - {alertname: HonuaAvailabilityBurnsSlowly, eval_time: 2h, exp_alerts: []}

@@ -339,6 +339,18 @@ spec:
       for: 10m
       labels:
         severity: critical
+    - alert: HonuaReadersQueued
+      annotations:
+        description: More than 20 requests are waiting on average, or requests get
+          503
+        remedy: add a read replica; if the CPUs of the node are not busy, capture
+          the slow tables
+        summary: '{{ $labels.instance }} has more readers than it can serve'
+      expr: max by (job, instance) (rate(honua_ogc_queued_seconds_total[5m]) > 20
+        or rate(honua_ogc_refused_requests_total[5m]) > 0.1)
+      for: 10m
+      labels:
+        severity: warning
   - name: honua-slo-records
     rules:
     - expr: |-
