@@ -47,7 +47,7 @@ func (n *Node) enforceHeartbeatTimeout(ctx context.Context) error {
 	timeout := n.cfg.heartbeatTimeout()
 	remaining := func() time.Duration { return max(0, timeout-time.Since(r.LastContact())) }
 	base := n.cfg.baseTimeout()
-	for clock.Sleep(ctx, remaining()+base+rand.N(base)) { // the random part avoids split votes
+	for clock.Sleep(ctx, remaining()+base+rand.N(base)) { //nolint:gosec // the jitter only avoids split votes
 		overdue := time.Since(r.LastContact()) >= timeout+base // package failover has had the time for an attempt
 		if !overdue || r.State() != raft.Follower || !n.takesPart() {
 			continue
@@ -104,8 +104,8 @@ func (n *Node) electionTimeout() time.Duration {
 	return max(n.cfg.heartbeatTimeout(), n.electionTime())
 }
 
-// electionTime returns the time that an election needs now, and at least the base timeout. It rises after one
-// slow write, and falls after two fast ones.
+// electionTime returns the time that an election needs now, and at least the base timeout.
+// It rises after one slow write, and falls after two fast ones.
 func (n *Node) electionTime() time.Duration {
 	latency := n.disk.Latency()
 	vote := max(writesPerVote*max(latency.Last, latency.Median), n.votes.recent())
