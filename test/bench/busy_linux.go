@@ -43,6 +43,12 @@ func (b *bench) withLiveTable(ctx context.Context, measure func(t testing.TB, da
 				t.Error(err)
 			}
 		})
+		const towns = `CREATE TABLE towns (LIKE cities INCLUDING ALL);
+			INSERT INTO towns SELECT * FROM cities LIMIT 20000;
+			GRANT SELECT ON towns TO ` + readerName
+		if err := server.Run(ctx, "postgres", towns); err != nil {
+			t.Fatal(err)
+		}
 		if !b.ungroupedDatabase {
 			if err := os.WriteFile(group, fmt.Append(nil, server.PID()), 0o600); err != nil {
 				t.Fatal(err)
@@ -121,7 +127,7 @@ func busyLeader(ctx context.Context, b *bench) error {
 				slowdown = atMost(5)
 			}
 			b.add(name+"/rollback", "times", slowdown, median(got.rollbacks)/median(idle))
-			b.add(name+"/small-layer", "ms", atMost(30), got.reads...)
+			b.add(name+"/small-layer", "ms", atMost(30).asPromised(), got.reads...)
 			b.add(name+"/elections", "elections", never(), got.elections)
 			b.add(name+"/failed-probes", "requests", never(), got.failedProbes)
 		})

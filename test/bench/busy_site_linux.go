@@ -26,11 +26,14 @@ const (
   - { id: places, type: CSV, path: data/places.csv, x: lon, y: lat }
   - { id: shelters, type: CSV, path: data/shelters.csv, x: lon, y: lat }
   - { id: gis, type: PostgreSQL, connectionString: "${BENCH_DATABASE}" }
+  - { id: archive, type: PostgreSQL, connectionString: "${BENCH_DATABASE}", capture: {} }
 services:
   - id: busy
     layers:
       - { id: places, title: Places, datasource: places, idColumn: place_id, geometryType: Point, srid: 4326 }
       - { id: shelters, title: Shelters, datasource: shelters, idColumn: code, geometryType: Point, srid: 4326 }
+      - { id: captured, title: Captured, datasource: archive, table: towns, geometryColumn: geom, geometryType: Point, srid: 4326,
+          properties: [{ name: name, type: string }, { name: population, type: integer }] }
       - { id: live, title: Live, datasource: gis, table: cities, geometryColumn: geom, geometryType: Point, srid: 4326,
           properties: [{ name: name, type: string }, { name: population, type: integer }] }
 `
@@ -57,6 +60,7 @@ func readLoads() []readLoad {
 		{"search", `"places/items?limit=10&filter=name%20LIKE%20%27%25" .. (100000 + r(899999)) .. "%25%27"`, false},
 		{"portal", `"places/items?f=html&limit=100&offset=" .. r(200000)`, false},
 		{"file", `"places/files/places.gpkg"`, false},
+		{"captured-pages", `"captured/items?limit=1000&offset=" .. r(10000)`, false},
 		{"live-pages", `"live/items?limit=1000&offset=" .. r(1000)`, false},
 		{"live-tiles", liveTile, true},
 		{"live-filtered-tiles", liveTile + filter, false},
@@ -72,7 +76,7 @@ func mixedLoad() readLoad {
 	return readLoad{name: "mixed", path: fmt.Sprintf("({%s})[r(%d)]", strings.Join(paths, ", "), len(paths))}
 }
 
-// busySite is a cluster with a large file, a small file and a live table.
+// busySite is a cluster with a large file, a small file, a captured table and a live table.
 type busySite struct {
 	*harness.Cluster
 

@@ -56,6 +56,7 @@ func compareExports(ctx context.Context, b *bench, e treeExport) error {
 	defer os.RemoveAll(folder)
 	indexes := dataset.NewCache(dataset.Config{Directory: folder, Executable: b.program, Locate: func(file model.DataFile) string { return file.Path }})
 	defer indexes.Close()
+	var imports time.Duration
 	var models [2]*model.Model
 	for i := range models {
 		e.later = i > 0
@@ -64,9 +65,11 @@ func compareExports(ctx context.Context, b *bench, e treeExport) error {
 			return err
 		}
 		source, layer := model.DataSource{ID: "trees", Type: model.TypeGeoJSON, Data: file}, model.Layer{ID: "trees", DataSource: "trees", GeometryType: "Point"}
+		begun := time.Now()
 		if err := indexes.Import(ctx, dataset.SpecOf(source, &layer), nil); err != nil {
 			return err
 		}
+		imports += time.Since(begun)
 		models[i] = &model.Model{Services: []model.Service{{Layers: []model.Layer{layer}}}, DataSources: []model.DataSource{source}}
 	}
 	var seconds []float64
@@ -82,7 +85,8 @@ func compareExports(ctx context.Context, b *bench, e treeExport) error {
 			return fmt.Errorf("%d trees grew, and the plan says: %v", grownTrees, change)
 		}
 	}
-	b.add(fmt.Sprintf("compare/%s/within-%d-MB", e.name, comparisonMB), "s", atMost(10), seconds...)
+	name := fmt.Sprintf("compare/%s/within-%d-MB", e.name, comparisonMB)
+	b.addRatio(name, "s", [2]string{"comparison", "both-imports"}, [2][]float64{seconds, {imports.Seconds()}}, atMost(2))
 	return nil
 }
 

@@ -72,7 +72,7 @@ func (b *bench) consoleOfEnvironments(ctx context.Context) error {
 		first = append(first, took)
 		cost = append(cost, 100*(with[0][0]-without[0][0]).Seconds()/consoleWatch.Seconds())
 	}
-	b.add("console/first-view-of-500-environments", "ms", atMost(1000), first...)
+	b.add("console/first-view-of-500-environments", "ms", timeOfRelease(), first...)
 	b.add("console/cpu-of-an-open-console", "%", atMost(1), cost...)
 	return nil
 }
@@ -135,7 +135,7 @@ func (b *bench) firstViews(ctx context.Context, n *node, pages map[string]page) 
 			close()
 			times = append(times, took)
 		}
-		b.add("console/first-view-of-"+name, "ms", atMost(1000), times...)
+		b.add("console/first-view-of-"+name, "ms", timeOfRelease(), times...)
 	}
 	return nil
 }

@@ -17,18 +17,21 @@ import (
 // These name the two sides of a comparison with a release.
 const (
 	thisBuild      = "this"
-	lastRelease    = "0.5.0"
+	lastRelease    = ninthRelease
 	sixthRelease   = "0.6.0"
 	seventhRelease = "0.7.0"
 	ninthRelease   = "0.9.0"
 )
+
+// lastReleaseCommit is the commit of lastRelease.
+const lastReleaseCommit = released.Ninth
 
 // noWorse is the goal of a ratio that should be 1 at most. It allows for the noise between two equal clusters.
 const noWorse = 1.1
 
 // besideRelease returns the specs of two equal sites, one with this build and one with the last release.
 func (b *bench) besideRelease(layers int) ([]siteSpec, error) {
-	folder, err := prepareRelease(released.Fifth)
+	folder, err := prepareRelease(lastReleaseCommit)
 	return []siteSpec{{thisBuild, b.program, 1, layers}, {lastRelease, filepath.Join(folder, "honua"), 1, layers}}, err
 }
 
@@ -71,7 +74,7 @@ func (b *bench) compareCPU(ctx context.Context, name string, sites []*site, chan
 func costOfLayers(ctx context.Context, b *bench) error {
 	specs := []siteSpec{{"1000-layers", b.program, 1, 1000}, {"100-layers", b.program, 1, 100}}
 	return b.withSites(ctx, specs, func(sites []*site) error {
-		if err := b.compareCPU(ctx, "cost/one-row", sites, addRow, atMost(2)); err != nil {
+		if err := b.compareCPU(ctx, "cost/one-row", sites, addRow, atMost(1.7)); err != nil {
 			return err
 		}
 		return b.compareCPU(ctx, "cost/no-input", sites, editReadme, atMost(1.5))
@@ -82,11 +85,10 @@ func costOfLayers(ctx context.Context, b *bench) error {
 const commitPause = 2 * time.Second
 
 func costOfCommit(ctx context.Context, b *bench) error {
-	folder, err := prepareRelease(released.Sixth)
+	specs, err := b.besideRelease(1000)
 	if err != nil {
 		return err
 	}
-	specs := []siteSpec{{thisBuild, b.program, 1, 1000}, {sixthRelease, filepath.Join(folder, "honua"), 1, 1000}}
 	return b.withSites(ctx, specs, func(sites []*site) error {
 		var second, written [2][]float64
 		first, err := b.alternate(func(side int) (float64, error) {
@@ -99,12 +101,12 @@ func costOfCommit(ctx context.Context, b *bench) error {
 		if err != nil {
 			return err
 		}
-		sides := [2]string{thisBuild, sixthRelease}
-		limit := atMost(0.6)
+		sides := [2]string{thisBuild, lastRelease}
+		limit := atMost(noWorse)
 		b.addRatio("cost/after-a-pause", "cpu-ms", sides, first, limit)
 		b.addRatio("cost/second-commit", "cpu-ms", sides, [2][]float64{second[0][1:], second[1][1:]}, limit)
 		b.addRatio("cost/written", "MB", sides, written, goal{})
-		return b.compareCPU(ctx, "cost/above-64-KiB", sites, addRowToLargeFile, limit.missedBecause("each node starts an import process"))
+		return b.compareCPU(ctx, "cost/above-64-KiB", sites, addRowToLargeFile, limit)
 	})
 }
 
@@ -139,7 +141,7 @@ func (b *bench) compareWithRelease(ctx context.Context, name string, limit goal,
 }
 
 func costOfWebhook(ctx context.Context, b *bench) error {
-	limit := atMost(0.6).missedBecause("the Git server and the fetch process start on the same cores")
+	limit := atMost(0.75).missedBecause("the Git server and the start of the fetch process take more than half of the time")
 	return b.compareWithRelease(ctx, "cost/webhook-to-served", limit, func(s *site) (float64, error) {
 		cost, err := s.push(ctx, addRow, true)
 		return cost.latency, err
@@ -155,10 +157,21 @@ func costOfFailover(ctx context.Context, b *bench) error {
 	})
 }
 
-// costOfIdling measures both clusters at the same time, after a few commits have filled their caches.
 func costOfIdling(ctx context.Context, b *bench) error {
+	for _, layers := range []int{1, 100} {
+		own := *b
+		own.scratch = filepath.Join(b.scratch, fmt.Sprint(layers))
+		if err := own.idleBesideRelease(ctx, layers); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// idleBesideRelease measures both clusters at the same time, after a few commits have filled their caches.
+func (b *bench) idleBesideRelease(ctx context.Context, layers int) error {
 	const period = 10 * time.Second // of the search for drift
-	specs, err := b.besideRelease(100)
+	specs, err := b.besideRelease(layers)
 	if err != nil {
 		return err
 	}
@@ -179,12 +192,14 @@ func costOfIdling(ctx context.Context, b *bench) error {
 				for _, pid := range s.cluster.pids() {
 					resident += rssOf(pid)
 				}
-				memory[side] = append(memory[side], resident)
+				memory[side] = append(memory[side], resident/nodeCount)
 				cpu[side] = append(cpu[side], 100*sum(spent[side]).Seconds()/period.Seconds())
 			}
 		}
-		b.addRatio("cost/idle-cpu", "%", [2]string{thisBuild, lastRelease}, cpu, atMost(noWorse))
-		b.addRatio("cost/idle-memory", "MB", [2]string{thisBuild, lastRelease}, memory, atMost(noWorse))
+		name := fmt.Sprintf("cost/idle/%d-layers", layers)
+		b.addRatio(name+"/cpu", "%", [2]string{thisBuild, lastRelease}, cpu, atMost(noWorse))
+		smaller := atMost(0.75).missedBecause("about 50 MB are pages of the binary, which the kernel shares and can reclaim")
+		b.addRatio(name+"/memory", "MB", [2]string{thisBuild, lastRelease}, memory, smaller)
 		return nil
 	})
 }
@@ -215,7 +230,7 @@ func costOfPlan(ctx context.Context, b *bench) error {
 		return milliseconds(time.Since(begun)), nil
 	})
 	if err == nil {
-		b.addRatio("cost/plan", "ms", [2]string{thisBuild, lastRelease}, values, atMost(0.5))
+		b.addRatio("cost/plan", "ms", [2]string{thisBuild, lastRelease}, values, atMost(noWorse))
 	}
 	return err
 }

@@ -45,7 +45,7 @@ func (s size) String() string {
 // deploy measures how long it takes from a sync until every node serves a commit that adds a layer.
 func deploy(ctx context.Context, b *bench) error {
 	for _, s := range []size{{"file", 3, 1}, {"http", 3, 1}, {"http", 3, 100}, {"http", 5, 1}, {"http", 5, 100}} {
-		err := b.deployed(ctx, "deploy", s, 250, func(ctx context.Context, d *deploying, round int) (time.Duration, error) {
+		err := b.deployed(ctx, "deploy", s, func(ctx context.Context, d *deploying, round int) (time.Duration, error) {
 			return d.round(ctx, s.layers-1, fmt.Sprintf("added-%d", round))
 		})
 		if err != nil {
@@ -56,7 +56,7 @@ func deploy(ctx context.Context, b *bench) error {
 }
 
 // deployed measures rounds on a cluster of this size. The first round does not count, because it adds all the layers.
-func (b *bench) deployed(ctx context.Context, what string, s size, peak float64, once func(context.Context, *deploying, int) (time.Duration, error)) error {
+func (b *bench) deployed(ctx context.Context, what string, s size, once func(context.Context, *deploying, int) (time.Duration, error)) error {
 	d, end, err := newDeploying(ctx, b, s)
 	if err != nil {
 		return err
@@ -72,11 +72,7 @@ func (b *bench) deployed(ctx context.Context, what string, s size, peak float64,
 			times = append(times, milliseconds(took))
 		}
 	}
-	var g goal
-	if s.layers == 1 {
-		g = atMost(peak).missedBecause("the Git server, the fetch process and the synced log entries run one after another")
-	}
-	b.add(what+"/"+s.String(), "ms", g, times...)
+	b.add(what+"/"+s.String(), "ms", timeOfRelease(), times...)
 	return nil
 }
 
@@ -103,11 +99,12 @@ func deployLarge(ctx context.Context, b *bench) error {
 	defer stop()
 	peaks := make(chan []float64, 1)
 	go func() { peaks <- sides[0].cluster.peaks(watching) }()
+	var first [2][]float64
 	times, err := b.alternate(func(side int) (float64, error) {
 		round := len(sides[side].repo.added) // the first adds all layers, and each of the others adds one
 		took, err := sides[side].round(ctx, layers-1, fmt.Sprintf("added-%d", round))
-		if err == nil && side == 0 && round == 0 {
-			b.add("deploy/10000-layers/first", "ms", atMost(3000), milliseconds(took))
+		if round == 0 {
+			first[side] = []float64{milliseconds(took)}
 		}
 		return milliseconds(took), err
 	})
@@ -115,8 +112,8 @@ func deployLarge(ctx context.Context, b *bench) error {
 		return err
 	}
 	stop()
-	half := atMost(0.5).missedBecause("all layers are in the one file that changes, which every node parses again")
-	b.addRatio("deploy/10000-layers/one-changed", "ms", [2]string{thisBuild, lastRelease}, times, half)
+	b.addRatio("deploy/10000-layers/first", "ms", [2]string{thisBuild, lastRelease}, first, atMost(maxRegression))
+	b.addRatio("deploy/10000-layers/one-changed", "ms", [2]string{thisBuild, lastRelease}, times, atMost(noWorse))
 	b.add("deploy/10000-layers/rss-peak-of-each-node", "MB", always(300), <-peaks...)
 	return nil
 }

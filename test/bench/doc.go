@@ -7,5 +7,5 @@
 //
 // It prints a table, and writes two files to the folder -out. results.jsonl has an object for each figure, with all
 // single values, the load of the machine and the versions. results.txt has the same values for benchstat. Measurements
-// that compare two things alternate between them in one run.
+// that compare two things alternate between them in one run. It exits with 1 if a figure misses its goal; see goal.
 package main

@@ -67,11 +67,7 @@ func (b *bench) touchAll(ctx context.Context, count int) error {
 		memory = append(memory, rssOf(n.PID))
 	}
 	name := fmt.Sprintf("environments/%d", count)
-	var g goal
-	if count == 1000 {
-		g = atMost(3000).missedBecause("each environment has its own deployment, log entries and files on every node")
-	}
-	b.add(name+"/touched-by-one-commit", "ms", g, times...)
+	b.add(name+"/touched-by-one-commit", "ms", timeOfRelease(), times...)
 	b.add(name+"/rss-of-each-node", "MB", goal{}, memory...)
 	return nil
 }

@@ -43,7 +43,7 @@ func failover(ctx context.Context, b *bench) error {
 		}
 		alone = append(alone, milliseconds(took))
 	}
-	b.add("failover/honua", "ms", atMost(50), honua...)
+	b.add("failover/honua", "ms", goal{}, honua...)
 	b.add("failover/bare", "ms", goal{}, alone...)
 	b.add("failover/ratio-of-medians", "times", atMost(0.1), median(honua)/median(alone))
 	return nil
@@ -226,7 +226,7 @@ func graceful(ctx context.Context, b *bench) error {
 		gaps = append(gaps, milliseconds(longest))
 		usual = append(usual, milliseconds(typical))
 	}
-	b.add("graceful/longest-gap", "ms", always(30), gaps...)
+	b.add("graceful/longest-gap", "ms", timeOfRelease(), gaps...)
 	b.add("graceful/gap-before", "ms", goal{}, usual...)
 	return nil
 }

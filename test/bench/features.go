@@ -27,7 +27,6 @@ const (
 type asking struct {
 	name string
 	path func() string
-	rate goal
 }
 
 // features requests features from one node over several connections, as fast as the node answers.
@@ -40,12 +39,10 @@ func features(ctx context.Context, b *bench) error {
 	if err := grow(ctx, cluster, featureCount); err != nil {
 		return err
 	}
-	// The goals are ten times, one and a half times and three times the rate of pg_featureserv on a quiet machine of this
-	// kind.
 	return b.ask(ctx, map[string]int{"node": cluster.nodes[0].PID}, cluster.nodes[0].http, []asking{
-		{"features/collections", func() string { return collectionsPath }, atLeast(23_500)},
-		{"features/items-10", randomPage(itemsPath, area{120, 60, 500}, 10), atLeast(8_850)},
-		{"features/items-1000", randomPage(itemsPath, area{120, 60, 500}, 1000), atLeast(615)},
+		{"features/collections", func() string { return collectionsPath }},
+		{"features/items-10", randomPage(itemsPath, area{120, 60, 500}, 10)},
+		{"features/items-1000", randomPage(itemsPath, area{120, 60, 500}, 1000)},
 	})
 }
 
@@ -58,7 +55,7 @@ func (b *bench) ask(ctx context.Context, processes map[string]int, host string, 
 			return fmt.Errorf("%s: %w", load.name, err)
 		}
 		took := summarise(measured.latencies)
-		b.add(load.name+"/rate", "per-s", load.rate, measured.rates...)
+		b.add(load.name+"/rate", "per-s", rateOfRelease(), measured.rates...)
 		b.add(load.name+"/p50", "ms", goal{}, took.Median)
 		b.add(load.name+"/p99", "ms", goal{}, took.P99)
 		for _, name := range slices.Sorted(maps.Keys(measured.cpu)) {

@@ -118,7 +118,7 @@ func (b *bench) writesBesideRelease(ctx context.Context) error {
 				times[side] = append(times[side], median(latencies))
 			}
 		}
-		b.addBesideRelease(fmt.Sprintf("gooddisks/write/%d-clients", clients), times)
+		b.addRatio(fmt.Sprintf("gooddisks/write/%d-clients", clients), "ms", [2]string{thisBuild, lastRelease}, times, atMost(noWorse))
 	}
 	return nil
 }
@@ -126,7 +126,6 @@ func (b *bench) writesBesideRelease(ctx context.Context) error {
 // addBesideRelease records the times of this build (times[0]) and of 0.9.0 (times[1]), in milliseconds. This build may
 // be slower than 0.9.0 by the factor `noWorse` or by 20 ms, whichever allows more.
 func (b *bench) addBesideRelease(name string, times [2][]float64) {
-	before := median(times[1])
-	b.add(name+"/"+thisBuild, "ms", atMost(max(noWorse*before, before+20)), times[0]...)
-	b.add(name+"/"+ninthRelease, "ms", goal{}, times[1]...)
+	limit := max(noWorse, 1+20/median(times[1]))
+	b.addRatio(name, "ms", [2]string{thisBuild, ninthRelease}, times, atMost(limit))
 }

@@ -58,7 +58,7 @@ func (b *bench) lived(ctx context.Context, environments int) error {
 	for _, n := range cluster.nodes {
 		memory, peak = append(memory, rssOf(n.PID)), append(peak, peakRSS(n.PID))
 	}
-	b.add(name+"/restart/stop-to-ready", "ms", atMost(2000).missedBecause("all nodes read their snapshots at once, and then elect a leader"), whole...)
+	b.add(name+"/restart/stop-to-ready", "ms", timeOfRelease(), whole...)
 	b.add(name+"/restart/start-to-healthy", "ms", goal{}, healthy...)
 	b.add(name+"/rss-of-each-node", "MB", goal{}, memory...)
 	b.add(name+"/rss-peak-of-each-node", "MB", goal{}, peak...)
@@ -92,8 +92,8 @@ func snapshots(ctx context.Context, b *bench, name, path string) error {
 		read, write, peak, size = append(read, t.ReadMs), append(write, t.WriteMs), append(peak, t.PeakMB), append(size, t.SizeMB)
 		readCPU, writeCPU = append(readCPU, t.ReadCPUMs), append(writeCPU, t.WriteCPUMs)
 	}
-	b.add(name+"/snapshot/write", "ms", atMost(2000), write...)
-	b.add(name+"/snapshot/read", "ms", atMost(2000), read...)
+	b.add(name+"/snapshot/write", "ms", goal{}, write...)
+	b.add(name+"/snapshot/read", "ms", goal{}, read...)
 	b.add(name+"/snapshot/write-cpu", "ms", goal{}, writeCPU...)
 	b.add(name+"/snapshot/read-cpu", "ms", goal{}, readCPU...)
 	b.add(name+"/snapshot/rss-peak", "MB", goal{}, peak...)

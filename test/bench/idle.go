@@ -51,10 +51,10 @@ func idle(ctx context.Context, b *bench) error {
 	for _, n := range clusters[0].nodes {
 		memory = append(memory, rssOf(n.PID))
 	}
-	b.add("idle/cpu-of-a-poll-at-the-leader", "ms", atMost(5), leading...)
+	b.add("idle/cpu-of-a-poll-at-the-leader", "ms", timeOfRelease(), leading...)
 	b.add("idle/cpu-of-a-poll-all-nodes", "ms", goal{}, perPoll...)
-	b.add("idle/cpu-of-the-leader-without-polls", "%", atMost(2), leader...)
-	b.add("idle/cpu-of-a-follower-without-polls", "%", atMost(1.5), follower...)
+	b.add("idle/cpu-of-the-leader-without-polls", "%", timeOfRelease(), leader...)
+	b.add("idle/cpu-of-a-follower-without-polls", "%", timeOfRelease(), follower...)
 	b.add("idle/rss-of-each-node", "MB", always(80), memory...)
 	return nil
 }

@@ -36,15 +36,15 @@ func measurements() []measurement {
 		{"graceful", "SIGTERM to the leader: the longest gap between two accepted writes", 10, graceful},
 		{"deploy", "environment sync to served on all nodes: 1 and 100 layers, 3 and 5 nodes", 20, deploy},
 		{"webhook", "a webhook at any node to served on all nodes: 1 layer on 3 and 5 nodes, 100 layers on 3", 20, webhook},
-		{"deploy10k", "environment sync to served with 10,000 layers, in turns with 0.5.0", 5, deployLarge},
+		{"deploy10k", "environment sync to served with 10,000 layers, in turns with 0.9.0", 5, deployLarge},
 		{"cost-layers", "CPU time of one row, and of a commit that touches no input: 1,000 layers against 100", 9, costOfLayers},
-		{"cost-commit", "CPU time of one row among 1,000 layers, after a pause, right after another commit, and in a file above 64 KiB, in turns with 0.6.0", 9, costOfCommit},
+		{"cost-commit", "CPU time of one row among 1,000 layers, after a pause, right after another commit, and in a file above 64 KiB, in turns with 0.9.0", 9, costOfCommit},
 		{"cost-environments", "CPU time of one row in one of 30 environments, against 3", 9, costOfEnvironments},
 		{"cost-formats", "CPU time of 50 new small CSV layers, against GeoJSON", 3, costOfFormats},
-		{"cost-webhook", "webhook to served for one row of a small CSV file, in turns with 0.5.0", 15, costOfWebhook},
-		{"cost-plan", "honua plan for one row among 1,000 layers, in turns with 0.5.0", 5, costOfPlan},
-		{"cost-idle", "idle CPU and memory with 100 layers, beside 0.5.0", 3, costOfIdling},
-		{"cost-failover", "kill -9 of the leader to the next accepted write, in turns with 0.5.0", 15, costOfFailover},
+		{"cost-webhook", "webhook to served for one row of a small CSV file, in turns with 0.9.0", 15, costOfWebhook},
+		{"cost-plan", "honua plan for one row among 1,000 layers, in turns with 0.9.0", 5, costOfPlan},
+		{"cost-idle", "idle CPU and memory with 1 and 100 layers, beside 0.9.0", 3, costOfIdling},
+		{"cost-failover", "kill -9 of the leader to the next accepted write, in turns with 0.9.0", 15, costOfFailover},
 		{"environments", "one commit that touches 1, 10, 100 environments", 5, environments(1, 10, 100)},
 		{"environments1000", "one commit that touches 1,000 environments", 3, environments(1000)},
 		{"idle", "CPU of a poll over HTTP, RSS of a node", 3, idle},
@@ -89,7 +89,7 @@ func measurements() []measurement {
 
 // bench has what a measurement needs.
 type bench struct {
-	*report
+	*results
 	// rounds is the number of repetitions.
 	rounds int
 	// environments is the number of environments in a long history.
@@ -195,7 +195,7 @@ func measure(ctx context.Context, args []string) error {
 		if !matching.MatchString(m.name) || ctx.Err() != nil {
 			continue
 		}
-		b := &bench{report: report, rounds: m.rounds, environments: *environments, program: *program, scratch: filepath.Join(scratch, m.name)}
+		b := &bench{results: &results{}, rounds: m.rounds, environments: *environments, program: *program, scratch: filepath.Join(scratch, m.name)}
 		b.importMegabytes = *importMegabytes
 		b.parcelMegabytes = *parcelMegabytes
 		b.bulkMegabytes = *bulkMegabytes
@@ -207,12 +207,29 @@ func measure(ctx context.Context, args []string) error {
 			b.rounds = *rounds
 		}
 		fmt.Fprintf(os.Stderr, "%s: %s\n", m.name, m.about)
-		if problem := m.run(ctx, b); problem != nil {
+		if problem := m.runAndRecord(ctx, b, report); problem != nil {
 			err = errors.Join(err, fmt.Errorf("%s: %w", m.name, problem))
 			fmt.Fprintln(os.Stderr, "bench:", m.name, problem)
 		}
 	}
 	return errors.Join(err, report.close())
+}
+
+// runAndRecord measures this build, and then the last release if a verdict depends on it.
+func (m measurement) runAndRecord(ctx context.Context, b *bench, to *report) error {
+	var release results
+	defer func() { to.record(*b.results, release) }()
+	if err := m.run(ctx, b); err != nil || !b.needRelease() {
+		return err
+	}
+	earlier, err := b.withRelease(lastReleaseCommit)
+	if err != nil {
+		return err
+	}
+	earlier.results = &release
+	earlier.scratch = b.scratch + "-" + lastRelease
+	fmt.Fprintf(os.Stderr, "%s: the same with %s\n", m.name, lastRelease)
+	return m.run(ctx, earlier)
 }
 
 func listMeasurements(w io.Writer) error {

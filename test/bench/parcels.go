@@ -235,7 +235,7 @@ func manyParcels(ctx context.Context, b *bench) error {
 		}
 		restarts = append(restarts, milliseconds(time.Since(begun)))
 	}
-	b.add("parcels10/restart-to-served", "ms", always(2000), restarts...)
+	b.add("parcels10/restart-to-served", "ms", timeOfRelease(), restarts...)
 	if err := errors.Join(c.awaitReady(ctx), b.withMemory(ctx, "parcels10/backup", c, func() error { return c.snapshot(ctx, "save", backup) })); err != nil {
 		return err
 	}

@@ -89,9 +89,9 @@ func askDatabase(ctx context.Context, b *bench, name, connection string, serverP
 	defer end()
 	node := cluster.nodes[0]
 	return b.ask(ctx, map[string]int{"node": node.PID, "postgres": serverPID}, node.http, []asking{
-		{name + "/collections", func() string { return collectionsPath }, atLeast(23_500)},
+		{name + "/collections", func() string { return collectionsPath }},
 		// On average, a box of three degrees has 28 points, and one of thirty degrees has 2,800.
-		{name + "/items-10", randomPage(itemsPath, area{3, 3, 10}, 10), atLeast(8_850).missedBecause("the database and the clients share the cores")},
-		{name + "/items-1000", randomPage(itemsPath, area{30, 30, 200}, 1000), atLeast(615)},
+		{name + "/items-10", randomPage(itemsPath, area{3, 3, 10}, 10)},
+		{name + "/items-1000", randomPage(itemsPath, area{30, 30, 200}, 1000)},
 	})
 }

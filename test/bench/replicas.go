@@ -138,15 +138,15 @@ func replicaSwitch(ctx context.Context, b *bench) error {
 			gaps = append(gaps, milliseconds(switched[n].Sub(switched[cluster.nodes[0]]).Abs()))
 		}
 	}
-	b.add("replicas/switch-apart-from-a-voter", "ms", always(1000), gaps...)
+	b.add("replicas/switch-apart-from-a-voter", "ms", always(1000).asPromised(), gaps...)
 
 	switched, err := cluster.timeSwitch(ctx, repo, replicas[:1], replicas[1])
 	if err != nil {
 		return err
 	}
 	voters := switched[cluster.nodes[0]]
-	b.add("replicas/throttled/the-other-switches-apart", "ms", always(1000), milliseconds(switched[replicas[0]].Sub(voters).Abs()))
-	b.add("replicas/throttled/not-ready-after", "ms", always(6000), milliseconds(switched[replicas[1]].Sub(voters)))
+	b.add("replicas/throttled/the-other-switches-apart", "ms", always(1000).asPromised(), milliseconds(switched[replicas[0]].Sub(voters).Abs()))
+	b.add("replicas/throttled/not-ready-after", "ms", always(6000).asPromised(), milliseconds(switched[replicas[1]].Sub(voters)))
 	return nil
 }
 

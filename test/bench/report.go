@@ -10,66 +10,12 @@ import (
 	"os/exec"
 	"path/filepath"
 	"runtime"
+	"slices"
 	"strconv"
 	"strings"
 	"text/tabwriter"
 	"time"
 )
-
-// goal is the limit for a figure. The zero value means that there is none.
-type goal struct {
-	limit float64
-	// atLeast means that limit is the smallest acceptable value. Otherwise it is
-	// the largest.
-	atLeast bool
-	// worst means that every value must meet the limit, and not only the median.
-	worst bool
-	// gap explains why the goal is known to be missed.
-	gap string
-}
-
-func atMost(limit float64) goal  { return goal{limit: limit} }
-func atLeast(limit float64) goal { return goal{limit: limit, atLeast: true} }
-func always(limit float64) goal  { return goal{limit: limit, worst: true} }
-
-// never is the goal for a count that has to be zero. A limit of 0 would be no goal.
-func never() goal { return always(0.5) }
-
-// missedBecause returns the goal with an explanation, which the report prints if it is missed.
-func (g goal) missedBecause(gap string) goal {
-	g.gap = gap
-	return g
-}
-
-func (g goal) String() string {
-	if g.limit == 0 {
-		return ""
-	}
-	text := "≤ "
-	if g.atLeast {
-		text = "≥ "
-	}
-	text += number(g.limit)
-	if g.worst {
-		text = "max " + text
-	}
-	return text
-}
-
-// met returns whether a summary meets the goal, or "" if there is no goal.
-func (g goal) met(s summary) string {
-	if g.limit == 0 {
-		return ""
-	}
-	value := s.Median
-	if g.worst {
-		value = s.Max
-	}
-	if g.atLeast == (value >= g.limit) || value == g.limit {
-		return "met"
-	}
-	return "missed"
-}
 
 // figure is one line of results.jsonl.
 type figure struct {
@@ -83,6 +29,29 @@ type figure struct {
 	Time    time.Time   `json:"time"`
 	Machine environment `json:"machine"`
 	Values  []float64   `json:"values"`
+	// Release has the last release's values, if the measurement was repeated with it.
+	Release summary `json:"release,omitzero"`
+
+	goal goal
+}
+
+// results are the figures of one measurement.
+type results struct{ figures []figure }
+
+// add records a figure and all its values.
+func (r *results) add(name, unit string, g goal, values ...float64) {
+	f := figure{
+		Name: name, Unit: unit, summary: summarise(values), Goal: g.String(), Load: load(),
+		Time: time.Now().UTC().Truncate(time.Second), Values: values, goal: g,
+	}
+	f.Verdict = g.verdict(f.summary, summary{})
+	r.figures = append(r.figures, f)
+	fmt.Fprintf(os.Stderr, "  %s: median %s %s, max %s, load %s %s\n", name, number(f.Median), unit, number(f.Max), f.Load, f.Verdict)
+}
+
+// needRelease reports whether a verdict depends on the figures of the last release.
+func (r *results) needRelease() bool {
+	return slices.ContainsFunc(r.figures, func(f figure) bool { return f.Verdict == notCompared })
 }
 
 // environment describes the machine and the build of a measurement.
@@ -123,27 +92,42 @@ func newReport(ctx context.Context, folder string, out io.Writer) (*report, erro
 	}, nil
 }
 
-// add records a figure and all its values.
-func (r *report) add(name, unit string, g goal, values ...float64) {
-	f := figure{
-		Name: name, Unit: unit, summary: summarise(values), Goal: g.String(), Load: load(), Time: time.Now().UTC().Truncate(time.Second),
-		Machine: r.machine, Values: values,
+// record judges and saves the figures of one measurement. release is empty unless it was repeated with the last release.
+func (r *report) record(own, release results) {
+	for _, f := range own.figures {
+		if i := slices.IndexFunc(release.figures, func(other figure) bool { return other.Name == f.Name }); i >= 0 {
+			f.Release = release.figures[i].summary
+		}
+		f.Machine = r.machine
+		f.Verdict = f.goal.verdict(f.summary, f.Release)
+		if f.Verdict == knownMiss {
+			f.Gap = f.goal.gap
+		}
+		r.figures = append(r.figures, f)
+		// A write error also appears when the file is closed.
+		_ = json.NewEncoder(r.lines).Encode(f)
 	}
-	f.Verdict = g.met(f.summary)
-	if f.Verdict == "missed" {
-		f.Gap = g.gap
+}
+
+// failures returns an error for each figure that fails the run.
+func (r *report) failures() error {
+	var failures []error
+	for _, f := range r.figures {
+		if err := f.goal.validate(f.Unit); err != nil {
+			failures = append(failures, fmt.Errorf("%s: %w", f.Name, err))
+		}
+		if f.Verdict != "" && f.Verdict != met && f.Verdict != knownMiss {
+			failures = append(failures, fmt.Errorf("%s: %s", f.Name, f.Verdict))
+		}
 	}
-	r.figures = append(r.figures, f)
-	// A write error also appears when the file is closed.
-	_ = json.NewEncoder(r.lines).Encode(f)
-	fmt.Fprintf(os.Stderr, "  %s: median %s %s, max %s, load %s %s\n", name, number(f.Median), unit, number(f.Max), f.Load, f.Verdict)
+	return errors.Join(failures...)
 }
 
 func (r *report) close() error {
 	if len(r.figures) == 0 {
 		return errors.Join(errors.New("nothing was measured"), r.lines.Close())
 	}
-	return errors.Join(r.lines.Close(), r.writeForBenchstat(), r.printTable())
+	return errors.Join(r.lines.Close(), r.writeForBenchstat(), r.printTable(), r.failures())
 }
 
 // writeForBenchstat writes one line for each value, in the format of `go test -bench`.
@@ -163,10 +147,14 @@ func (r *report) printTable() error {
 	m := r.machine
 	fmt.Fprintf(r.out, "%s, %s, %d × %s, Linux %s\n\n", m.Commit, m.Go, m.Cores, m.CPU, m.Kernel)
 	table := tabwriter.NewWriter(r.out, 0, 0, 2, ' ', 0)
-	fmt.Fprintln(table, "figure\tunit\tn\tmedian\tp90\tmax\tgoal\t\tload")
+	fmt.Fprintln(table, "figure\tunit\tn\tmedian\tp90\tmax\t"+lastRelease+"\tgoal\t\tload")
 	for _, f := range r.figures {
-		fmt.Fprintf(table, "%s\t%s\t%d\t%s\t%s\t%s\t%s\t%s\t%s\n",
-			f.Name, f.Unit, f.N, number(f.Median), number(f.P90), number(f.Max), f.Goal, f.Verdict, f.Load)
+		release := ""
+		if f.Release.N > 0 {
+			release = number(f.Release.Median)
+		}
+		fmt.Fprintf(table, "%s\t%s\t%d\t%s\t%s\t%s\t%s\t%s\t%s\t%s\n",
+			f.Name, f.Unit, f.N, number(f.Median), number(f.P90), number(f.Max), release, f.Goal, f.Verdict, f.Load)
 	}
 	for _, f := range r.figures {
 		if f.Gap != "" {

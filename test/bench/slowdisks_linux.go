@@ -93,7 +93,7 @@ func (b *bench) slowBeside(ctx context.Context, sites []*site, peer *etcdCluster
 	b.addRatio(name+"/deployment", "ms", sides, [2][]float64{own.deployment, old.deployment}, atMost(noWorse))
 	b.addRatio(name+"/rollback", "ms", sides, [2][]float64{own.rollback, old.rollback}, atMost(noWorse))
 	b.addRatio(name+"/failover", "ms", sides, [2][]float64{own.failover, old.failover}, atMost(1.2))
-	b.add(name+"/failover/slowest", "ms", always(15_000), slices.Max(own.failover))
+	b.add(name+"/failover/slowest", "ms", always(15_000).asPromised(), slices.Max(own.failover))
 	b.add(name+"/failover/etcd", "ms", goal{}, others.failover...)
 	return nil
 }

@@ -101,7 +101,7 @@ func (b *bench) firstTiles(ctx context.Context, name, host string, processes map
 		return err
 	}
 	b.add(name+"/size", "KB", always(100), sizes...)
-	b.add(name+"/first", "ms", atMost(100), first...)
+	b.add(name+"/first", "ms", timeOfRelease(), first...)
 	for process, after := range spent(processes) {
 		b.add(name+"/first/cpu-"+process, "ms", goal{}, milliseconds(after-before[process])/tiles)
 	}
@@ -109,7 +109,7 @@ func (b *bench) firstTiles(ctx context.Context, name, host string, processes map
 	if err != nil {
 		return err
 	}
-	b.add(name+"/time", "ms", atMost(100), answers.latencies...)
+	b.add(name+"/time", "ms", timeOfRelease(), answers.latencies...)
 	return nil
 }
 

@@ -19,7 +19,7 @@ const hookSecret = "a secret for measurements"
 // the webhook to another node.
 func webhook(ctx context.Context, b *bench) error {
 	for _, s := range []size{{"http", 3, 1}, {"http", 3, 100}, {"http", 5, 1}} {
-		err := b.deployed(ctx, "webhook", s, 100, func(ctx context.Context, d *deploying, round int) (time.Duration, error) {
+		err := b.deployed(ctx, "webhook", s, func(ctx context.Context, d *deploying, round int) (time.Duration, error) {
 			to := d.cluster.nodes[round%len(d.cluster.nodes)]
 			return d.triggered(ctx, s.layers-1, fmt.Sprintf("hooked-%d", round), func(*client.Client) error {
 				return deliver(ctx, to, fmt.Sprint(round))

@@ -49,7 +49,7 @@ func writes(ctx context.Context, b *bench) error {
 		do    operation
 		goal  goal
 	}{
-		{"writes/32-clients/at-the-leader", manyClients, func(int) int { return at }, toggle, atLeast(2500)},
+		{"writes/32-clients/at-the-leader", manyClients, func(int) int { return at }, toggle, rateOfRelease()},
 		{"writes/32-clients/at-all-nodes", manyClients, func(w int) int { return w }, toggle, goal{}},
 		{"writes/1-client/at-the-leader", 1, func(int) int { return at }, toggle, goal{}},
 		{"writes/1-client/at-a-follower", 1, func(int) int { return at + 1 }, toggle, goal{}},
