@@ -1,6 +1,9 @@
 package web
 
 import (
+	"crypto/tls"
+	"errors"
+	"net"
 	"net/http"
 	"net/http/httptest"
 	"testing"
@@ -32,6 +35,22 @@ func TestOverloadedNodeRefusesOnlyReaders(t *testing.T) {
 		}
 		if refused := stats.Refused.Load(); refused != int64(len(readers)) {
 			t.Errorf("%d refusals were counted", refused)
+		}
+	})
+}
+
+// I33. The handshake may be that of a health check.
+func TestHandshakeWaitsForATurnButIsNeverRefused(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var stats admission.Stats
+		errReached := errors.New("the handshake has reached the node's own configuration")
+		config := &tls.Config{GetConfigForClient: func(*tls.ClientHelloInfo) (*tls.Config, error) { return nil, errReached }}
+		client, server := net.Pipe()
+		defer client.Close()
+		go func() { _ = tls.Client(client, &tls.Config{ServerName: "node1"}).HandshakeContext(t.Context()) }()
+		err := tls.Server(server, gatedTLS(admission.NewGate(0, &stats), config)).HandshakeContext(t.Context())
+		if waited := stats.WaitedMicroseconds.Load(); !errors.Is(err, errReached) || waited == 0 {
+			t.Errorf("after %d µs in the queue: %v", waited, err)
 		}
 	})
 }

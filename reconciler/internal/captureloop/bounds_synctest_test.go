@@ -85,6 +85,22 @@ func TestApprovedLoadOutsideItsBoundsDoesNotWaitAgain(t *testing.T) {
 	}
 }
 
+// I29. The number of rows is the approved one, but the rows are not.
+func TestOtherLoadOutsideItsBoundsWaitsAfterItsCaptureIsGone(t *testing.T) {
+	bounds := boundedBy(`"min": 90, "max": 110`)
+	inCluster(t, func(c *cluster) {
+		c.deployAll(version{ownLimits: bounds})
+		c.loadAndTake("a", places(80))
+		c.approve("a", "ann", "bob")
+		c.deployAll(version{disabled: true}, version{disabled: true})
+		c.db.load("a", places(81)[1:])
+		c.wantHeld(version{ownLimits: bounds}, "a", fsm.ReasonRisk)
+		if counts := capture.CountsOf(c.waiting("a"))["a"]; counts.To == nil {
+			t.Errorf("the review does not test the bounds: %+v", counts)
+		}
+	})
+}
+
 // I31.
 func TestEmptyReadIsRepeatedOnce(t *testing.T) {
 	inCluster(t, func(c *cluster) {
