@@ -3,7 +3,6 @@ package server
 import (
 	"context"
 	"os"
-	"runtime"
 	"runtime/debug"
 	"runtime/metrics"
 	"time"
@@ -11,28 +10,15 @@ import (
 	"github.com/honua-io/honua-gitops/internal/platform/clock"
 )
 
-// heapReserve is memory that the garbage collector counts as in use. Nothing
-// writes to it, so it takes address space only. A node with a small
-// configuration uses about 15 MB. Without the reserve, the collector would run
-// after every 15 MB allocated: many times a second under load, for a sixth of
-// the processor's time. With it, the collector runs half as often. A higher
-// GOGC would do the same, but costs a node with a long history hundreds of
-// megabytes.
-const heapReserve = 16 << 20
-
-// reserveHeap allocates the reserve, and returns a function that releases it.
-func reserveHeap() (release func()) {
-	reserve := make([]byte, heapReserve)
-	return func() { runtime.KeepAlive(reserve) }
-}
-
 const (
 	// busyAllocation is the allocation in one second from which a node counts as busy, for busyPeriod.
-	busyAllocation = 64 << 20
+	busyAllocation = 16 << 20
 	busyPeriod     = 30 * time.Second
 	// busyHeadroom is the least that a busy node allocates between two collections.
 	busyHeadroom     = 96 << 20
 	defaultGCPercent = 100
+	// smallHeap is about what a node with a small configuration uses. It bounds GOGC, in case the heap grows suddenly.
+	smallHeap = 8 << 20
 )
 
 // paceCollector makes a busy node with a small heap collect garbage less often. Each collection waits twice for all
@@ -63,5 +49,5 @@ func gcPercent(busy bool, live uint64) int {
 	if !busy {
 		return defaultGCPercent
 	}
-	return max(defaultGCPercent, int(100*busyHeadroom/max(live, heapReserve)))
+	return max(defaultGCPercent, int(100*busyHeadroom/max(live, smallHeap)))
 }

@@ -50,7 +50,6 @@ func Serve(ctx context.Context, file string, log *logging.Buffer) error {
 	defer signal.Stop(hangups)
 	limitMemory()
 	cpubudget.Apply()
-	defer reserveHeap()()
 	settings, err := config.Load(file, os.Environ())
 	if err != nil {
 		return err
