@@ -64,10 +64,10 @@ type graphQueue struct {
 
 func newGraphQueue() *graphQueue { return &graphQueue{added: make(chan struct{}, 1)} }
 
-func (q *graphQueue) add(graph *pb.CommitGraphValue) {
+func (q *graphQueue) add(graphs ...*pb.CommitGraphValue) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	q.waiting = append(q.waiting, graph)
+	q.waiting = append(q.waiting, graphs...)
 	select {
 	case q.added <- struct{}{}:
 	default:

@@ -41,6 +41,8 @@ type Pipelines struct {
 	lookUpTags func(ctx context.Context, tags []string) (map[string]string, error)
 	// judged is told of the result of each read, with the times at which that began and ended.
 	judged func(ctx context.Context, found Finding, begun, ended time.Time)
+	// afterRead is called once judged has all results of a read.
+	afterRead func()
 	// planned is told of the result of each comparison.
 	planned func(ctx context.Context, c *Candidate)
 }
@@ -69,7 +71,8 @@ type pipeline struct {
 func NewPipelines(watcher *BranchWatcher, executor Executor) *Pipelines {
 	return &Pipelines{
 		watcher: watcher, executor: executor, byName: map[string]*pipeline{},
-		judged: func(context.Context, Finding, time.Time, time.Time) {},
+		judged:    func(context.Context, Finding, time.Time, time.Time) {},
+		afterRead: func() {},
 	}
 }
 
@@ -168,6 +171,7 @@ func (p *Pipelines) read(ctx context.Context, lines []*pipeline) (candidates []*
 	for _, commit := range slices.Sorted(maps.Keys(byCommit)) {
 		p.readTogether(ctx, byCommit[commit], found)
 	}
+	p.afterRead()
 	p.dropUnwantedDownloads()
 	return candidates
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/gitsync"
 	"github.com/honua-io/honua-gitops/internal/model"
+	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
@@ -52,6 +53,8 @@ type poller struct {
 	// early takes the candidates while a poll is under way.
 	early *handover
 	head  string
+	// newGraphs are the commit graphs that the current read has found so far.
+	newGraphs []*pb.CommitGraphValue
 	// begun and answered are the times at which the head was asked for last, and at which the answer came.
 	begun, answered time.Time
 	// announceAt is when a poll is next logged at the default level.
@@ -77,6 +80,7 @@ func (t *tenure) newPoller(ctx context.Context, settings *fsm.Settings, branch s
 	p.pipelines = NewPipelines(p.watcher, p)
 	p.pipelines.compare, p.pipelines.lookUpTags = t.compare, p.lookUpTags
 	p.pipelines.judged, p.pipelines.planned = p.judged, p.announcePlan
+	p.pipelines.afterRead = p.queueGraphs
 	return p
 }
 

@@ -51,15 +51,21 @@ func (p *poller) Found(ctx context.Context, c *Candidate) {
 	p.tell(ctx, func() { p.planner.Found([]*Candidate{c}) })
 }
 
-// judged logs and traces the result of reading a commit from Git, and queues the commit graph that came with it.
+// judged logs and traces the result of reading a commit from Git, and collects the commit graph that came with it.
 func (p *poller) judged(ctx context.Context, found Finding, begun, ended time.Time) {
 	if ctx.Err() == nil {
 		p.announceFinding(ctx, found)
 	}
 	if graph := graphValue(found); graph != nil {
-		p.graphs.add(graph)
+		p.newGraphs = append(p.newGraphs, graph)
 	}
 	p.traceReading(ctx, begun, ended, found)
+}
+
+// queueGraphs queues the commit graphs of one read together, so that all environments share one log entry.
+func (p *poller) queueGraphs() {
+	p.graphs.add(p.newGraphs...)
+	p.newGraphs = nil
 }
 
 // startRead reads for a review in the background.

@@ -72,8 +72,8 @@ func (n *Node) writeViews(ctx context.Context) {
 	}
 }
 
-// awaitOutcome waits up to a viewPause while only the files of deployments that are under way are out of date. Such a
-// deployment changes every few milliseconds, and each change would replace a file.
+// awaitOutcome waits up to a viewPause while files are out of date only because a commit is being read or deployed. Its
+// environment changes every few milliseconds, and each change would replace a file.
 func (n *Node) awaitOutcome(ctx context.Context) {
 	ready := func(state *fsm.State) bool { return !n.views.lacksOnlyProgress(state) }
 	if ready(n.config.Store.State()) {
@@ -91,7 +91,9 @@ func (v *views) lacksOnlyProgress(state *fsm.State) bool {
 			continue
 		}
 		outdated++
-		if !underWay(state, env) || outdated > viewBatch { // due handles a storm of changes
+		beingRead := env.KnownHead() != env.LatestCommit
+		changesSoon := beingRead || underWay(state, env)
+		if !changesSoon || outdated > viewBatch { // due handles a storm of changes
 			return false
 		}
 	}
@@ -203,11 +205,12 @@ func (v *views) approval(ctx context.Context, d *fsm.Deployment) error {
 // put writes a file that does not have the content yet.
 func (v *views) put(ctx context.Context, environment, path string, content []byte) error {
 	before, known := v.written[path]
+	if bytes.Equal(before.content, content) { // if somebody has edited the file, inspect finds that
+		return nil
+	}
 	ours := known && !v.edited(path)
 	if known && !ours {
 		v.drifted(ctx, environment, path)
-	} else if bytes.Equal(before.content, content) {
-		return nil
 	}
 	var err error
 	if ours {

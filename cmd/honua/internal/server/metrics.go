@@ -3,12 +3,21 @@ package server
 import (
 	"time"
 
+	"github.com/prometheus/client_golang/prometheus"
+
 	"github.com/honua-io/honua-gitops/api/web"
 )
 
 // measure adds the metrics of parts that package web does not know.
 func (srv *Server) measure() error {
 	if err := srv.metrics.Register(web.NewGroupCollector(srv.groupNumbers)); err != nil {
+		return err
+	}
+	syncs := prometheus.CounterOpts{
+		Name: "honua_disk_file_syncs_total",
+		Help: "Fsyncs of this node's journal, versions and data files. The Raft log is not included.",
+	}
+	if err := srv.metrics.Register(prometheus.NewCounterFunc(syncs, func() float64 { return float64(srv.fileSyncs.Load()) })); err != nil {
 		return err
 	}
 	columns := func() web.ColumnIndexes { return web.ColumnIndexes(srv.indexes.ColumnStats()) }

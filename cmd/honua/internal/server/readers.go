@@ -20,7 +20,7 @@ func (srv *Server) files() durable.Files {
 	if srv.aside != nil {
 		return durable.Files{FS: durable.Unwritten{}}
 	}
-	return durable.Files{FS: durable.Disk{}}
+	return durable.Files{FS: durable.Counting{FS: durable.Disk{}, Syncs: &srv.fileSyncs}}
 }
 
 // openCredentials reads the tokens and sessions that this node knew last.
