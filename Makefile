@@ -45,7 +45,7 @@ BUILD_FLAGS := -trimpath -gcflags=all=-dwarf=false -ldflags=-w
 override GOFLAGS := $(BUILD_FLAGS) $(filter-out $(BUILD_FLAGS),$(GOFLAGS))
 export GOFLAGS
 # The program has no cgo. Without it here, each package is compiled once for the program, the linter and the tests.
-lint lint-workflows lint-cross cross proto proto-check test-system test-compat test-kubernetes sim losses stories bench mutants: export CGO_ENABLED = 0
+lint lint-workflows lint-cross cross proto proto-check test-system test-compat test-kubernetes sim losses stories bench mutants drill: export CGO_ENABLED = 0
 
 INFO    := github.com/honua-io/honua-gitops/internal/buildinfo
 # Empty unless this is a clean checkout of a tag. The program then calls itself the next version with -dev.
@@ -90,6 +90,10 @@ ci: ## run .ci/run, which every change must pass; needs root, and installs Debia
 	@.ci/run
 
 ##@ Other tools
+
+.PHONY: drill
+drill: build ## kill, freeze and restart the leaders of a busy three-node cluster for a minute, and check that nothing is lost or done twice
+	@go run ./test/drill '$(CURDIR)/$(BIN)'
 
 .PHONY: proto
 proto: ## generate the Go beside proto/honua/gitops/v1

@@ -21,7 +21,7 @@ jobs:
           - { name: lint, stages: tidy-check proto-check lint lint-js lint-python lint-workflows lint-cross }
           - { name: test, stages: build test }
           - { name: race, stages: test-race }
-          - { name: clusters, stages: test-long }
+          - { name: clusters, stages: test-long drill }
           - { name: system, stages: test-system-short }
           - { name: slow, stages: test-slow test-kubernetes }
     # The system tests install packages of Debian 12, and create network namespaces and loop devices.

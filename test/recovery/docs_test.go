@@ -136,7 +136,7 @@ func standIns(t *testing.T, n *harness.Node, programs, requests string) (do func
 	verb := filepath.Join(programs, "verb")
 	for name, script := range map[string]string{
 		"sudo":       `exec "$@"`,
-		"systemctl":  fmt.Sprintf("[ \"$2\" = honua ] || exit 5\necho \"$1\" > '%s'\nHONUA_NODE=%s\n%s", verb, n.ID, request(requests)),
+		"systemctl":  fmt.Sprintf("[ \"$2\" = honua ] || exit 5\necho \"$1\" > '%s'\nHONUA_NODE=%s\n%s", verb, n.ID, harness.RestartCommand(requests)),
 		"journalctl": fmt.Sprintf("tail -n \"$4\" '%s'", n.LogFile()),
 	} {
 		write(t, filepath.Join(programs, name), "#!/bin/sh\n"+script+"\n", 0o755)
@@ -161,7 +161,7 @@ func repair(t *testing.T, c *harness.Cluster, n *harness.Node) {
 	shell, programs := machine(t, c, n)
 	requests := t.TempDir()
 	do := standIns(t, n, programs, requests)
-	onRequest(t, c, requests, do, func() string { return typeAll(t, shell, "repair") })
+	harness.ServeRestarts(c, requests, do, func() string { return typeAll(t, shell, "repair") })
 	n.AwaitReady()
 	if _, err := os.Stat(filepath.Join(n.Dir, "cluster.damaged")); err != nil {
 		t.Error(err)

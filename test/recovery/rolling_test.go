@@ -38,7 +38,7 @@ func TestRollingRestartUnderLoad(t *testing.T) {
 	c.AwaitServed("development", c.Repo.Commits()[0])
 	l, begun := startLoad(t, c), time.Now()
 	for range *rounds {
-		l.rollingRestart()
+		c.RollingRestart(l.restart)
 	}
 	l.stop()
 	took := time.Since(begun).Seconds()
@@ -202,46 +202,6 @@ func (l *load) get(ctx context.Context, n *harness.Node) {
 		l.failed(fmt.Errorf("read of %s: %w", n.ID, err))
 	}
 	l.reads.Add(1)
-}
-
-// rollingRestart runs the command line, whose command asks this test to restart each node.
-func (l *load) rollingRestart() {
-	l.t.Helper()
-	l.c.AwaitHealthy()
-	dir := l.t.TempDir()
-	onRequest(l.t, l.c, dir, l.restart, func() harness.Result {
-		return l.c.CLI("cluster", "rolling-restart", "--within", "1m", "--command", request(dir))
-	}).Expect(l.t, 0)
-}
-
-// request returns a shell command that asks for the restart of a node with a file in a folder, and waits until the
-// file is gone.
-func request(dir string) string {
-	return fmt.Sprintf(`: > '%s'/"$HONUA_NODE"; while [ -e '%s'/"$HONUA_NODE" ]; do sleep 0.05; done`, dir, dir)
-}
-
-// onRequest restarts the nodes that are named by files in a folder, until run returns.
-func onRequest[R any](t *testing.T, c *harness.Cluster, dir string, restart func(*harness.Node), run func() R) R {
-	t.Helper()
-	ended := make(chan R, 1)
-	go func() { ended <- run() }()
-	for {
-		select {
-		case result := <-ended:
-			return result
-		default:
-		}
-		for _, n := range c.Nodes {
-			asked := filepath.Join(dir, n.ID)
-			if _, err := os.Stat(asked); err == nil {
-				restart(n)
-				if err := os.Remove(asked); err != nil {
-					t.Fatal(err)
-				}
-			}
-		}
-		harness.Pause(t.Context(), 20*time.Millisecond)
-	}
 }
 
 func (l *load) restart(n *harness.Node) {

@@ -62,8 +62,8 @@ func newRolled(t *testing.T) *rolled {
 		t.Fatal(err)
 	}
 	write(t, filepath.Join(shell.Dir, "bin", "honua"), "the new program", 0o755)
-	write(t, filepath.Join(shell.Dir, "restart.sh"), "#!/bin/sh\nHONUA_NODE=$1\n"+request(r.requests)+"\n", 0o755)
-	write(t, filepath.Join(programs, "ssh"), fmt.Sprintf(fakeSSH, programs, request(r.requests)), 0o755)
+	write(t, filepath.Join(shell.Dir, "restart.sh"), "#!/bin/sh\nHONUA_NODE=$1\n"+harness.RestartCommand(r.requests)+"\n", 0o755)
+	write(t, filepath.Join(programs, "ssh"), fmt.Sprintf(fakeSSH, programs, harness.RestartCommand(r.requests)), 0o755)
 	return r
 }
 
@@ -79,7 +79,7 @@ func (r *rolled) run(command string) (restarted, calls []string) {
 		n.AwaitReady()
 		restarted = append(restarted, n.ID)
 	}
-	if err := onRequest(r.t, r.Cluster, r.requests, restart, func() error { _, err := r.shell.Run(r.t, command); return err }); err != nil {
+	if err := harness.ServeRestarts(r.Cluster, r.requests, restart, func() error { _, err := r.shell.Run(r.t, command); return err }); err != nil {
 		r.t.Fatal(err)
 	}
 	return restarted, strings.Split(strings.TrimSpace(read(r.t, path)), "\n")

@@ -27,7 +27,7 @@ func upgradeAndBack(t *testing.T, before string) {
 		for _, n := range c.Nodes {
 			n.Use(program)
 		}
-		l.rollingRestart()
+		c.RollingRestart(l.restart)
 		l.betweenWrites(c.AwaitEqualStates)
 	}
 	l.stop()

@@ -16,7 +16,7 @@ func TestProductCompilesWithAllDefects(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	packages := []string{"./cluster", "./fsm", "./reconciler/node"}
+	packages := []string{"./api/admin", "./cluster", "./fsm", "./reconciler/node"}
 	command := exec.CommandContext(t.Context(), "go", append([]string{"build", "-tags", "chaos", "-overlay", overlay}, packages...)...)
 	command.Dir = "../../.."
 	if output, err := command.CombinedOutput(); err != nil {

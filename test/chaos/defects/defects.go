@@ -72,6 +72,22 @@ func All() []Defect {
 			},
 		},
 		{
+			Name: "activate again in each term", Breaks: []string{"I2"}, Faults: crashes,
+			Edits: []Edit{
+				{"reconciler/node/activate.go", `if ok && known.problem == "" &&`, `if ok && known.problem == "" && known.Term >= state.Meta().Term &&`},
+				{"reconciler/node/activate.go", "a.entry.Phase = Resumed", "a.entry.Phase = Intent"},
+			},
+		},
+		{
+			// Each process acknowledges its fifth approval without proposing it.
+			Name: "drop an approval", Breaks: []string{"I3"}, Faults: crashes,
+			Edits: []Edit{
+				before("api/admin/decisions.go", "// checkPlanID compares", "var approvalCalls int"),
+				before("api/admin/decisions.go", "	if err := s.checkPlanID(ctx, r); err != nil {",
+					"if approvalCalls++; approvalCalls == 5 { return &pb.ApproveDeploymentResponse{}, nil }"),
+			},
+		},
+		{
 			// This defect has an effect only if a new capture is published while a client is paging through the layer.
 			// That rarely happens while nodes are crashing, so the injected fault is network delay.
 			Name: "ignore the edition of a page", Breaks: []string{"I31"}, Faults: []plan.Kind{plan.Delay},
