@@ -51,7 +51,8 @@ func New(c Config) (*slog.Logger, error) {
 	}
 	var inner slog.Handler
 	if c.Format == FormatJSON {
-		inner = slog.NewJSONHandler(c.Output, &slog.HandlerOptions{Level: slog.Level(math.MinInt), ReplaceAttr: nameLevel})
+		options := &slog.HandlerOptions{Level: slog.Level(math.MinInt), ReplaceAttr: nameLevel}
+		inner = &uniqueKeys{Handler: slog.NewJSONHandler(c.Output, options)}
 	} else {
 		inner = &textHandler{out: &output{w: c.Output}, time: c.Time}
 	}
