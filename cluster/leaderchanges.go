@@ -16,8 +16,8 @@ import (
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
-// Two nodes can know why a term ended: the old leader knows what it decided or noticed, and the new leader knows why it
-// campaigned. Both tell all other nodes. Nothing here affects an election.
+// A node that knows why a term ended tells all other nodes. The old leader reports what it decided or noticed, every
+// follower that saw it exit reports that, and the new leader reports its silence. Nothing here affects an election.
 
 const (
 	// causeDelay is how long a node waits for the cause of a change before it logs and counts the change.

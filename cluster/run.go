@@ -155,7 +155,7 @@ func (n *Node) raftConfig() *raft.Config {
 	c.TrailingLogs = n.cfg.TrailingLogs
 	c.ShutdownOnRemove = false
 	c.NoLegacyTelemetry = true
-	c.Logger = raftlog.New(n.log)
+	c.Logger = raftlog.NewPauseAware(n.log, n.wasPaused)
 	return c
 }
 

@@ -2,11 +2,14 @@ package recovery
 
 import (
 	"fmt"
+	"path/filepath"
+	"strings"
 	"sync"
 	"testing"
 	"time"
 
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
+	"github.com/honua-io/honua-gitops/test/gitserver"
 	"github.com/honua-io/honua-gitops/test/harness"
 )
 
@@ -118,6 +121,64 @@ func TestFrozenLeaderIsReplacedAndReportsItsPause(t *testing.T) {
 	}
 	resume()
 	awaitCause(t, "paused", c.Nodes)
+}
+
+// When its lease expires, a leader blames its followers only if it was running itself.
+func TestPausedLeaderDoesNotBlameItsFollowers(t *testing.T) {
+	for cause, leaderPaused := range map[string]bool{"paused": true, "lost_quorum": false} {
+		t.Run(cause, func(t *testing.T) {
+			t.Parallel()
+			c := harness.Start(t, harness.Options{})
+			c.AwaitEqualStates()
+			leader := c.Leader()
+			earlier := len(leader.Log())
+			// The followers are frozen in both cases, or news of a later term could end the leadership before the lease does.
+			resumeFollowers := sync.OnceFunc(c.Freeze(c.Others(leader)...))
+			defer resumeFollowers()
+			if leaderPaused {
+				resume := c.Freeze(leader)
+				harness.Pause(t.Context(), 2*time.Second)
+				resume()
+			}
+			var log string
+			harness.Eventually(t, harness.StartWithin, func() error {
+				log = leader.Log()[earlier:]
+				if !strings.Contains(log, "stepping down") {
+					return fmt.Errorf("%s has not stepped down", leader.ID)
+				}
+				return nil
+			})
+			if blames := strings.Contains(log, "failed to contact"); blames == leaderPaused {
+				t.Errorf("the leader blames its followers: %t\n%s", blames, log)
+			}
+			resumeFollowers()
+			awaitCause(t, cause, c.Nodes)
+		})
+	}
+}
+
+// The leader alone loses its access to the repository (I32).
+func TestLeaderWithoutGitReportsTheCause(t *testing.T) {
+	t.Parallel()
+	passwordFile := func(n *harness.Node) string { return n.Dir + ".password" }
+	var server *gitserver.Server
+	c := harness.Start(t, harness.Options{
+		RepositoryOf: func(dir string) string {
+			if server == nil { // this is called for each node
+				server = gitserver.New(t, filepath.Dir(dir))
+				server.RequireLogin("honua", "valid")
+			}
+			return server.URL + "/" + filepath.Base(dir)
+		},
+		Adjust: func(n *harness.Node, settings harness.Section) {
+			write(t, passwordFile(n), "valid", 0o600)
+			settings["GitOps"].(harness.Section)["Credentials"] = harness.Section{
+				"Username": "honua", "Password": "${file:" + passwordFile(n) + "}",
+			}
+		},
+	})
+	write(t, passwordFile(c.Leader()), "expired", 0o600)
+	awaitCause(t, "git", c.Nodes)
 }
 
 // awaitCause waits until the nodes give a cause for their newest change of leader.

@@ -17,16 +17,34 @@ import (
 
 // New makes a logger for raft that writes to a slog logger.
 func New(to *slog.Logger) hclog.Logger {
+	return NewPauseAware(to, func() bool { return false })
+}
+
+// NewPauseAware is like New, but does not blame peers while wasPaused reports that this process has just been paused.
+// Raft only sees that time has passed without a response. If a peer is really down, raft logs that again later.
+func NewPauseAware(to *slog.Logger, wasPaused func() bool) hclog.Logger {
 	logger := hclog.NewInterceptLogger(&hclog.LoggerOptions{Name: "raft", Level: hclog.Off, Output: io.Discard})
-	logger.RegisterSink(&sink{to: to.With("component", "raft"), warned: map[string]time.Time{}})
+	logger.RegisterSink(&sink{to: to.With("component", "raft"), wasPaused: wasPaused, warned: map[string]time.Time{}})
 	return logger
 }
 
 // repeatNotice is how often the same trouble with the same peer is a warning. Raft tries several times a second.
 const repeatNotice = time.Minute
 
+// afterPause replaces the messages that a pause of this process can cause. An empty text drops the message. Raft's
+// messages have no codes, so a test with real processes checks the wording of those about the lease.
+var afterPause = map[string]string{
+	"failed to contact quorum of nodes, stepping down": "this node was paused until its lease expired, stepping down",
+
+	"failed to contact":                "",
+	"failed to heartbeat to":           "",
+	"failed to appendEntries to":       "",
+	"failed to pipeline appendEntries": "",
+}
+
 type sink struct {
-	to *slog.Logger
+	to        *slog.Logger
+	wasPaused func() bool
 
 	mu sync.Mutex
 	// warned is when there was a warning, by message and peer.
@@ -35,6 +53,12 @@ type sink struct {
 
 // Accept receives one message of raft's.
 func (s *sink) Accept(_ string, level hclog.Level, message string, args ...any) {
+	if replacement, ok := afterPause[message]; ok && s.wasPaused() {
+		if replacement == "" {
+			return
+		}
+		message = replacement
+	}
 	to := slogLevel(level)
 	if to == slog.LevelWarn && s.repeats(message, args) {
 		to = slog.LevelDebug
