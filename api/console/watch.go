@@ -22,8 +22,8 @@ import (
 )
 
 const (
-	// quietInterval is the time without events after which a comment is sent, to show that the stream is alive.
-	quietInterval = 15 * time.Second
+	// quietInterval is the time without events after which a heartbeat is sent. See maxSilence in stream.js.
+	quietInterval = 5 * time.Second
 	// sendTimeout limits how long one write may wait for a browser that does not read.
 	sendTimeout = 30 * time.Second
 	// heldEvents is how many events can wait for a slow browser.
@@ -39,6 +39,7 @@ const (
 	eventStatus      = "status"      // a GetStatusResponse without what each node serves, in protojson
 	eventReady       = "ready"       // the current data are complete; later events are changes
 	eventReload      = "reload"      // the browser's last event id is too old or from another history, so it must read everything again
+	eventHeartbeat   = "heartbeat"   // the node is alive; scripts cannot see the comments that streams usually send for this
 	eventSignedOut   = "signedout"   // the credentials are no longer accepted
 )
 
@@ -169,7 +170,7 @@ func (s *stream) pass(ctx context.Context, events <-chan event) error {
 				continue
 			}
 		case <-quiet.C:
-			if _, err := s.out.WriteString(": \n\n"); err != nil {
+			if err := s.send(event{name: eventHeartbeat, data: []byte("{}"), source: -1}); err != nil {
 				return err
 			}
 		}

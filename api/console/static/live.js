@@ -40,7 +40,7 @@ let losing;
 
 function hear({ name, data: text, refused }) {
   const data = text && JSON.parse(text);
-  if (name !== 'lost') live.heard = Date.now();
+  if (name !== 'lost' && name !== 'begin') live.heard = Date.now();
   const to = coming || live;
   switch (name) {
     case 'begin': coming = nothing(); return;

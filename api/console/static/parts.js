@@ -10,7 +10,7 @@ import { ago, healthOf, moment, number, short, shownStateOf, stateOf, word } fro
 export { ask, badge, riskBadge };
 
 export const stateBadge = (d) => badge(shownStateOf(d));
-export const healthBadge = (x) => badge(healthOf(x));
+export const healthBadge = (x) => badge(live.connected ? healthOf(x) : 'Unknown');
 
 export const when = (time) => time && h('time.when', { datetime: time, title: `${moment(time)}\n${new Date(time).toISOString()}` }, ago(time));
 

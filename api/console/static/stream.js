@@ -3,16 +3,37 @@
 
 import { outside } from './address.js';
 
+// A frozen or unreachable node closes no connection. It counts as lost after three missed heartbeats, in milliseconds.
+const maxSilence = 15000;
+
 // connect passes the events of the node to hear, with their data as JSON. It adds the events begin, before all current
 // data are sent again, and open and lost for the connection.
 export function connect(hear) {
   let source;
   let retry;
+  let silence;
+  const close = () => {
+    clearTimeout(retry);
+    clearTimeout(silence);
+    source.close();
+  };
+  const expectMore = () => {
+    clearTimeout(silence);
+    silence = setTimeout(() => {
+      close();
+      open();
+      hear({ name: 'lost' });
+    }, maxSilence);
+  };
   const open = () => {
     hear({ name: 'begin' });
     source = new EventSource(outside('/ui/api/watch'));
     source.onopen = () => hear({ name: 'open' });
+    for (const name of ['open', 'heartbeat', 'environment', 'deployment', 'status']) {
+      source.addEventListener(name, expectMore);
+    }
     source.onerror = () => {
+      clearTimeout(silence);
       // Browsers reconnect by themselves, but give up after a response that is not a stream, for example because the
       // session has ended.
       const refused = source.readyState === EventSource.CLOSED;
@@ -23,19 +44,16 @@ export function connect(hear) {
       source.addEventListener(name, ({ data }) => hear({ name, data }));
     }
     source.addEventListener('reload', () => {
-      source.close();
+      close();
       open();
     });
     source.addEventListener('signedout', () => {
-      source.close();
+      close();
       hear({ name: 'signedout' });
     });
   };
   open();
-  return () => {
-    clearTimeout(retry);
-    source.close();
-  };
+  return close;
 }
 
 if (typeof SharedWorkerGlobalScope !== 'undefined' && self instanceof SharedWorkerGlobalScope) {

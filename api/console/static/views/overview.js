@@ -153,13 +153,14 @@ function nodes() {
   const status = live.status;
   if (!status) return null;
   return h('section.nodes', { 'data-key': 'nodes', 'aria-label': 'Nodes' }, h('h2', h('a', { href: '/ui/cluster' }, 'Nodes')),
-    h('ul', (status.servers || []).map((node) => h('li', { 'data-key': node.id, class: `tone-${{ Healthy: 'good', Degraded: 'warn' }[stateOfNode(node)] || 'bad'}` },
-      h('strong', node.id), node.leader && h('small', 'leader'),
-      h('span.soft', { Healthy: served(node.id), Degraded: 'cannot read all data' }[stateOfNode(node)] || 'has problems')))));
+    h('ul', (status.servers || []).map((node) => h('li', { 'data-key': node.id, class: `tone-${{ Healthy: 'good', Degraded: 'warn', Unknown: 'none' }[stateOfNode(node)] || 'bad'}` },
+      h('strong', node.id), live.connected && node.leader && h('small', 'leader'),
+      h('span.soft', { Healthy: served(node.id), Degraded: 'cannot read all data', Unknown: 'state unknown' }[stateOfNode(node)] || 'has problems')))));
 }
 
 // stateOfNode tells a node that works, but cannot read the data of some layers, from one that has problems of its own.
 export function stateOfNode(node) {
+  if (!live.connected) return 'Unknown';
   const own = attentionEntries().filter((entry) => !entry.informational && entry.nodes?.includes(node.id));
   return node.healthy ? 'Healthy' : own.length && own.every((entry) => entry.code === 'degraded') ? 'Degraded' : 'Unhealthy';
 }
