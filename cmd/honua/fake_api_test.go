@@ -12,6 +12,7 @@ import (
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
+	"google.golang.org/protobuf/types/known/durationpb"
 	"google.golang.org/protobuf/types/known/timestamppb"
 
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
@@ -254,6 +255,10 @@ func sampleAPI() *fakeAPI {
 		},
 		status: &pb.GetStatusResponse{
 			LeaderId: "node1", Term: 3, Quorum: 2, HasQuorum: true, NodeId: "node1", AppliedIndex: 42, ClusterId: "c", Format: 1,
+			LeaderChanges: []*pb.LeaderChange{{
+				Time: at(20), Term: 3, OldLeaderId: "node2", NewLeaderId: "node1", Leaderless: &durationpb.Duration{Nanos: 35e6},
+				Cause: "exited", Description: "the leader's process exited",
+			}},
 			Servers: []*pb.Server{
 				{Id: "node1", RaftAddress: "127.0.0.1:7701", GrpcAddress: "127.0.0.1:7700", HttpAddress: "127.0.0.1:5000", Voter: true, Leader: true, Healthy: true, AppliedIndex: 42, Version: "v1.3", Format: 2},
 				{Id: "node2", RaftAddress: "127.0.0.1:7711", GrpcAddress: "127.0.0.1:7710", HttpAddress: "127.0.0.1:5001", Voter: true, AppliedIndex: 30, Version: "v1.2", Format: 1, Notices: []string{"no contact for 12s: is the process running?"}},

@@ -8,6 +8,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -169,6 +170,7 @@ func TestDevFromAnEmptyDirectory(t *testing.T) {
 	d.start("--base-http", strconv.Itoa(d.ports.HTTP()), "--base-port", strconv.Itoa(d.ports.Base()))
 	first := d.checkWhole()
 	d.checkRestart()
+	d.checkInvitation()
 	d.checkCommit()
 	before := d.deployments()
 	d.stop()
@@ -220,6 +222,37 @@ func (d *dev) checkRestart() {
 		return nil
 	})
 	d.checkWhole()
+}
+
+// checkInvitation kills the first node while it leads, and runs the commands that the welcome text suggests.
+func (d *dev) checkInvitation() {
+	d.t.Helper()
+	suggested := func(command string) string {
+		line := regexp.MustCompile(`honua (` + command + ` .*)`).FindStringSubmatch(d.said())
+		if line == nil {
+			d.t.Fatalf("honua dev does not suggest %q:\n%s", command, d.said())
+		}
+		return harness.CLI(d.t, nil, strings.Fields(line[1])...).Expect(d.t, 0).Out
+	}
+	var led struct{ Term int }
+	d.cli("cluster", "transfer-leader", "node1", "-o", "json").Expect(d.t, 0).Decode(d.t, &led)
+	d.checkWhole()
+	if err := syscall.Kill(d.nodes()[0].PID, syscall.SIGKILL); err != nil {
+		d.t.Fatal(err)
+	}
+	suggested("status")
+	announcement := regexp.MustCompile(fmt.Sprintf(`node[23] is the new leader in term %d, .* exited`, led.Term+1))
+	harness.Eventually(d.t, harness.StartWithin, func() error {
+		if !announcement.MatchString(d.said()) {
+			return fmt.Errorf("no line matches %s:\n%s", announcement, d.said())
+		}
+		return nil
+	})
+	d.checkWhole() // node1 answers again, but has not seen the change
+	change := regexp.MustCompile(fmt.Sprintf(` %d +node1 +node[23] .* exited: `, led.Term+1))
+	if out := suggested("cluster status"); len(change.FindAllString(out, -1)) != 1 {
+		d.t.Errorf("want one line that matches %s:\n%s", change, out)
+	}
 }
 
 // checkCommit follows the advice of the welcome text: edit, commit, sync.

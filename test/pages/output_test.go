@@ -15,14 +15,14 @@ func TestShownOutputBelongsToItsCommand(t *testing.T) {
 }
 
 func TestShownOutputIsComparedApartFromWhatVaries(t *testing.T) {
-	const output = "Leader node2, term 3\nnode1 voter\nnode2 leader\nprod   Healthy   1a2b3c4   prod-20270102-030405   2027-01-02 03:04:05Z\n12 added in 0.4s\n"
+	const output = "Leader node2, term 3\nnode1 follower\nnode2 leader\nprod   Healthy   1a2b3c4   prod-20270102-030405   2027-01-02 03:04:05Z\n12 added in 0.4s\n"
 	for _, test := range []struct {
 		shown   []string
 		missing bool
 	}{
 		{[]string{"Leader node1, term 2", "prod Healthy 9f8e7d6 prod-20261226-101500 2026-12-26 10:15:00Z", "12 added in 1.0s"}, false},
 		{[]string{"Leader …", "…", "12 added…"}, false},
-		{[]string{"node1 leader", "node2 voter"}, false},
+		{[]string{"node1 leader", "node2 follower"}, false},
 		{[]string{"13 added in 0.4s"}, true},
 		{[]string{"prod Degraded …"}, true},
 		{[]string{"12 added…", "Leader …"}, true},

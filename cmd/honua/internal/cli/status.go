@@ -31,7 +31,7 @@ func anyLed(ctx context.Context, s *Session, status *pb.GetStatusResponse) *pb.G
 		return status
 	}
 	for _, address := range target.Addresses {
-		other, err := statusOf(ctx, s, address)
+		other, err := StatusOf(ctx, s, address)
 		if err == nil && view.NewClusterStatus(other).Led() {
 			return other
 		}
@@ -39,8 +39,8 @@ func anyLed(ctx context.Context, s *Session, status *pb.GetStatusResponse) *pb.G
 	return status
 }
 
-// statusOf asks the node at an address for the status of the cluster.
-func statusOf(ctx context.Context, s *Session, address string) (*pb.GetStatusResponse, error) {
+// StatusOf asks the node at an address for the status of the cluster.
+func StatusOf(ctx context.Context, s *Session, address string) (*pb.GetStatusResponse, error) {
 	c, err := s.ClientOf([]string{address})
 	if err != nil {
 		return nil, err
@@ -66,13 +66,13 @@ func PrintLeaderLine(w io.Writer, status view.ClusterStatus) {
 	}
 }
 
-// Role returns a node's role in Raft, as tables show it.
+// Role returns a node's role in Raft, as tables show it. The console uses the same names.
 func Role(server view.Server) string {
 	switch {
 	case server.Leader:
 		return "leader"
 	case server.Voter:
-		return "voter"
+		return "follower"
 	}
 	return "learner"
 }

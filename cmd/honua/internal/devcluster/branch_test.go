@@ -71,15 +71,15 @@ func TestReasonsOfANodeAreShownAsSentences(t *testing.T) {
 	}
 }
 
-func TestSuggestedCommandsNameTheDevCluster(t *testing.T) {
-	layout, err := Plan(Options{Nodes: 1, Dir: t.TempDir(), Environments: []string{"production"}, BaseHTTP: DefaultBaseHTTP, BasePort: DefaultBasePort}, nil)
+func TestSuggestedCommandsNameAllNodes(t *testing.T) {
+	layout, err := Plan(Options{Nodes: 3, Dir: t.TempDir(), Environments: []string{"production"}, BaseHTTP: DefaultBaseHTTP, BasePort: DefaultBasePort}, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
 	var out strings.Builder
 	New(layout, Config{}).next(&out)
 	commands := strings.Count(out.String(), "  honua ")
-	if commands == 0 || strings.Count(out.String(), " --address 127.0.0.1:7700\n") != commands {
+	if commands == 0 || strings.Count(out.String(), " --address 127.0.0.1:7700,127.0.0.1:7710,127.0.0.1:7720\n") != commands {
 		t.Error(out.String())
 	}
 }

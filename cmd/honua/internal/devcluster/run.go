@@ -177,7 +177,9 @@ func (c *Cluster) supervise(ctx context.Context) error {
 		return err
 	}
 	c.roster.begin()
-	c.welcome(running, time.Since(began))
+	status := localStatus(running, c.layout.Addresses()...)
+	c.welcome(running, status.GetLeaderId(), time.Since(began))
+	all.Go(func() { c.announceLeaders(running, status.GetTerm()) })
 	<-running.Done()
 	c.say("stopping %s", quantity.Count(len(c.layout.nodes), "node", "nodes"))
 	if cause := context.Cause(running); ctx.Err() == nil && !errors.Is(cause, context.Canceled) {

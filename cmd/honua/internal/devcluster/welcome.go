@@ -12,10 +12,8 @@ import (
 	"text/tabwriter"
 	"time"
 
-	"github.com/honua-io/honua-gitops/api/client"
 	"github.com/honua-io/honua-gitops/internal/network/connection"
 	"github.com/honua-io/honua-gitops/internal/syntax/quantity"
-	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
 // lockedWriter keeps the lines of several goroutines from mixing.
@@ -32,8 +30,7 @@ func (w lockedWriter) Write(p []byte) (int, error) {
 
 // welcome prints the addresses, commands to try, and a last line that begins
 // with "ready".
-func (c *Cluster) welcome(ctx context.Context, took time.Duration) {
-	leader := c.leader(ctx)
+func (c *Cluster) welcome(ctx context.Context, leader string, took time.Duration) {
 	var text bytes.Buffer
 	fmt.Fprintln(&text)
 	table := tabwriter.NewWriter(&text, 0, 0, 3, ' ', 0)
@@ -88,10 +85,14 @@ func servedText(environments []string, readiness map[string]any) string {
 // seconds formats a duration for progress messages.
 func seconds(d time.Duration) string { return fmt.Sprintf("%.1fs", d.Seconds()) }
 
-// next suggests commands. They name the address, so that they reach this cluster whatever context is current.
+// next suggests commands.
 func (c *Cluster) next(w io.Writer) {
 	first := c.layout.nodes[0]
-	address := " --address " + first.grpc
+	var consoles []string
+	for _, node := range c.layout.nodes {
+		consoles = append(consoles, "http://"+node.http+"/ui/")
+	}
+	fmt.Fprintf(w, "\nWeb console: %s\n", strings.Join(consoles, " or "))
 	requests := ""
 	if c.layout.ownRepo {
 		requests = "\n  curl 'http://" + first.http + "/ogc/collections/cities/items?limit=10'"
@@ -100,29 +101,20 @@ func (c *Cluster) next(w io.Writer) {
 		requests += "\n  curl http://" + first.http + "/environments/" + other + "/ogc/collections"
 	}
 	fmt.Fprintf(w, `
-Web console: http://%[2]s/ui/
-
 Try, in another terminal:
-  honua status%[1]s
+  honua status %[1]s
   curl http://%[2]s/ogc/collections%[5]s
   edit %[3]s/environments/%[4]s/metadata.json, git commit -a, then:
-  honua environment sync %[4]s%[1]s
-  honua deployment list%[1]s
-  kill -9 one of the processes above, and look again
+  honua environment sync %[4]s %[1]s
+  honua deployment list %[1]s
+  kill -9 one of the processes above (if it was node1, give curl another node's port), then:
+  honua cluster status %[1]s
 
-`, address, first.http, filepath.Join(c.layout.repo, c.layout.directory), c.layout.environments[0], requests)
+`, c.addressFlag(), first.http, filepath.Join(c.layout.repo, c.layout.directory), c.layout.environments[0], requests)
 }
 
-// leader returns the id of the leader, or "" if no node knows it yet.
-func (c *Cluster) leader(ctx context.Context) string {
-	cluster, err := client.New(client.Config{Addresses: c.layout.Addresses(), Timeout: 2 * time.Second})
-	if err != nil {
-		return ""
-	}
-	defer cluster.Close()
-	status, err := cluster.Cluster().GetStatus(ctx, &pb.GetStatusRequest{Consistency: pb.Consistency_CONSISTENCY_STALE})
-	if err != nil {
-		return ""
-	}
-	return status.GetLeaderId()
+// addressFlag names all nodes, so that a suggested command reaches this cluster whatever context is current, and
+// whichever node is down.
+func (c *Cluster) addressFlag() string {
+	return "--address " + strings.Join(c.layout.Addresses(), ",")
 }

@@ -37,7 +37,7 @@ func newClusterStatusCommand(s *cli.Session) *cobra.Command {
 	var read cli.ReadFlags
 	command := &cobra.Command{
 		Use:     "status",
-		Short:   "Show the members of the cluster; needs no quorum",
+		Short:   "Show the members and the recent changes of leader; needs no quorum",
 		Example: "  honua cluster status\n  honua cluster status -o json | jq -r .leaderId",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -52,9 +52,10 @@ func newClusterStatusCommand(s *cli.Session) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			status := view.NewClusterStatus(answer)
+			addEarlierLeaderChanges(cmd.Context(), s, answer)
+			status := newStatusWithChanges(answer)
 			return s.Print(status, func(w io.Writer) error {
-				cli.PrintLeaderLine(w, status)
+				cli.PrintLeaderLine(w, status.ClusterStatus)
 				if err := serverTable(s, w, status.Servers); err != nil {
 					return err
 				}
@@ -64,7 +65,7 @@ func newClusterStatusCommand(s *cli.Session) *cobra.Command {
 				if err != nil {
 					cli.PrintLines(w, "", "! ", []string{"the environments cannot be read: " + err.Error()})
 				}
-				return nil
+				return printLeaderChanges(w, status.LeaderChanges)
 			})
 		},
 	}
