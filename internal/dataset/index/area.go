@@ -2,8 +2,10 @@ package index
 
 import (
 	"fmt"
+	"math"
 	"slices"
 
+	"github.com/honua-io/honua-gitops/internal/format"
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/geo/geojson"
 	"github.com/honua-io/honua-gitops/internal/geo/planar"
@@ -127,6 +129,11 @@ func (x *Index) areaOf(b *geo.BBox) (*area, error) {
 		image, ok := projection.Image(part, back)
 		if !ok {
 			image = geo.BBox{MinX: -360, MinY: -90, MaxX: 360, MaxY: 90}
+		}
+		// The image of a box that contains a pole ends at the sampled point that is nearest to it.
+		if image.MaxX-image.MinX > 180 && x.meta.Dialect >= format.DialectTracedEdges {
+			pole := math.Copysign(90, image.MinY+image.MaxY)
+			image = geo.BBox{MinX: -360, MinY: min(image.MinY, pole), MaxX: 360, MaxY: max(image.MaxY, pole)}
 		}
 		copies := x.around([]geo.BBox{part}) // if its system continues beyond the antimeridian, too
 		for i, one := range x.around([]geo.BBox{image}) {

@@ -21,6 +21,8 @@ import (
 type Options struct {
 	// Dialect decides what is repaired: before format.DialectFileFormats nothing is, so that versions are served as they were.
 	Dialect model.Dialect
+	// TracesEdges converts projected lines and polygons with package trace where they need it.
+	TracesEdges bool
 	// SRID is the system of files that name none; 0 is WGS 84.
 	SRID int
 	// IDColumn is the column whose ids are indexed; empty for the features' own ids.

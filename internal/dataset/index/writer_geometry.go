@@ -12,6 +12,7 @@ import (
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/geo/geojson"
 	"github.com/honua-io/honua-gitops/internal/geo/rawjson"
+	"github.com/honua-io/honua-gitops/internal/geo/trace"
 	"github.com/honua-io/honua-gitops/internal/geo/wkb"
 )
 
@@ -94,7 +95,26 @@ func (w *Writer) fromGeoJSON(text []byte) ([]byte, orb.Geometry, error) {
 	if rawjson.IsNull(w.converted) {
 		return nil, nil, w.unconvertible()
 	}
-	return w.parse(w.converted)
+	return w.parseConverted(func() []byte { return text })
+}
+
+// parseConverted parses w.converted. If converting the vertices has misplaced the edges between them, it traces the
+// original geometry instead, which `original` returns as GeoJSON.
+func (w *Writer) parseConverted(original func() []byte) ([]byte, orb.Geometry, error) {
+	text, shape, err := w.parse(w.converted)
+	if err != nil || !w.options.TracesEdges || !w.system.wrap || w.system.known.IsGeographic() || !trace.IsNeeded(shape) {
+		return text, shape, err
+	}
+	projected := original()
+	if _, err := geojson.Parse(projected); err != nil { // the same repair has just been noted
+		projected, _ = geojson.Repair(projected)
+	}
+	if traced := trace.Geometry(projected, w.system.transform); traced != nil {
+		if tracedShape, err := geojson.Parse(traced); err == nil {
+			return traced, tracedShape, nil
+		}
+	}
+	return text, shape, nil // a degenerate ring has no better form
 }
 
 // unquote reads coordinates that are strings, if the dialect allows it.
@@ -125,7 +145,10 @@ func (w *Writer) fromWKB(binary []byte) (text []byte, shape orb.Geometry, err er
 	case rawjson.IsNull(w.converted):
 		return nil, nil, nil
 	}
-	return w.parse(w.converted)
+	return w.parseConverted(func() []byte {
+		original, _ := wkb.AppendGeoJSON(nil, binary, wkb.Options{}) // it has just been read
+		return original
+	})
 }
 
 func (w *Writer) unconvertible() error {

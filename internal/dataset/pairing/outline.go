@@ -2,6 +2,7 @@ package pairing
 
 import (
 	"math"
+	"slices"
 
 	"github.com/paulmach/orb"
 	"github.com/paulmach/orb/planar"
@@ -10,6 +11,25 @@ import (
 // outlineDistance returns how far a vertex of one shape is at most from the outline of the other, in metres. That is their
 // Hausdorff distance, measured at the vertices. Neither shape may be empty.
 func outlineDistance(a, b *shape) float64 {
+	metres := planarDistance(a, b)
+	if box := a.bound().Union(b.bound()); box.Right()-box.Left() > 180 { // the shorter way may cross the antimeridian
+		return min(metres, planarDistance(a.onPacificMap(), b.onPacificMap()))
+	}
+	return metres
+}
+
+// onPacificMap returns a copy of a shape in which the parts of the western hemisphere lie beyond 180°.
+func (s *shape) onPacificMap() *shape {
+	moved := &shape{parts: s.parts, positions: slices.Clone(s.positions)}
+	for _, p := range s.parts {
+		for i := p.start; i < p.end && s.positions[p.start][0] < 0; i++ {
+			moved.positions[i][0] += 360
+		}
+	}
+	return moved
+}
+
+func planarDistance(a, b *shape) float64 {
 	stretch := math.Cos(a.bound().Center()[1] * math.Pi / 180)
 	first, second := newOutline(a, stretch), newOutline(b, stretch)
 	squared := first.farthestFrom(second, 0)

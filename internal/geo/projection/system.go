@@ -201,3 +201,16 @@ func everywhere(parameters [7]float64) shift {
 
 // IsGeographic reports whether the coordinates are longitudes and latitudes.
 func (s *System) IsGeographic() bool { return s.project == nil }
+
+// Pole returns the latitude of the pole on which a projection is centred, in degrees, or 0 if it is no polar projection.
+func (s *System) Pole() float64 {
+	switch m := s.project.(type) {
+	case *polarStereographic:
+		return 90 * m.pole
+	case *equalAreaAzimuthal:
+		if _, lat := m.inverse(m.east, m.north); math.Abs(degrees(lat)) > 89.999 {
+			return math.Copysign(90, lat)
+		}
+	}
+	return 0
+}

@@ -14,6 +14,8 @@ type Options struct {
 	// Turn is by how much an easting grows on one way round the earth. A geometry that was transformed and is wholly beyond the
 	// antimeridian is moved back to the map. If Turn is 0, it stays there.
 	Turn float64
+	// Replace may return other GeoJSON for a geometry whose transformed eastings span `width`. It may be nil, and return nil.
+	Replace func(geometry []byte, width float64) []byte
 	// NorthFirst writes northing or latitude before easting or longitude.
 	NorthFirst bool
 	// KeepEmptyMembers does not leave out the empty points of a collection or a MultiPoint, so the result is no valid GeoJSON.
@@ -32,6 +34,11 @@ func AppendGeoJSON(out, geometry []byte, o Options) ([]byte, error) {
 			return out, err
 		}
 		return AppendGeoJSON(out, lines, o)
+	}
+	if o.Replace != nil && w.err == nil {
+		if replacement := o.Replace(geometry, w.east-w.west); replacement != nil {
+			return append(out, replacement...), nil
+		}
 	}
 	half := o.Turn / 2
 	eastOfMap := w.west > half && w.east < 3*half

@@ -111,7 +111,7 @@ func (s *source) refreshFile(ctx context.Context, usable bool) error {
 	if err != nil {
 		return err
 	}
-	spec := dataset.Spec{Type: model.TypeGeoJSON, Files: []model.DataFile{file}}
+	spec := dataset.Spec{Type: model.TypeGeoJSON, Files: []model.DataFile{file}, TracesEdges: true}
 	// The import verifies the hash, so a link that is changed now cannot make it read a file outside the directory.
 	next, err := s.config.Indexes.OpenFrom(ctx, spec, func(model.DataFile) (string, error) { return filepath.Join(s.config.DataDirectory, s.path), nil })
 	after, _ := datadir.Stat(s.config.DataDirectory, s.path)

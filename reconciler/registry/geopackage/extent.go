@@ -51,7 +51,7 @@ func (s *source) Extent(ctx context.Context, layer *model.Layer) (*geo.BBox, err
 }
 
 func (f *file) extent(ctx context.Context, t *table) (*geo.BBox, error) {
-	transform, err := t.transform(geo.WGS84)
+	to, err := t.converterTo(geo.CRS{})
 	if err != nil {
 		return nil, nil //nolint:nilerr // its geometries cannot be shown in degrees either
 	}
@@ -65,9 +65,9 @@ func (f *file) extent(ctx context.Context, t *table) (*geo.BBox, error) {
 		}
 	}
 	if t.srid == geo.WGS84 {
-		transform = nil
+		to = nil
 	}
-	return f.pass(ctx, t, transform)
+	return f.pass(ctx, t, to)
 }
 
 // root reads the box of a table's R-tree from its first node. The node has two bytes for the depth, two for the number of
@@ -92,9 +92,9 @@ func (f *file) root(ctx context.Context, t *table) (*geo.BBox, error) {
 	return &whole, nil
 }
 
-// pass reads every geometry. It returns nil if there is none, or if that takes too long. If transform is nil, the
+// pass reads every geometry. It returns nil if there is none, or if that takes too long. If `to` is nil, the
 // geometries are in WGS 84.
-func (f *file) pass(ctx context.Context, t *table, transform projection.Function) (*geo.BBox, error) {
+func (f *file) pass(ctx context.Context, t *table, to *converter) (*geo.BBox, error) {
 	bounded, cancel := context.WithTimeout(ctx, passLimit)
 	defer cancel()
 	whole := emptyBox(geo.WGS84)
@@ -103,7 +103,7 @@ func (f *file) pass(ctx context.Context, t *table, transform projection.Function
 		if err != nil || geometry.Empty {
 			return // shown without it
 		}
-		if geometry.Bounded && transform == nil {
+		if geometry.Bounded && to == nil {
 			add(&whole, geometry.Envelope)
 			return
 		}
@@ -111,8 +111,8 @@ func (f *file) pass(ctx context.Context, t *table, transform projection.Function
 		if err != nil || decoded == nil {
 			return
 		}
-		if transform != nil {
-			decoded = projection.Geometry(decoded, transform)
+		if to != nil {
+			decoded = to.convert(value, decoded)
 		}
 		add(&whole, decoded.Bound())
 	})

@@ -83,8 +83,9 @@ func (p *plan) options(crs geo.CRS) (wkb.Options, error) {
 	if crs.EPSG() == p.table.srid {
 		return o, nil
 	}
-	transform, err := p.table.transform(crs.EPSG())
-	o.Transform = transform
+	to, err := p.table.converterTo(crs)
+	o.Transform = to.transform
+	o.Replace = to.trace
 	if geo.WorldWidth(p.table.srid) == 0 {
 		o.Turn = geo.WorldWidth(crs.EPSG())
 	}

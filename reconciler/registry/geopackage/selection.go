@@ -25,10 +25,10 @@ func (c *conditions) selected(ctx context.Context, p *plan, filter *cql.Filter) 
 	if worldWidth := geo.WorldWidth(converted.EPSG); worldWidth > 0 {
 		converted = converted.Around(worldWidth, wraps)
 	}
-	var transform projection.Function
+	var to *converter
 	if !direct {
 		var err error
-		transform, err = p.table.transform(filter.EPSG)
+		to, err = p.table.converterTo(geo.CRS{SRID: filter.EPSG})
 		if err != nil {
 			return err
 		}
@@ -42,7 +42,7 @@ func (c *conditions) selected(ctx context.Context, p *plan, filter *cql.Filter) 
 	}
 	if !exact {
 		ended := func() bool { return ctx.Err() != nil }
-		c.rows = append(c.rows, func(row []any) bool { return converted.Holds(&feature{p, row, transform, ended}) })
+		c.rows = append(c.rows, func(row []any) bool { return converted.Holds(&feature{p, row, to, ended}) })
 	}
 	return nil
 }
@@ -152,10 +152,10 @@ func (p *plan) comparison(n *cql.Comparison) (sql string, args []any, exact bool
 
 // feature is a row for which a filter is evaluated.
 type feature struct {
-	plan      *plan
-	row       []any
-	transform projection.Function // into the system of the filter's areas; nil if the table uses it already
-	ended     func() bool         // whether the request has ended; asked while areas are compared
+	plan  *plan
+	row   []any
+	to    *converter  // into the system of the filter's areas; nil if the table uses it already
+	ended func() bool // whether the request has ended; asked while areas are compared
 }
 
 // Value implements cql.Feature.
@@ -183,15 +183,15 @@ func (f *feature) Meets(area orb.Geometry, box orb.Bound) bool {
 	if err != nil || geometry.Empty {
 		return false
 	}
-	if geometry.Bounded && f.transform == nil && !geometry.Envelope.Intersects(box) {
+	if geometry.Bounded && f.to == nil && !geometry.Envelope.Intersects(box) {
 		return false
 	}
 	decoded, err := wkb.Decode(geometry.WKB)
 	if err != nil || decoded == nil {
 		return false
 	}
-	if f.transform != nil {
-		decoded = projection.Geometry(decoded, f.transform)
+	if f.to != nil {
+		decoded = f.to.convert(f.row[1], decoded)
 	}
 	return planar.Meet(decoded, area, f.ended)
 }

@@ -29,7 +29,7 @@ func (s *source) Tile(ctx context.Context, layer *model.Layer, t geo.Tile) ([]by
 		if err != nil || c.none {
 			return err
 		}
-		transform, err := p.table.transform(geo.WebMercator)
+		to, err := p.table.converterTo(geo.CRS{SRID: geo.WebMercator})
 		if err != nil {
 			return err
 		}
@@ -47,7 +47,7 @@ func (s *source) Tile(ctx context.Context, layer *model.Layer, t geo.Tile) ([]by
 				if shape == nil {
 					return true, nil
 				}
-				shape = projection.Geometry(shape, transform)
+				shape = to.convert(row[1], shape)
 				if wraps > 0 {
 					shape = planar.Around(shape, geo.WorldWidth(geo.WebMercator), inMetres)
 				}

@@ -88,7 +88,9 @@ func (p *plan) passExtent(ctx context.Context, q rowQuerier) (*geo.BBox, error) 
 	bounded, cancel := context.WithTimeout(ctx, passLimit)
 	defer cancel()
 	shape := p.searched()
-	if p.srid != geo.WGS84 {
+	if p.goesOn() {
+		shape = p.inDegreesWhole()
+	} else if p.srid != geo.WGS84 {
 		shape = p.function("ST_Transform") + "(" + shape + ", " + strconv.Itoa(geo.WGS84) + ")"
 	}
 	box, err := p.box(bounded, q, p.function("ST_Extent")+"("+shape+")", " FROM "+p.table.quoted+" AS t")

@@ -17,7 +17,8 @@ type plan struct {
 	id         *column
 	idForm     form
 	geometry   *column
-	srid       int // the geometries' own reference system
+	srid       int     // the geometries' own reference system
+	pole       float64 // see poleOf
 	properties []property
 	unlisted   []*column               // only the layer's own filter reads them
 	formats    []int16                 // binary, for the columns of a row and one more
@@ -60,6 +61,7 @@ func (t *table) newPlan(layer *model.Layer) (*plan, error) {
 	if p.id == nil || p.geometry == nil || !p.geometry.hasType("geometry", "geography") || t.postgis == "" {
 		return nil, changed(layer, "its id or geometry column is gone")
 	}
+	p.pole = poleOf(p.srid)
 	p.idForm = p.id.idForm()
 	if len(layer.Properties) == 0 {
 		for i := range t.columns {

@@ -282,6 +282,9 @@ func (p *plan) inDegreesWhole() string {
 	if !p.goesOn() {
 		return p.unwrapped()
 	}
+	if p.pole != 0 {
+		return p.polarInDegrees()
+	}
 	wide := func(g string) string {
 		return p.function("ST_XMax") + "(" + g + ") - " + p.function("ST_XMin") + "(" + g + ")"
 	}

@@ -118,7 +118,7 @@ func (p *plan) detectWraps(ctx context.Context, q rowQuerier) (int, error) {
 // known.
 func (p *plan) goesBeyond(box *geo.BBox) bool {
 	toDegrees, known := projection.Between(p.srid, geo.WGS84)
-	if box == nil || !known {
+	if box == nil || !known || p.pole != 0 {
 		return true
 	}
 	image, converted := projection.Image(*box, toDegrees)

@@ -52,7 +52,7 @@ func newConverter(srid int, worldWidth float64, zoom int) *converter {
 // have another definition of the CRS, or a grid for the datum shift.
 func (c *coarseScan) chooseConverter(ctx context.Context) error {
 	p := c.plan
-	if c.keepsCRS() {
+	if c.keepsCRS() || p.pole != 0 { // see polarInDegrees
 		return nil
 	}
 	candidate := newConverter(p.srid, p.around(), c.tile.Matrix)
