@@ -11,16 +11,45 @@ import (
 	"time"
 
 	"github.com/honua-io/honua-gitops/internal/syntax/quantity"
+	"github.com/honua-io/honua-gitops/test/compat/released"
 )
 
-// fileDiffs measures `honua diff` with its most expensive output, in turns with ogr2ogr, which converts both files to GeoPackages.
+// fileDiffs measures `honua diff` with its most expensive output, in turns with 0.9.0, and with ogr2ogr, which converts both
+// files to GeoPackages.
 func fileDiffs(ctx context.Context, b *bench) error {
 	small, large := filepath.Join(b.scratch, "small"), filepath.Join(b.scratch, "large")
 	defer os.RemoveAll(b.scratch)
 	if err := errors.Join(writeVersions(ctx, small, b.rows/10), writeVersions(ctx, large, b.rows)); err != nil {
 		return err
 	}
-	return errors.Join(measureDiff(ctx, b, small, large, "geojson", 1.0/3), measureDiff(ctx, b, small, large, "gpkg", 1))
+	return errors.Join(
+		measureDiff(ctx, b, small, large, "geojson", 1.0/3), diffBesideRelease(ctx, b, small, "geojson"),
+		measureDiff(ctx, b, small, large, "gpkg", 1), diffBesideRelease(ctx, b, small, "gpkg"),
+	)
+}
+
+// diffBesideRelease compares the CPU time of this build with that of 0.9.0. In a round, each runs once first and once last.
+func diffBesideRelease(ctx context.Context, b *bench, dir, extension string) error {
+	folder, err := prepareRelease(released.Ninth)
+	if err != nil {
+		return err
+	}
+	programs := [2]string{b.program, filepath.Join(folder, "honua")}
+	old, next := filepath.Join(dir, "old."+extension), filepath.Join(dir, "new."+extension)
+	var ratios []float64
+	for range b.rounds {
+		var cpu [2]float64
+		for _, side := range []int{0, 1, 1, 0} {
+			run, err := runMetered(ctx, programs[side], "diff", old, next, "-o", "html")
+			if err != nil {
+				return err
+			}
+			cpu[side] += run.cpu
+		}
+		ratios = append(ratios, cpu[0]/cpu[1])
+	}
+	b.add("diff/"+extension+"/beside-"+ninthRelease, "times", atMost(1.1), ratios...)
+	return nil
 }
 
 func measureDiff(ctx context.Context, b *bench, small, large, extension string, limit float64) error {

@@ -60,7 +60,7 @@ func measurements() []measurement {
 		{"parcels10", "ten such files: memory, restart, and the backup and restore of 2 GB; 20 GB of disk needed", 1, manyParcels},
 		{"isolation", "a rollback and a small commit while another environment deploys 400 MB, beside the same on the idle cluster", 2, isolation},
 		{"compare", "the differences of 1,000,000 features without ids, also on one point", 3, comparison},
-		{"diff", "honua diff -o html for 100,000 and 1,000,000 parcels, in turns with ogr2ogr; GDAL needed", 3, fileDiffs},
+		{"diff", "honua diff -o html for 100,000 and 1,000,000 parcels, in turns with 0.9.0 and ogr2ogr; GDAL needed", 3, fileDiffs},
 		{"diff-scaling", "honua diff for JSON records, beside 0.8.0, and for ten times the columns, vertices, tables and files; GDAL needed", 5, diffScaling},
 		{"nightly", "a new leader's first deployment after 1,000 versions of 15 MB, beside one version, from a server with filters", 3, nightly},
 		{"history", "snapshot, restore and restart with 1,000 and 100,000 deployments", 5, history},
