@@ -144,6 +144,9 @@ func (g *gainedColumns) scan(ctx context.Context, layer *registry.Layer, deadlin
 	picker := rawjson.NewPicker(properties)
 	values := make([][]byte, len(g.Columns))
 	profiles := make([]profile.Column, len(g.Columns))
+	for i, c := range g.Columns {
+		profiles[i].Detector = profile.DetectorFor(c.Name)
+	}
 	var compact bytes.Buffer
 	_, err := layer.Query(ctx, geo.Query{Limit: math.MaxInt32}, func(feature []byte) error {
 		if g.Rows > 0 && g.Rows%rowsPerClockRead == 0 && time.Now().After(deadline) {

@@ -62,6 +62,7 @@ var tables = map[string][]field{
 		{name: "Time", aspect: Listing},
 		{name: "CRS", aspect: Listing},
 		{name: "VisibleIDs", aspect: Import},
+		{name: "RefinedSigns", aspect: None},
 	},
 	"DataSource": {
 		{name: "ID", aspect: SourceName},

@@ -16,7 +16,7 @@ type Summary struct {
 	// in columns that are Rewritten.
 	Edited       int `json:"edited"`
 	Renumbered   int `json:"renumbered"`   // they get another id
-	Rounded      int `json:"rounded"`      // their geometry is written differently, but is the same within the tolerance
+	Rounded      int `json:"rounded"`      // their geometry or a number is written differently, but is the same within the tolerance
 	LostGeometry int `json:"lostGeometry"` // those of Moved that have no geometry any more
 	// Columns is nil if the columns are not known.
 	Columns *ColumnChanges `json:"columns,omitempty"`

@@ -1,6 +1,7 @@
 package dataset
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 
@@ -94,6 +95,24 @@ func TestLikelyEpochSkipsOnlyMissingValuesOpenEndsAndWrittenDates(t *testing.T) 
 		epoch, found := l.open(l.start(Config{}), spec).LikelyEpoch("at")
 		if found != want || (found && epoch.Unit != model.EpochMilliseconds) {
 			t.Errorf("beside %s: got %+v, %t", other, epoch, found)
+		}
+	}
+}
+
+func TestDoubtfulEpochIsServedWithAWarning(t *testing.T) {
+	for _, test := range []struct{ name, value, want string }{
+		{"created_at", "1767229261", ""},
+		{"created_at", "null", ""},
+		{"created_by", "1767229261", "its name does not suggest a date"},
+		{"MESS_DATUM", "2024010101", "do not look like seconds"},
+	} {
+		l := newLab(t)
+		files := l.commit(`{"type":"Feature","id":1,"properties":{"` + test.name + `":` + test.value + `},"geometry":{"type":"Point","coordinates":[8,50]}}`).Files
+		source := model.DataSource{Type: fileformat.GeoJSON, Dialect: model.NewestDialect, Files: files}
+		layer := &model.Layer{Properties: []model.Property{{Name: test.name, Type: "datetime", Epoch: model.EpochSeconds}}}
+		findings := l.open(l.start(Config{}), SpecOf(source, layer)).Check(layer)
+		if errorsOf(findings) != "" || (len(findings) == 0) != (test.want == "") || !strings.Contains(fmt.Sprint(findings), test.want) {
+			t.Errorf("%+v: got %+v", test, findings)
 		}
 	}
 }

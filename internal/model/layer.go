@@ -47,6 +47,8 @@ type Layer struct {
 	// VisibleIDs means that the rows which Filter hides do not compete for feature ids. The parser sets it for filtered
 	// layers on files of the repository and on captures, from format.DialectVisibleIDs on.
 	VisibleIDs bool `json:",omitempty"`
+	// RefinedSigns applies format.DialectRefinedSigns to a captured layer. Files in the repository have their own dialect.
+	RefinedSigns bool `json:",omitempty"`
 }
 
 // Property is a column that features show. Type is one of PropertyTypes.

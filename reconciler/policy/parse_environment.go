@@ -154,8 +154,13 @@ func reason(f field) (string, bool) {
 	if !ok {
 		return "", false
 	}
-	printable := strings.IndexFunc(text, func(r rune) bool { return !unicode.IsPrint(r) }) < 0
-	if strings.TrimSpace(text) == "" || len(text) > 200 || !printable {
+	for _, r := range text {
+		if !unicode.IsPrint(r) {
+			f.fail(model.CodeInvalid, "must say why, in one line of up to 200 bytes; replace the character %U with a plain space", r)
+			return "", false
+		}
+	}
+	if strings.TrimSpace(text) == "" || len(text) > 200 {
 		f.fail(model.CodeInvalid, "must say why, in one line of up to 200 bytes")
 		return "", false
 	}

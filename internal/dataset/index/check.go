@@ -159,6 +159,15 @@ func (x *Index) checkProperty(layer *model.Layer, index int) []geo.Finding {
 	if p.Epoch == model.EpochMilliseconds && x.isNear1970(p.Name) {
 		return finding("epoch", fmt.Sprintf("property %q: all its dates would be within a month of 1 January 1970, so its numbers are not milliseconds", p.Name))
 	}
+	if p.Epoch == "" || x.meta.Dialect < format.DialectEpochWarnings {
+		return nil
+	}
+	if doubt := x.doubtEpoch(p); doubt != "" {
+		return []geo.Finding{{
+			Field: fmt.Sprintf("properties[%d].epoch", index), Code: geo.CodeProperty, Warning: true, Topic: "epoch " + p.Name,
+			Message: fmt.Sprintf("property %q is served as dates, but %s; if they are wrong, remove epoch and set the type to number", p.Name, doubt),
+		}}
+	}
 	return nil
 }
 

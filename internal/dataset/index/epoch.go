@@ -2,9 +2,7 @@ package index
 
 import (
 	"bytes"
-	"math"
 	"slices"
-	"strconv"
 	"time"
 
 	"github.com/honua-io/honua-gitops/internal/dataset/reader"
@@ -105,45 +103,4 @@ func (x *Index) isNear1970(column string) bool {
 		found = found || !bytes.HasPrefix(value, []byte(`"1970-01-01`))
 	}
 	return found
-}
-
-// LikelyEpoch reports whether the values in `column` look like Unix timestamps, and in which unit. It proposes the type
-// "date" if all values are at midnight UTC. Otherwise it proposes "datetime", because the day would depend on the time
-// zone. The result is a guess, to be used for advice and never for serving.
-func (x *Index) LikelyEpoch(column string) (epoch reader.Epoch, ok bool) {
-	// Plausible timestamps lie between the years 1973 and 2200. Smaller numbers are more likely to be years, or
-	// dates such as 20301231.
-	const leastSeconds, mostSeconds, secondsPerDay = 1e8, 7.3e9, 24 * 60 * 60
-	// Many databases write a day in the year 9999 for "no end".
-	isOpenEnd := func(seconds float64) bool { return time.Unix(int64(seconds), 0).UTC().Year() == 9999 }
-	var largest float64
-	wholeDays := map[string]bool{model.EpochSeconds: true, model.EpochMilliseconds: true}
-	for row := range x.Len() {
-		text := bytes.TrimSpace(rawjson.Plain(rawjson.Member(x.Properties(row), column)))
-		if _, isDate := cell.DateTime(text); cell.IsMissing(text) || (isDate && len(text) >= len(time.DateOnly)) {
-			continue
-		}
-		number, err := strconv.ParseFloat(string(text), 64)
-		if err != nil {
-			return epoch, false
-		}
-		if !isOpenEnd(number) && !isOpenEnd(number/1000) {
-			largest = max(largest, math.Abs(number))
-		}
-		wholeDays[model.EpochSeconds] = wholeDays[model.EpochSeconds] && math.Mod(number, secondsPerDay) == 0
-		wholeDays[model.EpochMilliseconds] = wholeDays[model.EpochMilliseconds] && math.Mod(number, 1000*secondsPerDay) == 0
-	}
-	switch {
-	case largest >= leastSeconds && largest <= mostSeconds:
-		epoch.Unit = model.EpochSeconds
-	case largest >= 1000*leastSeconds && largest <= 1000*mostSeconds:
-		epoch.Unit = model.EpochMilliseconds
-	default:
-		return epoch, false
-	}
-	epoch.Type = "datetime"
-	if wholeDays[epoch.Unit] {
-		epoch.Type = "date"
-	}
-	return epoch, true
 }

@@ -2,6 +2,7 @@ package pairing
 
 import (
 	"context"
+	"maps"
 	"slices"
 
 	"github.com/honua-io/honua-gitops/internal/changelimit"
@@ -27,12 +28,15 @@ func (r *Result) FirstContacts(ctx context.Context) Evidence {
 	search := newContactSearch(m.next.Side)
 	search.visit(ctx, m.next.rowsOf(m.next.unpaired))
 
-	// Next, search the features that exist in both versions. If the old version already published a column as string or
-	// json, only its changed values need a search. Any other column is searched in full.
-	wasText := newContactSearch(m.old.Side).open
-	wasText[m.old.idName()] = wasText[m.old.idName()] || m.old.HasIDs
+	// Next, search the features that exist in both versions. If a column could have contact details in the old version too,
+	// only its changed values need a search. Any other column is searched in full.
+	old := m.old.Side
+	old.LegacySigns = m.next.LegacySigns // a new rule is no change of the data
+	earlier := newContactSearch(old).open
 	isNew := func(name string) bool {
-		return !wasText[name] || (name == m.next.idName() && r.Change.Renumbered > 0)
+		_, wasSearched := earlier[name]
+		wasID := old.HasIDs && name == old.idName()
+		return (!wasSearched && !wasID) || (name == m.next.idName() && r.Change.Renumbered > 0)
 	}
 	if search.narrow(func(name string) bool { return isNew(name) || columns.Changed[name] > 0 }) {
 		search.visit(ctx, m.next.rowsOf(r.tally.revalued))
@@ -49,7 +53,7 @@ func (r *Result) FirstContacts(ctx context.Context) Evidence {
 	for _, renamed := range columns.Renamed {
 		oldNames[renamed.To] = renamed.From
 	}
-	had, _ := ContactColumns(ctx, m.old.Side) // the only error is a cancellation, which the caller checks
+	had, _ := ContactColumns(ctx, old) // the only error is a cancellation, which the caller checks
 	found = slices.DeleteFunc(found, func(name string) bool {
 		oldName, renamed := oldNames[name]
 		_, hadSome := slices.BinarySearch(had, name)
@@ -60,7 +64,7 @@ func (r *Result) FirstContacts(ctx context.Context) Evidence {
 		return Evidence{}
 	}
 	return Evidence{Code: model.SignContactDetails, Columns: found, Rows: m.rowsWhere(func(_, j int32) bool {
-		return slices.ContainsFunc(found, func(name string) bool { return profile.HasContactDetails(m.next.published(j, name)) })
+		return slices.ContainsFunc(found, func(name string) bool { return search.hits[name].HasContactDetails(m.next.published(j, name)) })
 	})}
 }
 
@@ -72,7 +76,12 @@ func (s Side) idName() string {
 	return changelimit.DefaultIDName
 }
 
-func holdsText(p model.Property) bool { return p.Type == "string" || p.Type == "json" }
+func (s Side) detector(column string) profile.Detector {
+	if s.LegacySigns {
+		return profile.LegacyDetector()
+	}
+	return profile.DetectorFor(column)
+}
 
 // published returns feature i's value in the named column. For the id column (see idName), it returns the feature's id,
 // unless the feature has a property of that name.
@@ -98,16 +107,16 @@ type contactSearch struct {
 	side Side
 	// open is the set of columns that are still being searched. openIDs is true while the feature ids are still being
 	// searched.
-	open    map[string]bool
+	open    map[string]profile.Detector
 	openIDs bool
-	hits    []string
+	hits    map[string]profile.Detector
 }
 
 func newContactSearch(s Side) *contactSearch {
-	search := &contactSearch{side: s, open: map[string]bool{}, openIDs: s.HasIDs}
+	search := &contactSearch{side: s, open: map[string]profile.Detector{}, hits: map[string]profile.Detector{}, openIDs: s.HasIDs}
 	for _, p := range s.Columns {
-		if holdsText(p) {
-			search.open[p.Name] = true
+		if detector := s.detector(p.Name); detector.Searches(p.Type) {
+			search.open[p.Name] = detector
 		}
 	}
 	return search
@@ -127,29 +136,28 @@ func (s *contactSearch) narrow(keep func(name string) bool) bool {
 func (s *contactSearch) visit(ctx context.Context, rows []int32) {
 	const rowsPerCheck = 4096
 	var scratch [24]byte
+	ids := s.side.detector(s.side.idName())
 	for i, row := range rows {
 		if i%rowsPerCheck == 0 && ctx.Err() != nil {
 			return
 		}
-		if s.openIDs && profile.HasContactDetails(s.side.Table.ID(int(row), scratch[:0])) {
+		if s.openIDs && ids.HasContactDetails(s.side.Table.ID(int(row), scratch[:0])) {
 			s.openIDs = false
-			s.hits = append(s.hits, s.side.idName())
+			s.hits[s.side.idName()] = ids
 		}
 		if len(s.open) == 0 {
 			continue
 		}
 		for name, value := range rawjson.Members(s.side.Table.Properties(int(row))) {
-			if rawjson.IsNumber(value) || !s.open[string(name)] || !profile.HasContactDetails(value) {
+			detector, isOpen := s.open[string(name)]
+			if !isOpen || !detector.HasContactDetails(value) {
 				continue
 			}
 			delete(s.open, string(name))
-			s.hits = append(s.hits, string(name))
+			s.hits[string(name)] = detector
 		}
 	}
 }
 
 // found returns the columns with contact details, sorted.
-func (s *contactSearch) found() []string {
-	slices.Sort(s.hits)
-	return slices.Compact(s.hits)
-}
+func (s *contactSearch) found() []string { return slices.Sorted(maps.Keys(s.hits)) }

@@ -17,6 +17,8 @@ type columnCount struct {
 	filled, known turnover
 	// sample has some of the old features whose value is replaced by a known one.
 	sample evenSample
+	// unpadded has the new features whose value has lost leading zeros.
+	unpadded []int32
 }
 
 // tally is what the pass over all pairs collects besides the numbers of the change.
@@ -27,6 +29,8 @@ type tally struct {
 	revalued []int32   // the new features that have other values
 	moves    []float32 // how far those among the located ones move, in metres, ascending
 	ways     []float32 // those moves that are more than a small correction
+	// unpaddedIDs has the new features whose id has lost leading zeros.
+	unpaddedIDs []int32
 }
 
 // kept returns the number of pairs.
@@ -44,11 +48,14 @@ func (r *Result) count() *tally {
 			t.revalued = append(t.revalued, j)
 		}
 		moved, rounded := m.diffGeometry(i, j)
-		if rounded {
+		if rounded || (!moved && len(m.rounded) > 0) {
 			c.Rounded++
 		}
 		if !m.sameID(i, j) {
 			c.Renumbered++
+			if losesZeros(m.old.id(i), m.next.id(j)) {
+				t.unpaddedIDs = append(t.unpaddedIDs, j)
+			}
 		}
 		if moved {
 			r.countMove(t, i, j, differing)
@@ -117,6 +124,9 @@ func (m *matcher) countValues(i, j int32, counts []columnCount) []int {
 		count.known.change(missing(was), missing(is))
 		if !missing(is) {
 			count.sample.add(i)
+		}
+		if losesZeros(was, is) {
+			count.unpadded = append(count.unpadded, j)
 		}
 		if garbles(was, is) {
 			count.garbled++

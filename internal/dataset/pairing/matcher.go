@@ -7,6 +7,7 @@ import (
 	"iter"
 	"math"
 	"slices"
+	"strconv"
 
 	"github.com/paulmach/orb"
 
@@ -105,6 +106,8 @@ type matcher struct {
 	seed      maphash.Seed
 	by        string
 	differing []int
+	// rounded has the columns that the last call of diffValues left out, because their numbers are only rounded.
+	rounded []int
 	// tolerantForms means that format.DialectTolerantForms applies.
 	tolerantForms bool
 	// quietSigns makes two checks for broken exports require more evidence: the check for features far outside the old
@@ -186,9 +189,14 @@ func (m *matcher) hashValues(s *side, i int32, except []int) (sum uint64) {
 func (m *matcher) diffValues(i, j int32) []int {
 	a, b := m.old.values(i), m.next.values(j)
 	m.differing = m.differing[:0]
+	m.rounded = m.rounded[:0]
 	for _, column := range a.filled {
 		was, is := a.values[column], b.values[column]
-		if is == nil || (!bytes.Equal(was, is) && m.hashCell(column, was) != m.hashCell(column, is)) {
+		switch {
+		case is != nil && (bytes.Equal(was, is) || m.hashCell(column, was) == m.hashCell(column, is)):
+		case !m.next.LegacySigns && isRounded(was, is) && !m.old.holdsID(i, column):
+			m.rounded = append(m.rounded, column)
+		default:
 			m.differing = append(m.differing, column)
 		}
 	}
@@ -198,6 +206,20 @@ func (m *matcher) diffValues(i, j int32) []int {
 		}
 	}
 	return m.differing
+}
+
+// isRounded reports whether two JSON values are numbers that agree to 14 significant digits, and are not both integers.
+func isRounded(was, is []byte) bool {
+	const digits = 14
+	if max(len(was), len(is)) <= digits || !rawjson.IsNumber(was) || !rawjson.IsNumber(is) {
+		return false
+	}
+	a, _ := strconv.ParseFloat(string(was), 64) // a number that is out of range becomes infinite, and fails below
+	b, _ := strconv.ParseFloat(string(is), 64)
+	hasFraction := a != math.Trunc(a) || b != math.Trunc(b)
+	lastDigit := math.Pow(10, math.Floor(math.Log10(min(math.Abs(a), math.Abs(b))))+1-digits)
+	// A step of one in that digit is an edit, although it can come out a little smaller in binary.
+	return hasFraction && math.Abs(a-b) < 0.95*min(lastDigit, 1)
 }
 
 // diffGeometry reports whether a feature gets another geometry, or the same one in another form.

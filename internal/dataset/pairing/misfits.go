@@ -33,17 +33,17 @@ type formSurvey struct {
 	exceptions map[uint64]bool
 }
 
-// changedForms finds new values that break the form of their column, or lie far beyond its range.
+// changedForms finds new values that break the form of their column, lie far beyond its range, or lose leading zeros.
 func (r *Result) changedForms(t *tally) Evidence {
 	m := r.matcher
 	features := slices.Concat(t.revalued, m.next.unpaired)
-	if len(features) == 0 {
+	clauses, affected := m.lostZeros(t)
+	if len(features)+len(affected) == 0 {
 		return Evidence{}
 	}
 	surveys := m.surveyForms()
 	broken := make([]int, len(m.columns))
 	tooLarge := make([]int, len(m.columns))
-	var affected []int32
 	for _, j := range features {
 		for column, value := range m.next.knownValues(j) {
 			s := &surveys[column]
@@ -69,12 +69,11 @@ func (r *Result) changedForms(t *tally) Evidence {
 	}
 	return Evidence{
 		Code: model.SignFormChanged, Since: format.DialectValueSigns, Rows: m.rowsAmong(affected),
-		Message: m.formsMessage(surveys, broken, tooLarge),
+		Message: quantity.List(append(clauses, m.formClauses(surveys, broken, tooLarge)...), maxNamedColumns),
 	}
 }
 
-func (m *matcher) formsMessage(surveys []formSurvey, broken, tooLarge []int) string {
-	var clauses []string
+func (m *matcher) formClauses(surveys []formSurvey, broken, tooLarge []int) (clauses []string) {
 	for column, c := range m.columns {
 		if count := broken[column]; count > 0 {
 			clauses = append(clauses, fmt.Sprintf("%s unlike the %s in %s",
@@ -85,7 +84,7 @@ func (m *matcher) formsMessage(surveys []formSurvey, broken, tooLarge []int) str
 				quantity.Count(count, "new number is", "new numbers are"), rangeFactor, c.Name))
 		}
 	}
-	return quantity.List(clauses, maxNamedColumns)
+	return clauses
 }
 
 // surveyForms describes each column of the old features.

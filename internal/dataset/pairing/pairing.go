@@ -13,7 +13,8 @@
 // differences. Rows and columns that the layer hides are ignored.
 //
 // A moved feature has a different geometry. A changed feature differs only in its values. Differences below a millionth
-// of a degree, and reversed rings, count as rounded. Distances are measured between the centres of bounding boxes.
+// of a degree, and reversed rings, count as rounded. So do numbers with a fraction that agree to 14 significant digits.
+// Distances are measured between the centres of bounding boxes.
 // A GeometryChange tells these cases apart for people, and measures a reshape by how far its outline moves.
 //
 // Exports often rewrite a whole column, such as a timestamp. If a column differs in 90% of at least 20 features, the
@@ -49,6 +50,8 @@ type Side struct {
 	HasIDs bool
 	// IDColumn is the column from which the layer takes the ids, or "".
 	IDColumn string
+	// LegacySigns selects the rules from before format.DialectRefinedSigns. In a comparison, the new side decides.
+	LegacySigns bool
 }
 
 // storedBound returns the box of a row if the table stores it, as an index does. That saves parsing the geometry.

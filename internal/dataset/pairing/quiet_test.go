@@ -95,3 +95,20 @@ func TestColumnsShiftedNeedsAMoveOrManyCopies(t *testing.T) {
 		}
 	}
 }
+
+func TestEarlierVersionsKeepTheirRulesForValues(t *testing.T) {
+	old, next := towns(30), towns(30)
+	for i := range old {
+		old[i].values = map[string]any{"depth": 38.8803, "zip": fmt.Sprint("010", i), "phone": "", "tract": ""}
+		next[i].values = map[string]any{"depth": 38.880300000000005, "zip": fmt.Sprint("10", i), "phone": "2025550100", "tract": "08001010000"}
+	}
+	for legacy, want := range map[bool]string{true: "0 30 false [tract]", false: "30 0 true [phone]"} {
+		before, after := export{}.side(old), export{}.side(next)
+		after.LegacySigns = legacy
+		r := mustCompare(t, before, after)
+		lostZeros := raises(t, model.SignFormChanged, model.NewestDialect, before, after)
+		if got := fmt.Sprint(r.Change.Rounded, r.Change.Columns.Changed["depth"], lostZeros, r.FirstContacts(t.Context()).Columns); got != want {
+			t.Errorf("legacy %t: got %s, want %s", legacy, got, want)
+		}
+	}
+}

@@ -145,8 +145,12 @@ func (m *matcher) inflows(t *tally) []map[string]inflow {
 			return len(value) > 0 && m.hashUntyped(value) == hash
 		}
 		for _, column := range columns {
-			hash := m.hashUntyped(m.next.values(m.old.partner[i]).values[column])
-			if len(holders[hash]) > maxHolders {
+			was := m.old.values(i).values[column]
+			is := m.next.values(m.old.partner[i]).values[column]
+			hash := m.hashUntyped(is)
+			// A 1 that is padded to 01 has not come from another column that has 01.
+			isRespelled := !m.next.LegacySigns && (losesZeros(was, is) || losesZeros(is, was))
+			if isRespelled || len(holders[hash]) > maxHolders {
 				continue
 			}
 			for _, name := range holders[hash] {

@@ -79,6 +79,9 @@ func (m *matcher) pairByValues(ctx context.Context) {
 		for _, column := range m.diffValues(i, j) {
 			changed[column]++
 		}
+		for _, column := range m.rounded { // the keys below are exact
+			changed[column]++
+		}
 	}
 	agrees := func(exceptions int) bool { return 10*exceptions <= pairs }
 	var rewritten, keys, numbers []int

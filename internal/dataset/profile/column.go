@@ -38,6 +38,8 @@ type Matches struct {
 // Column accumulates the values of one column in about 20 KiB, however many there are.
 // The zero value is ready to use. It is not safe for concurrent use.
 type Column struct {
+	Detector Detector
+
 	rows     int64
 	values   int64
 	distinct map[uint64]struct{} // hashes; a collision among a thousand of them is negligible
@@ -52,7 +54,6 @@ type matches struct {
 }
 
 // AddJSON adds the value of one row, encoded as JSON. Empty input counts as null.
-// Numbers are never taken for phone numbers, because nothing distinguishes them from ids.
 func (c *Column) AddJSON(encoded []byte) {
 	text := strings.TrimSpace(string(encoded))
 	switch {
@@ -60,7 +61,7 @@ func (c *Column) AddJSON(encoded []byte) {
 		c.rows++
 	case text[0] == '"':
 		c.AddText(unquote(text))
-	case text[0] == '{' || text[0] == '[':
+	case text[0] == '{' || text[0] == '[' || c.Detector.phoneColumn:
 		c.AddText(text)
 	default:
 		c.addScalar(text)
@@ -91,7 +92,7 @@ func (c *Column) AddText(text string) {
 		c.emails.count++
 		c.emails.examples.offer(hash, text, at)
 	}
-	if at := indexPhone(text); at >= 0 {
+	if at := c.Detector.indexPhone(text); at >= 0 {
 		c.phones.count++
 		c.phones.examples.offer(hash, text, at)
 	}

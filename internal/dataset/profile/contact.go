@@ -1,19 +1,45 @@
 package profile
 
-import "bytes"
+import (
+	"bytes"
 
-// HasContactDetails reports whether a value, encoded as JSON, contains an email address or a phone number. It uses the
-// same detection rules as [Column]. It rules out most values without copying them.
-func HasContactDetails(encoded []byte) bool {
+	"github.com/honua-io/honua-gitops/internal/dataset/columnname"
+)
+
+// Detector finds contact details in the values of one column. The zero value is for a column whose name says nothing.
+type Detector struct {
+	// phoneColumn means that the column is named like a phone number, so that a plausible length is evidence enough.
+	phoneColumn bool
+	legacy      bool
+}
+
+// DetectorFor returns the detector for a column.
+func DetectorFor(column string) Detector {
+	return Detector{phoneColumn: columnname.SuggestsPhone(column)}
+}
+
+// LegacyDetector returns the detector for versions before format.DialectRefinedSigns. It ignores the names of columns, and
+// takes some ids and dates for phone numbers.
+func LegacyDetector() Detector { return Detector{legacy: true} }
+
+// Searches reports whether the column can have contact details if it has this one of model.PropertyTypes.
+func (d Detector) Searches(propertyType string) bool {
+	isNumeric := propertyType == "integer" || propertyType == "number"
+	return propertyType == "string" || propertyType == "json" || (isNumeric && d.phoneColumn)
+}
+
+// HasContactDetails reports whether a value, encoded as JSON, contains an email address or a phone number. It rules out
+// most values without copying them.
+func (d Detector) HasContactDetails(encoded []byte) bool {
 	isText := len(encoded) > 0 && (encoded[0] == '"' || encoded[0] == '{' || encoded[0] == '[')
-	if !isText || !mayHaveContactDetails(encoded) {
+	if (!isText && !d.phoneColumn) || !mayHaveContactDetails(encoded) {
 		return false
 	}
 	text := string(encoded)
 	if text[0] == '"' {
 		text = unquote(text)
 	}
-	return indexEmail(text) >= 0 || indexPhone(text) >= 0
+	return indexEmail(text) >= 0 || d.indexPhone(text) >= 0
 }
 
 // mayHaveContactDetails is a cheap prefilter. It looks for an @ or enough digits for a phone number, and for full-width

@@ -32,12 +32,15 @@ var groupings = []struct {
 }
 
 // indexPhone returns the byte offset of the first phone number in text, or -1.
-func indexPhone(text string) int {
+func (d Detector) indexPhone(text string) int {
+	if whole, fraction, _ := strings.Cut(text, "."); d.phoneColumn && strings.Trim(fraction, "0") == "" {
+		text = whole // a column of floating-point numbers has 2025550100.0
+	}
 	if strings.IndexByte(text, fullWidthLead) < 0 {
-		return indexNarrowPhone(text)
+		return d.indexNarrowPhone(text)
 	}
 	narrow := strings.Map(toNarrow, text)
-	at := indexNarrowPhone(narrow)
+	at := d.indexNarrowPhone(narrow)
 	if at < 0 {
 		return -1
 	}
@@ -58,11 +61,11 @@ func toNarrow(r rune) rune {
 }
 
 // indexNarrowPhone takes linear time, because it looks at a bounded number of bytes from each offset.
-func indexNarrowPhone(text string) int {
+func (d Detector) indexNarrowPhone(text string) int {
 	for at := 0; at+minPhoneDigits <= len(text); at++ {
 		c := text[at]
 		mayStart := isDigit(c) || c == '+' || c == '('
-		if mayStart && !continuesToken(text[:at]) && startsWithPhone(text[at:], text[:at]) {
+		if mayStart && !continuesToken(text[:at]) && d.startsWithPhone(text[at:], text[:at]) {
 			return at
 		}
 	}
@@ -86,6 +89,7 @@ func continuesToken(before string) bool {
 type candidate struct {
 	plus     bool // it begins with +
 	areaCode bool // its first group is in parentheses
+	ordinals bool // a dot is followed by another separator, as in 06./07.
 	groups   [maxGroups]string
 	count    int // of groups
 	digits   int
@@ -94,7 +98,7 @@ type candidate struct {
 }
 
 // startsWithPhone tries each prefix of the groups that text begins with, because another number may follow.
-func startsWithPhone(text, before string) bool {
+func (d Detector) startsWithPhone(text, before string) bool {
 	var c candidate
 	text, c.areaCode = strings.CutPrefix(text, "(")
 	text, c.plus = strings.CutPrefix(text, "+")
@@ -113,7 +117,7 @@ func startsWithPhone(text, before string) bool {
 		if c.count == 1 {
 			c.areaCode = c.areaCode && byteAt(text, 0) == ')'
 		}
-		if c.digits >= minPhoneDigits && endsToken(text) && c.isPhone(before) {
+		if c.digits >= minPhoneDigits && endsToken(text) && d.isPhone(&c, before) {
 			return true
 		}
 		text = c.skipGap(text)
@@ -142,6 +146,7 @@ func (c *candidate) skipGap(text string) string {
 		switch r {
 		case '.':
 			c.dots++
+			c.ordinals = c.ordinals || !isDigit(byteAt(text, 1))
 		case '/':
 			c.slashes++
 		case '-', '\u2010', '\u2011', '\u2013':
@@ -155,7 +160,7 @@ func (c *candidate) skipGap(text string) string {
 	return text
 }
 
-func (c *candidate) isPhone(before string) bool {
+func (d Detector) isPhone(c *candidate, before string) bool {
 	first := c.groups[0]
 	// Dots separate all groups or none. Otherwise they are decimal points.
 	hasDecimals := c.dots > 0 && (c.count < 3 || c.dots < c.count-1)
@@ -164,8 +169,12 @@ func (c *candidate) isPhone(before string) bool {
 		return false
 	case endsWithLabel(before):
 		return true
+	case d.phoneColumn:
+		return c.count > 1 || strings.Trim(first, first[:1]) != "" // 9999999 stands for no number
 	case c.plus:
 		return first[0] != '0' && c.digits >= 8
+	case !d.legacy && (c.count == 1 || c.listsDays() || c.listsTimes()):
+		return false
 	case strings.HasPrefix(first, "00"):
 		return c.count > 1 && len(first) > 2 && first[2] != '0' && c.digits >= 12
 	case first[0] == '0':
@@ -213,6 +222,18 @@ func (c *candidate) startsWithDate() bool {
 		return false
 	}
 	return (isYear(c.groups[0]) && len(c.groups[2]) <= 2) || (len(c.groups[0]) <= 2 && isYear(c.groups[2]))
+}
+
+// listsDays recognizes 06./07.07.30 and 06-07-07-2030.
+func (c *candidate) listsDays() bool {
+	long := slices.IndexFunc(c.groups[:c.count], func(group string) bool { return len(group) > 2 })
+	return (long < 0 && c.ordinals) || (long >= 2 && isYear(c.groups[long]))
+}
+
+// listsTimes recognizes 0900 1230 1500.
+func (c *candidate) listsTimes() bool {
+	isNoTime := func(group string) bool { return len(group) != 4 || group > "2400" || group[2] > '5' }
+	return !slices.ContainsFunc(c.groups[:c.count], isNoTime)
 }
 
 func isYear(digits string) bool {

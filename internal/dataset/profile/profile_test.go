@@ -40,7 +40,7 @@ func summarize(values ...any) Summary {
 
 func TestPhoneNumbersAreFoundAloneAndInRemarks(t *testing.T) {
 	for _, number := range []string{
-		"030 1234567", "030/1234567", "030 / 123 45 67", "(030) 12345-0", "0171-1234567", "0612345678",
+		"030 1234567", "030/1234567", "030 / 123 45 67", "(030) 12345-0", "0171-1234567", "Tel. 0612345678",
 		"(555) 123-4567", "555-123-4567", "555.123.4567", "1-800-555-0199", "555-123-4567x12",
 		"044 668 18 00", "044\u00a0668\u00a018\u00a000", "06 12 34 56 78", "06.12.34.56.78", "020 7946 0958",
 		"02 123 45 67", "073-441-2000", "(11) 91234-5678", "912 34 56 78", "32 12 34 56", "138 0013 8000",
@@ -50,7 +50,7 @@ func TestPhoneNumbersAreFoundAloneAndInRemarks(t *testing.T) {
 	} {
 		for _, text := range []string{number, "Key with Ms Example, " + number + ". Ring twice"} {
 			encoded, _ := json.Marshal(text) // a string always has JSON
-			if summarize(text).Phones.Count != 1 || !HasContactDetails(encoded) {
+			if summarize(text).Phones.Count != 1 || !DetectorFor("remarks").HasContactDetails(encoded) {
 				t.Errorf("no phone number is found in %q", text)
 			}
 		}
@@ -63,7 +63,7 @@ func TestGeneratedIdsAreNoContactDetails(t *testing.T) {
 		hex := fmt.Sprintf("%016X%016X", random.Uint64()>>random.IntN(16), random.Uint64())
 		uuid := strings.Join([]string{hex[:8], hex[8:12], hex[12:16], hex[16:20], hex[20:]}, "-")
 		for _, id := range []string{hex, uuid, "{" + uuid + "}", "urn:uuid:" + strings.ToLower(uuid)} {
-			if HasContactDetails([]byte(strconv.Quote(id))) {
+			if DetectorFor("remarks").HasContactDetails([]byte(strconv.Quote(id))) {
 				t.Fatalf("%s counts as a contact detail", id)
 			}
 		}
@@ -80,7 +80,7 @@ func TestOnlyTextHasContactDetails(t *testing.T) {
 		`["030 1234567"]`:          true,
 		`{"to":"geo@example.org"}`: true,
 	} {
-		if got := HasContactDetails([]byte(encoded)); got != want {
+		if got := DetectorFor("remarks").HasContactDetails([]byte(encoded)); got != want {
 			t.Errorf("%s: %t, want %t", encoded, got, want)
 		}
 	}
@@ -96,6 +96,7 @@ func TestOtherNumbersAreNoPhoneNumbers(t *testing.T) {
 		"01234567-0123-4567-8901-012345678901", "550e8400-e29b-41d4-a716-446655440000",
 		"5551234567", "008400319", "000012345678", "BE0123456789", "ID-0123456789", "https://example.org/0123456789",
 		"192.168.100.200", "1 234 567 890", "978-3-16-148410-0", "Hotel 1234567",
+		"08001010000", "0101000201", "06./07.07.2030 Sa 12:00 - 19:00", "01.04. 02.05. 03.06.", "06-07-07-2030", "0900 1230 1500",
 		int64(41446681800), 301234567.0, json.Number("5551234567"),
 	} {
 		if summarize(value).Phones.Count != 0 {

@@ -49,7 +49,7 @@ func TestPlansOfExports(t *testing.T) {
 	const position, polygon = `\[([\d.]+),([\d.]+)\]`, `"Polygon","coordinates":`
 	const newIDs = " feature ids change, so links to these features break"
 	six, many := wells(1, 6, 1), wells(1, 20, 1)
-	noIDs, phones := edit(six, `"id":\d,`, ""), edit(six, `"depth"`, `"owner_phone":"555-0100","depth"`)
+	noIDs, phones := edit(six, `"id":\d,`, ""), edit(six, `"depth"`, `"owner_phone":"ext. 555","depth"`)
 	rowNumbers := func(text string) string {
 		return edit(text, `"id":(\d),"properties":\{[^}]*`, `"id":$1,"properties":{"row":$1`)
 	}

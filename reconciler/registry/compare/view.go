@@ -12,6 +12,7 @@ import (
 	"github.com/honua-io/honua-gitops/internal/datachange"
 	"github.com/honua-io/honua-gitops/internal/dataset/index"
 	"github.com/honua-io/honua-gitops/internal/dataset/pairing"
+	"github.com/honua-io/honua-gitops/internal/format"
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/model"
 )
@@ -61,6 +62,7 @@ func newView(ctx context.Context, x *index.Index, layer *model.Layer) (*view, er
 		ids := x.LayerIDs(layer)
 		v.side = pairing.Side{Table: indexTable{x, ids}, Rows: make([]int32, 0, x.Len()), Columns: x.Published(ctx, layer)}
 		v.side.HasIDs, v.side.IDColumn = ids.Given(), layer.IDColumn
+		v.side.LegacySigns = hasLegacySigns(layer, x.Dialect())
 		for row := range x.Len() {
 			if visible(row) {
 				v.side.Rows = append(v.side.Rows, int32(row))
@@ -73,6 +75,11 @@ func newView(ctx context.Context, x *index.Index, layer *model.Layer) (*view, er
 		return nil, err
 	}
 	return v, nil
+}
+
+// hasLegacySigns returns the value of pairing.Side.LegacySigns for a layer whose data are read in a dialect.
+func hasLegacySigns(layer *model.Layer, dialect model.Dialect) bool {
+	return !layer.RefinedSigns && dialect < format.DialectRefinedSigns
 }
 
 // adoptIDRule makes the view assign its ids by the rule of a later layer, so that a new rule does not count as a change of the
@@ -126,7 +133,7 @@ func (v *view) touches(row int, box geo.BBox) bool {
 		return false
 	}
 	b := v.index.Bound(row)
-	return b.IsEmpty() || slices.ContainsFunc(box.Parts(), func(part geo.BBox) bool {
+	return b.IsEmpty() || slices.ContainsFunc(geo.Around(box.Parts(), geo.MaxWraps), func(part geo.BBox) bool {
 		return b.Min[0] <= part.MaxX && b.Max[0] >= part.MinX && b.Min[1] <= part.MaxY && b.Max[1] >= part.MinY
 	})
 }
@@ -141,7 +148,7 @@ func (v *view) guard(read func() error) error {
 
 // key names a view by everything on which a comparison depends.
 func (v *view) key() string {
-	text, _ := json.Marshal([]any{v.indexKey, v.layer.IDColumn, v.layer.Filter, v.layer.VisibleIDs, v.side.Columns}) // they were read from JSON
+	text, _ := json.Marshal([]any{v.indexKey, v.layer.IDColumn, v.layer.Filter, v.layer.VisibleIDs, v.side.LegacySigns, v.side.Columns}) // they were read from JSON
 	return string(text)
 }
 

@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"hash/maphash"
+	"path"
 	"slices"
 
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/layeredit"
@@ -72,6 +73,7 @@ func (s *Selection) Compare(ctx context.Context, options Options, visit Visitor)
 	}
 	r.report.accept(options.Expected)
 	slices.SortStableFunc(r.report.Skipped, func(a, b Skipped) int { return cmp.Compare(a.Path, b.Path) })
+	r.report.Skipped = slices.Compact(r.report.Skipped)
 	return r.report, nil
 }
 
@@ -107,12 +109,15 @@ func (r *run) settleByName(p pair) bool {
 		return found
 	}
 	isFiltered := slices.ContainsFunc(slices.Concat(p.old, p.next), func(one part) bool { return one.filtered })
+	folder := path.Dir(p.name())
 	advice := otherFormatAdvice(p.name())
 	switch {
 	case p.skip != "":
 		r.report.skip(p.name(), "", p.skip)
 	case p.named, hasReader(p.old), hasReader(p.next):
 		return false
+	case hasExtension(folder, ".gdb"): // its files are one dataset
+		r.report.skip(folder, "", otherFormatAdvice(folder))
 	case cannotHoldMapData(p.name()):
 		r.report.leaveUnexamined(p.name())
 	case advice != "":

@@ -1,11 +1,11 @@
 package filediff
 
 import (
-	"bytes"
 	"slices"
 	"strconv"
 	"strings"
 
+	"github.com/honua-io/honua-gitops/internal/dataset/columnname"
 	"github.com/honua-io/honua-gitops/internal/dataset/remainder"
 	"github.com/honua-io/honua-gitops/internal/geo/rawjson"
 	"github.com/honua-io/honua-gitops/internal/syntax/lazyregexp"
@@ -44,9 +44,13 @@ func (r *fileRemainder) isFeatureCount(d remainder.Difference) bool {
 }
 
 var (
-	// exportWord matches the words that mark a timestamp as the time of the export, as in the key "generatedAt" or the
-	// text "Exported on 2024-05-01".
-	exportWord = lazyregexp.New(`(?i)generat|export|updat|modif|creat|fetch|retriev|download|scrap|refresh|timestamp`)
+	// exportLabel matches the words before a timestamp that mark it as the time of the export, as in the key "generatedAt"
+	// or the text "Exported from the register on". It expects the result of columnname.Words.
+	exportLabel = lazyregexp.New(`\b(last|date)?(generat(ed|ion)|export(ed)?|updated?|modifi(ed|cation)|creat(ed?|ion)|fetch(ed)?|` +
+		`retriev(ed|al)|download(ed)?|scraped?|refresh(ed)?|time ?stamp)( (by|from|with)( \S+){1,4} (on|at))?` +
+		`( ?(on|at|as of|date|time|stamp|ts|utc|gmt|local|iso|unix|epoch|ms))*$`)
+	// announcement matches the words of a label such as "next update", whose time is content.
+	announcement = lazyregexp.New(`\b(next|will|until)\b`)
 	// writtenTime matches dates with an optional time of day, and times of day alone.
 	writtenTime = lazyregexp.New(`(?i)(\d{4}[-/]\d\d[-/]\d\d|\d\d?[./]\d\d?[./]\d{4}|(\b[a-z]{3}, )?\d\d? ` + monthName + ` \d{4}|` +
 		monthName + ` \d\d?, \d{4})([T ,]+` + timeOfDay + `)?|` + timeOfDay)
@@ -59,21 +63,35 @@ const (
 	timeOfDay = `\d\d?:\d\d(:\d\d(\.\d+)?)?( ?[ap]m)?(Z|[+-]\d\d:?\d\d)?`
 )
 
-// isExportTime reports whether d only changes a timestamp that says when the file was written. A word such as "generated"
-// or "updated" (see exportWord) must occur in d's name or in the value itself. A change of any other date, such as an
-// opening date, is still reported.
+// isExportTime reports whether d only changes timestamps that say when the file was written. A change of any other date,
+// such as an opening date, is still reported.
 func isExportTime(d remainder.Difference) bool {
+	name := d.Name[strings.LastIndexByte(d.Name, '.')+1:]
 	return slices.EqualFunc(d.Before, d.After, func(before, after remainder.Part) bool {
-		was, is := rawjson.Plain(before.Value), rawjson.Plain(after.Value)
 		isScalar := rawjson.IsString(before.Value) || rawjson.IsNumber(before.Value)
-		lastName := d.Name[strings.LastIndexByte(d.Name, '.')+1:]
-		if !isScalar || (!exportWord().MatchString(lastName) && !exportWord().Match(was)) {
-			return false
-		}
-		if unixTime().Match(was) && unixTime().Match(is) {
-			return true
-		}
-		withoutTimes := func(text []byte) []byte { return writtenTime().ReplaceAll(text, []byte{0}) }
-		return writtenTime().Match(was) && bytes.Equal(withoutTimes(was), withoutTimes(is))
+		was := maskExportTimes(name, string(rawjson.Plain(before.Value)))
+		is := maskExportTimes(name, string(rawjson.Plain(after.Value)))
+		return isScalar && was == is && strings.Contains(was, timeMask)
 	})
+}
+
+const timeMask = "\x00"
+
+// maskExportTimes replaces each time that follows an exportLabel with timeMask. The label may be the name of the text.
+func maskExportTimes(name, text string) string {
+	const maxTimes = 4 // each costs a pass over the text before it
+	times := writtenTime()
+	if unixTime().MatchString(text) {
+		times = unixTime()
+	}
+	var masked strings.Builder
+	done := 0
+	for _, at := range times.FindAllStringIndex(text, maxTimes) {
+		label := columnname.Words(name + " " + masked.String() + text[done:at[0]])
+		if exportLabel().MatchString(label) && !announcement().MatchString(label) {
+			masked.WriteString(text[done:at[0]] + timeMask)
+			done = at[1]
+		}
+	}
+	return masked.String() + text[done:]
 }

@@ -64,6 +64,7 @@ func addCounts(sum *datachange.Summary, change datachange.Summary) {
 	sum.Removed += change.Removed
 	sum.Moved += change.Moved
 	sum.Changed += change.Changed
+	sum.Rounded += change.Rounded
 	sum.Edited += change.Edited
 	sum.Renumbered += change.Renumbered
 	sum.Columns.Added = appendNew(sum.Columns.Added, change.Columns.Added)

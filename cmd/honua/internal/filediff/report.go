@@ -199,13 +199,29 @@ func (r *Report) notCompared() (labels []string) {
 	return slices.Compact(labels)
 }
 
-// unexamined returns the first few paths of r.NotExamined as text, or "". Files that cannot hold map data, such as
-// documents and images, come last.
+// unexamined returns the first few paths of r.NotExamined as text, or "". Documents, images and source code come last, and
+// sidecar files are only counted.
 func (r *Report) unexamined() string {
 	const maxNames = 5
-	documents := slices.DeleteFunc(slices.Clone(r.NotExamined), func(path string) bool { return !cannotHoldMapData(path) })
-	others := slices.DeleteFunc(slices.Clone(r.NotExamined), cannotHoldMapData)
-	return quantity.List(append(others, documents...), maxNames)
+	var names, unrelated, parts []string
+	sidecars := 0
+	for _, path := range r.NotExamined {
+		switch {
+		case hasExtension(path, sidecarExtensions):
+			sidecars++
+		case cannotHoldMapData(path), hasExtension(path, codeExtensions):
+			unrelated = append(unrelated, path)
+		default:
+			names = append(names, path)
+		}
+	}
+	if sidecars < len(r.NotExamined) {
+		parts = append(parts, quantity.List(append(names, unrelated...), maxNames))
+	}
+	if sidecars > 0 {
+		parts = append(parts, quantity.Count(sidecars, "sidecar file", "sidecar files"))
+	}
+	return strings.Join(parts, "; ")
 }
 
 // forPeople returns the entries for human-readable output, in which each of r.Folders replaces the entries of its files.

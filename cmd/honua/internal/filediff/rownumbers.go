@@ -2,32 +2,11 @@ package filediff
 
 import (
 	"bytes"
-	"strconv"
 
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/layeredit"
 	"github.com/honua-io/honua-gitops/internal/geo/rawjson"
 	"github.com/honua-io/honua-gitops/reconciler/registry/compare"
 )
-
-// countsRows reports whether the values of a column, or with "" the features' own ids, count the rows from 0 or 1.
-func (s *side) countsRows(column string) bool {
-	const minRows = 2
-	if s.index.Len() < minRows {
-		return false
-	}
-	first, err := strconv.Atoi(string(rawjson.Plain(s.index.GivenID(column, 0))))
-	if err != nil || (first != 0 && first != 1) {
-		return false
-	}
-	var expected []byte
-	for row := range s.index.Len() {
-		expected = strconv.AppendInt(expected[:0], int64(first+row), 10)
-		if !bytes.Equal(rawjson.Plain(s.index.GivenID(column, row)), expected) {
-			return false
-		}
-	}
-	return true
-}
 
 // rowNumberColumns returns the columns that the export has numbered. Removing one row changes them in all that follow.
 func (c *comparison) rowNumberColumns() (columns []string) {
@@ -35,14 +14,15 @@ func (c *comparison) rowNumberColumns() (columns []string) {
 		return nil
 	}
 	for _, column := range c.after.index.Columns() {
-		if column.Type != "integer" {
+		if _, existed := c.before.column(column.Name); !existed || column.Type != "integer" {
 			continue
 		}
-		isCountingKey := column.Name == c.after.layer.IDColumn && c.before.countsRows(column.Name)
-		if !isCountingKey && !layeredit.IsCounterName(column.Name) {
+		isCountingKey := column.Name == c.after.layer.IDColumn && layeredit.CountsRows(c.after.index, column.Name)
+		if !isCountingKey && !layeredit.NumbersRows(c.after.index, column) {
 			continue
 		}
-		if _, existed := c.before.column(column.Name); existed && c.after.countsRows(column.Name) {
+		// Row numbers that overwrite real ids are a change.
+		if layeredit.IsCounterName(column.Name) || layeredit.CountsRows(c.before.index, column.Name) {
 			columns = append(columns, column.Name)
 		}
 	}
@@ -56,7 +36,7 @@ func (c *comparison) countRenumbered(review *compare.Review, counters []string) 
 		rowNumbers = max(rowNumbers, c.countChanged(review, column))
 	}
 	key := c.after.layer.IDColumn
-	isPositional := func(s *side) bool { return !s.hasIDs() || s.countsRows(key) }
+	isPositional := func(s *side) bool { return !s.hasIDs() || layeredit.CountsRows(s.index, key) }
 	switch {
 	case review.Change.Renumbered == 0, !c.before.hasIDs() && !c.after.hasIDs():
 		return 0, rowNumbers

@@ -174,10 +174,13 @@ func countsClause(change datachange.Summary, sizes geometrySizes) string {
 	}
 	add(change.Added, "added", "added", "")
 	add(change.Removed, "removed", "removed", "")
+	roundedNumbers := change.Moved + change.Rounded // less all that have another geometry
 	for kind, words := range geometryKinds {
+		roundedNumbers -= len(sizes[kind])
 		add(len(sizes[kind]), words.singular, words.plural, describeSizes(pairing.GeometryKind(kind), sizes[kind]))
 	}
 	add(change.Edited-change.Added-change.Removed-change.Moved, "changed", "changed", "")
+	add(roundedNumbers, "rounded", "rounded", " (last digits of numbers)")
 	return strings.Join(parts, ", ")
 }
 

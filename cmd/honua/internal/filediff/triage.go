@@ -28,6 +28,7 @@ var otherFormats = []otherFormat{
 	{"KML", ".kml .kmz", ".gpkg"},
 	{"GPX", ".gpx", ".gpkg"},
 	{"TopoJSON", ".topojson", ".gpkg"},
+	{"a File Geodatabase", ".gdb", ".gpkg"},
 	{"GML", ".gml", ".gpkg"},
 	{"FlatGeobuf", ".fgb", ".gpkg"},
 	{"Parquet", ".parquet .geoparquet", ".gpkg"},
@@ -42,7 +43,7 @@ var otherFormats = []otherFormat{
 // otherFormatAdvice says what a file is by its extension, and how to convert it. It is empty for an unknown extension.
 func otherFormatAdvice(name string) string {
 	for _, f := range otherFormats {
-		if !slices.Contains(strings.Fields(f.extensions), fileformat.Extension(name)) {
+		if !hasExtension(name, f.extensions) {
 			continue
 		}
 		if f.target == "" {
@@ -54,14 +55,28 @@ func otherFormatAdvice(name string) string {
 	return ""
 }
 
-// unrelatedExtensions are those of documents, media, programs, and of the indexes and styles beside map data.
+// unrelatedExtensions are those of documents, media and binaries.
 const unrelatedExtensions = ".md .markdown .rst .adoc .pdf .doc .docx .odt .pptx .css .scss .lock .sum " +
 	".png .jpg .jpeg .gif .webp .avif .bmp .ico .svg .mp3 .mp4 .mov .webm .woff .woff2 .ttf .otf .eot " +
-	".exe .dll .so .dylib .jar .class .pyc .wasm .ds_store .qix .sbn .sbx .qmd .qml .qpj .sld .gpkg-shm"
+	".exe .dll .so .dylib .jar .class .pyc .wasm .ds_store"
+
+// sidecarExtensions are those of the indexes, styles and metadata that GIS programs write beside map data.
+const sidecarExtensions = ".qix .sbn .sbx .fbn .fbx .ain .aih .atx .ixs .mxs .fix .cst .qpj .qmd .qml .sld .lyr .gfs " +
+	".shp.xml .aux.xml .gpkg-shm"
+
+// codeExtensions are those of source code, which often mentions coordinates without being map data.
+const codeExtensions = ".js .mjs .cjs .jsx .ts .tsx .vue .svelte .html .htm .py .ipynb .r .rmd .jl .rb .pl .php .lua " +
+	".go .rs .java .kt .scala .swift .dart .c .h .cpp .cs .sh .ps1 .bat .sql"
+
+// hasExtension reports whether a name ends with one of some extensions, which are separated by spaces.
+func hasExtension(name, extensions string) bool {
+	name = strings.ToLower(name)
+	return slices.ContainsFunc(strings.Fields(extensions), func(extension string) bool { return strings.HasSuffix(name, extension) })
+}
 
 // cannotHoldMapData judges a file by its name alone.
 func cannotHoldMapData(name string) bool {
-	return slices.Contains(strings.Fields(unrelatedExtensions), fileformat.Extension(name))
+	return hasExtension(name, unrelatedExtensions) || hasExtension(name, sidecarExtensions)
 }
 
 // hint is how much the content of a file looks like map data.
@@ -89,6 +104,7 @@ func (s *staged) hint() (found hint) {
 		isBinary := bytes.IndexByte(text, 0) >= 0
 		start := bytes.ReplaceAll(text[:min(len(text), maxWordBytes)], []byte{0}, nil) // UTF-16 has such bytes
 		switch {
+		case hasExtension(s.files[0].Path, codeExtensions) && !embedsData(text):
 		case mapWords().Match(bytes.ToLower(start)):
 			found = strongHint
 		case isBinary, file.Size > maxBytes, locate.HasCoordinatePair(text):
@@ -100,6 +116,18 @@ func (s *staged) hint() (found hint) {
 		return weakHint
 	}
 	return found
+}
+
+var (
+	preciseNumber   = lazyregexp.New(`\.\d{3}`)
+	literalGeometry = lazyregexp.New(`"coordinates"\s*:[\s\[]+-?\d`)
+)
+
+// embedsData reports whether source code contains GeoJSON, or more coordinates than the centre and the bounds of a map.
+func embedsData(code []byte) bool {
+	const minNumbers, maxBytesPerNumber = 7, 500
+	needed := max(minNumbers, len(code)/maxBytesPerNumber)
+	return literalGeometry().Match(code) || len(preciseNumber().FindAllIndex(code, needed)) == needed
 }
 
 // unknownFormatAdvice returns the message for a file whose name and first bytes match no format. The message suggests --type

@@ -14,7 +14,7 @@ import (
 
 // contactWarnings names the published columns that contain email addresses or phone numbers.
 func (e *Editor) contactWarnings(ctx context.Context, source model.DataSource, found *inspection) ([]string, error) {
-	columns := found.publishedTextColumns()
+	columns := found.searchedColumns()
 	if len(columns) == 0 {
 		return nil, nil
 	}
@@ -23,6 +23,9 @@ func (e *Editor) contactWarnings(ctx context.Context, source model.DataSource, f
 		read = e.profileTable
 	}
 	profiles := make([]profile.Column, len(columns))
+	for i, name := range columns {
+		profiles[i].Detector = profile.DetectorFor(name)
+	}
 	readErr := read(ctx, source, found.Layer, columns, profiles)
 	if ctx.Err() != nil {
 		return nil, ctx.Err()
@@ -55,12 +58,12 @@ func contactWarning(column, kind string, matches profile.Matches, isID bool) str
 		column, kind, quantity.Count(int(matches.Count), "row", "rows"), matches.Examples[0], remedy, model.ContactEntry(column))
 }
 
-// publishedTextColumns returns the columns that readers get, also as ids, and whose type can hold text.
-func (i *inspection) publishedTextColumns() (columns []string) {
+// searchedColumns returns the columns that readers get, also as ids, and that can hold contact details.
+func (i *inspection) searchedColumns() (columns []string) {
 	listed := names(i.Layer.Properties)
 	for _, column := range i.Columns {
 		published := len(listed) == 0 || slices.Contains(listed, column.Name) || column.Name == i.Layer.IDColumn
-		if published && (column.Type == "string" || column.Type == "json") {
+		if published && profile.DetectorFor(column.Name).Searches(column.Type) {
 			columns = append(columns, column.Name)
 		}
 	}

@@ -5,12 +5,10 @@ import (
 	"slices"
 
 	"github.com/honua-io/honua-gitops/internal/dataset/index"
-	"github.com/honua-io/honua-gitops/internal/dataset/reader"
 	"github.com/honua-io/honua-gitops/internal/fileformat"
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/geo/rawjson"
 	"github.com/honua-io/honua-gitops/internal/model"
-	"github.com/honua-io/honua-gitops/internal/syntax/lazyregexp"
 )
 
 // minDates is how many values prove that a column has dates, if most features have no value in it.
@@ -47,25 +45,22 @@ func (i *inspection) forListing(column model.Property) model.Property {
 	if slices.Contains(i.doubtfulDates, column.Name) {
 		column.Type = "string"
 	}
-	if epoch, found := i.epochs[column.Name]; found && timeName().MatchString(wordsOf(column.Name)) {
+	if epoch := i.epochs[column.Name]; epoch.Named {
 		column.Type = epoch.Type
 		column.Epoch = epoch.Unit
 		i.Findings = append(i.Findings, geo.Finding{
 			Field: "properties", Warning: true,
-			Message: fmt.Sprintf("%q is published as a %s, because its numbers look like %s since 1970", column.Name, epoch.Type, epoch.Unit),
+			Message: fmt.Sprintf("%q is published as a %s, because its numbers look like %s since 1970: %s",
+				column.Name, epoch.Type, epoch.Unit, epoch.Example),
 		})
 	}
 	return column
 }
 
-// timeName matches the name of a column whose numbers are probably times. It expects the lower-case words that wordsOf
-// returns, such as "created at" for createdAt.
-var timeName = lazyregexp.New(`date|datum|time|created|updated|edited|modified|\bat$`)
-
 // likelyEpochs returns the columns whose values look like seconds or milliseconds since 1970.
-func likelyEpochs(x *index.Index) map[string]reader.Epoch {
+func likelyEpochs(x *index.Index) map[string]index.EpochGuess {
 	const maxColumns = 500 // each column costs one pass over the features
-	epochs := map[string]reader.Epoch{}
+	epochs := map[string]index.EpochGuess{}
 	for _, column := range x.Columns()[:min(len(x.Columns()), maxColumns)] {
 		if !slices.Contains([]string{"integer", "number", "string", "json"}, column.Type) {
 			continue

@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"github.com/honua-io/honua-gitops/internal/dataset"
-	"github.com/honua-io/honua-gitops/internal/dataset/reader"
+	"github.com/honua-io/honua-gitops/internal/dataset/index"
 	"github.com/honua-io/honua-gitops/internal/fileformat"
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/model"
@@ -29,7 +29,7 @@ type inspection struct {
 	doubtfulDates []string
 	// epochs is keyed by the columns whose values look like Unix times, and gives the unit: seconds or milliseconds.
 	// It is set only if the layer has no column list.
-	epochs     map[string]reader.Epoch
+	epochs     map[string]index.EpochGuess
 	rowNumbers rowNumbers
 }
 
@@ -47,8 +47,8 @@ func (e *Editor) inspect(ctx context.Context, source model.DataSource, layer mod
 		if err == nil && choosesID && found.refusal() == nil {
 			found.keys, err = findTableKeys(ctx, bound, &found.Discovery)
 		}
-		if len(found.keys) > 0 { // the table's own key looks like a row number
-			found.rowNumbers.columns = []string{found.Layer.IDColumn}
+		if err == nil && len(layer.Properties) == 0 && found.refusal() == nil {
+			found.rowNumbers.columns, err = findTableRowNumbers(ctx, bound, &found)
 		}
 		return found, err
 	case isMissing(source):

@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/honua-io/honua-gitops/internal/dataset/columnname"
 	"github.com/honua-io/honua-gitops/internal/dataset/index"
 	"github.com/honua-io/honua-gitops/internal/geo/rawjson"
 	"github.com/honua-io/honua-gitops/internal/model"
@@ -26,8 +27,6 @@ var (
 	// Amounts are edited, and contact details are personal, whatever else their names say.
 	unfitName = lazyregexp.New(`phone|telef|mail|\b(tel|fax|mobile?|cell|contact|ssn|passport|iban|zip|post|postal|house|street|` +
 		`area|length|count|total|sum|amount|price|population)\b|^(no|nr|num|number) .`)
-	wordBoundary = lazyregexp.New(`(\p{Ll})(\p{Lu})`)
-	separators   = lazyregexp.New(`[^\pL\pN]+`)
 )
 
 // These match values.
@@ -99,7 +98,7 @@ func keyCandidates(x *index.Index, subjects []string) (candidates []model.Proper
 	}
 	for _, column := range x.Columns() {
 		atBest := valueSurvey{haveDigits: true, areUUIDs: isUUID[column.Name]}
-		if len(candidates) < maxSurveys && mayBeKey(column) && rankKey(wordsOf(column.Name), atBest, subjects) != noKey {
+		if len(candidates) < maxSurveys && mayBeKey(column) && rankKey(columnname.Words(column.Name), atBest, subjects) != noKey {
 			candidates = append(candidates, column)
 		}
 	}
@@ -108,7 +107,8 @@ func keyCandidates(x *index.Index, subjects []string) (candidates []model.Proper
 
 // mayBeKey reports whether the name and the type of a column suit ids.
 func mayBeKey(column model.Property) bool {
-	return slices.Contains([]string{"string", "integer", "uuid"}, column.Type) && !unfitName().MatchString(wordsOf(column.Name))
+	isUnfit := unfitName().MatchString(columnname.Words(column.Name)) || columnname.SuggestsPhone(column.Name)
+	return slices.Contains([]string{"string", "integer", "uuid"}, column.Type) && !isUnfit
 }
 
 // rankKeys returns the columns that would be better ids than own, the best first.
@@ -117,7 +117,7 @@ func rankKeys(columns []model.Property, own valueSurvey, survey func(column stri
 		if !mayBeKey(column) {
 			continue
 		}
-		name := wordsOf(column.Name)
+		name := columnname.Words(column.Name)
 		values := survey(column.Name)
 		rank := rankKey(name, values, subjects)
 		noBetter := own.unique && (values.countsUp || rank == exportCount) // such as the primary key of a GeoPackage
@@ -138,7 +138,7 @@ func rankKeys(columns []model.Property, own valueSurvey, survey func(column stri
 func rankKey(name string, values valueSurvey, subjects []string) keyRank {
 	namedLikeKey := idName().MatchString(name) || codeName().MatchString(name)
 	subject := strings.TrimSpace(codeName().ReplaceAllString(idName().ReplaceAllString(name, ""), ""))
-	isSubject := slices.ContainsFunc(subjects, func(plural string) bool { return isSingularOf(subject, wordsOf(plural)) })
+	isSubject := slices.ContainsFunc(subjects, func(plural string) bool { return isSingularOf(subject, columnname.Words(plural)) })
 	switch {
 	case counterName().MatchString(name):
 		return exportCount
@@ -156,11 +156,6 @@ func rankKey(name string, values valueSurvey, subjects []string) keyRank {
 func isSingularOf(word, name string) bool {
 	plurals := []string{word + "s", word + "es", strings.TrimSuffix(word, "y") + "ies"}
 	return word != "" && slices.ContainsFunc(strings.Fields(name), func(one string) bool { return slices.Contains(plurals, one) })
-}
-
-// wordsOf splits a name such as stopId or STOP_ID, and returns "stop id".
-func wordsOf(name string) string {
-	return strings.ToLower(strings.TrimSpace(separators().ReplaceAllString(wordBoundary().ReplaceAllString(name, "$1 $2"), " ")))
 }
 
 // valueSurvey is what the values of a column say about it as a key.

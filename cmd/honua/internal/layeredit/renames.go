@@ -9,6 +9,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/gitsync"
 	"github.com/honua-io/honua-gitops/internal/dataset"
+	"github.com/honua-io/honua-gitops/internal/dataset/columnname"
 	"github.com/honua-io/honua-gitops/internal/dataset/index"
 	"github.com/honua-io/honua-gitops/internal/datasetinfo"
 	"github.com/honua-io/honua-gitops/internal/geo/cql"
@@ -78,7 +79,7 @@ func (e *Editor) findRenames(ctx context.Context, s *subject, source model.DataS
 	return renames, nil
 }
 
-func lettersOf(name string) string { return strings.ReplaceAll(wordsOf(name), " ", "") }
+func lettersOf(name string) string { return strings.ReplaceAll(columnname.Words(name), " ", "") }
 
 // renamesByValues detects renames by comparing values, as `honua diff` does. It compares the current data with the
 // newest committed data that has one of the columns in `gone`. isKnown is false if no recent commit has such data, or

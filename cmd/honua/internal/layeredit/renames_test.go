@@ -126,7 +126,7 @@ func TestIDsThatNumberTheRowsGetAWarning(t *testing.T) {
 
 func TestNewLayerLeavesOutColumnsThatNumberTheRows(t *testing.T) {
 	t.Parallel()
-	const file = "ogc_fid,index,zone,well_id,lon,lat\n4,0,1,W7,8.1,50.1\n9,1,2,W3,8.2,50.2\n"
+	const file = "ogc_fid,index,zone,well_id,lon,lat\n4,0,1,W7,8.1,50.1\n5,1,2,W3,8.2,50.2\n"
 	for name, test := range map[string]struct {
 		options Options
 		want    []string

@@ -4,9 +4,12 @@ import (
 	"bytes"
 	"fmt"
 	"slices"
+	"strconv"
 
+	"github.com/honua-io/honua-gitops/internal/dataset/columnname"
 	"github.com/honua-io/honua-gitops/internal/dataset/index"
 	"github.com/honua-io/honua-gitops/internal/geo"
+	"github.com/honua-io/honua-gitops/internal/geo/rawjson"
 	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/internal/syntax/lazyregexp"
 	"github.com/honua-io/honua-gitops/internal/syntax/quantity"
@@ -21,8 +24,8 @@ var positionName = lazyregexp.New(`^(id|gid|index|row|row (no|nr|num|number)|unn
 
 // rowNumbers describes which of a file's columns and feature ids are just row numbers.
 type rowNumbers struct {
-	// columns are the columns that hold nothing but row numbers.
-	columns []string
+	// columns are the columns that hold nothing but row numbers, each with one of its values.
+	columns map[string]string
 	// idColumn is the row-number column whose values equal the feature ids stored in the file, such as the primary key of
 	// a GeoPackage.
 	idColumn string
@@ -35,19 +38,14 @@ type rowNumbers struct {
 }
 
 func findRowNumbers(x *index.Index, subjects ...string) (found rowNumbers) {
-	const minRows = 2
-	if x.Len() < minRows {
-		return found
-	}
-	found.idsCountUp = surveyValues(x, "").countsUp
+	found.columns = map[string]string{}
+	found.idsCountUp = CountsRows(x, "")
 	last := x.Len() - 1
 	for _, column := range x.Columns() {
-		name := wordsOf(column.Name)
-		isPosition := column.Type == "integer" && positionName().MatchString(name) && surveyValues(x, column.Name).countsUp
-		if !isPosition && !isCounter(column) {
+		if !NumbersRows(x, column) {
 			continue
 		}
-		found.columns = append(found.columns, column.Name)
+		found.columns[column.Name] = string(x.GivenID(column.Name, last))
 		if bytes.Equal(x.GivenID(column.Name, 0), x.GivenID("", 0)) && bytes.Equal(x.GivenID(column.Name, last), x.GivenID("", last)) {
 			found.idColumn = column.Name
 		}
@@ -58,9 +56,39 @@ func findRowNumbers(x *index.Index, subjects ...string) (found rowNumbers) {
 	return found
 }
 
-// isCounter reports whether column is one that GIS tools renumber with each export, such as OBJECTID.
-func isCounter(column model.Property) bool {
-	return column.Type == "integer" && IsCounterName(column.Name)
+// NumbersRows reports whether both the name and the values of a column are those of row numbers.
+func NumbersRows(x *index.Index, column model.Property) bool {
+	switch {
+	case column.Type != "integer":
+		return false
+	case IsCounterName(column.Name): // a table that is emptied and filled again continues to count
+		_, counts := countsFrom(x, column.Name)
+		return counts
+	}
+	return positionName().MatchString(columnname.Words(column.Name)) && CountsRows(x, column.Name)
+}
+
+// CountsRows reports whether the values of a column, or with "" the features' own ids, count the rows from 0 or 1.
+func CountsRows(x *index.Index, column string) bool {
+	first, counts := countsFrom(x, column)
+	return counts && (first == 0 || first == 1)
+}
+
+// countsFrom reports whether the values of a column grow by one from row to row, and returns the first.
+func countsFrom(x *index.Index, column string) (first int, counts bool) {
+	const minRows = 2
+	if x.Len() < minRows {
+		return 0, false
+	}
+	first, _ = strconv.Atoi(string(rawjson.Plain(x.GivenID(column, 0)))) // any other text fails the comparison below
+	var expected []byte
+	for row := range x.Len() {
+		expected = strconv.AppendInt(expected[:0], int64(first+row), 10)
+		if !bytes.Equal(rawjson.Plain(x.GivenID(column, row)), expected) {
+			return 0, false
+		}
+	}
+	return first, true
 }
 
 // almostKey looks for an id-like column that would be a key if it had no gaps, which are missing or repeated values. It
@@ -69,7 +97,7 @@ func isCounter(column model.Property) bool {
 func almostKey(x *index.Index, subjects []string) (name string, gaps int) {
 	gaps = x.Len()/10 + 1
 	for _, column := range keyCandidates(x, subjects) {
-		if rankKey(wordsOf(column.Name), valueSurvey{}, subjects) > someID {
+		if rankKey(columnname.Words(column.Name), valueSurvey{}, subjects) > someID {
 			continue
 		}
 		distinct := map[string]bool{}
@@ -113,14 +141,15 @@ func (i *inspection) leaveOutRowNumbers() {
 	layer := &i.Layer
 	for _, column := range slices.Clone(layer.Properties) {
 		isID := column.Name == layer.IDColumn || (layer.IDColumn == "" && column.Name == i.rowNumbers.idColumn)
-		numbersRows := isCounter(column) || slices.Contains(i.rowNumbers.columns, column.Name)
+		example, numbersRows := i.rowNumbers.columns[column.Name]
 		if isID || !numbersRows || len(layer.Properties) == 1 { // an empty list of properties would publish every column
 			continue
 		}
 		layer.Properties = slices.DeleteFunc(layer.Properties, func(p model.Property) bool { return p.Name == column.Name })
 		i.Findings = append(i.Findings, geo.Finding{
 			Field: "properties", Warning: true,
-			Message: fmt.Sprintf("%q is not published, because it only numbers the rows, and would change with each export", column.Name),
+			Message: fmt.Sprintf("%q is not published, because it only numbers the rows, and would change with each export; one of its values is %.40s",
+				column.Name, example),
 		})
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/honua-io/honua-gitops/internal/dataset/columnname"
 	"github.com/honua-io/honua-gitops/internal/dataset/index"
 	"github.com/honua-io/honua-gitops/internal/fileformat"
 	"github.com/honua-io/honua-gitops/internal/geo"
@@ -47,7 +48,7 @@ func optionsOf(f fileformat.Format, o model.FileOptions) model.FileOptions {
 }
 
 // IsCounterName reports whether GIS programs number a column of this name anew with each export.
-func IsCounterName(column string) bool { return counterName().MatchString(wordsOf(column)) }
+func IsCounterName(column string) bool { return counterName().MatchString(columnname.Words(column)) }
 
 // IDColumnOf returns the id column that a new layer of a file would get, or "".
 func IDColumnOf(x *index.Index, file, table string) string {

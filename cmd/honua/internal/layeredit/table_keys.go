@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 
+	"github.com/honua-io/honua-gitops/internal/dataset/columnname"
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
@@ -14,7 +15,7 @@ import (
 func findTableKeys(ctx context.Context, table *registry.Layer, found *registry.Discovery) ([]key, error) {
 	own := key{name: found.Layer.IDColumn, ofTable: true}
 	surveys, err := table.SurveyColumns(ctx, []string{own.name})
-	isRowNumber := surveys[own.name].CountsUp || counterName().MatchString(wordsOf(own.name))
+	isRowNumber := surveys[own.name].CountsUp || counterName().MatchString(columnname.Words(own.name))
 	if err != nil || !isRowNumber {
 		return nil, err
 	}
@@ -35,4 +36,21 @@ func surveyOf(column geo.ColumnSurvey) valueSurvey {
 		s.add([]byte(value))
 	}
 	return s
+}
+
+// findTableRowNumbers returns the value of rowNumbers.columns for a database table.
+func findTableRowNumbers(ctx context.Context, table *registry.Layer, found *inspection) (map[string]string, error) {
+	isRowKey := func(name string) bool { return name == found.Layer.IDColumn && len(found.keys) > 0 } // see findTableKeys
+	candidates := slices.DeleteFunc(names(found.Columns), func(name string) bool { return !isRowKey(name) && !IsCounterName(name) })
+	if len(candidates) == 0 {
+		return nil, nil
+	}
+	surveys, err := table.SurveyColumns(ctx, candidates)
+	columns := map[string]string{}
+	for name, survey := range surveys {
+		if len(survey.Sample) > 0 && (survey.CountsUp || isRowKey(name)) {
+			columns[name] = survey.Sample[0]
+		}
+	}
+	return columns, err
 }

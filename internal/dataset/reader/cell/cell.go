@@ -83,8 +83,16 @@ func Misfit(place, column, kind string) error {
 // is Namibia.
 func IsMissing(text []byte) bool {
 	switch string(text) {
-	case "", "NA", "N/A", "n/a", "na", "n.a.", "#N/A", "#NV", "<NA>", "NULL", "null", "Null", "<Null>", `\N`, "None", "NaN", "nan", "-", "--", "–", "—", ".", "?",
-		"#DIV/0!", "#VALUE!", "#REF!", "#NUM!", "#NAME?", "inf", "-inf", "Inf", "-Inf": // JSON has no infinity
+	case "", "NA", "N/A", "n/a", "na", "n.a.", "<NA>", "NULL", "null", "Null", "<Null>", `\N`, "None", "NaN", "nan", "-", "--", "–", "—", ".", "?":
+		return true
+	}
+	return IsFailure(text)
+}
+
+// IsFailure reports whether a trimmed text is the result of a failed calculation. It is served like a missing value.
+func IsFailure(text []byte) bool {
+	switch string(text) {
+	case "#N/A", "#NV", "#DIV/0!", "#VALUE!", "#REF!", "#NUM!", "#NAME?", "inf", "-inf", "Inf", "-Inf": // JSON has no infinity
 		return true
 	}
 	return false

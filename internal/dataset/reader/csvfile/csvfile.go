@@ -206,6 +206,7 @@ func (t *table) emit(ctx context.Context, properties []*column) error {
 		}
 		if t.in.Remainder != nil {
 			t.leaveOutPosition(&f, cells)
+			leaveOutFailures(&f, properties, cells)
 		}
 		for _, c := range properties {
 			text, mark := cells[c.index], c.mark

@@ -4,6 +4,7 @@ import (
 	"bytes"
 
 	"github.com/honua-io/honua-gitops/internal/dataset/reader"
+	"github.com/honua-io/honua-gitops/internal/dataset/reader/cell"
 )
 
 // skipRow handles a row that does not become a feature, such as a note or a line above the header. It adds the row's text
@@ -34,5 +35,15 @@ func (t *table) leaveOutPosition(f *reader.Feature, cells [][]byte) {
 	case len(f.WKB) == 0: // the position is unreadable, and a non-numeric cell is also null as a property
 		f.LeaveOutGeometry(t.columns[t.at.x].name, reader.TextValue(bytes.TrimSpace(cells[t.at.x])))
 		f.LeaveOutGeometry(t.columns[t.at.y].name, reader.TextValue(bytes.TrimSpace(cells[t.at.y])))
+	}
+}
+
+// leaveOutFailures keeps cells such as #REF! in f.Leftovers. They are served as null, so a review could not otherwise tell
+// them from empty cells.
+func leaveOutFailures(f *reader.Feature, properties []*column, cells [][]byte) {
+	for _, c := range properties {
+		if text := bytes.TrimSpace(cells[c.index]); c.kind != "string" && cell.IsFailure(text) {
+			f.LeaveOut(c.name, reader.TextValue(text))
+		}
 	}
 }
