@@ -52,7 +52,7 @@ export function featureChanges(data) {
   return [
     h('p', `Features: ${countsOf(data)}`),
     clausesOf(data).slice(1).map((clause) => h('p', clause)),
-    Number(data.rounded) > 0 && h('p.soft', 'Rounded: the geometry is written differently, but moves by 11 cm at most.'),
+    Number(data.rounded) > 0 && h('p.soft', 'Rounded: the geometry is written differently, but moves by 11 cm at most, or a number changes only after its 14th digit.'),
     expected.map((sign) => h('p.soft', `Expected: ${sign.message}`)),
     columns.length > NAMED && h('details', h('summary', `All ${count(columns.length, 'changed column')}`),
       h('p.soft', columns.map(([name, features]) => `${name} (${number(features)})`).join(', '))),
