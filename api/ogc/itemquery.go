@@ -63,7 +63,7 @@ func isReserved(name string) bool {
 // itemQuery reads the parameters of an items request. Its errors wrap errParameter.
 func itemQuery(p params, layer *model.Layer, settings model.OgcSettings) (geo.Query, error) {
 	q := geo.Query{Limit: settings.DefaultLimit}
-	if len(p.values) == 0 {
+	if len(p.written) == 0 {
 		return q, nil
 	}
 	var err error

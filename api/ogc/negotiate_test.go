@@ -3,7 +3,6 @@ package ogc
 import (
 	"maps"
 	"net/http"
-	"net/url"
 	"testing"
 )
 
@@ -18,7 +17,7 @@ func TestEveryAcceptHeaderCounts(t *testing.T) {
 	if got, _ := negotiate(newOffers().items, params{}, r); got.name != "csv" {
 		t.Errorf("%+v", got)
 	}
-	if _, status := negotiate(newOffers().api, params{values: url.Values{"f": {""}}}, r); status != http.StatusBadRequest {
+	if _, status := negotiate(newOffers().api, params{}.with("f", ""), r); status != http.StatusBadRequest {
 		t.Errorf("an empty f: %d", status)
 	}
 }

@@ -2,7 +2,6 @@ package ogc
 
 import (
 	"fmt"
-	"maps"
 	"net/http"
 	"net/url"
 	"slices"
@@ -13,13 +12,16 @@ import (
 
 // params are the query parameters of a request, each of which may be given once.
 type params struct {
-	values url.Values
-	// written holds the parameters as they are written in a URL, sorted by name.
+	// written holds the parameters, sorted by name.
 	written []writtenParam
 }
 
-// writtenParam is one parameter as name=value, escaped.
-type writtenParam struct{ name, text string }
+// writtenParam is one parameter. text is name=value, escaped for a URL.
+type writtenParam struct{ name, value, text string }
+
+func newParam(name, value string) writtenParam {
+	return writtenParam{name, value, url.QueryEscape(name) + "=" + url.QueryEscape(value)}
+}
 
 // parseParams reads a query. Its errors wrap errParameter.
 func parseParams(raw string) (params, error) {
@@ -38,9 +40,9 @@ func parseParams(raw string) (params, error) {
 			return params{}, badParameter("the query of the URL", "UTF-8 text without NUL")
 		}
 	}
-	p := params{values: values, written: make([]writtenParam, 0, len(values))}
+	p := params{written: make([]writtenParam, 0, len(values))}
 	for name, given := range values {
-		p.written = append(p.written, writtenParam{name, url.QueryEscape(name) + "=" + url.QueryEscape(given[0])})
+		p.written = append(p.written, newParam(name, given[0]))
 	}
 	slices.SortFunc(p.written, func(a, b writtenParam) int { return strings.Compare(a.name, b.name) })
 	return p, nil
@@ -48,40 +50,35 @@ func parseParams(raw string) (params, error) {
 
 // get returns a parameter's value; empty if it is missing.
 func (p params) get(name string) string {
-	if given := p.values[name]; len(given) > 0 {
-		return given[0]
-	}
-	return ""
+	value, _ := p.lookup(name)
+	return value
 }
 
 // lookup returns a parameter's value and whether it is given, since a given value may be empty.
 func (p params) lookup(name string) (string, bool) {
-	given, ok := p.values[name]
-	return p.get(name), ok && len(given) > 0
+	if at, given := p.find(name); given {
+		return p.written[at].value, true
+	}
+	return "", false
+}
+
+// find returns the position that a parameter has, or would have.
+func (p params) find(name string) (at int, given bool) {
+	return slices.BinarySearchFunc(p.written, name, func(w writtenParam, name string) int { return strings.Compare(w.name, name) })
 }
 
 // without returns the parameters without the named one.
 func (p params) without(name string) params {
-	if _, given := p.values[name]; !given {
-		return p
+	if at, given := p.find(name); given {
+		return params{slices.Concat(p.written[:at], p.written[at+1:])}
 	}
-	rest := params{values: maps.Clone(p.values)}
-	delete(rest.values, name)
-	for _, w := range p.written {
-		if w.name != name {
-			rest.written = append(rest.written, w)
-		}
-	}
-	return rest
+	return p
 }
 
 // with returns the parameters with one more. The name must not be among them.
 func (p params) with(name, value string) params {
-	more := params{values: url.Values{name: {value}}}
-	maps.Copy(more.values, p.values)
-	at, _ := slices.BinarySearchFunc(p.written, name, func(w writtenParam, name string) int { return strings.Compare(w.name, name) })
-	more.written = slices.Insert(slices.Clone(p.written), at, writtenParam{name, url.QueryEscape(name) + "=" + url.QueryEscape(value)})
-	return more
+	at, _ := p.find(name)
+	return params{slices.Insert(slices.Clip(p.written), at, newParam(name, value))}
 }
 
 // fromStart returns the parameters without those that say where a page begins.
@@ -125,7 +122,8 @@ func (p params) appendWith(out []byte, name, value string) []byte {
 // allowed, and so is lang in a catalog with languages.
 func (x *exchange) onlyParams(known ...string) bool {
 	var unknown []string
-	for name := range x.params.values {
+	for _, given := range x.params.written {
+		name := given.name
 		everywhere := name == "f" || (name == languageParameter && x.locale.hasParameter)
 		if !everywhere && !slices.Contains(known, name) {
 			unknown = append(unknown, fmt.Sprintf("%q", name))

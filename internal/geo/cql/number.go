@@ -13,8 +13,10 @@ import (
 // it is written again, and otherwise the text as a json.Number. Parcel numbers with 20 digits therefore stay different
 // from each other. It returns false for a text that is no number, and for a number beyond the range of a float64.
 func ParseNumber(text string) (any, bool) {
-	if whole, err := strconv.ParseInt(text, 10, 64); err == nil {
-		return whole, true
+	if !strings.Contains(text, ".") { // a failed ParseInt allocates its error
+		if whole, err := strconv.ParseInt(text, 10, 64); err == nil {
+			return whole, true
+		}
 	}
 	number, err := strconv.ParseFloat(text, 64)
 	if err != nil || math.IsNaN(number) || math.IsInf(number, 0) || strings.ContainsAny(text, "xXpP_") {
