@@ -48,6 +48,8 @@ func typists() map[string]typist {
 
 		// These need root, and more programs than Go and git.
 		"dev":        {"test/system/docs_test.go", "TestDocumentedFirstMinute"},
+		"break":      {"test/system/docs_break_test.go", "TestDocumentedFaults"},
+		"grpcurl":    {"test/system/docs_break_test.go", "TestDocumentedFaults"},
 		"own":        {"test/system/docs_test.go", "TestDocumentedOwnFile"},
 		"logs":       {"test/system/docs_runbook_test.go", "TestDocumentedLogQueries"},
 		"bot":        {"test/system/release_bot_test.go", "TestReleaseBot"},
