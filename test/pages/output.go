@@ -13,7 +13,7 @@ const ellipsis = "…"
 // volatile matches what differs from run to run, in this order: deployment ids' times, dates and times, hashes, durations,
 // ports, the numbers of nodes and which of them leads, and Raft's indexes and terms. Counts, names and words are compared.
 var volatile = regexp.MustCompile(`\d{8}-\d{6}(-\d+)?|\d{4}-\d\d-\d\d([ T]\d\d:\d\d(:\d\d(\.\d+)?)?Z?)?|\b[0-9a-f]{7,64}\b|\b\d+(\.\d+)?(ms|s)\b|` +
-	`\b\d+(\.\d+){3}:\d+|\bnode\d+( leader| follower| voter)?\b|\b(index|term) \d+`)
+	`\b\d+(\.\d+){3}:\d+|\bnode\d+( leader| follower)?\b|\b(index|term) \d+`)
 
 // Shown returns the output that a block shows below a command, without empty lines.
 func (b Block) Shown(command string) (lines []string) {
