@@ -103,29 +103,75 @@ func commitReason(code, deploymentID, format string, args ...any) []*pb.CommitRe
 	return []*pb.CommitReason{{Code: code, DeploymentId: deploymentID, Message: fmt.Sprintf(format, args...)}}
 }
 
-// in reports whether the version identified by `commit` and `digest` contains the commit c.id. That is the case if
-// `commit` is c.id, descends from c.id, or has the same files as c.id.
+// in reports whether the version identified by `commit` and `digest` contains the commit c.id.
 func (c commitCase) in(commit, digest string) bool {
-	if c.graph.Ancestors(commit)[c.id] {
+	same := c.withSameFiles(commit, digest)
+	if same[c.id] {
 		return true
 	}
-	if digest == "" {
+	// Any descendant of the head has left the branch, even if the commit graph does not say so yet.
+	if c.id == c.env.KnownHead() {
 		return false
+	}
+	ancestors := c.graph.Ancestors(commit)
+	if ancestors[c.id] && !c.known[commit].Dropped {
+		return true
+	}
+	// Only a commit on the branch can vouch for its ancestors, because a reset is how people withdraw data. It may be
+	// another commit with the version's files, such as an amended commit or a merge. That one does not vouch for a change
+	// that the version lacks, which must have been reverted before it was deployed.
+	return (ancestors[c.id] || c.changesNothing(ancestors)) && c.leadsTo(same)
+}
+
+// withSameFiles returns the commits that have the files of the version identified by `commit` and `digest`.
+func (c commitCase) withSameFiles(commit, digest string) map[string]bool {
+	if digest == "" {
+		return map[string]bool{commit: true}
 	}
 	isVersion := func(id string) bool {
 		return id == commit || c.known[id].Digest == digest || c.state.DeploymentByContent(c.env.Name, id, digest) != nil ||
 			(id == c.env.LatestCommit && digest == c.env.LatestDigest)
 	}
-	if isVersion(c.id) {
-		return true
-	}
-	files := c.known[c.id].Files
+	same := map[string]bool{c.id: isVersion(c.id)} // c.id may be missing from the graph
+	fingerprints := map[string]bool{}
 	for id, other := range c.known {
-		if files != "" && other.Files == files && isVersion(id) {
+		if isVersion(id) {
+			same[id] = true
+			fingerprints[other.Files] = true
+		}
+	}
+	for id, other := range c.known {
+		if other.Files != "" && fingerprints[other.Files] {
+			same[id] = true
+		}
+	}
+	return same
+}
+
+// changesNothing reports whether the commit leaves the environment's files as they are in its first parent, or only
+// merges the files of a commit in `deployed`.
+func (c commitCase) changesNothing(deployed map[string]bool) bool {
+	commit := c.known[c.id]
+	for i, parent := range commit.Parents {
+		sameFiles := commit.Files != "" && commit.Files == c.known[parent].Files
+		if sameFiles && (i == 0 || deployed[parent]) {
 			return true
 		}
 	}
 	return false
+}
+
+// leadsTo reports whether the commit is an ancestor of one of `commits` that is still on the branch.
+func (c commitCase) leadsTo(commits map[string]bool) bool {
+	ancestors := map[string]bool{}
+	for _, commit := range c.graph.Branch { // children come before their parents
+		if commits[commit.ID] || ancestors[commit.ID] {
+			for _, parent := range commit.Parents {
+				ancestors[parent] = true
+			}
+		}
+	}
+	return ancestors[c.id]
 }
 
 // active reports whether the active version contains the commit.
@@ -137,10 +183,14 @@ func (c commitCase) active() bool {
 	if c.id == c.env.SyncedCommit || c.in(a.Commit, a.Digest) {
 		return true
 	}
-	// The check above is conclusive only if the commit graph holds both c.id and the active version's commit. If one is
-	// missing, search the deployment history.
+	// The deployment history knows nothing of a reset that has not been deployed.
+	if c.id == c.env.KnownHead() || c.known[a.Commit].Dropped || c.known[c.id].Dropped {
+		return false
+	}
+	// The commit graph is conclusive only if it holds both c.id and the active version's commit. If one is missing, search
+	// the deployment history.
 	_, knowsActive := c.known[a.Commit]
-	return (!knowsActive || !c.onBranch) && !c.known[c.id].Dropped && broughtBy(c.state, c.env, c.id) != nil
+	return (!knowsActive || !c.onBranch) && broughtBy(c.state, c.env, c.id) != nil
 }
 
 // activeBefore reports whether the previously active version already contained the commit.

@@ -95,6 +95,19 @@ func TestCommitThatWasForcedAwayHasFailed(t *testing.T) {
 	a.wantCommit(t, "development", "b1", "FAILED not_on_branch")
 }
 
+func TestCommitThatLeftTheBranchVouchesForNoAncestor(t *testing.T) {
+	a := serve(t)
+	a.node.Deploy("a1")
+	a.node.Deploy("b1")
+	a.recordBranch("b1", "a1")
+	a.recordBranch("b2", "a1") // only the message was amended
+	a.wantCommit(t, "development", "a1", "SERVED")
+
+	a.recordBranch("c1", "a1")
+	a.node.Stage("development", a.node.Create("development", "c1"))
+	a.wantCommit(t, "development", "a1", "WAITING applying")
+}
+
 func TestWaitForCommitRefusesBadRequests(t *testing.T) {
 	a := serve(t)
 	a.recordBranch("abc", "abd")

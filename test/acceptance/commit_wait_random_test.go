@@ -5,7 +5,9 @@ package acceptance
 import (
 	"fmt"
 	"math/rand/v2"
+	"net/http"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -18,21 +20,20 @@ import (
 	"github.com/honua-io/honua-gitops/test/harness"
 )
 
-// randomHistory is a cluster whose branch gets random commits. The test uses Git itself to work out which commits the
-// served version includes, and expects the cluster to agree.
+// randomHistory is a cluster whose branch gets random commits. Each commit publishes a title and a population, so the test
+// can compare the answers about a commit with what readers get.
 type randomHistory struct {
 	*harness.Cluster
 	t      *testing.T
 	random *rand.Rand
 	server *gitserver.Server
-	// `made` lists every commit that was ever on the branch. `files` caches, by commit, the `git ls-tree` output for the
-	// environment's files.
-	made  []string
-	files map[string]string
+	// `made` lists every commit that was ever on the branch. `contents` caches the results of contentOf.
+	made     []string
+	contents map[string]string
 }
 
 func startRandomHistory(t *testing.T) *randomHistory {
-	h := &randomHistory{t: t, random: seed(t), files: map[string]string{}}
+	h := &randomHistory{t: t, random: seed(t), contents: map[string]string{}}
 	h.Cluster = harness.Start(t, harness.Options{
 		Idle: true, PollSeconds: 3600,
 		Policies: map[string]harness.Section{historyEnvironment: {"RequiresApproval": true, "MinimumRiskLevelForApproval": "Low"}},
@@ -165,16 +166,36 @@ func (h *randomHistory) ask(n *harness.Node, commit string) *pb.WaitForCommitRes
 	return answer
 }
 
-func (h *randomHistory) filesOf(commit string) string {
-	if _, known := h.files[commit]; !known {
-		h.files[commit] = h.Repo.Git("ls-tree", commit, "environments/"+historyEnvironment, historyData)
-	}
-	return h.files[commit]
+// visibleContent extracts the values that the random commits change, from files or from responses.
+func visibleContent(text string) string {
+	return regexp.MustCompile(`Title \d`).FindString(text) + regexp.MustCompile(`"population":\d+`).FindString(text)
 }
 
-// check asks node n, for each commit that was ever on the branch, whether the served version includes that commit, and
-// compares the answers with Git. The node may answer "unknown" only for a commit that is no longer on the branch, or is
-// not among the branch's last 200 commits.
+// contentOf returns what a commit would publish.
+func (h *randomHistory) contentOf(commit string) string {
+	if _, known := h.contents[commit]; !known {
+		metadata := "environments/" + historyEnvironment + "/metadata.json"
+		h.contents[commit] = visibleContent(h.Repo.Git("grep", "-h", "", commit, "--", metadata, historyData))
+	}
+	return h.contents[commit]
+}
+
+// read returns what a reader gets from node n.
+func (h *randomHistory) read(n *harness.Node) string {
+	layer := "/environments/" + historyEnvironment + "/ogc/collections/" + h.Repo.Layers(historyEnvironment)[0]
+	var bodies []byte
+	for _, path := range []string{layer, layer + "/items"} {
+		r, err := n.Get(h.t.Context(), path)
+		if err != nil || r.Code != http.StatusOK {
+			h.t.Fatalf("%s: %d, %v", path, r.Code, err)
+		}
+		bodies = append(bodies, r.Body...)
+	}
+	return visibleContent(string(bodies))
+}
+
+// check asks node n about each commit that was ever on the branch, and compares the answers with what readers get. The
+// node may answer "unknown" only for a commit that is not among the branch's last 200 commits.
 func (h *randomHistory) check(n *harness.Node) (states map[pb.CommitState]int) {
 	h.t.Helper()
 	recent := strings.Fields(h.Repo.Git("rev-list", "-200", "HEAD"))
@@ -184,28 +205,46 @@ func (h *randomHistory) check(n *harness.Node) (states map[pb.CommitState]int) {
 		}
 	}
 	states = map[pb.CommitState]int{}
-	ancestors := map[string]string{"": ""}
+	content := h.read(n)
+	upToDate := content == h.contentOf(recent[0])
+	// `reached` has the commits of the branch up to the last one whose content readers get.
+	matching := slices.DeleteFunc(slices.Clone(recent), func(commit string) bool { return h.contentOf(commit) != content })
+	var reached string
+	if len(matching) > 0 {
+		reached = h.Repo.Git(append([]string{"rev-list"}, matching...)...)
+	}
+	visible := h.Repo.Git("rev-list", "--full-history", "HEAD", "--", "environments", historyData)
 	for _, commit := range h.made {
 		answer := h.ask(n, commit[:12])
-		state, served := answer.GetState(), answer.GetEnvironment().GetDeployedCommit()
+		state := answer.GetState()
 		states[state]++
-		if state == pb.CommitState_COMMIT_STATE_UNKNOWN && !slices.Contains(recent, commit) {
+		isRecent := slices.Contains(recent, commit)
+		if state == pb.CommitState_COMMIT_STATE_UNKNOWN && !isRecent {
 			continue
 		}
-		if _, known := ancestors[served]; !known {
-			ancestors[served] = h.Repo.Git("rev-list", served)
+		served := state == pb.CommitState_COMMIT_STATE_SERVED || len(answer.GetVotersBehind()) > 0
+		exact := h.contentOf(commit) == content
+		headDeployed := answer.GetEnvironment().GetDeployedCommit() == recent[0]
+		var problem string
+		switch {
+		case served && !exact && !strings.Contains(reached, commit):
+			problem = "readers get neither its content nor that of a later commit on the branch"
+		case !served && exact:
+			problem = "readers get its content"
+		case !served && isRecent && upToDate && (headDeployed || !strings.Contains(visible, commit)):
+			problem = "readers have nothing left to wait for"
+		case answer.GetCommit() != commit, state == pb.CommitState_COMMIT_STATE_UNKNOWN, !served && len(answer.GetReasons()) == 0:
+			problem = "the answer is incomplete"
+		default:
+			continue
 		}
-		want := served != "" && (strings.Contains(ancestors[served], commit) || h.filesOf(commit) == h.filesOf(served))
-		got := state == pb.CommitState_COMMIT_STATE_SERVED || len(answer.GetVotersBehind()) > 0
-		if got != want || answer.GetCommit() != commit || state == pb.CommitState_COMMIT_STATE_UNKNOWN || (!got && len(answer.GetReasons()) == 0) {
-			h.t.Fatalf("%s serves %.7s, and says that %.7s is %v %v; by Git, it is served: %t\n%s", n.ID, served, commit, state,
-				answer.GetReasons(), want, h.Repo.Git("log", "--graph", "--oneline", "-40"))
-		}
+		h.t.Fatalf("%s serves %s, and says that %.7s is %v %v, but %s\n%s", n.ID, content, commit, state,
+			answer.GetReasons(), problem, h.Repo.Git("log", "--graph", "--oneline", "-40"))
 	}
 	return states
 }
 
-func TestWaitForCommitAgreesWithGit(t *testing.T) {
+func TestWaitForCommitAgreesWithReaders(t *testing.T) {
 	t.Parallel()
 	h := startRandomHistory(t)
 	h.settle("approve")

@@ -26,7 +26,7 @@ type CommitState int32
 
 const (
 	CommitState_COMMIT_STATE_UNSPECIFIED CommitState = 0
-	// Every ready node serves this commit, a descendant of it, or an earlier commit with the same files.
+	// Every ready node serves this commit's files, or those of a descendant that is still on the branch.
 	CommitState_COMMIT_STATE_SERVED CommitState = 1
 	// The commit is on its way.
 	CommitState_COMMIT_STATE_WAITING CommitState = 2

@@ -25,9 +25,14 @@ func newEnvironmentWaitCommand(s *cli.Session) *cobra.Command {
 	command := &cobra.Command{
 		Use:   "wait ENVIRONMENT --commit SHA",
 		Short: "Wait until an environment serves the files of a commit",
-		Long: `Block until a commit is live, for example in a CI job. The command exits with 0 once the environment serves that
-commit, a commit with the same files, or a later one that contains its change. It also waits for every node that
-is ready. It exits with 1 if the deployment fails or is rolled back, or if the commit will not be deployed at all.
+		Long: `Block until a commit is served, for example in a CI job. A commit is served once every ready node serves its
+files, or those of a later commit that is still on the branch, even if that one reverts it. A commit that changes
+none of the environment's files is served as soon as its merge is.
+
+The answer rests on the cluster's last poll. After you reset the branch or move a tag back, run
+"honua environment sync" first.
+
+The command exits with 1 if the deployment fails or is rolled back, or if the commit will not be deployed at all.
 After --timeout, it says what the commit waits for, and exits with 3.`,
 		Example: "  honua environment wait production --commit $(git rev-parse HEAD) --timeout 2m",
 		Args:    cobra.ExactArgs(1),
