@@ -14,6 +14,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/honua-io/honua-gitops/internal/gitpause"
 	"github.com/honua-io/honua-gitops/test/gitserver"
 )
 
@@ -81,7 +82,8 @@ func TestRateLimits(t *testing.T) {
 			t.Errorf("%s: asked %d times", name, asked)
 		}
 		s.http.Reset()
-		m.wait.Load().Until = time.Now()
+		m.pauses = gitpause.Tracker{}
+		m.pauses.Extend(gitpause.Pause{Until: time.Now()})
 		if got := head(t, m); got != want {
 			t.Errorf("%s, afterwards: %s", name, got)
 		}
@@ -186,5 +188,41 @@ func TestIncompletePack(t *testing.T) {
 	read(t, m, Request{Commit: s.repo.Commit(gitserver.Change{Files: sample(map[string]string{"environments/production/text": text + "more"})})})
 	if currentMirror(t, m) == before {
 		t.Error("the pack was complete, or was taken for it")
+	}
+}
+
+func TestMirrorsShareOneRetryAfter(t *testing.T) {
+	s := newSite(t)
+	fetched := s.repo.Commit(gitserver.Change{Files: sample(nil)})
+	m := s.open(s.httpURL(), inChild(t))
+	read(t, m, Request{Commit: fetched})
+	next := Request{Commit: s.repo.Commit(gitserver.Change{Files: sample(nil), Message: "Next"}), Environment: "production"}
+	s.http.Behave(gitserver.Fetch, func(w http.ResponseWriter, _ *http.Request, _ http.Handler, _ <-chan struct{}) {
+		w.Header().Set("Retry-After", "600")
+		w.WriteHeader(http.StatusTooManyRequests)
+	})
+	ctx := gitpause.NewContext(t.Context(), &gitpause.Tracker{})
+	if _, err := m.Read(ctx, next); !errors.Is(err, ErrUnavailable) {
+		t.Fatal(err)
+	}
+	requests := func() int {
+		return s.http.Requests(gitserver.Advertise) + s.http.Requests(gitserver.List) + s.http.Requests(gitserver.Fetch)
+	}
+	before := requests()
+	for _, mirror := range []*Mirror{m, s.open(s.httpURL())} {
+		_, headErr := mirror.Head(ctx)
+		_, tagErr := mirror.TaggedCommits(ctx, []string{"v1"})
+		_, readErr := mirror.Read(ctx, next)
+		for _, err := range []error{headErr, tagErr, readErr} {
+			if !errors.Is(err, ErrUnavailable) {
+				t.Errorf("during the pause: %v", err)
+			}
+		}
+	}
+	if _, err := m.Read(ctx, Request{Commit: fetched, Environment: "production"}); err != nil {
+		t.Errorf("a commit that needs no request: %v", err)
+	}
+	if sent := requests() - before; sent != 0 {
+		t.Errorf("%d requests during the pause", sent)
 	}
 }

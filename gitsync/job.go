@@ -11,6 +11,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/gitsync/internal/protocol"
 	"github.com/honua-io/honua-gitops/gitsync/internal/repository"
+	"github.com/honua-io/honua-gitops/internal/gitpause"
 )
 
 // job has everything that a child needs to fetch and read. It is sent to the child with its secrets, and is never
@@ -30,6 +31,8 @@ type job struct {
 	Keys       Keys
 	// Server is what polls found out about the server, or nil.
 	Server *protocol.Discovery
+	// Pause is the server's last Retry-After. While it is active, the job can only read what the mirror already has.
+	Pause gitpause.Pause
 	// Requests are of one commit.
 	Requests []task
 }
@@ -88,6 +91,9 @@ func (j job) run(ctx context.Context, to receiver, report func(mirrorEvent)) err
 		return err
 	}
 	defer source.Close()
+	var pauses gitpause.Tracker
+	pauses.Extend(j.Pause)
+	ctx = gitpause.NewContext(ctx, &pauses)
 	f := fetcher{dir: dir, source: source, branch: j.Branch, limits: j.Limits, progress: progressTo(to), report: report}
 	return j.each(ctx, f.objectStore(j.Requests[0].Commit), needsClone, to)
 }

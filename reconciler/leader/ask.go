@@ -153,6 +153,7 @@ func (t *tenure) watchNode(ctx context.Context, id string) {
 	for {
 		if status, err := t.status(ctx, id); err == nil {
 			t.post(ctx, func() { t.planner.Heard(id, status, t.Now().UnixMilli()) })
+			t.shareGitPause(ctx, id)
 			t.recheckGit(ctx, id, status, &git)
 		}
 		if !clock.Tick(ctx, statusInterval) {

@@ -10,6 +10,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/gitsync"
+	"github.com/honua-io/honua-gitops/internal/gitpause"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -37,17 +38,28 @@ func mayBeLocal(code string) bool {
 	return slices.ContainsFunc(local, func(err error) bool { return gitsync.Code(err) == code })
 }
 
-// asksForPause reports whether err says when to retry, as a rate limit does. The Git server is then reachable, so the leader
-// waits as asked instead of handing over.
-func asksForPause(err error) bool {
-	var pause interface{ RetryAt() time.Time }
-	return errors.As(err, &pause)
+// gitAccess is what this node knows about its access to Git. It is kept across Raft terms.
+type gitAccess struct {
+	mu sync.Mutex
+	// faults has the branches that this node failed to read at its last attempt.
+	faults map[string]gitFault
+	// tracker has the Retry-After of the repository at url.
+	tracker *gitpause.Tracker
+	url     string
 }
 
-// gitAccess has the branches that this node failed to read at its last attempt. It is kept across Raft terms.
-type gitAccess struct {
-	mu     sync.Mutex
-	faults map[string]gitFault
+// pauses returns the tracker that all requests of this node share. A change of the repository's URL ends the pause.
+func (a *gitAccess) pauses(settings *fsm.Settings) *gitpause.Tracker {
+	if settings == nil {
+		return &gitpause.Tracker{}
+	}
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	if a.tracker == nil || a.url != settings.RepositoryURL {
+		a.tracker = &gitpause.Tracker{}
+		a.url = settings.RepositoryURL
+	}
+	return a.tracker
 }
 
 // record stores the result of an attempt to read a branch. `fault` is nil if the attempt succeeded, or failed for a
@@ -100,8 +112,14 @@ func (l *Leader) RepositoryError() string {
 }
 
 // CheckRepository makes one attempt to read the repository from this node. A leader that cannot reach Git calls it to find a
-// successor that can.
+// successor that can. If the request announces a pause, the node only records that.
 func (l *Leader) CheckRepository(ctx context.Context, r *pb.CheckRepositoryRequest) (*pb.CheckRepositoryResponse, error) {
+	pauses := l.access.pauses(l.config.Store.State().Settings())
+	if left := time.Duration(r.GetPauseMs()) * time.Millisecond; left > 0 {
+		pauses.Extend(gitpause.Pause{Text: r.GetPauseReason(), Until: time.Now().Add(left)})
+		return &pb.CheckRepositoryResponse{}, nil
+	}
+	ctx = gitpause.NewContext(ctx, pauses)
 	attempts := []gitFault{{branch: r.GetBranch(), fetch: r.GetFetch()}}
 	if r.GetBranch() == "" {
 		attempts = l.access.current(l.config.Store.State().Settings())
@@ -117,7 +135,9 @@ func (l *Leader) CheckRepository(ctx context.Context, r *pb.CheckRepositoryReque
 			answer.Error = errorText(err)
 			fault = faultOf(attempt.branch, fetched, gitsync.Code(err), answer.GetError())
 		}
-		l.access.record(attempt.branch, fault)
+		if !pauses.Current().Active() { // a rate limit says nothing about this node's access
+			l.access.record(attempt.branch, fault)
+		}
 	}
 	return answer, nil
 }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/honua-io/honua-gitops/gitsync"
+	"github.com/honua-io/honua-gitops/internal/gitpause"
 	"github.com/honua-io/honua-gitops/internal/leaderchange"
 	"github.com/honua-io/honua-gitops/internal/platform/clock"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
@@ -30,7 +31,8 @@ const (
 // the head of the branch succeeded, even if the fetch then failed.
 func (p *poller) notePoll(ctx context.Context, poll Poll, err error) {
 	var fault *gitFault
-	if poll.Code != "" && !asksForPause(err) {
+	// A Git server that asks for a pause is reachable, so the leader waits instead of handing over.
+	if poll.Code != "" && !p.gitPause().Active() {
 		fault = faultOf(poll.Branch, err == nil, poll.Code, poll.Err)
 	}
 	p.access.record(poll.Branch, fault)
@@ -75,13 +77,13 @@ func (p *poller) yieldForGit(ctx context.Context, fault gitFault) (found bool) {
 		}
 		return err == nil
 	}
-	if len(others) == 0 || recovered(checkTimeout) {
+	if len(others) == 0 || recovered(checkTimeout) || p.gitPause().Active() {
 		return false
 	}
 	able := p.votersWithGit(ctx, others, &pb.CheckRepositoryRequest{Branch: fault.branch, Fetch: fault.fetch})
 	// Try once more from this node: the Git server may have been down for all nodes, and have come back just before the
 	// other voters tried.
-	if len(able) == 0 || recovered(lastGitTry) || ctx.Err() != nil {
+	if len(able) == 0 || recovered(lastGitTry) || p.gitPause().Active() || ctx.Err() != nil {
 		return false
 	}
 	if err := p.Yield(leaderchange.WithCause(ctx, leaderchange.Git), "it cannot read the repository: "+fault.text, able); err != nil && ctx.Err() == nil {
@@ -141,10 +143,28 @@ func (t *tenure) recheckGit(ctx context.Context, id string, status *pb.GetNodeSt
 		*r = recheck{}
 		return
 	}
-	if time.Now().Before(r.due) {
+	if time.Now().Before(r.due) || t.gitPause().Active() {
 		return
 	}
 	r.pause = min(max(2*r.pause, 2*firstGitPause), maxRecheckPause)
 	r.due = time.Now().Add(r.pause)
 	t.workers.Go(func() { t.votersWithGit(ctx, []string{id}, &pb.CheckRepositoryRequest{}) })
+}
+
+// gitPause returns the Git server's last Retry-After.
+func (t *tenure) gitPause() gitpause.Pause {
+	return t.access.pauses(t.Store.State().Settings()).Current()
+}
+
+// shareGitPause tells the follower `id` of an active pause, so that a change of leader does not end it. It is called after
+// every status request, because a follower forgets the pause when it restarts.
+func (t *tenure) shareGitPause(ctx context.Context, id string) {
+	pause := t.gitPause()
+	left := time.Until(pause.Until).Milliseconds()
+	if left <= 0 || t.Repositories == nil || !slices.Contains(t.otherVoters(), id) {
+		return
+	}
+	// A node of 0.9.0 ignores the pause, and would contact Git unless the request names a branch that cannot exist.
+	request := &pb.CheckRepositoryRequest{Branch: "..", PauseMs: left, PauseReason: truncate(pause.Text, maxErrorText)}
+	t.workers.Go(func() { t.votersWithGit(ctx, []string{id}, request) })
 }

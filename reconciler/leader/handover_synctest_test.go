@@ -16,6 +16,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/gitsync"
+	"github.com/honua-io/honua-gitops/internal/gitpause"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 	"github.com/honua-io/honua-gitops/test/wait"
 )
@@ -67,6 +68,9 @@ func taking(d time.Duration, err error) *func(context.Context) error {
 }
 
 func (w *gitWay) Head(ctx context.Context) (string, error) {
+	if gitpause.FromContext(ctx).Current().Active() { // like a mirror
+		return "", gitsync.ErrUnavailable
+	}
 	w.attemptsMu.Lock()
 	w.attempts = append(w.attempts, time.Now())
 	w.attemptsMu.Unlock()
@@ -242,10 +246,47 @@ func TestLeaderStaysIfNobodyHasGit(t *testing.T) {
 	})
 }
 
-type retryLater struct{ error }
+// rateLimited returns a hook that acts like a mirror whose server answers with a Retry-After of half an hour.
+func rateLimited() *func(context.Context) error {
+	refuse := func(ctx context.Context) error {
+		gitpause.FromContext(ctx).Extend(gitpause.Pause{Text: "too many requests", Until: time.Now().Add(30 * time.Minute)})
+		return gitsync.ErrUnavailable
+	}
+	return &refuse
+}
 
-func (retryLater) RetryAt() time.Time { return time.Now().Add(time.Hour) }
-func (e retryLater) Unwrap() error    { return e.error }
+// A rate limit is no fault of the leader (I32), so no node may contact Git before it expires, whichever of them leads.
+func TestAllNodesObeyTheRetryAfterOfAFetch(t *testing.T) {
+	inGitLab(t, nil, func(t *testing.T, g *gitLab) {
+		attempts := func() int { return len(g.ways["a"].tried()) + len(g.ways["b"].tried()) + len(g.ways["c"].tried()) }
+		g.ways["a"].onRead.Store(rateLimited())
+		g.push("c2", emptyCatalog+" ", nil)
+		time.Sleep(2 * time.Second)
+		g.ways["a"].onRead.Store(nil)
+		before := attempts()
+		time.Sleep(time.Minute)
+
+		ctx, cancel := context.WithTimeout(t.Context(), 28*time.Minute)
+		defer cancel()
+		_ = g.halves["b"].Lead(ctx, 1)
+		if early := attempts() - before; early != 0 {
+			t.Errorf("%d attempts during the pause", early)
+		}
+		if blamed := g.withoutGit(); len(blamed) > 0 || !g.firstYield().at.IsZero() {
+			t.Errorf("without Git: %v; handover: %v", blamed, g.firstYield())
+		}
+		time.Sleep(time.Minute + 2*gitsync.MaxBackoff)
+		g.completed(t, "c2")
+	})
+}
+
+func TestRetryAfterDoesNotApplyToAnotherRepository(t *testing.T) {
+	var access gitAccess
+	access.pauses(&fsm.Settings{RepositoryURL: "old"}).Extend(gitpause.Pause{Until: time.Now().Add(time.Hour)})
+	if access.pauses(&fsm.Settings{RepositoryURL: "new"}).Current().Active() {
+		t.Error("the new repository is paused")
+	}
+}
 
 func TestLeaderStaysIfTheFaultIsNotItsOwn(t *testing.T) {
 	for name, cause := range map[string]func(*gitLab){
@@ -262,7 +303,7 @@ func TestLeaderStaysIfTheFaultIsNotItsOwn(t *testing.T) {
 			g.ways["b"].onHead.Store(&repair)
 		},
 		"a deleted branch": func(g *gitLab) { g.ways["a"].onHead.Store(failing(gitsync.ErrBranchNotFound)) },
-		"a rate limit":     func(g *gitLab) { g.ways["a"].onHead.Store(failing(retryLater{gitsync.ErrUnavailable})) },
+		"a rate limit":     func(g *gitLab) { g.ways["a"].onHead.Store(rateLimited()) },
 		"a slow server":    func(g *gitLab) { g.ways["a"].onHead.Store(taking(19*time.Second, nil)) },
 		"a long fetch":     func(g *gitLab) { g.ways["a"].onRead.Store(taking(4*time.Minute, nil)) },
 		"packs that fail everywhere": func(g *gitLab) {

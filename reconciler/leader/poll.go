@@ -9,6 +9,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/gitsync"
+	"github.com/honua-io/honua-gitops/internal/gitpause"
 	"github.com/honua-io/honua-gitops/internal/model"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
@@ -27,7 +28,7 @@ func (t *tenure) follow(ctx context.Context, state *fsm.State) {
 		delete(t.pollers, branch)
 	}
 	for _, branch := range Branches(settings) {
-		pollCtx, cancel := context.WithCancel(ctx)
+		pollCtx, cancel := context.WithCancel(gitpause.NewContext(ctx, t.access.pauses(settings)))
 		p := t.newPoller(pollCtx, settings, branch)
 		p.stop = cancel
 		t.pollers[branch] = p

@@ -114,9 +114,6 @@ type WaitError struct {
 // Error returns the text.
 func (e *WaitError) Error() string { return e.Text }
 
-// RetryAt returns the earliest time at which the request to the Git server may be retried.
-func (e *WaitError) RetryAt() time.Time { return e.Until }
-
 // Unwrap returns ErrUnavailable.
 func (e *WaitError) Unwrap() error { return ErrUnavailable }
 

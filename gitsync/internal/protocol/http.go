@@ -2,6 +2,7 @@ package protocol
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/tls"
 	"crypto/x509"
@@ -16,6 +17,7 @@ import (
 	"time"
 
 	"github.com/honua-io/honua-gitops/gitsync/internal/failure"
+	"github.com/honua-io/honua-gitops/internal/gitpause"
 )
 
 const (
@@ -227,8 +229,13 @@ func (h *HTTPRemote) bounded(body io.Reader) io.Reader {
 	return &boundedReader{from: body, left: h.maxAnswer}
 }
 
-// do sends a request and accepts only the expected kind of answer.
+// do sends a request and accepts only the expected kind of answer. It sends nothing while the server's last Retry-After,
+// which the request's context tracks, is in effect.
 func (h *HTTPRemote) do(request *http.Request, login Login, contentType string) (*http.Response, error) {
+	pauses := cmp.Or(gitpause.FromContext(request.Context()), &gitpause.Tracker{})
+	if pause := pauses.Current(); pause.Active() {
+		return nil, &failure.WaitError{Text: pause.Text, Until: pause.Until}
+	}
 	request.Header.Set("User-Agent", "git/honua")
 	if request.Method == http.MethodGet {
 		request.Header.Set("Git-Protocol", "version=2")
@@ -245,6 +252,9 @@ func (h *HTTPRemote) do(request *http.Request, login Login, contentType string) 
 		return nil, requestError(err)
 	}
 	if err := checkStatus(response, contentType, login); err != nil {
+		if wait, ok := errors.AsType[*failure.WaitError](err); ok {
+			pauses.Extend(gitpause.Pause(*wait))
+		}
 		response.Body.Close()
 		return nil, err
 	}

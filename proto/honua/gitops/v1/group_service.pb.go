@@ -26,7 +26,12 @@ type CheckRepositoryRequest struct {
 	// A branch of the shared settings. If it is empty, the node repeats the attempts that have failed.
 	Branch string `protobuf:"bytes,1,opt,name=branch,proto3" json:"branch,omitempty"`
 	// Also fetch and read the head of the branch, without its data files.
-	Fetch         bool `protobuf:"varint,2,opt,name=fetch,proto3" json:"fetch,omitempty"`
+	Fetch bool `protobuf:"varint,2,opt,name=fetch,proto3" json:"fetch,omitempty"`
+	// If positive, the Git server has asked for a pause that lasts this much longer. The node makes no attempt, and obeys
+	// the pause if it becomes the leader.
+	PauseMs int64 `protobuf:"varint,3,opt,name=pause_ms,json=pauseMs,proto3" json:"pause_ms,omitempty"`
+	// The Git server's response that asked for the pause.
+	PauseReason   string `protobuf:"bytes,4,opt,name=pause_reason,json=pauseReason,proto3" json:"pause_reason,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -73,6 +78,20 @@ func (x *CheckRepositoryRequest) GetFetch() bool {
 		return x.Fetch
 	}
 	return false
+}
+
+func (x *CheckRepositoryRequest) GetPauseMs() int64 {
+	if x != nil {
+		return x.PauseMs
+	}
+	return 0
+}
+
+func (x *CheckRepositoryRequest) GetPauseReason() string {
+	if x != nil {
+		return x.PauseReason
+	}
+	return ""
 }
 
 type CheckRepositoryResponse struct {
@@ -625,10 +644,12 @@ var File_honua_gitops_v1_group_service_proto protoreflect.FileDescriptor
 
 const file_honua_gitops_v1_group_service_proto_rawDesc = "" +
 	"\n" +
-	"#honua/gitops/v1/group_service.proto\x12\x0fhonua.gitops.v1\"F\n" +
+	"#honua/gitops/v1/group_service.proto\x12\x0fhonua.gitops.v1\"\x84\x01\n" +
 	"\x16CheckRepositoryRequest\x12\x16\n" +
 	"\x06branch\x18\x01 \x01(\tR\x06branch\x12\x14\n" +
-	"\x05fetch\x18\x02 \x01(\bR\x05fetch\"/\n" +
+	"\x05fetch\x18\x02 \x01(\bR\x05fetch\x12\x19\n" +
+	"\bpause_ms\x18\x03 \x01(\x03R\apauseMs\x12!\n" +
+	"\fpause_reason\x18\x04 \x01(\tR\vpauseReason\"/\n" +
 	"\x17CheckRepositoryResponse\x12\x14\n" +
 	"\x05error\x18\x01 \x01(\tR\x05error\"k\n" +
 	"\n" +
