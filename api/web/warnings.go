@@ -4,6 +4,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/internal/health"
 )
 
@@ -55,9 +56,12 @@ func (e environmentView) waiting() []notice {
 	found := []notice{}
 	if p := e.pause; p != nil {
 		pause := health.DescribePause(p.Actor, p.Reason, moment(p.Since), moment(p.Until))
-		if e.frozen {
+		switch {
+		case e.frozen && p.Reason == fsm.StartPausedReason:
+			found = append(found, noticeOf(health.AwaitsRestore.With()))
+		case e.frozen:
 			found = append(found, noticeOf(health.Frozen.With(pause)))
-		} else {
+		default:
 			found = append(found, e.notice(health.Paused.With(pause, e.name)))
 		}
 	}

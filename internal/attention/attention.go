@@ -20,9 +20,11 @@ type Cluster struct {
 	Now    time.Time
 	Status *pb.GetStatusResponse
 	// Freeze is the pause of all environments, or nil.
-	Freeze       *pb.Pause
-	Nodes        []Node
-	Environments []Environment
+	Freeze *pb.Pause
+	// AwaitsRestore means that Freeze is the pause with which a new cluster waits for a restore.
+	AwaitsRestore bool
+	Nodes         []Node
+	Environments  []Environment
 	// Retired are the environments that are still served, although the settings or a restored backup lack them.
 	Retired       []*pb.Environment
 	Notifications []*pb.Notification

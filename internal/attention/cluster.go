@@ -121,6 +121,9 @@ func freeze(c Cluster) []*pb.AttentionEntry {
 	if c.Freeze == nil {
 		return nil
 	}
+	if c.AwaitsRestore {
+		return clusterEntry(health.AwaitsRestore.With())
+	}
 	return clusterEntry(health.Frozen.With(describePause(c.Freeze)))
 }
 

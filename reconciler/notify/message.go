@@ -257,6 +257,9 @@ func command(e *fsm.Event) string {
 	case fsm.EventDegraded, fsm.EventRecovered:
 		return "honua environment drift " + e.Environment
 	case fsm.EventPaused:
+		if e.Reason == fsm.StartPausedReason { // resuming would undo the rollbacks that only the backup knows
+			return "honua status"
+		}
 		if e.Environment == "" {
 			return "honua environment resume --all"
 		}

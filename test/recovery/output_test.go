@@ -137,6 +137,7 @@ func TestNodeThatLostItsLogKeepsARollback(t *testing.T) {
 
 	writeFile(t, marker, "")
 	c.Leader()
+	awaitStatusText(t, c, "restore the latest backup: honua cluster snapshot restore")
 	c.CLI("cluster", "snapshot", "restore", backup, "--reason", "the log was lost", "--yes").Expect(t, 0)
 	c.CLI("environment", "sync", "development")
 	if e := c.AwaitSettled("development"); e.GetActiveDigest() != good || n.Serves("development", good) != nil {

@@ -8,6 +8,8 @@ import (
 	"log/slog"
 	"sync"
 	"time"
+
+	"github.com/honua-io/honua-gitops/internal/platform/filecheck"
 )
 
 // Config says which files a Source reads, and how.
@@ -43,10 +45,12 @@ func (c Config) Validate() error {
 }
 
 // Source has the content of the files. It checks for changes when a handshake
-// needs them, so it needs no goroutine. If new files cannot be used, it reports
-// that, and continues with the earlier ones.
+// needs them, but does not wait for files that hang. If new files cannot be
+// used, it reports that, and continues with the earlier ones.
 type Source struct {
 	config Config
+	// checks runs check, which is the only writer of the fields below.
+	checks filecheck.Runner
 
 	mu      sync.Mutex
 	current *material
@@ -145,19 +149,28 @@ func (s *Source) Authorities() string { return s.material().authorities }
 // material returns the content in use. It first checks the files, if the last
 // check was long enough ago.
 func (s *Source) material() *material {
+	now := s.config.Now()
+	s.mu.Lock()
+	since := now.Sub(s.checked)
+	s.mu.Unlock()
+	if since < 0 || since >= s.config.CheckInterval {
+		s.checks.Run(func() { s.check(now) })
+	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	now := s.config.Now()
-	if since := now.Sub(s.checked); since >= 0 && since < s.config.CheckInterval {
-		return s.current
-	}
-	s.checked = now
+	return s.current
+}
+
+// check reloads the files if they have changed. It holds no lock while it reads them.
+func (s *Source) check(now time.Time) {
 	// The stamps are taken before the files are read, so that a file that changes
 	// meanwhile is read again next time.
 	if seen := s.config.Files.stamps(); seen != s.seen || s.failed != "" || !s.config.Files.readable() {
 		s.reload(seen, now)
 	}
-	return s.current
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.checked = now
 }
 
 func (s *Source) load(now time.Time) (*material, error) {
@@ -173,6 +186,8 @@ func (s *Source) reload(seen [3]stamp, now time.Time) {
 	if err == nil {
 		err = loaded.outdated
 	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
 	s.seen = seen
 	if err != nil {
 		if s.failed != err.Error() {
