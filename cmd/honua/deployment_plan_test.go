@@ -38,3 +38,34 @@ func TestDeploymentPlanSaysThatNothingWaits(t *testing.T) {
 		}
 	}
 }
+
+func TestDeploymentIsFoundByEnvironmentOrCommit(t *testing.T) {
+	t.Parallel()
+	api := apiWith(awaitingApproval())
+	api.deployments = []*pb.Deployment{
+		{Id: "production-2", Environment: "production", Commit: "bbbb22", State: pb.DeploymentState_DEPLOYMENT_STATE_AWAITING_APPROVAL},
+		{Id: "staging-3", Environment: "staging", Commit: "bbbb22"},
+		{Id: "staging-2", Environment: "staging", Commit: "bbbb22"},
+		{Id: "production-1", Environment: "production", Commit: "aaaa11"},
+		{Id: "staging-1", Environment: "staging", Commit: "aaaa11"},
+	}
+	address := api.serve(t)
+	for name, want := range map[string]string{
+		"production": "production-2", "staging": "staging-3", "BBBB": "production-2", "bbbb22 -e staging": "staging-3",
+		"aaaa -e production": "production-1",
+	} {
+		if got := honuaAt(t, address, "deployment show -o json "+name); !strings.Contains(got.out, `"id": "`+want) {
+			t.Errorf("show %s: %+v, want %s", name, got, want)
+		}
+		if got := honuaAt(t, address, "deployment plan "+name); got.code != cli.ExitDone {
+			t.Errorf("plan %s: %+v", name, got)
+		}
+	}
+	for name, want := range map[string]string{
+		"aaaa": "several deployments", "bbb": "there is no deployment", "staging-1 -e production": "not a deployment of production",
+	} {
+		if got := honuaAt(t, address, "deployment show "+name); got.code != cli.ExitError || !strings.Contains(got.err, want) {
+			t.Errorf("show %s: %+v, want %s", name, got, want)
+		}
+	}
+}

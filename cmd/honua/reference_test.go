@@ -26,7 +26,7 @@ Durations can have days, as in ` + "`90d` or `1d12h`" + `.
 
 `)
 	_, codes, _ := strings.Cut(root.Long, "Exit codes: ")
-	fmt.Fprintf(&page, "Exit codes: %s\n\nEvery command has these flags:\n\n", strings.Join(strings.Fields(codes), " "))
+	fmt.Fprintf(&page, "Exit codes: %s\n\nEvery command accepts these flags, but the help of an offline command lists only those that it uses:\n\n", strings.Join(strings.Fields(codes), " "))
 	page.WriteString("| flag | meaning |\n|---|---|\n")
 	root.PersistentFlags().VisitAll(func(f *pflag.Flag) {
 		if !f.Hidden {

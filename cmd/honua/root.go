@@ -49,16 +49,16 @@ func newRootCommand(s *cli.Session) *cobra.Command {
 		&cobra.Group{ID: groupAuthor, Title: "Write configuration:"},
 	)
 	root.AddCommand(grouped(groupRun,
-		node.NewServerCommand(s),
-		node.NewNodeCommand(s),
-		node.NewDevCommand(s),
-		node.NewHealthCommand(s),
-		node.NewConfigCommand(s),
-		auth.NewTLSCommand(s),
+		cli.Offline(node.NewServerCommand(s)),
+		cli.Offline(node.NewNodeCommand(s)),
+		cli.Offline(node.NewDevCommand(s)),
+		cli.Offline(node.NewHealthCommand(s), "ca", "timeout"),
+		cli.Offline(node.NewConfigCommand(s)),
+		cli.Offline(auth.NewTLSCommand(s)),
 	)...)
 	root.AddCommand(grouped(groupCompare,
-		author.NewDiffCommand(s),
-		author.NewPlanCommand(s),
+		cli.Offline(author.NewDiffCommand(s)),
+		cli.Offline(author.NewPlanCommand(s)),
 	)...)
 	root.AddCommand(grouped(groupOperate,
 		deploy.NewStatusCommand(s),
@@ -79,10 +79,10 @@ func newRootCommand(s *cli.Session) *cobra.Command {
 		auth.NewContextCommand(s),
 	)...)
 	root.AddCommand(grouped(groupAuthor,
-		author.NewInitCommand(s),
-		author.NewLayerCommand(s),
-		author.NewValidateCommand(s),
-		author.NewSchemaCommand(s),
+		cli.Offline(author.NewInitCommand(s)),
+		cli.Offline(author.NewLayerCommand(s)),
+		cli.Offline(author.NewValidateCommand(s)),
+		cli.Offline(author.NewSchemaCommand(s)),
 	)...)
 	root.AddCommand(node.WorkerCommands()...)
 	addVersion(root, s)

@@ -12,7 +12,7 @@ import (
 
 // addVersion adds `honua version`, and `honua --version` as another way to run it.
 func addVersion(root *cobra.Command, s *cli.Session) {
-	version := newVersionCommand(s)
+	version := cli.Offline(newVersionCommand(s))
 	root.AddCommand(version)
 	wanted := root.Flags().Bool("version", false, "print the version")
 	otherwise := root.RunE

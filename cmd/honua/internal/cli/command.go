@@ -1,7 +1,10 @@
 package cli
 
 import (
+	"slices"
+
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 )
 
 // NewGroup returns a command that only contains other commands.
@@ -12,6 +15,18 @@ func NewGroup(use, short string, commands ...*cobra.Command) *cobra.Command {
 	}
 	group.AddCommand(commands...)
 	return group
+}
+
+// Offline declares that a command and its subcommands call no cluster. Of the global flags, their help lists only --output
+// and those in `used`. They still accept the others, which a script may pass to every command.
+func Offline(command *cobra.Command, used ...string) *cobra.Command {
+	command.SetUsageFunc(func(cmd *cobra.Command) error {
+		cmd.Root().PersistentFlags().VisitAll(func(flag *pflag.Flag) {
+			flag.Hidden = flag.Name != "output" && !slices.Contains(used, flag.Name)
+		})
+		return cmd.Root().UsageFunc()(cmd)
+	})
+	return command
 }
 
 // RequireFlag marks a flag as required. It panics if there is no such flag, which

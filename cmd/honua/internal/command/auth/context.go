@@ -18,7 +18,7 @@ import (
 // NewContextCommand returns `honua context`.
 func NewContextCommand(s *cli.Session) *cobra.Command {
 	return cli.NewGroup("context", "Manage named connections to clusters",
-		newContextListCommand(s), newContextUseCommand(s), newContextAddCommand(s), newContextRemoveCommand(s))
+		cli.Offline(newContextListCommand(s)), cli.Offline(newContextUseCommand(s)), newContextAddCommand(s), newContextRemoveCommand(s))
 }
 
 // contextView is a context without its secrets.

@@ -35,7 +35,8 @@ type layerAddFlags struct {
 
 // NewLayerCommand returns `honua layer`.
 func NewLayerCommand(s *cli.Session) *cobra.Command {
-	return cli.NewGroup("layer", "Publish files and tables", newLayerAddCommand(s), newLayerListCommand(s), newLayerRemoveCommand(s))
+	return cli.NewGroup("layer", "Publish files and tables",
+		newLayerAddCommand(s), newLayerUpdateCommand(s), newLayerListCommand(s), newLayerRemoveCommand(s))
 }
 
 func newLayerAddCommand(s *cli.Session) *cobra.Command {
@@ -51,16 +52,10 @@ With --datasource, --table can be repeated, and * in it matches any characters. 
 are skipped, and so are matches that cannot be published, each with the reason.
 
 The layer lists its columns, so that a new one is not published automatically. When the data have changed,
---update follows renamed columns with their texts, removes those that are gone, corrects types, and adds
-the columns that you name with --column. Dates that have become numbers since 1970 stay dates. It
-detects the delimiter, coordinates, encoding and srid again if the old ones no longer work. Any other flag
-changes that setting, an empty value removes it, and a FILE replaces the layer's data. If other layers or
-environments would change too, the command names them or refuses.`,
+run "honua layer update".`,
 		Example: `  honua layer add data/stations.csv wards.zip 'trails/**/*.geojson'
   honua layer add --datasource gis --table public.roads
-  honua layer add --datasource gis --table 'public.*' --table 'water.pipes_*'
-  honua layer add --update stations --column platforms
-  honua layer add --update stations data/stations_2027.csv --rename tracks=platforms`,
+  honua layer add --datasource gis --table 'public.*' --table 'water.pipes_*'`,
 		Args: cobra.ArbitraryArgs,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(o.tables) > 0 {
@@ -82,7 +77,7 @@ environments would change too, the command names them or refuses.`,
 	flags := command.Flags()
 	flags.StringVar(&o.dir, "dir", ".", "the folder of the configuration")
 	flags.StringVarP(&o.environment, "environment", "e", "", "only for this environment, in its folder")
-	flags.StringVar(&o.update, "update", "", "bring the layer with this `ID` up to date")
+	flags.StringVar(&o.update, "update", "", "the same as: honua layer update `ID`")
 	flags.StringArrayVar(&o.Columns, "column", nil, "publish only this column, or with --update also this one; can be repeated")
 	flags.StringArrayVar(&o.renames, "rename", nil, "with --update, a renamed column that is not detected, as `OLD=NEW`; can be repeated")
 	flags.StringVar(&o.ID, "id", "", "the id of the layer, instead of the name of its file or table")
@@ -95,6 +90,41 @@ environments would change too, the command names them or refuses.`,
 	flags.Var((*repeatedString)(&o.tables), "table", "a table or pattern of a database (can be repeated), the table of a GeoPackage, or the Shapefile in an archive")
 	registerFileFlags(flags, &o.Options)
 	flags.StringVar(&o.FileColumn, "file-column", "", "add a column of this name with the path of each feature's file")
+	return command
+}
+
+// newLayerUpdateCommand returns `layer add --update` as a command of its own.
+func newLayerUpdateCommand(s *cli.Session) *cobra.Command {
+	add := newLayerAddCommand(s)
+	command := &cobra.Command{
+		Use:   "update ID [FILE|PATTERN]",
+		Short: "Adapt a layer to its changed data, or change its settings",
+		Long: `Follow renamed columns with their texts, remove those that are gone, correct types, and add the columns
+that you name with --column. Dates that have become numbers since 1970 stay dates. The delimiter,
+coordinates, encoding and srid are detected again if the old ones no longer work.
+
+Any other flag changes that setting, an empty value removes it, and a FILE replaces the layer's data.
+If other layers or environments would change too, the command names them or refuses.`,
+		Example: `  honua layer update stations --column platforms
+  honua layer update stations data/stations_2027.csv --rename tracks=platforms`,
+		Args: cobra.RangeArgs(1, 2),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if args[0] == "" { // it would add a layer
+				return &cli.UsageError{Command: cmd, Err: errors.New("the id of the layer is empty")}
+			}
+			if err := add.Flags().Set("update", args[0]); err != nil {
+				return err
+			}
+			return add.RunE(cmd, args[1:])
+		},
+	}
+	add.Flags().VisitAll(func(flag *pflag.Flag) {
+		if flag.Name != "update" {
+			command.Flags().AddFlag(flag)
+		}
+	})
+	command.Flag("column").Usage = "also publish this column; can be repeated"
+	command.Flag("rename").Usage = "a renamed column that is not detected, as `OLD=NEW`; can be repeated"
 	return command
 }
 

@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"reflect"
+	"slices"
 	"strings"
 
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/cli"
@@ -64,18 +66,30 @@ func planAll(ctx context.Context, s *cli.Session, local *checkout.Checkout, from
 	return nil
 }
 
-// printAllPlans prints the plans that have changes, and then names the other environments in one line.
+// printAllPlans prints the plans that have changes, and then names the other environments in one line. Identical
+// plans are printed once, under the names of all their environments.
 func printAllPlans(s *cli.Session, all allPlans) error {
 	if s.Structured() {
 		return s.Print(all, nil)
 	}
 	var unchanged []string
-	separator := ""
+	var distinct []catalog.Plan
 	for _, plan := range all.Environments {
-		if plan.Empty() {
+		same := slices.IndexFunc(distinct, func(other catalog.Plan) bool {
+			other.Environment = plan.Environment
+			return reflect.DeepEqual(other, plan)
+		})
+		switch {
+		case plan.Empty():
 			unchanged = append(unchanged, terminal.Sanitize(plan.Environment))
-			continue
+		case same >= 0:
+			distinct[same].Environment += ", " + plan.Environment
+		default:
+			distinct = append(distinct, plan)
 		}
+	}
+	separator := ""
+	for _, plan := range distinct {
 		fmt.Fprint(s.Out, separator)
 		separator = "\n"
 		if err := s.PrintPlan(plan, false); err != nil {

@@ -17,8 +17,8 @@ import (
 // NewClusterCommand returns `honua cluster`.
 func NewClusterCommand(s *cli.Session) *cobra.Command {
 	return cli.NewGroup("cluster", "Create a cluster, and show and change its members",
-		newClusterInitCommand(s),
-		newClusterAddNodeCommand(s),
+		cli.Offline(newClusterInitCommand(s), "context", "timeout"),
+		cli.Offline(newClusterAddNodeCommand(s)),
 		newClusterStatusCommand(s),
 		newClusterMembersCommand(s),
 		newClusterJoinCommand(s),
@@ -28,8 +28,8 @@ func NewClusterCommand(s *cli.Session) *cobra.Command {
 		newFinishUpgradeCommand(s),
 		newGossipKeyCommand(s),
 		newClusterSnapshotCommand(s),
-		newClusterRecoverCommand(s),
-		newClusterRejoinCommand(s),
+		cli.Offline(newClusterRecoverCommand(s)),
+		cli.Offline(newClusterRejoinCommand(s)),
 	)
 }
 

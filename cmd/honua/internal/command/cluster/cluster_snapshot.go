@@ -44,7 +44,7 @@ type snapshotView struct {
 
 func newClusterSnapshotCommand(s *cli.Session) *cobra.Command {
 	return cli.NewGroup("snapshot", "Back up the state of the cluster, and restore it",
-		newSnapshotSaveCommand(s), newSnapshotInspectCommand(s), newSnapshotRestoreCommand(s))
+		newSnapshotSaveCommand(s), cli.Offline(newSnapshotInspectCommand(s)), newSnapshotRestoreCommand(s))
 }
 
 func newSnapshotSaveCommand(s *cli.Session) *cobra.Command {

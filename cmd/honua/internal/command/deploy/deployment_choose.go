@@ -29,8 +29,8 @@ type deploymentChoice struct {
 func (c *deploymentChoice) register(command *cobra.Command) {
 	command.Flags().StringVarP(&c.environment, "environment", "e", "", "take the deployment that waits in this environment")
 	command.Args = func(cmd *cobra.Command, args []string) error {
-		if len(args) == 0 && !cli.ChangesCluster(cmd) {
-			return nil // see defaultEnvironment
+		if !cli.ChangesCluster(cmd) {
+			return cobra.MaximumNArgs(1)(cmd, args) // see defaultEnvironment and findDeployment
 		}
 		if c.environment == "" {
 			return cobra.ExactArgs(1)(cmd, args)

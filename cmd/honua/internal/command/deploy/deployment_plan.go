@@ -19,20 +19,28 @@ func newDeploymentPlanCommand(s *cli.Session) *cobra.Command {
 	var environment, id string
 	var exitCode bool
 	command := &cobra.Command{
-		Use:     "plan [ID | -e ENVIRONMENT]",
+		Use:     "plan [ID | ENVIRONMENT | COMMIT] [-e ENVIRONMENT]",
 		Short:   "Show what the waiting deployment would change",
-		Long:    "Show what the waiting deployment would change. With an id, show the plan of any deployment.",
+		Long:    "Show what the waiting deployment would change. With an id or a commit, show the plan of any deployment.\n\n" + namingHelp,
 		Example: "  honua deployment plan\n  honua deployment plan production-20261121-143022\n  honua deployment plan -e production -o markdown",
 		Args:    cobra.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
+			if err := s.CheckFormat(cli.FormatMarkdown); err != nil {
+				return err
+			}
 			if len(args) > 0 {
 				if cmd.Flags().Changed("id") {
 					return &cli.UsageError{Command: cmd, Err: errors.New("name the deployment once: as the argument, or with --id")}
 				}
-				id = args[0]
-			}
-			if err := s.CheckFormat(cli.FormatMarkdown); err != nil {
-				return err
+				d, err := findDeployment(cmd.Context(), s, args[0], environment, read)
+				if err != nil {
+					return err
+				}
+				if d.GetEnvironment() == args[0] {
+					environment = args[0] // as with -e, a deployment that no longer waits has nothing left to change
+				} else {
+					id = d.GetId()
+				}
 			}
 			answer, err := planOf(cmd.Context(), s, &pb.PlanDeploymentRequest{Environment: environment, Id: id, Consistency: read.Consistency()})
 			if err != nil {

@@ -22,19 +22,16 @@ func newDeploymentShowCommand(s *cli.Session) *cobra.Command {
 	var read cli.ReadFlags
 	var choice deploymentChoice
 	command := &cobra.Command{
-		Use:     "show [ID | -e ENVIRONMENT]",
+		Use:     "show [ID | ENVIRONMENT | COMMIT] [-e ENVIRONMENT]",
 		Short:   "Show one deployment: its state, nodes, approvals, errors and history",
-		Example: "  honua deployment show production-20261121-143022",
+		Long:    "Show one deployment, by default the one that waits. With an environment as the argument, show its newest one.\n\n" + namingHelp,
+		Example: "  honua deployment show production-20261121-143022\n  honua deployment show production\n  honua deployment show 95fd7db -e staging",
 		PreRunE: defaultEnvironment(s),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if err := s.CheckFormat(); err != nil {
 				return err
 			}
-			id, err := chosenID(cmd.Context(), s, choice, args, read)
-			if err != nil {
-				return err
-			}
-			found, err := getDeployment(cmd.Context(), s, id, read.Consistency())
+			found, err := shownDeployment(cmd.Context(), s, choice, args, read)
 			if err != nil {
 				return err
 			}
@@ -52,6 +49,25 @@ func newDeploymentShowCommand(s *cli.Session) *cobra.Command {
 	choice.register(command)
 	read.Register(command.Flags())
 	return command
+}
+
+// shownDeployment returns the deployment that the argument names, or without one, the deployment that waits.
+func shownDeployment(ctx context.Context, s *cli.Session, choice deploymentChoice, args []string, read cli.ReadFlags) (*pb.Deployment, error) {
+	if len(args) == 0 {
+		d, _, err := waitingDeployment(ctx, s, choice, read)
+		if err != nil {
+			return nil, err
+		}
+		return getDeployment(ctx, s, d.GetId(), read.Consistency())
+	}
+	d, err := findDeployment(ctx, s, args[0], choice.environment, read)
+	if err != nil {
+		return nil, err
+	}
+	if choice.environment != "" && d.GetEnvironment() != choice.environment {
+		return nil, fmt.Errorf("%s is not a deployment of %s", d.GetId(), choice.environment)
+	}
+	return getDeployment(ctx, s, d.GetId(), read.Consistency()) // a list leaves out the notices
 }
 
 func getDeployment(ctx context.Context, s *cli.Session, id string, consistency pb.Consistency) (found *pb.Deployment, err error) {
