@@ -8,15 +8,18 @@ import (
 	"errors"
 	"fmt"
 	"github.com/honua-io/honua-gitops/api/ogc/internal/prose"
+	"github.com/honua-io/honua-gitops/internal/syntax/lazyregexp"
 	"html/template"
 	"maps"
 	"net/http"
 	"net/url"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 	"sync"
 	"time"
+	"unicode/utf8"
 
 	"github.com/honua-io/honua-gitops/api/ogc/internal/spool"
 	"github.com/honua-io/honua-gitops/internal/datasetinfo"
@@ -499,12 +502,27 @@ func (h *Handler) countAll(r *http.Request) any {
 	return count
 }
 
-// featureTitle returns the first text of a feature, or its id.
+// nameWords are the words for "name" in the names of columns.
+const nameWords = `name|title|titel|label|nom|nome|nombre|naam|navn|namn|nimi|nazwa|n[aá]zev|bezeichnung|название|名称|名前|이름`
+
+// titleColumns match the columns that may head a feature's page, the best first: name, name_en, stop_name, and any other.
+var titleColumns = []func() *regexp.Regexp{
+	lazyregexp.New(`(?i)^(` + nameWords + `)$`),
+	lazyregexp.New(`(?i)^(` + nameWords + `)\PL`),
+	lazyregexp.New(`(?i)\PL(` + nameWords + `)(\PL|$)|(name|naam|navn|namn|名称?)$`),
+	lazyregexp.New(``),
+}
+
+// featureTitle returns the name of a feature, or else its first short string, or else its id.
 func featureTitle(feature map[string]any, properties []model.Property) string {
 	values, _ := feature["properties"].(map[string]any)
-	for _, p := range properties {
-		if text, ok := values[p.Name].(string); ok && p.Type == "string" && strings.TrimSpace(text) != "" && len(text) <= 100 {
-			return text
+	for _, columns := range titleColumns {
+		for _, p := range properties {
+			text, _ := values[p.Name].(string)
+			fits := p.Type == "string" && strings.TrimSpace(text) != "" && utf8.RuneCountInString(text) <= 100
+			if fits && columns().MatchString(p.Name) {
+				return text
+			}
 		}
 	}
 	return cellText(feature["id"])

@@ -337,3 +337,20 @@ func TestPrivatePortalAsksVisitorsToSignIn(t *testing.T) {
 		b.get(path, "Authorization", "water").shows(t, "No layers are available to you.")
 	}
 }
+
+func TestFeatureIsHeadedByItsName(t *testing.T) {
+	for columns, want := range map[string]string{
+		"id name": "name", "operator_name NAME": "NAME", "stop_id stop_name": "stop_name", "ref stopName": "stopName",
+		"owner_name name:en": "name:en", "nominal NOM_COMMUNE": "NOM_COMMUNE", "コード 施設名": "施設名", "street economy": "street", "": "7",
+	} {
+		var properties []model.Property
+		values := map[string]any{}
+		for name := range strings.FieldsSeq(columns) {
+			properties = append(properties, model.Property{Name: name, Type: "string"})
+			values[name] = name
+		}
+		if got := featureTitle(map[string]any{"id": "7", "properties": values}, properties); got != want {
+			t.Errorf("%s: got %s, want %s", columns, got, want)
+		}
+	}
+}
