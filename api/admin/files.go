@@ -104,6 +104,9 @@ func against(answer *pb.PlanDeploymentResponse, state *fsm.State, d, other *fsm.
 		Before: planning.Version{Commit: other.Commit, Model: before.Parse(d.Environment).Model, Policy: before.Policy, Dialect: before.Dialect},
 		After:  planning.Version{Commit: d.Commit, Model: next.Parse(d.Environment).Model, Policy: next.Policy},
 	}
+	if answer.GetRollback() || isRollingBack(state, other, d) {
+		request.Signs.Undone = undoneSigns(other, d)
+	}
 	if answer.GetRollback() {
 		keepPolicy(&request, state, d)
 		keepRestrictions(&request, state, d)

@@ -1,13 +1,19 @@
 package admin
 
 import (
+	"context"
+	"io"
 	"slices"
 	"strings"
 	"testing"
 
 	"github.com/honua-io/honua-gitops/api/admin/admintest"
 	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/internal/datachange"
+	"github.com/honua-io/honua-gitops/internal/format"
+	"github.com/honua-io/honua-gitops/internal/model"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
+	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
 // A rollback shows what it would change. It passes over a version that was rolled back, and warns if somebody names that one.
@@ -32,4 +38,40 @@ func TestPlanOfARollback(t *testing.T) {
 			t.Errorf("to %q: %v", to, answer)
 		}
 	}
+}
+
+func TestRollbackDoesNotCallItsTargetBroken(t *testing.T) {
+	a := serve(t, func(c *Config) {
+		c.Compare = func(_ context.Context, _, after *model.Model, _ func(string) io.WriterTo) []catalog.LayerData {
+			layer, _ := after.Layer("roads")
+			return []catalog.LayerData{{Layer: &layer, Change: datachange.Summary{
+				Compared: true, Before: new(100), After: new(100), Changed: 100, Replaced: 100,
+				Signs: []datachange.Sign{{Code: model.SignMostMoved, Message: "shuffled"}, datachange.ContactDetails("phone")},
+			}}}
+		}
+	})
+	a.node.Raise(format.ExportSigns)
+	var ids []string
+	for _, title := range []string{"Good", "Bad"} {
+		id := a.commit(t, admintest.Commit(title), files(title, "a.geojson"))
+		a.deploy(id)
+		ids = append(ids, id)
+	}
+	check := func(request *pb.PlanDeploymentRequest, undoes bool, want string) {
+		t.Helper()
+		plan := a.plan(t, request).GetPlan()
+		var codes []string
+		for _, reason := range plan.GetReasons() {
+			codes = append(codes, reason.GetCode())
+		}
+		slices.Sort(codes)
+		if strings.Join(codes, " ") != want || strings.Contains(plan.GetModified()[0].GetData().GetSummary(), "undoes") != undoes {
+			t.Errorf("%v: want %s, got %v", request, want, plan)
+		}
+	}
+	const all = "contact-details most-moved most-replaced"
+	check(&pb.PlanDeploymentRequest{Environment: "development", Rollback: true}, true, "contact-details")
+	check(&pb.PlanDeploymentRequest{Id: ids[0], Against: ids[1]}, false, all)
+	a.rollBack(ids[0])
+	check(&pb.PlanDeploymentRequest{Environment: "development", Id: ids[1], Rollback: true}, false, all)
 }

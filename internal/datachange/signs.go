@@ -2,6 +2,7 @@ package datachange
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/internal/syntax/quantity"
@@ -45,6 +46,7 @@ const (
 	SignRaised   = "raised"   // it makes the risk High
 	SignExpected = "expected" // the layer expects it
 	SignWarning  = "warning"  // it will make the risk High once the upgrade is finished
+	SignUndone   = "undone"   // it only reflects the change that a rollback undoes; AddData keeps this status
 )
 
 // EstablishedSigns returns those signs of a broken export whose checks are older than 0.5.0. Unlike newer signs, these
@@ -68,6 +70,17 @@ func (c Summary) EstablishedSigns() (signs []Sign) {
 	}
 	if c.Incomplete {
 		add(model.SignIncomplete, "the export says that it is incomplete")
+	}
+	return signs
+}
+
+// AllSigns returns a copy of c.Signs, followed by the established signs that it lacks.
+func AllSigns(c Summary) []Sign {
+	signs := slices.Clone(c.Signs)
+	for _, sign := range c.EstablishedSigns() {
+		if !slices.ContainsFunc(signs, func(other Sign) bool { return other.Code == sign.Code }) {
+			signs = append(signs, sign)
+		}
 	}
 	return signs
 }

@@ -170,8 +170,8 @@ func (c Summary) idClause() string {
 		quantity.Count(c.StableIDGaps, "missing or repeated value", "missing or repeated values"))
 }
 
-// signClauses names the signs that the layer expects. The others are among the plan's reasons or warnings, except in plans
-// of earlier releases.
+// signClauses names the signs that the layer expects, and says if a rollback undoes any. The others are among the plan's
+// reasons or warnings, except in plans of earlier releases.
 func (c Summary) signClauses() (list []string) {
 	if len(c.Signs) == 0 {
 		for _, sign := range c.EstablishedSigns() {
@@ -184,10 +184,13 @@ func (c Summary) signClauses() (list []string) {
 			list = append(list, sign.Entry())
 		}
 	}
-	if len(list) == 0 {
-		return nil
+	if len(list) > 0 {
+		list = []string{"expectedChanges: " + strings.Join(list, ", ")}
 	}
-	return []string{"expectedChanges: " + strings.Join(list, ", ")}
+	if slices.ContainsFunc(c.Signs, func(sign Sign) bool { return sign.Status == SignUndone }) {
+		list = append(list, "this undoes an unusual change")
+	}
+	return list
 }
 
 func (c Summary) sizes() string {

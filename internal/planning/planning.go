@@ -217,7 +217,9 @@ func (r Request) addData(plan *catalog.Plan, changes []catalog.LayerData) {
 	r.judgeLosses(changes)
 	r.applySignRules(changes)
 	plan.AddData(changes)
-	r.addAdvice(plan, changes)
+	if r.Signs.Undone == nil { // a rollback is no reason to change what a layer expects
+		r.addAdvice(plan, changes)
+	}
 }
 
 // policyChanges returns the fields that differ. If there are none, a file has come or gone that repeats the fallback. That

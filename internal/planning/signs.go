@@ -24,6 +24,8 @@ type SignRules struct {
 	TablesWarnOnly bool
 	// IgnoreLimits means that change limits do not judge the data, as in a rollback.
 	IgnoreLimits bool
+	// Undone is set for a rollback. It reports whether a sign of a layer only reflects the change that is undone.
+	Undone func(layerID, code string) bool
 	// LastCaptures returns what the last capture of each layer changed, by the layer's id in lower case. It may be nil.
 	LastCaptures func(Compare) map[string]LastCapture
 	// ServedCapture returns a model with only one layer, which reads its published capture, or nil. It may be nil itself.
@@ -67,8 +69,21 @@ func (r Request) applySignRules(changes []catalog.LayerData) {
 				c.Change.Risk = max(c.Change.Risk, policy.LossIn(r.policyOf(r.Before)).Judge(c.Change))
 			}
 		}
+		if rules.Undone != nil {
+			rules.markUndone(c)
+		}
 		if ownLossRule {
 			c.Change.Signs = slices.DeleteFunc(slices.Clone(c.Change.Signs), func(s datachange.Sign) bool { return s.Code == model.SignCountDropped })
+		}
+	}
+}
+
+// markUndone keeps the signs that a rollback undoes from raising its risk.
+func (s SignRules) markUndone(c *catalog.LayerData) {
+	c.Change.Signs = datachange.AllSigns(c.Change)
+	for i, sign := range c.Change.Signs {
+		if s.Undone(c.Layer.ID, sign.Code) {
+			c.Change.Signs[i].Status = datachange.SignUndone
 		}
 	}
 }
