@@ -84,7 +84,7 @@ func TestDifferencesOnOneMap(t *testing.T) {
 	for _, text := range []string{"1 added", "1 removed", "1 moved", "1 changed", "moved by 111 km"} {
 		p.shows(text)
 	}
-	p.await("the old and the new depth", `[...document.querySelectorAll('table.changed td')].some(e => e.textContent === 'depth 60 → 90')`)
+	p.await("the old and the new depth", `[...document.querySelectorAll('table.changed tr')].some(e => e.innerText.endsWith('depth\t60\t90'))`)
 	p.press("Deep well")
 	p.await("the feature on the map", "document.querySelector('#map-changes .map-card:not([hidden])')?.textContent.includes('60 → 90')")
 	p.await("a map without what was added", `(() => {
@@ -126,9 +126,9 @@ func TestThreeFeaturesChange(t *testing.T) {
 	p.shows("Features: 1 added, 1 removed, 1 changed")
 	p.shows("Only data files change")
 	p.await("exactly what changes", `[...document.querySelectorAll('table.changed tbody tr')].map((row) => [...row.cells].map((cell) => cell.textContent).join(' ')).join('; ') ===
-		'removed Dry well population 5; added New well population 5; changed Old well population 60 → 90'`)
+		'removed Dry well population 5; added New well population 5; changed Old well population 60 90'`)
 	p.do(chromedp.KeyEvent("n"), chromedp.KeyEvent("n"), chromedp.KeyEvent("n"))
-	p.await("the third change, close up", `document.querySelector('tr[aria-current]')?.innerText.includes('Old well') && / m$/.test(document.querySelector('#map-changes .map-scale').textContent)`)
+	p.await("the third change, close up", `document.querySelector('tbody[aria-current]')?.innerText.includes('Old well') && / m$/.test(document.querySelector('#map-changes .map-scale').textContent)`)
 	p.choose("Column", "population")
 	p.await("only the changes of this column", "document.querySelector('#map-changes').dataset.features === '1' && document.querySelectorAll('table.changed tbody tr').length === 1")
 	const threeOnTheMap = "document.querySelector('#map-changes')?.dataset.features === '3'"

@@ -51,7 +51,7 @@ func TestTablesAreComparedOnRequest(t *testing.T) {
 	}
 	p.press("Compare the data")
 	p.await("exactly what changes", `[...document.querySelectorAll('table.changed tbody tr')].map((row) => [...row.cells].map((cell) => cell.textContent).join(' ')).join('; ') ===
-		'moved Old well moved by 111 km; removed Dry well population 5; added New well population 1; changed Deep well population 60 → 90'`)
+		'moved Old well moved by 111 km; removed Dry well population 5; added New well population 1; changed Deep well population 60 90'`)
 	p.await("these features on the map", "document.querySelector('#map-changes').dataset.features === '4'")
 }
 
@@ -86,7 +86,7 @@ func TestCaptureIsReviewedOnTheMap(t *testing.T) {
 	p.shows("2 deleted rows are still served")
 	p.press("Capture of gis:wells")
 	p.await("the changes on the map", "document.querySelector('#map-changes')?.dataset.features === '3'")
-	p.shows("Old well → <b>Old</b>\ufffd well")
+	p.shows("Old well\t<b>Old</b>\ufffd well")
 	p.await("an unchanged well, now and after", "document.querySelector('[data-key=features]')?.textContent.split('Same well').length === 3")
 	p.await("that nobody gains a column", "document.querySelector('.gain:empty') && !document.querySelector('.published')")
 	p.shows("The data source asks for approval of every change.")

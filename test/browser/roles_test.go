@@ -152,7 +152,7 @@ func TestThreePeopleDoTheirWork(t *testing.T) {
 	p.press("Approve")
 	p.shows("This is what production serves.")
 	publish("All trees are a year older, and two more were felled", trees, 3)
-	p.shows("Left out, because nearly all values change: age.")
+	p.shows("Left out of the map, because nearly all values change: age.")
 	p.await("the felled trees", `document.querySelector('.legend').innerText.includes('2 removed') && document.querySelectorAll('table.changed tbody tr').length === 2`)
 	p.choose("Column", "age")
 	p.await("the number of the older trees, and that the map leaves out some", `document.querySelector('.legend').innerText.includes('19,994 changed')

@@ -35,7 +35,7 @@ func TestDiffPageWorksFromDiskWithoutRequests(t *testing.T) {
 		p := openBrowser(t)
 		p.do(chromedp.EmulateViewport(width, 850))
 		p.open("file://" + file)
-		p.shows(markup + " a → </script>" + markup)
+		p.await("the column and both values as text", "document.querySelector('table.changed')?.textContent.includes("+quote(markup+"a</script>"+markup)+")")
 		p.await("two features", "document.querySelector('#map-changes').dataset.features === '2'")
 		p.press("paths.csv")
 		p.shows("Towpath")

@@ -82,7 +82,7 @@ func TestReasonLeadsToItsRows(t *testing.T) {
 		})()`, name, line))
 	}
 	p.press("Show all changes")
-	p.shows("500 → 750")
+	p.shows("500\t750")
 }
 
 // A High plan is published only after a confirmation that repeats its reasons, from whichever page. The page that results

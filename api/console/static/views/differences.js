@@ -8,6 +8,7 @@ import { written } from '../map.js';
 import { number } from '../text.js';
 import { movedText } from './features.js';
 import { Steps } from './steps.js';
+import { exampleTable, findExamples, headings, valueCells, valueHeadings } from './values.js';
 
 /**
  * @typedef {import('../changemap.js').Difference} Difference
@@ -23,7 +24,7 @@ import { Steps } from './steps.js';
  * @property {string} [note]
  * @property {Record<string, number>} [signs] in plain data, the number of features that raise each sign
  * @property {string} [part] says that plain data lack some of the selected features
- * @typedef {{ bbox: string, column: string, sign: string }} Selection
+ * @typedef {{ bbox: string, column: string, sign: string, edited: boolean }} Selection edited leaves out the features that change only in rewritten columns
  * @typedef {(selection: Selection, signal?: AbortSignal) => Promise<Page>} Loader
  * @typedef {object} Options
  * @property {Collection} [layer] as it will be
@@ -39,7 +40,7 @@ import { Steps } from './steps.js';
 /** @type {Kind[]} */
 const kinds = ['removed', 'moved', 'changed', 'added'];
 const tones = { added: 'good', removed: 'bad', moved: 'busy', changed: 'wait' };
-const VALUES = 6; // in one row
+const VALUES = 6; // of one feature
 
 export class Differences {
   /** @param {Options} options */
@@ -55,6 +56,9 @@ export class Differences {
     this.hidden = new Set();
     this.column = '';
     this.code = '';
+    /** @type {Map<string, Difference[]> | null} */
+    this.examples = null;
+    this.onlyRewritten = false; // nothing changes but rewritten columns, so the map and the table show those
     this.rows = innerWidth > 640 ? 100 : 10; // on a telephone, they are on the way to the files
     this.loading = true;
     this.stepper = new Steps((by) => this.step(by));
@@ -71,11 +75,26 @@ export class Differences {
     const { column, code: sign } = this;
     const own = {
       url: layer?.url, title: layer?.title, heard: this.heard.bind(this), failed: this.failed.bind(this), caption: this.caption.bind(this),
-      changes: (/** @type {string} */ bbox, /** @type {AbortSignal} */ signal) => load({ bbox, column, sign }, signal),
+      changes: (/** @type {string} */ bbox, /** @type {AbortSignal} */ signal) => this.load(load, { bbox, column, sign, edited: !this.onlyRewritten }, signal),
     };
     const context = (layer ? [...others, layer] : others).map(({ features, ...rest }) => ({ ...rest, whole: features && { features } }));
     const settings = { baseMap, streets, outlines, layers: [own], context, filter: '', label: 'What changes in this layer' };
     this.map = Object.assign(new ChangeMap(root, settings), { hidden: this.hidden });
+  }
+
+  /**
+   * load reads the selected features. The first time that it meets rewritten columns, it also reads examples of them.
+   * @param {Loader} read
+   * @param {Selection} selection
+   * @param {AbortSignal} signal
+   */
+  async load(read, selection, signal) {
+    const page = await read(selection, signal);
+    if (this.examples || !page.rewritten?.length || selection.column || selection.sign) return page;
+    const all = await read({ ...selection, edited: false }, signal);
+    this.examples = findExamples(all);
+    this.onlyRewritten = !page.features.length && this.examples.size > 0;
+    return this.onlyRewritten ? all : page;
   }
 
   close() {
@@ -174,15 +193,19 @@ export class Differences {
     };
     // If no geometry changes, the map only says where the features are, and the values come first.
     const onlyValues = Boolean(page?.all?.changed) && kinds.every((kind) => kind === 'changed' || !page?.all?.[kind]);
+    const examples = !this.onlyRewritten && !this.column && !this.code && this.examples;
+    const hasValues = shown.some((f) => this.caption(f).columns.length > 0);
     return h('div.differences', { 'data-key': `differences ${options.key}`, tabindex: '-1', class: onlyValues && 'values-first' },
       h('div.legend', { role: 'group', 'aria-label': 'What the map shows' }, page ? this.legend(page, unchanged) : h('span.soft', 'Comparing the features …')),
       h('div', { hidden: Boolean(nothing || unlocated) }, h('div.map.large', { id: 'map-changes', 'data-own': '', 'data-key': `map ${this.column} ${this.code}` })),
       shown.length > 0 && !unlocated && this.key(shown),
       page?.part && h('p.soft', { 'data-key': 'part' }, page.part),
+      examples && examples.size > 0 && exampleTable(examples, (f) => this.caption(f).name),
       h('div.steps', { 'data-key': 'steps' }, this.steps(shown), !this.code && this.columns()),
       shown.length > 0 && h('div.scroll.tall', h('table.changed',
-        h('thead', h('tr', ['Change', page?.nameColumn || 'Feature', shown.some((f) => f.before) ? 'Before and after' : 'Values'].map((name) => h('th', { scope: 'col' }, name)))),
-        h('tbody', shown.slice(0, this.rows).map((f) => this.row(f, shown[0]))))),
+        shown.some((f) => f.before) && h('caption', 'Before and after'),
+        headings(['Change', page?.nameColumn || 'Feature', ...(hasValues ? valueHeadings : ['Details'])]),
+        shown.slice(0, this.rows).map((f) => this.row(f, shown[0])))),
       shown.length > this.rows && h('div.buttons', h('button', { type: 'button', onclick: more }, `Show more of ${number(shown.length)}`)));
   }
 
@@ -206,7 +229,13 @@ export class Differences {
       h('input', { type: 'checkbox', checked: !this.hidden.has(kind), onchange: () => this.toggle(kind) }), sign(kind, this.label(kind, total(kind)))));
   }
 
-  leftOut() { return !this.column && !this.code && this.page?.rewritten?.length ? `Left out, because nearly all values change: ${this.page.rewritten.join(', ')}.` : ''; }
+  /** omitted returns the rewritten columns whose changes the map and its table do not show. */
+  omitted() {
+    if (this.column || this.code) return [];
+    return (this.page?.rewritten ?? []).filter((name) => !(this.onlyRewritten && this.examples?.has(name)));
+  }
+
+  leftOut() { return this.omitted().length ? `Left out of the map, because nearly all values change: ${this.omitted().join(', ')}.` : ''; }
 
   /**
    * key explains the map. It is below it, so that the map is on the first screen of a phone.
@@ -251,31 +280,38 @@ export class Differences {
    * @param {Difference} f
    */
   caption(f) {
+    const omitted = this.omitted();
     return {
       name: written(f.properties?.[this.page?.nameColumn || ''] || (f.id ?? 'without an id')),
       movement: f.change === 'moved' ? movement(f) : '',
-      columns: (f.columns || []).filter((name) => (this.column ? name === this.column : this.code || !this.page?.rewritten?.includes(name))),
+      columns: (f.columns || []).filter((name) => (this.column ? name === this.column : !omitted.includes(name))),
     };
   }
 
   /**
-   * row draws a feature. The table is one tab stop, because the decision comes after it; Previous and Next go through it.
+   * row draws a feature, with a line for each changed value. The table is one tab stop, because the decision comes after it; Previous and Next go through it.
    * @param {Difference} f
    * @param {Difference} first
    */
   row(f, first) {
     const { name, columns: names } = this.caption(f);
     const unchanged = f.change === 'changed' && !f.columns?.length;
-    return h('tr', { 'aria-current': f === this.current && 'true', onclick: () => this.go(f) },
-      h('td', unchanged ? h('span.soft', 'same values') : sign(f.change, isReshaped(f) ? 'reshaped' : f.change)),
-      h('td', h('button.quiet', { type: 'button', title: 'Show it on the map', tabindex: f === (this.current ?? first) ? '0' : '-1' }, name), f.row && h('small.soft', ` ${f.row}`)),
-      h('td', f.change === 'moved' && h('span', movement(f), names.length > 0 && '; '),
-        f.row && !names.length && f.change !== 'moved' && values(f),
-        !f.row && !f.before && someValues(f, this.page?.nameColumn),
-        names.slice(0, VALUES).map((column, i) => [
-          i ? '; ' : '', h('span.soft', column), ' ', h('del', written(f.before?.properties?.[column])), ' → ', h('ins', written(f.properties?.[column])),
-        ]),
-        names.length > VALUES && ` and ${names.length - VALUES} more`));
+    const wide = (/** @type {unknown} */ content) => h('td', { colspan: valueHeadings.length }, content);
+    const details = [
+      f.change === 'moved' && movement(f),
+      f.row && !names.length && f.change !== 'moved' && values(f),
+      !f.row && !f.before && someValues(f, this.page?.nameColumn),
+    ].find(Boolean);
+    const lines = names.slice(0, VALUES).map((column) => valueCells(f, column));
+    if (details || !lines.length) lines.unshift([wide(details)]);
+    if (names.length > VALUES) lines.push([wide(`and ${names.length - VALUES} more`)]);
+    const span = { rowspan: lines.length };
+    const feature = [
+      h('td', span, unchanged ? h('span.soft', 'same values') : sign(f.change, isReshaped(f) ? 'reshaped' : f.change)),
+      h('td', span, h('button.quiet', { type: 'button', title: 'Show it on the map', tabindex: f === (this.current ?? first) ? '0' : '-1' }, name), f.row && h('small.soft', ` ${f.row}`)),
+    ];
+    return h('tbody', { 'aria-current': f === this.current && 'true', onclick: () => this.go(f) },
+      lines.map((cells, i) => h('tr', i === 0 && feature, cells)));
   }
 }
 
@@ -285,17 +321,19 @@ export class Differences {
  * @returns {Loader}
  */
 function loaderOf(page) {
-  return async ({ column, sign: code }) => {
-    const edited = (/** @type {Difference} */ f) => f.change !== 'changed' || f.columns?.some((name) => !page.rewritten?.includes(name));
+  return async ({ column, sign: code, edited: onlyEdits }) => {
+    const rewritten = page.rewritten ?? [];
+    const edited = (/** @type {Difference} */ f) => f.change !== 'changed' || f.columns?.some((name) => !onlyEdits || !rewritten.includes(name));
     const wanted = (/** @type {Difference & { signs?: string[] }} */ f) => {
       if (code) return f.signs?.includes(code);
       return column ? f.columns?.includes(column) : edited(f);
     };
     const features = page.features.filter(wanted);
     const counted = Object.fromEntries(kinds.map((kind) => [kind, features.filter((f) => f.change === kind).length]));
-    const total = (code ? page.signs?.[code] : page.columns?.[column]) ?? 0;
+    const columns = column || onlyEdits ? [column] : rewritten;
+    const total = code ? page.signs?.[code] ?? 0 : Math.max(...columns.map((name) => page.columns?.[name] ?? 0));
     const part = features.length < total ? `This page has only ${number(features.length)} of these ${number(total)} features.` : '';
-    return { ...page, features, numbers: counted, all: (!column && !code && page.numbers) || counted, part };
+    return { ...page, features, numbers: counted, all: (onlyEdits && !column && !code && page.numbers) || counted, part };
   };
 }
 

@@ -9,7 +9,7 @@ import { final, ofNewest, onItsWay, outageNotice, standing, whyHeld } from '../s
 import { count, moment, number, riskOf, short, span, stateOf, word } from '../text.js';
 import { awaitingCaptures, capturedTables, capturesNotice } from './captures.js';
 import { approvers, deploymentTable, pager } from './deployments.js';
-import { catalog, layerLink } from './layers.js';
+import { catalog, layerLink, portalLink } from './layers.js';
 import { policySection } from './policy.js';
 import { showRollbackPlan, undone } from './rollback.js';
 import { rowsNotice } from './rows.js';
@@ -35,7 +35,7 @@ export function page([name], redraw) {
       const known = new Map([...deployments.rows, ...live.deployments.values()].map((d) => [d.id, d]));
       return [
         h('div.top', { 'data-key': 'top' },
-          h('div.heading', h('h1', name), healthBadge(e), badge(word(e.syncStatus, 'SYNC_STATUS'))),
+          h('div.heading', h('h1', name), healthBadge(e), badge(word(e.syncStatus, 'SYNC_STATUS')), layers.total > 0 && portalLink(name)),
           standing(e, history.rows[0]),
           buttons(e, history.rows, known)),
         notices(e),
@@ -91,12 +91,22 @@ export function rollBack(e, activations, known, { label, name, kind, to }) {
   const rolledBack = undone(activations);
   const proposed = to || targets.find((a) => !rolledBack.has(a.digest) && !e.holds?.some((hold) => hold.digest === a.digest))?.deploymentId;
   const none = proposed ? [] : [{ value: '', label: 'Choose a version' }];
-  const what = (a) => [rolledBack.has(a.digest) && 'was rolled back', short(a.commit), known.has(a.deploymentId) && title(known.get(a.deploymentId)).slice(0, 60), `served since ${moment(a.at)}`].filter(Boolean).join(', ');
+  const what = (a, d = known.get(a.deploymentId)) => [rolledBack.has(a.digest) && 'was rolled back', short(a.commit), d && title(d).slice(0, 60), `served since ${moment(a.at)}`].filter(Boolean).join(', ');
+  // The page knows only recent deployments. The list can be used while the messages of the others are loading.
+  const addMessage = async (option) => {
+    const target = targets.find((a) => a.deploymentId === option.value);
+    if (!target || known.has(option.value)) return;
+    const { deployment } = await call('DeploymentService', 'GetDeployment', { id: option.value }).catch(() => ({}));
+    option.text = what(target, deployment);
+  };
   return targets.length > 0 && action({
     label, name, kind, title: `Roll back ${e.name}`, submit: 'Roll back', environment: e.name, service: 'DeploymentService', role: 'approver', reason: 'required', method: 'RollbackDeployment',
     fields: () => [{ name: 'to', label: 'To what was served', value: proposed, options: [...none, ...targets.map((a) => ({ value: a.deploymentId, label: what(a) }))] }],
     confirm: `This undoes ${short(e.deployedCommit)} (${title(known.get(e.activeDeploymentId) || { id: e.activeDeploymentId })}).`,
-    opened: (form) => showRollbackPlan(e.name, form),
+    opened: async (form) => {
+      showRollbackPlan(e.name, form);
+      for (const option of form.querySelectorAll('option')) await addMessage(option);
+    },
     request: ({ reason, to: toId }) => ({ environment: e.name, expectedActiveId: e.activeDeploymentId, toId, reason }), done: 'The rollback has started.',
   });
 }

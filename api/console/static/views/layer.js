@@ -8,6 +8,7 @@ import { facts, failed, loaded, section } from '../parts.js';
 import { outageNotice, standing } from '../standing.js';
 import { number } from '../text.js';
 import { captureHistory, captureState, capturesNotice, layerCaptures } from './captures.js';
+import { portalLink } from './layers.js';
 import { rowsNotice } from './rows.js';
 
 export function page([environment, layer], redraw) {
@@ -49,7 +50,7 @@ export function page([environment, layer], redraw) {
       const top = (title, description) => [
         h('div.top', { 'data-key': 'top' },
           h('p.crumbs', h('a', { href: `/ui/environments/${encodeURIComponent(environment)}` }, environment)),
-          h('div.heading', h('h1', title), ways.value?.private && h('span.badge.tone-none', 'Private')),
+          h('div.heading', h('h1', title), ways.value?.private && h('span.badge.tone-none', 'Private'), collection.value && portalLink(environment, layer)),
           description && h('p', description),
           e && standing(e, active.value?.activations?.[0])),
         e && outageNotice(e, layer),

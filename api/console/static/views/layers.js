@@ -33,6 +33,12 @@ export function catalog(environment, redraw, find = '') {
 
 export const layerLink = (l) => `/ui/layers/${encodeURIComponent(l.environment)}/${encodeURIComponent(l.id)}`;
 
+// portalLink leads to the page that readers see: that of a layer, or without one, that of the environment.
+export function portalLink(environment, layer) {
+  const path = layer ? `/collections/${encodeURIComponent(layer)}` : '';
+  return h('a.button', { 'data-key': 'portal', href: `/environments/${encodeURIComponent(environment)}/ogc${path}` }, 'Open in the portal');
+}
+
 export function page(_, redraw) {
   const filter = filters(['environment', 'find']);
   const list = catalog(filter.values.environment, redraw, filter.values.find);

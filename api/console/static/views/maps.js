@@ -179,7 +179,7 @@ export class Maps {
     if (this.shown !== key) {
       this.closeMaps();
       this.shown = key;
-      const changes = `${base}/changes/${encodeURIComponent(chosen.id)}?${new URLSearchParams({ against: this.against, edited: 'true' })}`;
+      const changes = `${base}/changes/${encodeURIComponent(chosen.id)}?${new URLSearchParams({ against: this.against })}`;
       const leave = this.leaving(chosen);
       this.steps = leave && !this.compared(chosen) ? new Steps(leave) : null;
       this.changes = !this.compared(chosen) ? null : new Differences({
