@@ -53,7 +53,7 @@ func TestReviewStepsThroughLayersByRisk(t *testing.T) {
 		p.do(chromedp.EmulateViewport(width, 700))
 		p.open(address(c.Nodes[0]) + "/ui/deployments/" + waiting(t, c))
 		p.await("the layers by risk", `[...document.querySelectorAll('.layer-list button')].map((b) => b.textContent).join() ===
-			'wells High risk,benches,fountains new'`)
+			'wells High risk,fountains new Medium risk,benches'`)
 		p.await("the broken well", "document.querySelector('.changed')?.innerText.includes('Well 0')")
 		for _, top := range []string{"0", "document.body.scrollHeight"} {
 			p.await("the decision in view", `(() => {
@@ -67,12 +67,12 @@ func TestReviewStepsThroughLayersByRisk(t *testing.T) {
 	p.enter("Next")
 	p.shows("1 of 1, then the next layer")
 	p.do(chromedp.KeyEvent(kb.Enter))
-	p.shows("Renamed bench")
-	p.await("the focus on Next", "document.activeElement.textContent === 'Next'")
-	p.do(chromedp.KeyEvent(kb.Enter), chromedp.KeyEvent(kb.Enter))
 	p.shows("The public gains 5 columns")
-	p.do(chromedp.KeyEvent("p"))
+	p.await("the focus on Next", "document.activeElement.textContent === 'Next'")
+	p.do(chromedp.KeyEvent(kb.Enter))
 	p.shows("Renamed bench")
+	p.do(chromedp.KeyEvent("p"))
+	p.shows("The public gains 5 columns")
 
 	p.tabUntil("the unchanged layers", "document.activeElement.matches('.layer-list select')")
 	p.do(chromedp.KeyEvent(kb.ArrowDown))

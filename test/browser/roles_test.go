@@ -123,7 +123,7 @@ func TestThreePeopleDoTheirWork(t *testing.T) {
 	publish("Publish the trees", 0, 0)
 	p.shows("Features: 20,000 added")
 	p.shows("The public gains 1 column") // the cities no longer list theirs, which is the greater risk
-	p.press("Trees of the city new")
+	p.press("Trees of the city new Medium risk")
 	p.await("the map on the first screen, and nothing beside it", `document.querySelector('#map-after')?.getBoundingClientRect().bottom < innerHeight
 		&& scrollY === 0 && document.documentElement.scrollWidth <= 360`)
 	p.press("Approve")
