@@ -14,7 +14,8 @@ import (
 func stampedHydrants(day, shift int) string {
 	text := "id,name,exported,flow,lat,lon\n"
 	for n := range 150 {
-		text += fmt.Sprintf("g-%d,Hydrant %d,2026-01-%02dT03:00:00Z,500,47.%02d,7.%02d\n", n, (n+shift)%150, day, n/15, n%15)
+		name := (n + shift) % 150 // in letters, because numbered names may just have been renumbered
+		text += fmt.Sprintf("g-%d,Hydrant %c%c,2026-01-%02dT03:00:00Z,500,47.%02d,7.%02d\n", n, 'A'+name/15, 'a'+name%15, day, n/15, n%15)
 	}
 	return text
 }
@@ -46,11 +47,11 @@ func TestDamagedColumnIsShownAndItsRollbackIsNotBlamed(t *testing.T) {
 
 	review(strings.Replace(stampedHydrants(2, 1), ",500,", ",750,", 1))
 	p.shows("Nearly all values change in name. For example:")
-	p.shows("name\tHydrant 1\tHydrant 2")
+	p.shows("name\tHydrant Ab\tHydrant Ac")
 	p.shows("flow\t500\t750")
 
 	damaged := review(stampedHydrants(2, 75))
-	p.shows("name\tHydrant 1\tHydrant 76")
+	p.shows("name\tHydrant Ab\tHydrant Fb")
 	p.await("all of them on the map", "document.querySelector('#map-changes').dataset.features === '150'")
 	p.shows("seem shuffled")
 	lacks("2026-01-02")

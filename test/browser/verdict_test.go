@@ -143,7 +143,7 @@ func TestNewLayerListsEveryColumn(t *testing.T) {
 	p := openBrowser(t)
 	p.open(address(c.Nodes[0]) + "/ui/deployments/" + waiting(t, c))
 	p.shows("This layer is removed.") // the cities, which come first
-	p.press("Hydrants new")
+	p.press("Hydrants new Medium risk")
 	p.await("every column", `[...document.querySelectorAll('.published tr')].filter((row) => /^column_\d+\s+1 of 1\s+1\s+value \d+$/.test(row.innerText)).length === 120`)
 	p.await("the plan's line, uncut", "document.querySelector('.changes').innerText.includes('column_090')")
 }
