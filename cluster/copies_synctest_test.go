@@ -97,6 +97,56 @@ func testCopyOfARunningNode(t *testing.T, unheard bool) {
 	})
 }
 
+// All nodes have just swapped their addresses. One follower still remembers the other's earlier process, at the address
+// that the leader has now (I14).
+func TestFrozenLeaderAtAFollowersOldAddressIsReplaced(t *testing.T) {
+	bubble(t, func(l *lab) {
+		l.three()
+		leader := l.awaitLeader()
+		witness := l.followers()[0].node
+		mover := l.followers()[1].node
+		time.Sleep(5 * time.Second)
+		earlier := mover.self().start(leader.cfg.GRPCAdvertise)
+		earlier.Start--
+		earlier.StartID = "earlier"
+		resume := l.net.Stall(leader.ip)
+		defer resume()
+		id := mover.cfg.NodeID
+		if done, err := witness.starts.Replace(id, witness.starts.Of(id), earlier); !done {
+			l.t.Fatal("the earlier process is not recorded: ", err)
+		}
+		if rival, err := witness.rivalOf(l.t.Context(), mover.self(), mover.cfg.GRPCAdvertise); rival != nil || err != nil {
+			l.t.Errorf("the follower is not accepted: %v, %v", rival, err)
+		}
+		l.eventually(10*time.Second, "a follower leads", func() bool {
+			return witness.leading.Load() != nil || mover.leading.Load() != nil
+		})
+	})
+}
+
+// The copy is a later start and has another address, like a node that has moved (I15).
+func TestCopyOfAFrozenNodeIsNotAccepted(t *testing.T) {
+	bubble(t, func(l *lab) {
+		l.three()
+		leader := l.awaitLeader().node
+		original := l.followers()[0]
+		time.Sleep(5 * time.Second)
+		resume := l.net.Stall(original.ip)
+		defer resume()
+		clone := l.clone(original)
+		clone.start()
+		if err := leader.admit(l.t.Context(), clone.node.joinRequest()); err != nil {
+			l.t.Log("its address is registered, but raft has not switched to it:", err)
+		}
+		if address := leader.Store().State().Node(clone.cfg.NodeID).GRPCAddress; address != clone.cfg.GRPCAdvertise {
+			l.t.Fatalf("the registered address is %s", address)
+		}
+		if rival, err := leader.rivalOf(l.t.Context(), clone.node.self(), clone.cfg.GRPCAdvertise); !errors.Is(err, errOtherProcess) {
+			l.t.Errorf("the copy gets %v, %v", rival, err)
+		}
+	})
+}
+
 // A process whose caller has gone is not taken for a running one, and does not replace it: an interrupted question to the
 // running process says nothing about it (I15).
 func TestInterruptedQuestionReplacesNobody(t *testing.T) {
