@@ -48,12 +48,6 @@ func parseParams(raw string) (params, error) {
 	return p, nil
 }
 
-// get returns a parameter's value; empty if it is missing.
-func (p params) get(name string) string {
-	value, _ := p.lookup(name)
-	return value
-}
-
 // lookup returns a parameter's value and whether it is given, since a given value may be empty.
 func (p params) lookup(name string) (string, bool) {
 	if at, given := p.find(name); given {
