@@ -37,7 +37,7 @@ func TestStatusNamesEachCauseOnce(t *testing.T) {
 			return nil
 		})
 	}
-	says(2, "all environments are paused.*StartPaused")
+	says(2, "all environments are paused.*waits for a restore")
 	if activations, err := c.Activations(development); err != nil || len(activations) > 0 {
 		t.Fatalf("a cluster that began paused has activated %v (%v)", activations, err)
 	}

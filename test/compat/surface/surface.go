@@ -7,6 +7,7 @@ package surface
 import (
 	"encoding/json"
 	"fmt"
+	"maps"
 	"os/exec"
 	"regexp"
 	"strings"
@@ -73,6 +74,7 @@ func (s *Surface) command(t testing.TB, path string) {
 		t.Fatalf("honua %s --help: %v", path, err)
 	}
 	flags := map[string]string{}
+	var children []string
 	help := string(out)
 	at := headings.FindAllStringSubmatchIndex(help, -1)
 	for i, heading := range at {
@@ -94,12 +96,31 @@ func (s *Surface) command(t testing.TB, path string) {
 		default:
 			for _, c := range subcommand.FindAllStringSubmatch(section, -1) {
 				if c[1] != "help" && c[1] != "completion" {
-					s.command(t, strings.TrimSpace(path+" "+c[1]))
+					children = append(children, strings.TrimSpace(path+" "+c[1]))
 				}
 			}
 		}
 	}
+	s.addUnlistedFlags(t, path, flags)
 	s.Commands[strings.TrimSpace("honua "+path)] = flags
+	for _, child := range children {
+		s.command(t, child)
+	}
+}
+
+// addUnlistedFlags adds the global flags that the help of an offline command leaves out, if the command accepts them all.
+func (s *Surface) addUnlistedFlags(t testing.TB, path string, flags map[string]string) {
+	unlisted := map[string]string{}
+	args := strings.Fields(path)
+	for name, description := range s.Commands["honua"] {
+		if _, listed := flags[name]; !listed && name != "--version" { // only the root has that one
+			unlisted[name] = description
+			args = append(args, name+"=1s") // both a string and a duration
+		}
+	}
+	if len(unlisted) > 0 && exec.CommandContext(t.Context(), harness.Binary(t), append(args, "--help")...).Run() == nil {
+		maps.Copy(flags, unlisted)
+	}
 }
 
 // fields adds the type of each field in a JSON value, by its path. A field that is sometimes null gets its other type.
