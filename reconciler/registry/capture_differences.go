@@ -21,7 +21,7 @@ func (r *Rows) CaptureDifferences(ctx context.Context) (capturefile.Differences,
 	if !ok {
 		return capturefile.Differences{}, errors.ErrUnsupported
 	}
-	where, err := r.layer.fixedFilter(ctx)
+	where, err := r.filter(ctx)
 	if err != nil {
 		return capturefile.Differences{}, err
 	}

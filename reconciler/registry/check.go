@@ -12,6 +12,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/model"
+	"github.com/honua-io/honua-gitops/internal/network/admission"
 	"github.com/honua-io/honua-gitops/internal/syntax/quantity"
 )
 
@@ -101,7 +102,7 @@ func (l *Layer) checkIn(ctx context.Context, mode checkMode, round *inspection) 
 		defer cancel()
 	}
 	result := layerCheck{layer: l, started: time.Now()}
-	result.findings, result.err = l.check(bounded, mode, round)
+	result.findings, result.err = l.check(admission.WithControl(bounded), mode, round)
 	switch {
 	case result.err == nil:
 	case ctx.Err() != nil:

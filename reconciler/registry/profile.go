@@ -11,6 +11,7 @@ import (
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/geo/cql"
 	"github.com/honua-io/honua-gitops/internal/model"
+	"github.com/honua-io/honua-gitops/internal/network/admission"
 	"github.com/honua-io/honua-gitops/internal/syntax/levenshtein"
 )
 
@@ -130,12 +131,17 @@ func (l *Layer) Rows(ctx context.Context) (*Rows, error) {
 	return &Rows{Table: table, layer: l, open: open, profiler: profiler}, nil
 }
 
+// filter returns the layer's fixed filter, which can take a query for the table's columns.
+func (r *Rows) filter(ctx context.Context) (*cql.Filter, error) {
+	return r.layer.fixedFilter(admission.WithControl(ctx))
+}
+
 // Profile summarises the rows that the layer's filter selects, or all rows if wholeTable is set.
 func (r *Rows) Profile(ctx context.Context, wholeTable bool) (Profile, error) {
 	var where *cql.Filter
 	if !wholeTable {
 		var err error
-		where, err = r.layer.fixedFilter(ctx)
+		where, err = r.filter(ctx)
 		if err != nil {
 			return Profile{}, err
 		}
@@ -154,7 +160,7 @@ func (r *Rows) Estimate(ctx context.Context) (Profile, error) {
 
 // HasFeatures reports whether the layer's filter selects any row.
 func (r *Rows) HasFeatures(ctx context.Context) (bool, error) {
-	where, err := r.layer.fixedFilter(ctx)
+	where, err := r.filter(ctx)
 	if err != nil {
 		return false, err
 	}

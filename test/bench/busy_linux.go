@@ -5,6 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"os/exec"
+	"strconv"
 	"sync"
 	"testing"
 	"time"
@@ -46,12 +48,17 @@ func (b *bench) withLiveTable(ctx context.Context, measure func(t testing.TB, da
 		const towns = `CREATE TABLE towns (LIKE cities INCLUDING ALL);
 			INSERT INTO towns SELECT * FROM cities LIMIT 20000;
 			GRANT SELECT ON towns TO ` + readerName
-		if err := server.Run(ctx, "postgres", towns); err != nil {
+		if err := server.Run(ctx, "postgres", towns+";"+distantView); err != nil {
 			t.Fatal(err)
 		}
 		if !b.ungroupedDatabase {
 			if err := os.WriteFile(group, fmt.Append(nil, server.PID()), 0o600); err != nil {
 				t.Fatal(err)
+			}
+		}
+		if b.databaseCPUs != "" {
+			if out, err := exec.CommandContext(ctx, "taskset", "-pc", b.databaseCPUs, strconv.Itoa(server.PID())).CombinedOutput(); err != nil {
+				t.Fatalf("taskset: %v\n%s", err, out)
 			}
 		}
 		measure(t, server.Net(readerName, readerPassword, "postgres"))
@@ -116,22 +123,27 @@ func busyLeader(ctx context.Context, b *bench) error {
 		idle := s.operate(ctx, length, s.Leader()).rollbacks
 		b.add("busy-leader/idle/rollback", "ms", goal{}, idle...)
 		b.eachLoad([]*busySite{s}, func(name string, load readLoad, connections int) {
-			name = "busy-leader/" + name
-			leader := s.Leader()
-			wait := s.read(leader, load, connections, length+busyRound)
-			clock.Sleep(ctx, busyRound/2)
-			got := s.operate(ctx, length, leader)
-			b.add(name+"/served", "per-s", goal{}, wait().served)
-			slowdown := atMost(3)
-			if load.cheap {
-				slowdown = atMost(5)
-			}
-			b.add(name+"/rollback", "times", slowdown, median(got.rollbacks)/median(idle))
-			b.add(name+"/small-layer", "ms", atMost(30).asPromised(), got.reads...)
-			b.add(name+"/elections", "elections", never(), got.elections)
-			b.add(name+"/failed-probes", "requests", never(), got.failedProbes)
+			b.operateUnderLoad(ctx, s, "busy-leader/"+name, load, connections, median(idle))
 		})
 	})
+}
+
+// operateUnderLoad records what one load on the leader costs. idle is the time of a rollback without it, in milliseconds.
+func (b *bench) operateUnderLoad(ctx context.Context, s *busySite, name string, load readLoad, connections int, idle float64) {
+	length := time.Duration(b.rounds) * busyRound
+	leader := s.Leader()
+	wait := s.read(leader, load, connections, length+busyRound)
+	clock.Sleep(ctx, busyRound/2)
+	got := s.operate(ctx, length, leader)
+	b.add(name+"/served", "per-s", goal{}, wait().served)
+	slowdown := atMost(3)
+	if load.cheap {
+		slowdown = atMost(5)
+	}
+	b.add(name+"/rollback", "times", slowdown, median(got.rollbacks)/idle)
+	b.add(name+"/small-layer", "ms", atMost(30).asPromised(), got.reads...)
+	b.add(name+"/elections", "elections", never(), got.elections)
+	b.add(name+"/failed-probes", "requests", never(), got.failedProbes)
 }
 
 // controlResult is what an operator and a load balancer saw. Times are in milliseconds.

@@ -83,6 +83,8 @@ type busySite struct {
 	t       testing.TB
 	scheme  string
 	commits int
+	// edit makes further changes for each commit. It can be nil.
+	edit func()
 }
 
 // startBusySite starts a site. The options' Launch can be nil.
@@ -129,6 +131,9 @@ func (s *busySite) commit() string {
 		rows = fmt.Appendf(rows, "S%d,%[1]d,9.%02[1]d,50.0%d\n", i, i%7)
 	}
 	s.Repo.Write(busyFolder+"data/shelters.csv", string(rows))
+	if s.edit != nil {
+		s.edit()
+	}
 	return s.Repo.Commit("Correct a shelter")
 }
 

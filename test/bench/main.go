@@ -71,6 +71,7 @@ func measurements() []measurement {
 		{"import", "100 MB of each format into an index, in turns with ogr2ogr; GDAL needed", 3, imports},
 		{"crowd", "200 visitors, a quarter of them slow, on every public route of a leader with large geometries", 1, crowd},
 		{"busy-leader", "elections, rollbacks and a small layer while 64 and 1,000 connections read from the leader; root, wrk and Debian packages needed", 5, busyLeader},
+		{"busy-table", "rollbacks of a live layer while its own readers wait for the database; root, wrk and Debian packages needed", 5, busyTable},
 		{"busy-rates", "the rates of those readers alone, in turns with 0.9.0; root, wrk and Debian packages needed", 5, busyRates},
 		{"busy-limits", "mixed load and a rolling restart on three nodes with TLS, in cgroups with a pod's limits; root, wrk and Debian packages needed", 30, busyLimits},
 		{"postgis", "the same from a PostGIS on this machine; Debian packages needed", 5, postgis},
@@ -108,6 +109,8 @@ type bench struct {
 	loads *regexp.Regexp
 	// ungroupedDatabase leaves the database of those loads in the cgroup of the nodes.
 	ungroupedDatabase bool
+	// databaseCPUs lists the CPUs of that database, as for taskset. If it is empty, the database shares those of the nodes.
+	databaseCPUs string
 	// program is the honua binary.
 	program string
 	// scratch is a temporary folder for this measurement.
@@ -157,6 +160,7 @@ func measure(ctx context.Context, args []string) error {
 	loads := new(regexp.Regexp)
 	flags.TextVar(loads, "loads", regexp.MustCompile("."), "busy-leader, busy-rates: the kinds of request, as a regular expression")
 	ungrouped := flags.Bool("ungrouped-database", false, "busy-leader, busy-rates: do not give the database a cgroup of its own")
+	databaseCPUs := flags.String("database-cpus", "", "busy-leader, busy-rates: move the database to these CPUs; keep the rest off them with taskset")
 	keep := flags.Bool("keep", false, "keep the folder in which everything ran, and name it")
 	list := flags.Bool("list", false, "list what can be measured")
 	if err := flags.Parse(args); err != nil {
@@ -203,6 +207,7 @@ func measure(ctx context.Context, args []string) error {
 		b.rows = *rows
 		b.loads = loads
 		b.ungroupedDatabase = *ungrouped
+		b.databaseCPUs = *databaseCPUs
 		if *rounds > 0 {
 			b.rounds = *rounds
 		}

@@ -48,3 +48,6 @@ func busyRates(ctx context.Context, b *bench) error { return postgis(ctx, b) }
 
 // busyLimits fails for the same reason.
 func busyLimits(ctx context.Context, b *bench) error { return postgis(ctx, b) }
+
+// busyTable fails for the same reason.
+func busyTable(ctx context.Context, b *bench) error { return postgis(ctx, b) }

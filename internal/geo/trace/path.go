@@ -77,7 +77,8 @@ func turnOf(p position, previous float64) float64 {
 	return 360 * math.Round(p[0]/360)
 }
 
-// cut splits a path wherever it crosses the antimeridian, and moves the pieces onto the map. turn is that of its first vertex.
+// cut splits a path wherever it crosses the antimeridian, and shifts each piece to longitudes between -180 and 180.
+// turn is the multiple of 360 to subtract from the longitudes of the first piece.
 func cut(whole path, turn float64) (pieces []path) {
 	var piece path
 	for i, p := range whole {

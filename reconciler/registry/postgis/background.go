@@ -25,7 +25,7 @@ func (s *source) inBackground(ctx context.Context, do func(*pgxpool.Conn) error)
 		var err error
 		unavailable := s.borrow(ctx, backgroundQueue, func(conn *pgxpool.Conn) error {
 			err = do(conn)
-			return nil // the limiter would pass one table's lock on to the whole queue
+			return nil
 		})
 		switch {
 		case unavailable != nil:

@@ -21,13 +21,13 @@ const (
 	// openAfter is how long the requests for a table that has connections wait for one of those that are open, before another is
 	// opened. A new process of the database needs as much CPU time as several tiles, and a web map asks for all its tiles at once.
 	openAfter = 50 * time.Millisecond
-	// maxWaiting is the largest number of requests that wait for one database.
+	// maxWaiting is the number of requests that may wait for one database before readers are refused.
 	maxWaiting = 1000
 )
 
 // fairLimiter decides which request may take the next connection to a database. A table never gets all of them, and the request
 // whose table has the fewest comes first. So a slow table, or one that an import has locked, does not take the others away.
-// Between equal tables, clients take turns.
+// Between equal tables, the node's own work comes first, and then clients take turns.
 type fairLimiter struct {
 	total int        // connections of the pool
 	limit int        // that one table may have
@@ -46,7 +46,7 @@ type fairLimiter struct {
 // waiter is a request that waits.
 type waiter struct {
 	table, client string
-	round         int        // each client has one request in a round
+	round         int        // each client has one request in a round; 0 for the node's own work
 	ready         chan error // nil if the request may go on
 }
 
@@ -59,21 +59,10 @@ func newFairLimiter(total int, open func() int) *fairLimiter {
 // take waits until a request for a table may use a connection. After a success, the caller must call done.
 func (t *fairLimiter) take(ctx context.Context, table string) error {
 	defer admission.Queued(ctx)()
-	t.mu.Lock()
-	if len(t.waiting) >= maxWaiting {
-		defer t.mu.Unlock()
-		return t.busy()
+	one := &waiter{table: table, client: admission.Client(ctx), ready: make(chan error, 1)}
+	if err := t.enqueue(one); err != nil {
+		return err
 	}
-	one := &waiter{table: table, client: admission.Client(ctx), round: t.round, ready: make(chan error, 1)}
-	for _, other := range t.waiting {
-		if other.client == one.client {
-			one.round = max(one.round, other.round)
-		}
-	}
-	one.round++
-	t.waiting = append(t.waiting, one)
-	t.next()
-	t.mu.Unlock()
 	select {
 	case err := <-one.ready:
 		return err
@@ -98,12 +87,39 @@ func (t *fairLimiter) take(ctx context.Context, table string) error {
 	return t.busy()
 }
 
+// enqueue adds a request to the queue. Even a full queue accepts the node's own work (I33), and one request for each table.
+func (t *fairLimiter) enqueue(one *waiter) error {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if one.client != "" {
+		sameTable := func(other *waiter) bool { return other.table == one.table }
+		if len(t.waiting) >= maxWaiting && slices.ContainsFunc(t.waiting, sameTable) {
+			return t.busy()
+		}
+		one.round = t.nextRound(one.client)
+	}
+	t.waiting = append(t.waiting, one)
+	t.next()
+	return nil
+}
+
+// nextRound returns the first round in which a client has no request yet.
+func (t *fairLimiter) nextRound(client string) int {
+	last := t.round
+	for _, other := range t.waiting {
+		if other.client == client {
+			last = max(last, other.round)
+		}
+	}
+	return last + 1
+}
+
 // done returns a connection. err is the result of the request. If the table is locked, the requests that wait for it get the
 // same error, and one request at a time finds out whether it still is.
 func (t *fairLimiter) done(table string, err error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if !isLocked(err) {
+	if !isLocked(err) || table == backgroundQueue { // that queue is shared by all tables
 		delete(t.blocked, table)
 		t.release(table)
 		return

@@ -182,3 +182,49 @@ func TestTwoBusyTablesLeaveAConnection(t *testing.T) {
 		}
 	})
 }
+
+// fillQueue starts a reader of "cities" for each place in the queue, and for each connection that the table may have.
+func fillQueue(t *testing.T, limiter *fairLimiter) {
+	t.Helper()
+	for i := range limiter.limit + maxWaiting {
+		go func() { _ = limiter.take(admission.WithClient(t.Context(), fmt.Sprint("reader", i)), "cities") }()
+	}
+	synctest.Wait()
+}
+
+func TestFullQueueRefusesOnlyReadersOfTheBusyTable(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		limiter := newFairLimiter(10, func() int { return 10 })
+		fillQueue(t, limiter)
+		late := admission.WithClient(t.Context(), "late")
+		begun := time.Now()
+		err := limiter.take(late, "cities")
+		if !errors.Is(err, geo.ErrUnavailable) || !strings.Contains(err.Error(), "(cities 8), and 1000 requests wait") {
+			t.Errorf("the busy table: %v", err)
+		}
+		if err := limiter.take(late, "towns"); err != nil || time.Since(begun) > 0 {
+			t.Errorf("another table, after %v: %v", time.Since(begun), err)
+		}
+	})
+}
+
+// I33: without a spare connection, the node's own work gets the next ones that become free.
+func TestOwnWorkPassesAFullQueue(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		limiter := newFairLimiter(1, func() int { return 1 })
+		fillQueue(t, limiter)
+		var own sync.WaitGroup
+		for _, queue := range []string{backgroundQueue, backgroundQueue, captureQueue} {
+			own.Go(func() {
+				if err := limiter.take(t.Context(), queue); err != nil {
+					t.Errorf("%s: %v", queue, err)
+					return
+				}
+				limiter.done(queue, &pgconn.PgError{Code: codeLocked}) // which must not fail the check of another table
+			})
+		}
+		synctest.Wait()
+		limiter.done("cities", nil)
+		own.Wait()
+	})
+}

@@ -36,6 +36,9 @@ func (d *Driver) Warm(ctx context.Context, opened registry.Source, layers []*mod
 	if s.shared.Load() != nil { // a pooler keeps connections to the server open
 		count = 1
 	}
+	if int(s.pool.Stat().AcquiredConns()) >= count {
+		return // enough connections are in use, and the verification of the deployment needs the spare ones (I33)
+	}
 	var all, taken sync.WaitGroup
 	taken.Add(count)
 	for range count {
