@@ -16,7 +16,7 @@ import (
 func TestOverloadedNodeRefusesOnlyReaders(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var stats admission.Stats
-		handler := gated(admission.NewGate(0, &stats), http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))
+		handler := gated(admission.NewGate(0, 0, &stats), http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))
 		get := func(path string) *httptest.ResponseRecorder {
 			response := httptest.NewRecorder()
 			handler.ServeHTTP(response, httptest.NewRequestWithContext(t.Context(), http.MethodGet, path, nil))
@@ -48,7 +48,7 @@ func TestHandshakeWaitsForATurnButIsNeverRefused(t *testing.T) {
 		client, server := net.Pipe()
 		defer client.Close()
 		go func() { _ = tls.Client(client, &tls.Config{ServerName: "node1"}).HandshakeContext(t.Context()) }()
-		err := tls.Server(server, gatedTLS(admission.NewGate(0, &stats), config)).HandshakeContext(t.Context())
+		err := tls.Server(server, gatedTLS(admission.NewGate(0, 0, &stats), config)).HandshakeContext(t.Context())
 		if waited := stats.WaitedMicroseconds.Load(); !errors.Is(err, errReached) || waited == 0 {
 			t.Errorf("after %d µs in the queue: %v", waited, err)
 		}

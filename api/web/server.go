@@ -93,7 +93,8 @@ func New(cfg Config) (*Server, error) {
 	if cfg.WriteTimeout == 0 {
 		cfg.WriteTimeout = 5 * time.Minute
 	}
-	gate := admission.NewGate(cpubudget.Get().Readers, &cfg.Metrics.queues)
+	budget := cpubudget.Get()
+	gate := admission.NewGate(budget.Readers, min(budget.CPUs, budget.Readers), &cfg.Metrics.queues)
 	cfg.TLS = gatedTLS(gate, cfg.TLS)
 	s := &Server{
 		main:    cfg.server(cfg.Origin.Handler(gated(gate, cfg.routes()))),

@@ -10,6 +10,10 @@ import (
 // the slot of a Limiter, so it can do without its turn.
 const turnLength = time.Millisecond
 
+// longTurnLength spans several of the kernel's time slices. A shorter turn would expire while its thread is only
+// preempted, and so admit more threads just when the CPUs are contended.
+const longTurnLength = 20 * time.Millisecond
+
 // Stats describes the queues in which the requests of a Gate wait, at any stage.
 type Stats struct {
 	// Queued is the number of requests that are waiting now.
@@ -23,14 +27,17 @@ type Stats struct {
 // Gate lets requests take turns on the CPUs. Without it, a thousand connections would put a thousand goroutines into
 // Go's run queue, and control work would wait behind them at each step.
 type Gate struct {
-	turns *Limiter
-	stats *Stats
+	turns, longTurns *Limiter
+	stats            *Stats
 }
 
-// NewGate returns a gate at which the given number of requests have their turn at once.
-func NewGate(turns int, stats *Stats) *Gate {
-	limits := Limits{Total: turns, PerClient: turns, PerResource: turns, Timeout: Timeout, Lease: turnLength}
-	return &Gate{turns: NewLimiter(limits), stats: stats}
+// NewGate returns a gate with the given numbers of simultaneous short and long turns.
+func NewGate(turns, longTurns int, stats *Stats) *Gate {
+	return &Gate{turns: newTurns(turns, turnLength), longTurns: newTurns(longTurns, longTurnLength), stats: stats}
+}
+
+func newTurns(count int, length time.Duration) *Limiter {
+	return NewLimiter(Limits{Total: count, PerClient: count, PerResource: count, Timeout: Timeout, Lease: length})
 }
 
 // visit is one request at a gate. The functions of this file do nothing for a context without one.
@@ -47,6 +54,14 @@ func visitOf(ctx context.Context) *visit {
 	return v
 }
 
+// currentTurn returns the request's latest turn, which may be over. It returns nil if there is none, or if v is nil.
+func (v *visit) currentTurn() *ticket {
+	if v == nil {
+		return nil
+	}
+	return v.turn.Load()
+}
+
 // Enter waits for a request's first turn, and returns the request's context even if it fails. It fails like
 // Limiter.Acquire. Call EndTurn when the request is done.
 func (g *Gate) Enter(ctx context.Context, resource string) (context.Context, error) {
@@ -57,28 +72,38 @@ func (g *Gate) Enter(ctx context.Context, resource string) (context.Context, err
 	return ctx, err
 }
 
-// Pace waits for another turn if the request's last one is over. Call it for each step of work that alternates with
-// waiting for a client or a database. A request that has begun is never refused here.
+// Pace waits for a short turn unless the request has one. Call it for each step of work that may block, such as a write
+// to the client. A request that has begun is never refused here.
 func Pace(ctx context.Context) {
-	v := visitOf(ctx)
-	if v == nil {
-		return
+	if v := visitOf(ctx); v != nil {
+		v.resume(ctx, v.gate.turns)
 	}
+}
+
+// PaceLong is Pace with a long turn, for work on the rows of a database. Before anything that may block, call
+// EndTurn or Pace, or use a Conn.
+func PaceLong(ctx context.Context) {
+	if v := visitOf(ctx); v != nil {
+		v.resume(ctx, v.gate.longTurns)
+	}
+}
+
+// resume exchanges the request's turn for one from turns, unless it has such a turn already.
+func (v *visit) resume(ctx context.Context, turns *Limiter) {
 	last := v.turn.Load()
-	if last == nil || !last.left.Load() {
+	if last == nil || (last.limiter == turns && !last.left.Load()) {
 		return
 	}
+	last.limiter.leave(last)
 	// It may hold a database connection or a buffer, so it does not queue behind the requests that have yet to begin.
-	turn, _ := v.gate.turns.acquire(ctx, v.resource+"/resumed") // after a failure, the request finishes without turns
+	turn, _ := turns.acquire(ctx, v.resource+"/resumed") // after a failure, the request finishes without turns
 	v.turn.Store(turn)
 }
 
 // EndTurn gives the rest of a request's turn to the next request.
 func EndTurn(ctx context.Context) {
-	if v := visitOf(ctx); v != nil {
-		if turn := v.turn.Load(); turn != nil {
-			v.gate.turns.leave(turn)
-		}
+	if turn := visitOf(ctx).currentTurn(); turn != nil {
+		turn.limiter.leave(turn)
 	}
 }
 

@@ -22,7 +22,7 @@ func enter(t *testing.T, g *Gate, resource string) context.Context {
 func TestBlockedRequestsLoseTheirTurns(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var stats Stats
-		g := NewGate(2, &stats)
+		g := NewGate(2, 2, &stats)
 		var entered atomic.Int64
 		for range 6 {
 			go func() {
@@ -45,7 +45,7 @@ func TestBlockedRequestsLoseTheirTurns(t *testing.T) {
 
 func TestOtherLayersAndBegunRequestsPassAFlood(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		g := NewGate(1, &Stats{})
+		g := NewGate(1, 1, &Stats{})
 		begun := enter(t, g, "flooded")
 		EndTurn(begun)
 		order := make(chan string, 52)
@@ -72,7 +72,7 @@ func TestOtherLayersAndBegunRequestsPassAFlood(t *testing.T) {
 func TestWaitingForASlotEndsTheTurn(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var stats Stats
-		g := NewGate(1, &stats)
+		g := NewGate(1, 1, &stats)
 		full := NewLimiter(Limits{Timeout: time.Minute})
 		waiting := enter(t, g, "layer")
 		go func() { _, _ = full.Acquire(waiting, "layer") }()

@@ -2,8 +2,8 @@
 // exhaust the node or block the others.
 //
 // Two stages bound the CPU time of readers (I33). Every request takes a short turn at the [Gate], which is all that a cheap
-// one needs. Work that can take long, such as a query, also takes a slot of a [Limiter]. The stages cannot deadlock,
-// because a turn expires.
+// one needs. Work that can take long, such as a query, also takes a slot of a [Limiter]. Work on the rows of a database
+// alternates with waiting, and takes long turns instead. The stages cannot deadlock, because every turn expires.
 package admission
 
 import (
@@ -85,7 +85,7 @@ func (l *Limiter) acquire(ctx context.Context, resource string) (*ticket, error)
 		}
 	}
 	// The lease begins only now that the request runs. So at most Total requests are ever waiting for a processor.
-	t.started.Store(l.now())
+	t.expires.Store(l.now() + int64(l.limits.Lease))
 	return t, nil
 }
 
@@ -110,7 +110,7 @@ func (l *Limiter) enqueue(key flowKey) *ticket {
 	defer l.mu.Unlock()
 	l.expireLeases()
 	f := l.queue.flowOf(key)
-	t := &ticket{flow: f}
+	t := &ticket{limiter: l, flow: f}
 	if l.eligible(f) { // no waiting request is eligible, or it would have the slot
 		l.start(t)
 		return t
@@ -180,10 +180,10 @@ func (l *Limiter) expireLeases() {
 		return
 	}
 	for len(l.running) == l.limits.Total {
-		deadline := l.now() - int64(l.limits.Lease)
+		now := l.now()
 		i := slices.IndexFunc(l.running, func(t *ticket) bool {
-			started := t.started.Load()
-			return started != 0 && started <= deadline
+			expires := t.expires.Load()
+			return expires != 0 && expires <= now
 		})
 		if i < 0 {
 			return
@@ -198,7 +198,7 @@ func (l *Limiter) scheduleExpiry() {
 		return
 	}
 	l.expiring = true
-	time.AfterFunc(l.limits.Lease, func() {
+	time.AfterFunc(turnLength, func() { // the shortest lease
 		l.mu.Lock()
 		defer l.mu.Unlock()
 		l.expiring = false
@@ -221,8 +221,8 @@ func (l *Limiter) Defer(ctx context.Context, resource string) context.Context {
 	return context.WithValue(ctx, slotKey{}, slotSource{limiter: l, resource: resource})
 }
 
-// Compute runs work that needs only the CPU, in a slot if ctx comes from Limiter.Defer. Without a slot, it fails
-// with ErrBusy.
+// Compute runs work that needs only the CPU, in a slot and a long turn if ctx comes from Limiter.Defer. Without a slot,
+// it fails with ErrBusy.
 func Compute(ctx context.Context, work func() error) error {
 	if source, ok := ctx.Value(slotKey{}).(slotSource); ok {
 		release, err := source.limiter.Acquire(ctx, source.resource)
@@ -230,6 +230,7 @@ func Compute(ctx context.Context, work func() error) error {
 			return ErrBusy // also if the deadline of ctx has passed: it was not the work that took too long
 		}
 		defer release()
+		PaceLong(ctx)
 	}
 	return work()
 }

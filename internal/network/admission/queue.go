@@ -37,13 +37,14 @@ type flow struct {
 
 // ticket is one request's claim to a slot.
 type ticket struct {
-	flow *flow
+	limiter *Limiter
+	flow    *flow
 	// place is its element in flow.waiting, or nil if it does not wait.
 	place *list.Element
 	// admitted is closed when it gets a slot. It is nil if the ticket never had to wait.
 	admitted chan struct{}
-	// started is when the request began to use its slot, as returned by Limiter.now, or 0.
-	started atomic.Int64
+	// expires is the end of its lease, on the clock of Limiter.now. It is 0 until the request begins to use its slot.
+	expires atomic.Int64
 	// left means that it neither waits nor has a slot any more.
 	left atomic.Bool
 }

@@ -160,19 +160,14 @@ func (p *plan) convertibleOnly(s *statement) {
 // readPoints reads the rows of selectCoordinates for a plan, or of selectPixels if that is nil. It returns their number too, because not
 // all of them are on the map.
 func (s *source) readPoints(ctx context.Context, conn *pgxpool.Conn, p *plan, t geo.Tile, st *statement) (small []mvt.Small, read int, err error) {
-	answer, err := st.run(ctx, conn, s.shared.Load())
-	if err != nil {
-		return nil, 0, s.classify(ctx, err)
-	}
-	for answer.NextRow() {
+	err = s.eachRow(ctx, conn, st, func(row [][]byte) error {
 		read++
-		row := answer.Values()
 		if row[0] == nil || row[1] == nil {
-			continue // an empty geometry
+			return nil // an empty geometry
 		}
 		x, y := math.Float64frombits(binary.BigEndian.Uint64(row[0])), math.Float64frombits(binary.BigEndian.Uint64(row[1]))
 		if math.IsNaN(x-x) || math.IsNaN(y-y) {
-			continue // it is not on the map
+			return nil // it is not on the map
 		}
 		key := binary.BigEndian.Uint64(row[2])
 		hash := uint32(key)
@@ -183,10 +178,7 @@ func (s *source) readPoints(ctx context.Context, conn *pgxpool.Conn, p *plan, t 
 			}
 		}
 		small = append(small, mvt.Small{Place: mvt.MortonCodeIn(t, x, y), Hash: hash, Key: key})
-	}
-	if err := answer.Close(); err != nil {
-		st.forget(ctx, conn)
-		return nil, 0, s.classify(ctx, err)
-	}
-	return small, read, nil
+		return nil
+	})
+	return small, read, err
 }

@@ -71,6 +71,7 @@ func (d *Driver) Open(ctx context.Context, spec registry.Spec) (registry.Source,
 			refreshLogin(c, spec)
 		}
 		hosts.apply(&c.Config)
+		addPacing(&c.Config)
 		return nil
 	}
 	where := serverAddress(config, spec.Template)

@@ -91,7 +91,7 @@ func (s *source) allPoints(ctx context.Context, conn *pgxpool.Conn, p *plan, st 
 	all := &points{plan: p}
 	all.onMap.Grow(min(expected+expected/16, limit/mvt.PointBytes))
 	for answer.NextRow() && all.size <= limit {
-		admission.Pace(ctx)
+		admission.PaceLong(ctx)
 		all.add(answer.Values())
 	}
 	err = answer.Close()
@@ -102,6 +102,7 @@ func (s *source) allPoints(ctx context.Context, conn *pgxpool.Conn, p *plan, st 
 		st.forget(ctx, conn)
 		return nil, s.classify(ctx, err)
 	}
+	admission.PaceLong(ctx)
 	all.onMap.Sort()
 	return all, nil
 }

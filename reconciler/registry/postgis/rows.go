@@ -41,9 +41,10 @@ func (s *source) rows(ctx context.Context, conn *pgxpool.Conn, layer *model.Laye
 	defer s.keep(buffer)
 	taken := 0
 	unchecked := conn.Conn().PgConn().ParameterStatus("server_encoding") == rawEncoding
+	anyDamaged := s.damaged.Any()
 	var stopped error
 	for stopped == nil && answer.NextRow() {
-		admission.Pace(ctx)
+		admission.PaceLong(ctx)
 		row := answer.Values()
 		if taken == 0 && !st.hasSortKey && len(row) > p.width() && len(row[p.width()]) == 8 {
 			read.counted = int(binary.BigEndian.Uint64(row[p.width()]))
@@ -52,7 +53,7 @@ func (s *source) rows(ctx context.Context, conn *pgxpool.Conn, layer *model.Laye
 		*buffer, problem = p.append((*buffer)[:0], row, wkb.Options{NorthFirst: crs.NorthFirst})
 		if problem != nil {
 			s.damaged.Note(s.config.Logger, layer, p.idText(row[0]), problem.Error())
-		} else if row[1] != nil && s.damaged.Any() {
+		} else if row[1] != nil && anyDamaged {
 			s.damaged.Repaired(layer, p.idText(row[0]))
 		}
 		if unchecked {

@@ -99,7 +99,7 @@ func (s *source) eachRow(ctx context.Context, conn *pgxpool.Conn, st *statement,
 		return s.classify(ctx, err)
 	}
 	for err == nil && answer.NextRow() {
-		admission.Pace(ctx)
+		admission.PaceLong(ctx)
 		err = visit(answer.Values())
 	}
 	if err := answer.Close(); err != nil {
