@@ -9,6 +9,7 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
+	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/reconciler/registry/postgis"
 	"github.com/honua-io/honua-gitops/test/postgres"
@@ -42,5 +43,30 @@ func TestConnectionsAreReadied(t *testing.T) {
 		if !strings.Contains(statement, `"warm"`) {
 			t.Errorf("a connection has done nothing but %s", statement)
 		}
+	}
+}
+
+// I33: the spare connections stay free for the verification that follows an activation.
+func TestBusyPoolIsNotWarmed(t *testing.T) {
+	t.Parallel()
+	d := newDatabase(t, postgres.ForTest(t), "hot", homesSchema+"; CREATE TABLE cold (LIKE homes INCLUDING ALL)")
+	source := d.open()
+	var hold func(connections int) error
+	hold = func(connections int) error {
+		if connections == 0 {
+			new(postgis.Driver).Warm(t.Context(), source, []*model.Layer{layerOfPoints("cold", 25832)})
+			return nil
+		}
+		_, err := source.Query(t.Context(), layerOfPoints("homes", 25832), geo.Query{Limit: 1}, func([]byte) error {
+			return hold(connections - 1)
+		})
+		return err
+	}
+	if err := hold(4); err != nil {
+		t.Fatal(err)
+	}
+	last := d.psql("SELECT query FROM pg_stat_activity WHERE application_name = 'honua'")
+	if !strings.Contains(last, `"homes"`) || strings.Contains(last, `"cold"`) {
+		t.Errorf("the last statements of the connections are:\n%s", last)
 	}
 }
