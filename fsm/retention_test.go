@@ -57,6 +57,27 @@ func TestRollbackTargetOutlastsRolledBackVersions(t *testing.T) {
 	}
 }
 
+// I7: the history is full of later records by the time that a version is replaced.
+func TestRollbackTargetOutlastsTheHistoryLimit(t *testing.T) {
+	for version, retained := range map[uint32]bool{format.RetainedTargetRecord - 1: false, format.RetainedTargetRecord: true} {
+		l := newLab(t)
+		l.raise(version)
+		good := l.deploy("production", "good")
+		for i := range 200 {
+			l.commit("production", fmt.Sprint("superseded", i))
+			l.advance(minute)
+		}
+		l.deploy("production", "bad")
+		if !retained {
+			l.refused(l.rollback("production", ""), fsm.ClassPrecondition, "no_target")
+			continue
+		}
+		l.ok(l.rollback("production", ""))
+		l.run("production", "")
+		l.serves("production", good)
+	}
+}
+
 // Of deployments that never completed, the latest content and three before it are kept for a retry.
 func TestContentsThatARetryMayNeed(t *testing.T) {
 	l := newLab(t)
