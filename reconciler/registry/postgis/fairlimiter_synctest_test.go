@@ -225,6 +225,6 @@ func TestOwnWorkPassesAFullQueue(t *testing.T) {
 		}
 		synctest.Wait()
 		limiter.done("cities", nil)
-		own.Wait()
+		wait.Done(t, own.Wait)
 	})
 }

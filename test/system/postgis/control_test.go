@@ -26,7 +26,7 @@ func occupy(t *testing.T, layer *registry.Layer) {
 	var readers sync.WaitGroup
 	t.Cleanup(func() {
 		cancel()
-		readers.Wait()
+		wait.Done(t, readers.Wait)
 	})
 	holding := make(chan struct{}, connections+queue+1)
 	results := make(chan error, cap(holding))
