@@ -37,37 +37,35 @@ func TestContentsThatAreKept(t *testing.T) {
 
 // I7: versions that were rolled back had completed, and count towards the limit.
 func TestRollbackTargetOutlastsRolledBackVersions(t *testing.T) {
-	for version, retained := range map[uint32]bool{format.RetainedTarget - 1: false, format.RetainedTarget: true} {
-		l := newLab(t)
-		l.raise(version)
-		good := l.deploy("production", "good")
+	checkTargetIsRetained(t, format.RetainedTarget, func(l *lab) {
 		for i := range 9 {
 			l.deploy("production", fmt.Sprint("bad", i))
 			l.ok(l.rollback("production", ""))
 			l.run("production", "")
 		}
-		l.deploy("production", "bad again")
-		if !retained {
-			l.refused(l.rollback("production", ""), fsm.ClassPrecondition, "no_target")
-			continue
-		}
-		l.ok(l.rollback("production", ""))
-		l.run("production", "")
-		l.serves("production", good)
-	}
+	})
 }
 
 // I7: the history is full of later records by the time that a version is replaced.
 func TestRollbackTargetOutlastsTheHistoryLimit(t *testing.T) {
-	for version, retained := range map[uint32]bool{format.RetainedTargetRecord - 1: false, format.RetainedTargetRecord: true} {
-		l := newLab(t)
-		l.raise(version)
-		good := l.deploy("production", "good")
+	checkTargetIsRetained(t, format.RetainedTargetRecord, func(l *lab) {
 		for i := range 200 {
 			l.commit("production", fmt.Sprint("superseded", i))
 			l.advance(minute)
 		}
-		l.deploy("production", "bad")
+	})
+}
+
+// checkTargetIsRetained deploys a good version, calls between, and deploys a bad version. The rollback must succeed in
+// the given format, and be refused in the previous one.
+func checkTargetIsRetained(t *testing.T, since uint32, between func(*lab)) {
+	t.Helper()
+	for version, retained := range map[uint32]bool{since - 1: false, since: true} {
+		l := newLab(t)
+		l.raise(version)
+		good := l.deploy("production", "good")
+		between(l)
+		l.deploy("production", "bad again")
 		if !retained {
 			l.refused(l.rollback("production", ""), fsm.ClassPrecondition, "no_target")
 			continue
