@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/jackc/pgx/v5/pgconn"
+	"github.com/jackc/pgx/v5/pgxpool"
 
 	"github.com/honua-io/honua-gitops/internal/network/admission"
 )
@@ -32,5 +33,30 @@ func TestPacedConnectionKeepsTheEarlierHook(t *testing.T) {
 	}
 	if paced, ok := conn.CustomData()[pacedConnKey].(*admission.Conn); !ok || paced.Reader != accepting {
 		t.Errorf("the connection has %+v", paced)
+	}
+}
+
+// I33: waiting for the database keeps no other request off the CPU.
+func TestStatementEndsItsRequestsTurn(t *testing.T) {
+	var stats admission.Stats
+	gate := admission.NewGate(2, 1, &stats)
+	first, firstErr := gate.Enter(t.Context(), "cities")
+	second, secondErr := gate.Enter(t.Context(), "cities")
+	if err := errors.Join(firstErr, secondErr); err != nil {
+		t.Fatal(err)
+	}
+	db := startServer(t, func(string, string) reply { return reply{} })
+	err := db.open(t, patient).borrow(first, "cities", func(conn *pgxpool.Conn) error {
+		admission.PaceLong(first)
+		return conn.Ping(first)
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	stats.WaitedMicroseconds.Store(0)
+	admission.PaceLong(second)
+	if stats.WaitedMicroseconds.Load() != 0 {
+		t.Error("the second request had to queue")
 	}
 }
