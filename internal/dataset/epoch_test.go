@@ -99,6 +99,16 @@ func TestLikelyEpochSkipsOnlyMissingValuesOpenEndsAndWrittenDates(t *testing.T) 
 	}
 }
 
+// The import converts every number, even one that spells a date. The type date would drop its time of day.
+func TestLikelyEpochCountsNumbersThatSpellADate(t *testing.T) {
+	l := newLab(t)
+	const feature = `{"type":"Feature","geometry":null,"properties":{"at":`
+	spec := l.commit(`{"type":"FeatureCollection","features":[` + feature + "1767225600}}," + feature + "20260102}}]}")
+	if epoch, _ := l.open(l.start(Config{}), spec).LikelyEpoch("at"); epoch.Type != "datetime" {
+		t.Errorf("got %+v", epoch)
+	}
+}
+
 func TestDoubtfulEpochIsServedWithAWarning(t *testing.T) {
 	for _, test := range []struct{ name, value, want string }{
 		{"created_at", "1767229261", ""},
