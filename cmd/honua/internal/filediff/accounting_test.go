@@ -79,8 +79,8 @@ func fileKinds(t *testing.T) []fileKind {
 // counts are the numbers of added, removed and edited features of a table.
 type counts struct{ Added, Removed, Edited int }
 
-// edit changes distinct places, and returns how many. No new place gets the row number of a removed one: in a GeoPackage
-// it would have that one's id, and rightly count as an edit.
+// edit changes distinct places, and returns how many. In a GeoPackage, row numbers are ids, so edit avoids the changes
+// that could also be edits under the same ids: a new place in the row of a removed one, or only edited places between the two.
 func edit(random *rand.Rand, original []place) ([]place, counts) {
 	all := slices.Clone(original)
 	c := counts{Added: random.IntN(3), Removed: random.IntN(3), Edited: 1 + random.IntN(2)}
@@ -104,7 +104,20 @@ func edit(random *rand.Rand, original []place) ([]place, counts) {
 			return edit(random, original)
 		}
 	}
+	if c.Added > 0 && c.Removed > 0 && !renumbersUnchanged(original, all) {
+		return edit(random, original)
+	}
 	return all, c
+}
+
+// renumbersUnchanged reports whether an unchanged place gets another row, which shows that row numbers are not stable ids.
+func renumbersUnchanged(before, after []place) bool {
+	for row, p := range before {
+		if next := slices.Index(after, p); next >= 0 && next != row {
+			return true
+		}
+	}
+	return false
 }
 
 func TestEachChangeIsCountedOrNamed(t *testing.T) {
