@@ -155,13 +155,15 @@ func TestBoxesFindWhatGeometriesSay(t *testing.T) {
 		source := mustOpen(t, dir, "x.gpkg")
 		b := geo.BBox{MinX: rapid.Float64Range(-180, 170).Draw(r, "west"), MinY: rapid.Float64Range(-90, 80).Draw(r, "south")}
 		b.MaxX, b.MaxY = b.MinX+rapid.Float64Range(0, 60).Draw(r, "width"), b.MinY+rapid.Float64Range(0, 60).Draw(r, "height")
+		box := orb.Bound{Min: orb.Point{b.MinX, b.MinY}, Max: orb.Point{b.MaxX, b.MaxY}}
+		beyondAntimeridian := orb.Bound{Min: orb.Point{b.MinX - 360, b.MinY}, Max: orb.Point{b.MaxX - 360, b.MaxY}}
 		var want []string
 		for i, line := range lines {
 			var geometry orb.Geometry = line
 			if len(line) == 1 {
 				geometry = line[0]
 			}
-			if planar.Intersects(geometry, orb.Bound{Min: orb.Point{b.MinX, b.MinY}, Max: orb.Point{b.MaxX, b.MaxY}}) {
+			if planar.Intersects(geometry, box) || (b.MaxX > 180 && planar.Intersects(geometry, beyondAntimeridian)) {
 				want = append(want, fmt.Sprintf(`"id":%d,`, i+1))
 			}
 		}
