@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -23,6 +24,11 @@ func TestNodeDoesNotGrowWithCommits(t *testing.T) {
 		Adjust: func(_ *harness.Node, settings harness.Section) {
 			settings["GitOps"].(harness.Section)["HistoryLimit"] = 10
 			delete(settings, "Serilog")
+		},
+		// The live heap is derived from the collector's target, which a busy node raises unless GOGC is set.
+		Launch: func(_ *harness.Node, command *exec.Cmd) *exec.Cmd {
+			command.Env = append(command.Environ(), "GOGC=100")
+			return command
 		},
 	})
 	n := c.Nodes[0]
