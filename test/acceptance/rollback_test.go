@@ -7,9 +7,9 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
-	"syscall"
 	"testing"
 
+	"github.com/honua-io/honua-gitops/api/client"
 	"github.com/honua-io/honua-gitops/internal/network/connection"
 	"github.com/honua-io/honua-gitops/internal/scaffold"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
@@ -105,11 +105,17 @@ func TestFailedVerificationRollsBackOnce(t *testing.T) {
 func failVerification(t *testing.T, c *harness.Cluster, commit string) *pb.Deployment {
 	t.Helper()
 	d := await(t, c, production, commit, awaiting)
-	others := c.Others(c.Leader())
+	leader := c.Leader()
+	others := c.Others(leader)
 	broken, stopped := others[0], others[1]
-	resume := suspend(t, stopped)
-	c.Leader()
-	answer, err := c.Client().Deployments().ApproveDeployment(t.Context(), &pb.ApproveDeploymentRequest{Id: d.GetId(), Approver: "grace"})
+	// A call to the frozen node would have to time out, and by then the deployment would no longer wait for that node.
+	direct, err := client.New(client.Config{Addresses: []string{leader.GRPC}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer direct.Close()
+	resume := c.Freeze(stopped)
+	answer, err := direct.Deployments().ApproveDeployment(t.Context(), &pb.ApproveDeploymentRequest{Id: d.GetId(), Approver: "grace"})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -118,7 +124,7 @@ func failVerification(t *testing.T, c *harness.Cluster, commit string) *pb.Deplo
 		t.Fatal(err)
 	}
 	staged := false
-	err = connection.Each(c.Client().WatchDeployments(t.Context(), &pb.WatchDeploymentsRequest{Id: d.GetId(), AfterIndex: answer.GetAppliedIndex() - 1}), func(m *pb.WatchDeploymentsResponse) error {
+	err = connection.Each(direct.WatchDeployments(t.Context(), &pb.WatchDeploymentsRequest{Id: d.GetId(), AfterIndex: answer.GetAppliedIndex() - 1}), func(m *pb.WatchDeploymentsResponse) error {
 		if m.GetEvent().GetAction() != "deployment.applying" {
 			return nil
 		}
@@ -144,19 +150,6 @@ func failVerification(t *testing.T, c *harness.Cluster, commit string) *pb.Deplo
 }
 
 var errStaged = errors.New("staged")
-
-// suspend suspends a node's process until resume is called.
-func suspend(t *testing.T, n *harness.Node) (resume func()) {
-	t.Helper()
-	pid := n.PID()
-	signal := func(s syscall.Signal) {
-		if err := syscall.Kill(pid, s); err != nil {
-			t.Error(err)
-		}
-	}
-	signal(syscall.SIGSTOP)
-	return func() { signal(syscall.SIGCONT) }
-}
 
 // checkKinds checks the kinds of an environment's activations, the oldest first.
 func checkKinds(t *testing.T, c *harness.Cluster, d *pb.Deployment, want []string) {
