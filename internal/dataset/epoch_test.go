@@ -99,7 +99,7 @@ func TestLikelyEpochSkipsOnlyMissingValuesOpenEndsAndWrittenDates(t *testing.T) 
 	}
 }
 
-// The import converts every number, even one that spells a date. The type date would drop its time of day.
+// 20260102 looks like a date, but is imported as a Unix timestamp. It is not at midnight, so the column is a datetime.
 func TestLikelyEpochCountsNumbersThatSpellADate(t *testing.T) {
 	l := newLab(t)
 	const feature = `{"type":"Feature","geometry":null,"properties":{"at":`

@@ -79,8 +79,8 @@ func fileKinds(t *testing.T) []fileKind {
 // counts are the numbers of added, removed and edited features of a table.
 type counts struct{ Added, Removed, Edited int }
 
-// edit changes distinct places, and returns how many. In a GeoPackage, row numbers are ids, so edit avoids the changes
-// that could also be edits under the same ids: a new place in the row of a removed one, or only edited places between the two.
+// edit adds, removes and changes random places, and returns the counts. A GeoPackage uses row numbers as ids, so an
+// addition and a removal can look like edits of existing rows. If the result is ambiguous in this way, edit tries again.
 func edit(random *rand.Rand, original []place) ([]place, counts) {
 	all := slices.Clone(original)
 	c := counts{Added: random.IntN(3), Removed: random.IntN(3), Edited: 1 + random.IntN(2)}
