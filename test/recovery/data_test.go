@@ -91,6 +91,10 @@ func TestDataFilesReachEveryNode(t *testing.T) {
 	backup := filepath.Join(c.Dir, "backup.snap")
 	c.CLI("cluster", "snapshot", "save", backup).Expect(t, 0)
 	other := harness.Start(t, harness.Options{Nodes: 1, PollSeconds: 3600})
+	// A restore triggers a poll, which would replace the restored version with the head of this repository.
+	if err := os.Rename(other.Repo.Dir, other.Repo.Dir+".gone"); err != nil {
+		t.Fatal(err)
+	}
 	other.CLI("cluster", "snapshot", "restore", backup, "--reason", "the machines are gone", "--force", "--yes").Expect(t, 0)
 	harness.Eventually(t, harness.DeployWithin, func() error { return showsCity(t, other.Nodes[0], "Aosta") })
 	want := storedFile(t, c.Nodes[0], hash)
