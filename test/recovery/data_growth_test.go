@@ -53,8 +53,7 @@ func TestManyVersionsOfTheLargestData(t *testing.T) {
 	if size := sizeOf(t, backup); size > all+1<<20 {
 		t.Errorf("the backup has %d bytes", size)
 	}
-	other := harness.Start(t, harness.Options{Nodes: 1, PollSeconds: 3600})
-	other.CLI("cluster", "snapshot", "restore", backup, "--reason", "the machine is gone", "--force", "--yes").Expect(t, 0)
+	other := restoreToNewCluster(t, backup)
 	harness.Eventually(t, harness.DeployWithin, func() error { return showsCity(t, other.Nodes[0], name) })
 }
 

@@ -62,6 +62,18 @@ func storedFile(t *testing.T, n *harness.Node, hash string) []byte {
 	return content
 }
 
+// restoreToNewCluster restores a backup to a new single-node cluster that has no access to Git.
+func restoreToNewCluster(t *testing.T, backup string) *harness.Cluster {
+	t.Helper()
+	other := harness.Start(t, harness.Options{Nodes: 1, PollSeconds: 3600})
+	// A restore triggers a poll, which would replace the restored version with the head of this repository.
+	if err := os.Rename(other.Repo.Dir, other.Repo.Dir+".gone"); err != nil {
+		t.Fatal(err)
+	}
+	other.CLI("cluster", "snapshot", "restore", backup, "--reason", "the machines are gone", "--force", "--yes").Expect(t, 0)
+	return other
+}
+
 // A node that was away, one whose disk was emptied, one that does not vote, and another cluster with a backup serve the
 // data file that a commit brought.
 func TestDataFilesReachEveryNode(t *testing.T) {
@@ -90,12 +102,7 @@ func TestDataFilesReachEveryNode(t *testing.T) {
 
 	backup := filepath.Join(c.Dir, "backup.snap")
 	c.CLI("cluster", "snapshot", "save", backup).Expect(t, 0)
-	other := harness.Start(t, harness.Options{Nodes: 1, PollSeconds: 3600})
-	// A restore triggers a poll, which would replace the restored version with the head of this repository.
-	if err := os.Rename(other.Repo.Dir, other.Repo.Dir+".gone"); err != nil {
-		t.Fatal(err)
-	}
-	other.CLI("cluster", "snapshot", "restore", backup, "--reason", "the machines are gone", "--force", "--yes").Expect(t, 0)
+	other := restoreToNewCluster(t, backup)
 	harness.Eventually(t, harness.DeployWithin, func() error { return showsCity(t, other.Nodes[0], "Aosta") })
 	want := storedFile(t, c.Nodes[0], hash)
 	for _, n := range append(c.Others(c.Nodes[0]), other.Nodes[0]) {
