@@ -202,6 +202,8 @@ func (r *townRun) fairness(ctx context.Context, name, suffix string) error {
 	if err != nil {
 		return err
 	}
+	r.add(name+"/beside-one", "ms", goal{}, one)
+	r.add(name+"/beside-two", "ms", goal{}, two)
 	r.add(name, "ratio", atMost(2), two/one)
 	return nil
 }

@@ -31,13 +31,15 @@ type Gate struct {
 	stats            *Stats
 }
 
-// NewGate returns a gate with the given numbers of simultaneous short and long turns.
+// NewGate returns a gate with the given numbers of simultaneous short and long turns. One more long turn is reserved for
+// resources that have none, or each query of a small table would wait for a busy table's turn to end.
 func NewGate(turns, longTurns int, stats *Stats) *Gate {
-	return &Gate{turns: newTurns(turns, turnLength), longTurns: newTurns(longTurns, longTurnLength), stats: stats}
+	return &Gate{turns: newTurns(turns, 0, turnLength), longTurns: newTurns(longTurns, 1, longTurnLength), stats: stats}
 }
 
-func newTurns(count int, length time.Duration) *Limiter {
-	return NewLimiter(Limits{Total: count, PerClient: count, PerResource: count, Timeout: Timeout, Lease: length})
+func newTurns(shared, reserved int, length time.Duration) *Limiter {
+	total := shared + reserved
+	return NewLimiter(Limits{Total: total, PerClient: total, PerResource: total, Reserved: reserved, Timeout: Timeout, Lease: length})
 }
 
 // visit is one request at a gate. The functions of this file do nothing for a context without one.

@@ -83,3 +83,34 @@ func TestWaitingForASlotEndsTheTurn(t *testing.T) {
 		}
 	})
 }
+
+// No request of a busy table ends its long turn, as if each had many rows to encode.
+func TestQuietTableDoesNotWaitForALongTurn(t *testing.T) {
+	for name, busy := range map[string][]string{"one busy table": {"parcels"}, "two busy tables": {"parcels", "buildings"}} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				var stats Stats
+				g := NewGate(3, 2, &stats)
+				for i := range 6 {
+					go PaceLong(enter(t, g, busy[i%len(busy)]))
+					synctest.Wait()
+				}
+				for _, want := range []int64{4, 2, 0} {
+					start := time.Now()
+					quiet := enter(t, g, "stations")
+					PaceLong(quiet)
+					EndTurn(quiet)
+					synctest.Wait()
+					if waited := time.Since(start); waited > 0 {
+						t.Errorf("the quiet table waited for %v", waited)
+					}
+					if got := stats.Queued.Load(); got != want {
+						t.Errorf("%d requests for busy tables wait, want %d", got, want)
+					}
+					time.Sleep(longTurnLength)
+					synctest.Wait()
+				}
+			})
+		})
+	}
+}

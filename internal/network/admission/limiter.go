@@ -174,12 +174,12 @@ func (l *Limiter) remove(t *ticket) {
 	}
 }
 
-// expireLeases takes the slots from the requests that have had them for too long, if no slot is free.
+// expireLeases takes the slots from the requests that have had them for too long, unless an unreserved slot is free.
 func (l *Limiter) expireLeases() {
 	if l.limits.Lease == 0 {
 		return
 	}
-	for len(l.running) == l.limits.Total {
+	for len(l.running) >= l.limits.Total-l.limits.Reserved {
 		now := l.now()
 		i := slices.IndexFunc(l.running, func(t *ticket) bool {
 			expires := t.expires.Load()
