@@ -31,8 +31,8 @@ type Gate struct {
 	stats            *Stats
 }
 
-// NewGate returns a gate with the given numbers of simultaneous short and long turns. One more long turn is reserved for
-// resources that have none, or each query of a small table would wait for a busy table's turn to end.
+// NewGate returns a gate with the given numbers of simultaneous short and long turns. It reserves an additional long turn
+// for idle resources, so that queries on a small table do not queue behind those on a busy one.
 func NewGate(turns, longTurns int, stats *Stats) *Gate {
 	return &Gate{turns: newTurns(turns, 0, turnLength), longTurns: newTurns(longTurns, 1, longTurnLength), stats: stats}
 }

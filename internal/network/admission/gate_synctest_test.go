@@ -84,7 +84,7 @@ func TestWaitingForASlotEndsTheTurn(t *testing.T) {
 	})
 }
 
-// No request of a busy table ends its long turn, as if each had many rows to encode.
+// The requests for busy tables hold their long turns until they expire, which simulates large results.
 func TestQuietTableDoesNotWaitForALongTurn(t *testing.T) {
 	for name, busy := range map[string][]string{"one busy table": {"parcels"}, "two busy tables": {"parcels", "buildings"}} {
 		t.Run(name, func(t *testing.T) {

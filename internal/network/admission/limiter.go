@@ -174,7 +174,7 @@ func (l *Limiter) remove(t *ticket) {
 	}
 }
 
-// expireLeases takes the slots from the requests that have had them for too long, unless an unreserved slot is free.
+// expireLeases reclaims slots whose leases have expired, until an unreserved slot is free.
 func (l *Limiter) expireLeases() {
 	if l.limits.Lease == 0 {
 		return
