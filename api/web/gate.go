@@ -21,6 +21,7 @@ func gated(gate *admission.Gate, next http.Handler) http.Handler {
 			w.Header().Set("Connection", "close")
 		}
 		ctx, err := gate.Enter(admission.WithClient(r.Context(), r.RemoteAddr), resourceOf(r.URL.Path))
+		defer gate.Leave(ctx)
 		if err != nil {
 			if ctx.Err() == nil {
 				admission.Refused(ctx)
@@ -64,7 +65,8 @@ func gatedTLS(gate *admission.Gate, config *tls.Config) *tls.Config {
 	paced.GetConfigForClient = func(hello *tls.ClientHelloInfo) (*tls.Config, error) {
 		ctx, cancel := context.WithTimeout(admission.WithClient(hello.Context(), hello.Conn.RemoteAddr().String()), headerTimeout/2)
 		defer cancel()
-		_, _ = gate.Enter(ctx, "/handshake") // it continues even without a turn, because it may be a health check
+		ctx, _ = gate.Enter(ctx, "/handshake") // it continues even without a turn, because it may be a health check
+		defer gate.Leave(ctx)
 		if config.GetConfigForClient == nil {
 			return nil, nil
 		}

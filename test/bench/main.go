@@ -72,6 +72,7 @@ func measurements() []measurement {
 		{"crowd", "200 visitors, a quarter of them slow, on every public route of a leader with large geometries", 1, crowd},
 		{"busy-leader", "elections, rollbacks and a small layer while 64 and 1,000 connections read from the leader; root, wrk and Debian packages needed", 5, busyLeader},
 		{"busy-table", "rollbacks of a live layer while its own readers wait for the database; root, wrk and Debian packages needed", 5, busyTable},
+		{"busy-layers", "rollbacks while the readers are spread over four live layers; root, wrk and Debian packages needed", 5, busyLiveLayers},
 		{"busy-rates", "the rates of those readers alone, in turns with 0.9.0; root, wrk and Debian packages needed", 5, busyRates},
 		{"busy-limits", "mixed load and a rolling restart on three nodes with TLS, in cgroups with a pod's limits; root, wrk and Debian packages needed", 30, busyLimits},
 		{"postgis", "the same from a PostGIS on this machine; Debian packages needed", 5, postgis},

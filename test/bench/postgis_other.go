@@ -51,3 +51,6 @@ func busyLimits(ctx context.Context, b *bench) error { return postgis(ctx, b) }
 
 // busyTable fails for the same reason.
 func busyTable(ctx context.Context, b *bench) error { return postgis(ctx, b) }
+
+// busyLiveLayers fails for the same reason.
+func busyLiveLayers(ctx context.Context, b *bench) error { return postgis(ctx, b) }

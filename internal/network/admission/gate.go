@@ -29,10 +29,11 @@ type Stats struct {
 type Gate struct {
 	turns, longTurns *Limiter
 	stats            *Stats
+	demand           demand
 }
 
 // NewGate returns a gate with the given numbers of simultaneous short and long turns. It reserves an additional long turn
-// for idle resources, so that queries on a small table do not queue behind those on a busy one.
+// for resources that are not busy, so that queries on a small table do not queue behind those on a busy one.
 func NewGate(turns, longTurns int, stats *Stats) *Gate {
 	return &Gate{turns: newTurns(turns, 0, turnLength), longTurns: newTurns(longTurns, 1, longTurnLength), stats: stats}
 }
@@ -65,13 +66,19 @@ func (v *visit) currentTurn() *ticket {
 }
 
 // Enter waits for a request's first turn, and returns the request's context even if it fails. It fails like
-// Limiter.Acquire. Call EndTurn when the request is done.
+// Limiter.Acquire. When the request is done, call EndTurn and Leave. Leave is needed even after a failure.
 func (g *Gate) Enter(ctx context.Context, resource string) (context.Context, error) {
 	v := &visit{gate: g, resource: resource}
 	ctx = context.WithValue(ctx, visitKey{}, v)
-	turn, err := g.turns.acquire(ctx, resource)
+	g.demand.add(resource, 1)
+	turn, err := g.turns.acquire(ctx, flowKey{client: Client(ctx), resource: resource})
 	v.turn.Store(turn)
 	return ctx, err
+}
+
+// Leave stops counting a request towards its resource. Call it once, with the context that Enter returned.
+func (g *Gate) Leave(ctx context.Context) {
+	g.demand.add(visitOf(ctx).resource, -1)
 }
 
 // Pace waits for a short turn unless the request has one. Call it for each step of work that may block, such as a write
@@ -98,7 +105,10 @@ func (v *visit) resume(ctx context.Context, turns *Limiter) {
 	}
 	last.limiter.leave(last)
 	// It may hold a database connection or a buffer, so it does not queue behind the requests that have yet to begin.
-	turn, _ := turns.acquire(ctx, v.resource+"/resumed") // after a failure, the request finishes without turns
+	key := flowKey{client: Client(ctx), resource: v.resource + "/resumed"}
+	// The limiter cannot tell that a table is busy, because most of its requests are waiting for the database.
+	key.busy = turns.limits.Reserved > 0 && v.gate.demand.isBusy(v.resource)
+	turn, _ := turns.acquire(ctx, key) // after a failure, the request finishes without turns
 	v.turn.Store(turn)
 }
 

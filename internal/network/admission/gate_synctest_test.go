@@ -86,13 +86,22 @@ func TestWaitingForASlotEndsTheTurn(t *testing.T) {
 
 // The requests for busy tables hold their long turns until they expire, which simulates large results.
 func TestQuietTableDoesNotWaitForALongTurn(t *testing.T) {
-	for name, busy := range map[string][]string{"one busy table": {"parcels"}, "two busy tables": {"parcels", "buildings"}} {
+	for name, busy := range map[string][]string{
+		"one busy table":    {"parcels"},
+		"two busy tables":   {"parcels", "buildings"},
+		"three busy tables": {"parcels", "buildings", "streets"},
+	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				var stats Stats
 				g := NewGate(3, 2, &stats)
+				var requests []context.Context
 				for i := range 6 {
-					go PaceLong(enter(t, g, busy[i%len(busy)]))
+					requests = append(requests, enter(t, g, busy[i%len(busy)]))
+					EndTurn(requests[i]) // it waits for the database
+				}
+				for _, request := range requests {
+					go PaceLong(request)
 					synctest.Wait()
 				}
 				for _, want := range []int64{4, 2, 0} {
@@ -100,6 +109,7 @@ func TestQuietTableDoesNotWaitForALongTurn(t *testing.T) {
 					quiet := enter(t, g, "stations")
 					PaceLong(quiet)
 					EndTurn(quiet)
+					g.Leave(quiet)
 					synctest.Wait()
 					if waited := time.Since(start); waited > 0 {
 						t.Errorf("the quiet table waited for %v", waited)

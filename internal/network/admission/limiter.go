@@ -64,15 +64,15 @@ func NewLimiter(limits Limits) *Limiter {
 // Acquire waits for a slot for the client of ctx. It fails with ErrBusy or the error of ctx. After a success, call release;
 // later calls of it do nothing.
 func (l *Limiter) Acquire(ctx context.Context, resource string) (release func(), err error) {
-	t, err := l.acquire(ctx, resource)
+	t, err := l.acquire(ctx, flowKey{client: Client(ctx), resource: resource})
 	if err != nil {
 		return nil, err
 	}
 	return func() { l.leave(t) }, nil
 }
 
-func (l *Limiter) acquire(ctx context.Context, resource string) (*ticket, error) {
-	t := l.enqueue(flowKey{client: Client(ctx), resource: resource})
+func (l *Limiter) acquire(ctx context.Context, key flowKey) (*ticket, error) {
+	t := l.enqueue(key)
 	if t == nil {
 		EndTurn(ctx)
 		clock.Sleep(ctx, refusalDelay)
@@ -129,7 +129,7 @@ func (l *Limiter) enqueue(key flowKey) *ticket {
 
 func (l *Limiter) eligible(f *flow) bool {
 	free := l.limits.Total - len(l.running)
-	if f.resource.running > 0 {
+	if f.resource.running > 0 || f.key.busy {
 		free -= l.limits.Reserved
 	}
 	held := f.client.running

@@ -21,7 +21,11 @@ type resource struct {
 	place *list.Element
 }
 
-type flowKey struct{ client, resource string }
+type flowKey struct {
+	client, resource string
+	// busy excludes the flow from reserved slots.
+	busy bool
+}
 
 // flow is the requests of one client for one resource.
 type flow struct {
@@ -134,7 +138,7 @@ func (q *queue) pop(eligible func(*flow) bool) *ticket {
 			if eligible(f) && (best == nil || f.precedes(best)) {
 				best = f
 			}
-			if f.client.running == 0 { // no later client of this resource can do better
+			if f.client.running == 0 && !f.key.busy { // no later client of this resource can do better
 				break
 			}
 		}
