@@ -34,13 +34,20 @@ func TestSettingsOfTheClusterAreAppliedFromAFile(t *testing.T) {
 	c.CLI("settings", "apply", both, "--reason", "a second environment").Expect(t, 0)
 	c.AwaitServed("staging", commit)
 	c.CLI("settings", "apply", both, "--exit-code").Expect(t, 0) // nothing changes any more
-	// Files that merely differ from the settings in effect are no warning.
-	if status := c.CLI("cluster", "status").Expect(t, 0).Out; strings.Contains(status, "settings") {
-		t.Errorf("cluster status mentions the settings:\n%s", status)
-	}
-	if r, err := c.Nodes[0].Get(t.Context(), "/health/ready"); err != nil || r.Code != 200 || strings.Contains(string(r.Body), "settings") {
-		t.Errorf("%v: %d %s", err, r.Code, r.Body)
-	}
+	// Files that merely differ from the settings in effect are no warning, once the new cluster's leader has recorded them.
+	harness.Eventually(t, harness.StartWithin, func() error {
+		if status := c.CLI("cluster", "status").Expect(t, 0).Out; strings.Contains(status, "settings") {
+			return fmt.Errorf("cluster status mentions the settings:\n%s", status)
+		}
+		r, err := c.Nodes[0].Get(t.Context(), "/health/ready")
+		if err != nil {
+			return err
+		}
+		if r.Code != 200 || strings.Contains(string(r.Body), "settings") {
+			return fmt.Errorf("readiness: %d %s", r.Code, r.Body)
+		}
+		return nil
+	})
 
 	c.Leader().Kill()
 	for _, node := range c.Nodes {
