@@ -34,7 +34,7 @@ func TestSettingsOfTheClusterAreAppliedFromAFile(t *testing.T) {
 	c.CLI("settings", "apply", both, "--reason", "a second environment").Expect(t, 0)
 	c.AwaitServed("staging", commit)
 	c.CLI("settings", "apply", both, "--exit-code").Expect(t, 0) // nothing changes any more
-	// Files that merely differ from the settings in effect are no warning, once the new cluster's leader has recorded them.
+	// Once the leader has recorded the nodes' settings files, an outdated file causes no warning.
 	harness.Eventually(t, harness.StartWithin, func() error {
 		if status := c.CLI("cluster", "status").Expect(t, 0).Out; strings.Contains(status, "settings") {
 			return fmt.Errorf("cluster status mentions the settings:\n%s", status)

@@ -106,7 +106,7 @@ func (v *visit) resume(ctx context.Context, turns *Limiter) {
 	last.limiter.leave(last)
 	// It may hold a database connection or a buffer, so it does not queue behind the requests that have yet to begin.
 	key := flowKey{client: Client(ctx), resource: v.resource + "/resumed"}
-	// The limiter cannot tell that a table is busy, because most of its requests are waiting for the database.
+	// Most requests for a busy table are waiting for the database, where the limiter cannot count them.
 	key.busy = turns.limits.Reserved > 0 && v.gate.demand.isBusy(v.resource)
 	turn, _ := turns.acquire(ctx, key) // after a failure, the request finishes without turns
 	v.turn.Store(turn)
