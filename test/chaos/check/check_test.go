@@ -81,10 +81,21 @@ func TestDeploymentModel(t *testing.T) {
 		{"asked again and approved", []history.Call{
 			at(1, 2, approvedBy(1, 2)), at(3, 8, approve("alice")), at(9, 10, approvedBy(2, 5, "alice")),
 		}, true},
+		{"first approved in the fourth round", []history.Call{
+			at(1, 3, approve("alice")), at(2, 3, approve("bob")), at(4, 5, approvedBy(4, 8, "bob", "alice")),
+		}, true},
+		{"approved many rounds after a read", []history.Call{
+			at(1, 2, approvedBy(1, 2)), at(3, 4, approve("alice")), at(5, 6, approvedBy(50, 100, "alice")),
+		}, true},
+		{"an approval of a late round is lost", []history.Call{
+			at(1, 2, approve("alice")), at(3, 4, approve("bob")), at(5, 6, approvedBy(4, 8, "alice")), at(7, 8, approvedBy(9, 18)),
+		}, false},
+		{"approved and never read", []history.Call{at(1, 2, approve("alice"))}, true},
 		{"a stale read", []history.Call{at(1, 2, approvedBy(1, 3)), at(3, 4, approvedBy(1, 2))}, false},
 	}
 	for _, test := range tests {
-		result := porcupine.CheckOperations(deploymentModel(), operations(test.calls, sometime, everything))
+		all := operations(test.calls, sometime, everything)
+		result := porcupine.CheckOperations(deploymentModel(all), all)
 		if result != test.ok {
 			t.Errorf("%s: %v", test.name, result)
 		}

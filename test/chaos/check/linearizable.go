@@ -31,9 +31,8 @@ func linearizable(v *Verdict, e *Evidence) {
 			continue
 		}
 		for d := range e.State().Deployments(name) {
-			v.order(e, "deployment "+d.ID, deploymentModel(), operations(e.Calls, executed, func(c history.Call) bool {
-				return c.Deployment == d.ID
-			}))
+			all := operations(e.Calls, executed, func(c history.Call) bool { return c.Deployment == d.ID })
+			v.order(e, "deployment "+d.ID, deploymentModel(all), all)
 		}
 	}
 }

@@ -52,31 +52,37 @@ func approvers(names []string) string {
 	return strings.Join(slices.Compact(sorted), ",")
 }
 
-// maxRounds is how often a deployment may ask for approvals between two calls of clients.
-const maxRounds = 3
-
-func deploymentModel() porcupine.Model {
+// deploymentModel returns the model for the operations on one deployment. Between two calls, a deployment may ask for
+// approvals any number of times. The search stops at the last round that was read, since a later one explains no read.
+func deploymentModel(operations []porcupine.Operation) porcupine.Model {
+	lastRound := 0
+	for _, operation := range operations {
+		if call := operation.Input.(history.Call); call.Read() {
+			lastRound = max(lastRound, call.Seen.Rounds)
+		}
+	}
 	nondeterministic := porcupine.NondeterministicModel{
-		Init:              func() []any { return []any{deploymentState{}} },
-		Step:              stepDeployment,
+		Init: func() []any { return []any{deploymentState{}} },
+		Step: func(state, input, _ any) []any {
+			return stepDeployment(state.(deploymentState), input.(history.Call), lastRound)
+		},
 		Equal:             func(a, b any) bool { return a == b },
 		DescribeOperation: describe,
 	}
 	return nondeterministic.ToModel()
 }
 
-func stepDeployment(state, input, _ any) []any {
-	s, c := state.(deploymentState), input.(history.Call)
+func stepDeployment(s deploymentState, c history.Call, lastRound int) []any {
 	switch c.Kind {
 	case history.Approve:
 		next := []any{deploymentState{s.rounds, s.steps, approvers(append(split(s.approvals), c.Actor))}}
-		for more := 1; more <= maxRounds; more++ {
+		for more := 1; s.rounds+more <= lastRound; more++ {
 			next = append(next, deploymentState{s.rounds + more, s.steps + more, c.Actor})
 		}
 		return next
 	case history.Reject:
 		next := []any{deploymentState{s.rounds, s.steps + 1, s.approvals}}
-		for more := 1; more <= maxRounds; more++ {
+		for more := 1; s.rounds+more <= lastRound; more++ {
 			next = append(next, deploymentState{s.rounds + more, s.steps + more + 1, ""})
 		}
 		return next
