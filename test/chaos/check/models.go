@@ -53,7 +53,7 @@ func approvers(names []string) string {
 }
 
 // deploymentModel returns the model for the operations on one deployment. Between two calls, a deployment may ask for
-// approvals any number of times. The search stops at the last round that was read, since a later one explains no read.
+// approvals any number of times. Rounds only increase, so the search stops at the highest round that any read returned.
 func deploymentModel(operations []porcupine.Operation) porcupine.Model {
 	lastRound := 0
 	for _, operation := range operations {
