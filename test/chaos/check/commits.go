@@ -2,6 +2,7 @@ package check
 
 import (
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/honua-io/honua-gitops/fsm"
@@ -34,10 +35,26 @@ func (v *Verdict) goodCommit(e *Evidence, d *fsm.Deployment, index uint64) {
 	invalid := ok && broken == d.Environment
 	switch {
 	case d.ReasonCode == "", byClient, invalid:
-	case e.faultBefore(index, causesOf(d.ReasonCode)):
+	case e.faultBefore(index, causesOf(underlyingCode(d))):
 		v.Excused++
 	default:
 		v.fail("good commit", "%s of the valid commit %.8s failed with %s: %s", d.ID, d.Commit, d.ReasonCode, d.Error)
+	}
+}
+
+// underlyingCode returns a deployment's reason code. If a client's rollback timed out in staging, it returns the code of that
+// timeout, which only the message records.
+func underlyingCode(d *fsm.Deployment) string {
+	failedVerification := len(d.Problems) > 0
+	switch {
+	case d.ReasonCode != "rollback_failed", failedVerification:
+		return d.ReasonCode
+	case strings.HasPrefix(d.Error, "the rollback failed: no answer at the deadline"):
+		return "staging_timeout"
+	case strings.HasPrefix(d.Error, "the rollback failed: no majority of the voters"):
+		return "no_majority"
+	default:
+		return d.ReasonCode
 	}
 }
 

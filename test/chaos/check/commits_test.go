@@ -14,6 +14,11 @@ func TestWhatMayFailAValidCommit(t *testing.T) {
 	fault := func(kind plan.Kind, from, to time.Duration) history.Applied {
 		return history.Applied{Fault: plan.Fault{Kind: kind}, Done: true, From: from * time.Second, To: to * time.Second}
 	}
+	failedRollback := func(message string, problems ...string) fsm.Deployment {
+		return fsm.Deployment{ReasonCode: "rollback_failed", Error: "the rollback failed: " + message, Problems: problems}
+	}
+	const noAnswer = "no answer at the deadline from node1"
+	const noMajority = "no majority of the voters staged it before the deadline"
 	for _, test := range []struct {
 		name       string
 		deployment fsm.Deployment
@@ -33,6 +38,12 @@ func TestWhatMayFailAValidCommit(t *testing.T) {
 		{"a broken disk", fsm.Deployment{ReasonCode: "staging_rejected"}, fault(plan.Disk, 29, 32), true},
 		{"a broken disk long before", fsm.Deployment{ReasonCode: "staging_rejected"}, fault(plan.Disk, 10, 14), false},
 		{"a broken disk afterwards", fsm.Deployment{ReasonCode: "staging_rejected"}, fault(plan.Disk, 34, 36), false},
+		{"a rollback times out during a restart", failedRollback(noAnswer), fault(plan.Restart, 29, 32), true},
+		{"a rollback loses its majority", failedRollback(noMajority), fault(plan.Kill, 29, 32), true},
+		{"a rollback times out without a fault", failedRollback(noAnswer), history.Applied{}, false},
+		{"a rollback times out on a throttled node", failedRollback(noAnswer), fault(plan.Throttle, 25, 35), false},
+		{"a rollback is rejected during a restart", failedRollback("node1: no"), fault(plan.Restart, 29, 32), false},
+		{"a rollback times out after a failed verification", failedRollback(noAnswer, "no"), fault(plan.Restart, 29, 32), false},
 	} {
 		e := &Evidence{
 			Round: history.Round{Length: time.Minute, Broken: map[string]string{"broken": "staging"}},
