@@ -197,7 +197,7 @@ fuzz: ## run each fuzz target for FUZZTIME
 	@bash $(TOOLS)/fuzz.sh $(FUZZTIME)
 
 .PHONY: chaos
-chaos: ## ten minutes of kills, partitions, power losses and the like on real clusters, checked offline; needs root (CHAOS_FLAGS='--seed 7')
+chaos: ## about 35 minutes of kills, partitions, power losses and the like on real clusters, checked offline; needs root (CHAOS_FLAGS='--seed 7')
 	CGO_ENABLED=0 go run ./test/chaos/cmd/honua-chaos run $(CHAOS_FLAGS)
 
 .PHONY: soak

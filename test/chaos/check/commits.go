@@ -42,8 +42,8 @@ func (v *Verdict) goodCommit(e *Evidence, d *fsm.Deployment, index uint64) {
 	}
 }
 
-// underlyingCode returns a deployment's reason code. If a client's rollback timed out in staging, it returns the code of that
-// timeout, which only the message records.
+// underlyingCode returns the reason code by which a failure is judged. All failed rollbacks share one code, so the error
+// message is needed to tell whether a client's rollback timed out.
 func underlyingCode(d *fsm.Deployment) string {
 	failedVerification := len(d.Problems) > 0
 	switch {
