@@ -20,7 +20,7 @@ import (
 
 // Clusters returns the names of all recorded clusters.
 func Clusters() []string {
-	return []string{Single, Three, Informed, Gated, Tagged, Checked, Watched, Captured, Limited, Guarded}
+	return []string{Single, Three, Informed, Gated, Tagged, Checked, Watched, Captured, Limited, Guarded, Incident}
 }
 
 // These are the recorded clusters.
@@ -48,7 +48,14 @@ const (
 	// Guarded is a one-node cluster of 0.9.0. A load of "outages" waits because of its bounds, and "kiosks" was rolled
 	// back. A load of "benches" was rejected, and a later commit removed that layer. The last commit deploys nothing.
 	Guarded = "guarded"
+	// Incident is a one-node cluster of 0.10.0. Production gained the layers "rivers", "lakes" and "roads" in turn, and
+	// was rolled back to the version with "lakes". That version is on hold, because a revert to it was then rejected.
+	// In staging, a rollback of "trails" awaits approval. Development is paused until PauseEnd.
+	Incident = "incident"
 )
+
+// PauseEnd is the time at which the pause in Incident expires.
+const PauseEnd = "2100-01-01T00:00:00Z"
 
 // AuditArchive is the file in the folder of Guarded that `honua audit export --append` wrote.
 const AuditArchive = "audit.jsonl"
@@ -88,7 +95,7 @@ func File(t testing.TB, cluster, name string) []byte {
 func Host(cluster string) func(i int) string {
 	third := map[string]int{
 		Single: 1, Informed: 2, Three: 3, Gated: 4, Tagged: 5, Checked: 6, Watched: 7, Captured: 8, Limited: 9,
-		Guarded: 10,
+		Guarded: 10, Incident: 11,
 	}[cluster]
 	return func(i int) string { return fmt.Sprintf("127.77.%d.%d", third, i+1) }
 }
@@ -96,8 +103,12 @@ func Host(cluster string) func(i int) string {
 // Options returns the options with which a recorded cluster was started, without its policies.
 func Options(cluster string) harness.Options {
 	options := harness.Options{Nodes: 1, Host: Host(cluster), Environments: []string{"development", "production"}, Idle: true}
-	if cluster == Three {
-		options.Nodes, options.Environments = 3, []string{"development", "staging"}
+	switch cluster {
+	case Three:
+		options.Nodes = 3
+		options.Environments = []string{"development", "staging"}
+	case Incident:
+		options.Environments = []string{"development", "staging", "production"}
 	}
 	return options
 }

@@ -42,6 +42,7 @@ func clusters() map[string]recorded {
 		data.Captured: {released.Seventh, captured},
 		data.Limited:  {released.Eighth, limited},
 		data.Guarded:  {released.Ninth, guarded},
+		data.Incident: {released.Tenth, incident},
 	}
 }
 

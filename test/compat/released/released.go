@@ -34,13 +34,17 @@ const (
 	Eighth = "b521a02dd9a527f64f87233ef808b5d8a150e4ec"
 	// Ninth is 0.9.0, which introduced format 9.
 	Ninth = "00f7786cc50de35361010e98237673d1b7246584"
+	// Tenth is 0.10.0, which introduced format 10.
+	Tenth = "e8c674ad3b53bf4f8fd035bd4f8c0d9d6a3c26dc"
 	// Newest is the newest release.
-	Newest = Ninth
+	Newest = Tenth
 )
 
 // Old returns the releases before Newest, the oldest first. Building them is slow, so tests that use any of them have
 // the build tag "oldreleases", and run only in `make test-compat`.
-func Old() []string { return []string{First, Second, Third, Fourth, Fifth, Sixth, Seventh, Eighth} }
+func Old() []string {
+	return []string{First, Second, Third, Fourth, Fifth, Sixth, Seventh, Eighth, Ninth}
+}
 
 const buildInfo = "github.com/honua-io/honua-gitops/internal/buildinfo"
 

@@ -1,0 +1,37 @@
+//go:build linux
+
+package data_test
+
+import (
+	"testing"
+	"time"
+
+	"github.com/honua-io/honua-gitops/test/compat/data"
+)
+
+// The hold, the timed pause and the rollback request that 0.10.0 stored survive the upgrade.
+func TestIncidentOfTheReleasedBuildContinues(t *testing.T) {
+	t.Parallel()
+	c := data.Open(t, data.Incident)
+	c.Nodes[0].Start()
+	c.AwaitReady()
+	c.Leader()
+	state := c.ReplicatedState()
+
+	served := state.Environment("production").Active
+	if hold := state.Hold("production", served.Digest); hold == nil || hold.Reason != "rejected" {
+		t.Errorf("the hold on the served version is %+v, want that of the rejected revert", hold)
+	}
+
+	pause := state.Environment("development").Pause
+	if pause == nil || time.UnixMilli(pause.Until).UTC().Format(time.RFC3339) != data.PauseEnd {
+		t.Errorf("the pause is %+v, want one until %s", pause, data.PauseEnd)
+	}
+
+	rollback := state.Environment("staging").Operation
+	if rollback == nil || !rollback.Gated {
+		t.Fatalf("the operation is %+v, want a rollback that awaits approval", rollback)
+	}
+	c.CLI("deployment", "approve", rollback.DeploymentID, "--approver", "reviewer").Expect(t, 0)
+	c.AwaitServed("staging", c.Repo.Git("rev-list", "--max-parents=0", "HEAD")[:40])
+}
