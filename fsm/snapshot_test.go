@@ -26,7 +26,7 @@ var update = flag.Bool("update", false, "write the newest golden files")
 // v1.snap never changes, because clusters have such files. The same is true for
 // this one once a release has written it. Until then, write it again (-update)
 // when records get a new field.
-const newestGolden = "v10.snap"
+const newestGolden = "v11.snap"
 
 // newestReleasedFormat is the newest format whose golden snapshot -update must leave alone.
 const newestReleasedFormat = 10
@@ -207,6 +207,7 @@ var goldenHashes = map[string]string{
 	"v8.snap":  "ad05575ad03bd5d43c9f4e8c37050006f828b8d598613c79f2f61cee0e740f9b",
 	"v9.snap":  "150b6866d1bc0f37d646fa2b44359842dcc3dcf32e501a92c56efa8d595faa5e",
 	"v10.snap": "2c80e07b54fc599840dff4f3adfe07ac2e206886822cb678b04a4b8b1c2d8af7",
+	"v11.snap": "b569a540291c1136c9cadbbd9c64a5836492a0fe3b59619d4c2ad9fbe99fe7e8",
 }
 
 func TestSnapshotInfo(t *testing.T) {
