@@ -54,3 +54,19 @@ func TestHandshakeWaitsForATurnButIsNeverRefused(t *testing.T) {
 		}
 	})
 }
+
+// I33. The gate's only long turn is the one that it reserves for quiet tables, so a table that counts as busy has to wait.
+func TestFinishedRequestsDoNotMakeATableBusy(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var stats admission.Stats
+		readRows := http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) { admission.PaceLong(r.Context()) })
+		handler := gated(admission.NewGate(1, 0, &stats), readRows)
+		for i := range 3 {
+			response := httptest.NewRecorder()
+			handler.ServeHTTP(response, httptest.NewRequestWithContext(t.Context(), http.MethodGet, "/ogc/collections/roads/items", nil))
+			if waited := stats.WaitedMicroseconds.Load(); response.Code != http.StatusOK || waited > 0 {
+				t.Fatalf("request %d: status %d after %d µs in a queue", i, response.Code, waited)
+			}
+		}
+	})
+}

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/honua-io/honua-gitops/internal/platform/cpubudget"
 	"github.com/honua-io/honua-gitops/reconciler/node"
 	"github.com/honua-io/honua-gitops/test/harness"
 )
@@ -47,7 +48,18 @@ func TestCommitReachesEveryNodeOnce(t *testing.T) {
 	checkStateFiles(t, c, commit)
 	checkJournals(t, c, e.GetActivationIndex(), commit)
 	checkLogs(t, c, before, commit)
+	checkProcessors(t, c.Nodes[0])
 	c.AwaitEqualStates()
+}
+
+// checkProcessors checks that a node applies its CPU budget (I33). It has the same CPUs and environment as this process.
+func checkProcessors(t *testing.T, n *harness.Node) {
+	t.Helper()
+	want := cpubudget.Get().Processors
+	got, err := n.Metric(t.Context(), "go_sched_gomaxprocs_threads")
+	if err != nil || int(got) != want {
+		t.Errorf("GOMAXPROCS of %s is %v, want %d: %v", n.ID, got, want, err)
+	}
 }
 
 // checkStateFiles checks that the state files of every node say the same as the cluster, and that only their owner

@@ -1,6 +1,9 @@
 package cpubudget
 
-import "testing"
+import (
+	"runtime"
+	"testing"
+)
 
 func TestReadersLeaveProcessorsSpare(t *testing.T) {
 	for name, test := range map[string]struct {
@@ -17,5 +20,19 @@ func TestReadersLeaveProcessorsSpare(t *testing.T) {
 		if got := plan(test.machine, test.maxProcs, test.fixed); got != test.want {
 			t.Errorf("%s: %+v, want %+v", name, got, test.want)
 		}
+	}
+}
+
+// I33. No other test may call Get, which keeps its first result.
+func TestApplyAddsSpareProcessorsToTheRuntime(t *testing.T) {
+	t.Setenv("GOMAXPROCS", "")
+	before := runtime.GOMAXPROCS(1) // as on a machine with one CPU
+	defer runtime.GOMAXPROCS(before)
+	Apply()
+	if got := runtime.GOMAXPROCS(0); got != 8 {
+		t.Errorf("GOMAXPROCS is %d, want 8", got)
+	}
+	if got := Get().CPUs; got != 1 {
+		t.Errorf("after Apply, the budget has %d CPUs, want 1", got)
 	}
 }
