@@ -15,4 +15,4 @@ jobs:
         with: { persist-credentials: false }
       - uses: actions/setup-go@v6
         with: { go-version: "1.26", check-latest: true } # as for a release
-      - run: go run golang.org/x/vuln/cmd/govulncheck@latest ./...
+      - run: go run golang.org/x/vuln/cmd/govulncheck@v1.11.0 ./... # it still fetches the newest advisories
