@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"github.com/honua-io/honua-gitops/test/harness"
+	"github.com/honua-io/honua-gitops/test/logtext"
 )
 
 // wantTexts fails the test unless a command succeeded and printed all texts.
@@ -134,7 +135,8 @@ func TestRetiredEnvironmentIsListedUntilItIsRemoved(t *testing.T) {
 	logged := len(node.Log())
 	node.Start()
 	c.AwaitReady()
-	if err := served(false); err != nil || regexp.MustCompile(`activated last.*staging`).MatchString(node.Log()[logged:]) {
+	resumed := regexp.MustCompile("(" + regexp.QuoteMeta(logtext.Resumed) + "|" + regexp.QuoteMeta(logtext.NotResumed) + ").*staging")
+	if err := served(false); err != nil || resumed.MatchString(node.Log()[logged:]) {
 		t.Errorf("after a restore and a restart: %v\n%s", err, node.Log()[logged:])
 	}
 	if status := c.CLI("status").Expect(t, 0).Out; strings.Contains(status, "staging") {

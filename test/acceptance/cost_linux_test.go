@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/honua-io/honua-gitops/test/harness"
+	"github.com/honua-io/honua-gitops/test/logtext"
 )
 
 // commitWork is what all nodes have done together.
@@ -23,7 +24,7 @@ func workOf(c *harness.Cluster) commitWork {
 	count := func(message string) int { return strings.Count(logs.String(), message) }
 	return commitWork{
 		files: count("parsing a file"), models: count("building a model"),
-		importers: count("starting an import process"), fetchers: count("fetch process ended"),
+		importers: count(logtext.ImportProcessStarted), fetchers: count(logtext.FetchProcessEnded),
 	}
 }
 

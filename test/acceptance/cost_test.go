@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/honua-io/honua-gitops/test/harness"
+	"github.com/honua-io/honua-gitops/test/logtext"
 )
 
 // commitCost is what one node has spent. A write to the Raft log is two fsyncs.
@@ -95,6 +96,6 @@ func costSoFar(t *testing.T, n *harness.Node) commitCost {
 		entries:   metric("honua_raft_applied_index"),
 		logWrites: metric("honua_raft_log_write_duration_seconds_count"),
 		fileSyncs: metric("honua_disk_file_syncs_total"),
-		children:  strings.Count(log, "fetch process ended") + strings.Count(log, "starting an import process"),
+		children:  strings.Count(log, logtext.FetchProcessEnded) + strings.Count(log, logtext.ImportProcessStarted),
 	}
 }

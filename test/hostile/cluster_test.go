@@ -13,6 +13,7 @@ import (
 	"testing"
 
 	"github.com/honua-io/honua-gitops/test/harness"
+	"github.com/honua-io/honua-gitops/test/logtext"
 )
 
 // maxTogether is how much memory a node and its fetching process may take together.
@@ -158,7 +159,7 @@ func (c *siege) records(a Case) int {
 	return n
 }
 
-var resident = regexp.MustCompile(`max_rss_bytes=(\d+)`)
+var resident = regexp.MustCompile(logtext.PeakMemoryKey + `=(\d+)`)
 
 // checkMemory checks the memory of each node: its own peak and the highest peak of its fetching processes together.
 func (c *siege) checkMemory() {

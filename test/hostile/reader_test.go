@@ -16,6 +16,7 @@ import (
 	"github.com/honua-io/honua-gitops/gitsync"
 	"github.com/honua-io/honua-gitops/reconciler/leader"
 	"github.com/honua-io/honua-gitops/test/harness"
+	"github.com/honua-io/honua-gitops/test/logtext"
 )
 
 // maxResident is how much memory the fetching process may take in every case. The node itself stays within the rest
@@ -38,15 +39,15 @@ type peak struct {
 }
 
 func (p *peak) Write(line []byte) (int, error) {
-	var said struct {
-		Resident int64 `json:"max_rss_bytes"`
-	}
-	if err := json.Unmarshal(line, &said); err != nil {
+	var attributes map[string]any
+	if err := json.Unmarshal(line, &attributes); err != nil {
 		return 0, err
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.bytes = max(p.bytes, said.Resident)
+	if resident, ok := attributes[logtext.PeakMemoryKey]; ok {
+		p.bytes = max(p.bytes, int64(resident.(float64)))
+	}
 	return len(line), nil
 }
 

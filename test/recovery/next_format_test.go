@@ -12,6 +12,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/cmd/honua/view"
 	"github.com/honua-io/honua-gitops/test/harness"
+	"github.com/honua-io/honua-gitops/test/logtext"
 )
 
 // A build that knows one more format runs beside the current one, and may lead it. The features of the new format
@@ -98,7 +99,7 @@ func checkMixed(t *testing.T, c *harness.Cluster, format uint32) {
 		t.Errorf("format %d is enabled", s.Format)
 	}
 	for _, n := range c.Nodes {
-		if strings.Contains(n.Log(), "halted") {
+		if strings.Contains(n.Log(), logtext.Halted) {
 			t.Errorf("%s halted", n.ID)
 		}
 	}

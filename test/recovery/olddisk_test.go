@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/honua-io/honua-gitops/test/harness"
+	"github.com/honua-io/honua-gitops/test/logtext"
 )
 
 // A node refuses a data directory that was put back from a copy, also after all other nodes were restarted. With an
@@ -37,7 +38,7 @@ func TestOldDiskIsRefused(t *testing.T) {
 			}
 			return nil
 		})
-		if said := n.Log()[before:]; !contains(said, "this data directory is an older copy", "empty Cluster.DataDirectory") || strings.Contains(said, "leadership won") {
+		if said := n.Log()[before:]; !contains(said, "this data directory is an older copy", "empty Cluster.DataDirectory") || strings.Contains(said, logtext.LeadershipWon) {
 			t.Errorf("%s it says\n%s", when, said)
 		}
 	}

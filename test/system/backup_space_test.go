@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/honua-io/honua-gitops/internal/blobstore"
 	"github.com/honua-io/honua-gitops/test/faults"
 	"github.com/honua-io/honua-gitops/test/harness"
 )
@@ -51,7 +52,7 @@ func TestBackupsLeaveRoomOnTheNodesDisk(t *testing.T) {
 		}
 		return nil
 	})
-	if log := c.Nodes[0].Log(); strings.Contains(log, "no room on the disk") {
+	if log := c.Nodes[0].Log(); strings.Contains(log, blobstore.ErrNoRoom.Error()) {
 		t.Errorf("a write found no room:\n%s", log)
 	}
 	deployExport(2)

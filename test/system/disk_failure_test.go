@@ -13,6 +13,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/test/faults"
 	"github.com/honua-io/honua-gitops/test/harness"
+	"github.com/honua-io/honua-gitops/test/logtext"
 )
 
 // leaves waits until a node has left the cluster because its disk takes no writes, and checks that it says why, and goes on
@@ -118,13 +119,13 @@ func TestHangingDisk(t *testing.T) {
 			// Whether it has to exit after its handover depends on how many writes wait for the disk.
 			status, err := n.Status(t.Context())
 			steppedDown := err == nil && status.GetLeaderId() != n.ID
-			if !steppedDown && !strings.Contains(n.Log(), "ends its process") {
+			if !steppedDown && !strings.Contains(n.Log(), logtext.ProcessExits) {
 				return fmt.Errorf("%s goes on leading", n.ID)
 			}
 			return nil
 		})
 		must(t, fault.Stop())
-		if strings.Contains(n.Log(), "ends its process") {
+		if strings.Contains(n.Log(), logtext.ProcessExits) {
 			ends(t, n, "it hands over", "the leader's log is stalled", "the disk may hang")
 		}
 		goesOn(t, c, n, func() {})
@@ -152,7 +153,7 @@ func standStill(t *testing.T, c *harness.Cluster, nodes ...*harness.Node) {
 	}
 	c.AwaitServed(development, c.Repo.SetTitle(development, "after "+t.Name()))
 	for _, n := range c.Nodes {
-		if !n.Running() || strings.Contains(n.Log()[lastStart(n):], "the watchdog ends this process") {
+		if !n.Running() || strings.Contains(n.Log()[lastStart(n):], logtext.WatchdogFired) {
 			t.Errorf("%s: the watchdog took a stopped process for a hanging disk", n.ID)
 		}
 	}

@@ -157,7 +157,7 @@ func TestOtherFilesBesideSnapshots(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer s.Close()
-	if strings.Contains(said.String(), "damaged") {
+	if strings.Contains(said.String(), "level=ERROR") {
 		t.Error(said.String())
 	}
 }

@@ -1,9 +1,8 @@
 package check
 
 import (
-	"regexp"
-
 	"github.com/honua-io/honua-gitops/test/chaos/history"
+	"github.com/honua-io/honua-gitops/test/logtext"
 )
 
 // heldLoads checks I27: no reader gets a load that was held back.
@@ -17,12 +16,11 @@ func heldLoads(v *Verdict, e *Evidence) {
 
 // publishedOnce checks I27: no capture is published twice. Automatic publications are only in the leaders' log messages.
 func publishedOnce(v *Verdict, e *Evidence) {
-	published := regexp.MustCompile(`capture published\b.*\bcapture=(\S+)`)
 	logged := map[string]int{}
 	for _, n := range e.Nodes {
 		_ = n.scan(func(line []byte) { // logs reports a file that cannot be read
-			if match := published.FindSubmatch(line); match != nil {
-				logged[string(match[1])]++
+			if id, ok := v.loggedValue(line, logtext.CapturePublished, "capture"); ok {
+				logged[id]++
 			}
 		})
 	}

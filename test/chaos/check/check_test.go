@@ -212,3 +212,20 @@ func TestRates(t *testing.T) {
 		t.Errorf("%v", v.Findings)
 	}
 }
+
+func TestLogLineWithoutItsKeyIsAFinding(t *testing.T) {
+	for line, want := range map[string]struct {
+		value    string
+		findings int
+	}{
+		"[Information] elected last_term=6 term=7\n": {"7", 0},
+		"[Information] deposed term=7\n":             {"", 0},
+		"[Information] elected number=7\n":           {"", 1},
+	} {
+		v := &Verdict{}
+		value, ok := v.loggedValue([]byte(line), "elected", "term")
+		if value != want.value || ok != (value != "") || len(v.Findings) != want.findings {
+			t.Errorf("%q: %q, %t, findings %v", line, value, ok, v.Findings)
+		}
+	}
+}

@@ -2,14 +2,13 @@ package check
 
 import (
 	"bytes"
-	"regexp"
 	"slices"
-	"strconv"
 
 	"github.com/hashicorp/raft"
 
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/test/chaos/history"
+	"github.com/honua-io/honua-gitops/test/logtext"
 )
 
 // logs checks that the nodes have the same committed entries in raft's log (I11), that each term had one leader
@@ -31,21 +30,19 @@ func logs(v *Verdict, e *Evidence) {
 			}
 		}
 	}
-	won := regexp.MustCompile(`leadership won\b.*\bterm=(\d+)`)
-	leaders := map[uint64]string{}
+	leaders := map[string]string{} // by term
 	for _, n := range e.everyNode() {
 		err := n.scan(func(line []byte) {
-			if bytes.Contains(line, []byte("the leader's process has exited")) {
+			if bytes.Contains(line, []byte(logtext.FastFailover)) {
 				v.FastFailovers++
 			}
-			if match := won.FindSubmatch(line); match != nil {
-				term, _ := strconv.ParseUint(string(match[1]), 10, 64)
+			if term, ok := v.loggedValue(line, logtext.LeadershipWon, "term"); ok {
 				if other := leaders[term]; other != "" && other != n.ID {
-					v.fail("I15", "%s and %s both led term %d", other, n.ID, term)
+					v.fail("I15", "%s and %s both led term %s", other, n.ID, term)
 				}
 				leaders[term] = n.ID
 			}
-			if bytes.HasPrefix(line, []byte("panic:")) || bytes.HasPrefix(line, []byte("fatal error:")) || bytes.Contains(line, []byte("this node has halted")) {
+			if bytes.HasPrefix(line, []byte("panic:")) || bytes.HasPrefix(line, []byte("fatal error:")) || bytes.Contains(line, []byte(logtext.Halted)) {
 				v.fail("crash", "%s: %s", n.ID, bytes.TrimSpace(line))
 			}
 		})
@@ -54,6 +51,22 @@ func logs(v *Verdict, e *Evidence) {
 		}
 	}
 	v.Elections = len(leaders)
+}
+
+// loggedValue returns the value of a key, if a log line has the given message. A missing key is a finding, because the
+// caller's check would otherwise see nothing.
+func (v *Verdict) loggedValue(line []byte, message, key string) (string, bool) {
+	_, attributes, found := bytes.Cut(line, []byte(message))
+	if !found {
+		return "", false
+	}
+	for attribute := range bytes.FieldsSeq(attributes) {
+		if value, ok := bytes.CutPrefix(attribute, []byte(key+"=")); ok {
+			return string(value), true
+		}
+	}
+	v.fail("history", "this log line lacks the key %q: %s", key, bytes.TrimSpace(line))
+	return "", false
 }
 
 // hashes checks I11: every node had the same state at the index at which the round ended, and its snapshot and log

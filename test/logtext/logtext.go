@@ -1,0 +1,22 @@
+// Package logtext has the log messages whose absence or number a test checks.
+//
+// Such a check would pass for ever once its message was reworded. This package's test therefore fails unless the product
+// still logs each constant. A test that requires a message to appear needs no constant, because it fails by itself.
+package logtext
+
+// Messages, in full.
+const (
+	CapturePublished     = "capture published"
+	FastFailover         = "the leader's process has exited: starting an election"
+	FetchProcessEnded    = "fetch process ended"
+	Halted               = "this node has halted"
+	ImportProcessStarted = "starting an import process"
+	LeadershipWon        = "leadership won"
+	NotResumed           = "the configuration activated last cannot be served from disk; it is built anew from the cluster's state"
+	ProcessExits         = "this node ends its process; the others go on"
+	Resumed              = "serving the configuration activated last"
+	WatchdogFired        = "the watchdog ends this process"
+)
+
+// PeakMemoryKey is the key of a child process's largest resident set, in bytes.
+const PeakMemoryKey = "max_rss_bytes"
