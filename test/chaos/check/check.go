@@ -30,8 +30,12 @@ type Verdict struct {
 	Captures int
 	// FastFailovers counts the elections that began without a timeout.
 	FastFailovers int
-	// Skipped counts the deployments that skipped a lagging voter, Excused the valid commits that a fault was allowed to fail.
-	Skipped, Excused int
+	// Skipped counts the deployments that skipped a lagging voter.
+	Skipped int
+	// Rollbacks counts the rollbacks that the cluster accepted.
+	Rollbacks int
+	// ExcusedCommits and ExcusedRollbacks count the valid commits and the rollbacks that faults were allowed to fail.
+	ExcusedCommits, ExcusedRollbacks int
 	// Pictures are files that show what could not be linearized.
 	Pictures []string
 }
@@ -53,7 +57,7 @@ func Run(e *Evidence) *Verdict {
 	v.count(e)
 	for _, check := range []func(*Verdict, *Evidence){
 		acknowledged, journals, digests, approvals, targets, records, goodCommits, deployedOnce, rewrites, held, logs, hashes, audits, sessions, dataFiles, ends, rates,
-		heldLoads, publishedOnce, captureApprovals, copies,
+		rollbacks, heldLoads, publishedOnce, captureApprovals, copies,
 	} {
 		check(v, e)
 	}

@@ -42,7 +42,8 @@ func (s *Sum) Add(e *check.Evidence, v *check.Verdict) {
 		{&s.Verdict.Unknown, &v.Unknown}, {&s.Verdict.Reads, &v.Reads}, {&s.Verdict.Lost, &v.Lost}, {&s.Verdict.Double, &v.Double},
 		{&s.Verdict.Deployments, &v.Deployments}, {&s.Verdict.Activations, &v.Activations}, {&s.Verdict.Polls, &v.Polls},
 		{&s.Verdict.Elections, &v.Elections}, {&s.Verdict.FastFailovers, &v.FastFailovers},
-		{&s.Verdict.Skipped, &v.Skipped}, {&s.Verdict.Excused, &v.Excused}, {&s.Verdict.Captures, &v.Captures},
+		{&s.Verdict.Skipped, &v.Skipped}, {&s.Verdict.Captures, &v.Captures}, {&s.Verdict.Rollbacks, &v.Rollbacks},
+		{&s.Verdict.ExcusedCommits, &v.ExcusedCommits}, {&s.Verdict.ExcusedRollbacks, &v.ExcusedRollbacks},
 	} {
 		*field.sum += *field.add
 	}
@@ -79,7 +80,8 @@ func (s *Sum) Line() string {
 		}
 	}
 	v := &s.Verdict
-	fmt.Fprintf(&b, " skipped=%d excused=%d captures=%d", v.Skipped, v.Excused, v.Captures)
+	fmt.Fprintf(&b, " skipped=%d captures=%d rollbacks=%d", v.Skipped, v.Captures, v.Rollbacks)
+	fmt.Fprintf(&b, " excused_rollbacks=%d excused_commits=%d", v.ExcusedRollbacks, v.ExcusedCommits)
 	fmt.Fprintf(&b, " acked=%d refused=%d not_executed=%d unknown=%d reads=%d polls=%d deployments=%d activations=%d elections=%d fast_failovers=%d lost=%d double=%d",
 		v.Acked, v.Refused, v.NotExecuted, v.Unknown, v.Reads, v.Polls, v.Deployments, v.Activations, v.Elections, v.FastFailovers, v.Lost, v.Double)
 	return b.String()

@@ -41,8 +41,11 @@ func evidence() *check.Evidence {
 func TestLineAndCoverage(t *testing.T) {
 	var s Sum
 	s.Add(evidence(), &check.Verdict{Acked: 3, Lost: 1, Findings: []check.Finding{{Promise: "I3"}}})
-	s.Add(evidence(), &check.Verdict{Acked: 4})
-	for _, part := range []string{"seed=7,7 rounds=2 failed=1 kills=4 leader_kills=4", " window=2", " acked=7 ", " lost=1 double=0"} {
+	s.Add(evidence(), &check.Verdict{Acked: 4, Rollbacks: 5, ExcusedRollbacks: 1, ExcusedCommits: 2})
+	for _, part := range []string{
+		"seed=7,7 rounds=2 failed=1 kills=4 leader_kills=4", " window=2", " acked=7 ", " lost=1 double=0",
+		" rollbacks=5 excused_rollbacks=1 excused_commits=2 ",
+	} {
 		if !strings.Contains(s.Line(), part) {
 			t.Errorf("%q is not in %q", part, s.Line())
 		}

@@ -1,0 +1,86 @@
+package check
+
+import (
+	"regexp"
+	"slices"
+	"time"
+
+	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/test/chaos/history"
+	"github.com/honua-io/honua-gitops/test/chaos/plan"
+)
+
+// aftermath is how long after its end a fault may still fail a deployment or a rollback.
+const aftermath = 5 * time.Second
+
+// failure is why a deployment or a rollback failed, and at which Raft index.
+type failure struct {
+	code, message string
+	index         uint64
+}
+
+// excuses reports whether faults explain a failure. They must have hit every voter that it names, or a majority.
+func (e *Evidence) excuses(f failure) bool {
+	hit := e.hitBefore(f.index, causesOf(f.code))
+	if 2*len(hit) > len(e.Nodes) {
+		return true
+	}
+	named := e.votersNamedIn(f.message)
+	spared := func(id string) bool { return !hit[id] }
+	return len(named) > 0 && !slices.ContainsFunc(named, spared)
+}
+
+// causesOf returns the kinds of faults that may cause a failure with a reason code. A killed child and a throttled node
+// never may.
+func causesOf(code string) []plan.Kind {
+	switch code {
+	case "staging_timeout", "no_majority": // voters were silent, or their clocks jumped past the deadline
+		return []plan.Kind{
+			plan.Kill, plan.Leader, plan.Pause, plan.Restart, plan.Partition, plan.Loss, plan.Delay, plan.Disk, plan.Power,
+			plan.Clock, plan.Window, plan.Transfer,
+		}
+	case "approval_timeout":
+		return []plan.Kind{plan.Clock}
+	case fsm.ReasonNoRoom, "staging_rejected": // a voter could not store the version
+		return []plan.Kind{plan.Disk}
+	default:
+		return nil
+	}
+}
+
+// votersNamedIn reads a message, because the state keeps no participants of a rollback.
+func (e *Evidence) votersNamedIn(message string) []string {
+	words := regexp.MustCompile(`\w+`).FindAllString(message, -1)
+	return slices.DeleteFunc(words, func(word string) bool { return e.node(word) == nil })
+}
+
+// hitBefore returns the voters that had a fault of one of the kinds when a Raft entry was written, or shortly before.
+func (e *Evidence) hitBefore(index uint64, kinds []plan.Kind) map[string]bool {
+	earliest, latest := e.writtenBetween(index)
+	hit := map[string]bool{}
+	for _, fault := range e.Faults {
+		overlaps := fault.From <= latest && fault.To+aftermath >= earliest
+		if !fault.Done || !overlaps || !slices.Contains(kinds, fault.Kind) {
+			continue
+		}
+		for _, id := range fault.Hit {
+			hit[id] = true
+		}
+	}
+	return hit
+}
+
+// writtenBetween bounds the time of a Raft entry by the calls of the clients, because the nodes' clocks may be wrong.
+func (e *Evidence) writtenBetween(index uint64) (earliest, latest time.Duration) {
+	latest = e.Round.Length
+	for _, c := range e.Calls {
+		switch {
+		case c.Outcome != history.OK || c.AppliedIndex == 0:
+		case c.AppliedIndex >= index:
+			latest = min(latest, c.Returned)
+		case c.Read():
+			earliest = max(earliest, c.Called)
+		}
+	}
+	return earliest, latest
+}
