@@ -5,8 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"os/exec"
-	"strconv"
+	"regexp"
 	"sync"
 	"testing"
 	"time"
@@ -56,10 +55,8 @@ func (b *bench) withLiveTable(ctx context.Context, measure func(t testing.TB, da
 				t.Fatal(err)
 			}
 		}
-		if b.databaseCPUs != "" {
-			if out, err := exec.CommandContext(ctx, "taskset", "-pc", b.databaseCPUs, strconv.Itoa(server.PID())).CombinedOutput(); err != nil {
-				t.Fatalf("taskset: %v\n%s", err, out)
-			}
+		if b.dedicatedDatabase {
+			dedicateCPU(t, server.PID())
 		}
 		measure(t, server.Net(readerName, readerPassword, "postgres"))
 	})
@@ -87,7 +84,7 @@ func (b *bench) eachLoad(sites []*busySite, measure func(name string, load readL
 
 // busyRates compares what readers alone get from this build and from the last release.
 func busyRates(ctx context.Context, b *bench) error {
-	earlier, err := b.withRelease(released.Ninth)
+	earlier, err := b.withRelease(released.Newest)
 	if err != nil {
 		return err
 	}
@@ -110,20 +107,37 @@ func busyRates(ctx context.Context, b *bench) error {
 					clock.Sleep(ctx, busyRound/8) // the node drops the abandoned requests
 				}
 			}
-			b.addRatio("busy-rates/"+name, unit, [2]string{thisBuild, ninthRelease}, rates, atLeast(0.9))
+			b.addRatio("busy-rates/"+name, unit, [2]string{thisBuild, lastRelease}, rates, atLeast(0.9))
 		})
 	})
 }
 
 // busyLeader measures what readers of the leader cost the cluster's own work.
+//
+// Filtered live tiles keep the database busy, and no node can limit the CPU time that it takes. The manual therefore
+// advises moving the database, and that load has to meet its goal with the database on its own core.
 func busyLeader(ctx context.Context, b *bench) error {
+	if err := b.loadLeader(ctx, "busy-leader"); err != nil {
+		return err
+	}
+	if !b.loads.MatchString(liveFilteredTiles) {
+		return nil
+	}
+	dedicated := *b
+	dedicated.dedicatedDatabase = true
+	dedicated.loads = regexp.MustCompile(liveFilteredTiles)
+	return dedicated.loadLeader(ctx, "busy-leader/own-core")
+}
+
+// loadLeader starts a site, and compares its rollbacks under each load with those of the same site when it is idle.
+func (b *bench) loadLeader(ctx context.Context, prefix string) error {
 	return b.withLiveTable(ctx, func(t testing.TB, database string) {
 		s := startBusySite(t, database, harness.Options{})
 		length := time.Duration(b.rounds) * busyRound
 		idle := s.operate(ctx, length, s.Leader()).rollbacks
-		b.add("busy-leader/idle/rollback", "ms", goal{}, idle...)
+		b.add(prefix+"/idle/rollback", "ms", goal{}, idle...)
 		b.eachLoad([]*busySite{s}, func(name string, load readLoad, connections int) {
-			b.operateUnderLoad(ctx, s, "busy-leader/"+name, load, connections, median(idle))
+			b.operateUnderLoad(ctx, s, prefix+"/"+name, load, connections, median(idle))
 		})
 	})
 }
@@ -139,6 +153,9 @@ func (b *bench) operateUnderLoad(ctx context.Context, s *busySite, name string, 
 	slowdown := atMost(3)
 	if load.cheap {
 		slowdown = atMost(5)
+	}
+	if load.name == liveFilteredTiles && !b.dedicatedDatabase {
+		slowdown = slowdown.missedBecause("the database takes CPU time from the nodes, whose cores it shares")
 	}
 	b.add(name+"/rollback", "times", slowdown, median(got.rollbacks)/idle)
 	b.add(name+"/small-layer", "ms", atMost(30).asPromised(), got.reads...)

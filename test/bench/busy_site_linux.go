@@ -48,6 +48,9 @@ type readLoad struct {
 	cheap bool
 }
 
+// liveFilteredTiles names the load that costs the database most.
+const liveFilteredTiles = "live-filtered-tiles"
+
 func readLoads() []readLoad {
 	const tile = `/tiles/WebMercatorQuad/7/" .. (40 + r(4)) .. "/" .. (65 + r(4))`
 	const liveTile = `"live/tiles/WebMercatorQuad/3/" .. (1 + r(4)) .. "/" .. r(4)`
@@ -63,7 +66,7 @@ func readLoads() []readLoad {
 		{"captured-pages", `"captured/items?limit=1000&offset=" .. r(10000)`, false},
 		{"live-pages", `"live/items?limit=1000&offset=" .. r(1000)`, false},
 		{"live-tiles", liveTile, true},
-		{"live-filtered-tiles", liveTile + filter, false},
+		{liveFilteredTiles, liveTile + filter, false},
 	}
 }
 

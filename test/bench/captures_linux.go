@@ -58,9 +58,9 @@ func (r *tableRun) compareRowCounts(ctx context.Context) error {
 	return r.compareWithRelease(ctx)
 }
 
-// compareWithRelease compares the CPU time that this build and 0.9.0 need to capture the same rows.
+// compareWithRelease compares the CPU time that this build and the last release need to capture the same rows.
 func (r *tableRun) compareWithRelease(ctx context.Context) error {
-	folder, err := prepareRelease(released.Ninth)
+	folder, err := prepareRelease(released.Newest)
 	if err != nil {
 		return err
 	}
@@ -90,7 +90,7 @@ func (r *tableRun) compareWithRelease(ctx context.Context) error {
 		return milliseconds(took.cpu), err
 	})
 	if err == nil {
-		r.addRatio("captures/cpu", "ms", [2]string{thisBuild, ninthRelease}, values, atMost(noWorse))
+		r.addRatio("captures/cpu", "ms", [2]string{thisBuild, lastRelease}, values, atMost(noWorse))
 	}
 	return err
 }

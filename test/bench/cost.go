@@ -17,21 +17,17 @@ import (
 // These name the two sides of a comparison with a release.
 const (
 	thisBuild      = "this"
-	lastRelease    = ninthRelease
+	lastRelease    = released.NewestVersion
 	sixthRelease   = "0.6.0"
 	seventhRelease = "0.7.0"
-	ninthRelease   = "0.9.0"
 )
-
-// lastReleaseCommit is the commit of lastRelease.
-const lastReleaseCommit = released.Ninth
 
 // noWorse is the goal of a ratio that should be 1 at most. It allows for the noise between two equal clusters.
 const noWorse = 1.1
 
 // besideRelease returns the specs of two equal sites, one with this build and one with the last release.
 func (b *bench) besideRelease(layers int) ([]siteSpec, error) {
-	folder, err := prepareRelease(lastReleaseCommit)
+	folder, err := prepareRelease(released.Newest)
 	return []siteSpec{{thisBuild, b.program, 1, layers}, {lastRelease, filepath.Join(folder, "honua"), 1, layers}}, err
 }
 

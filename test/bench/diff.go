@@ -14,7 +14,7 @@ import (
 	"github.com/honua-io/honua-gitops/test/compat/released"
 )
 
-// fileDiffs measures `honua diff` with its most expensive output, in turns with 0.9.0, and with ogr2ogr, which converts both
+// fileDiffs measures `honua diff` with its most expensive output, in turns with the last release, and with ogr2ogr, which converts both
 // files to GeoPackages.
 func fileDiffs(ctx context.Context, b *bench) error {
 	small, large := filepath.Join(b.scratch, "small"), filepath.Join(b.scratch, "large")
@@ -28,9 +28,9 @@ func fileDiffs(ctx context.Context, b *bench) error {
 	)
 }
 
-// diffBesideRelease compares the CPU time of this build with that of 0.9.0. In a round, each runs once first and once last.
+// diffBesideRelease compares the CPU time of this build with that of the last release. In a round, each runs once first and once last.
 func diffBesideRelease(ctx context.Context, b *bench, dir, extension string) error {
-	folder, err := prepareRelease(released.Ninth)
+	folder, err := prepareRelease(released.Newest)
 	if err != nil {
 		return err
 	}
@@ -48,7 +48,7 @@ func diffBesideRelease(ctx context.Context, b *bench, dir, extension string) err
 		}
 		ratios = append(ratios, cpu[0]/cpu[1])
 	}
-	b.add("diff/"+extension+"/beside-"+ninthRelease, "times", atMost(1.1), ratios...)
+	b.add("diff/"+extension+"/beside-"+lastRelease, "times", atMost(1.1), ratios...)
 	return nil
 }
 

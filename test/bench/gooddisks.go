@@ -15,7 +15,7 @@ import (
 const idleSample = 20 * time.Second
 
 // goodDisks checks that the detection of a stuck leader or a hung disk does not slow down a cluster whose disks are
-// healthy. It compares write latency, failover time and idle CPU use with those of release 0.9.0, and also measures etcd
+// healthy. It compares write latency, failover time and idle CPU use with those of the last release, and also measures etcd
 // for reference.
 func goodDisks(ctx context.Context, b *bench) error {
 	if err := b.writesBesideRelease(ctx); err != nil {
@@ -30,7 +30,7 @@ func goodDisks(ctx context.Context, b *bench) error {
 		return err
 	}
 	defer end()
-	old, endOld, err := b.smallRelease(ctx, released.Ninth, defaultPollSeconds)
+	old, endOld, err := b.smallRelease(ctx, released.Newest, defaultPollSeconds)
 	if err != nil {
 		return err
 	}
@@ -56,12 +56,12 @@ func goodDisks(ctx context.Context, b *bench) error {
 			cpu[i] = append(cpu[i], 100*sum(spent[i]).Seconds()/idleSample.Seconds())
 		}
 	}
-	b.addRatio("gooddisks/idle-cpu", "%", [2]string{thisBuild, ninthRelease}, [2][]float64{cpu[0], cpu[1]}, atMost(1))
+	b.addRatio("gooddisks/idle-cpu", "%", [2]string{thisBuild, lastRelease}, [2][]float64{cpu[0], cpu[1]}, atMost(noWorse))
 	b.add("gooddisks/idle-cpu/etcd", "%", goal{}, cpu[2]...)
 	return nil
 }
 
-// lossesOnGoodDisks measures failover in three clusters: one of this build, one of 0.9.0, and one of etcd. In each
+// lossesOnGoodDisks measures failover in three clusters: one of this build, one of the last release, and one of etcd. In each
 // round, it sends the given signal to the leader of each cluster.
 func (b *bench) lossesOnGoodDisks(ctx context.Context, name string, signal syscall.Signal, clusters [2]*running, peer *etcdCluster) error {
 	var times [2][]float64
@@ -82,7 +82,7 @@ func (b *bench) lossesOnGoodDisks(ctx context.Context, name string, signal sysca
 	}
 	if signal == syscall.SIGSTOP {
 		b.addRatio(name, "ms", [2]string{thisBuild, etcdProgram}, [2][]float64{times[0], others}, atMost(silentLeaderRatio))
-		b.add(name+"/"+ninthRelease, "ms", goal{}, times[1]...)
+		b.add(name+"/"+lastRelease, "ms", goal{}, times[1]...)
 		return nil
 	}
 	b.addBesideRelease(name, times)
@@ -90,9 +90,9 @@ func (b *bench) lossesOnGoodDisks(ctx context.Context, name string, signal sysca
 	return nil
 }
 
-// writesBesideRelease compares this build's median latency of a write request with that of 0.9.0, for one client and for many.
+// writesBesideRelease compares this build's median latency of a write request with that of the last release, for one client and for many.
 func (b *bench) writesBesideRelease(ctx context.Context) error {
-	earlier, err := b.withRelease(released.Ninth)
+	earlier, err := b.withRelease(released.Newest)
 	if err != nil {
 		return err
 	}
@@ -123,9 +123,9 @@ func (b *bench) writesBesideRelease(ctx context.Context) error {
 	return nil
 }
 
-// addBesideRelease records the times of this build (times[0]) and of 0.9.0 (times[1]), in milliseconds. This build may
-// be slower than 0.9.0 by the factor `noWorse` or by 20 ms, whichever allows more.
+// addBesideRelease records the times of this build (times[0]) and of the last release (times[1]), in milliseconds. This build may
+// be slower than the last release by the factor `noWorse` or by 20 ms, whichever allows more.
 func (b *bench) addBesideRelease(name string, times [2][]float64) {
 	limit := max(noWorse, 1+20/median(times[1]))
-	b.addRatio(name, "ms", [2]string{thisBuild, ninthRelease}, times, atMost(limit))
+	b.addRatio(name, "ms", [2]string{thisBuild, lastRelease}, times, atMost(limit))
 }

@@ -12,6 +12,8 @@ import (
 	"regexp"
 	"syscall"
 	"text/tabwriter"
+
+	"github.com/honua-io/honua-gitops/test/compat/released"
 )
 
 // measurement is one measurement that can be selected with -run.
@@ -26,25 +28,25 @@ func measurements() []measurement {
 	return []measurement{
 		{"failover", "kill -9 of the leader to the next accepted write, against bare raft", 20, failover},
 		{"leaderloss", "killed leaders, in turns with 0.6.0 and etcd, if that is on the PATH", 50, leaderLoss},
-		{"gooddisks", "writes, killed and frozen leaders, and idle CPU, in turns with 0.9.0 and etcd; etcd needed", 30, goodDisks},
+		{"gooddisks", "writes, killed and frozen leaders, and idle CPU, in turns with the last release and etcd; etcd needed", 30, goodDisks},
 		{"partition", "a leader whose packets are all dropped, in turns with etcd; etcd, nft and root needed", 30, partition},
-		{"pauses", "elections after pauses of 0.7 s of the leader, both followers and all nodes, beside 0.9.0", 20, shortPauses},
-		{"mixed", "elections in a cluster of 0.9.0 and this build, under either leader; a round is a minute", 3, mixedReleases},
+		{"pauses", "elections after pauses of 0.7 s of the leader, both followers and all nodes, beside the last release", 20, shortPauses},
+		{"mixed", "elections in a cluster of the last release and this build, under either leader; a round is a minute", 3, mixedReleases},
 		{"slowleader", "steady writes 15 s after the leader's disk became slow, in turns with 0.7.0 and etcd; etcd and strace needed", 3, slowLeader},
-		{"slowdisks", "a write, a deployment, a rollback and a killed leader at 50, 120 and 250 ms per fsync, in turns with 0.9.0 and etcd; etcd and strace needed", 5, slowDisks},
-		{"slowstable", "elections under steady writes at 50, 120 and 250 ms per fsync, beside 0.9.0 and etcd; a round is a minute; etcd and strace needed", 5, slowStable},
+		{"slowdisks", "a write, a deployment, a rollback and a killed leader at 50, 120 and 250 ms per fsync, in turns with the last release and etcd; etcd and strace needed", 5, slowDisks},
+		{"slowstable", "elections under steady writes at 50, 120 and 250 ms per fsync, beside the last release and etcd; a round is a minute; etcd and strace needed", 5, slowStable},
 		{"graceful", "SIGTERM to the leader: the longest gap between two accepted writes", 10, graceful},
 		{"deploy", "environment sync to served on all nodes: 1 and 100 layers, 3 and 5 nodes", 20, deploy},
 		{"webhook", "a webhook at any node to served on all nodes: 1 layer on 3 and 5 nodes, 100 layers on 3", 20, webhook},
-		{"deploy10k", "environment sync to served with 10,000 layers, in turns with 0.9.0", 5, deployLarge},
+		{"deploy10k", "environment sync to served with 10,000 layers, in turns with the last release", 5, deployLarge},
 		{"cost-layers", "CPU time of one row, and of a commit that touches no input: 1,000 layers against 100", 9, costOfLayers},
-		{"cost-commit", "CPU time of one row among 1,000 layers, after a pause, right after another commit, and in a file above 64 KiB, in turns with 0.9.0", 9, costOfCommit},
+		{"cost-commit", "CPU time of one row among 1,000 layers, after a pause, right after another commit, and in a file above 64 KiB, in turns with the last release", 9, costOfCommit},
 		{"cost-environments", "CPU time of one row in one of 30 environments, against 3", 9, costOfEnvironments},
 		{"cost-formats", "CPU time of 50 new small CSV layers, against GeoJSON", 3, costOfFormats},
-		{"cost-webhook", "webhook to served for one row of a small CSV file, in turns with 0.9.0", 15, costOfWebhook},
-		{"cost-plan", "honua plan for one row among 1,000 layers, in turns with 0.9.0", 5, costOfPlan},
-		{"cost-idle", "idle CPU and memory with 1 and 100 layers, beside 0.9.0", 3, costOfIdling},
-		{"cost-failover", "kill -9 of the leader to the next accepted write, in turns with 0.9.0", 15, costOfFailover},
+		{"cost-webhook", "webhook to served for one row of a small CSV file, in turns with the last release", 15, costOfWebhook},
+		{"cost-plan", "honua plan for one row among 1,000 layers, in turns with the last release", 5, costOfPlan},
+		{"cost-idle", "idle CPU and memory with 1 and 100 layers, beside the last release", 3, costOfIdling},
+		{"cost-failover", "kill -9 of the leader to the next accepted write, in turns with the last release", 15, costOfFailover},
 		{"environments", "one commit that touches 1, 10, 100 environments", 5, environments(1, 10, 100)},
 		{"environments1000", "one commit that touches 1,000 environments", 3, environments(1000)},
 		{"idle", "CPU of a poll over HTTP, RSS of a node", 3, idle},
@@ -60,7 +62,7 @@ func measurements() []measurement {
 		{"parcels10", "ten such files: memory, restart, and the backup and restore of 2 GB; 20 GB of disk needed", 1, manyParcels},
 		{"isolation", "a rollback and a small commit while another environment deploys 400 MB, beside the same on the idle cluster", 2, isolation},
 		{"compare", "the differences of 1,000,000 features without ids, also on one point", 3, comparison},
-		{"diff", "honua diff -o html for 100,000 and 1,000,000 parcels, in turns with 0.9.0 and ogr2ogr; GDAL needed", 3, fileDiffs},
+		{"diff", "honua diff -o html for 100,000 and 1,000,000 parcels, in turns with the last release and ogr2ogr; GDAL needed", 3, fileDiffs},
 		{"diff-scaling", "honua diff for JSON records, beside 0.8.0, and for ten times the columns, vertices, tables and files; GDAL needed", 5, diffScaling},
 		{"nightly", "a new leader's first deployment after 1,000 versions of 15 MB, beside one version, from a server with filters", 3, nightly},
 		{"history", "snapshot, restore and restart with 1,000 and 100,000 deployments", 5, history},
@@ -73,7 +75,7 @@ func measurements() []measurement {
 		{"busy-leader", "elections, rollbacks and a small layer while 64 and 1,000 connections read from the leader; root, wrk and Debian packages needed", 5, busyLeader},
 		{"busy-table", "rollbacks of a live layer while its own readers wait for the database; root, wrk and Debian packages needed", 5, busyTable},
 		{"busy-layers", "rollbacks while the readers are spread over four live layers; root, wrk and Debian packages needed", 5, busyLiveLayers},
-		{"busy-rates", "the rates of those readers alone, in turns with 0.9.0; root, wrk and Debian packages needed", 5, busyRates},
+		{"busy-rates", "the rates of those readers alone, in turns with the last release; root, wrk and Debian packages needed", 5, busyRates},
 		{"busy-limits", "mixed load and a rolling restart on three nodes with TLS, in cgroups with a pod's limits; root, wrk and Debian packages needed", 30, busyLimits},
 		{"postgis", "the same from a PostGIS on this machine; Debian packages needed", 5, postgis},
 		{"attributes", "filters, sorts and downloads of 1,000,000 rows in a file, beside an indexed PostGIS table, 0.4.0 and ogr2ogr; Debian packages needed", 3, attributes},
@@ -110,8 +112,8 @@ type bench struct {
 	loads *regexp.Regexp
 	// ungroupedDatabase leaves the database of those loads in the cgroup of the nodes.
 	ungroupedDatabase bool
-	// databaseCPUs lists the CPUs of that database, as for taskset. If it is empty, the database shares those of the nodes.
-	databaseCPUs string
+	// dedicatedDatabase gives that database one CPU, and leaves the others to the nodes and their clients.
+	dedicatedDatabase bool
 	// program is the honua binary.
 	program string
 	// scratch is a temporary folder for this measurement.
@@ -161,7 +163,6 @@ func measure(ctx context.Context, args []string) error {
 	loads := new(regexp.Regexp)
 	flags.TextVar(loads, "loads", regexp.MustCompile("."), "busy-leader, busy-rates: the kinds of request, as a regular expression")
 	ungrouped := flags.Bool("ungrouped-database", false, "busy-leader, busy-rates: do not give the database a cgroup of its own")
-	databaseCPUs := flags.String("database-cpus", "", "busy-leader, busy-rates: move the database to these CPUs; keep the rest off them with taskset")
 	keep := flags.Bool("keep", false, "keep the folder in which everything ran, and name it")
 	list := flags.Bool("list", false, "list what can be measured")
 	if err := flags.Parse(args); err != nil {
@@ -208,7 +209,6 @@ func measure(ctx context.Context, args []string) error {
 		b.rows = *rows
 		b.loads = loads
 		b.ungroupedDatabase = *ungrouped
-		b.databaseCPUs = *databaseCPUs
 		if *rounds > 0 {
 			b.rounds = *rounds
 		}
@@ -228,7 +228,7 @@ func (m measurement) runAndRecord(ctx context.Context, b *bench, to *report) err
 	if err := m.run(ctx, b); err != nil || !b.needRelease() {
 		return err
 	}
-	earlier, err := b.withRelease(lastReleaseCommit)
+	earlier, err := b.withRelease(released.Newest)
 	if err != nil {
 		return err
 	}

@@ -11,7 +11,7 @@ import (
 // mixedReleases counts elections during an upgrade: under a leader of this build whose followers both run the last
 // release, and the other way round.
 func mixedReleases(ctx context.Context, b *bench) error {
-	cluster, end, err := b.smallRelease(ctx, released.Ninth, defaultPollSeconds)
+	cluster, end, err := b.smallRelease(ctx, released.Newest, defaultPollSeconds)
 	if err != nil {
 		return err
 	}
@@ -26,7 +26,7 @@ func mixedReleases(ctx context.Context, b *bench) error {
 		upgraded, leader *node
 	}{
 		{thisBuild, cluster.nodes[0], cluster.nodes[0]},
-		{ninthRelease, cluster.nodes[1], cluster.nodes[2]},
+		{lastRelease, cluster.nodes[1], cluster.nodes[2]},
 	} {
 		step.upgraded.stop()
 		step.upgraded.program = b.program

@@ -22,7 +22,7 @@ const shortPause = 700 * time.Millisecond
 // shortPauses counts the elections after pauses of the leader, both followers and all nodes. Each case has a cluster of
 // its own, and all run at the same time.
 func shortPauses(ctx context.Context, b *bench) error {
-	earlier, err := b.withRelease(released.Ninth)
+	earlier, err := b.withRelease(released.Newest)
 	if err != nil {
 		return err
 	}
@@ -37,7 +37,7 @@ func shortPauses(ctx context.Context, b *bench) error {
 		{name: "leader/" + thisBuild, build: *b, leader: true, goal: never()},
 		{name: "followers/" + thisBuild, build: *b, followers: true, goal: never()},
 		{name: "all/" + thisBuild, build: *b, leader: true, followers: true, goal: never()},
-		{name: "leader/" + ninthRelease, build: *earlier, leader: true},
+		{name: "leader/" + lastRelease, build: *earlier, leader: true},
 	}
 	var group errgroup.Group
 	for _, t := range trials {

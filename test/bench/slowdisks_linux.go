@@ -30,23 +30,23 @@ const (
 	slowAfterwork = 2 * time.Second
 )
 
-// slowDisks delays each fsync of all nodes, in turns with 0.9.0 and etcd.
+// slowDisks delays each fsync of all nodes, in turns with the last release and etcd.
 func slowDisks(ctx context.Context, b *bench) error { return b.atEachLatency(ctx, b.slowBeside) }
 
 // slowStable counts elections while all disks are slow. The three clusters run at the same time.
 func slowStable(ctx context.Context, b *bench) error { return b.atEachLatency(ctx, b.stableBeside) }
 
-// atEachLatency starts this build, 0.9.0 and etcd, and calls measure for each latency of an fsync.
+// atEachLatency starts this build, the last release and etcd, and calls measure for each latency of an fsync.
 func (b *bench) atEachLatency(ctx context.Context, measure func(context.Context, []*site, *etcdCluster, time.Duration) error) error {
 	etcd, err := exec.LookPath(etcdProgram)
 	if err != nil {
 		return err
 	}
-	release, err := prepareRelease(released.Ninth)
+	release, err := prepareRelease(released.Newest)
 	if err != nil {
 		return err
 	}
-	specs := []siteSpec{{thisBuild, b.program, 1, 1}, {ninthRelease, filepath.Join(release, "honua"), 1, 1}}
+	specs := []siteSpec{{thisBuild, b.program, 1, 1}, {lastRelease, filepath.Join(release, "honua"), 1, 1}}
 	return b.withSites(ctx, specs, func(sites []*site) error {
 		peer, err := startEtcd(ctx, etcd, b.scratch)
 		if err != nil {
@@ -87,7 +87,7 @@ func (b *bench) slowBeside(ctx context.Context, sites []*site, peer *etcdCluster
 		}
 	}
 	name := fmt.Sprint("slowdisks/", fsync)
-	sides, own, old := [2]string{thisBuild, ninthRelease}, times[0], times[1]
+	sides, own, old := [2]string{thisBuild, lastRelease}, times[0], times[1]
 	b.addRatio(name+"/write", "ms", sides, [2][]float64{own.write, old.write}, goal{})
 	b.add(name+"/write/etcd", "ms", goal{}, others.write...)
 	b.addRatio(name+"/deployment", "ms", sides, [2][]float64{own.deployment, old.deployment}, atMost(noWorse))
@@ -99,7 +99,7 @@ func (b *bench) slowBeside(ctx context.Context, sites []*site, peer *etcdCluster
 }
 
 func (b *bench) stableBeside(ctx context.Context, sites []*site, peer *etcdCluster, fsync time.Duration) error {
-	names := []string{thisBuild, ninthRelease, etcdProgram}
+	names := []string{thisBuild, lastRelease, etcdProgram}
 	leaders := []func(context.Context) (string, error){sites[0].cluster.leaderAndTerm, sites[1].cluster.leaderAndTerm, peer.leaderPID}
 	writers := []func(context.Context) error{sites[0].cluster.writeOnce, sites[1].cluster.writeOnce, peer.write}
 	changes := make([]float64, len(names))

@@ -38,6 +38,8 @@ const (
 	Tenth = "e8c674ad3b53bf4f8fd035bd4f8c0d9d6a3c26dc"
 	// Newest is the newest release.
 	Newest = Tenth
+	// NewestVersion is the version of Newest.
+	NewestVersion = "0.10.0"
 )
 
 // Old returns the releases before Newest, the oldest first. Building them is slow, so tests that use any of them have
