@@ -119,7 +119,7 @@ test-race: ## the race detector for the packages whose goroutines share memory; 
 	@bash $(TOOLS)/test.sh race
 
 .PHONY: test-long
-test-long: $(TEST_BIN) ## the other real clusters, and the latest release beside this build
+test-long: $(TEST_BIN) ## the other real clusters, the longest tests of packages, and the latest release beside this build
 	@bash $(TOOLS)/test.sh long
 
 .PHONY: test-system-short

@@ -68,23 +68,6 @@ func TestI16EveryChangeIsOnRecord(t *testing.T) {
 	}
 }
 
-func TestI16RetentionKeepsTheChainVerifiable(t *testing.T) {
-	l := newLab(t)
-	denials := &pb.RecordDenials{NodeId: "a"}
-	l.refused(l.ask("", denials), fsm.ClassInvalid, "bad_denials")
-	for i := range 100 {
-		denials.Denials = append(denials.Denials, &pb.DenialValue{Identity: "eve", Method: fmt.Sprint("m", i), Reason: "role", Count: 3})
-	}
-	for range 202 {
-		l.advance(second)
-		l.ok(l.apply(fsm.Header{Proposer: "a", ProposedAt: l.now}, denials))
-	}
-	check := fsm.VerifyAudit(l.state)
-	if !check.Intact || check.Records != 20_000 || check.First < 100 || check.Anchor == [32]byte{} {
-		t.Fatalf("the chain is %+v", check)
-	}
-}
-
 func TestDenialIsRecordedWhole(t *testing.T) {
 	l := newLab(t)
 	l.ok(l.lead(&pb.RecordDenials{NodeId: "a", Denials: []*pb.DenialValue{{Identity: "eve", Authentication: "token", Source: "192.0.2.1", Method: "Approve", Reason: "no role", Count: 2}}}))

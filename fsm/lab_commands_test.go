@@ -46,13 +46,16 @@ func (l *lab) serves(env, id string) {
 	}
 }
 
+// compressor is shared, because creating one costs far more than using it.
+var compressor = bundle.NewCompressor()
+
 // content returns the content of an environment whose only file has this text.
 func content(text string) (compressed []byte, size int64, digest string) {
 	encoded, err := bundle.Encode([]bundle.File{{Path: "environments/e/metadata.json", Content: []byte(text)}})
 	if err != nil {
 		panic(err)
 	}
-	return bundle.Compress(encoded), int64(len(encoded)), bundle.Digest(encoded)
+	return compressor.Compress(encoded), int64(len(encoded)), bundle.Digest(encoded)
 }
 
 func digestOf(text string) string {

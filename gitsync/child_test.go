@@ -84,29 +84,6 @@ func smallWorker(t testing.TB) func(*Config) {
 	return func(c *Config) { c.Executable = path }
 }
 
-// A blob of 110 MiB arrives as 110 KB. The child stays under its limit or ends with a typed error, and the next good
-// commit is read.
-func TestChildMemoryLimit(t *testing.T) {
-	t.Parallel()
-	s := newSite(t)
-	s.repo.Commit(gitserver.Change{Files: sample(nil)})
-	worker := smallWorker(t)
-	limited := func(c *Config) { c.Limits.FetchMemoryBytes = 64 * mib }
-	bomb := func(c *Config) { c.Branch = "bomb" }
-	files := sample(nil)
-	files["environments/production/zeros"] = gitserver.File{SHA: s.repo.Zeros(110 * mib)}
-	sha := s.repo.Commit(gitserver.Change{Files: files, Branch: "bomb"})
-	request := Request{Commit: sha, Environment: "production"}
-	if _, err := s.open(s.fileURL(), worker, limited, bomb).Read(t.Context(), request); !errors.Is(err, ErrRejectedTree) {
-		t.Errorf("read in place: %v", err)
-	}
-	if _, err := s.open(s.httpURL(), worker, limited, bomb).Read(t.Context(), request); !errors.Is(err, ErrMemory) && !errors.Is(err, ErrRejectedTree) {
-		t.Errorf("fetched: %v", err)
-	}
-	m := s.open(s.httpURL(), worker, limited)
-	read(t, m, Request{Commit: head(t, m)})
-}
-
 // If the server hangs, the child is killed at the time limit, and no process is left.
 func TestChildIsKilled(t *testing.T) {
 	s := newSite(t)

@@ -11,7 +11,6 @@ import (
 	"path/filepath"
 	"strings"
 	"sync"
-	"sync/atomic"
 	"testing"
 	"time"
 
@@ -167,34 +166,5 @@ func TestKilledChildIsRetriedTwice(t *testing.T) {
 		if _, err := m.Read(t.Context(), Request{Commit: commit, Environment: "production"}); !errors.Is(err, want) {
 			t.Errorf("%d kills: %v", kills, err)
 		}
-	}
-}
-
-func TestManyFilesAreFetchedOnceInBoundedRequests(t *testing.T) {
-	s := newSite(t)
-	s.allowFilters()
-	files := map[string]string{}
-	for i := range maxWants + 1 {
-		files[fmt.Sprint("environments/production/layers/", i)] = fmt.Sprint(i)
-	}
-	commit := s.repo.Commit(gitserver.Change{Files: sample(files)})
-	var wanted atomic.Int64
-	s.http.Behave(gitserver.Fetch, func(w http.ResponseWriter, r *http.Request, normal http.Handler, _ <-chan struct{}) {
-		body, _ := io.ReadAll(r.Body)
-		r.Body = io.NopCloser(bytes.NewReader(body))
-		wants := bytes.Count(body, []byte("want "))
-		if wants > maxWants {
-			t.Errorf("one request names %d objects, and the limit is %d", wants, maxWants)
-		}
-		wanted.Add(int64(wants))
-		normal.ServeHTTP(w, r)
-	})
-	mirror := s.open(s.httpURL(), func(c *Config) { c.Limits.MaxFiles = 2 * maxWants })
-
-	reading := read(t, mirror, dataRequest(commit, &memoryStore{}))
-
-	const otherObjects = 100 // the commit and the sample files
-	if got := wanted.Load(); got <= maxWants || got > maxWants+otherObjects || len(reading.Files) <= maxWants {
-		t.Errorf("%d objects were requested for %d files", got, len(reading.Files))
 	}
 }

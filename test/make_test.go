@@ -18,7 +18,7 @@ import (
 // and fails without compiling anything.
 const standInGo = `#!/bin/sh
 case "$1 $2" in
-  "test "*) echo "$@" >>"$CALLS"; exit 1 ;;
+  "test "*) IFS=';'; echo "$*" >>"$CALLS"; exit 1 ;;
   "list -test" | "list -deps") exit 0 ;;
 esac
 exec "$GO" "$@"
@@ -43,20 +43,13 @@ func goTestCalls(t *testing.T, run string) (calls [][]string) {
 		t.Fatalf("test.sh %s passed although its tests failed:\n%s", run, output)
 	}
 	for line := range strings.Lines(source(t, record)) {
-		calls = append(calls, strings.Fields(line))
+		calls = append(calls, strings.Split(strings.TrimSpace(line), ";")) // an argument may be empty
 	}
 	return calls
 }
 
-func TestRunsContinueAfterAFailure(t *testing.T) {
-	for run, want := range map[string]int{"short": 2, "race": 2, "long": 2} {
-		if calls := goTestCalls(t, run); len(calls) != want {
-			t.Errorf("test.sh %s called go test %d times, want %d: %q", run, len(calls), want, calls)
-		}
-	}
-}
-
-// A plain `go test ./...` skips a test that needs a build tag, so the target for that tag must run it.
+// A plain `go test ./...` skips a test that needs a build tag, and `make test` skips those with !quicktest.
+// The target for that constraint must run them.
 func TestTaggedTestsAreRunByTheirTarget(t *testing.T) {
 	// A test belongs to the first target whose tags it has.
 	type target struct {
@@ -70,6 +63,7 @@ func TestTaggedTestsAreRunByTheirTarget(t *testing.T) {
 		{"test-bulk", []string{"bulk"}, goTestCalls(t, "bulk")},
 		{"test-slow", []string{"slow"}, goTestCalls(t, "slow")},
 		{"test-system-short", []string{"system"}, goTestCalls(t, "system")},
+		{"test-long", []string{"!quicktest"}, goTestCalls(t, "long")},
 	}
 	testName := regexp.MustCompile(`(?m)^func (Test\w+)\(\w+ \*testing\.T\)`)
 	checked := map[string]int{}
@@ -125,9 +119,12 @@ func runsTest(t *testing.T, call []string, path, name string) bool {
 		return fallback
 	}
 	built := slices.Contains(call, "./"+filepath.Dir(path)) && isBuilt(t, path, value("-tags", ""))
+	if !built {
+		return false
+	}
 	selected := regexp.MustCompile(value("-run", "")).MatchString(name)
 	skipped := regexp.MustCompile(value("-skip", "^$")).MatchString(name)
-	return built && selected && !skipped
+	return selected && !skipped
 }
 
 // Building an old release adds minutes to .ci/run, so tests that need one must have the build tag "oldreleases".

@@ -1,4 +1,4 @@
-//go:build unix
+//go:build unix && !quicktest
 
 package test
 
@@ -154,5 +154,13 @@ func TestWorkflowRunsEachStageOfCIOnce(t *testing.T) {
 	slices.Sort(want)
 	if !slices.Equal(inWorkflow, want) {
 		t.Errorf("the workflow runs %v, and .ci/run %v", inWorkflow, want)
+	}
+}
+
+func TestRunsContinueAfterAFailure(t *testing.T) {
+	for run, want := range map[string]int{"short": 2, "race": 2, "long": 3} {
+		if calls := goTestCalls(t, run); len(calls) != want {
+			t.Errorf("test.sh %s called go test %d times, want %d: %q", run, len(calls), want, calls)
+		}
 	}
 }

@@ -1,4 +1,4 @@
-//go:build !quickrace
+//go:build !quickrace && !quicktest
 
 package ogc
 

@@ -1,3 +1,5 @@
+//go:build !quicktest
+
 package main
 
 import (

@@ -1,3 +1,5 @@
+//go:build !quicktest
+
 package sim
 
 import (
@@ -39,13 +41,4 @@ func TestPlantedFaults(t *testing.T) {
 			t.Errorf("not found in %d seeds; found as something else: %v", plantedSeeds, others)
 		})
 	}
-}
-
-func newLibrary(t testing.TB) *Library {
-	t.Helper()
-	library, err := NewLibrary()
-	if err != nil {
-		t.Fatal(err)
-	}
-	return library
 }

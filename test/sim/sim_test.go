@@ -117,3 +117,12 @@ func TestMain(m *testing.M) {
 	debug.SetGCPercent(2000)
 	os.Exit(m.Run())
 }
+
+func newLibrary(t testing.TB) *Library {
+	t.Helper()
+	library, err := NewLibrary()
+	if err != nil {
+		t.Fatal(err)
+	}
+	return library
+}

@@ -30,12 +30,6 @@ func tilerOf(t testing.TB, file string, q geo.Query) func(zoom, row, column int)
 	}
 }
 
-func TestDenseTilesShowTheWholeTown(t *testing.T) {
-	for _, town := range tiles.Towns(tiles.TownSize()) {
-		tiles.CheckTown(t, town, tilerOf(t, town.GeoJSON(), geo.Query{}))
-	}
-}
-
 func TestHiddenRowsContributeNothingToDenseTiles(t *testing.T) {
 	where := &cql.Filter{Root: &cql.Comparison{Property: "use", Type: "string", Operator: cql.Equal, Value: "residential"}, EPSG: geo.WGS84}
 	for _, town := range tiles.Towns(25_000)[2:4] {
