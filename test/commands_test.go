@@ -86,7 +86,7 @@ func parsed() map[string][]string {
 		},
 		"it needs a history of loads; test/system/captures types the same for its own tables": {
 			`honua capture rollback cities -e development --reason "wrong year"`,
-			`honua capture erase owners -e production --where "id = 17" --reason "request of 12 March"`,
+			`honua capture erase owners -e production --where "owner_no = 17" --reason "request of 12 March"`,
 		},
 		"it needs a public DNS name and a public CA": {
 			"ssh -t 10.0.0.1 'sudo apt-get update && sudo apt-get install nginx python3-certbot-nginx'",

@@ -18,6 +18,8 @@ import (
 type erasures struct {
 	pb.UnimplementedErasureServiceServer
 	*captures
+
+	matches *filterMatches
 }
 
 // EraseCaptures removes the captures of every table that a layer reads or has ever read. It also removes the captures of
@@ -58,7 +60,7 @@ func (s *erasures) EraseCaptures(ctx context.Context, r *pb.EraseCapturesRequest
 	}
 	erasure := subject.Erasure(s.versions, state, r.GetAllTables())
 	answer := describeErasure(state, r, erasure)
-	if err := s.searchTables(ctx, state, subject, r.GetWhere(), answer.GetTables()); err != nil {
+	if err := s.searchTables(ctx, state, subject, r, answer.GetTables()); err != nil {
 		return nil, err
 	}
 	if r.GetDryRun() {
@@ -85,7 +87,10 @@ func (s *erasures) EraseCaptures(ctx context.Context, r *pb.EraseCapturesRequest
 
 // searchTables tests a filter on those of the tables that are the subject's own, and sets their Search. The filter is personal
 // data, so it must not reach a log, an error or the replicated command.
-func (s *erasures) searchTables(ctx context.Context, state *fsm.State, subject *capture.Subject, filter string, tables []*pb.ErasedTable) error {
+func (s *erasures) searchTables(
+	ctx context.Context, state *fsm.State, subject *capture.Subject, r *pb.EraseCapturesRequest, tables []*pb.ErasedTable,
+) error {
+	filter := r.GetWhere()
 	hasRow := func(c *fsm.Capture) (bool, error) {
 		file := s.dataFile(ctx, state, c.SHA256)
 		if file == nil {
@@ -95,15 +100,20 @@ func (s *erasures) searchTables(ctx context.Context, state *fsm.State, subject *
 	}
 	for _, t := range tables {
 		record := state.CapturedTable(t.GetEnvironment(), t.GetName())
-		if filter == "" || !subject.Owns(record) {
+		isOwn := subject.Owns(record)
+		if filter == "" || (!isOwn && r.GetDryRun()) {
 			continue
 		}
 		result, err := capture.Search(state, record, hasRow)
+		matchedEarlier := s.matches.record(record, filter, result.FoundIn != "")
+		if !isOwn {
+			continue // it loses its captures now, and was searched only so that an erasure of its own layer can verify it
+		}
 		if err != nil {
 			return &problem{failure: Precondition, reason: "not_searchable",
 				message: fmt.Sprintf("table %s in %s cannot be searched: %v", t.GetName(), t.GetEnvironment(), err)}
 		}
-		t.Search = &pb.RowSearch{FoundIn: result.FoundIn}
+		t.Search = &pb.RowSearch{FoundIn: result.FoundIn, Unread: result.Unread, MatchedEarlier: matchedEarlier}
 		if result.Err != nil {
 			t.Search.Error = result.Err.Error()
 		}

@@ -24,15 +24,18 @@ type SearchResult struct {
 	FoundIn string
 	// Err is why a capture could not be searched.
 	Err error
+	// Unread means that the table serves no capture that was read since its last erasure. The captures then say nothing
+	// about the database, from which a rollback or a commit would read the rows again.
+	Unread bool
 }
 
 // Search looks for rows in all captures of a table that have a file: the served one, the waiting one, and those to which a
 // rollback could return (I30). It fails if it cannot search the served capture, or else the newest one. Older captures may
 // lack a column without making the filter useless, because an erasure deletes them.
 func Search(state *fsm.State, table *fsm.CapturedTable, hasRow func(*fsm.Capture) (bool, error)) (SearchResult, error) {
-	var result SearchResult
 	searched := map[string]bool{}
 	served := state.Capture(table.Published())
+	result := SearchResult{Unread: served == nil || state.Erased(served)}
 	for _, c := range slices.AppendSeq([]*fsm.Capture{served}, state.Captures(table.Environment, table.Name)) {
 		if c == nil || !c.Retained || searched[c.SHA256] {
 			continue
@@ -40,7 +43,7 @@ func Search(state *fsm.State, table *fsm.CapturedTable, hasRow func(*fsm.Capture
 		found, err := hasRow(c)
 		switch {
 		case found:
-			return SearchResult{FoundIn: c.ID}, nil
+			return SearchResult{FoundIn: c.ID, Unread: result.Unread}, nil
 		case err != nil && len(searched) == 0:
 			return SearchResult{}, err
 		case err != nil:

@@ -97,7 +97,7 @@ func TestErasureSearchesEveryEnvironmentAndRecordsNoFilter(t *testing.T) {
 	commit()
 	erase(3, where, "Verified: gis:places in production", "still captured in staging, so the erasure must be repeated")
 	m.Must(stale.Run(t.Context(), "postgres", "DELETE FROM places WHERE id = 17"))
-	erase(0, where, "Verified: gis:places in staging", "Not verified: gis:places in production")
+	erase(0, where, "Verified: gis:places in staging", "Verified: gis:places in production")
 
 	audit := m.CLI("audit", "export").Expect(t, 0).Out
 	if left := m.copies(); len(left) > 0 { // these include the logs, the Raft log and the state

@@ -306,15 +306,19 @@ func (x *ErasedTable) GetSearch() *RowSearch {
 }
 
 // RowSearch is the result of testing a filter on the served, waiting and retained captures of a table, including the rows
-// that layers hide. If both fields are empty, no capture has a matching row.
+// that layers hide. If found_in and error are empty, no capture has a matching row.
 type RowSearch struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// A capture that has a matching row.
 	FoundIn string `protobuf:"bytes,1,opt,name=found_in,json=foundIn,proto3" json:"found_in,omitempty"`
 	// Why a capture could not be searched.
-	Error         string `protobuf:"bytes,2,opt,name=error,proto3" json:"error,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Error string `protobuf:"bytes,2,opt,name=error,proto3" json:"error,omitempty"`
+	// The table serves no capture that was read since its last erasure, so the database may still have the rows.
+	Unread bool `protobuf:"varint,3,opt,name=unread,proto3" json:"unread,omitempty"`
+	// The same filter matched a capture of this table in an earlier request to this node, since the node started.
+	MatchedEarlier bool `protobuf:"varint,4,opt,name=matched_earlier,json=matchedEarlier,proto3" json:"matched_earlier,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *RowSearch) Reset() {
@@ -361,6 +365,20 @@ func (x *RowSearch) GetError() string {
 	return ""
 }
 
+func (x *RowSearch) GetUnread() bool {
+	if x != nil {
+		return x.Unread
+	}
+	return false
+}
+
+func (x *RowSearch) GetMatchedEarlier() bool {
+	if x != nil {
+		return x.MatchedEarlier
+	}
+	return false
+}
+
 var File_honua_gitops_v1_erasure_service_proto protoreflect.FileDescriptor
 
 const file_honua_gitops_v1_erasure_service_proto_rawDesc = "" +
@@ -392,10 +410,12 @@ const file_honua_gitops_v1_erasure_service_proto_rawDesc = "" +
 	"\areading\x18\x04 \x01(\bR\areading\x12\x1f\n" +
 	"\vserved_rows\x18\x05 \x01(\tR\n" +
 	"servedRows\x122\n" +
-	"\x06search\x18\x06 \x01(\v2\x1a.honua.gitops.v1.RowSearchR\x06search\"<\n" +
+	"\x06search\x18\x06 \x01(\v2\x1a.honua.gitops.v1.RowSearchR\x06search\"}\n" +
 	"\tRowSearch\x12\x19\n" +
 	"\bfound_in\x18\x01 \x01(\tR\afoundIn\x12\x14\n" +
-	"\x05error\x18\x02 \x01(\tR\x05error2p\n" +
+	"\x05error\x18\x02 \x01(\tR\x05error\x12\x16\n" +
+	"\x06unread\x18\x03 \x01(\bR\x06unread\x12'\n" +
+	"\x0fmatched_earlier\x18\x04 \x01(\bR\x0ematchedEarlier2p\n" +
 	"\x0eErasureService\x12^\n" +
 	"\rEraseCaptures\x12%.honua.gitops.v1.EraseCapturesRequest\x1a&.honua.gitops.v1.EraseCapturesResponseBAZ?github.com/honua-io/honua-gitops/proto/honua/gitops/v1;gitopsv1b\x06proto3"
 

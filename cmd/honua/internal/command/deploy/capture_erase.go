@@ -20,11 +20,12 @@ import (
 const (
 	erasureDone = `Earlier captures are deleted from every member of the cluster.
 This command does not reach backups, nodes that were removed, or copies in browsers, proxies and API clients.`
-	rowsRemain = `The database still returned the rows. Check that the DELETE is committed, that standbys and copies have it, and that
-materialized views were refreshed afterwards, innermost first. Then run this command again.`
+	rowsRemain = `The database still returned matching rows. Check that the DELETE is committed, that standbys and copies have it, and that
+materialized views were refreshed afterwards, innermost first. Then run this command again.
+If a load has renumbered the rows, the filter may now match other rows: use a column that loads do not change.`
 	withdrawAtOnce = `
-To withdraw a row at once, even without the database, commit a filter for its layer, such as:
-  "filter": "id <> 17"`
+To withdraw a row at once, even without the database, give its layer a filter on a column that loads do not change:
+  "filter": "owner_no <> 17"`
 	notCoveredTitle = `
 Not covered: these tables of the same database may have copies of the rows, or read them through a function.
 To cover them too, add --all-tables.
@@ -81,7 +82,7 @@ afterwards. The command exits with 3 while one is still served.
 
 A new read does not prove that the rows are gone: a standby may lag, or an environment may read a copy. Name the rows
 with --where, and the command also exits with 3 if a capture of the layer's tables still has one.`,
-		Example: `  honua capture erase owners -e production --where "id = 17" --reason "a request to be forgotten"`,
+		Example: `  honua capture erase owners -e production --where "owner_no = 17" --reason "a request to be forgotten"`,
 		Args: func(cmd *cobra.Command, args []string) error {
 			if !request.GetDryRun() {
 				cli.RequireFlag(cmd, "environment")

@@ -13,7 +13,7 @@ import (
 
 // The values of verification.Result.
 const (
-	rowsVerified    = "Verified"    // the filter matched before the erasure, and no longer does
+	rowsVerified    = "Verified"    // the filter matched before the erasure, and does not after a new read
 	rowsFound       = "Found"       // it still matches
 	rowsNotVerified = "NotVerified" // nothing shows whether the rows are gone
 )
@@ -62,6 +62,7 @@ func sameTable(list []*pb.ErasedTable, table *pb.ErasedTable) *pb.ErasedTable {
 func verifyTable(before, after *pb.ErasedTable, hasFilter bool) *verification {
 	v := &verification{Result: rowsNotVerified, Reason: describeSearch(after.GetSearch())}
 	v.SameRows = after.GetServedRows() != "" && after.GetServedRows() == before.GetServedRows()
+	matched := before.GetSearch().GetFoundIn() != ""
 	switch {
 	case !hasFilter:
 		v.Reason = "add --where to check that the rows are gone"
@@ -70,8 +71,16 @@ func verifyTable(before, after *pb.ErasedTable, hasFilter bool) *verification {
 	case after.GetSearch().GetFoundIn() != "":
 		v.Result = rowsFound
 	case after.GetSearch().GetError() != "":
-	case before.GetSearch().GetFoundIn() == "":
-		v.Reason = "no row matches, but none was found before the erasure either, so check the filter"
+	case after.GetServedRows() == "" || !before.GetReading():
+		v.Reason = "this table is not served from a new read, so delete the rows there too, or a rollback or a commit can publish them"
+	case after.GetSearch().GetUnread():
+		v.Reason = "no new read of this table is published yet, so run this command again once one is"
+	case !matched && !before.GetSearch().GetMatchedEarlier():
+		v.Reason = "no row matches, but none was found before the erasure either. Unless an earlier run found the rows, check the filter"
+	case matched && v.SameRows: // as after a DELETE that missed a respelled name
+		v.Result = rowsVerified
+		v.Reason = "the filter matches no row now, but the served rows did not match it before either. " +
+			"Check that the rows were deleted, and not just changed"
 	default:
 		v.Result = rowsVerified
 		v.Reason = "the filter matched before the erasure, and matches no row now"
@@ -100,7 +109,7 @@ func (v *erasureView) verdicts() (lines []string) {
 			continue
 		}
 		subject := t.Table + " in " + t.Environment
-		if t.Verification.SameRows && t.Verification.Result != rowsVerified {
+		if t.Verification.SameRows {
 			subject += " has the same rows as before"
 		}
 		lines = append(lines, fmt.Sprintf("%s: %s: %s.", labels[t.Verification.Result], subject, t.Verification.Reason))

@@ -20,9 +20,11 @@ func TestErasureIsVerifiedOnlyIfTheFilterMatchedAndNoLongerDoes(t *testing.T) {
 		"it was never there":       {none, none, rowsNotVerified},
 		"the first search failed":  {failed, none, rowsNotVerified},
 		"the second search failed": {match, failed, rowsNotVerified},
+		"an earlier run found it":  {&pb.RowSearch{MatchedEarlier: true}, none, rowsVerified},
+		"the read failed":          {match, &pb.RowSearch{Unread: true}, rowsNotVerified},
 		"there was no second":      {match, nil, rowsNotVerified},
 	} {
-		got := verifyTable(&pb.ErasedTable{Search: test.before}, &pb.ErasedTable{Search: test.after}, true)
+		got := verifyTable(&pb.ErasedTable{Search: test.before, Reading: true}, &pb.ErasedTable{Search: test.after, ServedRows: "new"}, true)
 		if got.Result != test.want || got.Reason == "" {
 			t.Errorf("%s: got %+v, want %s", name, got, test.want)
 		}
