@@ -14,7 +14,13 @@ func (c *change) activateCaptures(env *Environment, op *Operation, command *pb.A
 		return nil
 	}
 	for _, use := range command.GetCaptures() {
-		if err := c.checkCaptureUse(env, op, use, command.GetVoters()); err != nil {
+		var err error
+		if use.GetCaptureId() == "" && op.Kind == Rollback && c.meta.Format >= format.RollbackWithoutCapture {
+			err = c.requestMissingCapture(env, use)
+		} else {
+			err = c.checkCaptureUse(env, op, use, command.GetVoters())
+		}
+		if err != nil {
 			return err
 		}
 	}
@@ -23,7 +29,7 @@ func (c *change) activateCaptures(env *Environment, op *Operation, command *pb.A
 	for known := range c.capturedTables.all(env.Name + "\x00") {
 		use := next.uses[known.Name]
 		t := c.succeed(next, *known)
-		if use != nil && use.GetCaptureId() == t.Waiting {
+		if t.Waiting != "" && use.GetCaptureId() == t.Waiting {
 			capture := *c.captures.get(t.Waiting)
 			c.audit("capture.publish", env.Name, capture.ID, "", capture.auditDetail()+" deployment="+op.TargetID)
 			c.markPublished(&t, &capture)
@@ -39,6 +45,20 @@ func (c *change) activateCaptures(env *Environment, op *Operation, command *pb.A
 		c.settleFormerNames(c.capturedTables.get(join(env.Name, capture.Table)), capture)
 	}
 	c.trimDormantTables(env.Name)
+	return nil
+}
+
+// requestMissingCapture has a table read for which a rollback found no capture. The rollback does not wait for the database:
+// unavailable layers are better than keeping the version that it withdraws.
+func (c *change) requestMissingCapture(env *Environment, use *pb.CaptureUse) error {
+	_, t, err := c.fencedTable(&pb.CaptureFence{
+		Environment: env.Name, Table: use.GetTable(), Sequence: use.GetSequence(), Activation: env.LastActivation,
+	})
+	if err != nil {
+		return err
+	}
+	c.requestRead(t)
+	c.capturedTables.put(t)
 	return nil
 }
 

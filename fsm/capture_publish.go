@@ -127,6 +127,9 @@ func (c *change) publishCapture(command *pb.PublishCapture) (Result, error) {
 	default:
 		c.emitCapture(capture, Event{Kind: EventCaptured, Reason: capture.Comparison.Summary})
 	}
+	if scope := command.GetScope(); len(scope) > 0 && c.meta.Format >= format.PublishedScopes {
+		capture.Scope = scope
+	}
 	c.markPublished(t, capture)
 	c.settleFormerNames(t, capture)
 	c.supersedeEarlierReads(capture)

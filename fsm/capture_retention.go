@@ -2,6 +2,7 @@ package fsm
 
 import (
 	"cmp"
+	"encoding/json"
 	"iter"
 	"slices"
 
@@ -30,6 +31,7 @@ const (
 	keepWaiting  keepReason = "waiting"
 	keepPrevious keepReason = "served the previous version"
 	keepRecent   keepReason = "recent"
+	keepTarget   keepReason = "target of a rollback"
 	keepDaily    keepReason = "last of its day"
 	// These keep only the record. That of a rejected capture stays longer, so that the same rows are not proposed again.
 	keepHistory   keepReason = "history"
@@ -39,7 +41,11 @@ const (
 )
 
 // keepReasons returns a reason for each capture of a table at a time. The captures are sorted from new to old.
-func keepReasons(t *CapturedTable, captures []*Capture, now int64) []keepReason {
+func keepReasons(t *CapturedTable, captures []*Capture, now int64, stateFormat uint32) []keepReason {
+	var targets []*Capture
+	if stateFormat >= format.VisibleRetention {
+		targets = rollbackTargets(captures)
+	}
 	reasons := make([]keepReason, len(captures))
 	oldestDay := now/captureDay - keepCaptureDays
 	var days []int64 // of the published captures with a file, so far
@@ -55,6 +61,8 @@ func keepReasons(t *CapturedTable, captures []*Capture, now int64) []keepReason 
 			reasons[i] = keepPrevious
 		case restorable && len(days) < keepCaptures:
 			reasons[i] = keepRecent
+		case slices.Contains(targets, capture):
+			reasons[i] = keepTarget
 		case restorable && day >= oldestDay && !slices.Contains(days, day):
 			reasons[i] = keepDaily
 		case i < keepCaptureRecords:
@@ -71,6 +79,23 @@ func keepReasons(t *CapturedTable, captures []*Capture, now int64) []keepReason 
 	return reasons
 }
 
+// rollbackTargets returns the newest captures that gave readers different features, and that no rollback undid or passed over.
+// Captures that readers cannot tell apart have the same ChangedAt, and count once.
+func rollbackTargets(captures []*Capture) (targets []*Capture) {
+	returnsTo := "" // the target of a rollback, until the loop reaches it
+	for _, capture := range captures {
+		if capture.PublishedAt == 0 || (returnsTo != "" && capture.ID != returnsTo) {
+			continue
+		}
+		returnsTo = capture.RollbackTo
+		differs := len(targets) == 0 || capture.ChangedAt != targets[len(targets)-1].ChangedAt
+		if differs && capture.Retained && capture.State == CapturePublished && len(targets) < keepCaptures {
+			targets = append(targets, capture)
+		}
+	}
+	return targets
+}
+
 // retainCaptures releases the files and drops the records that a table no longer keeps.
 func (c *change) retainCaptures(t *CapturedTable) {
 	for _, capture := range slices.Collect(c.capturesOf(t.Environment, t.Name)) {
@@ -79,7 +104,7 @@ func (c *change) retainCaptures(t *CapturedTable) {
 		}
 	}
 	captures := slices.Collect(c.capturesOf(t.Environment, t.Name))
-	for i, reason := range keepReasons(t, captures, c.now()) {
+	for i, reason := range keepReasons(t, captures, c.now(), c.meta.Format) {
 		switch reason {
 		case keepHistory, keepRejection:
 			c.releaseCapture(captures[i])
@@ -106,10 +131,30 @@ func (c *change) releaseCapture(known *Capture) {
 	c.cleanDisksIfErased(known)
 	capture := *known
 	capture.Retained = false
-	capture.Scope = nil
+	capture.Scope = c.releasedScope(known)
 	capture.Comparison.Plan = nil
 	c.captures.put(&capture)
 	c.unreferFile(capture.SHA256)
+}
+
+// releasedScope returns the part of a capture's scope that outlasts its file. A table's last publication keeps what readers
+// have had, or removing its layers for a while would make hidden data look new (I29).
+func (c *change) releasedScope(capture *Capture) []byte {
+	if c.meta.Format < format.PublishedScopes || capture.PublishedAt == 0 {
+		return nil
+	}
+	for other := range c.capturesOf(capture.Environment, capture.Table) {
+		if other.Ordinal > capture.Ordinal && other.PublishedAt != 0 && other.RollbackTo == "" {
+			return nil
+		}
+	}
+	var kept struct {
+		Grants json.RawMessage `json:"grants,omitempty"`
+		Hidden json.RawMessage `json:"hidden,omitempty"`
+	}
+	_ = json.Unmarshal(capture.Scope, &kept) // an invalid scope shows nothing
+	scope, _ := json.Marshal(kept)           // both parts were just parsed
+	return scope
 }
 
 func (c *change) unreferFile(hash string) {
@@ -134,7 +179,7 @@ func (t *tables) capturesInUse() iter.Seq[*Capture] {
 }
 
 // evictCaptures releases the earlier captures for which a quota has no room. Those of previous versions have the first
-// claim, and then the newer before the older.
+// claim, and those that readers cannot tell from the served one the last. Otherwise the newer come before the older.
 func (c *change) evictCaptures(q *quota) {
 	needed := q.used
 	for capture := range c.captures.all("") {
@@ -146,8 +191,13 @@ func (c *change) evictCaptures(q *quota) {
 		return
 	}
 	rank := func(capture *Capture) int {
-		if c.capturedTables.get(join(capture.Environment, capture.Table)).servedBefore(capture.ID) {
+		t := c.capturedTables.get(join(capture.Environment, capture.Table))
+		served := c.captures.get(t.Published())
+		switch {
+		case t.servedBefore(capture.ID):
 			return 0
+		case c.meta.Format >= format.VisibleRetention && served != nil && served.ChangedAt == capture.ChangedAt:
+			return 2
 		}
 		return 1
 	}

@@ -90,6 +90,13 @@ func TestReasonsToKeepACapture(t *testing.T) {
 	inState := func(count int, state CaptureState) []Capture {
 		return slices.Repeat([]Capture{{State: state, Retained: true}}, count)
 	}
+	changedAt := func(times ...int64) []Capture {
+		captures := published(len(times), 30)
+		for i, at := range times {
+			captures[i].ChangedAt = at
+		}
+		return captures
+	}
 	removed := slices.Repeat([]Capture{{State: CapturePublished, PublishedAt: today * captureDay}}, 10)
 	// A capture's id is its position, from the newest on. Each case names the reasons of some positions.
 	for name, test := range map[string]struct {
@@ -119,6 +126,18 @@ func TestReasonsToKeepACapture(t *testing.T) {
 			captures: slices.Concat(removed, inState(10, CaptureSuperseded), published(10, 30)),
 			want:     map[int]keepReason{0: keepHistory, 10: keepHistory, 29: keepRecent},
 		},
+		"the last capture before each visible change": {
+			captures: slices.Concat(published(60, 30), changedAt(2, 2, 1)),
+			want:     map[int]keepReason{10: keepHistory, 60: keepTarget, 61: keepNothing, 62: keepTarget},
+		},
+		"ten of those": {
+			captures: slices.Concat(published(10, 30), changedAt(10, 9, 8, 7, 6, 5, 4, 3, 2, 1)),
+			want:     map[int]keepReason{18: keepTarget, 19: keepHistory},
+		},
+		"unless a rollback passed over it": {
+			captures: slices.Concat(published(10, 30), []Capture{{PublishedAt: 1, RollbackTo: "12"}}, changedAt(2, 1)),
+			want:     map[int]keepReason{11: keepHistory, 12: keepTarget},
+		},
 		"fifty records": {
 			captures: inState(51, CaptureFailed),
 			want:     map[int]keepReason{49: keepHistory, 50: keepNothing},
@@ -133,7 +152,7 @@ func TestReasonsToKeepACapture(t *testing.T) {
 			capture.ID = strconv.Itoa(i)
 			captures = append(captures, &capture)
 		}
-		got := keepReasons(&test.table, captures, today*captureDay+1)
+		got := keepReasons(&test.table, captures, today*captureDay+1, FormatVersion)
 		for i, want := range test.want {
 			if got[i] != want {
 				t.Errorf("%s: capture %d has the reason %q, want %q", name, i, got[i], want)

@@ -120,7 +120,7 @@ func (t *CapturedTable) Published() string {
 // TableUse is how a version reads a captured table. The settings are those in effect: a manual rollback or a restore
 // keeps them, even if its version has none.
 type TableUse struct {
-	// CaptureID is empty only after a restore that found no capture which serves the version.
+	// CaptureID is empty only after a restore or a rollback that found no capture which serves the version.
 	CaptureID string
 	// Every is the interval of scheduled reads in milliseconds, or 0 for none.
 	Every         int64

@@ -85,7 +85,9 @@ func (s *captures) completeRollback(
 		target := table.RollbackTarget(state, command.GetEnvironment(), s.features(ctx, state))
 		if target == nil {
 			return &problem{failure: Precondition, reason: "no_target", message: fmt.Sprintf(
-				"table %s has no earlier capture that is retained, serves its layers, and gives readers other features", table.Name)}
+				"table %s has no earlier capture that is retained, serves its layers, and gives readers other features. "+
+					"If the wrong rows came with a commit that changed a column, the table or the role, run honua deployment rollback -e %s",
+				table.Name, command.GetEnvironment())}
 		}
 		command.FromId = served
 		command.ToId = target.ID

@@ -96,7 +96,11 @@ func describeCaptures(choice capture.Choice, now time.Time) (lines []string) {
 	for _, t := range choice.Tables {
 		c := choice.Captures[t.Name]
 		if c == nil {
-			lines = append(lines, fmt.Sprintf("table %s has no capture that serves this version, so it is read from the database first", t.Name))
+			result := "its layers are unavailable until a new one is approved"
+			if choice.WaitsFor(t) {
+				result = "it is read from the database first"
+			}
+			lines = append(lines, fmt.Sprintf("table %s has no capture that serves this version, so %s", t.Name, result))
 			continue
 		}
 		lines = append(lines, fmt.Sprintf("table %s is served from capture %s, which is %s old", t.Name, c.ID, age(now.Sub(time.UnixMilli(c.Taken)))))

@@ -20,6 +20,8 @@ type Choice struct {
 	Unchecked []string
 
 	environment string
+	// urgent means that the version is activated even if a table has no capture. Its layers are then unavailable.
+	urgent bool
 	// states have the captures among which it was made, the present one first.
 	states []*fsm.State
 	// active has the captured tables of the active version, from format 8 on.
@@ -121,6 +123,7 @@ func forRollback(versions *planning.Versions, state *fsm.State, env *fsm.Environ
 	if err != nil {
 		return c, err
 	}
+	c.urgent = state.FormatEnabled(format.RollbackWithoutCapture)
 	kept := previousSettings(state, env.Name)
 	if failed == "" {
 		kept, err = presentSettings(versions, state, env)
@@ -252,9 +255,12 @@ func previousSettings(state *fsm.State, environment string) inherited {
 
 // Missing returns the tables that block the version: they have no capture yet, or one that is not approved or checked.
 func (c Choice) Missing() []*Table {
-	return slices.DeleteFunc(slices.Clone(c.Tables), func(t *Table) bool {
-		return c.Captures[t.Name] != nil && !slices.Contains(c.Unchecked, t.Name)
-	})
+	return slices.DeleteFunc(slices.Clone(c.Tables), func(t *Table) bool { return !c.WaitsFor(t) })
+}
+
+// WaitsFor reports whether a table is one of Missing.
+func (c Choice) WaitsFor(t *Table) bool {
+	return (c.Captures[t.Name] == nil && !c.urgent) || slices.Contains(c.Unchecked, t.Name)
 }
 
 // Binding returns the files of the choice.

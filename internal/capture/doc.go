@@ -18,7 +18,8 @@
 //  3. The leader compares the new rows with the published ones, layer by layer, as it would compare two versions of a
 //     file. A change beyond a layer's limits has the risk High (I29, package changelimit). Once a majority of the voters
 //     has the file (I20), the leader proposes the capture together with that comparison and its [Scope], which says
-//     which database was read and who could see which rows and columns.
+//     which database was read and who could see which rows and columns. Those that readers get back after a time are
+//     compared with their [Baseline].
 //  4. The state machine applies the policy to the comparison. The capture is Failed if it fails a check, or does not fit
 //     its layers, for example because a column is missing. Otherwise it is AwaitingApproval or Pending. The rules are
 //     approvalRules in fsm.

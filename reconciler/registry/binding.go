@@ -122,10 +122,14 @@ func (b *binding) source(ctx context.Context) (*opened, error) {
 	return o, nil
 }
 
+func (b *binding) lacksCapture() bool {
+	return b.spec.Type == fileformat.Capture && !isCommitted(&b.spec)
+}
+
 // tryOpen expands the connection string and opens the source. It has its own time limit, because other requests
 // still need the source if the first one is cancelled.
 func (b *binding) tryOpen(ctx context.Context) (*opened, error) {
-	if b.spec.Type == fileformat.Capture && !isCommitted(&b.spec) {
+	if b.lacksCapture() {
 		return nil, fmt.Errorf("data source %q: %w", b.spec.ID, errNoCapture)
 	}
 	if b.driver == nil {

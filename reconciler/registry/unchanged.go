@@ -39,8 +39,9 @@ func (r *Registry) layersToCheck(c *Catalog, in BuildInput, unchanged map[*Layer
 		active.addLayers(newBinder(r, in.Active))
 		unchanged = c.unchangedFrom(active)
 	}
-	for layer := range unchanged {
-		layer.unchecked = true
+	for _, layer := range c.layers {
+		_, isUnchanged := unchanged[layer]
+		layer.unchecked = isUnchanged || layer.binding.lacksCapture() // only a rollback is staged without its captures
 	}
 	return slices.DeleteFunc(slices.Clone(c.layers), func(l *Layer) bool { return l.unchecked })
 }

@@ -24,7 +24,7 @@ func (t *tenure) advice(ctx context.Context, state *fsm.State, on *target, rows 
 		return ""
 	}
 	last := capture.CountsOf(published)
-	for i, change := range changes {
+	for _, change := range changes {
 		if change.Counts == nil || !change.Counts.Compared {
 			continue
 		}
@@ -32,7 +32,7 @@ func (t *tenure) advice(ctx context.Context, state *fsm.State, on *target, rows 
 		if 2*last[strings.ToLower(change.Layer.ID)].Size() < size { // too small to explain this change, which saves a comparison
 			continue
 		}
-		layer := on.Layers[i]
+		_, layer := capture.TableOf(on.active, change.Layer.ID)
 		rest := t.models(ctx, on.Model(on.environment, capture.FileOf(earlier), layer), on.Model(on.environment, rows.file, layer))
 		remaining := 0
 		if rest.Counts != nil {

@@ -58,6 +58,9 @@ type version struct {
 	byStatus bool
 	// area, if not empty, publishes the column "area" with this type.
 	area string
+	// surveyIn is the layer that publishes the column "survey" while layer "a" is served: none, "a", or "s", which reads
+	// the same rows and has no other column.
+	surveyIn string
 	// capture are the settings of the data source, as JSON.
 	capture string
 	// limits is the value of changeLimits, or "". legacy gives the version the dialect of 0.7.0, which has no limits.
@@ -91,7 +94,8 @@ type version struct {
 
 // has reports whether a version serves a layer.
 func (v version) has(layer string) bool {
-	return map[string]bool{"a": !v.disabled && !v.removed, "b": true, "c": v.shared, "v": v.withView}[layer]
+	hasA := !v.disabled && !v.removed
+	return map[string]bool{"a": hasA, "b": true, "c": v.shared, "v": v.withView, "s": hasA && v.surveyIn == "s"}[layer]
 }
 
 // id returns the id of the given layer in this version's configuration.
@@ -112,7 +116,7 @@ func (v version) source() string {
 // table returns the table of a layer.
 func (v version) table(layer string) string {
 	switch {
-	case layer != "a" && layer != "c":
+	case layer != "a" && layer != "c" && layer != "s":
 		return layer
 	case v.swapped:
 		return "a2"
@@ -123,14 +127,26 @@ func (v version) table(layer string) string {
 // tableName returns the name under which the cluster records the table of a layer.
 func (v version) tableName(layer string) string { return v.source() + ":" + v.table(layer) }
 
+// properties returns the key "properties" of a layer, or "".
+func (v version) properties(layer string) string {
+	const survey = `{"name": "survey", "type": "integer"}`
+	list := `{"name": "name", "type": "string"}`
+	switch {
+	case layer == "s":
+		list = survey
+	case v.area != "":
+		list += `, {"name": "area", "type": "` + v.area + `"}`
+	case v.unlisted:
+		return ""
+	}
+	if layer == "a" && v.surveyIn == "a" {
+		list += ", " + survey
+	}
+	return `, "properties": [` + list + "]"
+}
+
 func (v version) files(environment string) []catalog.File {
 	keys := ""
-	switch {
-	case v.area != "":
-		keys = `, "properties": [{"name": "name", "type": "string"}, {"name": "area", "type": "` + v.area + `"}]`
-	case !v.unlisted:
-		keys = `, "properties": [{"name": "name", "type": "string"}]`
-	}
 	switch {
 	case v.filtered && v.byStatus:
 		keys += `, "filter": "status = 'open'"`
@@ -154,8 +170,12 @@ func (v version) files(environment string) []catalog.File {
 		srid = 27200
 	}
 	var layers []string
-	for _, layer := range layerIDs() {
+	for _, layer := range append(layerIDs(), "s") {
 		keys := keys
+		if layer == "s" { // a limit must name a column of its layer
+			keys = strings.ReplaceAll(keys, `"name"`, `"survey"`)
+		}
+		keys += v.properties(layer)
 		if layer == "a" && v.ownLimits != "" {
 			keys += `, "changeLimits": ` + v.ownLimits
 		}

@@ -30,7 +30,14 @@ type layerComparison struct {
 	old      *model.Layer
 	oldTable *capture.Table
 
+	// vouched is what the comparison with the base covers, and returning what else of the layer readers once had.
+	vouched   []capture.Baseline
+	returning []returningPart
+
 	change catalog.LayerData
+	// returned has the changes of the returning parts. lacksBaseline means that one of them could not be compared.
+	returned      []catalog.LayerData
+	lacksBaseline bool
 	// results says what became of each column that the layer publishes.
 	results map[string]columnResult
 }
@@ -41,10 +48,11 @@ func (c *tableComparison) compareLayer(ctx context.Context, layer *model.Layer) 
 	l := &layerComparison{tableComparison: c, layer: layer, results: map[string]columnResult{}}
 	l.findServedCapture()
 	l.chooseBase()
+	l.findReturningParts()
 	l.compareFeatures(ctx)
 	l.exemptColumns()
-	l.compareRestoredColumns(ctx)
 	l.compareWholeTable(ctx)
+	l.compareReturningParts(ctx)
 	l.nameIDColumn()
 	l.keepExpectedChanges()
 	l.addSigns()
@@ -140,7 +148,7 @@ func (l *layerComparison) compareWith(ctx context.Context, earlier *fsm.Capture,
 // or columns, the commit's own plan already rates that risk. So it compares only what both definitions show.
 func (l *layerComparison) compareAligned(ctx context.Context) {
 	baseHeader := capture.ScopeOf(l.base).Header
-	was, is := alignLayers(l.old, l.layer, &baseHeader, &l.rows.Header)
+	was, is := alignLayers(l.vouchedLayer(&baseHeader), l.layer, &baseHeader, &l.rows.Header)
 	l.change = l.compareWith(ctx, l.base, was, is)
 
 	whole := *l.layer
@@ -197,10 +205,10 @@ func (l *layerComparison) addSigns() {
 	l.change.Change.Signs = slices.Concat(signs, scopeSigns(capture.ScopeOf(earlier), l.rows, l.layer))
 }
 
-// lostCapture reports whether a restore has left the layer without a capture.
+// lostCapture reports whether a restore or a rollback has left the layer without a capture.
 func (l *layerComparison) lostCapture() bool { return l.servedBy != nil && l.served == nil }
 
-// sharesColumns reports whether an earlier capture has a layer's filter, and some of its columns.
+// sharesColumns reports whether an earlier capture has a layer's ids and geometries, and the columns of its filter.
 func sharesColumns(layer *model.Layer, earlier *fsm.Capture, rows rowSet) bool {
 	header := capture.ScopeOf(earlier).Header
 	was, _ := alignLayers(layer, layer, &header, &rows.Header)
@@ -291,17 +299,28 @@ func (t *tenure) models(ctx context.Context, before, after *model.Model) catalog
 func alignLayers(old, next *model.Layer, oldHeader, nextHeader *capturefile.Header) (was, is *model.Layer) {
 	was, is = new(*old), new(*next)
 	was.Properties, is.Properties = commonProperties(old, next, oldHeader, nextHeader)
+	was.Properties = orID(was.Properties, old, oldHeader)
+	is.Properties = orID(is.Properties, next, nextHeader)
 	for _, filter := range []string{old.Filter, next.Filter} {
 		for _, side := range []*model.Layer{was, is} {
 			side.Filter = filter
 			side.VisibleIDs = old.VisibleIDs || next.VisibleIDs
 			side.Checks = nil
 		}
-		if len(is.Properties) > 0 && oldHeader.Has(was) && nextHeader.Has(is) {
+		if len(was.Properties) > 0 && len(is.Properties) > 0 && oldHeader.Has(was) && nextHeader.Has(is) {
 			return was, is
 		}
 	}
 	return old, next
+}
+
+// orID replaces an empty list of properties, which would mean all columns, with the layer's id. A comparison then covers only
+// ids and geometries.
+func orID(properties []model.Property, layer *model.Layer, header *capturefile.Header) []model.Property {
+	if id, found := header.Stored(model.Property{Name: cmp.Or(layer.IDColumn, header.Key)}); found && len(properties) == 0 {
+		return []model.Property{id}
+	}
+	return properties
 }
 
 // commonProperties returns the columns that both layers publish and both captures have, each with the type that it has on

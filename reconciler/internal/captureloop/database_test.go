@@ -85,6 +85,9 @@ type database struct {
 	recompress bool
 	// hasOwner adds the column "owner" to all tables.
 	hasOwner bool
+	// survey is the value of the column "survey" in every row, and surveys has that of each capture file, by its hash.
+	survey  int
+	surveys map[string]int
 	// version2 makes reads follow the request, as this build's driver does. Otherwise they are those of 0.7.0.
 	version2 bool
 	reads    map[string]int
@@ -104,7 +107,7 @@ func newDatabase() *database {
 	return &database{
 		tables: map[string][]row{"a": places(100), "b": places(100), "v": places(100)}, reads: map[string]int{},
 		files: map[string][]row{}, readsByFile: map[[sha256.Size]byte][]tableRead{},
-		uncompressed: map[string][sha256.Size]byte{},
+		uncompressed: map[string][sha256.Size]byte{}, surveys: map[string]int{},
 	}
 }
 
@@ -140,6 +143,14 @@ func (d *database) file(hash string) (rows []row) {
 	d.locked(func() { rows = d.files[hash] })
 	return rows
 }
+
+func (d *database) surveyOf(hash string) (survey int) {
+	d.locked(func() { survey = d.surveys[hash] })
+	return survey
+}
+
+// resurvey changes the column "survey" in every row.
+func (d *database) resurvey() { d.locked(func() { d.survey++ }) }
 
 // gave reports whether `condition` is true for any of the table reads that produced the capture file with the given hash.
 func (d *database) gave(hash string, condition func(tableRead) bool) (found bool) {
@@ -185,7 +196,7 @@ func (d *database) Capture(_ context.Context, request capturefile.Request, to io
 		})
 	}
 	var written bytes.Buffer
-	if err := writeRows(&written, header, request, rows); err != nil {
+	if err := d.writeRows(&written, header, request, rows); err != nil {
 		return capturefile.Result{}, err
 	}
 	file, raw, err := d.compress(written.Bytes())
@@ -197,6 +208,7 @@ func (d *database) Capture(_ context.Context, request capturefile.Request, to io
 	}
 	hash := fmt.Sprintf("%x", sha256.Sum256(file))
 	d.files[hash] = slices.Clone(rows)
+	d.surveys[hash] = d.survey
 	content := sha256.Sum256(raw)
 	d.uncompressed[hash] = content
 	d.readsByFile[content] = append(d.readsByFile[content], tableRead{layer: layer, number: d.reads[layer.Table]})
@@ -215,15 +227,26 @@ func requestedColumns(request capturefile.Request) (columns []capturefile.Column
 			columns = append(columns, c)
 		}
 	}
+	if request.IDProperties && len(view.Properties) > 0 {
+		columns = append(columns, capturefile.Column{Name: "id", Type: "integer", Natural: true})
+	}
+	hasSurvey := func(layer *model.Layer) bool { return slices.Contains(model.PropertyNames(layer.Properties), "survey") }
+	if slices.ContainsFunc(request.Layers, hasSurvey) {
+		columns = append(columns, capturefile.Column{Name: "survey", Type: "integer", Natural: true})
+	}
 	if slices.Contains(view.Unlisted, "status") || slices.Contains(request.Optional, "status") {
 		columns = append(columns, capturefile.Column{Name: "status", Type: "string", Natural: true})
 	}
 	return columns
 }
 
-// cell returns the row's value in one of the requestedColumns.
-func (r row) cell(c capturefile.Column) []byte {
+// cell returns a row's value in one of the requestedColumns.
+func (d *database) cell(r row, c capturefile.Column) []byte {
 	switch {
+	case c.Name == "id":
+		return []byte(strconv.Itoa(r.id))
+	case c.Name == "survey":
+		return []byte(strconv.Itoa(2000 + d.survey))
 	case c.Name == "status":
 		return []byte(map[bool]string{false: `"open"`, true: `"secret"`}[r.secret])
 	case r.noArea:
@@ -281,7 +304,7 @@ func (d *database) definitionFor(request capturefile.Request) (capturefile.Defin
 	return definition, nil
 }
 
-func writeRows(to io.Writer, header capturefile.Header, request capturefile.Request, rows []row) error {
+func (d *database) writeRows(to io.Writer, header capturefile.Header, request capturefile.Request, rows []row) error {
 	w, err := capturefile.NewWriter(to, header, request.MaxIndexBytes)
 	if err != nil {
 		return err
@@ -305,7 +328,7 @@ func writeRows(to io.Writer, header capturefile.Header, request capturefile.Requ
 			cells = append(cells, fmt.Appendf(nil, `"owner %d"`, r.id))
 		}
 		for _, c := range requested {
-			cells = append(cells, r.cell(c))
+			cells = append(cells, d.cell(r, c))
 		}
 		// The last cell is the geometry in the table's own CRS. The square and cube roots add many irregular digits, so
 		// that the coordinates compress as badly as real ones.

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"maps"
 	"slices"
 
 	"github.com/honua-io/honua-gitops/fsm"
@@ -24,7 +23,7 @@ const (
 	notCompared columnResult = iota
 	compared                 // its changes were counted, so the limits and signs judge them
 	identical                // the table has the rows that were last published
-	introduced               // readers did not have it before, which the plan of the commit or of the capture rates
+	introduced               // readers do not have it now, which a plan rates; if they once did, see returningPart
 	reported                 // the comparison failed or was too large, which has a risk reason of its own
 )
 
@@ -77,40 +76,6 @@ func (l *layerComparison) exemptColumns() {
 	}
 }
 
-// compareRestoredColumns handles the columns that a rollback has brought back. The base is then the newer capture, which
-// lacks them, so their values are compared with the served capture.
-func (l *layerComparison) compareRestoredColumns(ctx context.Context) {
-	if l.served == nil || l.base == l.served || l.change.Counts == nil || !l.change.Change.Compared {
-		return
-	}
-	header := capture.ScopeOf(l.served).Header
-	restored := *l.layer
-	restored.Properties = slices.DeleteFunc(l.rows.Header.Published(l.layer), func(p model.Property) bool {
-		return l.results[p.Name] != notCompared
-	})
-	if len(restored.Properties) == 0 {
-		return
-	}
-	was, is := alignLayers(l.old, &restored, &header, &l.rows.Header)
-	found := l.models(ctx, l.oldModel(l.served, was), l.newModel(l.rows.file, is))
-	if resultOf(found) != compared || found.Counts == nil {
-		return
-	}
-	l.setResult(compared, model.PropertyNames(is.Properties))
-	l.change.Counts.Columns = slices.Concat(l.change.Counts.Columns, found.Counts.Columns)
-
-	columns := *l.change.Change.Columns // copy, because the comparer caches the original
-	columns.Changed = map[string]int{}
-	maps.Copy(columns.Changed, l.change.Change.Columns.Changed)
-	maps.Copy(columns.Changed, found.Change.Columns.Changed)
-	l.change.Change.Columns = &columns
-	for _, sign := range found.Change.Signs {
-		if !slices.Contains(reasonsWithoutColumns, sign.Code) && !sign.IsContactDetails() { // the base decides about the others
-			l.change.Change.Signs = append(l.change.Change.Signs, sign)
-		}
-	}
-}
-
 // compareWholeTable handles a new or renamed layer whose filter reads a column that the last capture lacks. Nobody can tell
 // which of the earlier rows the filter would select, so a small change of the table may be a large one of the layer. The
 // layer therefore passes only if no row has changed. The counts include hidden rows, and stay out of the review.
@@ -134,11 +99,13 @@ func (l *layerComparison) compareWholeTable(ctx context.Context) {
 // code only excuses a layer that is too large.
 func (l *layerComparison) requireEvidence() {
 	columns := l.uncompared()
-	if len(columns) == 0 {
+	if len(columns) == 0 && !l.lacksBaseline {
 		return
 	}
 	message := "there is no published capture to compare with"
 	switch {
+	case l.lacksBaseline:
+		message = "readers get back rows or columns that cannot be compared with the last capture that showed them"
 	case !slices.Contains(columns, geometryColumn):
 		message = datachange.NameColumns(columns) + " could not be compared with the published capture"
 	case l.last != nil && l.last.Retained && !l.lostCapture():

@@ -155,7 +155,7 @@ func TestDeploymentRollbackServesNoCaptureThatWasPassedOver(t *testing.T) {
 		c.rollBackRows("a")
 		c.must(c.ask("ann", &pb.RollbackCommand{Environment: production, Reason: "the column is needed"}).Err())
 		c.settle()
-		c.want("a", 100, 98)
+		c.want("a", 0, 98)
 	})
 }
 

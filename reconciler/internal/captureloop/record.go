@@ -39,7 +39,7 @@ func (t *tenure) recordOnce(ctx context.Context, state *fsm.State, on *target, r
 	record := on.record(state)
 	m := &pb.CreateCapture{
 		Fence: on.fence(state), Request: r.request, Ordinal: r.ordinal, DeploymentId: on.owner, Sha256: rows.file.SHA256, Size: rows.file.Size,
-		Rows: rows.count, Scope: on.Scope(rows.Read), TakenMs: rows.taken.UnixMilli(), Voters: t.config.Voters(),
+		Rows: rows.count, TakenMs: rows.taken.UnixMilli(), Voters: t.config.Voters(),
 	}
 	if state.FormatEnabled(format.TableIdentities) {
 		m.Content = rows.content
@@ -48,6 +48,7 @@ func (t *tenure) recordOnce(ctx context.Context, state *fsm.State, on *target, r
 	if known := t.knownCapture(state, on, m, rows); known != nil {
 		return t.recordKnown(ctx, state, on, m, rows, known)
 	}
+	m.Scope = on.Scope(rows.Read, on.baselines(state, on.lastPublished(state))...)
 	path := rows.references(on)[0].Path
 	if err := state.RefusesRows(rows.content, path); err != nil {
 		return err

@@ -63,6 +63,8 @@ func actions() []action {
 		{weight: 6, name: "refuse a load, and take a detour", do: refuseAndTakeDetour},
 		{weight: 6, name: "leave a load undecided, and take a detour", do: leaveLoadAndTakeDetour},
 		{weight: 2, name: "roll back behind a change of hidden rows", do: rollBackBehindHiddenChange},
+		{weight: 4, name: "hide damaged rows, and show them again", do: hideDamagedRows},
+		{weight: 4, name: "hide a damaged column or layer, and show it again", do: hideDamagedColumn},
 		{weight: 2, name: "reject secret rows, hide them, and show them", do: hideRejectedRows},
 		{weight: 1, name: "restore the backups from both sides of a rename", do: restoreAcrossRename},
 
@@ -75,6 +77,7 @@ func actions() []action {
 		{weight: 3, name: "restore a backup", do: thenMaybeRest(restoreBackup)},
 		{weight: 2, name: "delete a row and erase it", do: eraseRow},
 		{weight: 4, name: "erase a row that a stale copy still has", do: eraseFromStaleCopy},
+		{weight: 2, name: "erase a row of a table that is no longer read", do: eraseFromUnreadTable},
 		{weight: 1, name: "erase without deleting a row", do: func(s *simulation, at layerKey) { s.eraseLayer(at) }},
 
 		{weight: 3, name: "elect another leader", do: func(s *simulation, _ layerKey) { s.elect() }},

@@ -34,7 +34,7 @@ type check struct {
 func checks() []check {
 	return []check{
 		{rule: "I27: a table is read only for an approved version", atRead: checkReadIsApproved},
-		{rule: "I27: only a restore leaves a layer without a capture", atEntry: eachChange(checkCaptureStays)},
+		{rule: "I27: only a restore or a rollback leaves a layer without a capture", atEntry: eachChange(checkCaptureStays)},
 		{rule: "I27: a capture for a filtered layer serves none without the filter", atEntry: eachChange(checkFilter)},
 		{rule: "I27: a capture returns only with an earlier version", atEntry: eachChange(checkPublishedOnce)},
 		{rule: "I27: only a deployment ends approval: always", atEntry: eachChange(checkApproveAlwaysStays)},
@@ -42,6 +42,12 @@ func checks() []check {
 		{rule: "I27: a refused value is shown only with approval", since: format.TableIdentities, atEntry: eachUnreviewedCapture(checkNoValueIsRefused)},
 		{rule: "I27: a table is judged by its history when it is served again", since: format.TableIdentities, atEntry: eachUnreviewedCapture(checkRevivedTable)},
 		{rule: "I29: a change beyond a limit needs approval", atEntry: eachUnapprovedChange(checkLimits)},
+		{rule: "I29: a capture shows no more than when it was published", atEntry: eachChange(checkShowsWhatItPublished)},
+		{rule: "I29: rows that readers get back are within the limits", atEntry: eachUnreviewedCapture(checkReturningRows)},
+		{rule: "I29: a column that readers get back is within the limits", atEntry: eachUnreviewedCapture(checkReturningColumn)},
+		{rule: "a new column of an unchanged table is no risk", since: format.TableIdentities, atEntry: checkNewColumnPasses},
+		{rule: "an invisible change evicts no rollback target", since: format.VisibleRetention, atEntry: eachChange(checkTargetStays)},
+		{rule: "a rollback waits for no capture", since: format.RollbackWithoutCapture, atRest: checkRollbacksEnd},
 		{rule: "I30: a commit that shows more gets a new capture", atEntry: eachChange(checkWiderCommit)},
 		{rule: "I30: a commit shows no row that was deleted before its approval", atEntry: eachNewRow(checkRowOfCommit)},
 		{rule: "I30: a deleted row returns only with a rollback or a restore", atEntry: eachNewRow(checkRowIsNotGone)},
@@ -153,7 +159,7 @@ func checkReadIsApproved(m *oracle, layer *model.Layer) error {
 
 func checkCaptureStays(_ *oracle, c change) error {
 	wantsCapture := !c.next.absent && c.next.version.capture != notCaptured
-	if wantsCapture && c.layer.capture != nil && c.next.capture == nil && c.cause != byRestore {
+	if wantsCapture && c.layer.capture != nil && c.next.capture == nil && !c.cause.goesBack() {
 		return fmt.Errorf("it has lost capture %s", c.layer.captureID())
 	}
 	return nil
@@ -311,6 +317,9 @@ func checkRollbackIsVisible(m *oracle, e *entry) error {
 	}
 	rollback := e.after.Capture(e.result.Message)
 	for _, layer := range m.readersOf(rollback.Environment, tableOf(rollback)) {
+		if layer.showsSurvey() && layer.survey != m.db.surveyOf(rollback.SHA256) {
+			return nil
+		}
 		if layer.capture != nil && slices.Equal(layer.shown(), visible(m.db.file(rollback.SHA256), layer.version.filtered)) {
 			return fmt.Errorf("%v gets the same rows from capture %s", layer.layerKey, rollback.RollbackTo)
 		}

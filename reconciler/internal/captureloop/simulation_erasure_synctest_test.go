@@ -45,6 +45,19 @@ func eraseFromStaleCopy(sim *simulation, at layerKey) {
 	s.settleAll()
 }
 
+// eraseFromUnreadTable erases a row that stays in a table which the layer has stopped reading.
+func eraseFromUnreadTable(sim *simulation, at layerKey) {
+	s := sim.seriesIn(at)
+	rows := s.in(at.env).served(s.at.id)
+	if !s.upgraded() || len(rows) == 0 {
+		return
+	}
+	s.commitChange(seed.Pick(s.random, swapTable, removeLayer, func(_ *simulation, v *version) { v.capture = notCaptured }))
+	s.eraseAndVerify(seed.Pick(s.random, rows...).id, func() {})
+	rollBackDeployment(sim, s.at)
+	s.rest()
+}
+
 // eraseAndVerify does what `honua capture erase --where` does, and tells the oracle what that has verified.
 func (s series) eraseAndVerify(id int, meanwhile func()) {
 	before := s.search(id)
@@ -54,6 +67,9 @@ func (s series) eraseAndVerify(id int, meanwhile func()) {
 	for r, after := range s.search(id) {
 		if before[r].FoundIn != "" && after == (capture.SearchResult{}) {
 			s.note("    verified: %+v", r)
+			if idsOf(s.db.rows(r.table))[id] {
+				s.t.Errorf("I30: %+v is verified, but the database has the row", r)
+			}
 			s.locked(func() { s.oracle.verified[r] = true })
 		}
 	}

@@ -68,6 +68,8 @@ type captureHistory struct {
 	isRollback bool
 	// publishedAt is the value of oracle.clock when the capture was first served, or 0.
 	publishedAt int
+	// first is what readers got then. It is nil if the format of the state did not record that yet.
+	first *view
 }
 
 func (h *captureHistory) approved() bool { return len(h.approvers) >= 2 }
@@ -77,11 +79,13 @@ type view struct {
 	version version
 	table   string
 	// absent means that the version does not have the layer, and live means that the layer is served directly from the
-	// database. If both are false, capture is nil only if a restore found no capture to serve.
+	// database. If both are false, capture is nil only if a restore or a rollback found no capture to serve.
 	absent, live bool
 	capture      *fsm.Capture
 	// rows are all rows of the capture, including those that the layer's filter hides from clients.
 	rows []row
+	// survey is the value of the capture's column "survey", if it has that.
+	survey int
 }
 
 func (v view) captureID() string {
@@ -120,6 +124,7 @@ type layerHistory struct {
 	// displaced is what clients got just before the layer's latest change, if that change was a rollback or restore to an
 	// older capture of the same table. Otherwise it is nil.
 	displaced *view
+	seen      seenData
 }
 
 // entry is a Raft log entry that the state machine accepted, with the states before and after it.
@@ -337,6 +342,7 @@ func (m *oracle) changesBy(e *entry, byDigest map[string]version) (changes []cha
 		next.capture = e.after.Capture(record.Published())
 		if next.capture != nil {
 			next.rows = m.db.file(next.capture.SHA256)
+			next.survey = m.db.surveyOf(next.capture.SHA256)
 		}
 		changes = append(changes, change{
 			entry: e, layer: layer, next: next, cause: m.causeOf(e, layer.env, next),
@@ -399,6 +405,7 @@ func (m *oracle) followChange(c change) {
 	layer.displaced = m.displacedBy(c)
 	earlier := layer.view
 	m.followNewRows(c)
+	m.followSeenData(c)
 	layer.view = c.next
 	if c.next.live || c.next.absent {
 		clear(layer.gone)

@@ -178,8 +178,10 @@ func rollBackBehindHiddenChange(sim *simulation, at layerKey) {
 	s := sim.seriesIn(at)
 	s.commitChange(func(_ *simulation, v *version) { v.filtered = true })
 	s.approveLoad()
-	s.loadChange(editSecretRows)
-	s.takeAndSettle()
+	for range seed.Pick(s.random, 1, 11) { // a table retains its last ten captures
+		s.loadChange(editSecretRows)
+		s.takeAndSettle()
+	}
 	rollBackCapture(sim, s.at)
 	s.settleAll()
 }

@@ -90,7 +90,7 @@ func findTargets(versions *planning.Versions, state *fsm.State, env *fsm.Environ
 		at := slices.IndexFunc(found, func(t tableTargets) bool { return t.read().Name == table.Name })
 		chosen := choice.Captures[table.Name]
 		unchecked := slices.Contains(choice.Unchecked, table.Name)
-		needsCapture := chosen == nil || chosen.State.Waiting() || unchecked
+		needsCapture := choice.WaitsFor(table) || (chosen != nil && chosen.State.Waiting())
 		if at < 0 && !needsCapture {
 			continue
 		}
@@ -162,6 +162,19 @@ func (t *target) lastPublished(state *fsm.State) *fsm.Capture {
 		return own // prefer this record's capture, even if another role has published newer rows
 	}
 	return state.TableHistory(t.environment, t.Name, t.Identity()).LastPublished()
+}
+
+// baselines returns what readers have had of the table, and of those whose place it takes. `last` is as in capture.Baselines.
+func (t *target) baselines(state *fsm.State, last *fsm.Capture) []capture.Baseline {
+	names := append(formerNames(state, t.record(state)), t.Name)
+	if t.owner != "" {
+		for _, record := range state.TableHistory(t.environment, t.Name, t.Identity()).Records() {
+			if capture.Named(t.siblings, record.Name) == nil {
+				names = append(names, record.Name)
+			}
+		}
+	}
+	return capture.Baselines(state, t.environment, names, last)
 }
 
 // replacedTables returns the names of the served tables whose place this one takes. If one of them publishes a later read, the

@@ -6,6 +6,7 @@ import (
 	"bytes"
 	"io"
 	"io/fs"
+	"net/http"
 	"os"
 	"path/filepath"
 	"testing"
@@ -99,4 +100,55 @@ func TestErasureReachesEveryEnvironmentAndDisk(t *testing.T) {
 		t.Errorf("after a restore, the name is in %q", left)
 	}
 	m.AwaitEqualStates()
+}
+
+// I30: the layer's former table keeps the row, and a rollback reads that table again.
+func TestErasureDoesNotVerifyATableThatItDidNotRead(t *testing.T) {
+	t.Parallel()
+	m := newScenario(t, harness.Options{})
+	m.SQL("CALL fill('former', 100); CALL fill('present', 100)")
+	m.Define("places", "gis:former", named)
+	m.Start()
+	m.Define("places", "gis:present", named)
+	m.Deploy("Swap the table")
+	m.Honua(1, "honua deployment rollback -e production", rollbackArgs("places")...)
+	m.SQL("DELETE FROM present WHERE id = 17")
+	m.Honua(0, "Not verified: gis:former", eraseArgs("places", "--where", "id = 17")...)
+
+	m.Honua(0, "", "deployment", "rollback", "-e", production, "--reason", "the new table is wrong")
+	m.awaitTable("gis:former", awaitsApproval)
+	for _, n := range m.Nodes {
+		r, err := n.Get(t.Context(), "/environments/production/ogc/collections/places/items")
+		m.Must(err)
+		if r.Code != http.StatusServiceUnavailable {
+			t.Errorf("%s responds with %d before the approval", n.ID, r.Code)
+		}
+	}
+	m.SQL("DELETE FROM former WHERE id = 17")
+	m.Honua(0, "", "capture", "approve", m.take("places", "AwaitingApproval").ID, "--approver", "ann")
+	m.awaitServes("places", 99, "place 18")
+}
+
+// I30.
+func TestErasureIsVerifiedAfterItsCapturesAreApproved(t *testing.T) {
+	t.Parallel()
+	m := newScenario(t, harness.Options{Nodes: 1})
+	m.SQL("CALL fill('places', 100); CREATE VIEW sights AS TABLE places")
+	m.Define("places", "gis:places", named)
+	m.Define("sights", "gis:sights", named+", idColumn: id")
+	m.Start()
+	m.SQL("DELETE FROM places WHERE id > 80")
+	m.Honua(3, "Not erased: gis:places", eraseArgs("places", "--where", "id > 80")...)
+	for _, table := range []string{"gis:places", "gis:sights"} {
+		m.Honua(0, "", "capture", "approve", m.awaitTable(table, awaitsApproval).Waiting.ID, "--approver", "ann")
+	}
+	m.Honua(0, "check the filter", eraseArgs("places", "--where", "id > 800")...)
+	m.Honua(0, "Verified: gis:places", eraseArgs("places", "--where", "id > 80")...)
+	m.Honua(0, "Verified: gis:sights", eraseArgs("sights", "--where", "id > 80")...)
+
+	m.SQL("UPDATE places SET name = 'Place 7' WHERE id = 7")
+	m.take("places", "Published")
+	m.Honua(0, "deleted, and not just changed", eraseArgs("places", "--where", "name = 'place 7'")...)
+	m.Must(m.Database.Stop())
+	m.Honua(3, "Not verified: gis:places", eraseArgs("places", "--where", "id > 80")...)
 }

@@ -891,7 +891,9 @@ type PublishCapture struct {
 	Fence  *CaptureFence          `protobuf:"bytes,1,opt,name=fence,proto3" json:"fence,omitempty"`
 	Voters []string               `protobuf:"bytes,2,rep,name=voters,proto3" json:"voters,omitempty"`
 	// Identifies the active definitions of the table's layers.
-	Definition    string `protobuf:"bytes,3,opt,name=definition,proto3" json:"definition,omitempty"`
+	Definition string `protobuf:"bytes,3,opt,name=definition,proto3" json:"definition,omitempty"`
+	// From format 11 on: replaces the capture's scope, if the layers have changed since it was read.
+	Scope         []byte `protobuf:"bytes,4,opt,name=scope,proto3" json:"scope,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -945,6 +947,13 @@ func (x *PublishCapture) GetDefinition() string {
 		return x.Definition
 	}
 	return ""
+}
+
+func (x *PublishCapture) GetScope() []byte {
+	if x != nil {
+		return x.Scope
+	}
+	return nil
 }
 
 // RecordCaptureImports is a node's report that it can serve waiting captures.
@@ -1349,7 +1358,7 @@ type CaptureUse struct {
 	Environment string                 `protobuf:"bytes,1,opt,name=environment,proto3" json:"environment,omitempty"`
 	Table       string                 `protobuf:"bytes,2,opt,name=table,proto3" json:"table,omitempty"`
 	Sequence    uint64                 `protobuf:"varint,3,opt,name=sequence,proto3" json:"sequence,omitempty"`
-	// Only a restore may leave it empty: the table's layers are then unavailable until it is captured.
+	// Only a restore or, from format 11 on, a rollback may leave it empty: the table's layers are then unavailable until it is captured.
 	CaptureId string `protobuf:"bytes,4,opt,name=capture_id,json=captureId,proto3" json:"capture_id,omitempty"`
 	// All captures of the table that serve the version (I27).
 	Serving       []string `protobuf:"bytes,5,rep,name=serving,proto3" json:"serving,omitempty"`
@@ -1541,13 +1550,14 @@ const file_honua_gitops_v1_capture_command_proto_rawDesc = "" +
 	"\x05fence\x18\x01 \x01(\v2\x1d.honua.gitops.v1.CaptureFenceR\x05fence\x12B\n" +
 	"\n" +
 	"comparison\x18\x02 \x01(\v2\".honua.gitops.v1.CaptureComparisonR\n" +
-	"comparison\"}\n" +
+	"comparison\"\x93\x01\n" +
 	"\x0ePublishCapture\x123\n" +
 	"\x05fence\x18\x01 \x01(\v2\x1d.honua.gitops.v1.CaptureFenceR\x05fence\x12\x16\n" +
 	"\x06voters\x18\x02 \x03(\tR\x06voters\x12\x1e\n" +
 	"\n" +
 	"definition\x18\x03 \x01(\tR\n" +
-	"definition\"r\n" +
+	"definition\x12\x14\n" +
+	"\x05scope\x18\x04 \x01(\fR\x05scope\"r\n" +
 	"\x14RecordCaptureImports\x12\x17\n" +
 	"\anode_id\x18\x01 \x01(\tR\x06nodeId\x12 \n" +
 	"\vincarnation\x18\x02 \x01(\tR\vincarnation\x12\x1f\n" +
