@@ -3,10 +3,6 @@ package postgis
 import (
 	"context"
 	"errors"
-	"strconv"
-	"time"
-
-	"github.com/jackc/pgx/v5/pgxpool"
 
 	"github.com/honua-io/honua-gitops/internal/geo"
 )
@@ -15,15 +11,15 @@ const (
 	// backgroundQueue is the limiter's key for all probes, profiles and checks, which together get the share of one table.
 	backgroundQueue = "background checks"
 	// backgroundLockTimeout is short, so that locked tables do not occupy connections.
-	backgroundLockTimeout = 100 * time.Millisecond
+	backgroundLockTimeout = "100ms"
 )
 
 // inBackground runs statements for which no client waits, and converts their error. It repeats them once if the
 // connection had broken unnoticed, or after a recovery conflict.
-func (s *source) inBackground(ctx context.Context, do func(*pgxpool.Conn) error) error {
+func (s *source) inBackground(ctx context.Context, do func(*session) error) error {
 	for attempt := 0; ; attempt++ {
 		var err error
-		unavailable := s.borrow(ctx, backgroundQueue, func(conn *pgxpool.Conn) error {
+		unavailable := s.borrow(ctx, backgroundQueue, func(conn *session) error {
 			err = do(conn)
 			return nil
 		})
@@ -42,15 +38,10 @@ func (s *source) inBackground(ctx context.Context, do func(*pgxpool.Conn) error)
 	}
 }
 
-// readOnly calls do in a read-only transaction with statement and lock timeouts, which also apply behind a pooler.
-func (s *source) readOnly(ctx context.Context, conn *pgxpool.Conn, do func() error) error {
-	const limits = "SELECT pg_catalog.set_config('statement_timeout', $1, true), pg_catalog.set_config('lock_timeout', $2, true)"
-	if _, err := conn.Exec(ctx, "BEGIN READ ONLY"); err != nil {
-		return err
-	}
-	// If this fails, the pool discards the connection.
-	defer func() { _, _ = conn.Exec(ctx, "ROLLBACK") }()
-	if _, err := conn.Exec(ctx, limits, s.timeout, strconv.FormatInt(backgroundLockTimeout.Milliseconds(), 10)); err != nil {
+// readOnly calls do in a read-only transaction with backgroundLockTimeout.
+func (s *source) readOnly(ctx context.Context, conn *session, do func() error) error {
+	defer conn.rollback(ctx)
+	if err := conn.begin(ctx, timeouts{statement: s.timeouts.statement, lock: backgroundLockTimeout}); err != nil {
 		return err
 	}
 	return do()

@@ -3,8 +3,6 @@ package postgis
 import (
 	"context"
 
-	"github.com/jackc/pgx/v5/pgxpool"
-
 	"github.com/honua-io/honua-gitops/internal/dataset/reader/capturefile"
 	"github.com/honua-io/honua-gitops/internal/model"
 )
@@ -58,7 +56,7 @@ func (s *source) ForeignKeys(ctx context.Context, layer *model.Layer) (keys capt
 	if err != nil {
 		return keys, err
 	}
-	err = s.inBackground(ctx, func(conn *pgxpool.Conn) error {
+	err = s.inBackground(ctx, func(conn *session) error {
 		return conn.QueryRow(ctx, selectForeignKeys, p.table.quoted).Scan(&keys.BaseTables, &keys.Referenced)
 	})
 	return keys, err

@@ -11,8 +11,6 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"github.com/jackc/pgx/v5/pgxpool"
-
 	"github.com/honua-io/honua-gitops/internal/dataset/reader/capturefile"
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/model"
@@ -21,11 +19,10 @@ import (
 
 const (
 	// captureQueue is the limiter's key for captures.
-	captureQueue = "captures"
-	// captureSettings apply to the transaction, also behind a pooler. A short lock timeout lets other tables have their turn
-	// during a load.
-	captureSettings = "SELECT pg_catalog.set_config('statement_timeout', '1h', true), " +
-		"pg_catalog.set_config('lock_timeout', '1s', true), pg_catalog.set_config('intervalstyle', 'iso_8601', true)"
+	captureQueue   = "captures"
+	captureTimeout = "1h"
+	// captureLockTimeout is short, so that other tables have their turn during a load.
+	captureLockTimeout = "1s"
 )
 
 // errTableChanged counts as a lock: a load is at work, and the caller tries again soon.
@@ -33,14 +30,14 @@ var errTableChanged = fmt.Errorf("%w: the table was altered while it was read", 
 
 // Capture writes all rows of a table, with the columns that some layers need.
 func (s *source) Capture(ctx context.Context, request capturefile.Request, to io.Writer) (result capturefile.Result, err error) {
-	unavailable := s.borrow(ctx, captureQueue, func(conn *pgxpool.Conn) error {
+	unavailable := s.borrow(ctx, captureQueue, func(conn *session) error {
 		result, err = s.capture(ctx, conn, request, to)
 		return nil // the limiter would pass one table's lock on to the whole queue
 	})
 	return result, cmp.Or(unavailable, err)
 }
 
-func (s *source) capture(ctx context.Context, conn *pgxpool.Conn, request capturefile.Request, to io.Writer) (capturefile.Result, error) {
+func (s *source) capture(ctx context.Context, conn *session, request capturefile.Request, to io.Writer) (capturefile.Result, error) {
 	first := request.Layers[0]
 	t, err := describe(ctx, conn, first.Table, s.tables.schemas)
 	if err != nil {
@@ -69,7 +66,7 @@ func (s *source) capture(ctx context.Context, conn *pgxpool.Conn, request captur
 }
 
 // findUnconvertible returns the rows of each layer that a live table would serve without a geometry.
-func (s *source) findUnconvertible(ctx context.Context, conn *pgxpool.Conn, t *table, layers []*model.Layer) ([]*unconvertible, error) {
+func (s *source) findUnconvertible(ctx context.Context, conn *session, t *table, layers []*model.Layer) ([]*unconvertible, error) {
 	var found []*unconvertible
 	for _, layer := range layers {
 		x, err := s.newExclusion(ctx, conn, layer, t, geo.WGS84)
@@ -135,13 +132,13 @@ func (s *source) captureError(ctx context.Context, err error) error {
 //
 // TRUNCATE is not MVCC-safe: a snapshot from before it commits sees an empty table. So the transaction is READ COMMITTED,
 // and takes its lock before the statement takes its snapshot. LOCK TABLE would need more privileges.
-func (s *source) copyRows(ctx context.Context, conn *pgxpool.Conn, name string, read *captureRead, to io.Writer) (uint64, error) {
-	// If this fails, the pool discards the connection.
-	defer func() { _, _ = conn.Exec(ctx, "ROLLBACK") }()
-	for _, sql := range []string{"BEGIN ISOLATION LEVEL READ COMMITTED READ ONLY", captureSettings, "SELECT FROM " + read.table.quoted + " LIMIT 0"} {
-		if _, err := conn.Exec(ctx, sql); err != nil {
-			return 0, s.captureError(ctx, err)
-		}
+func (s *source) copyRows(ctx context.Context, conn *session, name string, read *captureRead, to io.Writer) (uint64, error) {
+	defer conn.rollback(ctx)
+	if err := conn.begin(ctx, timeouts{statement: captureTimeout, lock: captureLockTimeout}); err != nil {
+		return 0, s.captureError(ctx, err)
+	}
+	if err := conn.exec(ctx, "SELECT FROM "+read.table.quoted+" LIMIT 0"); err != nil {
+		return 0, s.captureError(ctx, err)
 	}
 	locked, err := describe(ctx, conn, name, s.tables.schemas)
 	if err != nil {
@@ -164,7 +161,7 @@ func (s *source) copyRows(ctx context.Context, conn *pgxpool.Conn, name string, 
 	}
 	statementCtx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	answer := conn.Conn().PgConn().ExecParams(statementCtx, read.sql(), read.parameters, nil, nil, []int16{binaryFormat})
+	answer := conn.pg().ExecParams(statementCtx, read.sql(), read.parameters, nil, nil, []int16{binaryFormat})
 	var rows uint64
 	for answer.NextRow() {
 		rows++

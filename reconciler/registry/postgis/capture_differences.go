@@ -4,8 +4,6 @@ import (
 	"context"
 	"strconv"
 
-	"github.com/jackc/pgx/v5/pgxpool"
-
 	"github.com/honua-io/honua-gitops/internal/dataset/reader/capturefile"
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/geo/cql"
@@ -19,7 +17,7 @@ func (s *source) CaptureDifferences(ctx context.Context, layer *model.Layer, whe
 	if err != nil {
 		return found, err
 	}
-	err = s.inBackground(ctx, func(conn *pgxpool.Conn) error {
+	err = s.inBackground(ctx, func(conn *session) error {
 		if err := s.tables.systemsOf(ctx, conn, p); err != nil {
 			return err
 		}

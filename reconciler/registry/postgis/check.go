@@ -11,7 +11,6 @@ import (
 
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgconn"
-	"github.com/jackc/pgx/v5/pgxpool"
 
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/geo/projection"
@@ -48,7 +47,7 @@ func (s *source) Probe(ctx context.Context, layer *model.Layer) ([]geo.Finding, 
 // examine does the work of Check and Probe. Each of its statements unpacks rows of at most budget bytes.
 func (s *source) examine(ctx context.Context, layer *model.Layer, budget int) ([]geo.Finding, error) {
 	var findings []geo.Finding
-	err := s.inBackground(ctx, func(conn *pgxpool.Conn) error {
+	err := s.inBackground(ctx, func(conn *session) error {
 		return s.readOnly(ctx, conn, func() (err error) {
 			findings, err = s.checkTable(ctx, conn, layer, budget)
 			return err
@@ -66,7 +65,7 @@ func (s *source) examine(ctx context.Context, layer *model.Layer, budget int) ([
 }
 
 // checkTable compares the layer with the database's catalog.
-func (s *source) checkTable(ctx context.Context, conn *pgxpool.Conn, layer *model.Layer, budget int) ([]geo.Finding, error) {
+func (s *source) checkTable(ctx context.Context, conn *session, layer *model.Layer, budget int) ([]geo.Finding, error) {
 	t, err := s.tables.load(ctx, conn, layer.Table)
 	if err != nil {
 		return nil, err
@@ -102,7 +101,7 @@ func unreadable(layer *model.Layer, err error) (geo.Finding, bool) {
 func isError(f geo.Finding) bool { return !f.Warning }
 
 // missingTable reports that the table does not exist, and suggests a similar name.
-func (s *source) missingTable(ctx context.Context, conn *pgxpool.Conn, layer *model.Layer) ([]geo.Finding, error) {
+func (s *source) missingTable(ctx context.Context, conn *session, layer *model.Layer) ([]geo.Finding, error) {
 	const selectNames = `SELECT n.nspname || '.' || c.relname FROM pg_catalog.pg_class c
 JOIN pg_catalog.pg_namespace n ON n.oid = c.relnamespace
 WHERE c.relkind IN ('r', 'p', 'v', 'm', 'f') AND n.nspname !~ '^pg_' AND n.nspname <> 'information_schema'
@@ -287,7 +286,7 @@ const (
 
 // checkSample reads some rows to learn what the column's type does not say: their types of geometries and reference systems,
 // and whether metres are declared as degrees.
-func (s *source) checkSample(ctx context.Context, conn *pgxpool.Conn, t *table, layer *model.Layer, budget int) ([]geo.Finding, error) {
+func (s *source) checkSample(ctx context.Context, conn *session, t *table, layer *model.Layer, budget int) ([]geo.Finding, error) {
 	c, id := t.column(layer.GeometryColumn), t.column(t.idColumn(layer))
 	if c == nil || id == nil || !c.hasType("geometry", "geography") || t.postgis == "" || !t.usable || !t.readable {
 		return nil, nil
@@ -406,7 +405,7 @@ func (s *source) tryQuery(ctx context.Context, layer *model.Layer, budget int) e
 
 // rowsWithin returns how many of a layer's first rows may be read, up to one more than sampleRows.
 func (s *source) rowsWithin(ctx context.Context, layer *model.Layer, budget int) (rows int, err error) {
-	err = s.withConnection(ctx, layer, func(conn *pgxpool.Conn, t *table) error {
+	err = s.withConnection(ctx, layer, func(conn *session, t *table) error {
 		p, err := t.planFor(layer)
 		if err != nil {
 			return err

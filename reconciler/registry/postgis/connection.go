@@ -118,7 +118,7 @@ func restrict(config *pgxpool.Config, bounded bool) {
 	c.DefaultQueryExecMode = pgx.QueryExecModeExec
 	// If a client goes away, only its statement is cancelled, and the connection stays open.
 	c.BuildContextWatcherHandler = func(conn *pgconn.PgConn) ctxwatch.Handler {
-		return &pgconn.CancelRequestContextWatcherHandler{Conn: conn, CancelRequestDelay: cancelDelay, DeadlineDelay: cancelDelay + cancelGrace}
+		return &canceller{conn: conn}
 	}
 }
 
@@ -173,7 +173,7 @@ func passedOn() []string {
 	return []string{"application_name", "client_encoding", "datestyle", "timezone"}
 }
 
-// userSettings returns the session's settings that the connection string asks for, and that poolerMode does not repeat.
+// userSettings returns the session's settings that the connection string asks for, and that setLocal does not repeat.
 func userSettings(config *pgxpool.Config) []string {
 	own := append(passedOn(), "default_transaction_read_only", "intervalstyle", "bytea_output", "extra_float_digits", "statement_timeout", "lock_timeout")
 	names := slices.Sorted(maps.Keys(config.ConnConfig.RuntimeParams))

@@ -7,8 +7,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/jackc/pgx/v5/pgconn"
-
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 )
 
@@ -148,17 +146,5 @@ func TestValuesOfConnectionStrings(t *testing.T) {
 	}
 	if _, err := parseConnection("Host=db;Password=half;hidden;Port=5433"); err == nil || !strings.Contains(err.Error(), "put a value that holds ; into quotes") {
 		t.Error(err)
-	}
-}
-
-// A cancellation in the first moments of a session can crash a server with PostGIS.
-func TestShortStatementsAreNotCancelled(t *testing.T) {
-	config, err := parseConnection("Host=db")
-	if err != nil {
-		t.Fatal(err)
-	}
-	h, ok := config.ConnConfig.BuildContextWatcherHandler(nil).(*pgconn.CancelRequestContextWatcherHandler)
-	if !ok || h.CancelRequestDelay != 500*time.Millisecond || h.DeadlineDelay-h.CancelRequestDelay != 2*time.Second {
-		t.Errorf("%+v", h)
 	}
 }

@@ -7,8 +7,6 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/jackc/pgx/v5/pgxpool"
-
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/geo/mvt"
 )
@@ -19,7 +17,7 @@ const maxPoints = 1 << 16
 
 // crowd returns a condition for the points that a tile shows if more than its limit overlap it, otherwise nil. It chooses
 // them as mvt.Crowd does.
-func (s *source) crowd(ctx context.Context, conn *pgxpool.Conn, p *plan, t geo.Tile, c *conditions) (func(*statement), error) {
+func (s *source) crowd(ctx context.Context, conn *session, p *plan, t geo.Tile, c *conditions) (func(*statement), error) {
 	if p.geometry.geometry != "Point" {
 		return nil, nil
 	}
@@ -159,7 +157,7 @@ func (p *plan) convertibleOnly(s *statement) {
 
 // readPoints reads the rows of selectCoordinates for a plan, or of selectPixels if that is nil. It returns their number too, because not
 // all of them are on the map.
-func (s *source) readPoints(ctx context.Context, conn *pgxpool.Conn, p *plan, t geo.Tile, st *statement) (small []mvt.Small, read int, err error) {
+func (s *source) readPoints(ctx context.Context, conn *session, p *plan, t geo.Tile, st *statement) (small []mvt.Small, read int, err error) {
 	err = s.eachRow(ctx, conn, st, func(row [][]byte) error {
 		read++
 		if row[0] == nil || row[1] == nil {

@@ -10,7 +10,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/jackc/pgx/v5/pgxpool"
 	"github.com/paulmach/orb"
 
 	"github.com/honua-io/honua-gitops/internal/geo"
@@ -93,14 +92,14 @@ func TestConnectionsOutliveClients(t *testing.T) {
 	s := startServer(t, func(string, string) reply { return reply{} }).open(t, patient)
 	ctx, cancel := context.WithCancel(t.Context())
 	made := s.pool.Stat().NewConnsCount()
-	err := s.withConnection(ctx, cityLayer(), func(*pgxpool.Conn, *table) error {
+	err := s.withConnection(ctx, cityLayer(), func(*session, *table) error {
 		cancel()
 		return s.classify(ctx, ctx.Err())
 	})
 	if !errors.Is(err, context.Canceled) {
 		t.Error(err)
 	}
-	withConn(t, s, func(*pgxpool.Conn) {})
+	withConn(t, s, func(*session) {})
 	if n := s.pool.Stat().NewConnsCount(); n != made {
 		t.Errorf("%d new connections", n-made)
 	}
@@ -213,7 +212,7 @@ func TestPixels(t *testing.T) {
 		return reply{rows: [][][]byte{{nil, at, hash}, {at, nil, hash}, {never, at, hash}, {at, never, hash}, {at, at, hash}}}
 	})
 	s := db.open(t, patient)
-	withConn(t, s, func(conn *pgxpool.Conn) {
+	withConn(t, s, func(conn *session) {
 		st := newStatement()
 		st.add("SELECT pixels")
 		town := geo.Tile{Matrix: 3}
@@ -224,14 +223,14 @@ func TestPixels(t *testing.T) {
 	})
 }
 
-func withConn(t *testing.T, s *source, do func(*pgxpool.Conn)) {
+func withConn(t *testing.T, s *source, do func(*session)) {
 	t.Helper()
 	conn, err := s.pool.Acquire(t.Context())
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer conn.Release()
-	do(conn)
+	do(&session{source: s, conn: conn.Conn()})
 }
 
 // Either all corners of an extent are converted, or none.
@@ -242,7 +241,7 @@ func TestCornersInDegrees(t *testing.T) {
 		converted bool
 	}{"all": {corners, true}, "one": {reply{rows: corners.rows[:1]}, false}, "refused": {refuse(codeInternal, "transform"), false}} {
 		s := startServer(t, func(string, string) reply { return test.answer }).open(t, patient)
-		withConn(t, s, func(conn *pgxpool.Conn) {
+		withConn(t, s, func(conn *session) {
 			points := []orb.Point{{400_000, 5_700_000}, {500_000, 5_800_000}}
 			if got := mapPlan(t, "Point", utm32).inDegrees(t.Context(), conn, points); got != test.converted || (got && points[1] != (orb.Point{8, 52})) {
 				t.Errorf("%s: %t, %v", name, got, points)
@@ -251,13 +250,13 @@ func TestCornersInDegrees(t *testing.T) {
 	}
 }
 
-// Behind a pooler, each statement has a transaction of its own, with its settings.
+// Behind a pooler, each statement has a transaction of its own, with its settings. That includes the four that inspect the table.
 func TestStatementsBehindAPooler(t *testing.T) {
 	db := startServer(t, func(string, string) reply { return reply{rows: [][][]byte{city(t, 1, "Paris")}} })
 	s := db.open(t, patient)
 	s.share(t.Context())
 	features, err := read(t, s, geo.Query{})
-	if err != nil || len(features) != 1 || db.count("BEGIN READ ONLY") != 1 || db.count("COMMIT") != 1 {
+	if err != nil || len(features) != 1 || db.count(setLocal) != 5 {
 		t.Errorf("%s, %v: %q", features, err, db.executed)
 	}
 }
@@ -296,7 +295,7 @@ func TestPagesThatEndWithRowsWithoutAName(t *testing.T) {
 	p := mapPlan(t, "Point", geo.WGS84)
 	order := &sorting{p, p.terms([]geo.Sort{{Property: "name"}})}
 	last := "6"
-	withConn(t, s, func(conn *pgxpool.Conn) {
+	withConn(t, s, func(conn *session) {
 		before, err := s.sortKeyBefore(t.Context(), conn, order.parts(), &conditions{}, geo.SortKey{nil, &last}, 2)
 		if err != nil || before.String() != `["Lyon","3"]` {
 			t.Errorf("%s, %v", before, err)
@@ -341,7 +340,7 @@ func TestPointsInMemory(t *testing.T) {
 	s := db.open(t, patient)
 	load := func(limit int) (all *points, err error) {
 		t.Helper()
-		return all, s.withConnection(ctx, cityLayer(), func(conn *pgxpool.Conn, table *table) error {
+		return all, s.withConnection(ctx, cityLayer(), func(conn *session, table *table) error {
 			p, err := table.planFor(cityLayer())
 			if err != nil {
 				return err

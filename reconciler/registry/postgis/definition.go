@@ -6,8 +6,6 @@ import (
 	"encoding/hex"
 	"encoding/json"
 
-	"github.com/jackc/pgx/v5/pgxpool"
-
 	"github.com/honua-io/honua-gitops/internal/dataset/reader/capturefile"
 )
 
@@ -83,7 +81,7 @@ SELECT ARRAY(
 )`
 
 // definitionOf returns the digests of the views and policies that determine which rows t returns. conn must be in a transaction.
-func definitionOf(ctx context.Context, conn *pgxpool.Conn, t *table, request capturefile.Request) (capturefile.Definition, error) {
+func definitionOf(ctx context.Context, conn *session, t *table, request capturefile.Request) (capturefile.Definition, error) {
 	var stored, effects []string
 	if err := conn.QueryRow(ctx, selectCatalog, t.quoted).Scan(&stored, &effects); err != nil {
 		return capturefile.Definition{}, err
@@ -102,12 +100,12 @@ func definitionOf(ctx context.Context, conn *pgxpool.Conn, t *table, request cap
 // waiting for a locked table. It runs the query in a savepoint and rolls that back, to release the query's locks at once.
 // For a materialized view, those locks would otherwise block loads into the view's base tables until the capture has read
 // all rows.
-func printDefinition(ctx context.Context, conn *pgxpool.Conn, t *table, skipLocked bool) (string, error) {
+func printDefinition(ctx context.Context, conn *session, t *table, skipLocked bool) (string, error) {
 	begin := "SAVEPOINT definition"
 	if skipLocked {
 		begin += "; SET LOCAL lock_timeout = 1" // milliseconds: there is no NOWAIT for these locks
 	}
-	if _, err := conn.Conn().PgConn().Exec(ctx, begin).ReadAll(); err != nil {
+	if _, err := conn.pg().Exec(ctx, begin).ReadAll(); err != nil {
 		return "", err
 	}
 	var parts []string
@@ -119,8 +117,7 @@ func printDefinition(ctx context.Context, conn *pgxpool.Conn, t *table, skipLock
 	case !skipLocked || !hasCode(err, codeLocked):
 		return "", err
 	}
-	_, err = conn.Exec(ctx, "ROLLBACK TO SAVEPOINT definition")
-	return digest, err
+	return digest, conn.exec(ctx, "ROLLBACK TO SAVEPOINT definition")
 }
 
 // digestOf returns the SHA-256 of the given parts, encoded as JSON. Clusters compare it with stored digests, so the

@@ -8,7 +8,6 @@ import (
 	"slices"
 
 	"github.com/jackc/pgx/v5"
-	"github.com/jackc/pgx/v5/pgxpool"
 
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/geo/wkb"
@@ -22,7 +21,7 @@ const maxCounted = 1_000_000
 // Discover implements registry.Discoverer.
 func (s *source) Discover(ctx context.Context, layer model.Layer) (registry.Discovery, error) {
 	d := registry.Discovery{Layer: layer}
-	err := s.borrow(ctx, layer.Table, func(conn *pgxpool.Conn) error {
+	err := s.borrow(ctx, layer.Table, func(conn *session) error {
 		t, err := s.tables.load(ctx, conn, layer.Table)
 		if err == nil && t != nil && t.readable && t.usable { // otherwise Check says what is wrong
 			err = t.discover(ctx, conn, &d)
@@ -44,7 +43,7 @@ func (s *source) Discover(ctx context.Context, layer model.Layer) (registry.Disc
 	return d, err
 }
 
-func (t *table) discover(ctx context.Context, conn *pgxpool.Conn, d *registry.Discovery) error {
+func (t *table) discover(ctx context.Context, conn *session, d *registry.Discovery) error {
 	layer := &d.Layer
 	var geometries []string
 	for _, c := range t.columns {
@@ -104,7 +103,7 @@ LEFT JOIN pg_catalog.pg_attribute a ON a.attrelid = d.objoid AND a.attnum = d.ob
 WHERE d.classoid = 'pg_catalog.pg_class'::pg_catalog.regclass AND d.objoid = $1::text::pg_catalog.regclass`
 
 // comments returns the comments on the columns by their names, and that on the table under "".
-func (t *table) comments(ctx context.Context, conn *pgxpool.Conn) (map[string]string, error) {
+func (t *table) comments(ctx context.Context, conn *session) (map[string]string, error) {
 	rows, err := conn.Query(ctx, selectComments, t.quoted)
 	if err != nil {
 		return nil, err
@@ -133,7 +132,7 @@ ORDER BY n.nspname, c.relname`
 // ListTables implements registry.TableLister.
 func (s *source) ListTables(ctx context.Context) ([]registry.ListedTable, error) {
 	var tables []registry.ListedTable
-	err := s.inBackground(ctx, func(conn *pgxpool.Conn) error {
+	err := s.inBackground(ctx, func(conn *session) error {
 		rows, err := conn.Query(ctx, selectTables)
 		if err != nil {
 			return err

@@ -5,8 +5,6 @@ import (
 	"math"
 	"strconv"
 
-	"github.com/jackc/pgx/v5/pgxpool"
-
 	"github.com/honua-io/honua-gitops/internal/geo"
 )
 
@@ -24,7 +22,7 @@ const (
 )
 
 // findDomain returns the domain of a layer's CRS. Sides that it does not find are farAway.
-func (s *source) findDomain(ctx context.Context, conn *pgxpool.Conn, p *plan) (geo.BBox, error) {
+func (s *source) findDomain(ctx context.Context, conn *session, p *plan) (geo.BBox, error) {
 	box := geo.BBox{MinX: -farAway, MinY: -farAway, MaxX: farAway, MaxY: farAway}
 	if geo.IsInDegrees(p.srid) {
 		const maxLongitude = 180 + 360*geo.MaxWraps
@@ -51,7 +49,7 @@ func (s *source) findDomain(ctx context.Context, conn *pgxpool.Conn, p *plan) (g
 // domainSearch asks the database about single positions. After an error it asks no more.
 type domainSearch struct {
 	source *source
-	conn   *pgxpool.Conn
+	conn   *session
 	plan   *plan
 	err    error
 }

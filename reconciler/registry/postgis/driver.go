@@ -76,7 +76,8 @@ func (d *Driver) Open(ctx context.Context, spec registry.Spec) (registry.Source,
 	}
 	where := serverAddress(config, spec.Template)
 	schemas := searchPath(config)
-	timeout, lockTimeout := config.ConnConfig.RuntimeParams["statement_timeout"], config.ConnConfig.RuntimeParams["lock_timeout"]
+	params := config.ConnConfig.RuntimeParams
+	limits := timeouts{statement: params["statement_timeout"], lock: params["lock_timeout"]}
 	settings := userSettings(config)
 	pool, shared, err := d.pools.open(ctx, config)
 	if err != nil {
@@ -86,7 +87,7 @@ func (d *Driver) Open(ctx context.Context, spec registry.Spec) (registry.Source,
 	s.pools = d.pools
 	s.config.AcquireTimeout += failoverTimeout(ctx, &config.ConnConfig.Config)
 	s.tables.schemas = schemas
-	s.timeout, s.lockTimeout = timeout, lockTimeout
+	s.timeouts = limits
 	if shared {
 		s.share(ctx)
 	}

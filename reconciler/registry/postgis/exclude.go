@@ -9,7 +9,6 @@ import (
 	"strings"
 
 	"github.com/jackc/pgx/v5/pgconn"
-	"github.com/jackc/pgx/v5/pgxpool"
 
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/geo/projection"
@@ -103,7 +102,7 @@ func arrayOf(texts []string) string {
 //   - The page is sorted, so its rows can be anywhere in the table.
 //   - The query is a download.
 func (s *source) exclude(ctx context.Context, layer *model.Layer, q geo.Query, emitted int) error {
-	return s.withConnection(ctx, layer, func(conn *pgxpool.Conn, t *table) error {
+	return s.withConnection(ctx, layer, func(conn *session, t *table) error {
 		x, err := s.newExclusion(ctx, conn, layer, t, q.CRS.EPSG())
 		if err != nil {
 			return err
@@ -135,7 +134,7 @@ func (s *source) exclude(ctx context.Context, layer *model.Layer, q geo.Query, e
 // exclusion is one search for rows whose geometry cannot be converted.
 type exclusion struct {
 	source  *source
-	conn    *pgxpool.Conn
+	conn    *session
 	layer   *model.Layer
 	plan    *plan
 	systems []int // reference systems into which geometries are converted
@@ -143,7 +142,7 @@ type exclusion struct {
 	found   map[string]string // as unconvertible.hashes
 }
 
-func (s *source) newExclusion(ctx context.Context, conn *pgxpool.Conn, layer *model.Layer, t *table, srid int) (*exclusion, error) {
+func (s *source) newExclusion(ctx context.Context, conn *session, layer *model.Layer, t *table, srid int) (*exclusion, error) {
 	p, err := t.planFor(layer)
 	if err != nil {
 		return nil, err
@@ -190,7 +189,7 @@ func (x *exclusion) ids(ctx context.Context, q geo.Query) ([]string, error) {
 // eachRow runs a statement whose columns are texts. It skips rows without an id.
 func (x *exclusion) eachRow(ctx context.Context, st *statement, visit func(row [][]byte)) error {
 	st.fresh = true
-	answer, err := st.run(ctx, x.conn, x.source.shared.Load())
+	answer, err := x.conn.run(ctx, st)
 	if err != nil {
 		return failed(ctx, x.source.where, err)
 	}

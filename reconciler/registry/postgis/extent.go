@@ -9,7 +9,6 @@ import (
 
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgconn"
-	"github.com/jackc/pgx/v5/pgxpool"
 	"github.com/paulmach/orb"
 
 	"github.com/honua-io/honua-gitops/internal/geo"
@@ -39,7 +38,7 @@ WHERE c.oid = $1::text::pg_catalog.regclass AND c.relkind IN ('r', 'm') AND NOT 
 // long as that takes only a few seconds.
 func (s *source) Extent(ctx context.Context, layer *model.Layer) (*geo.BBox, error) {
 	var extent *geo.BBox
-	err := s.withConnection(ctx, layer, func(conn *pgxpool.Conn, t *table) error {
+	err := s.withConnection(ctx, layer, func(conn *session, t *table) error {
 		p, err := t.planFor(layer)
 		if err != nil {
 			return err

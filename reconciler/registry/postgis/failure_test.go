@@ -64,7 +64,7 @@ func TestErrorsOfStatements(t *testing.T) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
-	if s.shared.Load() == nil {
+	if !s.shared.Load() {
 		t.Error("the pooler was not recognized")
 	}
 	if isRefused(answer("08006")) || isRefused(io.EOF) || !isRefused(answer("42883")) {

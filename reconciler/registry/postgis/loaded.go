@@ -6,8 +6,6 @@ import (
 	"errors"
 	"time"
 
-	"github.com/jackc/pgx/v5/pgxpool"
-
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/geo/mvt"
 	"github.com/honua-io/honua-gitops/internal/geo/projection"
@@ -34,7 +32,7 @@ func (s *source) Load(ctx context.Context, layer *model.Layer, t geo.Tile, limit
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), loadTime)
 	defer cancel()
 	var all *points
-	err := s.withConnection(ctx, layer, func(conn *pgxpool.Conn, table *table) error {
+	err := s.withConnection(ctx, layer, func(conn *session, table *table) error {
 		p, err := table.planFor(layer)
 		if err != nil || p.geometry.geometry != "Point" || !p.geometry.hasType("geometry") || table.bytes > int64(limit) || s.tables.isHeavy(p) {
 			return err
@@ -83,8 +81,8 @@ type points struct {
 const blockBits = 18
 
 // allPoints reads the rows of selectTileRows. It returns errHeavy if they need too much memory, or more time than ctx has.
-func (s *source) allPoints(ctx context.Context, conn *pgxpool.Conn, p *plan, st *statement, expected, limit int) (*points, error) {
-	answer, err := st.run(ctx, conn, s.shared.Load())
+func (s *source) allPoints(ctx context.Context, conn *session, p *plan, st *statement, expected, limit int) (*points, error) {
+	answer, err := conn.run(ctx, st)
 	if err != nil {
 		return nil, s.classify(ctx, err)
 	}

@@ -4,8 +4,6 @@ import (
 	"context"
 	"slices"
 
-	"github.com/jackc/pgx/v5/pgxpool"
-
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/model"
 )
@@ -38,7 +36,7 @@ func (p *plan) beside(sign, id string) func(*statement) {
 
 // seek turns a cursor into limits of the page. For a page that ends at the cursor, it first finds the feature before the
 // page, so that the page itself can be read forwards.
-func (s *source) seek(ctx context.Context, conn *pgxpool.Conn, p *plan, q geo.Query, c *conditions) error {
+func (s *source) seek(ctx context.Context, conn *session, p *plan, q geo.Query, c *conditions) error {
 	from := q.From
 	if from == nil || c.none || len(q.Sort) > 0 { // a sorted page finds its own bounds
 		return nil
@@ -70,7 +68,7 @@ func (s *source) seek(ctx context.Context, conn *pgxpool.Conn, p *plan, q geo.Qu
 
 // refusesCursor reports whether the values of a query's cursor do not fit their columns, whose types may have changed.
 func (s *source) refusesCursor(ctx context.Context, layer *model.Layer, q geo.Query) bool {
-	err := s.withConnection(ctx, layer, func(conn *pgxpool.Conn, t *table) error {
+	err := s.withConnection(ctx, layer, func(conn *session, t *table) error {
 		p, err := t.planFor(layer)
 		if err != nil {
 			return err
@@ -98,8 +96,8 @@ func (s *source) refusesCursor(ctx context.Context, layer *model.Layer, q geo.Qu
 }
 
 // first returns the first value of a statement's first row; nil if there is none.
-func (s *source) first(ctx context.Context, conn *pgxpool.Conn, st *statement) ([]byte, error) {
-	answer, err := st.run(ctx, conn, s.shared.Load())
+func (s *source) first(ctx context.Context, conn *session, st *statement) ([]byte, error) {
+	answer, err := conn.run(ctx, st)
 	if err != nil {
 		return nil, s.classify(ctx, err)
 	}

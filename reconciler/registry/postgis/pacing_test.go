@@ -8,7 +8,6 @@ import (
 	"testing"
 
 	"github.com/jackc/pgx/v5/pgconn"
-	"github.com/jackc/pgx/v5/pgxpool"
 
 	"github.com/honua-io/honua-gitops/internal/network/admission"
 )
@@ -46,9 +45,9 @@ func TestStatementEndsItsRequestsTurn(t *testing.T) {
 		t.Fatal(err)
 	}
 	db := startServer(t, func(string, string) reply { return reply{} })
-	err := db.open(t, patient).borrow(first, "cities", func(conn *pgxpool.Conn) error {
+	err := db.open(t, patient).borrow(first, "cities", func(conn *session) error {
 		admission.PaceLong(first)
-		return conn.Ping(first)
+		return conn.conn.Ping(first)
 	})
 	if err != nil {
 		t.Fatal(err)

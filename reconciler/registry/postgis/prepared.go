@@ -5,7 +5,6 @@ import (
 	"strconv"
 
 	"github.com/jackc/pgx/v5/pgconn"
-	"github.com/jackc/pgx/v5/pgxpool"
 )
 
 // keptStatements is the largest number of prepared statements of one connection. Without a limit, requests with ever
@@ -76,25 +75,9 @@ func (a answer) Close() error {
 	return err
 }
 
-// run sends a statement with its values. It prepares the statement first if it is to be kept and is not prepared yet.
-func (s *statement) run(ctx context.Context, pooled *pgxpool.Conn, shared *poolerMode) (answer, error) {
-	conn := pooled.Conn().PgConn()
-	if shared != nil {
-		return shared.run(ctx, conn, s)
-	}
-	if s.fresh {
-		return answer{ResultReader: conn.ExecParams(ctx, string(s.sql), s.values, nil, s.formats, s.results)}, nil
-	}
-	known, err := preparedOf(conn).get(ctx, conn, s.sql)
-	if err != nil {
-		return answer{}, err
-	}
-	return answer{ResultReader: conn.ExecStatement(ctx, known, s.values, s.formats, s.results)}, nil
-}
-
 // forget removes a prepared statement from the connection, because it may have failed for being out of date.
-func (s *statement) forget(ctx context.Context, pooled *pgxpool.Conn) {
-	conn := pooled.Conn().PgConn()
+func (s *statement) forget(ctx context.Context, pooled *session) {
+	conn := pooled.pg()
 	if ps := preparedOf(conn); ps.known[string(s.sql)] != nil {
 		// If this fails, the connection is broken and is not used again.
 		_ = ps.forget(ctx, conn, string(s.sql))

@@ -9,7 +9,6 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/jackc/pgx/v5/pgxpool"
 	"github.com/paulmach/orb"
 
 	"github.com/honua-io/honua-gitops/internal/geo"
@@ -35,7 +34,7 @@ func (s *source) backgroundPlan(ctx context.Context, layer *model.Layer) (*plan,
 // currentPlan returns the plan of a layer for the table as it is now.
 func (s *source) currentPlan(ctx context.Context, layer *model.Layer) (*plan, error) {
 	var t *table
-	err := s.inBackground(ctx, func(conn *pgxpool.Conn) error {
+	err := s.inBackground(ctx, func(conn *session) error {
 		return s.readOnly(ctx, conn, func() (err error) {
 			t, err = s.tables.load(ctx, conn, layer.Table)
 			return err
@@ -85,7 +84,7 @@ func (s *source) Profile(ctx context.Context, layer *model.Layer, where *cql.Fil
 		return registry.Profile{}, err
 	}
 	profile := registry.Profile{NonNull: map[string]int{}}
-	err = s.inBackground(ctx, func(conn *pgxpool.Conn) error {
+	err = s.inBackground(ctx, func(conn *session) error {
 		if err := s.tables.systemsOf(ctx, conn, p); err != nil {
 			return err
 		}
@@ -122,7 +121,7 @@ func (p *plan) selectProfile(s *statement, c *conditions) {
 	c.where(s)
 }
 
-func (p *plan) boxInDegrees(ctx context.Context, conn *pgxpool.Conn, box geo.BBox) *geo.BBox {
+func (p *plan) boxInDegrees(ctx context.Context, conn *session, box geo.BBox) *geo.BBox {
 	return projection.Extent(box, func(points []orb.Point) bool { return p.inDegrees(ctx, conn, points) })
 }
 
@@ -136,7 +135,7 @@ func (s *source) Estimate(ctx context.Context, layer *model.Layer) (registry.Pro
 		return registry.Profile{}, fmt.Errorf("estimate the rows of %s: %w", layer.Table, errors.ErrUnsupported)
 	}
 	profile := registry.Profile{Estimated: true}
-	err = s.inBackground(ctx, func(conn *pgxpool.Conn) error {
+	err = s.inBackground(ctx, func(conn *session) error {
 		return s.readOnly(ctx, conn, func() error {
 			var text []byte
 			if err := conn.QueryRow(ctx, "EXPLAIN (FORMAT JSON) SELECT FROM "+p.table.quoted).Scan(&text); err != nil {
@@ -168,7 +167,7 @@ func (s *source) HasRows(ctx context.Context, layer *model.Layer, where *cql.Fil
 		return false, err
 	}
 	var row []float64
-	err = s.inBackground(ctx, func(conn *pgxpool.Conn) (err error) {
+	err = s.inBackground(ctx, func(conn *session) (err error) {
 		row, err = s.aggregate(ctx, conn, p, where, func(st *statement, c *conditions) {
 			st.add("SELECT count(*) FROM (SELECT")
 			p.addFrom(st)
@@ -187,7 +186,7 @@ func (s *source) CountViolations(ctx context.Context, layer *model.Layer, rule r
 		return registry.RowCounts{}, err
 	}
 	var row []float64
-	err = s.inBackground(ctx, func(conn *pgxpool.Conn) (err error) {
+	err = s.inBackground(ctx, func(conn *session) (err error) {
 		row, err = s.aggregate(ctx, conn, p, rule.Every, func(st *statement, c *conditions) { p.selectViolations(st, c, rule) })
 		return err
 	})
@@ -222,7 +221,7 @@ func (p *plan) selectViolations(s *statement, c *conditions, rule registry.RowRu
 }
 
 // aggregate runs a statement that returns one row of numbers. A null becomes NaN. write gets the conditions of the filter.
-func (s *source) aggregate(ctx context.Context, conn *pgxpool.Conn, p *plan, where *cql.Filter, write func(*statement, *conditions)) ([]float64, error) {
+func (s *source) aggregate(ctx context.Context, conn *session, p *plan, where *cql.Filter, write func(*statement, *conditions)) ([]float64, error) {
 	c := &conditions{}
 	if where != nil {
 		if where.HasAreas() {
@@ -236,7 +235,7 @@ func (s *source) aggregate(ctx context.Context, conn *pgxpool.Conn, p *plan, whe
 	write(st, c)
 	var row []float64
 	err := s.readOnly(ctx, conn, func() error {
-		result := conn.Conn().PgConn().ExecParams(ctx, string(st.sql), st.values, nil, st.formats, nil).Read()
+		result := conn.pg().ExecParams(ctx, string(st.sql), st.values, nil, st.formats, nil).Read()
 		if result.Err != nil {
 			return result.Err
 		}

@@ -5,8 +5,6 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/jackc/pgx/v5/pgxpool"
-
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/model"
 )
@@ -16,7 +14,7 @@ func (s *source) recheck(ctx context.Context, layer *model.Layer) error {
 	if s.unconvertibleOf(layer) == nil && len(s.damaged.Features(layer)) == 0 {
 		return nil
 	}
-	err := s.withConnection(ctx, layer, func(conn *pgxpool.Conn, t *table) error {
+	err := s.withConnection(ctx, layer, func(conn *session, t *table) error {
 		x, err := s.newExclusion(ctx, conn, layer, t, geo.WGS84)
 		if err != nil {
 			return err

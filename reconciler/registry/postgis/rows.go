@@ -5,8 +5,6 @@ import (
 	"encoding/binary"
 	"unicode/utf8"
 
-	"github.com/jackc/pgx/v5/pgxpool"
-
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/geo/wkb"
 	"github.com/honua-io/honua-gitops/internal/model"
@@ -29,18 +27,18 @@ type reading struct {
 
 // rows runs a statement and passes each row to take as a feature, until take returns false. The bytes are valid
 // only during the call. If GeoJSON cannot show a geometry, the feature has none, and it is recorded as damaged.
-func (s *source) rows(ctx context.Context, conn *pgxpool.Conn, layer *model.Layer, p *plan, st *statement, crs geo.CRS,
+func (s *source) rows(ctx context.Context, conn *session, layer *model.Layer, p *plan, st *statement, crs geo.CRS,
 	take func(feature []byte) (bool, error),
 ) (reading, error) {
 	read := reading{counted: -1}
-	answer, err := st.run(ctx, conn, s.shared.Load())
+	answer, err := conn.run(ctx, st)
 	if err != nil {
 		return read, s.classify(ctx, err)
 	}
 	buffer := s.buffer()
 	defer s.keep(buffer)
 	taken := 0
-	unchecked := conn.Conn().PgConn().ParameterStatus("server_encoding") == rawEncoding
+	unchecked := conn.pg().ParameterStatus("server_encoding") == rawEncoding
 	anyDamaged := s.damaged.Any()
 	var stopped error
 	for stopped == nil && answer.NextRow() {
@@ -99,8 +97,8 @@ func (s *source) noteEncoding(layer *model.Layer, p *plan, row [][]byte) {
 }
 
 // count runs a statement that returns one number.
-func (s *source) count(ctx context.Context, conn *pgxpool.Conn, st *statement) (int, error) {
-	answer, err := st.run(ctx, conn, s.shared.Load())
+func (s *source) count(ctx context.Context, conn *session, st *statement) (int, error) {
+	answer, err := conn.run(ctx, st)
 	if err != nil {
 		return -1, failed(ctx, s.where, err)
 	}

@@ -6,13 +6,12 @@ import (
 	"strings"
 
 	"github.com/jackc/pgx/v5"
-	"github.com/jackc/pgx/v5/pgxpool"
 )
 
 // ScanText passes some columns of each row of a table to visit, as text. It uses one statement, so the statement
 // timeout bounds it. Null is empty, and the slice is reused.
 func (s *source) ScanText(ctx context.Context, name string, columns []string, visit func(values []string)) error {
-	return s.borrow(ctx, name, func(conn *pgxpool.Conn) error {
+	return s.borrow(ctx, name, func(conn *session) error {
 		t, err := s.tables.load(ctx, conn, name)
 		if err != nil {
 			return failed(ctx, s.where, err)

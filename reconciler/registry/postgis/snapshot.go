@@ -10,8 +10,6 @@ import (
 	"sync"
 	"time"
 
-	"github.com/jackc/pgx/v5/pgxpool"
-
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/internal/platform/clock"
@@ -56,7 +54,7 @@ var errGaveWay = fmt.Errorf("%w: a download was ended, because another session o
 // ReadSnapshot calls `emit` for each feature that q selects. All features come from one database snapshot (I31).
 func (s *source) ReadSnapshot(ctx context.Context, layer *model.Layer, q geo.Query, emit func([]byte) error) error {
 	var readErr error
-	unavailable := s.borrow(ctx, downloadQueue, func(conn *pgxpool.Conn) error {
+	unavailable := s.borrow(ctx, downloadQueue, func(conn *session) error {
 		read := snapshotRead{source: s, conn: conn, layer: layer, query: q, emit: emit}
 		readErr = read.run(ctx)
 		if readErr == nil && !read.foundRows {
@@ -91,7 +89,7 @@ func (s *source) ReadSnapshot(ctx context.Context, layer *model.Layer, q geo.Que
 // snapshotRead is one attempt to read a download. All its rows come from one cursor, and so from one snapshot.
 type snapshotRead struct {
 	source *source
-	conn   *pgxpool.Conn
+	conn   *session
 	layer  *model.Layer
 	query  geo.Query
 	emit   func([]byte) error
@@ -123,8 +121,7 @@ func (r *snapshotRead) run(ctx context.Context) error {
 		return err
 	}
 
-	// If this fails, the pool discards the connection.
-	defer func() { _, _ = r.conn.Exec(ctx, "ROLLBACK") }()
+	defer r.conn.rollback(ctx)
 	if err := r.begin(ctx, t); err != nil {
 		return s.classify(ctx, err)
 	}
@@ -147,17 +144,13 @@ func (r *snapshotRead) run(ctx context.Context) error {
 // snapshot. By the time the cursor takes its snapshot, begin has locked the table, its partitions and, for a view, the
 // underlying tables.
 func (r *snapshotRead) begin(ctx context.Context, t *table) error {
-	// Set the timeouts for this transaction, because a connection pooler does not preserve session settings.
-	const settings = "SELECT pg_catalog.pg_backend_pid(), pg_catalog.set_config('statement_timeout', $1, true), " +
-		"pg_catalog.set_config('lock_timeout', $2, true)"
-	if _, err := r.conn.Exec(ctx, "BEGIN ISOLATION LEVEL READ COMMITTED READ ONLY"); err != nil {
+	if err := r.conn.begin(ctx, r.source.timeouts); err != nil {
 		return err
 	}
-	if err := r.conn.QueryRow(ctx, settings, r.source.timeout, r.source.lockTimeout).Scan(&r.backend, nil, nil); err != nil {
+	if err := r.conn.QueryRow(ctx, "SELECT pg_catalog.pg_backend_pid()").Scan(&r.backend); err != nil {
 		return err
 	}
-	_, err := r.conn.Exec(ctx, "SELECT FROM "+t.quoted+" LIMIT 0")
-	return err
+	return r.conn.exec(ctx, "SELECT FROM "+t.quoted+" LIMIT 0")
 }
 
 // selectAll returns the statement that declares a cursor over all rows of the download.
@@ -268,7 +261,7 @@ func (r *snapshotRead) fetchAll(ctx context.Context, p *plan, declare *statement
 func (r *snapshotRead) watch(ctx context.Context, stop context.CancelCauseFunc) {
 	for clock.Sleep(ctx, 2*blockingInterval) {
 		// Ignore errors: a failed check does not mean that the download blocks anybody, and the next round checks again.
-		_ = r.source.borrow(ctx, blockingQueue, func(conn *pgxpool.Conn) error {
+		_ = r.source.borrow(ctx, blockingQueue, func(conn *session) error {
 			if blocking, _ := r.blocks(ctx, conn); blocking {
 				stop(errGaveWay)
 			}

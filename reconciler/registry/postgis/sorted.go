@@ -4,8 +4,6 @@ import (
 	"context"
 	"slices"
 
-	"github.com/jackc/pgx/v5/pgxpool"
-
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/model"
 )
@@ -213,7 +211,7 @@ func between(parts []part, after, before geo.SortKey) []part {
 }
 
 // sortedPage does the same as page for a query that sorts. The result has the sort keys of the first and the last feature.
-func (s *source) sortedPage(ctx context.Context, conn *pgxpool.Conn, layer *model.Layer, p *plan, q geo.Query, c *conditions,
+func (s *source) sortedPage(ctx context.Context, conn *session, layer *model.Layer, p *plan, q geo.Query, c *conditions,
 	page *geo.Page, emit func([]byte) error,
 ) (read reading, more bool, err error) {
 	order := &sorting{p, p.terms(q.Sort)}
@@ -291,7 +289,7 @@ func (s *source) sortedPage(ctx context.Context, conn *pgxpool.Conn, layer *mode
 // sortedBounds returns the range of sort keys that contains the page requested by q. A nil key means that the range is
 // unbounded at that end.
 func (s *source) sortedBounds(
-	ctx context.Context, conn *pgxpool.Conn, order *sorting, c *conditions, q geo.Query,
+	ctx context.Context, conn *session, order *sorting, c *conditions, q geo.Query,
 ) (after, before geo.SortKey, err error) {
 	if q.From == nil {
 		return nil, nil, nil
@@ -310,7 +308,7 @@ func (s *source) sortedBounds(
 }
 
 // sortKeyBefore returns the sort key of the feature before the page that ends at a given sort key, or nil if there is none.
-func (s *source) sortKeyBefore(ctx context.Context, conn *pgxpool.Conn, parts []part, c *conditions, end geo.SortKey, limit int) (geo.SortKey, error) {
+func (s *source) sortKeyBefore(ctx context.Context, conn *session, parts []part, c *conditions, end geo.SortKey, limit int) (geo.SortKey, error) {
 	left := limit + 1
 	parts = between(parts, nil, end)
 	slices.Reverse(parts)
@@ -324,7 +322,7 @@ func (s *source) sortKeyBefore(ctx context.Context, conn *pgxpool.Conn, parts []
 		part.orderBy(st, true)
 		st.add(" LIMIT ")
 		st.bind(int64(left), "::int8")
-		answer, err := st.run(ctx, conn, s.shared.Load())
+		answer, err := conn.run(ctx, st)
 		if err != nil {
 			return nil, s.classify(ctx, err)
 		}

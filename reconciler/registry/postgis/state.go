@@ -5,8 +5,6 @@ import (
 	"errors"
 	"time"
 
-	"github.com/jackc/pgx/v5/pgxpool"
-
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/model"
 )
@@ -27,7 +25,7 @@ func (s *source) State(ctx context.Context, layer *model.Layer) (state string, e
 	if until := s.stateRefusedUntil.Load(); until != nil && time.Now().Before(*until) {
 		return "", nil
 	}
-	err = s.withConnection(ctx, layer, func(conn *pgxpool.Conn, t *table) (err error) {
+	err = s.withConnection(ctx, layer, func(conn *session, t *table) (err error) {
 		if t.settled {
 			state, err = s.stateAt(ctx, conn)
 		}
@@ -37,7 +35,7 @@ func (s *source) State(ctx context.Context, layer *model.Layer) (state string, e
 }
 
 // stateAt returns the state of the server behind a connection, or "" if that server refuses the question.
-func (s *source) stateAt(ctx context.Context, conn *pgxpool.Conn) (string, error) {
+func (s *source) stateAt(ctx context.Context, conn *session) (string, error) {
 	st := newStatement()
 	st.add(selectState)
 	st.results = []int16{textFormat}
@@ -53,7 +51,7 @@ func (s *source) stateAt(ctx context.Context, conn *pgxpool.Conn) (string, error
 
 // readTile runs read, and then passes the state of the same server to the tile's ReadAt. One address may lead to several
 // replicas, so another connection could tell the state of another server. Behind a pooler, so could another transaction.
-func (s *source) readTile(ctx context.Context, conn *pgxpool.Conn, t geo.Tile, read func() error) error {
+func (s *source) readTile(ctx context.Context, conn *session, t geo.Tile, read func() error) error {
 	if t.ReadAt == nil {
 		return read()
 	}
@@ -65,19 +63,17 @@ func (s *source) readTile(ctx context.Context, conn *pgxpool.Conn, t geo.Tile, r
 		t.ReadAt(state)
 		return nil
 	}
-	if s.shared.Load() != nil && conn.Conn().PgConn().TxStatus() != 'T' {
+	if s.shared.Load() && conn.pg().TxStatus() != 'T' {
 		return s.inTransaction(ctx, conn, readWithState)
 	}
 	return readWithState()
 }
 
-// inTransaction runs read on one server, and keeps its table from being replaced meanwhile. It does not ask for REPEATABLE
-// READ, in which a table looks empty after waiting for a load that truncates it.
-func (s *source) inTransaction(ctx context.Context, conn *pgxpool.Conn, read func() error) error {
-	if _, err := conn.Exec(ctx, "BEGIN READ ONLY"); err != nil {
+// inTransaction runs read on one server, and keeps its table from being replaced meanwhile.
+func (s *source) inTransaction(ctx context.Context, conn *session, read func() error) error {
+	defer conn.rollback(ctx)
+	if err := conn.begin(ctx, s.timeouts); err != nil {
 		return s.classify(ctx, err)
 	}
-	// If this fails, the pool discards the connection.
-	defer func() { _, _ = conn.Exec(ctx, "ROLLBACK") }()
 	return read()
 }

@@ -6,7 +6,6 @@ import (
 	"strings"
 
 	"github.com/jackc/pgx/v5"
-	"github.com/jackc/pgx/v5/pgxpool"
 
 	"github.com/honua-io/honua-gitops/internal/geo"
 )
@@ -21,7 +20,7 @@ const (
 // SurveyColumns returns the columns that are unique and complete. Beyond maxCounted rows, only an index shows that.
 func (s *source) SurveyColumns(ctx context.Context, name string, columns []string) (map[string]geo.ColumnSurvey, error) {
 	found := map[string]geo.ColumnSurvey{}
-	err := s.borrow(ctx, name, func(conn *pgxpool.Conn) error {
+	err := s.borrow(ctx, name, func(conn *session) error {
 		t, err := s.tables.load(ctx, conn, name)
 		if err == nil && t != nil {
 			err = t.survey(ctx, conn, columns, found)

@@ -127,7 +127,7 @@ LEFT JOIN LATERAL (
 WHERE a.attrelid = $1::int8::oid
 ORDER BY a.attnum`
 
-// rowQuerier is a pool or a connection.
+// rowQuerier is the part of a session that reads rows.
 type rowQuerier interface {
 	QueryRow(ctx context.Context, sql string, args ...any) pgx.Row
 	Query(ctx context.Context, sql string, args ...any) (pgx.Rows, error)

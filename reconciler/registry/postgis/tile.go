@@ -5,8 +5,6 @@ import (
 	"math"
 	"strconv"
 
-	"github.com/jackc/pgx/v5/pgxpool"
-
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/geo/mvt"
 	"github.com/honua-io/honua-gitops/internal/geo/projection"
@@ -17,7 +15,7 @@ import (
 func (s *source) Tile(ctx context.Context, layer *model.Layer, t geo.Tile) ([]byte, error) {
 	var tile []byte
 	for attempt := 0; ; attempt++ {
-		err := s.withConnection(ctx, layer, func(conn *pgxpool.Conn, table *table) error {
+		err := s.withConnection(ctx, layer, func(conn *session, table *table) error {
 			p, err := table.planFor(layer)
 			if err != nil {
 				return err

@@ -9,7 +9,6 @@ import (
 	"strconv"
 
 	"github.com/jackc/pgx/v5/pgtype"
-	"github.com/jackc/pgx/v5/pgxpool"
 
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/geo/mvt"
@@ -37,7 +36,7 @@ var errNotDeferrable = errors.New("the values cannot be read by their ids")
 // The last two are given up for a tile in which they do not work.
 type coarseScan struct {
 	source     *source
-	conn       *pgxpool.Conn
+	conn       *session
 	plan       *plan
 	tile       geo.Tile
 	conditions *conditions // without the area of the tile
@@ -175,7 +174,7 @@ func (c *coarseScan) readValues(ctx context.Context, builder *mvt.Builder, value
 	if len(ids) == 0 {
 		return nil
 	}
-	list, err := c.conn.Conn().TypeMap().Encode(pgtype.TextArrayOID, textFormat, ids, nil)
+	list, err := c.conn.conn.TypeMap().Encode(pgtype.TextArrayOID, textFormat, ids, nil)
 	if err != nil {
 		return err
 	}

@@ -7,7 +7,6 @@ import (
 	"encoding/json"
 	"hash/fnv"
 
-	"github.com/jackc/pgx/v5/pgxpool"
 	"github.com/paulmach/orb"
 
 	"github.com/honua-io/honua-gitops/internal/geo"
@@ -60,7 +59,7 @@ func (p *plan) addTileValues(s *statement, t geo.Tile) {
 func (p property) isIn(t geo.Tile) bool { return t.Columns == nil || t.Columns[p.column.name] }
 
 // drawRows streams the rows of selectTileRows into a tile. ST_AsMVT would take longer, and cannot generalise.
-func (s *source) drawRows(ctx context.Context, conn *pgxpool.Conn, p *plan, t geo.Tile, st *statement) ([]byte, error) {
+func (s *source) drawRows(ctx context.Context, conn *session, p *plan, t geo.Tile, st *statement) ([]byte, error) {
 	// Points are rounded as in the point cache, so that a tile is the same with and without it.
 	rounded := p.geometry.geometry == "Point" && (p.srid == geo.WGS84 || p.srid == geo.WebMercator) && t.Matrix <= mvt.FinestMatrix
 	var row [][]byte
@@ -93,8 +92,8 @@ func encodeTile(ctx context.Context, builder *mvt.Builder) (tile []byte, err err
 }
 
 // eachRow visits the rows of a statement until the first error.
-func (s *source) eachRow(ctx context.Context, conn *pgxpool.Conn, st *statement, visit func(row [][]byte) error) error {
-	answer, err := st.run(ctx, conn, s.shared.Load())
+func (s *source) eachRow(ctx context.Context, conn *session, st *statement, visit func(row [][]byte) error) error {
+	answer, err := conn.run(ctx, st)
 	if err != nil {
 		return s.classify(ctx, err)
 	}

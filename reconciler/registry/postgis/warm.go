@@ -33,7 +33,7 @@ func (d *Driver) Warm(ctx context.Context, opened registry.Source, layers []*mod
 		return
 	}
 	count := max(1, min(warmConnections, int(s.pool.Config().MaxConns)/2))
-	if s.shared.Load() != nil { // a pooler keeps connections to the server open
+	if s.shared.Load() { // a pooler keeps connections to the server open
 		count = 1
 	}
 	if int(s.pool.Stat().AcquiredConns()) >= count {
@@ -49,7 +49,7 @@ func (d *Driver) Warm(ctx context.Context, opened registry.Source, layers []*mod
 				return // the server allows no more connections, or requests meet the same error
 			}
 			defer conn.Release()
-			s.warmAll(ctx, conn, layers)
+			s.warmAll(ctx, &session{source: s, conn: conn.Conn()}, layers)
 			// Keep the connection until all have one. Otherwise the pool would return the same connection again.
 			await(&taken, warmPatience)
 		})
@@ -76,7 +76,7 @@ func await(others *sync.WaitGroup, atMost time.Duration) {
 	}
 }
 
-func (s *source) warmAll(ctx context.Context, conn *pgxpool.Conn, layers []*model.Layer) {
+func (s *source) warmAll(ctx context.Context, conn *session, layers []*model.Layer) {
 	ctx, cancel := context.WithTimeout(ctx, warmTime)
 	defer cancel()
 	for _, layer := range layers[:min(warmLayers, len(layers))] {
@@ -87,7 +87,7 @@ func (s *source) warmAll(ctx context.Context, conn *pgxpool.Conn, layers []*mode
 }
 
 // warm reads the first feature of a layer, and prepares the statement for features in a box.
-func (s *source) warm(ctx context.Context, conn *pgxpool.Conn, layer *model.Layer) error {
+func (s *source) warm(ctx context.Context, conn *session, layer *model.Layer) error {
 	t, err := s.tables.get(ctx, conn, layer.Table)
 	if err != nil || t == nil {
 		return err
@@ -109,9 +109,9 @@ func (s *source) warm(ctx context.Context, conn *pgxpool.Conn, layer *model.Laye
 	}
 	q.BBox = &geo.BBox{MaxX: 1, MaxY: 1}
 	c, err = s.conditions(ctx, conn, layer, p, q, true)
-	if err != nil || c.fresh || s.shared.Load() != nil {
+	if err != nil || c.fresh || s.shared.Load() {
 		return err
 	}
-	_, err = preparedOf(conn.Conn().PgConn()).get(ctx, conn.Conn().PgConn(), p.selectPage(q, c).sql)
+	_, err = preparedOf(conn.pg()).get(ctx, conn.pg(), p.selectPage(q, c).sql)
 	return err
 }

@@ -26,6 +26,10 @@ CREATE TABLE locked (id int PRIMARY KEY, geom geometry(Point, 4326)); INSERT INT
 CREATE TABLE quiet (id int PRIMARY KEY, geom geometry(Point, 4326)); INSERT INTO quiet VALUES (1, 'SRID=4326;POINT(1 1)');
 CREATE FUNCTION slow(geometry) RETURNS geometry LANGUAGE sql VOLATILE AS 'SELECT $1 FROM pg_sleep(0.3)';
 CREATE VIEW slow AS SELECT id, slow(geom) AS geom FROM quiet`)
+	d.onEachRoute(t, checkLockedTable)
+}
+
+func checkLockedTable(t *testing.T, d *database) {
 	source := d.open()
 	conn := d.lock("locked")
 	var all sync.WaitGroup

@@ -3,6 +3,7 @@
 package postgis
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"log/slog"
@@ -27,6 +28,7 @@ type database struct {
 	t      testing.TB
 	server *postgres.Server
 	name   string
+	pooler string // the connection string of a PgBouncer, if sources connect through one
 }
 
 // newDatabase makes a database with PostGIS whose tables the reader may read.
@@ -53,7 +55,9 @@ func (d *database) run(sql string) {
 	}
 }
 
-func (d *database) connection() string { return d.server.Net(reader, password, d.name) }
+func (d *database) connection() string {
+	return cmp.Or(d.pooler, d.server.Net(reader, password, d.name))
+}
 
 func openSource(t testing.TB, connection string) (registry.Source, error) {
 	t.Helper()

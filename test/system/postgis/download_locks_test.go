@@ -81,6 +81,10 @@ func TestEmptyDownloadIsRepeated(t *testing.T) {
 CREATE TABLE shape (LIKE towns);
 CREATE FUNCTION chosen() RETURNS SETOF shape STABLE LANGUAGE plpgsql AS 'BEGIN RETURN QUERY SELECT * FROM towns; END';
 CREATE VIEW computed AS SELECT * FROM chosen()`)
+	d.onEachRoute(t, checkEmptyDownloadIsRepeated)
+}
+
+func checkEmptyDownloadIsRepeated(t *testing.T, d *database) {
 	source := d.open()
 	ask(t, source, pointsOf("computed"), geo.Query{}) // so that only the cursor has to wait
 	commit := d.server.Begin(t, d.name, "TRUNCATE towns;"+loadTowns("towns", "second", 1, 300))

@@ -170,6 +170,10 @@ func TestDownloadGivesWayToATruncate(t *testing.T) {
 	d := newDatabase(t, postgres.ForTest(t), "giveway", townsSchema("towns", 100_000)+`
 CREATE FUNCTION slow(int) RETURNS int LANGUAGE sql VOLATILE AS 'SELECT $1 FROM pg_sleep(0.001)';
 CREATE VIEW slow AS SELECT id, name, slow(rank) AS rank, geom FROM towns`)
+	d.onEachRoute(t, checkDownloadGivesWay)
+}
+
+func checkDownloadGivesWay(t *testing.T, d *database) {
 	observer, err := pgx.Connect(t.Context(), d.server.URL(postgres.Admin, postgres.AdminPassword, d.name))
 	if err != nil {
 		t.Fatal(err)

@@ -123,6 +123,10 @@ func TestPostGISFiltersEnd(t *testing.T) {
 INSERT INTO rows SELECT i, 'n', ST_SetSRID(ST_Point(i, 0), 4326) FROM generate_series(1, 100) i;
 CREATE FUNCTION late(text) RETURNS text LANGUAGE sql VOLATILE AS 'SELECT $1 FROM (SELECT pg_catalog.pg_sleep(60)) s';
 CREATE VIEW slow AS SELECT id, late(name) AS name, geom FROM rows`)
+	d.onEachRoute(t, checkFiltersEnd)
+}
+
+func checkFiltersEnd(t *testing.T, d *database) {
 	source := d.open()
 	layer := &model.Layer{ID: "slow", Table: "slow", GeometryColumn: "geom", GeometryType: "Point", SRID: 4326, IDColumn: "id",
 		Properties: []model.Property{{Name: "name", Type: "string"}}}

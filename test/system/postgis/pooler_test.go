@@ -4,6 +4,7 @@ package postgis
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"net"
 	"os"
@@ -71,6 +72,60 @@ func startPooler(t *testing.T, d *database, mode, more string) string {
 		case <-time.After(20 * time.Millisecond):
 		}
 	}
+}
+
+// onEachRoute runs a test with a direct connection string, and with one through PgBouncer in transaction pooling.
+func (d *database) onEachRoute(t *testing.T, test func(t *testing.T, d *database)) {
+	t.Helper()
+	for _, route := range []string{"direct", "PgBouncer"} {
+		t.Run(route, func(t *testing.T) {
+			routed := &database{t: t, server: d.server, name: d.name}
+			if route == "PgBouncer" {
+				routed.pooler = startPooler(t, d, "transaction", "default_pool_size = 20")
+			}
+			test(t, routed)
+		})
+	}
+}
+
+// PgBouncer 1.18 exits if a client hangs up on its cancel request.
+func TestAbandonedRequestsLeaveTheDatabaseAvailable(t *testing.T) {
+	const slow = "CREATE VIEW slow AS SELECT * FROM towns WHERE (SELECT pg_sleep(600) IS NOT NULL)"
+	const sleepers = "(SELECT count(*) FROM pg_stat_activity WHERE wait_event = 'PgSleep')"
+	newDatabase(t, postgres.ForTest(t), "abandoned", townsSchema("towns", 3)+slow).onEachRoute(t, func(t *testing.T, d *database) {
+		source := d.open()
+		for range 3 {
+			ctx, abandon := context.WithCancel(t.Context())
+			var readers sync.WaitGroup
+			for range 6 {
+				readers.Go(func() {
+					if _, _, err := tryAsk(ctx, source, pointsOf("slow"), geo.Query{}); !errors.Is(err, context.Canceled) {
+						t.Errorf("an abandoned request: %v", err)
+					}
+				})
+			}
+			d.awaitTrue(t, sleepers+" = 6")
+			abandon()
+			wait.Done(t, readers.Wait)
+			if features, _ := ask(t, source, pointsOf("towns"), geo.Query{}); len(features) != 3 {
+				t.Fatalf("got %q", features)
+			}
+			d.awaitTrue(t, sleepers+" = 0")
+		}
+	})
+}
+
+func TestReadsAreReadOnlyAndHaveTimeouts(t *testing.T) {
+	newDatabase(t, postgres.ForTest(t), "settings", townsSchema("towns", 1)+`CREATE VIEW settings AS SELECT * FROM towns
+WHERE (current_setting('transaction_read_only'), current_setting('statement_timeout'), current_setting('lock_timeout')) = ('on', '30s', '5s')`,
+	).onEachRoute(t, func(t *testing.T, d *database) {
+		source := d.open()
+		page, _ := ask(t, source, pointsOf("settings"), geo.Query{})
+		file, err := download(t.Context(), source, "settings", geo.Query{}, nil)
+		if len(page) != 1 || len(file) != 1 || err != nil {
+			t.Errorf("the page has %q, and the download %q: %v", page, file, err)
+		}
+	})
 }
 
 // Layers are served through PgBouncer in both modes of pooling. Its other clients are not affected.
