@@ -94,6 +94,7 @@ func TestCRSIsObeyedOrRefused(t *testing.T) {
 		"one in a gap":        {"EPSG:4214", 0, []float64{108, 36, 108, 37, 116.4, 39.9}, nil, `datum "Beijing 1954" to WGS 84 is known here for the place of 1 of 3`},
 		"far from the datum":  {"EPSG:4277", 0, []float64{52, -1}, nil, "outside the area of the datum"},
 		"unknown datum":       {"EPSG:4610", 4610, []float64{116.4, 39.9}, nil, "\"Xian_1980\" to WGS 84 is known here; convert the file with `ogr2ogr -t_srs EPSG:4326 a-converted.gpkg a.geojson`"},
+		"a code of Esri":      {"", 102013, []float64{1e5, 2e6}, nil, "-s_srs ESRI:102013"},
 		"unknown srid":        {"", 4610, []float64{116.4, 39.9}, nil, "-s_srs EPSG:4610"},
 		"unknown method":      {projected(etrs89, "Robinson", ""), 0, inUTM, nil, "projection Robinson"},
 		"unknown parameter":   {projected(etrs89, "Transverse_Mercator", utm32+" Height=900"), 0, inUTM, nil, `parameter "Height"`},

@@ -120,6 +120,7 @@ func (p *parser) requireGeometry(v value, l *model.Layer) {
 		if !v.has("geometryType") {
 			l.GeometryType = "Geometry"
 		}
+	case l.DataSource == "" && !p.complete: // its data source may be in the file that could not be read
 	default:
 		v.require(names...)
 	}

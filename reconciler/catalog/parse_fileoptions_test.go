@@ -44,3 +44,14 @@ func TestFileOptions(t *testing.T) {
 		t.Errorf("an earlier dialect: %v", got.Problems)
 	}
 }
+
+func TestUnreadableDataSourcesCauseNoErrorsInLayers(t *testing.T) {
+	const metadata = `{"services": [{"id": "s", "title": "S", "layers": [{"id": "a", "title": "A", "datasource": "file"}]}]}`
+	problems := ParseIn(model.NewestDialect, "production", []File{
+		{Path: MetadataPath("production"), Content: []byte(metadata)},
+		{Path: DataSourcesPath("production"), Content: []byte(`{"datasources": [`)},
+	}).Problems
+	if len(problems) != 1 || problems[0].File != DataSourcesPath("production") {
+		t.Errorf("got %v", problems)
+	}
+}

@@ -131,18 +131,26 @@ func causeOf(err error) string {
 	return err.Error()
 }
 
+// gdalName returns a code with its authority. Esri's codes begin where EPSG's end.
+func gdalName(code int) string {
+	if code > 32767 && code < 200_000 {
+		return fmt.Sprintf("ESRI:%d", code)
+	}
+	return fmt.Sprintf("EPSG:%d", code)
+}
+
 // convertAdvice names the command that converts the file to WGS 84.
 func (s *system) convertAdvice() string {
 	options := []string{"-t_srs", "EPSG:4326"}
 	if s.assumed {
-		options = append(options, "-s_srs", fmt.Sprintf("EPSG:%d", s.audit.srid))
+		options = append(options, "-s_srs", gdalName(s.audit.srid))
 	}
 	return "convert the file with " + s.audit.source.Command(options...) + ", and publish the result"
 }
 
 // assignAdvice names the command that gives the file another CRS, and leaves its coordinates as they are.
 func (s *system) assignAdvice(code int) string {
-	return "correct the file with " + s.audit.source.Command("-a_srs", fmt.Sprintf("EPSG:%d", code)) + ", and publish the result"
+	return "correct the file with " + s.audit.source.Command("-a_srs", gdalName(code)) + ", and publish the result"
 }
 
 func (s *system) unsupported(cause string) string {
