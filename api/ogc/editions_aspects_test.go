@@ -65,6 +65,7 @@ func fieldChanges(b *bench) map[string]fieldChange {
 		"Layer.Field":          {keepsEdition, func(l *layer, _ *source) { l.Field = "layers[9]" }},
 		"Layer.Private":        {keepsEdition, func(l *layer, _ *source) { l.Private = true }},
 		"Layer.AccessFile":     {keepsEdition, func(l *layer, _ *source) { l.AccessFile = "other.json" }},
+		"Layer.BarePhones":     {keepsEdition, func(l *layer, _ *source) { l.BarePhones = true }},
 		"Layer.RefinedSigns":   {keepsEdition, func(l *layer, _ *source) { l.RefinedSigns = true }},
 		"Layer.MinZoom":        {keepsEdition, func(l *layer, _ *source) { l.MinZoom = 3 }},
 		"Layer.MaxZoom":        {keepsEdition, func(l *layer, _ *source) { l.MaxZoom = new(9) }},

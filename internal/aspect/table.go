@@ -63,6 +63,7 @@ var tables = map[string][]field{
 		{name: "CRS", aspect: Listing},
 		{name: "VisibleIDs", aspect: Import},
 		{name: "RefinedSigns", aspect: None},
+		{name: "BarePhones", aspect: None},
 	},
 	"DataSource": {
 		{name: "ID", aspect: SourceName},

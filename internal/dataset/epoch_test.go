@@ -126,3 +126,29 @@ func TestDoubtfulEpochIsServedWithAWarning(t *testing.T) {
 		}
 	}
 }
+
+func TestLocalTimesOfJSONGetNoZone(t *testing.T) {
+	const local, utc = `"2030-06-01T19:00:00"`, `"2030-06-01T19:00:00Z"`
+	for _, test := range []struct{ value, epoch, want string }{
+		{local, "", local},
+		{`"2030\/06\/01 19:00"`, "", local},
+		{local, model.EpochSeconds, local},
+		{`"2030/06/01 19:00:00+00"`, "", utc},
+		{"1906570800000", model.EpochMilliseconds, utc},
+	} {
+		for kind, content := range map[string]string{
+			fileformat.GeoJSON: `{"type":"Feature","properties":{"at":` + test.value + `},"geometry":null}`,
+			fileformat.JSON:    `[{"lon":4.1,"lat":52.1,"at":` + test.value + `}]`,
+		} {
+			for dialect, want := range map[model.Dialect]string{10: utc, 11: test.want} {
+				l := newLab(t)
+				source := model.DataSource{Type: kind, Dialect: dialect, Files: l.commit(content).Files}
+				layer := &model.Layer{Properties: []model.Property{{Name: "at", Type: "datetime", Epoch: test.epoch}}}
+				x := l.open(l.start(Config{}), SpecOf(source, layer))
+				if got := string(rawjson.Member(x.Properties(0), "at")); got != want {
+					t.Errorf("%s in dialect %d, %+v: got %s", kind, dialect, test, got)
+				}
+			}
+		}
+	}
+}

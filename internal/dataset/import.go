@@ -115,7 +115,7 @@ func (j *job) run(ctx context.Context, to destination) (err error) {
 		Dialect: j.Spec.Dialect, SRID: j.Spec.SRID, IDColumn: j.Spec.IDColumn, FileColumn: j.Spec.FileColumn, Several: len(groups) > 1,
 		Schemaless: j.Spec.Type == fileformat.GeoJSON || j.Spec.Type == fileformat.JSON,
 		Remainder:  rest, Epochs: j.Spec.Epochs,
-		TracesEdges: j.Spec.TracesEdges || j.Spec.Dialect >= format.DialectTracedEdges,
+		GeometryDialect: j.Spec.GeometryDialect,
 	})
 	if j.Spec.View != nil {
 		read = func(_ context.Context, in reader.Input, out reader.Sink) error {

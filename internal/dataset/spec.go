@@ -46,8 +46,8 @@ type Spec struct {
 	Files []model.DataFile
 	// FileColumn and IDColumn are as in index.Options.
 	FileColumn, IDColumn string
-	// TracesEdges applies format.DialectTracedEdges to a file in a node's data directory, which has no dialect.
-	TracesEdges bool `json:",omitempty"`
+	// GeometryDialect is as in index.Options.
+	GeometryDialect model.Dialect `json:",omitempty"`
 	// View is set for a capture.
 	View *capturefile.View `json:",omitempty"`
 }

@@ -49,6 +49,8 @@ type Layer struct {
 	VisibleIDs bool `json:",omitempty"`
 	// RefinedSigns applies format.DialectRefinedSigns to a captured layer. Files in the repository have their own dialect.
 	RefinedSigns bool `json:",omitempty"`
+	// BarePhones likewise applies format.DialectBarePhones.
+	BarePhones bool `json:",omitempty"`
 }
 
 // Property is a column that features show. Type is one of PropertyTypes.

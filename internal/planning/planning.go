@@ -92,6 +92,7 @@ func Make(r Request) (catalog.Plan, []model.Problem) {
 	r.announceDefaultLimits(&plan)
 	r.announceNewestRules(&plan)
 	r.announceReassignedIDs(&plan, changes)
+	r.announceCorrections(&plan, changes)
 	plan, errs := r.complete(plan, changes)
 	return plan, append(errs, catalog.IntroducedErrors(r.Before.Model, r.After.Model)...)
 }

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"math"
 	"math/rand/v2"
 	"strconv"
 	"strings"
@@ -166,14 +167,38 @@ func TestEverySourceGoesAroundTheEarth(t *testing.T) {
 }
 
 // New Zealand's system goes on beyond the antimeridian, to the Chatham Islands. They are on the map where GDAL shows them, and an area
-// across the antimeridian stays in one piece.
+// across the antimeridian is cut there.
 func TestSystemsThatCrossTheAntimeridian(t *testing.T) {
 	const zealand = 2193
 	rows := filters.Zealand(t, zealand)
 	layer := filters.Layer()
+	cut := [2]float64{-180, 180}
 	filters.CheckZealand(t, "GeoJSON", filters.Written(t, "places.geojson", strings.Replace(filters.GeoJSON(t, rows), "{",
-		`{"crs":{"type":"name","properties":{"name":"EPSG:2193"}},`, 1)), layer)
+		`{"crs":{"type":"name","properties":{"name":"EPSG:2193"}},`, 1)), layer, cut)
 	layer.SRID = zealand
-	filters.CheckZealand(t, "GeoPackage", filters.GeoPackage(t, rows, zealand), layer)
-	filters.CheckZealand(t, "SQLite", filters.Sources(t, rows)["places.sqlite"], layer)
+	filters.CheckZealand(t, "GeoPackage", filters.GeoPackage(t, rows, zealand), layer, cut)
+	filters.CheckZealand(t, "SQLite", filters.Sources(t, rows)["places.sqlite"], layer, cut)
+}
+
+// The datum rules of 0.4.0 have no transformation of NAD83 for the Bering Sea. The coordinates are GDAL's.
+func TestFilesOnTheNodesReachWesternAlaska(t *testing.T) {
+	rows := []filters.Row{{ID: 1, Name: "Adak", Shape: "POINT(-1537400 472441)"}}
+	layer := filters.Layer()
+	layer.SRID = 3338
+	text := strings.Replace(filters.GeoJSON(t, rows), "{", `{"crs":{"type":"name","properties":{"name":"EPSG:3338"}},`, 1)
+	for name, source := range map[string]registry.Source{
+		"GeoJSON": filters.Written(t, "places.geojson", text), "GeoPackage": filters.GeoPackage(t, rows, layer.SRID),
+	} {
+		written, err := source.Get(t.Context(), layer, "1", geo.CRS{})
+		if err != nil {
+			t.Fatalf("%s: %v", name, err)
+		}
+		var feature struct {
+			Geometry struct{ Coordinates [2]float64 }
+		}
+		err = json.Unmarshal(written, &feature)
+		if at := feature.Geometry.Coordinates; err != nil || math.Hypot(at[0]+176.65, at[1]-51.88) > 1e-4 {
+			t.Errorf("%s: got %s, %v", name, written, err)
+		}
+	}
 }

@@ -38,10 +38,11 @@ func Zealand(t *testing.T, srid int) []Row {
 	return rows
 }
 
-// CheckZealand checks where a source shows the features of Zealand.
-func CheckZealand(t *testing.T, name string, source registry.Source, layer *model.Layer) {
+// CheckZealand checks where a source shows the features of Zealand. ship is the range of longitudes of the line that
+// crosses the antimeridian.
+func CheckZealand(t *testing.T, name string, source registry.Source, layer *model.Layer, ship [2]float64) {
 	t.Helper()
-	for id, want := range map[string][2]float64{"1": {174.8, 174.8}, "2": {-176.5, -176.5}, "3": {-177, -176}, "4": {178, 182}} {
+	for id, want := range map[string][2]float64{"1": {174.8, 174.8}, "2": {-176.5, -176.5}, "3": {-177, -176}, "4": ship} {
 		written, err := source.Get(t.Context(), layer, id, geo.CRS{})
 		if err != nil {
 			t.Fatalf("%s: %v", name, err)
@@ -78,6 +79,12 @@ func CheckZealand(t *testing.T, name string, source registry.Source, layer *mode
 				t.Errorf("%s: %+v has %q, not %q", name, box, got, test.want)
 			}
 		}
+	}
+	// A box in the layer's own CRS, around the ship's eastern end.
+	own := geo.BBox{MinX: 2_300_000, MinY: 5_500_000, MaxX: 2_400_000, MaxY: 5_600_000, SRID: 2193}
+	page, err := source.Query(t.Context(), layer, geo.Query{BBox: &own, Limit: 9}, func([]byte) error { return nil })
+	if err != nil || page.Returned != 1 {
+		t.Errorf("%s: %+v has %d features, %v", name, own, page.Returned, err)
 	}
 	for column, want := range map[int]string{0: "2 3 4", 3: "1 4"} {
 		encoded, err := source.(registry.Tiler).Tile(t.Context(), layer, geo.Tile{Matrix: 2, Row: 2, Column: column, Name: "places", Limit: 100})

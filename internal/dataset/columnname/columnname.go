@@ -42,6 +42,10 @@ var (
 		`count|total|sum|amount|cost|price|budget|revenue|size|bytes|volume|duration|elapsed|spent|` +
 		`anzahl|betrag|kosten|dauer|importe|costo|valor|montant|dur[eé]e`))
 	numberName = lazyregexp.New(anyWord(numberWords))
+	// idName looks only at the ends of a name, because key_holder and parcel_owner are people.
+	idName = lazyregexp.New(`^(id|cd|cod|code|codice|c[oó]digo|cve|kode?|geoid) |(コード|代码|代碼|编码|编号|編號|코드)$|(^| )(` +
+		`(\pL*[^a ])?ids?|ident\pL*|\pL*(codes?|kode?|key|schl(ü|ue)ssel|fips)|cd|cod|codice|c[oó]digo|код|ref|reference|serial|` +
+		`\pL*tract|block|parcel|apn|pin|uprn|permit|licen[cs]e|account|isbn|vat|huc) ?(` + numberWords + `)? ?\d*$`)
 )
 
 const contactWords = `contacto?|contatt?o|kontakt|mobile?|m[oó]vil|mobiel|handy|portable`
@@ -57,4 +61,11 @@ func SuggestsPhone(name string) bool {
 	words := Words(name)
 	isNamed := phoneName().MatchString(words) || contactName().MatchString(words)
 	return isNamed && !otherSubject().MatchString(words) && !strings.HasSuffix(words, " at") // as in phone_verified_at
+}
+
+// SuggestsID reports whether a column is named like an id or a code. "Phone (with area code)" is not.
+func SuggestsID(name string) bool {
+	words := Words(name)
+	hasDiallingCode := strings.Contains(words, " with ") || (phoneName().MatchString(words) && strings.HasSuffix(words, "code"))
+	return idName().MatchString(words) && !hasDiallingCode
 }

@@ -131,12 +131,16 @@ func (x *Index) areaOf(b *geo.BBox) (*area, error) {
 			image = geo.BBox{MinX: -360, MinY: -90, MaxX: 360, MaxY: 90}
 		}
 		// The image of a box that contains a pole ends at the sampled point that is nearest to it.
-		if image.MaxX-image.MinX > 180 && x.meta.Dialect >= format.DialectTracedEdges {
+		if image.MaxX-image.MinX > 180 && x.meta.geometryDialect() >= format.DialectTracedEdges {
 			pole := math.Copysign(90, image.MinY+image.MaxY)
 			image = geo.BBox{MinX: -360, MinY: min(image.MinY, pole), MaxX: 360, MaxY: max(image.MaxY, pole)}
 		}
 		copies := x.around([]geo.BBox{part}) // if its system continues beyond the antimeridian, too
-		for i, one := range x.around([]geo.BBox{image}) {
+		wraps := x.wraps
+		if geo.WorldWidth(b.EPSG()) == 0 { // a projection may continue beyond 180°, where its features were cut or moved back
+			wraps = max(wraps, image.Wraps())
+		}
+		for i, one := range geo.Around([]geo.BBox{image}, wraps) {
 			where.parts = append(where.parts, boxesOf([]geo.BBox{one})...)
 			where.foreign = append(where.foreign, boxesOf(copies[min(i, len(copies)-1):][:1])...)
 		}

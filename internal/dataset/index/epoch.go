@@ -7,6 +7,8 @@ import (
 
 	"github.com/honua-io/honua-gitops/internal/dataset/reader"
 	"github.com/honua-io/honua-gitops/internal/dataset/reader/cell"
+	"github.com/honua-io/honua-gitops/internal/format"
+	"github.com/honua-io/honua-gitops/internal/geo/instant"
 	"github.com/honua-io/honua-gitops/internal/geo/rawjson"
 	"github.com/honua-io/honua-gitops/internal/model"
 )
@@ -40,12 +42,34 @@ func (w *Writer) convertEpochs(object []byte) []byte {
 		out = append(cell.AppendString(out, name), ':')
 		if epoch, found := w.options.Epochs[string(name)]; found {
 			out = appendDate(out, value, epoch)
+			if w.meta.hasLocalTimes() {
+				out = trimAssumedZone(out, value)
+			}
 		} else {
 			out = append(out, value...)
 		}
 	}
 	w.dated = append(out, '}')
 	return w.dated
+}
+
+// hasLocalTimes reports whether times without a zone stay so. The schemaless formats are GeoJSON and JSON.
+func (m *metadata) hasLocalTimes() bool { return m.Schemaless && m.Dialect >= format.DialectLocalTimes }
+
+// HasLocalTimes reports whether a time without a zone is a local time, which must not be served as UTC.
+func (x *Index) HasLocalTimes() bool { return x.meta.hasLocalTimes() }
+
+// AssumedUTC returns the columns in which times without a zone were read as UTC.
+func (x *Index) AssumedUTC() []string { return x.meta.AssumedUTC }
+
+// trimAssumedZone removes the Z from the converted time at the end of `out`, if the original is a time without a zone.
+func trimAssumedZone(out, original []byte) []byte {
+	text := bytes.TrimSpace(rawjson.Plain(original))
+	isLocal := bytes.ContainsRune(text, ':') && instant.LacksZone(text) // a Unix timestamp has no colon
+	if local, found := bytes.CutSuffix(out, []byte(`Z"`)); found && isLocal {
+		return append(local, '"')
+	}
+	return out
 }
 
 // appendDate converts the timestamp in `value` to a date, and appends it to `out`. It also accepts a date that is

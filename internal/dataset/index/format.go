@@ -65,6 +65,9 @@ type metadata struct {
 	// SystemName names the first of the Systems that has no code.
 	SystemName string `json:",omitempty"`
 	Detected   map[string]string
+	AssumedUTC []string `json:",omitempty"` // see reader.Schema
+	// GeometryDialect is as in Options.
+	GeometryDialect model.Dialect `json:",omitempty"`
 
 	Incomplete              bool
 	Positions               []geo.Finding // findings about coordinates that do not fit the CRS

@@ -10,6 +10,7 @@ import (
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/geo/projection"
 	"github.com/honua-io/honua-gitops/internal/geo/wkb"
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 // system is the reference system of some files, with what their positions tell about it.
@@ -41,17 +42,17 @@ type system struct {
 
 // newSystem finds the conversion for the system that a file names. srid counts if the file names none, or only describes one
 // in a way that is not understood.
-func newSystem(named reader.System, srid int) *system {
+func newSystem(rules projection.Rules, named reader.System, srid int) *system {
 	s := &system{code: named.EPSG, name: named.Name}
-	s.known, _ = projection.ByCode(s.code)
+	s.known, _ = rules.ByCode(s.code)
 	if s.known == nil && named.Definition != "" && s.code != geo.WGS84Heights {
-		if known, err := projection.Parse(named.Definition); err == nil {
+		if known, err := rules.Parse(named.Definition); err == nil {
 			s.code, s.known = 0, known
 		}
 	}
 	if s.known == nil && s.code == 0 && (srid != 0 || named == reader.System{}) {
 		s.code, s.name, s.assumed = cmp.Or(srid, geo.WGS84), "", true
-		s.known, _ = projection.ByCode(s.code)
+		s.known, _ = rules.ByCode(s.code)
 	}
 	if s.name == "" && s.code != 0 {
 		s.name = fmt.Sprintf("EPSG:%d", s.code)
@@ -62,9 +63,9 @@ func newSystem(named reader.System, srid int) *system {
 		s.code = geo.WGS84
 		return s
 	case s.code != 0:
-		s.transform, _ = projection.Between(s.code, geo.WGS84)
+		s.transform, _ = rules.Between(s.code, geo.WGS84)
 	case s.known != nil:
-		target, _ := projection.ByCode(geo.WGS84)
+		target, _ := rules.ByCode(geo.WGS84)
 		s.transform = s.known.To(target)
 	}
 	if s.transform == nil {
@@ -130,4 +131,11 @@ func (s *system) findings(dropped bool) []geo.Finding {
 
 // rules returns the rules by which the positions were converted. Requests in the layer's own CRS use them too, and so get
 // the coordinates of the file.
-func (m *metadata) rules() projection.Rules { return projection.RulesOf(m.Dialect) }
+func (m *metadata) rules() projection.Rules {
+	if m.GeometryDialect != 0 {
+		return projection.NodeFileRules()
+	}
+	return projection.RulesOf(m.Dialect)
+}
+
+func (m *metadata) geometryDialect() model.Dialect { return cmp.Or(m.GeometryDialect, m.Dialect) }

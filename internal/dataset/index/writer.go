@@ -21,8 +21,8 @@ import (
 type Options struct {
 	// Dialect decides what is repaired: before format.DialectFileFormats nothing is, so that versions are served as they were.
 	Dialect model.Dialect
-	// TracesEdges converts projected lines and polygons with package trace where they need it.
-	TracesEdges bool
+	// GeometryDialect selects the rules for converting a file in a node's data directory, which has no Dialect.
+	GeometryDialect model.Dialect
 	// SRID is the system of files that name none; 0 is WGS 84.
 	SRID int
 	// IDColumn is the column whose ids are indexed; empty for the features' own ids.
@@ -81,7 +81,7 @@ type Writer struct {
 func NewWriter(to io.Writer, options Options) *Writer {
 	w := &Writer{
 		options: options, repairs: options.Dialect >= format.DialectFileFormats, out: output{to: to}, extent: nowhere(), systems: map[reader.System]*system{},
-		meta: metadata{Dialect: options.Dialect, IDColumn: options.IDColumn, Types: map[string]int{}},
+		meta: metadata{Dialect: options.Dialect, GeometryDialect: options.GeometryDialect, IDColumn: options.IDColumn, Types: map[string]int{}},
 	}
 	if options.Dialect >= format.DialectDefects {
 		w.defective = map[reader.Defect][]uint32{}
@@ -108,6 +108,7 @@ func (w *Writer) SetKeyColumn(name string) { w.meta.KeyColumn = name }
 // Begin implements reader.Sink.
 func (w *Writer) Begin(schema reader.Schema) error {
 	w.meta.Summary.declare(w.withEpochTypes(schema.Columns))
+	w.meta.AssumedUTC = append(w.meta.AssumedUTC, schema.AssumedUTC...)
 	w.keepsEmptyMembers = schema.Traits == nil
 	if schema.Traits != nil {
 		w.meta.Traits = *schema.Traits
@@ -121,7 +122,7 @@ func (w *Writer) Begin(schema reader.Schema) error {
 		if w.options.Dialect >= format.DialectStrictImport {
 			w.system = resolveSystem(w.meta.rules(), schema.System, w.options.SRID, reader.Source{Path: w.path, Arguments: schema.GDALArguments})
 		} else {
-			w.system = newSystem(schema.System, w.options.SRID)
+			w.system = newSystem(w.meta.rules(), schema.System, w.options.SRID)
 		}
 		w.system.file = w.inFile("")
 		w.systems[schema.System], w.used = w.system, append(w.used, w.system)

@@ -102,19 +102,27 @@ func (w *Writer) fromGeoJSON(text []byte) ([]byte, orb.Geometry, error) {
 // original geometry instead, which `original` returns as GeoJSON.
 func (w *Writer) parseConverted(original func() []byte) ([]byte, orb.Geometry, error) {
 	text, shape, err := w.parse(w.converted)
-	if err != nil || !w.options.TracesEdges || !w.system.wrap || w.system.known.IsGeographic() || !trace.IsNeeded(shape) {
+	if err != nil || !w.needsTracing(shape) {
 		return text, shape, err
 	}
 	projected := original()
 	if _, err := geojson.Parse(projected); err != nil { // the same repair has just been noted
 		projected, _ = geojson.Repair(projected)
 	}
-	if traced := trace.Geometry(projected, w.system.transform); traced != nil {
+	if traced := trace.Geometry(projected, w.system.transform, w.meta.geometryDialect()); traced != nil {
 		if tracedShape, err := geojson.Parse(traced); err == nil {
 			return traced, tracedShape, nil
 		}
 	}
 	return text, shape, nil // a degenerate ring has no better form
+}
+
+func (w *Writer) needsTracing(converted orb.Geometry) bool {
+	dialect := w.meta.geometryDialect()
+	if dialect < format.DialectTracedEdges || !w.system.wrap || w.system.known.IsGeographic() {
+		return false
+	}
+	return trace.IsNeeded(converted) || (dialect >= format.DialectCutShapes && trace.LeavesMap(converted.Bound()))
 }
 
 // unquote reads coordinates that are strings, if the dialect allows it.

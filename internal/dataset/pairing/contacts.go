@@ -31,7 +31,7 @@ func (r *Result) FirstContacts(ctx context.Context) Evidence {
 	// Next, search the features that exist in both versions. If a column could have contact details in the old version too,
 	// only its changed values need a search. Any other column is searched in full.
 	old := m.old.Side
-	old.LegacySigns = m.next.LegacySigns // a new rule is no change of the data
+	old.SignDialect = m.next.SignDialect // a new rule is no change of the data
 	earlier := newContactSearch(old).open
 	isNew := func(name string) bool {
 		_, wasSearched := earlier[name]
@@ -77,10 +77,7 @@ func (s Side) idName() string {
 }
 
 func (s Side) detector(column string) profile.Detector {
-	if s.LegacySigns {
-		return profile.LegacyDetector()
-	}
-	return profile.DetectorFor(column)
+	return profile.DetectorIn(s.signDialect(), column)
 }
 
 // published returns feature i's value in the named column. For the id column (see idName), it returns the feature's id,

@@ -97,7 +97,7 @@ func (r *Result) countMove(t *tally, i, j int32, differing []int) {
 	if a.empty() || b.empty() {
 		return
 	}
-	move := float32(distance(a.bound().Center(), b.bound().Center()))
+	move := float32(distance(a.centre(), b.centre()))
 	if len(b.positions) > 1 && reshaped(a, b) {
 		c.Reshaped++
 	}

@@ -104,7 +104,7 @@ func Measure(before, after []byte) *Movement {
 	if a.empty() || b.empty() {
 		return nil
 	}
-	from, to := a.bound().Center(), b.bound().Center()
+	from, to := a.centre(), b.centre()
 	m := &Movement{Distance: distance(from, to), Reshaped: reshaped(&a, &b)}
 	oldArea, oldLength := a.size()
 	area, length := b.size()
@@ -128,7 +128,7 @@ func Measure(before, after []byte) *Movement {
 
 // reshaped reports whether two geometries that differ do so by more than a shift.
 func reshaped(a, b *shape) bool {
-	from, to := a.bound().Center(), b.bound().Center()
+	from, to := a.centre(), b.centre()
 	return within(from, to, tolerance) || !a.congruent(b, orb.Point{to[0] - from[0], to[1] - from[1]}, 2*tolerance)
 }
 

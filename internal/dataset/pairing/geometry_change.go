@@ -59,7 +59,7 @@ func describeShapes(a, b *shape) GeometryChange {
 	case len(a.positions)+len(b.positions) > 2 && reshaped(a, b):
 		return GeometryChange{Kind: Reshape, Size: outlineDistance(a, b)}
 	}
-	return GeometryChange{Kind: Shift, Size: distance(a.bound().Center(), b.bound().Center())}
+	return GeometryChange{Kind: Shift, Size: distance(a.centre(), b.centre())}
 }
 
 // describeEqualShapes is for shapes that are the same within the tolerance.

@@ -83,10 +83,10 @@ func (s *side) locate() {
 	s.centres = make([]orb.Point, len(s.Rows))
 	for _, i := range s.unpaired {
 		s.centres[i][0] = math.NaN()
-		if box, stored := s.storedBound(s.Rows[i]); stored {
+		if box, stored := s.storedBound(s.Rows[i]); stored && !spansMap(box) {
 			s.centres[i] = box.Center()
 		} else if g := s.geometry(i); !g.empty() {
-			s.centres[i] = g.bound().Center()
+			s.centres[i] = g.centre()
 		}
 	}
 }
@@ -194,7 +194,7 @@ func (m *matcher) diffValues(i, j int32) []int {
 		was, is := a.values[column], b.values[column]
 		switch {
 		case is != nil && (bytes.Equal(was, is) || m.hashCell(column, was) == m.hashCell(column, is)):
-		case !m.next.LegacySigns && isRounded(was, is) && !m.old.holdsID(i, column):
+		case m.next.hasRefinedSigns() && isRounded(was, is) && !m.old.holdsID(i, column):
 			m.rounded = append(m.rounded, column)
 		default:
 			m.differing = append(m.differing, column)

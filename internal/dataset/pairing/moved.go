@@ -222,7 +222,7 @@ func (m *matcher) medianMove(pairs [][2]int32) float64 {
 	for _, pair := range pairs {
 		a, b := m.old.geometry(pair[0]), m.next.geometry(pair[1])
 		if !a.empty() && !b.empty() {
-			moves = append(moves, distance(a.bound().Center(), b.bound().Center()))
+			moves = append(moves, distance(a.centre(), b.centre()))
 		}
 	}
 	if len(moves) < minMovers {

@@ -97,7 +97,7 @@ func outliersMessage(atOrigin, outside, total int, farthest float64) string {
 // atOrigin reports whether a vertex or the centre is at 0,0, which is where exports put missing coordinates.
 func (s *shape) atOrigin() bool {
 	isOrigin := func(p position) bool { return within(p.point(), orb.Point{}, tolerance) }
-	return !s.empty() && (slices.ContainsFunc(s.positions, isOrigin) || within(s.bound().Center(), orb.Point{}, tolerance))
+	return !s.empty() && (slices.ContainsFunc(s.positions, isOrigin) || within(s.centre(), orb.Point{}, tolerance))
 }
 
 // distanceBeyond returns how far a box reaches beyond an extent, in metres.

@@ -22,12 +22,14 @@
 package pairing
 
 import (
+	"cmp"
 	"context"
 	"hash/maphash"
 
 	"github.com/paulmach/orb"
 
 	"github.com/honua-io/honua-gitops/internal/datachange"
+	"github.com/honua-io/honua-gitops/internal/format"
 	"github.com/honua-io/honua-gitops/internal/model"
 )
 
@@ -50,8 +52,9 @@ type Side struct {
 	HasIDs bool
 	// IDColumn is the column from which the layer takes the ids, or "".
 	IDColumn string
-	// LegacySigns selects the rules from before format.DialectRefinedSigns. In a comparison, the new side decides.
-	LegacySigns bool
+	// SignDialect selects the rules for signs from format.DialectRefinedSigns on; 0 stands for the newest. In a comparison,
+	// the new side decides.
+	SignDialect model.Dialect
 }
 
 // storedBound returns the box of a row if the table stores it, as an index does. That saves parsing the geometry.
@@ -70,6 +73,10 @@ func (s Side) dialect() model.Dialect {
 	}
 	return model.NewestDialect
 }
+
+func (s Side) signDialect() model.Dialect { return cmp.Or(s.SignDialect, model.NewestDialect) }
+
+func (s Side) hasRefinedSigns() bool { return s.signDialect() >= format.DialectRefinedSigns }
 
 func encloses(outer, inner orb.Bound) bool {
 	return outer.Contains(inner.Min) && outer.Contains(inner.Max)

@@ -104,7 +104,9 @@ func TestEarlierVersionsKeepTheirRulesForValues(t *testing.T) {
 	}
 	for legacy, want := range map[bool]string{true: "0 30 false [tract]", false: "30 0 true [phone]"} {
 		before, after := export{}.side(old), export{}.side(next)
-		after.LegacySigns = legacy
+		if legacy {
+			after.SignDialect = 9
+		}
 		r := mustCompare(t, before, after)
 		lostZeros := raises(t, model.SignFormChanged, model.NewestDialect, before, after)
 		if got := fmt.Sprint(r.Change.Rounded, r.Change.Columns.Changed["depth"], lostZeros, r.FirstContacts(t.Context()).Columns); got != want {

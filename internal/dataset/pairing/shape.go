@@ -212,6 +212,20 @@ func (s *shape) size() (area, length float64) {
 	return area, length
 }
 
+// centre returns the middle of a shape's box. A shape that was cut at the antimeridian is put together first, or its
+// centre would be on the other side of the earth.
+func (s *shape) centre() orb.Point {
+	box := s.bound()
+	if spansMap(box) {
+		if joined := s.onPacificMap().bound(); joined.Right()-joined.Left() < 360 {
+			return joined.Center()
+		}
+	}
+	return box.Center()
+}
+
+func spansMap(box orb.Bound) bool { return box.Left() == -180 && box.Right() == 180 }
+
 // distance returns the way between two points in metres.
 func distance(a, b orb.Point) float64 {
 	if way := geo.DistanceHaversine(a, b); !math.IsNaN(way) {

@@ -149,7 +149,7 @@ func (m *matcher) inflows(t *tally) []map[string]inflow {
 			is := m.next.values(m.old.partner[i]).values[column]
 			hash := m.hashUntyped(is)
 			// A 1 that is padded to 01 has not come from another column that has 01.
-			isRespelled := !m.next.LegacySigns && (losesZeros(was, is) || losesZeros(is, was))
+			isRespelled := m.next.hasRefinedSigns() && (losesZeros(was, is) || losesZeros(is, was))
 			if isRespelled || len(holders[hash]) > maxHolders {
 				continue
 			}

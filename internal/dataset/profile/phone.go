@@ -3,6 +3,7 @@ package profile
 import (
 	"slices"
 	"strings"
+	"time"
 	"unicode/utf8"
 )
 
@@ -35,6 +36,9 @@ var groupings = []struct {
 func (d Detector) indexPhone(text string) int {
 	if whole, fraction, _ := strings.Cut(text, "."); d.phoneColumn && strings.Trim(fraction, "0") == "" {
 		text = whole // a column of floating-point numbers has 2025550100.0
+	}
+	if d.idColumn && !d.phoneColumn && strings.Trim(strings.TrimSpace(text), "0123456789") == "" {
+		return -1
 	}
 	if strings.IndexByte(text, fullWidthLead) < 0 {
 		return d.indexNarrowPhone(text)
@@ -173,7 +177,9 @@ func (d Detector) isPhone(c *candidate, before string) bool {
 		return c.count > 1 || strings.Trim(first, first[:1]) != "" // 9999999 stands for no number
 	case c.plus:
 		return first[0] != '0' && c.digits >= 8
-	case !d.legacy && (c.count == 1 || c.listsDays() || c.listsTimes()):
+	case d.ignoresBare && c.count == 1:
+		return false
+	case !d.legacy && (c.isCompactDate() || c.listsDays() || c.listsTimes()):
 		return false
 	case strings.HasPrefix(first, "00"):
 		return c.count > 1 && len(first) > 2 && first[2] != '0' && c.digits >= 12
@@ -222,6 +228,16 @@ func (c *candidate) startsWithDate() bool {
 		return false
 	}
 	return (isYear(c.groups[0]) && len(c.groups[2]) <= 2) || (len(c.groups[0]) <= 2 && isYear(c.groups[2]))
+}
+
+// isCompactDate recognizes 0607203019, which is a day and a month in either order, a year and an hour.
+func (c *candidate) isCompactDate() bool {
+	digits := c.groups[0]
+	if c.count > 1 || len(digits) != 10 || !isYear(digits[4:8]) {
+		return false
+	}
+	_, err := time.Parse("0102200615", digits) // with a leading zero, a day is also a valid month
+	return err == nil
 }
 
 // listsDays recognizes 06./07.07.30 and 06-07-07-2030.

@@ -11,6 +11,7 @@ import (
 	"testing"
 	"unicode/utf8"
 
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/test/seed"
 )
 
@@ -57,6 +58,28 @@ func TestPhoneNumbersAreFoundAloneAndInRemarks(t *testing.T) {
 	}
 }
 
+func TestBareNumbersArePhoneNumbersExceptAsIDs(t *testing.T) {
+	bare, sentence := []byte(`"07700900007"`), []byte(`"Key from the warden on 07700900007"`)
+	for want, columns := range map[bool][]string{
+		true: {
+			"remarks", "emergency_contact", "owner_mobile", "連絡先", "Mobiltelefon", "contact_info", "Phone (with area code)",
+			"key_holder", "parcel_owner", "first_aid", "emergency_number",
+		},
+		false: {"id", "GEOID", "GEOID20", "stopId", "CD_MUN", "census_tract", "parcel_no", "barcode", "phone_id", "施設コード"},
+	} {
+		for _, column := range columns {
+			if got := DetectorFor(column).HasContactDetails(bare); got != want {
+				t.Errorf("a cell of %s: got %t", column, got)
+			}
+			for dialect, want := range map[model.Dialect]bool{9: true, 10: false, 11: true} {
+				if got := DetectorIn(dialect, column).HasContactDetails(sentence); got != want {
+					t.Errorf("a sentence in %s, in dialect %d: got %t", column, dialect, got)
+				}
+			}
+		}
+	}
+}
+
 func TestGeneratedIdsAreNoContactDetails(t *testing.T) {
 	random := rand.New(rand.NewPCG(seed.Get(t), 0))
 	for range 100_000 {
@@ -96,7 +119,7 @@ func TestOtherNumbersAreNoPhoneNumbers(t *testing.T) {
 		"01234567-0123-4567-8901-012345678901", "550e8400-e29b-41d4-a716-446655440000",
 		"5551234567", "008400319", "000012345678", "BE0123456789", "ID-0123456789", "https://example.org/0123456789",
 		"192.168.100.200", "1 234 567 890", "978-3-16-148410-0", "Hotel 1234567",
-		"08001010000", "0101000201", "06./07.07.2030 Sa 12:00 - 19:00", "01.04. 02.05. 03.06.", "06-07-07-2030", "0900 1230 1500",
+		"0607203019", "0131203007", "06./07.07.2030 Sa 12:00 - 19:00", "01.04. 02.05. 03.06.", "06-07-07-2030", "0900 1230 1500",
 		int64(41446681800), 301234567.0, json.Number("5551234567"),
 	} {
 		if summarize(value).Phones.Count != 0 {

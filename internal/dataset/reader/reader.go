@@ -138,6 +138,8 @@ type Schema struct {
 	System System
 	// Detected has the options that the reader found out, by their names in the configuration, such as "delimiter".
 	Detected map[string]string
+	// AssumedUTC names the columns in which times without a zone are read as UTC.
+	AssumedUTC []string
 	// GDALArguments are Source.Arguments for the file.
 	GDALArguments []string
 	// Traits is nil unless the file is a capture of version 2.

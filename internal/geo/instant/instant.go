@@ -2,6 +2,7 @@
 package instant
 
 import (
+	"bytes"
 	"strings"
 	"time"
 )
@@ -37,4 +38,9 @@ func Parse(text string) (from, to time.Time, ok bool) {
 		}
 	}
 	return from, to, false
+}
+
+// LacksZone reports whether a text that Parse accepts has a time of day, but no zone.
+func LacksZone(text []byte) bool {
+	return len(text) > len(time.DateOnly) && !bytes.ContainsAny(text[len(time.DateOnly):], "Zz+-")
 }

@@ -27,7 +27,7 @@ const (
 // not possible.
 type Function func(x, y float64) (float64, float64)
 
-// Between is Rules.Between for data that are not in the repository.
+// Between is Rules.Between with the rules of 0.4.0.
 func Between(from, to int) (Function, bool) { return Rules{}.Between(from, to) }
 
 // between is Between for pairs of systems whose axes have the same directions everywhere.

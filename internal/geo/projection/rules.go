@@ -17,6 +17,8 @@ type Rules struct {
 	spellings bool
 	// `extrapolates` means that the nearest datum shift is used for a point outside every shift's area of use.
 	extrapolates bool
+	// fallsBack keeps the definitions and the areas that only the rules of 0.4.0 can convert.
+	fallsBack bool
 }
 
 // Extrapolating returns a copy of r for converting the coordinates that are served to clients. Like PROJ, the copy
@@ -37,6 +39,13 @@ func (s *System) Extrapolating() *System {
 // RulesOf returns the rules for the files of a dialect.
 func RulesOf(dialect model.Dialect) Rules {
 	return Rules{strict: dialect >= format.DialectStrictImport, spellings: dialect >= format.DialectDatumSpellings}
+}
+
+// NodeFileRules returns the rules for files on the nodes. They change with an upgrade, which must take no geometry away.
+func NodeFileRules() Rules {
+	r := RulesOf(format.DialectOfNodeFiles)
+	r.fallsBack = true
+	return r
 }
 
 func (r Rules) datums() datums {
@@ -66,7 +75,7 @@ func (r Rules) Horizontal(code int) int {
 	return code
 }
 
-// ByCode is Rules.ByCode for data that are not in the repository.
+// ByCode is Rules.ByCode with the rules of 0.4.0.
 func ByCode(code int) (*System, error) { return Rules{}.ByCode(code) }
 
 // ByCode returns the system with an EPSG code. The error wraps ErrUnknown.

@@ -2,6 +2,7 @@ package projection
 
 import (
 	"math"
+	"slices"
 	"strconv"
 	"strings"
 	"unicode/utf8"
@@ -97,12 +98,30 @@ func (n *node) epsg() int {
 	return code
 }
 
-// Parse is Rules.Parse for data that are not in the repository.
+// Parse is Rules.Parse with the rules of 0.4.0.
 func Parse(definition string) (*System, error) { return Rules{}.Parse(definition) }
 
 // Parse reads the definition of a reference system in the well-known text of OGC 01-009, which GeoPackages, SpatiaLite
 // and PostGIS contain. The error wraps ErrUnknown and names the part that is not supported.
-func (r Rules) Parse(definition string) (*System, error) { return r.ParseOn(definition, nil) }
+func (r Rules) Parse(definition string) (*System, error) {
+	system, err := r.ParseOn(definition, nil)
+	if !r.fallsBack {
+		return system, err
+	}
+	old, oldErr := Rules{extrapolates: r.extrapolates}.Parse(definition)
+	switch {
+	case oldErr != nil:
+		return system, err
+	case err != nil:
+		return old, nil //nolint:nilerr // only the newer rules refuse the definition
+	case len(system.shifts) == 0: // the datum needs no shift anywhere
+	case len(old.shifts) == 0:
+		system.shifts = append(slices.Clip(system.shifts), everywhere([7]float64{}))
+	default:
+		system.shifts = slices.Concat(system.shifts, old.shifts)
+	}
+	return system, nil
+}
 
 // ParseOn is Parse for a definition whose datum may be unknown. It then takes the datum of another system, if that has the
 // same ellipsoid. other may be nil.

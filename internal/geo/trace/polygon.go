@@ -25,11 +25,18 @@ func (t *tracer) polygon(text []byte) []polygon {
 	shell := rings[0]
 	box := shell.moveEastOf(-180)
 	if circlesPole := math.Abs(shell.last()[0]-shell[0][0]) > 180; circlesPole || box.Right() > maxLongitude {
-		return cutOpen(rings)
+		return t.cutOpen(rings)
 	}
 	for _, ring := range rings {
 		ring.moveEastOf(box.Left())
 		ring[len(ring)-1] = ring[0]
+	}
+	if t.alwaysCuts && LeavesMap(box) {
+		// The pieces of a ring that crosses itself may not fit together. Such a polygon stays whole.
+		parts, area := t.cutOpen(rings), signedArea(rings)
+		if math.Abs(signedArea(parts...)-area) < 1e-4*area {
+			return parts
+		}
 	}
 	return []polygon{rings}
 }
@@ -49,7 +56,7 @@ func (t *tracer) ring(projected path, isShell bool) path {
 }
 
 // cutOpen cuts the rings of a polygon at the antimeridian, and closes the pieces along the edges of the map.
-func cutOpen(rings []path) []polygon {
+func (t *tracer) cutOpen(rings []path) []polygon {
 	var arcs, holes []path
 	for _, ring := range rings {
 		pieces := cut(ring, firstTurn(ring))
@@ -59,6 +66,12 @@ func cutOpen(rings []path) []polygon {
 		}
 		pieces[0] = slices.Concat(pieces[len(pieces)-1], pieces[0][1:]) // they meet at the ring's first vertex
 		arcs = append(arcs, pieces[:len(pieces)-1]...)
+	}
+	if t.alwaysCuts {
+		if len(arcs) == 0 { // the polygon is close to the antimeridian, but on one side of it
+			return []polygon{holes}
+		}
+		arcs = splitAtSides(arcs)
 	}
 	shells := join(arcs)
 	// The longest shell comes last, and gets the remaining holes without a search.
@@ -77,6 +90,30 @@ func cutOpen(rings []path) []polygon {
 		parts = append(parts, part)
 	}
 	return parts
+}
+
+// splitAtSides drops the edges of arcs that run along a side of the map. join restores those that bound a part, and the
+// others would be spikes.
+func splitAtSides(arcs []path) (split []path) {
+	for _, arc := range arcs {
+		start := 0
+		for i := 1; i < len(arc); i++ {
+			if math.Abs(arc[i][0]) == 180 && arc[i][0] == arc[i-1][0] {
+				split = append(split, arc[start:i])
+				start = i
+			}
+		}
+		split = append(split, arc[start:])
+	}
+	return slices.DeleteFunc(split, func(arc path) bool { return len(arc) < 2 })
+}
+
+// signedArea returns the area of polygons, in which clockwise rings count as negative.
+func signedArea(parts ...polygon) (area float64) {
+	for _, ring := range slices.Concat(parts...) {
+		area += planar.Area(ring.ring())
+	}
+	return area
 }
 
 // firstTurn returns the turn of a ring's first vertex, which is reached from its last ones.

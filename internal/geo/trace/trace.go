@@ -1,8 +1,8 @@
 // Package trace converts projected lines and polygons to WGS 84 where converting their vertices is not enough. An edge
 // from 179° to -179° would go around the earth, and a ring around a pole would enclose nothing.
 //
-// It follows each edge in the projected plane, and adds vertices where the edge bends in degrees. Longitudes continue
-// beyond the antimeridian, as from 170 to 190. A polygon that goes around a pole is cut along the antimeridian instead.
+// It follows each edge in the projected plane, and adds vertices where the edge bends in degrees. Lines and polygons are
+// cut at the antimeridian, as RFC 7946 recommends.
 package trace
 
 import (
@@ -13,8 +13,10 @@ import (
 	"github.com/paulmach/orb"
 	"github.com/paulmach/orb/planar"
 
+	"github.com/honua-io/honua-gitops/internal/format"
 	"github.com/honua-io/honua-gitops/internal/geo/projection"
 	"github.com/honua-io/honua-gitops/internal/geo/rawjson"
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 const (
@@ -24,13 +26,19 @@ const (
 	polarLatitude = 60
 	// tolerance is how far a traced edge may be from the true one, in degrees: about 100 m.
 	tolerance = 1e-3
-	// maxLongitude is how far east a geometry may continue before it is cut; see geo.BBox.MayBeDegrees.
+	// maxLongitude is how far east a geometry may continue before format.DialectCutShapes; see geo.BBox.MayBeDegrees.
 	maxLongitude = 360
+	// snapDistance is how near to the antimeridian a vertex counts as on it, in degrees: about 1 m. Many files were cut
+	// before they were projected, and their rounding errors would otherwise become slivers.
+	snapDistance = 1e-5
 	// maxDepth limits how often an edge is halved.
 	maxDepth = 20
 	// A geometry may gain spareVertices, and one more for each byte of its text. That bounds the size of the result.
 	spareVertices = 4096
 )
+
+// LeavesMap reports whether the box of a converted geometry extends beyond the antimeridian, where some projections continue.
+func LeavesMap(box orb.Bound) bool { return box.Left() < -180 || box.Right() > 180 }
 
 // IsNeeded reports whether a geometry whose vertices were converted to WGS 84 has an edge that jumps across the map, or a
 // long edge near a pole.
@@ -63,15 +71,16 @@ func isNeededForAny[Part orb.Geometry](parts []Part) bool {
 }
 
 // Geometry converts a geometry in valid, compact GeoJSON. It returns nil if a vertex cannot be converted.
-func Geometry(projected []byte, toWGS84 projection.Function) []byte {
-	t := tracer{transform: toWGS84, spare: spareVertices + len(projected)}
+func Geometry(projected []byte, toWGS84 projection.Function, dialect model.Dialect) []byte {
+	t := tracer{transform: toWGS84, spare: spareVertices + len(projected), alwaysCuts: dialect >= format.DialectCutShapes}
 	text, _ := json.Marshal(t.geometry(projected)) // JSON has no NaN
 	return text
 }
 
 type tracer struct {
-	transform projection.Function
-	spare     int // how many more vertices may be added
+	transform  projection.Function
+	spare      int // how many more vertices may be added
+	alwaysCuts bool
 }
 
 type geometry struct {
@@ -126,13 +135,19 @@ func (t *tracer) point(text []byte) position {
 	return t.convert(p, 0)
 }
 
-// line returns several parts only if it has to cut the line, such as a track that circles a pole.
+// line returns several parts only if it has to cut the line.
 func (t *tracer) line(text []byte) []path {
 	line := t.follow(each(text, parsePosition))
-	if line.moveEastOf(-180).Right() > maxLongitude {
-		return cut(line, turnOf(line[0], 0))
+	box := line.moveEastOf(-180)
+	mustCut := box.Right() > maxLongitude || (t.alwaysCuts && LeavesMap(box))
+	if !mustCut {
+		return []path{line}
 	}
-	return []path{line}
+	pieces := cut(line, turnOf(line[0], 0))
+	if first := pieces[0].ring().Bound(); t.alwaysCuts && len(pieces) > 1 && first.Min == first.Max {
+		return pieces[1:] // the line begins on the antimeridian
+	}
+	return pieces
 }
 
 // convert returns a position in WGS 84, with the longitude that is nearest to another one.
@@ -141,6 +156,9 @@ func (t *tracer) convert(p position, near float64) position {
 	lon, lat := t.transform(p[0], p[1])
 	if math.Abs(lon-near) > halfTurn {
 		lon -= 360 * math.Round((lon-near)/360)
+	}
+	if t.alwaysCuts && math.Abs(math.Remainder(lon-180, 360)) < snapDistance {
+		lon = math.Round(lon)
 	}
 	return p.at(lon, lat)
 }

@@ -113,14 +113,14 @@ func dialectOf(p catalog.DataPair) model.Dialect {
 // gainedColumns returns the columns of p.After that contain contact details. It omits a column that already showed
 // contact details to all readers of p.After before the change.
 func (s *contactSearch) gainedColumns(ctx context.Context, p catalog.DataPair) ([]string, error) {
-	legacy := hasLegacySigns(p.After, p.NewSource.Dialect) // for the old layers too, because a new rule reveals nothing
-	columns, err := s.contactColumns(ctx, p.NewSource, p.After, legacy)
+	dialect := signDialect(p.After, p.NewSource.Dialect) // for the old layers too, because a new rule reveals nothing
+	columns, err := s.contactColumns(ctx, p.NewSource, p.After, dialect)
 	if len(columns) == 0 {
 		return nil, err
 	}
 	without := func(source *model.DataSource, layer *model.Layer) {
 		if layer != nil && layer.ReadersInclude(p.After) {
-			known, _ := s.contactColumns(ctx, source, layer, legacy) // if the old data cannot be read, the sign stays
+			known, _ := s.contactColumns(ctx, source, layer, dialect) // if the old data cannot be read, the sign stays
 			columns = slices.DeleteFunc(columns, func(column string) bool { return slices.Contains(known, column) })
 		}
 	}
@@ -145,13 +145,13 @@ func (s *contactSearch) servedFrom(key string) []catalog.DataPair {
 
 // contactColumns returns the columns of layer that contain contact details. That requires reading all features, so the result
 // is cached. It returns nil for a layer that is not backed by a file.
-func (s *contactSearch) contactColumns(ctx context.Context, source *model.DataSource, layer *model.Layer, legacy bool) (columns []string, err error) {
+func (s *contactSearch) contactColumns(ctx context.Context, source *model.DataSource, layer *model.Layer, dialect model.Dialect) (columns []string, err error) {
 	v, err := s.from.view(ctx, source, layer)
 	if v == nil {
 		return nil, err
 	}
 	defer v.close()
-	v.side.LegacySigns = legacy
+	v.side.SignDialect = dialect
 	key := model.SignContactDetails + v.key()
 	if known, ok := s.known.Get(key); ok {
 		return slices.Clone(known.contactColumns), nil

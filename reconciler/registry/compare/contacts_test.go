@@ -139,3 +139,35 @@ func TestContactDetailsAreFoundInIdsAndNestedValuesAndFollowARename(t *testing.T
 		}
 	}
 }
+
+func TestBarePhoneNumbersAreASignFromTheirDialectOn(t *testing.T) {
+	withBare := wellRows(100)
+	withBare[6].status = "warden on 07700900007"
+	for _, test := range []struct {
+		before, after model.Dialect
+		oldRows       []well
+		wantSigns     int
+	}{{10, 10, wellRows(100), 0}, {10, 11, wellRows(100), 1}, {11, 11, wellRows(100), 1}, {10, 11, withBare, 0}} {
+		s := store{}
+		plan, _ := s.plan(t, s.wellVersionIn(t, test.before, test.oldRows), s.wellVersionIn(t, test.after, withBare))
+		announced := strings.Contains(fmt.Sprint(plan.Warnings), "leading zero")
+		if len(reasonsWith(plan, model.SignContactDetails)) != test.wantSigns || announced != (test.before < test.after) {
+			t.Errorf("dialect %d to %d: the reasons are %+v, and the warnings %q", test.before, test.after, plan.Reasons, plan.Warnings)
+		}
+	}
+}
+
+func TestCapturedLayerHasTheSignsOfItsVersion(t *testing.T) {
+	const metadata = `{datasources: [{id: db, type: PostgreSQL, connectionString: "${DB}", capture: {every: 1h}}],
+  services: [{id: s, title: S, layers: [{id: a, title: A, datasource: db, table: a, geometryColumn: g, geometryType: Point, srid: 4326}]}]}`
+	files := []catalog.File{{Path: "environments/production/metadata.yaml", Content: []byte(metadata)}}
+	for _, dialect := range []model.Dialect{10, 11} {
+		parsed := catalog.ParseIn(dialect, "production", files)
+		if parsed.Model == nil {
+			t.Fatal(parsed.Problems)
+		}
+		if got := signDialect(&parsed.Model.Services[0].Layers[0], format.DialectCaptures); got != dialect {
+			t.Errorf("dialect %d has the signs of %d", dialect, got)
+		}
+	}
+}

@@ -279,7 +279,7 @@ func TestNewRuleForIDsIsCountedButHoldsNoLoad(t *testing.T) {
 	lines := []string{`filter: "status = 'open'"`, "changeLimits: {}"}
 	for dialect, wantWarning := range map[model.Dialect]bool{format.DialectVisibleIDs - 1: true, format.DialectVisibleIDs: false} {
 		s := store{}
-		plan, _ := s.plan(t, s.wellVersionIn(t, dialect, history(40), lines...), s.wellVersion(t, history(70), lines...))
+		plan, _ := s.plan(t, s.wellVersionIn(t, dialect, history(40), lines...), s.wellVersionIn(t, format.DialectVisibleIDs, history(70), lines...))
 		warns := len(plan.Warnings) > 0
 		if plan.Risk != model.RiskLow || warns != wantWarning || (warns && !strings.HasPrefix(plan.Warnings[0], "wells: 40 feature ids change")) {
 			t.Errorf("after dialect %d, the reasons are %+v, and the warnings %q", dialect, plan.Reasons, plan.Warnings)
@@ -293,5 +293,31 @@ func TestDateThatBecomesATimeIsComparedByValue(t *testing.T) {
 	after := s.model(model.Layer{}, collection(tree(1, 1, `"at":"2026-03-01T00:00:00Z"`), tree(2, 2, `"at":"2026-03-01T23:00:00Z"`)))
 	if columns := new(Comparer).Models(t.Context(), before, after, s.open)[0].Change.Columns; columns.Changed["at"] != 1 {
 		t.Errorf("the columns change by %+v, want one value", columns)
+	}
+}
+
+func TestPlanExplainsCorrectedTimesAndShapes(t *testing.T) {
+	var tracks []string
+	for i := range 40 {
+		tracks = append(tracks, fmt.Sprintf(`{"type":"Feature","id":%d,"properties":{"at":"2020-06-01T19:%02d:00"},`+
+			`"geometry":{"type":"LineString","coordinates":[[3117000,%[1]d000],[3562000,%[1]d000]]}}`, 3*i+1, i))
+	}
+	s := store{}
+	version := func(dialect model.Dialect) planning.Version {
+		m := s.geoJSONModel(t, tracks...)
+		m.DataSources[0].Dialect = dialect
+		layer := &m.Services[0].Layers[0]
+		layer.SRID = 3832
+		layer.Properties = []model.Property{{Name: "at", Type: "datetime"}}
+		return planning.Version{Model: m}
+	}
+	plan, _ := s.plan(t, version(10), version(11))
+	for _, want := range []string{"times without a zone", "projected shapes"} {
+		if !strings.Contains(fmt.Sprint(plan.Warnings), "places: from this deployment on, "+want) {
+			t.Errorf("%q is not among the warnings %q", want, plan.Warnings)
+		}
+	}
+	if plan.Risk != model.RiskLow {
+		t.Errorf("the reasons are %+v", plan.Reasons)
 	}
 }

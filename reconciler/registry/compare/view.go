@@ -62,7 +62,7 @@ func newView(ctx context.Context, x *index.Index, layer *model.Layer) (*view, er
 		ids := x.LayerIDs(layer)
 		v.side = pairing.Side{Table: indexTable{x, ids}, Rows: make([]int32, 0, x.Len()), Columns: x.Published(ctx, layer)}
 		v.side.HasIDs, v.side.IDColumn = ids.Given(), layer.IDColumn
-		v.side.LegacySigns = hasLegacySigns(layer, x.Dialect())
+		v.side.SignDialect = signDialect(layer, x.Dialect())
 		for row := range x.Len() {
 			if visible(row) {
 				v.side.Rows = append(v.side.Rows, int32(row))
@@ -77,9 +77,15 @@ func newView(ctx context.Context, x *index.Index, layer *model.Layer) (*view, er
 	return v, nil
 }
 
-// hasLegacySigns returns the value of pairing.Side.LegacySigns for a layer whose data are read in a dialect.
-func hasLegacySigns(layer *model.Layer, dialect model.Dialect) bool {
-	return !layer.RefinedSigns && dialect < format.DialectRefinedSigns
+// signDialect returns the value of pairing.Side.SignDialect for a layer whose data are read in a dialect.
+func signDialect(layer *model.Layer, dialect model.Dialect) model.Dialect {
+	switch {
+	case layer.BarePhones:
+		return format.DialectBarePhones
+	case layer.RefinedSigns:
+		return format.DialectRefinedSigns
+	}
+	return max(dialect, format.DialectInitial)
 }
 
 // adoptIDRule makes the view assign its ids by the rule of a later layer, so that a new rule does not count as a change of the
@@ -148,7 +154,7 @@ func (v *view) guard(read func() error) error {
 
 // key names a view by everything on which a comparison depends.
 func (v *view) key() string {
-	text, _ := json.Marshal([]any{v.indexKey, v.layer.IDColumn, v.layer.Filter, v.layer.VisibleIDs, v.side.LegacySigns, v.side.Columns}) // they were read from JSON
+	text, _ := json.Marshal([]any{v.indexKey, v.layer.IDColumn, v.layer.Filter, v.layer.VisibleIDs, v.side.SignDialect, v.side.Columns}) // they were read from JSON
 	return string(text)
 }
 

@@ -31,7 +31,8 @@ type jobSide struct {
 	Properties                        []model.Property
 	Kind                              viewKind
 	SRID                              int
-	Limited, VisibleIDs, LegacySigns  bool
+	Limited, VisibleIDs               bool
+	SignDialect                       model.Dialect
 	AsOf                              time.Time
 }
 
@@ -39,7 +40,7 @@ func (v *view) jobSide() jobSide {
 	return jobSide{
 		Index: v.index.Path(), FileName: v.fileName, Kind: v.kind, Limited: v.limited, SRID: v.layer.SRID, AsOf: v.asOf,
 		IDColumn: v.layer.IDColumn, Filter: v.layer.Filter, Properties: v.layer.Properties, VisibleIDs: v.layer.VisibleIDs,
-		LegacySigns: v.side.LegacySigns,
+		SignDialect: v.side.SignDialect,
 	}
 }
 
@@ -55,7 +56,7 @@ func (s jobSide) open(ctx context.Context) (*view, error) {
 	}
 	v.fileName = s.FileName
 	v.kind = s.Kind
-	v.side.LegacySigns = s.LegacySigns
+	v.side.SignDialect = s.SignDialect
 	v.limited = s.Limited
 	v.asOf = s.AsOf
 	return v, nil

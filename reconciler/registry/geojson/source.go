@@ -11,6 +11,7 @@ import (
 	"github.com/honua-io/honua-gitops/internal/dataset"
 	"github.com/honua-io/honua-gitops/internal/dataset/datadir"
 	"github.com/honua-io/honua-gitops/internal/dataset/index"
+	"github.com/honua-io/honua-gitops/internal/format"
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/geo/cql"
 	"github.com/honua-io/honua-gitops/internal/model"
@@ -111,7 +112,7 @@ func (s *source) refreshFile(ctx context.Context, usable bool) error {
 	if err != nil {
 		return err
 	}
-	spec := dataset.Spec{Type: model.TypeGeoJSON, Files: []model.DataFile{file}, TracesEdges: true}
+	spec := dataset.Spec{Type: model.TypeGeoJSON, Files: []model.DataFile{file}, GeometryDialect: format.DialectOfNodeFiles}
 	// The import verifies the hash, so a link that is changed now cannot make it read a file outside the directory.
 	next, err := s.config.Indexes.OpenFrom(ctx, spec, func(model.DataFile) (string, error) { return filepath.Join(s.config.DataDirectory, s.path), nil })
 	after, _ := datadir.Stat(s.config.DataDirectory, s.path)

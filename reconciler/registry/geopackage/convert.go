@@ -2,7 +2,9 @@ package geopackage
 
 import (
 	"github.com/paulmach/orb"
+	"math"
 
+	"github.com/honua-io/honua-gitops/internal/format"
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/geo/geojson"
 	"github.com/honua-io/honua-gitops/internal/geo/projection"
@@ -16,11 +18,21 @@ type converter struct {
 	table     *table
 	target    geo.CRS
 	transform projection.Function
+	// worldWidth is that of the target, or 0. leftMap means that a position of the current geometry lies beyond it.
+	worldWidth float64
+	leftMap    bool
 }
 
 func (t *table) converterTo(target geo.CRS) (*converter, error) {
 	transform, err := t.transform(target.EPSG())
-	return &converter{table: t, target: target, transform: transform}, err
+	return &converter{table: t, target: target, transform: transform, worldWidth: geo.WorldWidth(target.EPSG())}, err
+}
+
+// position converts one position of the geometry that trace gets next.
+func (c *converter) position(x, y float64) (east, north float64) {
+	east, north = c.transform(x, y)
+	c.leftMap = c.leftMap || math.Abs(east) > c.worldWidth/2
+	return east, north
 }
 
 // convert takes a geometry both as it is stored and decoded. It overwrites the latter.
@@ -40,8 +52,8 @@ func (c *converter) convert(value any, decoded orb.Geometry) orb.Geometry {
 
 // mayNeedTracing judges a geometry by its width in the target CRS.
 func (c *converter) mayNeedTracing(width float64) bool {
-	degree := geo.WorldWidth(c.target.EPSG()) / 360
-	return degree > 0 && width > trace.MinWidth*degree && !c.table.system.IsGeographic() && c.table.srid != geo.WebMercator
+	mayCross := c.leftMap || width > trace.MinWidth*c.worldWidth/360
+	return c.worldWidth > 0 && mayCross && !c.table.system.IsGeographic() && c.table.srid != geo.WebMercator
 }
 
 // trace returns a geometry as GeoJSON in the target CRS, or nil if converting its vertices is enough.
@@ -49,17 +61,19 @@ func (c *converter) trace(binary []byte, width float64) []byte {
 	if !c.mayNeedTracing(width) {
 		return nil
 	}
+	leftMap := c.leftMap
+	c.leftMap = false
 	toWGS84, _ := c.table.transform(geo.WGS84) // every conversion leads through it
 	decoded, err := wkb.Decode(binary)
-	if err != nil || !trace.IsNeeded(projection.Geometry(decoded, toWGS84)) {
+	if err != nil || (!leftMap && !trace.IsNeeded(projection.Geometry(decoded, toWGS84))) {
 		return nil
 	}
 	projected, err := wkb.AppendGeoJSON(nil, binary, wkb.Options{})
 	if err != nil {
 		return nil
 	}
-	traced := trace.Geometry(projected, toWGS84)
-	rewrite, _ := geojson.RewriteTo(c.target, projection.Rules{}.Extrapolating()) // converterTo has found the target
+	traced := trace.Geometry(projected, toWGS84, format.DialectOfNodeFiles)
+	rewrite, _ := geojson.RewriteTo(c.target, projection.NodeFileRules().Extrapolating()) // converterTo has found the target
 	if traced == nil || rewrite == nil {
 		return traced
 	}

@@ -84,7 +84,7 @@ func (p *plan) options(crs geo.CRS) (wkb.Options, error) {
 		return o, nil
 	}
 	to, err := p.table.converterTo(crs)
-	o.Transform = to.transform
+	o.Transform = to.position
 	o.Replace = to.trace
 	if geo.WorldWidth(p.table.srid) == 0 {
 		o.Turn = geo.WorldWidth(crs.EPSG())
@@ -94,7 +94,7 @@ func (p *plan) options(crs geo.CRS) (wkb.Options, error) {
 
 // transform returns the function that converts coordinates from the table's system to another one.
 func (t *table) transform(to int) (projection.Function, error) {
-	target, err := projection.ByCode(to)
+	target, err := projection.NodeFileRules().ByCode(to)
 	if err != nil || t.system == nil {
 		return nil, fmt.Errorf("%w: EPSG:%d", geo.ErrCRS, to)
 	}

@@ -217,7 +217,7 @@ func (s *source) Version(ctx context.Context) (string, error) {
 		if log, err := os.Stat(real + logSuffix); err == nil && log.Size() > 0 {
 			return nil
 		}
-		version = f.version + "-traced" // 0.9.0 converts the same file without package trace, and must have other ETags
+		version = f.version + "-cut" // earlier releases convert the same file differently, and must have other ETags
 		return nil
 	})
 	return version, err

@@ -135,9 +135,9 @@ func (t *table) setSystem(srid int, definition string, layer *model.Layer) {
 		t.srid, t.assumed, definition = geo.CRS{SRID: layer.SRID}.EPSG(), true, ""
 	}
 	var err error
-	t.system, err = projection.ByCode(t.srid)
+	t.system, err = projection.NodeFileRules().ByCode(t.srid)
 	if err != nil && definition != "" {
-		t.system, err = projection.Parse(definition)
+		t.system, err = projection.NodeFileRules().Parse(definition)
 	}
 	if err != nil {
 		t.problem = err.Error()

@@ -43,6 +43,6 @@ CREATE TABLE indexed AS SELECT * FROM places; ALTER TABLE indexed ADD PRIMARY KE
 	for _, table := range []string{"places", "indexed"} {
 		layer := filters.Layer()
 		layer.Table, layer.SRID = table, zealand
-		filters.CheckZealand(t, table, source, layer)
+		filters.CheckZealand(t, table, source, layer, [2]float64{178, 182})
 	}
 }

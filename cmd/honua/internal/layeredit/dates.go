@@ -45,6 +45,12 @@ func (i *inspection) forListing(column model.Property) model.Property {
 	if slices.Contains(i.doubtfulDates, column.Name) {
 		column.Type = "string"
 	}
+	if column.Type == "datetime" && slices.Contains(i.assumedUTC, column.Name) {
+		i.Findings = append(i.Findings, geo.Finding{
+			Field: "properties", Warning: true,
+			Message: fmt.Sprintf("%q has times without a zone, which are published as UTC; if they are local times, set its type to string", column.Name),
+		})
+	}
 	if epoch := i.epochs[column.Name]; epoch.Named {
 		column.Type = epoch.Type
 		column.Epoch = epoch.Unit

@@ -25,3 +25,12 @@ func TestFewDatesAreListedAsStrings(t *testing.T) {
 		}
 	}
 }
+
+func TestAddWarnsOfTimesThatAreReadAsUTC(t *testing.T) {
+	for value, want := range map[string]bool{"2030-06-01 19:00": true, "2030-06-01T19:00:00-05:00": false, "2030-06-01": false} {
+		warnings := newRepository(t).add("wells.csv", "lon,lat,starts\n8,50,"+value+"\n", Options{}).Warnings
+		if strings.Contains(fmt.Sprint(warnings), "published as UTC") != want {
+			t.Errorf("%s: got %q", value, warnings)
+		}
+	}
+}

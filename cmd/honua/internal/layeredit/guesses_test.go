@@ -84,3 +84,11 @@ func TestGuessesNeedTheNameAndTheValues(t *testing.T) {
 		}
 	}
 }
+
+func TestAdviceOnIDsNamesAUniqueColumn(t *testing.T) {
+	const airports = "lon,lat,name,kind,iata\n8,50,Rhine Main,hub,FRA\n2,49,Paris Orly,hub,ORY\n"
+	added := newRepository(t).add("airports.csv", airports, Options{})
+	if added.IDColumn != "" || !strings.Contains(fmt.Sprint(added.Warnings), `as "iata" is now`) {
+		t.Errorf("got %+v", added)
+	}
+}

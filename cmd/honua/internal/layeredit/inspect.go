@@ -27,6 +27,9 @@ type inspection struct {
 	geometryType string
 	// doubtfulDates are the columns that look like dates on too little evidence.
 	doubtfulDates []string
+	assumedUTC    []string // see index.Index.AssumedUTC
+	// uniqueColumns could have the ids, although their names do not say so.
+	uniqueColumns []string
 	// epochs is keyed by the columns whose values look like Unix times, and gives the unit: seconds or milliseconds.
 	// It is set only if the layer has no column list.
 	epochs     map[string]index.EpochGuess
@@ -61,7 +64,7 @@ func (e *Editor) inspect(ctx context.Context, source model.DataSource, layer mod
 		return inspection{}, err
 	}
 	defer x.Close()
-	found := inspection{options: x.Detected(), geometryType: x.GeometryType()}
+	found := inspection{options: x.Detected(), geometryType: x.GeometryType(), assumedUTC: x.AssumedUTC()}
 	if cmp.Or(found.options["encoding"], source.Options.Encoding) != "" {
 		found.samples = sampleWords(x)
 	}
@@ -83,6 +86,7 @@ func (e *Editor) inspect(ctx context.Context, source model.DataSource, layer mod
 	}
 	if layer.IDColumn == "" && len(layer.Properties) == 0 {
 		found.keys = findKeys(x, layer.ID, layer.Table, nameOf(source.Path))
+		found.uniqueColumns = uniqueTextColumns(x)
 	}
 	return found, nil
 }
@@ -108,6 +112,7 @@ func (i *inspection) refusalOf(code string) error {
 func (i *inspection) chooseID() {
 	chosen, found := chooseKey(i.keys, names(i.Layer.Properties))
 	if !found {
+		i.suggestID()
 		return
 	}
 	if chosen.name != i.Layer.IDColumn {
@@ -116,6 +121,15 @@ func (i *inspection) chooseID() {
 	}
 	if weakness := chosen.weakness(i.Layer.ID); weakness != "" {
 		i.Findings = append(i.Findings, geo.Finding{Field: "idColumn", Warning: true, Message: weakness})
+	}
+}
+
+// suggestID completes the warning about features without ids with a listed column that is unique.
+func (i *inspection) suggestID() {
+	warning := slices.IndexFunc(i.Findings, func(f geo.Finding) bool { return f.Code == geo.CodeOrder })
+	column := slices.IndexFunc(i.Layer.Properties, func(p model.Property) bool { return slices.Contains(i.uniqueColumns, p.Name) })
+	if warning >= 0 && column >= 0 {
+		i.Findings[warning].Message += fmt.Sprintf(", as %q is now (--id-column)", i.Layer.Properties[column].Name)
 	}
 }
 

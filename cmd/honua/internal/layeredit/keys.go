@@ -18,6 +18,9 @@ import (
 // maxIDBytes keeps descriptions out of the URLs of features.
 const maxIDBytes = 200
 
+// maxSurveys limits the columns whose values are surveyed.
+const maxSurveys = 100
+
 // These match the names of columns, as words in lower case.
 var (
 	idName   = lazyregexp.New(`\b(id|uu?id|guid|uri|ident|identifier|(geo|global|osm|site|stop|station|feature|parcel|asset)id)\b`)
@@ -89,7 +92,6 @@ func findKeys(x *index.Index, subjects ...string) []key {
 // keyCandidates returns the columns that are worth a survey. Each survey reads the features again, which would take quadratic
 // time for thousands of columns.
 func keyCandidates(x *index.Index, subjects []string) (candidates []model.Property) {
-	const maxSurveys = 100
 	isUUID := map[string]bool{}
 	if x.Len() > 0 {
 		for name, value := range rawjson.Members(x.Properties(0)) {
@@ -103,6 +105,19 @@ func keyCandidates(x *index.Index, subjects []string) (candidates []model.Proper
 		}
 	}
 	return candidates
+}
+
+// uniqueTextColumns returns the text columns whose values suit ids, whatever they are called.
+func uniqueTextColumns(x *index.Index) (unique []string) {
+	for _, column := range x.Columns()[:min(len(x.Columns()), maxSurveys)] {
+		if column.Type != "string" || !mayBeKey(column) {
+			continue
+		}
+		if values := surveyValues(x, column.Name); values.unique && !values.unfit {
+			unique = append(unique, column.Name)
+		}
+	}
+	return unique
 }
 
 // mayBeKey reports whether the name and the type of a column suit ids.

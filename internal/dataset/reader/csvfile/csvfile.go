@@ -12,6 +12,7 @@ import (
 	"github.com/honua-io/honua-gitops/internal/dataset/reader"
 	"github.com/honua-io/honua-gitops/internal/dataset/reader/cell"
 	"github.com/honua-io/honua-gitops/internal/dataset/reader/locate"
+	"github.com/honua-io/honua-gitops/internal/format"
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/geo/stored"
 	"github.com/honua-io/honua-gitops/internal/model"
@@ -87,9 +88,6 @@ func (t *table) findColumns(names []string) error {
 			return err
 		}
 	}
-	if t.at.wkt >= 0 {
-		t.eastFirst, _ = locate.PairOrder(names[t.at.wkt], t.projected)
-	}
 	t.headerEnd = t.line
 	if t.in.StrictImport() {
 		t.skipSubheaders()
@@ -130,6 +128,9 @@ func (t *table) begin(ctx context.Context) ([]*column, error) {
 	}
 	for _, c := range properties {
 		schema.Columns = append(schema.Columns, model.Property{Name: c.name, Type: c.kind})
+		if c.kind == "datetime" && c.lacksZone && t.in.Dialect >= format.DialectLocalTimes {
+			schema.AssumedUTC = append(schema.AssumedUTC, c.name)
+		}
 	}
 	return properties, t.out.Begin(schema)
 }

@@ -100,7 +100,8 @@ func (t *table) namesGeometry(names []string) bool {
 	case t.in.WKT != "":
 		return find(names, t.in.WKT) >= 0
 	case t.in.X != "":
-		return find(names, t.in.X) >= 0 && find(names, t.in.Y) >= 0
+		pair, _ := t.statedPair(names)
+		return pair >= 0 || (find(names, t.in.X) >= 0 && find(names, t.in.Y) >= 0)
 	}
 	return len(axisColumns(names)) > 0 || slices.ContainsFunc(names, locate.IsGeometryName)
 }

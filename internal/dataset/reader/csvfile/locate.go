@@ -19,8 +19,25 @@ type location struct {
 	pair      bool // wkt was found to have two coordinates in each cell
 }
 
-// findLocation sets the columns of the geometry. declared are the types of a .csvt.
+// findLocation sets the columns of the geometry, and the order in a column of pairs. declared are the types of a .csvt.
 func (t *table) findLocation(names, declared []string) error {
+	if column, eastFirst := t.statedPair(names); column >= 0 {
+		t.at = location{x: -1, y: -1, wkt: column}
+		t.eastFirst = eastFirst
+		return nil
+	}
+	if err := t.chooseLocation(names, declared); err != nil || t.at.wkt < 0 {
+		return err
+	}
+	t.eastFirst, _ = locate.PairOrder(names[t.at.wkt], t.projected)
+	if t.at.pair {
+		t.explainPair(names[t.at.wkt])
+	}
+	return nil
+}
+
+// chooseLocation sets the columns that the options name, or else the most likely ones.
+func (t *table) chooseLocation(names, declared []string) error {
 	t.at = location{x: find(names, t.in.X), y: find(names, t.in.Y), wkt: find(names, t.in.WKT)}
 	for _, option := range [][2]string{{"x", t.in.X}, {"y", t.in.Y}, {"wkt", t.in.WKT}} {
 		if option[1] != "" && find(names, option[1]) < 0 {
@@ -57,9 +74,6 @@ func (t *table) findLocation(names, declared []string) error {
 		})
 	}
 	t.at = found[0]
-	if t.at.pair {
-		t.explainPair(names[t.at.wkt])
-	}
 	if t.at.wkt >= 0 {
 		t.detected["wkt"] = names[t.at.wkt]
 	} else {

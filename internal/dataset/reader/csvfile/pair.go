@@ -2,10 +2,15 @@ package csvfile
 
 import (
 	"bytes"
+	"fmt"
+	"path"
+	"strings"
 
 	"github.com/honua-io/honua-gitops/internal/dataset/reader"
 	"github.com/honua-io/honua-gitops/internal/dataset/reader/cell"
 	"github.com/honua-io/honua-gitops/internal/dataset/reader/locate"
+	"github.com/honua-io/honua-gitops/internal/format"
+	"github.com/honua-io/honua-gitops/internal/syntax/shell"
 )
 
 // isPair reports whether the geometry column of a row has two coordinates.
@@ -60,13 +65,37 @@ func (t *table) explainPair(name string) {
 		t.out.Warn(reader.Warning{
 			Code: "easting_first", Column: name,
 			Message: "column " + cell.List([]string{name}) +
-				" is read as easting and northing; if the northing comes first, rename it to northing_easting",
+				" is read as easting and northing; if the northing comes first, " + t.swapAdvice(name, "rename it to northing_easting"),
 		})
 	default:
 		t.out.Warn(reader.Warning{
 			Code: "latitude_first", Column: name,
 			Message: "column " + cell.List([]string{name}) +
-				" is read as latitude and longitude; if the longitude comes first, rename it to lon_lat",
+				" is read as latitude and longitude; if the longitude comes first, " + t.swapAdvice(name, "rename it to lon_lat"),
 		})
 	}
+}
+
+// statedPair returns the column whose two coordinates the options x and y name, as geo.0 and geo.1 do, or -1.
+func (t *table) statedPair(names []string) (column int, eastFirst bool) {
+	xPart, yPart := path.Ext(t.in.X), path.Ext(t.in.Y)
+	name := strings.TrimSuffix(t.in.X, xPart)
+	namesBoth := (xPart+yPart == ".0.1" || xPart+yPart == ".1.0") && strings.EqualFold(name+yPart, t.in.Y)
+	isColumn := find(names, t.in.X) >= 0 // as in flattened JSON
+	if !namesBoth || isColumn || t.in.Dialect < format.DialectPairOrder {
+		return -1, false
+	}
+	return find(names, name), xPart == ".0"
+}
+
+// swapAdvice says how to read a column of pairs in the other order. Earlier dialects can only rename the column.
+func (t *table) swapAdvice(name, rename string) string {
+	if t.in.Dialect < format.DialectPairOrder {
+		return rename
+	}
+	x, y := name+".0", name+".1"
+	if t.eastFirst {
+		x, y = y, x
+	}
+	return fmt.Sprintf("set x and y (--x %s --y %s)", shell.QuoteIfNeeded(x), shell.QuoteIfNeeded(y))
 }

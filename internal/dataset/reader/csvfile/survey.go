@@ -63,8 +63,9 @@ func (t *table) survey(ctx context.Context) error {
 		return fmt.Errorf("line %d: no row has a position that can be read in %s; set x and y (--x, --y) to columns with numbers, or wkt (--wkt)",
 			s.unreadable.line, t.at.describe(t.names))
 	case 2*s.swapped.count > s.located.count && t.at.wkt >= 0:
-		return fmt.Errorf("line %d: the latitudes in %s are beyond 90 degrees; rename the column to lon_lat or lat_lon, in the order of its values, or set srid (--srid)",
-			s.swapped.line, t.at.describe(t.names))
+		advice := t.swapAdvice(t.columns[t.at.wkt].name, "rename the column to lon_lat or lat_lon, in the order of its values")
+		return fmt.Errorf("line %d: the latitudes in %s are beyond 90 degrees; %s, or set srid (--srid)",
+			s.swapped.line, t.at.describe(t.names), advice)
 	case 2*s.swapped.count > s.located.count:
 		return fmt.Errorf("line %d: the latitudes in %q are beyond 90 degrees; if the columns are swapped, set x and y (--x, --y), or else srid (--srid)",
 			s.swapped.line, t.names[t.at.y])
