@@ -2,6 +2,7 @@ package ogc
 
 import (
 	"context"
+	"sync/atomic"
 
 	"golang.org/x/sync/semaphore"
 
@@ -27,10 +28,13 @@ const (
 
 // capacity is what all requests share. A response is made in a slot, is spooled, and is sent without a slot.
 type capacity struct {
-	slots     *admission.Limiter
-	downloads *admission.Limiter
-	spool     *spool.Pool
-	unspooled *semaphore.Weighted
+	slots         *admission.Limiter
+	downloads     *admission.Limiter
+	liveDownloads *admission.Limiter
+	// reservedBytes is the disk space that the files which are being written may take.
+	reservedBytes atomic.Int64
+	spool         *spool.Pool
+	unspooled     *semaphore.Weighted
 	// decoded counts the bytes of the JSON documents from which HTML pages are being made.
 	decoded                      *semaphore.Weighted
 	sentDocuments, sentDownloads *admission.Quota
@@ -46,12 +50,27 @@ func newCapacity(config Config) capacity {
 		downloads: admission.NewLimiter(admission.Limits{
 			Total: downloadsAtOnce, PerClient: downloadsAtOnce, PerResource: downloadsAtOnce, Timeout: admission.Timeout,
 		}),
+		liveDownloads: admission.NewLimiter(admission.Limits{
+			Total: liveDownloadsAtOnce, PerClient: liveDownloadsAtOnce, PerResource: liveDownloadsAtOnce,
+			Reserved: liveDownloadsAtOnce - downloadsAtOnce, Timeout: admission.Timeout,
+		}),
 		spool: &spool.Pool{
 			Memory: admission.NewQuota(spoolMemoryBytes), Disk: admission.NewQuota(spoolDiskBytes),
 			Directory: config.Scratch, Available: func() int64 { return config.FreeBytes() - diskReserve },
 		},
 		unspooled: semaphore.NewWeighted(unspooledAtOnce), decoded: semaphore.NewWeighted(maxDocumentBytes),
 		sentDocuments: admission.NewQuota(sentDocumentBytes), sentDownloads: admission.NewQuota(sentDownloadBytes),
+	}
+}
+
+// reserveRoom reserves disk space for writing a file: at most `limit` bytes, and half of what other files have left.
+func (c *capacity) reserveRoom(limit int64) (room int64, release func()) {
+	for {
+		reserved := c.reservedBytes.Load()
+		room = max(0, min(limit, (c.spool.Available()-reserved)/2))
+		if c.reservedBytes.CompareAndSwap(reserved, reserved+room) {
+			return room, func() { c.reservedBytes.Add(-room) }
+		}
 	}
 }
 

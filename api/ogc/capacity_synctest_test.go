@@ -171,6 +171,38 @@ func TestSlotsAreForLocalSources(t *testing.T) {
 	}
 }
 
+func TestSlowLiveDownloadsBlockNoOthers(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		source := &borders{hang: context.Canceled}
+		h := crowdHandler(t, model.TypePostgreSQL, source)
+		for client := range 10 {
+			visit(t, h, client, "/towns/items?f=csv")
+		}
+		if got := source.working.Load(); got != 2 {
+			t.Errorf("%d downloads read one table", got)
+		}
+		for i, limiter := range []*admission.Limiter{h.downloads, h.downloads, h.liveDownloads} {
+			if _, err := limiter.Acquire(t.Context(), "villages"); err != nil {
+				t.Errorf("download %d of another layer: %v", i, err)
+			}
+		}
+	})
+}
+
+// I33: building a spatial index takes no turns, so the slots must bound it.
+func TestLiveDownloadIsFinishedInASlot(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		h := crowdHandler(t, model.TypePostgreSQL, &borders{})
+		if v := visit(t, h, 1, "/towns/items?f=gpkg").read(); v.Code != http.StatusOK {
+			t.Errorf("with a slot: status %d", v.Code)
+		}
+		h.downloads = admission.NewLimiter(admission.Limits{Timeout: time.Second})
+		if v := visit(t, h, 1, "/towns/items?f=gpkg").read(); !v.isBusy() {
+			t.Errorf("without a slot: status %d", v.Code)
+		}
+	})
+}
+
 // Zooming in does not help a request that spent its time waiting for a connection.
 func TestBusyDatabaseIsNoBadRequest(t *testing.T) {
 	for cause, want := range map[error]int{registry.ErrBusy: http.StatusServiceUnavailable, geo.ErrUnavailable: http.StatusBadRequest} {

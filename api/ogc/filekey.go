@@ -19,6 +19,10 @@ import (
 // keyPrefix tells a key from a checksum.
 const keyPrefix = "key-"
 
+// exactParameter marks a link that redirects only browsers once its key is outdated. Download managers such as aria2c ask
+// without a range first, and would resume at the target of a redirect.
+const exactParameter = "exact"
+
 // legacyFiles reports whether files must have the bytes and URLs of 0.9.0, because a node may still run that release.
 func (h *Handler) legacyFiles() bool { return h.config.Files != nil && h.config.Files.Legacy() }
 
@@ -43,14 +47,18 @@ func embeddedTexts(layer *model.Layer) []string {
 	return texts
 }
 
-// resumableURL returns the URL of the layer's current file with its key. During an upgrade it has no key, which a node of
-// 0.9.0 would refuse.
-func (x *exchange) resumableURL(layer *registry.Layer, chosen *downloadFormat) string {
-	key := ""
-	if !x.h.legacyFiles() {
-		key = fileKey(layer, chosen, false)
+// resumableURL returns the URL of the layer's current file with its key. During an upgrade it lacks the parts that an
+// older node would refuse.
+func (x *exchange) resumableURL(layer *registry.Layer, chosen *downloadFormat, exact bool) string {
+	id := layer.Definition().ID
+	if x.h.config.Files == nil || x.h.legacyFiles() {
+		return fileURL(x.base, id, "", chosen.extension)
 	}
-	return fileURL(x.base, layer.Definition().ID, key, chosen.extension)
+	url := fileURL(x.base, id, fileKey(layer, chosen, false), chosen.extension)
+	if exact && x.h.config.Files.ExactLinks() {
+		url += "?" + exactParameter
+	}
+	return url
 }
 
 // otherKey answers a request whose URL has a key other than `own`, the key of the file that this node serves.
@@ -61,13 +69,14 @@ func (x *exchange) otherKey(ctx context.Context, layer *registry.Layer, chosen *
 	changed := x.awaitLayer(ctx, layer, lagging, func(now *registry.Layer) bool {
 		return fileKey(now, chosen, x.h.legacyFiles()) != own
 	})
-	current := x.resumableURL(layer, chosen)
+	_, exact := x.params.lookup(exactParameter)
+	current := x.resumableURL(layer, chosen, exact)
 	switch {
 	case changed:
 		x.answerAgain()
 	case lagging && published != layer.Edition():
 		x.stillBehind()
-	case x.r.Header.Get("Range") != "":
+	case x.r.Header.Get("Range") != "", exact && !x.fromBrowser():
 		x.problemWith(http.StatusGone, "The file has changed, so this download cannot be resumed. Begin again at "+current,
 			chosen.latestVersion(current))
 	default: // a bookmark, or a page that has been open for a while

@@ -49,11 +49,31 @@ func TestPortalDownloadsResumeOnlyTheSameFile(t *testing.T) {
 	b.publish(towns(20, "b"))
 	for i, current := range b.buttons() {
 		b.get(old[i], "Range", "bytes=10-").expect(t, http.StatusGone, "no-store").shows(t, current)
-		last := b.get(old[i]).expect(t, http.StatusOK, cacheable).Request
-		if last.URL.Path != current {
-			t.Fatalf("a bookmark leads to %s, want %s", last.URL, current)
+		b.get(old[i], "Range", "bytes=10-", "Accept", "text/html").expect(t, http.StatusGone, "no-store")
+		b.get(old[i], "Accept", "*/*").expect(t, http.StatusGone, "no-store").shows(t, current)
+		for want, redirected := range map[string]response{
+			current:                               b.get(old[i], "Accept", "text/html,*/*"),
+			strings.TrimSuffix(current, "?exact"): b.get(strings.TrimSuffix(old[i], "?exact")),
+		} {
+			last := redirected.expect(t, http.StatusOK, cacheable).Request
+			if last.URL.RequestURI() != want {
+				t.Fatalf("a bookmark leads to %s, want %s", last.URL, want)
+			}
+			response{Response: last.Response}.expect(t, http.StatusTemporaryRedirect, "no-store")
 		}
-		response{Response: last.Response}.expect(t, http.StatusTemporaryRedirect, "no-store")
+	}
+}
+
+func TestExactLinksWaitForTheUpgrade(t *testing.T) {
+	var upgraded atomic.Bool
+	b := fileBench(t, func(c *Config) {
+		c.Files = filecache.New(filecache.Config{Directory: t.TempDir(), ExactLinks: upgraded.Load})
+	})
+	b.publish(towns(3, "a"))
+	before := b.buttons()[0]
+	upgraded.Store(true)
+	if after := b.buttons()[0]; after != before+"?exact" {
+		t.Errorf("%s became %s", before, after)
 	}
 }
 

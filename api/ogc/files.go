@@ -50,7 +50,7 @@ func fileURL(base, id, version, extension string) string {
 func (x *exchange) file(ctx context.Context, layer *registry.Layer) {
 	x.varyOnlyByReader()
 	chosen, exists := x.requestedFile(layer)
-	if !exists || !x.onlyParams() {
+	if !exists || !x.onlyParams(exactParameter) {
 		return
 	}
 	if x.at.checksum != "" && !isChecksum(x.at.checksum) {
@@ -240,7 +240,7 @@ func (h *Handler) editionFile(key filecache.Key, chosen *downloadFormat, legacy 
 		return withLayer(ctx, func(*registry.Layer) error { return nil }) == nil
 	}
 	write := func(ctx context.Context, path string) error {
-		release, err := h.downloads.Acquire(ctx, "")
+		release, err := h.downloads.Acquire(ctx, key.Layer)
 		if err != nil {
 			return admission.ErrBusy
 		}
@@ -251,7 +251,8 @@ func (h *Handler) editionFile(key filecache.Key, chosen *downloadFormat, legacy 
 }
 
 func (h *Handler) writeEditionFile(ctx context.Context, layer *registry.Layer, chosen *downloadFormat, legacy bool, path string) error {
-	room := min(h.spool.Available()/downloadsAtOnce, h.config.Files.Budget())
+	room, release := h.reserveRoom(h.config.Files.Budget())
+	defer release()
 	if room <= 0 {
 		return filecache.ErrNoRoom
 	}

@@ -15,6 +15,7 @@ import (
 	"github.com/honua-io/honua-gitops/internal/export"
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/model"
+	"github.com/honua-io/honua-gitops/internal/network/admission"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 	"github.com/honua-io/honua-gitops/reconciler/registry/geojson"
 )
@@ -57,7 +58,12 @@ func newFileJob(
 	content := export.Layer{
 		Name: definition.ID, Title: titleOf(definition), Description: definition.Description, Terms: definition.Terms,
 		Properties:   withTexts(description.Properties, definition),
-		GeometryType: definition.GeometryType, SRID: q.CRS.SRID, Compact: isIndexed(ctx, layer), Updated: lastChange(layer),
+		GeometryType: definition.GeometryType, SRID: q.CRS.SRID, Updated: lastChange(layer),
+	}
+	if index, _ := geojson.IndexOf(ctx, layer); index != nil { // the query will report an error
+		content.Compact = true // the import has validated the features
+		content.LocalTimes = index.HasLocalTimes()
+		index.Close()
 	}
 	if columns != nil {
 		isLeftOut := func(p model.Property) bool { return !columns[p.Name] }
@@ -99,15 +105,6 @@ func lastChange(layer *registry.Layer) time.Time {
 		return time.Unix(0, 0)
 	}
 	return updated
-}
-
-// isIndexed reports whether a layer is served from an index, whose features the import has validated.
-func isIndexed(ctx context.Context, layer *registry.Layer) bool {
-	index, _ := geojson.IndexOf(ctx, layer) // the error is ignored because the query will report it
-	if index != nil {
-		index.Close()
-	}
-	return index != nil
 }
 
 // readByLocation passes the features of an edition to `emit`, sorted spatially so that nearby features follow each other.
@@ -201,7 +198,7 @@ func (job fileJob) fill(ctx context.Context, writer export.Writer) error {
 		writeErr = writer.Add(ctx, feature)
 		return writeErr
 	})
-	closeErr := writer.Close(ctx)
+	closeErr := finishFile(ctx, writer)
 	if readErr != nil && writeErr == nil {
 		return readErr
 	}
@@ -209,6 +206,17 @@ func (job fileJob) fill(ctx context.Context, writer export.Writer) error {
 		return fmt.Errorf("%w: %w", errWriting, err)
 	}
 	return nil
+}
+
+// finishFile closes a writer, which may build a spatial index. The download of a live table needs a slot for that (I33).
+func finishFile(ctx context.Context, writer export.Writer) error {
+	err := admission.Compute(ctx, func() error { return writer.Close(ctx) })
+	if errors.Is(err, admission.ErrBusy) {
+		aborted, abort := context.WithCancel(ctx)
+		abort()
+		_ = writer.Close(aborted) // only frees its resources
+	}
+	return err
 }
 
 // limited is a writer with a size limit. `left` is the number of bytes that it still accepts; a longer write fails.

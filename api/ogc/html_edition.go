@@ -21,7 +21,7 @@ func (x *exchange) pageEdition(layer *registry.Layer) pageEdition {
 	}
 	edition := pageEdition{ID: layer.Edition(), Citation: x.citation(layer), resumable: map[string]string{}}
 	for _, f := range downloadsOf(routeFile) {
-		edition.resumable[fileURL(x.base, layer.Definition().ID, "", f.extension)] = x.resumableURL(layer, f)
+		edition.resumable[fileURL(x.base, layer.Definition().ID, "", f.extension)] = x.resumableURL(layer, f, true)
 	}
 	return edition
 }

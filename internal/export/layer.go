@@ -35,6 +35,8 @@ type Layer struct {
 	SRID int
 	// Compact promises that the features are valid JSON without white space, so that a writer need not check them.
 	Compact bool
+	// LocalTimes means that times without a zone are not in UTC. They need a string column, because timestamps are.
+	LocalTimes bool
 	// TextIDs means that some ids are not integers.
 	TextIDs bool
 	// Updated is when the features last changed. If it is zero, a GeoPackage records the time at which it was written instead.

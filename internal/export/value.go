@@ -59,7 +59,11 @@ func (l Layer) Adapted(m *Misfit) Layer {
 // misfit checks that each value of the row fits its column. It returns a Misfit for the first that does not, or nil.
 func (r *row) misfit() *Misfit {
 	for i, p := range r.layer.Properties {
-		if kind := fitting(p.Type, r.values[i]); kind != p.Type {
+		kind := fitting(p.Type, r.values[i])
+		if kind == "datetime" && r.layer.LocalTimes && instant.LacksZone(rawjson.Plain(r.values[i])) {
+			kind = "string"
+		}
+		if kind != p.Type {
 			return &Misfit{Property: p.Name, Type: kind}
 		}
 	}

@@ -43,6 +43,8 @@ type Config struct {
 	// Legacy reports whether a node of the cluster may still run 0.9.0, so that files must be written as that release
 	// writes them. If Legacy is nil, no node does.
 	Legacy func() bool
+	// ExactLinks reports whether every node accepts the parameter exact in links to files. If it is nil, all do.
+	ExactLinks func() bool
 }
 
 // Key identifies a file. Two files with the same Key have the same bytes.
@@ -129,6 +131,9 @@ func (c *Cache) Budget() int64 { return c.config.Budget }
 
 // Legacy returns the answer of Config.Legacy.
 func (c *Cache) Legacy() bool { return c.config.Legacy != nil && c.config.Legacy() }
+
+// ExactLinks returns the answer of Config.ExactLinks.
+func (c *Cache) ExactLinks() bool { return c.config.ExactLinks == nil || c.config.ExactLinks() }
 
 // Stat returns the checksum and size of a file. It builds the file only if they are not known yet.
 func (c *Cache) Stat(ctx context.Context, file File) (info Info, err error) {

@@ -30,6 +30,10 @@ func (srv *Server) newEditionFiles() *filecache.Cache {
 	return filecache.New(filecache.Config{
 		Directory: filepath.Join(srv.config.Cluster.DataDirectory, editionFolder),
 		Available: func() int64 { return srv.freeBytes() - editionReserve },
+		ExactLinks: func() bool {
+			state := srv.cluster.Store().State()
+			return state.Settings() == nil || state.FormatEnabled(format.ExactLinks) // as in beforeEditions
+		},
 		Legacy: func() bool {
 			if hasStandaloneFiles(srv.cluster.Store().State()) {
 				return false
