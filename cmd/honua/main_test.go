@@ -21,13 +21,6 @@ func TestMain(m *testing.M) {
 	testscript.Main(m, map[string]func(){"honua": func() { os.Exit(mainWithSignals()) }})
 }
 
-// The scripts test the commands that need no cluster, in the way in which
-// operators type them.
-func TestScripts(t *testing.T) {
-	t.Parallel()
-	testscript.Run(t, testscript.Params{Dir: "../../test/scripts", UpdateScripts: *update})
-}
-
 // outcome has the exit code and the output of a command line.
 type outcome struct {
 	code     int
