@@ -29,6 +29,9 @@ const roundCommand = "round"
 // longRun is how long a run has to be to do every kind of fault. If such a run has left one out, it fails.
 const longRun = 20 * time.Minute
 
+// defaultLength is how long faults are done without --minutes.
+const defaultLength = 10 * time.Minute
+
 // settings are the flags of the command run.
 type settings struct {
 	length, round time.Duration
@@ -44,7 +47,7 @@ type settings struct {
 
 func parse(args []string) (s settings, err error) {
 	flags := flag.NewFlagSet("run", flag.ContinueOnError)
-	minutes := flags.Float64("minutes", 10, "how long faults are done, over all rounds")
+	minutes := flags.Float64("minutes", defaultLength.Minutes(), "how long faults are done, over all rounds")
 	round := flags.Duration("round", 90*time.Second, "how long faults are done in one round, at most")
 	flags.Uint64Var(&s.seed, "seed", 0, "of the first round; those after it count up; 0 takes a random one")
 	flags.IntVar(&s.nodes, "nodes", 3, "how many nodes, 3 or 5")
@@ -120,6 +123,9 @@ func runRounds(ctx context.Context, args []string) error {
 	for _, kind := range sum.NeverHit(plan.Child, plan.Throttle) {
 		errs = append(errs, fmt.Errorf("none of %d faults of the kind %s hit a process", sum.Tried[kind], kind))
 	}
+	if s.lacksRollbacks(&sum) {
+		errs = append(errs, fmt.Errorf("in %s no rollback completed", s.length))
+	}
 	if missing := sum.Missing(s.kinds, faults.Windows()); len(missing) > 0 {
 		fmt.Printf("not done in this run: %v\n", missing)
 		if s.length >= longRun {
@@ -133,6 +139,12 @@ func runRounds(ctx context.Context, args []string) error {
 		return errors.Join(errs...)
 	}
 	return nil
+}
+
+// lacksRollbacks reports whether a full run shows nothing about rollbacks, because none was accepted or all were excused.
+// A shorter run may have had no version to go back to.
+func (s *settings) lacksRollbacks(sum *report.Sum) bool {
+	return s.length >= defaultLength && sum.Verdict.Rollbacks == sum.Verdict.ExcusedRollbacks
 }
 
 // maxTimes is how many times as long a run may take if some faults were done less often than asked for.

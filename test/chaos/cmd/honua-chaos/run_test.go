@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/honua-io/honua-gitops/test/chaos/check"
 	"github.com/honua-io/honua-gitops/test/chaos/plan"
 	"github.com/honua-io/honua-gitops/test/chaos/report"
 )
@@ -74,5 +75,24 @@ func TestShortRunsDoWhatIsAskedFor(t *testing.T) {
 	}
 	if more == 5000 {
 		t.Error("no run needed a second round")
+	}
+}
+
+func TestFullRunNeedsARollbackThatWasNotExcused(t *testing.T) {
+	for _, test := range []struct {
+		length            time.Duration
+		accepted, excused int
+		lacks             bool
+	}{
+		{10 * time.Minute, 0, 0, true},
+		{10 * time.Minute, 5, 5, true},
+		{10 * time.Minute, 5, 4, false},
+		{time.Minute, 0, 0, false},
+	} {
+		s := settings{length: test.length}
+		sum := report.Sum{Verdict: check.Verdict{Rollbacks: test.accepted, ExcusedRollbacks: test.excused}}
+		if got := s.lacksRollbacks(&sum); got != test.lacks {
+			t.Errorf("%+v: got %t", test, got)
+		}
 	}
 }
