@@ -124,6 +124,7 @@ func busyLeader(ctx context.Context, b *bench) error {
 		return nil
 	}
 	dedicated := *b
+	dedicated.scratch = b.scratch + "-own-core"
 	dedicated.dedicatedDatabase = true
 	dedicated.loads = regexp.MustCompile(liveFilteredTiles)
 	return dedicated.loadLeader(ctx, "busy-leader/own-core")
