@@ -40,7 +40,7 @@ func (l *lab) onRecord(ms ...*machine) {
 			return false
 		}
 		return !slices.ContainsFunc(ms, func(m *machine) bool {
-			s, ok := leader.node.server(m.cfg.NodeID)
+			s, ok := leader.node.group.Server(m.cfg.NodeID)
 			return !ok || string(s.Address) != m.cfg.RaftAdvertise || s.Suffrage != raft.Voter
 		})
 	})

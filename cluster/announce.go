@@ -55,10 +55,10 @@ func (n *Node) awaitCluster(ctx context.Context) {
 }
 
 func (n *Node) announceOnce(ctx context.Context) error {
-	if _, self := n.leader(); self {
+	if _, self := n.group.Leader(); self {
 		return n.admit(ctx, n.joinRequest())
 	}
-	if id, _ := n.leader(); id != "" {
+	if id, _ := n.group.Leader(); id != "" {
 		own := n.peerState(n.cfg.NodeID, n.Incarnation())
 		return n.joinThrough(ctx, own)
 	}
@@ -74,7 +74,7 @@ func (n *Node) announceOnce(ctx context.Context) error {
 // cutOff reports whether there is a leader that does not reach this node, as while the DNS has a pod's earlier address.
 // One look is not enough, because it may have met the end of an election.
 func (n *Node) cutOff() bool {
-	id, _ := n.leader()
+	id, _ := n.group.Leader()
 	return id == "" && n.unreached.Load() > 1
 }
 
@@ -86,7 +86,7 @@ func dropped(leader *pb.GetPeerStateResponse) bool { return leader != nil && !le
 func (n *Node) lookAround(ctx context.Context) (map[string]*pb.GetPeerStateResponse, error) {
 	answers := n.askPeers(ctx)
 	replies, err := n.accepted(answers)
-	if err == nil && len(replies) == len(answers) && n.takesPart() && !n.yielded.Load() {
+	if err == nil && len(replies) == len(answers) && n.group.Enabled() && !n.yielded.Load() {
 		n.waitsFor("%s", n.explainNoLeader(replies))
 	}
 	return replies, err

@@ -2,12 +2,13 @@ package cluster
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"time"
 
 	"github.com/hashicorp/raft"
 
+	"github.com/honua-io/honua-gitops/cluster/internal/failure"
+	"github.com/honua-io/honua-gitops/cluster/internal/raftgroup"
 	"github.com/honua-io/honua-gitops/cluster/internal/storage"
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/internal/platform/failpoint"
@@ -39,7 +40,7 @@ func (n *Node) proposeHere(ctx context.Context, data []byte, term uint64) (fsm.R
 	if lead == nil && term == 0 {
 		lead = n.awaitTerm(ctx)
 	}
-	if lead == nil || (term != 0 && lead.number != term) {
+	if lead == nil || (term != 0 && lead.Number != term) {
 		return fsm.Result{}, ErrNotLeader
 	}
 	if err := checkSize(MaxSettingsBytes, data); err != nil { // the node that took the command knows which it is
@@ -49,25 +50,25 @@ func (n *Node) proposeHere(ctx context.Context, data []byte, term uint64) (fsm.R
 		n.time.await(ctx)
 	}
 	data = fsm.Restamp(data, n.time.now())
-	if err := rehearse(n.store.State(), lead.number, data); err != nil {
+	if err := rehearse(n.store.State(), lead.Number, data); err != nil {
 		return fsm.Result{}, fmt.Errorf("%w: %w", ErrUnapplicable, err)
 	}
 	if err := n.proposals.enter(ctx); err != nil {
 		return fsm.Result{}, err
 	}
-	return n.apply(ctx, lead.raft, data)
+	return n.apply(ctx, lead.Raft, data)
 }
 
 // awaitTerm returns the term in which this node leads, or nil. After an
 // election it waits for the end of the barrier, because that is faster than to
 // send callers to another node.
-func (n *Node) awaitTerm(ctx context.Context) *leadership {
+func (n *Node) awaitTerm(ctx context.Context) *raftgroup.Term {
 	for {
-		changed := n.leaders.changed()
+		changed := n.leaders.Changed()
 		if lead := n.leading.Load(); lead != nil {
 			return lead
 		}
-		if r := n.raft.Load(); r == nil || r.State() != raft.Leader {
+		if r := n.group.Raft(); r == nil || r.State() != raft.Leader {
 			return nil
 		}
 		select {
@@ -88,20 +89,20 @@ func (n *Node) apply(ctx context.Context, r *raft.Raft, data []byte) (fsm.Result
 	}
 	done := make(chan outcome, 1)
 	start := time.Now()
-	started := n.tasks.start(func() {
+	started := n.tasks.Go(func() {
 		defer n.informOfAwaited()
 		defer n.proposals.leave(start)
 		failpoint.Reach(failpoint.BeforePropose)
-		future := r.ApplyLog(storage.Seal(data), n.electionTime())
+		future := r.ApplyLog(storage.Seal(data), n.group.ElectionTime())
 		if err := future.Error(); err != nil {
 			n.proposals.alarm()
-			done <- outcome{err: raftError(err)}
+			done <- outcome{err: raftgroup.ClassifyError(err)}
 			return
 		}
 		a, _ := future.Response().(applied)
 		if a.err != nil {
 			// The entry is in the log: other nodes may execute it.
-			done <- outcome{err: executedMaybe(a.err)}
+			done <- outcome{err: failure.UnknownOutcome(a.err)}
 			return
 		}
 		failpoint.Reach(failpoint.AfterPropose)
@@ -116,16 +117,6 @@ func (n *Node) apply(ctx context.Context, r *raft.Raft, data []byte) (fsm.Result
 		return o.result, o.err
 	case <-ctx.Done():
 		n.proposals.alarm()
-		return fsm.Result{}, executedMaybe(context.Cause(ctx))
-	}
-}
-
-// raftError distinguishes raft's errors after which an entry was certainly not executed from all others.
-func raftError(err error) error {
-	switch {
-	case errors.Is(err, raft.ErrNotLeader), errors.Is(err, raft.ErrLeadershipTransferInProgress), errors.Is(err, raft.ErrEnqueueTimeout):
-		return fmt.Errorf("%w: %w", ErrNotLeader, err)
-	default:
-		return executedMaybe(err)
+		return fsm.Result{}, failure.UnknownOutcome(context.Cause(ctx))
 	}
 }

@@ -7,13 +7,14 @@ import (
 	"testing"
 	"time"
 
+	"github.com/honua-io/honua-gitops/cluster/internal/failure"
 	"github.com/honua-io/honua-gitops/fsm"
 )
 
 // The result for the caller depends on all attempts, not only on the last one (I3). After an attempt with an unknown
 // outcome, even a final refusal of a later attempt does not prove that the first one was not executed.
 func TestWhatSeveralAttemptsComeTo(t *testing.T) {
-	unknown := executedMaybe(errors.New("the connection broke"))
+	unknown := failure.UnknownOutcome(errors.New("the connection broke"))
 	for _, test := range []struct {
 		name string
 		// attempts has the result of each attempt; the last one is repeated until the time is over.

@@ -41,11 +41,11 @@ func (n *Node) snapshot(ctx context.Context, trailing uint64) error {
 	if err := n.keepTrailing(min(trailing, n.cfg.TrailingLogs)); err != nil {
 		return err
 	}
-	err := n.await(ctx, func() raft.Future { return n.raft.Load().Snapshot() })
+	err := n.group.Await(ctx, func() raft.Future { return n.group.Raft().Snapshot() })
 	return errors.Join(err, n.keepTrailing(n.cfg.TrailingLogs))
 }
 
 // keepTrailing says how many entries stay in the log before the next snapshots.
 func (n *Node) keepTrailing(entries uint64) error {
-	return n.reloadRaft(func(c *raft.ReloadableConfig) { c.TrailingLogs = entries })
+	return n.group.Reload(func(c *raft.ReloadableConfig) { c.TrailingLogs = entries })
 }

@@ -35,7 +35,7 @@ func (l *lab) storeData(content []byte, hash string) {
 	for offset := 0; offset < len(content); {
 		leader := l.awaitLeader()
 		ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
-		result, err := leader.node.Propose(ctx, Command{Term: leader.node.leading.Load().number, Payload: &pb.Payload{
+		result, err := leader.node.Propose(ctx, Command{Term: leader.node.leading.Load().Number, Payload: &pb.Payload{
 			Command: &pb.Payload_StoreData{StoreData: &pb.StoreData{
 				Sha256: hash, Size: int64(len(content)), Path: "environments/common/data/a.geojson", Offset: int64(offset),
 				Data: bundle.Compress(content[offset:min(len(content), offset+fsm.DataPart)]),

@@ -15,6 +15,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/cluster/internal/failure"
 	"github.com/honua-io/honua-gitops/cluster/internal/gossip"
+	"github.com/honua-io/honua-gitops/cluster/internal/raftgroup"
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/internal/platform/failpoint"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
@@ -219,3 +220,7 @@ func (c Config) withDefaults() Config {
 
 // role is the name that every node's certificate holds.
 func (c *Config) role() string { return "server." + c.ClusterName + ".honua" }
+
+func (c *Config) timeouts() raftgroup.Timeouts {
+	return raftgroup.Timeouts{Multiplier: c.RaftMultiplier}
+}

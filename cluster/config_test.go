@@ -70,11 +70,11 @@ func TestRaftMultiplierOnlyLengthensTheTimeouts(t *testing.T) {
 	} {
 		c := validConfig()
 		c.RaftMultiplier = multiplier
-		n := &Node{cfg: c.withDefaults(), log: c.Logger}
+		n := quiet(func(n *Node) { n.cfg = c.withDefaults() })
 		r := n.raftConfig()
 		got := [4]int64{
 			r.HeartbeatTimeout.Milliseconds(), r.ElectionTimeout.Milliseconds(),
-			r.LeaderLeaseTimeout.Milliseconds(), n.cfg.silenceLimit().Milliseconds(),
+			r.LeaderLeaseTimeout.Milliseconds(), n.cfg.timeouts().Silence().Milliseconds(),
 		}
 		if got != want || r.CommitTimeout != commitTimeout || r.ShutdownOnRemove {
 			t.Errorf("multiplier %d: %v, want %v: %+v", multiplier, got, want, r)

@@ -17,7 +17,7 @@ func TestAnswersBeforeTheDeadline(t *testing.T) {
 				m.kill()
 			}
 		}
-		l.eventually(10*time.Second, "no leader", func() bool { id, _ := left.node.leader(); return id == "" })
+		l.eventually(10*time.Second, "no leader", func() bool { id, _ := left.node.group.Leader(); return id == "" })
 		ask := func(call func(ctx context.Context) error) {
 			ctx, cancel := context.WithTimeout(context.Background(), 3*time.Second)
 			defer cancel()

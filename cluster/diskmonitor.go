@@ -6,8 +6,6 @@ import (
 	"sync"
 	"time"
 
-	"github.com/hashicorp/raft"
-
 	"github.com/honua-io/honua-gitops/cluster/internal/storage"
 	"github.com/honua-io/honua-gitops/internal/health"
 	"github.com/honua-io/honua-gitops/internal/platform/clock"
@@ -38,13 +36,13 @@ func (n *Node) diskHealth() health.Disk {
 // measureDisk returns how long a write takes now. Unless one has just finished, it waits for the next, and starts one if
 // none is under way. So a hung disk gives an error when the context ends, and is left with one probe at most.
 func (n *Node) measureDisk(ctx context.Context) (time.Duration, error) {
-	written := n.writes.changed()
+	written := n.writes.Changed()
 	latency := n.disk.Latency()
 	idle := latency.Pending == 0
 	if idle && time.Since(latency.LastAt) < freshWrite {
 		return max(latency.Last, latency.Median), nil
 	}
-	if idle && !n.tasks.start(func() { _ = n.disk.Probe() }) { // a failed write already stops the node
+	if idle && !n.tasks.Go(func() { _ = n.disk.Probe() }) { // a failed write already stops the node
 		return 0, ErrStopping
 	}
 	select {
@@ -59,7 +57,7 @@ func (n *Node) measureDisk(ctx context.Context) (time.Duration, error) {
 // DiskError returns an error if this node's disk hangs, and callers are better served by another node. That is not so while
 // it leads: it either hands over, or every other node depends on it.
 func (n *Node) DiskError() error {
-	if !n.diskHealth().Hangs() || !n.follows() {
+	if !n.diskHealth().Hangs() || !n.group.Follows() {
 		return nil
 	}
 	return errDiskHangs
@@ -67,12 +65,12 @@ func (n *Node) DiskError() error {
 
 // ProbeDisk is like DiskError, but waits for a new write to end.
 func (n *Node) ProbeDisk(ctx context.Context) error {
-	if err := n.DiskError(); err != nil || !n.follows() {
+	if err := n.DiskError(); err != nil || !n.group.Follows() {
 		return err
 	}
 	ctx, cancel := context.WithTimeoutCause(ctx, health.HungWrite, errDiskHangs)
 	defer cancel()
-	err := n.await(ctx, func() raft.Future { return finished{n.disk.Probe()} })
+	err := n.tasks.Do(ctx, n.disk.Probe)
 	if errors.Is(err, errDiskHangs) {
 		return err
 	}
@@ -80,18 +78,12 @@ func (n *Node) ProbeDisk(ctx context.Context) error {
 }
 
 // DiskSlow reports whether this node follows with a slow disk, so that the leader answers changes sooner.
-func (n *Node) DiskSlow() bool { return n.diskHealth().Slow() && n.follows() }
-
-// follows reports whether raft runs, and this node is not the cluster's leader.
-func (n *Node) follows() bool {
-	r := n.raft.Load()
-	return r != nil && (r.State() != raft.Leader || n.deposed())
-}
+func (n *Node) DiskSlow() bool { return n.diskHealth().Slow() && n.group.Follows() }
 
 // afterWrite runs after each write to the log or the votes, on the writer's goroutine.
 func (n *Node) afterWrite() {
-	n.adaptElectionTimeout()
-	n.writes.notify()
+	n.group.AdaptElectionTimeout()
+	n.writes.Notify()
 }
 
 // monitorDisk logs when the disk is slow, hangs or recovers.
@@ -100,7 +92,7 @@ func (n *Node) monitorDisk(ctx context.Context) error {
 	defer probes.Wait()
 	loggedAt := map[string]time.Time{} // by code: a very slow disk is slow and hung in turns
 	for clock.Tick(ctx, diskCheckInterval) {
-		n.adaptElectionTimeout() // a slow vote may have expired
+		n.group.AdaptElectionTimeout() // a slow vote may have expired
 		if needsProbe(n.disk.Latency()) {
 			probes.Go(func() { _ = n.disk.Probe() }) // a failed write already stops the node
 		}
@@ -114,7 +106,7 @@ func (n *Node) monitorDisk(ctx context.Context) error {
 				continue
 			}
 			n.log.Warn("this node's disk is slow or hangs", "code", f.Code, "problem", f.Message, "remedy", f.Remedy,
-				"directory", n.cfg.DataDirectory, "election_timeout", n.electionTimeout().Round(time.Millisecond))
+				"directory", n.cfg.DataDirectory, "election_timeout", n.group.ElectionTimeout().Round(time.Millisecond))
 			loggedAt[f.Code] = time.Now()
 		}
 	}

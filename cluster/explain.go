@@ -88,7 +88,7 @@ func (n *Node) explainNoLeader(replies map[string]*pb.GetPeerStateResponse) stri
 		return fmt.Sprintf("%s belong to another cluster with the same names, and none of this one answers: correct Cluster.Join, or start this node on the data directory that it had",
 			strings.Join(namesakes, ", "))
 	}
-	for _, s := range n.configuration() {
+	for _, s := range n.group.Servers() {
 		id, reply := string(s.ID), replies[string(s.ID)]
 		has := id == n.cfg.NodeID || (reply.GetHasState() && reply.GetClusterId() == n.cluster())
 		if has {

@@ -211,7 +211,7 @@ func TestTermsAreFenced(t *testing.T) {
 	bubble(t, func(l *lab) {
 		l.three()
 		leader := l.awaitLeader()
-		term := Term{Number: leader.node.leading.Load().number, Node: leader.node}
+		term := Term{Number: leader.node.leading.Load().Number, Node: leader.node}
 		c := poll("")
 		if _, err := term.Propose(l.t.Context(), c.Payload); err != nil {
 			t.Fatal(err)

@@ -26,7 +26,7 @@ func asksToKeepData(ctx context.Context) bool {
 // configuration, because the state may still name a node that was just removed.
 func (n *Node) checkLastHolder(id string) error {
 	stays := map[string]bool{}
-	for _, s := range n.configuration() {
+	for _, s := range n.group.Servers() {
 		stays[string(s.ID)] = string(s.ID) != id
 	}
 	state := n.store.State()

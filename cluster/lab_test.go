@@ -19,6 +19,7 @@ import (
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/keepalive"
 
+	"github.com/honua-io/honua-gitops/cluster/internal/raftgroup"
 	"github.com/honua-io/honua-gitops/cluster/internal/storage"
 	"github.com/honua-io/honua-gitops/fsm"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
@@ -304,7 +305,7 @@ func (m *machine) linear(limit time.Duration) (*fsm.State, error) {
 // suffrage returns the role that another node has in this node's raft configuration: nonvoter, voter, or "" if it is
 // not there.
 func (m *machine) suffrage(id string) string {
-	s, ok := m.node.server(id)
+	s, ok := m.node.group.Server(id)
 	switch {
 	case !ok:
 		return ""
@@ -355,3 +356,6 @@ func (m *machine) removeLog() {
 		m.lab.t.Fatal(err)
 	}
 }
+
+// defaultTimeouts are the timeouts of every machine.
+var defaultTimeouts = raftgroup.Timeouts{Multiplier: 1}

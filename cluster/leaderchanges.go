@@ -2,7 +2,6 @@ package cluster
 
 import (
 	"context"
-	"slices"
 	"sync"
 	"time"
 
@@ -11,6 +10,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/honua-io/honua-gitops/cluster/internal/failover"
+	"github.com/honua-io/honua-gitops/cluster/internal/raftgroup"
 	"github.com/honua-io/honua-gitops/internal/leaderchange"
 	"github.com/honua-io/honua-gitops/internal/platform/clock"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
@@ -43,13 +43,13 @@ type leaderWatch struct {
 // update records the end of this node's term, and a new leader.
 func (w *leaderWatch) update(r *raft.Raft) {
 	n := w.n
-	current := currentLeader(r)
+	current := raftgroup.CurrentLeader(r)
 	if current == w.last {
 		return
 	}
 	led := w.last.ID == n.cfg.NodeID
 	if led && w.ledUntil.IsZero() {
-		w.ledUntil = n.lastQuorumContact()
+		w.ledUntil = n.group.LastQuorumContact()
 		n.explainTermEnd(w.last.Term, n.stepDownCause())
 	}
 	if current.ID == "" || current.Term <= w.last.Term {
@@ -91,26 +91,16 @@ func (n *Node) stepDownCause() leaderchange.Cause {
 		return leaderchange.Disk
 	case n.wasPaused():
 		return leaderchange.Paused
-	case time.Since(n.lastQuorumContact()) > n.cfg.leaseTimeout()-maxMessageGap:
+	case time.Since(n.group.LastQuorumContact()) > n.cfg.timeouts().Lease()-raftgroup.MaxMessageGap:
 		return leaderchange.LostQuorum
 	default:
 		return leaderchange.Unknown
 	}
 }
 
-// lastQuorumContact returns the newest time since which a majority of the voters has responded to this leader.
-func (n *Node) lastQuorumContact() time.Time {
-	var times []time.Time
-	for _, id := range n.voters() { // a node that has led knows at least one
-		times = append(times, n.LastContact(id))
-	}
-	slices.SortFunc(times, time.Time.Compare)
-	return times[(len(times)-1)/2]
-}
-
 // wasPaused reports whether this process has just been paused for long enough to lose a lease.
 func (n *Node) wasPaused() bool {
-	lease := n.cfg.leaseTimeout()
+	lease := n.cfg.timeouts().Lease()
 	return n.pauses.Since(time.Now().Add(-2*lease)) >= lease/2
 }
 
@@ -135,7 +125,7 @@ func (n *Node) reportTermEnds(ctx context.Context) error {
 		case <-time.After(clock.UntilTick(causeDelay)):
 			n.leaderChanges.Publish(time.Now().Add(-causeDelay))
 		case report := <-n.termEnds:
-			for _, server := range n.configuration() {
+			for _, server := range n.group.Servers() {
 				if string(server.ID) != n.cfg.NodeID {
 					reports.Go(func() { n.deliverTermEnd(ctx, server.ID, report) })
 				}
@@ -148,7 +138,7 @@ func (n *Node) reportTermEnds(ctx context.Context) error {
 
 // deliverTermEnd sends a cause to a node until that succeeds. It makes one attempt even if the context has ended.
 func (n *Node) deliverTermEnd(ctx context.Context, id raft.ServerID, report *pb.ReportTermEndRequest) {
-	for start := time.Now(); n.configured(id) && time.Since(start) < reportPatience; {
+	for start := time.Now(); n.group.IsMember(id) && time.Since(start) < reportPatience; {
 		err := n.sendTermEnd(context.WithoutCancel(ctx), id, report)
 		olderRelease := status.Code(err) == codes.Unimplemented
 		if err == nil || olderRelease || !clock.Sleep(ctx, reportRetry) {

@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/honua-io/honua-gitops/cluster/internal/raftgroup"
 	"github.com/honua-io/honua-gitops/internal/leaderchange"
 )
 
@@ -27,10 +28,10 @@ func TestEveryNodeLearnsWhyTheLeaderChanged(t *testing.T) {
 		leaderchange.Shutdown: func(_ *lab, leader *machine) error { return leader.stop() },
 		leaderchange.Transfer: func(l *lab, leader *machine) error { return leader.node.Transfer(l.t.Context(), nil, "") },
 		leaderchange.Git: func(l *lab, leader *machine) error {
-			return leader.node.Yield(leaderchange.WithCause(l.t.Context(), leaderchange.Git), "a test", leader.node.voters())
+			return leader.node.Yield(leaderchange.WithCause(l.t.Context(), leaderchange.Git), "a test", leader.node.group.Voters())
 		},
 		leaderchange.Unknown: func(l *lab, leader *machine) error {
-			return leader.node.Yield(l.t.Context(), "a test", leader.node.voters())
+			return leader.node.Yield(l.t.Context(), "a test", leader.node.group.Voters())
 		},
 	} {
 		t.Run(string(cause), func(t *testing.T) {
@@ -63,7 +64,7 @@ func TestCutOffLeaderCorrectsTheCauseWhenItReturns(t *testing.T) {
 		l.wantCause(old, leaderchange.Silent, others...)
 		for _, m := range others {
 			change := m.node.Status().LeaderChanges.Changes()[0]
-			if lastContact := change.Time.Add(-change.Leaderless); cut.Sub(lastContact).Abs() > maxMessageGap {
+			if lastContact := change.Time.Add(-change.Leaderless); cut.Sub(lastContact).Abs() > raftgroup.MaxMessageGap {
 				l.t.Errorf("%s has %+v for a leader that was cut off at %v", m.cfg.NodeID, change, cut)
 			}
 		}

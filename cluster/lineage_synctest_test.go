@@ -51,7 +51,7 @@ func TestFinishUpgrade(t *testing.T) {
 			l.t.Fatalf("before every node knows it: %+v, %v", result, err)
 		}
 		for _, m := range []*machine{a, b, c} {
-			result, err := leader.node.Propose(l.t.Context(), Command{Term: leader.node.leading.Load().number, Payload: &pb.Payload{
+			result, err := leader.node.Propose(l.t.Context(), Command{Term: leader.node.leading.Load().Number, Payload: &pb.Payload{
 				Command: &pb.Payload_ObserveNode{ObserveNode: &pb.ObserveNode{
 					NodeId: m.cfg.NodeID, Incarnation: m.node.Incarnation(), Available: true, Format: fsm.FormatVersion,
 				}},
@@ -92,7 +92,7 @@ func TestFinishUpgradeNamesAnOldLeader(t *testing.T) {
 		}
 		l.settle(machines...)
 		leader := l.awaitLeader()
-		observed, err := leader.node.Propose(l.t.Context(), Command{Term: leader.node.leading.Load().number, Payload: &pb.Payload{
+		observed, err := leader.node.Propose(l.t.Context(), Command{Term: leader.node.leading.Load().Number, Payload: &pb.Payload{
 			Command: &pb.Payload_ObserveNode{ObserveNode: &pb.ObserveNode{
 				NodeId: leader.cfg.NodeID, Incarnation: leader.node.Incarnation(), Available: true, Format: fsm.FirstFormat,
 			}},

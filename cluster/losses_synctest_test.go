@@ -211,7 +211,7 @@ func (r *lossRun) loseLeader() {
 			r.await(10*time.Second, "I14: somebody leads a later term", func() bool {
 				return slices.ContainsFunc(r.machines, func(m *machine) bool {
 					now := m.node.leading.Load()
-					return now != nil && now.number > before.number
+					return now != nil && now.Number > before.Number
 				})
 			})
 		}

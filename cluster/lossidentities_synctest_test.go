@@ -32,7 +32,7 @@ func (r *lossRun) confuse(leader *machine) {
 	r.await(time.Minute, "I14: every node is on record at its address, with its vote", func() bool {
 		now := r.leader()
 		return now != nil && !slices.ContainsFunc(r.machines, func(m *machine) bool {
-			s, ok := now.node.server(m.cfg.NodeID)
+			s, ok := now.node.group.Server(m.cfg.NodeID)
 			return !ok || string(s.Address) != m.cfg.RaftAdvertise || s.Suffrage != raft.Voter
 		})
 	})

@@ -34,7 +34,7 @@ func (m *machine) staysWithoutCluster(reason string) {
 	m.lab.t.Helper()
 	time.Sleep(3 * markerDelay)
 	m.says(reason)
-	if m.node.raft.Load() != nil {
+	if m.node.group.Raft() != nil {
 		m.lab.t.Fatalf("%s has started Raft", m.cfg.NodeID)
 	}
 }

@@ -14,7 +14,7 @@ func TestNodeRemembersTheSettingsThatItReported(t *testing.T) {
 	bubble(t, func(l *lab) {
 		ms := l.three()
 		leader := l.leader().node
-		term := Term{Number: leader.leading.Load().number, Node: leader}
+		term := Term{Number: leader.leading.Load().Number, Node: leader}
 		for _, seen := range []struct {
 			m         *machine
 			digest    string
@@ -34,7 +34,7 @@ func TestNodeRemembersTheSettingsThatItReported(t *testing.T) {
 				l.t.Errorf("%s: %q, %v", m.cfg.NodeID, got, err)
 			}
 		}
-		if err := ms[1].node.raft.Load().Snapshot().Error(); err != nil {
+		if err := ms[1].node.group.Raft().Snapshot().Error(); err != nil {
 			l.t.Fatal(err)
 		}
 		admitted, err := snapshotAdmissions(ms[1].node.disk.Snapshots)

@@ -171,7 +171,7 @@ func TestI8LeaderAloneConfirmsNothing(t *testing.T) {
 		l.three()
 		leader := l.awaitLeader()
 		l.net.Down(leader.ip)
-		ctx, cancel := context.WithTimeout(l.t.Context(), leaseUnit/4)
+		ctx, cancel := context.WithTimeout(l.t.Context(), 200*time.Millisecond/4)
 		defer cancel()
 		if index, err := leader.node.verifiedIndex(ctx); err == nil {
 			l.t.Errorf("it confirms index %d", index)

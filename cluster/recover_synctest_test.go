@@ -9,7 +9,7 @@ import (
 func TestPlanOfARecovery(t *testing.T) {
 	bubble(t, func(l *lab) {
 		ms := l.three()
-		term, index := l.leader().node.leading.Load().number, ms[0].mustPropose("first").Index
+		term, index := l.leader().node.leading.Load().Number, ms[0].mustPropose("first").Index
 		time.Sleep(time.Second)
 		l.halt(ms[:]...)
 		plan, err := PlanRecovery("a", ms[0].cfg.DataDirectory, l.logger())

@@ -108,7 +108,7 @@ func mayChange(c KeyChange, nodes []NodeKeys) error {
 func (n *Node) eachKeyring(ctx context.Context, c KeyChange) []NodeKeys {
 	ctx, cancel := context.WithTimeout(ctx, keyringTimeout)
 	defer cancel()
-	servers := n.configuration()
+	servers := n.group.Servers()
 	answers := make([]NodeKeys, len(servers))
 	var asking sync.WaitGroup
 	for i, server := range servers {

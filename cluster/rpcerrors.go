@@ -8,6 +8,7 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
+	"github.com/honua-io/honua-gitops/cluster/internal/failure"
 	"github.com/honua-io/honua-gitops/fsm"
 )
 
@@ -88,7 +89,7 @@ func (n *Node) rpcError(err error) error {
 
 func (n *Node) refusalStatus(code codes.Code, reason string, err error) error {
 	details := map[string]string{outcomeKey: outcomeNone}
-	if id, _ := n.leader(); id != "" {
+	if id, _ := n.group.Leader(); id != "" {
 		details[leaderIDKey] = id
 		details[leaderAddressKey] = n.grpcAddress(id)
 	}
@@ -115,7 +116,7 @@ func peerError(err error, sent bool) error {
 	if !sent {
 		return fmt.Errorf("%w: the leader is not reachable: %w", ErrNoLeader, err)
 	}
-	return executedMaybe(err)
+	return failure.UnknownOutcome(err)
 }
 
 // errorInfo returns the details of a peer's refusal, or nil.

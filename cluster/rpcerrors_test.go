@@ -10,13 +10,13 @@ import (
 	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/protoadapt"
 
-	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/cluster/internal/failure"
 )
 
 // Nodes recognise each other's errors. Whether it is certain that nothing was executed stays the same on the way.
 func TestErrorsTravel(t *testing.T) {
 	cfg := validConfig()
-	n := &Node{cfg: cfg, store: fsm.NewStore(fsm.New())}
+	n := quiet(func(n *Node) { n.cfg = cfg })
 	for _, row := range refusals {
 		got := peerError(n.rpcError(fmt.Errorf("%w: details", row.err)), true)
 		if !errors.Is(got, row.err) || !NotExecuted(got) {
@@ -27,8 +27,8 @@ func TestErrorsTravel(t *testing.T) {
 		}
 	}
 	for _, err := range []error{
-		executedMaybe(errors.New("leadership lost")),
-		executedMaybe(ErrNotLeader),
+		failure.UnknownOutcome(errors.New("leadership lost")),
+		failure.UnknownOutcome(ErrNotLeader),
 		errors.New("something else"),
 	} {
 		if got := peerError(n.rpcError(err), true); !errors.Is(got, ErrUnknownOutcome) || NotExecuted(got) {
@@ -53,7 +53,7 @@ func TestNotExecuted(t *testing.T) {
 		{ErrUnknownOutcome, false},
 		{errors.New("anything"), false},
 		{fmt.Errorf("wrapped: %w", ErrNoLeader), true},
-		{errors.Join(ErrNotLeader, executedMaybe(errors.New("earlier"))), false},
+		{errors.Join(ErrNotLeader, failure.UnknownOutcome(errors.New("earlier"))), false},
 	} {
 		if got := NotExecuted(test.err); got != test.want {
 			t.Errorf("%v: %v", test.err, got)

@@ -6,6 +6,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/honua-io/honua-gitops/cluster/internal/raftgroup"
 	"github.com/honua-io/honua-gitops/cluster/internal/storage"
 	"github.com/honua-io/honua-gitops/internal/leaderchange"
 	"github.com/honua-io/honua-gitops/internal/platform/clock"
@@ -20,17 +21,17 @@ const (
 	// fasterBy is how many times as fast a successor's disk has to be. Nodes on equally slow storage stay far below it.
 	fasterBy = 4
 	// maxVoterWrite is the slowest write with which a voter stores its vote within the longest election timeout.
-	maxVoterWrite = maxElectionTimeout / (2 * writesPerVote)
+	maxVoterWrite = raftgroup.MaxElectionTimeout / (2 * raftgroup.WritesPerVote)
 	// surveyPause is the time between two surveys of a slow leader, each of which may cost every voter a write.
 	surveyPause = 5 * time.Second
 )
 
 // yieldWhenSlow hands over the leadership whenever this node's disk has been slow for a while, and another is much faster.
 func (n *Node) yieldWhenSlow(ctx context.Context) error {
-	r := n.raft.Load()
-	period := slowTimeouts * n.cfg.baseTimeout()
+	r := n.group.Raft()
+	period := slowTimeouts * n.cfg.timeouts().Base()
 	for clock.Tick(ctx, time.Second) {
-		established := n.leading.Load() != nil && !n.follows() // until then, the followers may lack this term's entries
+		established := n.leading.Load() != nil && !n.group.Follows() // until then, the followers may lack this term's entries
 		if !established || sustainedWrite(n.disk.Latency(), period) == 0 {
 			continue
 		}

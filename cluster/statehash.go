@@ -107,7 +107,7 @@ func (n *Node) compareStates(ctx context.Context) error {
 
 // verdict asks the other voters for the hash of the state at an index.
 func (n *Node) verdict(ctx context.Context, index uint64, own [32]byte) error {
-	voters, others := n.voters(), map[string]int{}
+	voters, others := n.group.Voters(), map[string]int{}
 	for _, id := range voters {
 		if id == n.cfg.NodeID {
 			continue
@@ -143,7 +143,7 @@ func (n *Node) askHash(ctx context.Context, id string, index uint64) string {
 	ctx, cancel := context.WithTimeout(ctx, askTimeout)
 	defer cancel()
 	answer, err := pb.NewPeerServiceClient(conn).GetStateHash(ctx, &pb.GetStateHashRequest{
-		Index: index, NodeId: n.cfg.NodeID, Incarnation: n.Incarnation(), Term: n.raft.Load().CurrentTerm(),
+		Index: index, NodeId: n.cfg.NodeID, Incarnation: n.Incarnation(), Term: n.group.Raft().CurrentTerm(),
 		RecoveryId: n.self().RecoveryID,
 	})
 	if err != nil {

@@ -17,7 +17,7 @@ func TestStatusAndStatsOfEachNode(t *testing.T) {
 		result := l.followers()[0].mustPropose("first")
 		time.Sleep(time.Second)
 		synctest.Wait()
-		term := leader.node.leading.Load().number
+		term := leader.node.leading.Load().Number
 		servers := []Server{{"a", "10.0.0.1:7701", true}, {"b", "10.0.0.2:7701", true}, {"c", "10.0.0.3:7701", true}}
 		for _, m := range ms {
 			got, stats := m.node.Status(), m.node.Stats()

@@ -16,16 +16,16 @@ func TestTermIsRegainedUnnoticed(t *testing.T) {
 		// Receivers are served in order: the node hears of the first win, this goroutine of the loss, the node of the next win.
 		synctest.Wait()
 		stolen := make(chan bool, 1)
-		go func() { stolen <- <-m.node.raft.Load().LeaderCh() }()
+		go func() { stolen <- <-m.node.group.Raft().LeaderCh() }()
 		synctest.Wait()
 		for _, step := range [][2]*machine{{other, m}, {m, other}, {other, m}} {
-			from, to := step[0].node.raft.Load(), step[1]
+			from, to := step[0].node.group.Raft(), step[1]
 			if err := from.LeadershipTransferToServer(raft.ServerID(to.cfg.NodeID), raft.ServerAddress(to.cfg.RaftAdvertise)).Error(); err != nil {
 				l.t.Fatal(err)
 			}
 			l.eventually(time.Minute, to.cfg.NodeID+" leads under the newest term", func() bool {
 				lead := to.node.leading.Load()
-				return lead != nil && lead.number == to.node.raft.Load().CurrentTerm()
+				return lead != nil && lead.Number == to.node.group.Raft().CurrentTerm()
 			})
 		}
 		if <-stolen {

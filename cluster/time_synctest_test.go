@@ -78,7 +78,7 @@ func TestDeploymentsBeginAtTheRightTime(t *testing.T) {
 			leader.time.begin(time.Now().Add(-48 * time.Hour).UnixMilli())
 			begun := time.Now()
 			// Whether the state machine takes the command does not matter here.
-			_, _ = leader.Propose(l.t.Context(), Command{Term: leader.leading.Load().number, Payload: payload})
+			_, _ = leader.Propose(l.t.Context(), Command{Term: leader.leading.Load().Number, Payload: payload})
 			return time.Since(begun)
 		}
 		if got := took(&pb.Payload{Command: &pb.Payload_CreateDeployment{CreateDeployment: &pb.CreateDeployment{}}}); got < timeWithin {

@@ -38,7 +38,7 @@ func (n *Node) Yield(ctx context.Context, reason string, candidates []string) er
 	if err != nil {
 		return err
 	}
-	survey := n.surveyDisks(ctx, lead.raft, nil)
+	survey := n.surveyDisks(ctx, lead.Raft, nil)
 	successor, found := survey.only(func(v voterDisk) bool {
 		return !v.heldDown && slices.Contains(candidates, string(v.server.ID))
 	}).best()
@@ -46,7 +46,7 @@ func (n *Node) Yield(ctx context.Context, reason string, candidates []string) er
 		return errNoSuccessor
 	}
 	n.log.Warn("this leader hands over", "reason", reason, "successor", string(successor.server.ID))
-	return n.yieldTo(ctx, lead.raft, successor, survey)
+	return n.yieldTo(ctx, lead.Raft, successor, survey)
 }
 
 // yieldTo transfers the leadership to `successor`. It also starts this node's hold-down period, so that the leadership

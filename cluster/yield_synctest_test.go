@@ -189,7 +189,7 @@ func TestTransportRefusesPipelining(t *testing.T) {
 		l.three()
 		leader, follower := l.awaitLeader(), l.followers()[0]
 		id, address := raft.ServerID(follower.cfg.NodeID), raft.ServerAddress(follower.cfg.RaftAdvertise)
-		pipeline, err := leader.node.transport.AppendEntriesPipeline(id, address)
+		pipeline, err := leader.node.group.Transport().AppendEntriesPipeline(id, address)
 		if err == nil {
 			_ = pipeline.Close()
 		}
