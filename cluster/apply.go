@@ -7,6 +7,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/honua-io/honua-gitops/cluster/internal/applier"
 	"github.com/honua-io/honua-gitops/cluster/internal/failure"
 	"github.com/honua-io/honua-gitops/cluster/internal/raftgroup"
 	"github.com/honua-io/honua-gitops/cluster/internal/storage"
@@ -27,7 +28,7 @@ func (n *Node) usable() error {
 	if n.yielded.Load() {
 		return fmt.Errorf("%w: %s", ErrYielded, n.waiting())
 	}
-	return n.adapter.failure()
+	return n.applier.Err()
 }
 
 // proposeHere replicates a command as the leader. If term is not 0, it must be
@@ -50,7 +51,7 @@ func (n *Node) proposeHere(ctx context.Context, data []byte, term uint64) (fsm.R
 		n.time.await(ctx)
 	}
 	data = fsm.Restamp(data, n.time.now())
-	if err := rehearse(n.store.State(), lead.Number, data); err != nil {
+	if err := applier.DryRun(n.store.State(), lead.Number, data); err != nil {
 		return fsm.Result{}, fmt.Errorf("%w: %w", ErrUnapplicable, err)
 	}
 	if err := n.proposals.enter(ctx); err != nil {
@@ -99,14 +100,14 @@ func (n *Node) apply(ctx context.Context, r *raft.Raft, data []byte) (fsm.Result
 			done <- outcome{err: raftgroup.ClassifyError(err)}
 			return
 		}
-		a, _ := future.Response().(applied)
-		if a.err != nil {
+		a, _ := future.Response().(applier.Outcome)
+		if a.Err != nil {
 			// The entry is in the log: other nodes may execute it.
-			done <- outcome{err: failure.UnknownOutcome(a.err)}
+			done <- outcome{err: failure.UnknownOutcome(a.Err)}
 			return
 		}
 		failpoint.Reach(failpoint.AfterPropose)
-		done <- outcome{result: a.result}
+		done <- outcome{result: a.Result}
 	})
 	if !started {
 		n.proposals.leave(start)

@@ -3,18 +3,11 @@ package cluster
 import (
 	"errors"
 	"math/rand/v2"
-	"os"
-	"path/filepath"
-	"strings"
 	"testing"
 	"time"
 
-	"github.com/hashicorp/raft"
 	"google.golang.org/grpc"
 
-	"github.com/honua-io/honua-gitops/cluster/internal/identity"
-	"github.com/honua-io/honua-gitops/cluster/internal/storage"
-	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/internal/syntax/uuid"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
@@ -76,71 +69,5 @@ func TestLeavesWhenItsDiskFails(t *testing.T) {
 				})
 			})
 		})
-	}
-}
-
-// What is left of a log that was set aside is its newest snapshot, without what was removed.
-func TestSnapshotsThatWereSetAside(t *testing.T) {
-	plain := initialised(t)
-	uploading := initialised(t)
-	part := &pb.Payload{Command: &pb.Payload_UploadChunk{UploadChunk: &pb.UploadChunk{UploadId: "u", Digest: strings.Repeat("0", 64), Total: 2, RawSize: 9, Data: []byte("part")}}}
-	if got := uploading.Apply(entry(t, 2, part)).(applied); got.err != nil || got.result.Err() != nil {
-		t.Fatal(got.err, got.result.Err())
-	}
-	for name, test := range map[string]struct {
-		states   []*adapter // the oldest first
-		kept     int
-		rewrites bool
-	}{
-		"nothing was removed": {[]*adapter{plain, plain}, 2, false}, "the older one has it": {[]*adapter{uploading, plain}, 1, false}, "the newer one has it": {[]*adapter{plain, uploading}, 1, true},
-	} {
-		t.Run(name, func(t *testing.T) {
-			disk, err := storage.Open(t.TempDir(), quiet().log, nil)
-			if err != nil {
-				t.Fatal(err)
-			}
-			defer disk.Close()
-			var newest string
-			for i, a := range test.states {
-				_, transport := raft.NewInmemTransport("")
-				sink, err := disk.Snapshots.Create(1, uint64(i+5), 1, raft.Configuration{}, 1, transport)
-				if err != nil {
-					t.Fatal(err)
-				}
-				if err := (snapshot{a.store.State()}).Persist(sink); err != nil {
-					t.Fatal(err)
-				}
-				newest = sink.ID()
-			}
-			if err := cleanSnapshots(disk, fsm.RemovedData{}); err != nil {
-				t.Fatal(err)
-			}
-			left, err := disk.Snapshots.List()
-			if err != nil || len(left) != test.kept || left[0].Index != 6 || (left[0].ID != newest) != test.rewrites {
-				t.Fatalf("%d are left, %v", len(left), err)
-			}
-			if state, err := readAside(disk, left[0].ID); err != nil || state.Upload("u") != nil {
-				t.Errorf("it still has what was removed: %v", err)
-			}
-		})
-	}
-}
-
-// What cannot be cleaned is named, so that people can delete it.
-func TestLogsAsideThatCannotBeCleaned(t *testing.T) {
-	n := quiet()
-	n.cfg.DataDirectory = t.TempDir()
-	if err := n.eraseAside(t.Context(), fsm.New()); err != nil {
-		t.Errorf("nothing is there: %v", err)
-	}
-	folder := filepath.Join(n.cfg.DataDirectory, identity.RejoinFolder+"x")
-	if err := os.Mkdir(folder, 0o700); err != nil {
-		t.Fatal(err)
-	}
-	if err := os.WriteFile(filepath.Join(folder, storage.LogFile), []byte("garbage"), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	if err := n.eraseAside(t.Context(), fsm.New()); !errors.Is(err, ErrDataDirectory) || !strings.Contains(err.Error(), folder) {
-		t.Errorf("%v", err)
 	}
 }

@@ -1,8 +1,10 @@
 package cluster
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
+	"io"
 	"os"
 	"path/filepath"
 	"strings"
@@ -46,8 +48,13 @@ func (m *machine) tryDiverge(next string) bool {
 	if index != rogue.Index() || m.node.Store().State().Index() != index {
 		return false
 	}
-	m.node.Store().Replace(rogue)
-	m.node.adapter.hashes.reset(rogue)
+	var snapshot bytes.Buffer
+	if err := fsm.WriteSnapshot(&snapshot, rogue); err != nil {
+		m.lab.t.Fatal(err)
+	}
+	if err := m.node.applier.Restore(io.NopCloser(&snapshot)); err != nil {
+		m.lab.t.Fatal(err)
+	}
 	return true
 }
 
@@ -115,11 +122,12 @@ func TestEqualStatesGetNoVerdict(t *testing.T) {
 	bubble(t, func(l *lab) {
 		m := l.three()[0]
 		time.Sleep(time.Second)
-		index, own, _ := m.node.adapter.hashes.last()
-		if err := m.node.verdict(l.t.Context(), index, own); err != nil {
+		state := m.node.Store().State()
+		index, own := state.Index(), state.Hash()
+		if err := m.node.checker.Compare(l.t.Context(), index, own); err != nil {
 			l.t.Error(err)
 		}
-		if err := m.node.verdict(l.t.Context(), index, [32]byte{1}); !errors.Is(err, ErrDiverged) || !strings.Contains(err.Error(), "2 of 3 voters") {
+		if err := m.node.checker.Compare(l.t.Context(), index, [32]byte{1}); !errors.Is(err, ErrDiverged) || !strings.Contains(err.Error(), "2 of 3 voters") {
 			l.t.Error(err)
 		}
 	})

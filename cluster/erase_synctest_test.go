@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/honua-io/honua-gitops/cluster/internal/compaction"
 	"github.com/honua-io/honua-gitops/cluster/internal/identity"
 	"github.com/honua-io/honua-gitops/cluster/internal/storage"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
@@ -134,7 +135,7 @@ func TestPartAfterTheRemovalIsErased(t *testing.T) {
 		if _, err := m.propose(time.Second, Command{Term: m.node.Status().Term, Payload: late}); err == nil || len(l.filesWith(private)) == 0 {
 			l.t.Fatalf("the part is not in the log: %v", err)
 		}
-		if err := m.node.eraseLog(l.t.Context(), m.node.Store().State()); err != nil || len(l.filesWith(private)) > 0 {
+		if err := m.node.compactor.EraseLog(l.t.Context(), m.node.Store().State()); err != nil || len(l.filesWith(private)) > 0 {
 			l.t.Errorf("it is still in %v: %v", l.filesWith(private), err)
 		}
 	})
@@ -177,7 +178,7 @@ func TestNodeNamesWhereRemovedDataMayRemain(t *testing.T) {
 			if places := m.node.RemovedData(); len(places) != 3 {
 				l.t.Errorf("before the first try: %q", places)
 			}
-			time.Sleep(2 * eraseDelay)
+			time.Sleep(2 * compaction.EraseDelay)
 			if places := m.node.RemovedData(); i == 0 && (len(places) != 1 || !strings.HasSuffix(places[0], "(in use)")) {
 				l.t.Errorf("after the first try: %q", places)
 			}

@@ -1,11 +1,8 @@
 package cluster
 
 import (
-	"bytes"
 	"context"
-	"encoding/binary"
 	"errors"
-	"io"
 	"strings"
 	"testing"
 	"time"
@@ -78,27 +75,11 @@ func TestLaterCommandsNeverSplitTheCluster(t *testing.T) {
 			}
 		}
 		for _, m := range ms {
-			if err := m.node.adapter.failure(); err != nil {
+			if err := m.node.applier.Err(); err != nil {
 				l.t.Error(err)
 			}
 		}
 	})
-}
-
-// A snapshot of a later format ends the node, because the next attempt would get the same snapshot.
-func TestLaterSnapshotHalts(t *testing.T) {
-	var later bytes.Buffer
-	if err := fsm.WriteSnapshot(&later, fsm.New()); err != nil {
-		t.Fatal(err)
-	}
-	binary.BigEndian.PutUint32(later.Bytes()[8:], 99)
-	a := newAdapter(fsm.NewStore(fsm.New()))
-	if err := a.Restore(io.NopCloser(&later)); !errors.Is(err, fsm.ErrSnapshotFormat) || !errors.Is(err, ErrHalted) {
-		t.Fatalf("it says %v", err)
-	}
-	if a.failure() == nil {
-		t.Fatal("it did not halt")
-	}
 }
 
 func TestLeaderFinishesAnUpgradeItself(t *testing.T) {

@@ -19,6 +19,7 @@ import (
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/keepalive"
 
+	"github.com/honua-io/honua-gitops/cluster/internal/clustertest"
 	"github.com/honua-io/honua-gitops/cluster/internal/raftgroup"
 	"github.com/honua-io/honua-gitops/cluster/internal/storage"
 	"github.com/honua-io/honua-gitops/fsm"
@@ -92,7 +93,7 @@ func (l *lab) machine(id string, change ...func(*Config)) *machine {
 	m := &machine{lab: l, ip: ip, cfg: Config{
 		NodeID: id, ClusterName: "test", DataDirectory: filepath.Join(l.dir, id), Voter: true,
 		BootstrapExpect: 3, Join: []string{"10.0.0.1:7702", "10.0.0.2:7702", "10.0.0.3:7702"},
-		Version: "1.0", InitialSettings: initialSettings, PromotionDelay: 10 * time.Second,
+		Version: "1.0", InitialSettings: clustertest.Settings, PromotionDelay: 10 * time.Second,
 		Logger: l.logger(), LeaderTask: &recordedTask{id: id, log: l.tasks},
 	}}
 	m.cfg.Exit = func(error) {
@@ -116,15 +117,6 @@ func (m *machine) at(ip string) {
 	m.cfg.RaftBind, m.cfg.RaftAdvertise = ":7701", memnet.Addr(ip, 7701)
 	m.cfg.GossipBind, m.cfg.GossipAdvertise = ":7702", memnet.Addr(ip, 7702)
 	m.cfg.GRPCAdvertise, m.cfg.HTTPAdvertise = memnet.Addr(ip, 7700), memnet.Addr(ip, 5000)
-}
-
-func initialSettings() (*pb.SettingsValue, string) {
-	policy := &pb.PolicyValue{ApprovalTimeoutMs: 1000, HealthCheckTimeoutMs: 1000, StagingTimeoutMs: 1000, MinimumRisk: pb.RiskValue_RISK_VALUE_HIGH}
-	return &pb.SettingsValue{
-		RepositoryUrl: "file:///nowhere", PollIntervalMs: 30000, HistoryLimit: 200,
-		MaxFileBytes: 1 << 20, MaxBundleBytes: 1 << 22, MaxFiles: 100, FetchTimeoutMs: 60000, FetchMemoryBytes: 1 << 28,
-		Environments: []*pb.EnvironmentValue{{Name: "development", Branch: "main", Policy: policy}},
-	}, "digest"
 }
 
 func (l *lab) logger() *slog.Logger {
@@ -276,7 +268,7 @@ func (l *lab) eventually(limit time.Duration, what string, holds func() bool) {
 func poll(id string) Command {
 	return Command{
 		RequestID: id, IssuedAt: time.Now().UnixMilli(), Caller: &pb.Caller{Identity: "tester", Authentication: "none"},
-		Payload: &pb.Payload{Command: &pb.Payload_RequestPoll{RequestPoll: &pb.RequestPoll{Environment: "development"}}},
+		Payload: clustertest.Poll(),
 	}
 }
 

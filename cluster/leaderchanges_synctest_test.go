@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/honua-io/honua-gitops/cluster/internal/raftgroup"
+	"github.com/honua-io/honua-gitops/cluster/internal/termend"
 	"github.com/honua-io/honua-gitops/internal/leaderchange"
 )
 
@@ -43,7 +44,7 @@ func TestEveryNodeLearnsWhyTheLeaderChanged(t *testing.T) {
 				if err := provoke(l, old); err != nil {
 					l.t.Fatal(err)
 				}
-				time.Sleep(3 * causeDelay)
+				time.Sleep(3 * termend.CauseDelay)
 				l.wantCause(old, cause, others...)
 				for _, m := range others {
 					if counts := m.node.Status().LeaderChanges.Counts(); counts[cause] != 1 {

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/honua-io/honua-gitops/cluster/internal/diskmon"
 	"github.com/honua-io/honua-gitops/cluster/internal/identity"
 	"github.com/honua-io/honua-gitops/cluster/internal/storage"
 )
@@ -26,7 +27,7 @@ func TestNodeThatLostItsLogFoundsNoCluster(t *testing.T) {
 		"deleted":          func(m *machine) { m.kill(); m.removeLog() },
 		"deleted, running": func(m *machine) { m.removeLog(); m.kill() },
 		"a snapshot is left": func(m *machine) {
-			if err := m.node.snapshot(m.lab.t.Context(), 0); err != nil {
+			if err := m.node.compactor.Snapshot(m.lab.t.Context(), 0); err != nil {
 				m.lab.t.Fatal(err)
 			}
 			m.mustPropose("after the snapshot")
@@ -88,7 +89,7 @@ func TestRunningNodeWritesADeletedLogAgain(t *testing.T) {
 		l.settle(m)
 		m.removeLog()
 		m.mustPropose("before it was noticed")
-		time.Sleep(2 * diskCheckInterval)
+		time.Sleep(2 * diskmon.CheckInterval)
 		m.mustPropose("afterwards")
 		if warnings := m.node.Warnings(); len(warnings) != 1 || !strings.Contains(warnings[0], "deleted") {
 			l.t.Errorf("the warnings are %q", warnings)
@@ -119,7 +120,7 @@ func TestRunningNodeLeavesIfItsLogCannotBeKept(t *testing.T) {
 				if err := damage(m); err != nil {
 					l.t.Fatal(err)
 				}
-				time.Sleep(2 * diskCheckInterval)
+				time.Sleep(2 * diskmon.CheckInterval)
 				if _, err := m.propose(time.Second, poll("too late")); err == nil {
 					l.t.Error("I3: a command was acknowledged that a restart would not find")
 				}

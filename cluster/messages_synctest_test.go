@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/honua-io/honua-gitops/cluster/internal/clustertest"
 	"github.com/honua-io/honua-gitops/fsm"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 	"github.com/honua-io/honua-gitops/reconciler/notify"
@@ -86,7 +87,7 @@ func TestMessagesOutliveLeaders(t *testing.T) {
 			all = append(all, m.start())
 		}
 		l.settle(all...)
-		settings, _ := initialSettings()
+		settings, _ := clustertest.Settings()
 		settings.Notifications = []*pb.NotificationValue{
 			{Name: "chat", Type: fsm.NotificationTeams, Url: "${chat}", OnUnknown: fsm.OnUnknownSkip},
 			{Name: "hook", Type: fsm.NotificationWebhook, Url: "${hook}"},

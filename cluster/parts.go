@@ -1,6 +1,14 @@
 package cluster
 
-import "github.com/honua-io/honua-gitops/cluster/internal/raftgroup"
+import (
+	"github.com/honua-io/honua-gitops/cluster/internal/applier"
+	"github.com/honua-io/honua-gitops/cluster/internal/compaction"
+	"github.com/honua-io/honua-gitops/cluster/internal/diskmon"
+	"github.com/honua-io/honua-gitops/cluster/internal/failover"
+	"github.com/honua-io/honua-gitops/cluster/internal/raftgroup"
+	"github.com/honua-io/honua-gitops/cluster/internal/readindex"
+	"github.com/honua-io/honua-gitops/cluster/internal/termend"
+)
 
 // assemble creates the parts of a node, and gives each what it needs. Nothing runs yet.
 func (n *Node) assemble() {
@@ -8,5 +16,26 @@ func (n *Node) assemble() {
 	n.group = raftgroup.New(raftgroup.Config{
 		Self: n.cfg.NodeID, Timeouts: n.cfg.timeouts(), Disk: n.disk, Tasks: &n.tasks, Logger: n.log,
 	})
-	n.initFailover()
+	n.applier = applier.New(n.store)
+	n.checker = &applier.Checker{
+		Applier: n.applier, Group: n.group, Self: n.self, Dial: n.dial, DataDirectory: n.cfg.DataDirectory, Logger: n.log,
+	}
+	n.reads = readindex.New(readindex.Config{
+		Group: n.group, Disk: n.disk, Store: n.store, Tasks: &n.tasks, Leading: n.leading.Load, Fetch: n.askedIndex,
+	})
+	n.compactor = compaction.New(compaction.Config{
+		Group: n.group, Disk: n.disk, Store: n.store, Identity: n.identity, Logger: n.log,
+		DataDirectory: n.cfg.DataDirectory, SnapshotBytes: n.cfg.SnapshotBytes, TrailingLogs: n.cfg.TrailingLogs,
+		EraseCopies: n.cfg.EraseCopies,
+	})
+	n.diskMonitor = diskmon.New(diskmon.Config{
+		Group: n.group, Disk: n.disk, Tasks: &n.tasks, DataDirectory: n.cfg.DataDirectory, Logger: n.log,
+	})
+	n.failover = failover.New(failover.Config{
+		Self: n.cfg.NodeID, Group: failoverGroup{n}, Timeout: n.cfg.timeouts().Base(), Silence: n.cfg.timeouts().Silence(),
+		Paused: n.pauses.Since, Logger: n.log,
+	})
+	n.termEnds = termend.New(termend.Config{
+		Group: n.group, Disk: n.disk, Failover: n.failover, Pauses: &n.pauses, Dial: n.dial, Logger: n.log,
+	})
 }

@@ -12,7 +12,6 @@ import (
 
 	"github.com/honua-io/honua-gitops/cluster/internal/identity"
 	"github.com/honua-io/honua-gitops/cluster/internal/storage"
-	"github.com/honua-io/honua-gitops/fsm"
 )
 
 // After a majority is lost, the cluster continues with one remaining node, and the others join it with empty disks.
@@ -51,46 +50,6 @@ func TestRecoverFromALostMajority(t *testing.T) {
 			t.Errorf("an empty directory: %v", err)
 		}
 	})
-}
-
-// An entry that halts every node is skipped once an operator names it.
-func TestSkip(t *testing.T) {
-	directory := t.TempDir()
-	a := initialised(t)
-	bad := storage.Seal([]byte("?"))
-	bad.Index, bad.Term = 2, 1
-	got := a.Apply(&bad).(applied)
-	if got.err == nil || !strings.Contains(got.err.Error(), "2:"+entryDigest(bad.Data)) {
-		t.Fatalf("the node that halts does not name the entry: %v", got.err)
-	}
-	for _, wrong := range []string{"", "2", "x:" + entryDigest(nil), "0:" + entryDigest(nil), "2:abc"} {
-		if err := Skip(directory, wrong); !errors.Is(err, ErrSkip) {
-			t.Errorf("%q: %v", wrong, err)
-		}
-	}
-	if err := Skip(directory, "7:"+strings.ToUpper(entryDigest([]byte("other")))); err != nil {
-		t.Fatal(err)
-	}
-	if err := Skip(directory, "2:"+entryDigest(bad.Data)); err != nil {
-		t.Fatal(err)
-	}
-	a = initialised(t)
-	var err error
-	a.skips, err = readSkips(directory)
-	if err != nil || len(a.skips) != 2 {
-		t.Fatal(a.skips, err)
-	}
-	if got := a.Apply(&bad).(applied); got.err != nil || fsm.AsRefusal(got.result.Err()).Reason != "skipped" {
-		t.Fatalf("%+v", got)
-	}
-	if got := a.Apply(entry(t, 3, poll("").Payload)).(applied); got.err != nil {
-		t.Fatalf("what follows is not applied: %v", got.err)
-	}
-	other := storage.Seal([]byte("!"))
-	other.Index, other.Term = 7, 1
-	if got := a.Apply(&other).(applied); got.err == nil {
-		t.Fatal("another entry at that index was passed over")
-	}
 }
 
 func TestRecoveryOfOneNode(t *testing.T) {

@@ -67,7 +67,7 @@ func TestErrorWithoutALeader(t *testing.T) {
 	if _, err := n.attempt(t.Context(), nil); err != ErrNoLeader {
 		t.Errorf("a command: %v", err)
 	}
-	if _, err := n.readIndex(t.Context()); err != ErrNoLeader {
+	if _, err := n.reads.Index(t.Context()); err != ErrNoLeader {
 		t.Errorf("a read: %v", err)
 	}
 }

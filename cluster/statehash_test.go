@@ -21,15 +21,3 @@ func TestRecordsThatDiffer(t *testing.T) {
 		}
 	}
 }
-
-func TestRememberedStatesEndWithASnapshot(t *testing.T) {
-	a := initialised(t)
-	before := a.store.State()
-	if index, hash, ok := a.hashes.last(); !ok || index != before.Index() || hash != before.Hash() {
-		t.Errorf("index %d, hash %x, %t", index, hash, ok)
-	}
-	a.hashes.reset(fsm.New())
-	if _, ok := a.hashes.at(before.Index()); ok {
-		t.Error("a state from before is compared")
-	}
-}

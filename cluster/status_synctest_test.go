@@ -25,7 +25,7 @@ func TestStatusAndStatsOfEachNode(t *testing.T) {
 			want := Status{
 				NodeID: m.cfg.NodeID, Incarnation: m.node.Incarnation(), ClusterID: leader.node.Store().State().Meta().ClusterID, State: StateFollower, Term: term,
 				LeaderID: leader.cfg.NodeID, LeaderGRPC: leader.cfg.GRPCAdvertise, AppliedIndex: result.Index, CommitIndex: max(got.CommitIndex, result.Index),
-				HasQuorum: true, Servers: servers, CaughtUp: true, LastContact: got.LastContact, LeaderChanges: m.node.leaderChanges,
+				HasQuorum: true, Servers: servers, CaughtUp: true, LastContact: got.LastContact, LeaderChanges: m.node.termEnds.History(),
 			}
 			peers := 0
 			if m == leader {

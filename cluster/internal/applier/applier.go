@@ -1,4 +1,8 @@
-package cluster
+// Package applier applies committed entries to the state machine, and checks that all nodes reach the same state (I11).
+//
+// An [Applier] owns the reason for a halt, the entries to skip and the recent state hashes. It needs only the store. A
+// [Checker] compares those hashes with the other voters', and needs the Raft group and connections to them.
+package applier
 
 import (
 	"errors"
@@ -9,21 +13,22 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/honua-io/honua-gitops/cluster/internal/failure"
 	"github.com/honua-io/honua-gitops/cluster/internal/storage"
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/internal/platform/failpoint"
 )
 
-// applied is the result of an entry on this node.
-type applied struct {
-	result fsm.Result
-	err    error
+// Outcome is the response of Apply. Err is set if this node has halted.
+type Outcome struct {
+	Result fsm.Result
+	Err    error
 }
 
-// adapter feeds raft's committed entries to the state machine. After an entry
+// Applier feeds raft's committed entries to the state machine. After an entry
 // that cannot be applied, it applies no others: a node that skipped one would
 // differ from the others, and nobody would notice.
-type adapter struct {
+type Applier struct {
 	store *fsm.Store
 	// skips is set before raft is started.
 	skips  skips
@@ -34,17 +39,21 @@ type adapter struct {
 	halted chan struct{}
 }
 
-func newAdapter(store *fsm.Store) *adapter {
-	return &adapter{store: store, halted: make(chan struct{})}
+// New returns an Applier that publishes each new state in store.
+func New(store *fsm.Store) *Applier {
+	return &Applier{store: store, halted: make(chan struct{})}
 }
 
+// State returns the newest applied state.
+func (a *Applier) State() *fsm.State { return a.store.State() }
+
 // Apply executes one committed entry.
-func (a *adapter) Apply(log *raft.Log) any { return a.ApplyBatch([]*raft.Log{log})[0] }
+func (a *Applier) Apply(log *raft.Log) any { return a.ApplyBatch([]*raft.Log{log})[0] }
 
 // ApplyBatch executes committed entries one after the other, and publishes only
 // the last state, so that watchers wake up once. It ignores changes of raft's
 // configuration.
-func (a *adapter) ApplyBatch(logs []*raft.Log) []any {
+func (a *Applier) ApplyBatch(logs []*raft.Log) []any {
 	before := a.store.State()
 	state, answers := before, make([]any, len(logs))
 	for i, log := range logs {
@@ -59,23 +68,23 @@ func (a *adapter) ApplyBatch(logs []*raft.Log) []any {
 }
 
 // next returns the state after an entry, or the same state if the node is halted or halts now.
-func (a *adapter) next(state *fsm.State, log *raft.Log) (*fsm.State, applied) {
-	if err := a.failure(); err != nil {
-		return state, applied{err: err}
+func (a *Applier) next(state *fsm.State, log *raft.Log) (*fsm.State, Outcome) {
+	if err := a.Err(); err != nil {
+		return state, Outcome{Err: err}
 	}
 	if !storage.Intact(log) {
 		err := &fsm.FatalError{Index: log.Index, Reason: "its checksum does not match: the log of this node is damaged"}
-		return state, applied{err: a.halt(err)}
+		return state, Outcome{Err: a.Halt(err)}
 	}
 	if result, ok := a.skips.skipped(log); ok {
-		return state, applied{result: result}
+		return state, Outcome{Result: result}
 	}
 	next, result, err := execute(state, fsm.Entry{Index: log.Index, Term: log.Term, Data: log.Data})
 	if err != nil {
-		return state, applied{err: a.halt(fmt.Errorf("%w (the entry is %d:%s)", err, log.Index, entryDigest(log.Data)))}
+		return state, Outcome{Err: a.Halt(fmt.Errorf("%w (the entry is %d:%s)", err, log.Index, EntryDigest(log.Data)))}
 	}
 	a.hashes.note(next)
-	return next, applied{result: result}
+	return next, Outcome{Result: result}
 }
 
 func execute(state *fsm.State, entry fsm.Entry) (next *fsm.State, result fsm.Result, err error) {
@@ -83,9 +92,9 @@ func execute(state *fsm.State, entry fsm.Entry) (next *fsm.State, result fsm.Res
 	return fsm.Apply(state, entry)
 }
 
-// rehearse executes an entry on the state as it is and forgets the outcome. An
+// DryRun executes an entry on the state as it is and forgets the outcome. An
 // error is one that would have halted every node.
-func rehearse(state *fsm.State, term uint64, data []byte) (err error) {
+func DryRun(state *fsm.State, term uint64, data []byte) (err error) {
 	entry := fsm.Entry{Index: state.Index() + 1, Term: term, Data: data}
 	defer recoverFatal(entry.Index, &err)
 	return fsm.Rehearse(state, entry)
@@ -99,25 +108,25 @@ func recoverFatal(index uint64, err *error) {
 }
 
 // Snapshot captures the state, which is immutable.
-func (a *adapter) Snapshot() (raft.FSMSnapshot, error) {
+func (a *Applier) Snapshot() (raft.FSMSnapshot, error) {
 	// Raft also counts entries as applied that a halted node refused. A
 	// snapshot would therefore have a higher index than its state.
-	if err := a.failure(); err != nil {
+	if err := a.Err(); err != nil {
 		return nil, err
 	}
-	return snapshot{a.store.State()}, nil
+	return Snapshot{a.store.State()}, nil
 }
 
 // Restore replaces the state by a snapshot's. Garbage collection is off
 // meanwhile, because nearly everything that is allocated stays: it would take a
 // third of the time for a tenth of the memory.
-func (a *adapter) Restore(source io.ReadCloser) error {
+func (a *Applier) Restore(source io.ReadCloser) error {
 	collection.begin()
 	defer collection.end()
 	state, err := fsm.ReadSnapshot(source)
 	if err = errors.Join(err, source.Close()); err != nil {
 		if errors.Is(err, fsm.ErrSnapshotFormat) {
-			return a.halt(err) // another attempt would bring the same one
+			return a.Halt(err) // another attempt would bring the same one
 		}
 		return err
 	}
@@ -126,28 +135,33 @@ func (a *adapter) Restore(source io.ReadCloser) error {
 	return nil
 }
 
-func (a *adapter) failure() error {
+// Halted is closed when the node halts.
+func (a *Applier) Halted() <-chan struct{} { return a.halted }
+
+// Err returns why the node has halted, or nil.
+func (a *Applier) Err() error {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	return a.fatal
 }
 
-// halt remembers the first reason and tells whoever runs the node.
-func (a *adapter) halt(err error) error {
+// Halt remembers the first reason and tells whoever runs the node.
+func (a *Applier) Halt(err error) error {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	if a.fatal == nil {
-		a.fatal = fmt.Errorf("%w: %w", ErrHalted, err)
+		a.fatal = fmt.Errorf("%w: %w", failure.ErrHalted, err)
 		close(a.halted)
 	}
 	return a.fatal
 }
 
-type snapshot struct{ state *fsm.State }
+// Snapshot is a state that Raft can store.
+type Snapshot struct{ State *fsm.State }
 
 // Persist streams the state.
-func (s snapshot) Persist(sink raft.SnapshotSink) error {
-	if err := fsm.WriteSnapshot(sink, s.state); err != nil {
+func (s Snapshot) Persist(sink raft.SnapshotSink) error {
+	if err := fsm.WriteSnapshot(sink, s.State); err != nil {
 		return errors.Join(err, sink.Cancel())
 	}
 	failpoint.Reach(failpoint.BeforeSnapshotRename)
@@ -157,4 +171,4 @@ func (s snapshot) Persist(sink raft.SnapshotSink) error {
 }
 
 // Release has nothing to release.
-func (snapshot) Release() {}
+func (Snapshot) Release() {}

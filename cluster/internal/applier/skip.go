@@ -1,4 +1,4 @@
-package cluster
+package applier
 
 import (
 	"crypto/sha256"
@@ -14,6 +14,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/honua-io/honua-gitops/cluster/internal/failure"
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/internal/platform/durable"
 )
@@ -27,9 +28,16 @@ var ErrSkip = errors.New("the entry to skip is not INDEX:SHA256, as the node tha
 // of each, by index. All nodes have to skip the same entries.
 type skips map[uint64]string
 
-func entryDigest(data []byte) string {
+// EntryDigest returns the hash by which an operator names an entry.
+func EntryDigest(data []byte) string {
 	sum := sha256.Sum256(data)
 	return hex.EncodeToString(sum[:])
+}
+
+// LoadSkips reads the entries to skip from a data directory. It must be called before Raft starts.
+func (a *Applier) LoadSkips(directory string) (err error) {
+	a.skips, err = readSkips(directory)
+	return err
 }
 
 func readSkips(directory string) (skips, error) {
@@ -39,11 +47,11 @@ func readSkips(directory string) (skips, error) {
 		return nil, nil
 	}
 	if err != nil {
-		return nil, fmt.Errorf("%w: %w", ErrDataDirectory, err)
+		return nil, fmt.Errorf("%w: %w", failure.ErrDataDirectory, err)
 	}
 	s := skips{}
 	if err := json.Unmarshal(content, &s); err != nil {
-		return nil, fmt.Errorf("%w: %s is damaged: %w: delete it; a node that then halts at an entry names what to skip, as it did before", ErrDataDirectory, path, err)
+		return nil, fmt.Errorf("%w: %s is damaged: %w: delete it; a node that then halts at an entry names what to skip, as it did before", failure.ErrDataDirectory, path, err)
 	}
 	return s, nil
 }
@@ -82,7 +90,7 @@ func parseSkip(entry string) (uint64, string, error) {
 
 // skipped returns the result of an entry that an operator had skipped; ok is false for others.
 func (s skips) skipped(log *raft.Log) (result fsm.Result, ok bool) {
-	if digest := s[log.Index]; digest == "" || digest != entryDigest(log.Data) {
+	if digest := s[log.Index]; digest == "" || digest != EntryDigest(log.Data) {
 		return fsm.Result{}, false
 	}
 	return fsm.Result{Index: log.Index, Refusal: &fsm.Refusal{

@@ -1,4 +1,4 @@
-package cluster
+package applier
 
 import (
 	"runtime/debug"

@@ -1,4 +1,4 @@
-package cluster
+package compaction
 
 import (
 	"errors"
@@ -6,6 +6,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/honua-io/honua-gitops/cluster/internal/applier"
 	"github.com/honua-io/honua-gitops/cluster/internal/storage"
 	"github.com/honua-io/honua-gitops/fsm"
 )
@@ -78,7 +79,7 @@ func cleanSnapshots(disk *storage.Disk, removed fsm.RemovedData) error {
 		if err != nil {
 			return err
 		}
-		if err := (snapshot{stripped}).Persist(sink); err != nil {
+		if err := (applier.Snapshot{State: stripped}).Persist(sink); err != nil {
 			return err
 		}
 		return disk.KeepSnapshot(sink.ID())

@@ -1,7 +1,8 @@
-package cluster
+package applier
 
 import (
 	"bytes"
+	"encoding/binary"
 	"errors"
 	"io"
 	"strings"
@@ -9,31 +10,19 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/honua-io/honua-gitops/cluster/internal/clustertest"
+	"github.com/honua-io/honua-gitops/cluster/internal/failure"
 	"github.com/honua-io/honua-gitops/cluster/internal/storage"
 	"github.com/honua-io/honua-gitops/fsm"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
-func entry(t *testing.T, index uint64, payload *pb.Payload) *raft.Log {
+func initialised(t *testing.T) *Applier {
 	t.Helper()
-	data, err := fsm.Encode(fsm.Header{Term: 1, ProposedAt: int64(index), Proposer: "a"}, payload)
-	if err != nil {
-		t.Fatal(err)
-	}
-	log := storage.Seal(data)
-	log.Index, log.Term = index, 1
-	return &log
-}
-
-func initialised(t *testing.T) *adapter {
-	t.Helper()
-	a := newAdapter(fsm.NewStore(fsm.New()))
-	settings, digest := initialSettings()
-	got := a.Apply(entry(t, 1, &pb.Payload{Command: &pb.Payload_InitCluster{InitCluster: &pb.InitCluster{
-		ClusterId: "id", ClusterName: "test", Settings: settings, SettingsDigest: digest,
-	}}})).(applied)
-	if got.err != nil || got.result.Err() != nil {
-		t.Fatal(got.err, got.result.Err())
+	a := New(fsm.NewStore(fsm.New()))
+	got := a.Apply(clustertest.Entry(t, 1, clustertest.Init())).(Outcome)
+	if got.Err != nil || got.Result.Err() != nil {
+		t.Fatal(got.Err, got.Result.Err())
 	}
 	return a
 }
@@ -43,24 +32,24 @@ func TestHaltedNodeAppliesNothing(t *testing.T) {
 		"a flipped bit":      func(l *raft.Log) { l.Data = append([]byte{l.Data[0] ^ 1}, l.Data[1:]...) },
 		"no checksum":        func(l *raft.Log) { l.Extensions = nil },
 		"not a command":      func(l *raft.Log) { *l = storage.Seal([]byte("?")); l.Index, l.Term = 2, 1 },
-		"of an unknown kind": func(l *raft.Log) { *l = *entry(t, 2, &pb.Payload{}) },
+		"of an unknown kind": func(l *raft.Log) { *l = *clustertest.Entry(t, 2, &pb.Payload{}) },
 	} {
 		t.Run(name, func(t *testing.T) {
 			a := initialised(t)
 			before := a.store.State()
-			bad := entry(t, 2, poll("").Payload)
+			bad := clustertest.Entry(t, 2, clustertest.Poll())
 			damage(bad)
-			got := a.Apply(bad).(applied)
+			got := a.Apply(bad).(Outcome)
 			var fatal *fsm.FatalError
-			if !errors.As(got.err, &fatal) || fatal.Index != 2 || !errors.Is(got.err, ErrHalted) {
-				t.Fatalf("%v", got.err)
+			if !errors.As(got.Err, &fatal) || fatal.Index != 2 || !errors.Is(got.Err, failure.ErrHalted) {
+				t.Fatalf("%v", got.Err)
 			}
 			select {
 			case <-a.halted:
 			default:
 				t.Error("nobody is told")
 			}
-			if next := a.Apply(entry(t, 3, poll("").Payload)).(applied); next.err == nil || a.store.State() != before {
+			if next := a.Apply(clustertest.Entry(t, 3, clustertest.Poll())).(Outcome); next.Err == nil || a.store.State() != before {
 				t.Error("the node went on")
 			}
 			if _, err := a.Snapshot(); err == nil {
@@ -75,14 +64,14 @@ func TestHaltedNodeAppliesNothing(t *testing.T) {
 func TestBatchIsPublishedOnce(t *testing.T) {
 	a := initialised(t)
 	woken := a.store.Changed()
-	poison := entry(t, 5, &pb.Payload{})
+	poison := clustertest.Entry(t, 5, &pb.Payload{})
 	configuration := &raft.Log{Index: 3, Term: 1, Type: raft.LogConfiguration, Data: []byte("raft's own")}
 	answers := a.ApplyBatch([]*raft.Log{
-		entry(t, 2, poll("").Payload), configuration, entry(t, 4, poll("").Payload), poison, entry(t, 6, poll("").Payload),
+		clustertest.Entry(t, 2, clustertest.Poll()), configuration, clustertest.Entry(t, 4, clustertest.Poll()), poison, clustertest.Entry(t, 6, clustertest.Poll()),
 	})
 	for i, wantErr := range map[int]bool{0: false, 2: false, 3: true, 4: true} {
-		if got := answers[i].(applied); (got.err != nil) != wantErr {
-			t.Errorf("answer %d: %v", i, got.err)
+		if got := answers[i].(Outcome); (got.Err != nil) != wantErr {
+			t.Errorf("answer %d: %v", i, got.Err)
 		}
 	}
 	if answers[1] != nil {
@@ -126,13 +115,13 @@ func TestSnapshotIsOfItsMoment(t *testing.T) {
 		t.Fatal(err)
 	}
 	hash := a.store.State().Hash()
-	a.Apply(entry(t, 2, poll("").Payload))
+	a.Apply(clustertest.Entry(t, 2, clustertest.Poll()))
 	var s sink
 	if err := captured.Persist(&s); err != nil || !s.closed {
 		t.Fatalf("%v, closed: %v", err, s.closed)
 	}
 	captured.Release()
-	b := newAdapter(fsm.NewStore(fsm.New()))
+	b := New(fsm.NewStore(fsm.New()))
 	if err := b.Restore(io.NopCloser(&s.Buffer)); err != nil {
 		t.Fatal(err)
 	}
@@ -167,5 +156,21 @@ func TestPanicHalts(t *testing.T) {
 	var fatal *fsm.FatalError
 	if err := work(); !errors.As(err, &fatal) || fatal.Index != 7 || !strings.Contains(fatal.Reason, "broken invariant") {
 		t.Errorf("%v", err)
+	}
+}
+
+// A snapshot of a later format ends the node, because the next attempt would get the same snapshot.
+func TestLaterSnapshotHalts(t *testing.T) {
+	var later bytes.Buffer
+	if err := fsm.WriteSnapshot(&later, fsm.New()); err != nil {
+		t.Fatal(err)
+	}
+	binary.BigEndian.PutUint32(later.Bytes()[8:], 99)
+	a := New(fsm.NewStore(fsm.New()))
+	if err := a.Restore(io.NopCloser(&later)); !errors.Is(err, fsm.ErrSnapshotFormat) || !errors.Is(err, failure.ErrHalted) {
+		t.Fatalf("it says %v", err)
+	}
+	if a.Err() == nil {
+		t.Fatal("it did not halt")
 	}
 }

@@ -1,5 +1,4 @@
-// Package testca issues certificates for tests.
-package testca
+package clustertest
 
 import (
 	"crypto/ecdsa"
@@ -21,8 +20,8 @@ type Authority struct {
 	Pool *x509.CertPool
 }
 
-// New returns a new authority.
-func New(t testing.TB) *Authority {
+// NewCA returns a new authority.
+func NewCA(t testing.TB) *Authority {
 	a := &Authority{t: t, Pool: x509.NewCertPool()}
 	a.key, a.cert = a.issue(&x509.Certificate{
 		Subject: pkix.Name{CommonName: "test"}, IsCA: true, BasicConstraintsValid: true, KeyUsage: x509.KeyUsageCertSign,

@@ -1,0 +1,106 @@
+package applier
+
+import (
+	"context"
+	"encoding/hex"
+	"errors"
+	"fmt"
+	"log/slog"
+	"time"
+
+	"google.golang.org/grpc"
+
+	"github.com/honua-io/honua-gitops/cluster/internal/failure"
+	"github.com/honua-io/honua-gitops/cluster/internal/identity"
+	"github.com/honua-io/honua-gitops/cluster/internal/peerconn"
+	"github.com/honua-io/honua-gitops/cluster/internal/raftgroup"
+	"github.com/honua-io/honua-gitops/internal/platform/clock"
+	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
+)
+
+// CompareInterval is the time between two comparisons with the peers.
+const CompareInterval = 5 * time.Second
+
+// Checker detects that this node's state has diverged from the cluster's.
+type Checker struct {
+	Applier *Applier
+	Group   *raftgroup.Group
+	// Self returns the identity of this process.
+	Self func() peerconn.Identity
+	// Dial returns the gRPC connection to a node.
+	Dial          func(nodeID string) (*grpc.ClientConn, error)
+	DataDirectory string
+	Logger        *slog.Logger
+}
+
+// Run compares the state of this node with those of the others (I11).
+// They can differ because of a wrong bit in memory, or because a build decides
+// differently. If a majority of the voters has another state, this node ends,
+// and begins again with an empty log.
+func (c *Checker) Run(ctx context.Context) error {
+	for clock.Tick(ctx, CompareInterval) {
+		index, own, ok := c.Applier.hashes.last()
+		if !ok {
+			continue
+		}
+		verdict := c.Compare(ctx, index, own)
+		if verdict != nil {
+			c.Logger.Error("this node's state differs from that of the other nodes", "index", index, "error", verdict)
+		}
+		if !errors.Is(verdict, failure.ErrDiverged) {
+			continue
+		}
+		if err := identity.Quarantine.Set(c.DataDirectory, verdict.Error()); err != nil {
+			return errors.Join(verdict, err)
+		}
+		return verdict
+	}
+	return nil
+}
+
+// Compare asks the other voters for the hash of the state at an index.
+func (c *Checker) Compare(ctx context.Context, index uint64, own [32]byte) error {
+	voters, others := c.Group.Voters(), map[string]int{}
+	for _, id := range voters {
+		if id == c.Group.Self() {
+			continue
+		}
+		if hash := c.askHash(ctx, id, index); hash != "" && hash != string(own[:]) {
+			others[hash]++
+		}
+	}
+	return verdictOf(index, own, len(voters), others)
+}
+
+// verdictOf is nil while nobody disagrees, wraps ErrDiverged if a majority of the
+// voters has another state, and is another error if nobody has a majority. others
+// counts the voters with each other state.
+func verdictOf(index uint64, own [32]byte, voters int, others map[string]int) error {
+	for hash, count := range others {
+		if count*2 > voters {
+			return fmt.Errorf("%w: at index %d it has hash %s, %d of %d voters have %s", failure.ErrDiverged, index,
+				hex.EncodeToString(own[:]), count, voters, hex.EncodeToString([]byte(hash)))
+		}
+	}
+	if len(others) > 0 {
+		return fmt.Errorf("at index %d %d voters have another state, which is no majority of %d: compare `honua cluster status -o json` on each node", index, len(others), voters)
+	}
+	return nil
+}
+
+func (c *Checker) askHash(ctx context.Context, id string, index uint64) string {
+	conn, err := c.Dial(id)
+	if err != nil {
+		return ""
+	}
+	ctx, cancel := context.WithTimeout(ctx, peerconn.CallTimeout)
+	defer cancel()
+	answer, err := pb.NewPeerServiceClient(conn).GetStateHash(ctx, &pb.GetStateHashRequest{
+		Index: index, NodeId: c.Group.Self(), Incarnation: c.Self().Incarnation, Term: c.Group.Raft().CurrentTerm(),
+		RecoveryId: c.Self().RecoveryID,
+	})
+	if err != nil {
+		return ""
+	}
+	return string(answer.GetHash())
+}

@@ -1,0 +1,152 @@
+package compaction
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/hashicorp/raft"
+
+	"github.com/honua-io/honua-gitops/cluster/internal/failure"
+	"github.com/honua-io/honua-gitops/cluster/internal/identity"
+	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/internal/platform/clock"
+)
+
+const (
+	// EraseDelay is the pause between a removal and the shortening of the log. In this time the other nodes receive the
+	// removal as an entry, so that they need no snapshot, and the last part of the file arrives if it was being sent.
+	EraseDelay = time.Second
+	// eraseRetry is the pause after an attempt that failed.
+	eraseRetry = 10 * time.Second
+)
+
+// dataLocation is where a node may have data files that an operator removed.
+type dataLocation struct {
+	name  string
+	clean func(ctx context.Context, state *fsm.State) error
+}
+
+// dataLocations returns all of them. What people and layers can read goes first.
+func (c *Compactor) dataLocations() []dataLocation {
+	return []dataLocation{
+		{"files for layers, or clones of the repository", c.eraseCopies},
+		{"the log and the snapshots", c.EraseLog},
+		{"logs that were set aside", c.eraseAside},
+	}
+}
+
+// erasing says how far this node has come with the removal at an index.
+type erasing struct {
+	index uint64
+	// left are the places that may still have the file, with the reason if there is one.
+	left []string
+}
+
+// Erase takes data files that an operator removed out of everything that this node has on disk. What it finished
+// is on disk too, so that it continues after a restart.
+func (c *Compactor) Erase(ctx context.Context) error {
+	for {
+		if _, err := c.cfg.Store.Until(ctx, func(s *fsm.State) bool { return s.DataRemovedAt() > c.cfg.Identity.Directory().Erased }); err != nil {
+			return nil //nolint:nilerr // the wait ended because the node stops
+		}
+		if !clock.Sleep(ctx, EraseDelay) {
+			return nil
+		}
+		state := c.cfg.Store.State()
+		index := state.DataRemovedAt()
+		left := c.erase(ctx, state)
+		c.erasing.Store(&erasing{index, left})
+		if len(left) > 0 {
+			if !clock.Sleep(ctx, eraseRetry) {
+				return nil
+			}
+			continue
+		}
+		if err := c.cfg.Identity.Update(func(d *identity.Directory) { d.Erased = index }); err != nil {
+			return err
+		}
+		c.cfg.Logger.Info("removed data files are in no file of this node any more", "index", index)
+	}
+}
+
+// erase cleans every place, and returns those that it could not clean.
+func (c *Compactor) erase(ctx context.Context, state *fsm.State) (left []string) {
+	for _, p := range c.dataLocations() {
+		if err := p.clean(ctx, state); err != nil {
+			c.cfg.Logger.Warn("a removed data file may still be on this node's disk", "place", p.name, "error", err)
+			left = append(left, fmt.Sprintf("%s (%v)", p.name, err))
+		}
+	}
+	return left
+}
+
+// RemovedData returns where this node still has data files that were removed.
+func (c *Compactor) RemovedData() []string {
+	index := c.cfg.Store.State().DataRemovedAt()
+	if index <= c.cfg.Identity.Directory().Erased {
+		return nil
+	}
+	if tried := c.erasing.Load(); tried != nil && tried.index == index && len(tried.left) > 0 {
+		return tried.left
+	}
+	var names []string
+	for _, p := range c.dataLocations() {
+		names = append(names, p.name)
+	}
+	return names
+}
+
+func (c *Compactor) eraseCopies(ctx context.Context, _ *fsm.State) error {
+	if c.cfg.EraseCopies == nil {
+		return nil
+	}
+	return c.cfg.EraseCopies(ctx)
+}
+
+// EraseLog makes a snapshot without the files, and forgets the entries and snapshots from before it.
+func (c *Compactor) EraseLog(ctx context.Context, state *fsm.State) error {
+	last, err := c.cfg.Disk.Log.LastIndex()
+	if err != nil {
+		return err
+	}
+	through := state.DataRemovedAt()
+	removed := state.RemovedData()
+	for index := through + 1; index <= last; index++ {
+		var entry raft.Log
+		if err := c.cfg.Disk.Log.GetLog(index, &entry); err == nil && entry.Type == raft.LogCommand && removed.In(entry.Data) {
+			through = index // it was under way when the file was removed, and was refused
+		}
+	}
+	covered, err := c.cfg.Disk.Covers(through)
+	if err != nil {
+		return err
+	}
+	if !covered {
+		if err := c.Snapshot(ctx, last-min(last, through)); err != nil {
+			return err
+		}
+	}
+	return c.cfg.Disk.Erase(through)
+}
+
+// eraseAside cleans the logs that were set aside.
+func (c *Compactor) eraseAside(_ context.Context, state *fsm.State) error {
+	folders, err := identity.Aside(c.cfg.DataDirectory)
+	if err != nil {
+		return err
+	}
+	var problems []string
+	for _, folder := range folders {
+		if err := cleanAside(folder, state.RemovedData(), c.cfg.Logger); err != nil {
+			problems = append(problems, fmt.Sprintf("%s: %v: delete the folder if nobody needs it", folder, err))
+		}
+	}
+	slices.Sort(problems)
+	if len(problems) > 0 {
+		return fmt.Errorf("%w: %s", failure.ErrDataDirectory, strings.Join(problems, "; "))
+	}
+	return nil
+}

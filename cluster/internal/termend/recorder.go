@@ -1,0 +1,117 @@
+// Package termend finds out why the leader changed. It owns the history of those changes, and needs the Raft group, the
+// disk, the observations of package failover, the pauses of this process, and connections to the other nodes.
+//
+// A node that knows why a term ended tells all other nodes. The old leader reports what it decided or noticed, every
+// follower that saw it exit reports that, and the new leader reports its silence. Nothing here affects an election.
+package termend
+
+import (
+	"log/slog"
+	"time"
+
+	"google.golang.org/grpc"
+
+	"github.com/honua-io/honua-gitops/cluster/internal/failover"
+	"github.com/honua-io/honua-gitops/cluster/internal/raftgroup"
+	"github.com/honua-io/honua-gitops/cluster/internal/storage"
+	"github.com/honua-io/honua-gitops/internal/leaderchange"
+	"github.com/honua-io/honua-gitops/internal/platform/pauses"
+	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
+)
+
+// Config is what a Recorder needs.
+type Config struct {
+	Group    *raftgroup.Group
+	Disk     *storage.Disk
+	Failover *failover.Coordinator
+	Pauses   *pauses.Monitor
+	// Dial returns the gRPC connection to a node.
+	Dial   func(nodeID string) (*grpc.ClientConn, error)
+	Logger *slog.Logger
+}
+
+// Recorder records the changes of leader, and their causes.
+type Recorder struct {
+	cfg     Config
+	history *leaderchange.History
+	// unsent has the causes that are yet to be sent to the other nodes.
+	unsent chan *pb.ReportTermEndRequest
+
+	// last is the newest leader that this node has known. Only Observe uses it, and ledUntil.
+	last failover.Leader
+	// ledUntil is the last contact with a majority in a term that this node has led. It is zero while that term lasts.
+	ledUntil time.Time
+}
+
+// New returns a Recorder with an empty history.
+func New(cfg Config) *Recorder {
+	return &Recorder{
+		cfg:     cfg,
+		history: leaderchange.NewHistory(cfg.Logger),
+		unsent:  make(chan *pb.ReportTermEndRequest, reportBuffer),
+	}
+}
+
+// History returns the changes of leader that this node has seen.
+func (r *Recorder) History() *leaderchange.History { return r.history }
+
+// Observe records the end of this node's term, and a new leader. Only one goroutine may call it.
+func (r *Recorder) Observe(current failover.Leader) {
+	if current == r.last {
+		return
+	}
+	led := r.last.ID == r.cfg.Group.Self()
+	if led && r.ledUntil.IsZero() {
+		r.ledUntil = r.cfg.Group.LastQuorumContact()
+		r.Explain(r.last.Term, r.stepDownCause())
+	}
+	if current.ID == "" || current.Term <= r.last.Term {
+		return
+	}
+	if r.last.ID != "" {
+		lastContact := r.cfg.Failover.LastHeard(r.last.Term)
+		if led {
+			lastContact = r.ledUntil
+		}
+		r.record(current, lastContact)
+	}
+	r.last = current
+	r.ledUntil = time.Time{}
+}
+
+func (r *Recorder) record(current failover.Leader, lastContact time.Time) {
+	change := leaderchange.Change{
+		Time: time.Now(), OldTerm: r.last.Term, Term: current.Term, OldLeader: r.last.ID, NewLeader: current.ID,
+	}
+	if !lastContact.IsZero() {
+		change.Leaderless = change.Time.Sub(lastContact)
+	}
+	r.history.Add(change)
+	switch {
+	case r.cfg.Failover.Observed(failover.Loss{Leader: r.last}):
+		r.Explain(r.last.Term, leaderchange.Exited)
+	case current.ID == r.cfg.Group.Self() && r.cfg.Failover.Observed(failover.Loss{Leader: r.last, Silent: true}):
+		// Only the winner can say this. Any other node may have been cut off itself.
+		r.Explain(r.last.Term, leaderchange.Silent)
+	}
+}
+
+// stepDownCause returns what this node has noticed about the term that it has just stopped leading.
+func (r *Recorder) stepDownCause() leaderchange.Cause {
+	switch {
+	case r.cfg.Disk.Failure() != nil:
+		return leaderchange.Disk
+	case r.WasPaused():
+		return leaderchange.Paused
+	case time.Since(r.cfg.Group.LastQuorumContact()) > r.cfg.Group.Timeouts().Lease()-raftgroup.MaxMessageGap:
+		return leaderchange.LostQuorum
+	default:
+		return leaderchange.Unknown
+	}
+}
+
+// WasPaused reports whether this process has just been paused for long enough to lose a lease.
+func (r *Recorder) WasPaused() bool {
+	lease := r.cfg.Group.Timeouts().Lease()
+	return r.cfg.Pauses.Since(time.Now().Add(-2*lease)) >= lease/2
+}
