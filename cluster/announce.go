@@ -85,7 +85,7 @@ func dropped(leader *pb.GetPeerStateResponse) bool { return leader != nil && !le
 // a copied data directory.
 func (n *Node) lookAround(ctx context.Context) (map[string]*pb.GetPeerStateResponse, error) {
 	answers := n.askPeers(ctx)
-	replies, err := n.accepted(answers)
+	replies, err := n.clones.CheckSelf(answers)
 	if err == nil && len(replies) == len(answers) && n.group.Enabled() && !n.yielded.Load() {
 		n.waitsFor("%s", n.explainNoLeader(replies))
 	}

@@ -2,8 +2,6 @@ package cluster
 
 import (
 	"context"
-	"fmt"
-	"slices"
 
 	"google.golang.org/grpc/metadata"
 
@@ -20,21 +18,4 @@ func (n *Node) RemoveUnlessLastHolder(ctx context.Context, caller *pb.Caller, no
 
 func asksToKeepData(ctx context.Context) bool {
 	return len(metadata.ValueFromIncomingContext(ctx, keepDataKey)) > 0
-}
-
-// checkLastHolder needs the membership lock, so that two holders do not count on each other. It goes by the
-// configuration, because the state may still name a node that was just removed.
-func (n *Node) checkLastHolder(id string) error {
-	stays := map[string]bool{}
-	for _, s := range n.group.Servers() {
-		stays[string(s.ID)] = string(s.ID) != id
-	}
-	state := n.store.State()
-	for f := range state.DataFiles() {
-		holders := state.Holders(f)
-		if f.Detached && f.Refs > 0 && slices.Contains(holders, id) && !slices.ContainsFunc(holders, func(other string) bool { return stays[other] }) {
-			return fmt.Errorf("%w: only node %s has %s", ErrLastHolder, id, f.Path)
-		}
-	}
-	return nil
 }

@@ -1,13 +1,19 @@
 package cluster
 
 import (
+	"context"
+
 	"github.com/honua-io/honua-gitops/cluster/internal/applier"
+	"github.com/honua-io/honua-gitops/cluster/internal/cloneguard"
 	"github.com/honua-io/honua-gitops/cluster/internal/compaction"
 	"github.com/honua-io/honua-gitops/cluster/internal/diskmon"
 	"github.com/honua-io/honua-gitops/cluster/internal/failover"
+	"github.com/honua-io/honua-gitops/cluster/internal/handover"
+	"github.com/honua-io/honua-gitops/cluster/internal/membership"
 	"github.com/honua-io/honua-gitops/cluster/internal/raftgroup"
 	"github.com/honua-io/honua-gitops/cluster/internal/readindex"
 	"github.com/honua-io/honua-gitops/cluster/internal/termend"
+	"github.com/honua-io/honua-gitops/internal/leaderchange"
 )
 
 // assemble creates the parts of a node, and gives each what it needs. Nothing runs yet.
@@ -37,5 +43,23 @@ func (n *Node) assemble() {
 	})
 	n.termEnds = termend.New(termend.Config{
 		Group: n.group, Disk: n.disk, Failover: n.failover, Pauses: &n.pauses, Dial: n.dial, Logger: n.log,
+	})
+	n.handovers = handover.New(handover.Config{
+		Group: n.group, Disk: n.disk, DiskMonitor: n.diskMonitor, Tasks: &n.tasks, Logger: n.log,
+		Self: n.self, Leading: n.leading.Load, SurveyPeer: n.surveyPeer, TermEnded: n.termEnds.Explain,
+		Impaired: n.cfg.Impaired,
+	})
+	n.membership = membership.New(membership.Config{
+		Group: n.group, Store: n.store, Logger: n.log, Gossip: n.gossip.Get,
+		Established: n.established, Propose: n.proposeInTerm,
+		HandOver: func(ctx context.Context) error {
+			return n.handovers.HandOver(leaderchange.WithCause(ctx, leaderchange.Transfer), n.group.Raft())
+		},
+		RaftAdvertise: n.cfg.RaftAdvertise, PromotionDelay: n.cfg.PromotionDelay, NonvoterExpiry: n.cfg.NonvoterExpiry,
+	})
+	n.clones = cloneguard.New(cloneguard.Config{
+		Identity: n.identity, Starts: n.starts, Group: n.group, Store: n.store, Peers: n.peers, Tasks: &n.tasks,
+		Logger: n.log, ClusterName: n.cfg.ClusterName,
+		Self: n.self, GRPCAddress: n.grpcAddress, Dial: n.cfg.dial, SetWaitReason: n.waitsFor,
 	})
 }

@@ -28,17 +28,6 @@ const (
 // withdrawals, so it must serve no layers (I26).
 func (n *Node) Fenced() bool { return n.fenced.Load() }
 
-// recordRemoval is called on the leader before a node leaves the configuration, so that it is never taken for expired.
-func (n *Node) recordRemoval(ctx context.Context, term uint64, id string) error {
-	if !n.store.State().FormatEnabled(format.RecordedRemovals) {
-		return nil
-	}
-	result, err := n.Propose(ctx, Command{Term: term, IssuedAt: clock.Now().UnixMilli(), Payload: &pb.Payload{
-		Command: &pb.Payload_RecordRemoval{RecordRemoval: &pb.RecordRemoval{NodeId: id}},
-	}})
-	return errors.Join(err, result.Err())
-}
-
 // explainAbsence tells a caller why it is not in the configuration. Only an established leader knows.
 func (n *Node) explainAbsence(response *pb.GetPeerStateResponse, caller string) {
 	if response.GetKnowsCaller() || n.leading.Load() == nil {

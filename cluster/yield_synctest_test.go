@@ -10,6 +10,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/honua-io/honua-gitops/cluster/internal/handover"
 	"github.com/honua-io/honua-gitops/internal/leaderchange"
 )
 
@@ -56,7 +57,7 @@ func TestYieldsShareAGrowingPause(t *testing.T) {
 		handoversIn := func(period time.Duration) uint64 {
 			term := ms[0].node.Status().Term
 			for start := time.Now(); time.Since(start) < period; time.Sleep(5 * time.Second) {
-				if err := l.awaitLeader().yieldToAny(); err != nil && !errors.Is(err, errNoSuccessor) {
+				if err := l.awaitLeader().yieldToAny(); err != nil && !errors.Is(err, handover.ErrNoSuccessor) {
 					l.t.Fatal(err)
 				}
 			}
@@ -142,11 +143,11 @@ func TestNodeWithAStuckTaskPassesTheLeadershipOn(t *testing.T) {
 			l.t.Fatal(err)
 		}
 		next := l.awaitOtherLeader(stuck)
-		time.Sleep(2 * minHoldDown)
+		time.Sleep(2 * handover.MinHoldDown)
 		if warnings := stuck.node.Warnings(); len(warnings) != 1 || !strings.Contains(warnings[0], "stuck") {
 			l.t.Errorf("the warnings are %q", warnings)
 		}
-		if err := next.node.Yield(l.t.Context(), "a test", []string{stuck.cfg.NodeID}); !errors.Is(err, errNoSuccessor) {
+		if err := next.node.Yield(l.t.Context(), "a test", []string{stuck.cfg.NodeID}); !errors.Is(err, handover.ErrNoSuccessor) {
 			l.t.Errorf("a yield to the stuck node: %v", err)
 		}
 		if err := next.node.Transfer(l.t.Context(), nil, stuck.cfg.NodeID); err != nil {

@@ -134,3 +134,9 @@ func (g *Group) AdaptElectionTimeout() {
 		g.cfg.Logger.Warn("the election timeout cannot be changed", "error", err)
 	}
 }
+
+// stallElections is the multiple of ElectionTime after which a leader gives up.
+const stallElections = 5
+
+// StallLimit is how long a leader may commit nothing before it gives up.
+func (g *Group) StallLimit() time.Duration { return stallElections * g.ElectionTime() }

@@ -1,4 +1,4 @@
-package cluster
+package handover
 
 import (
 	"context"
@@ -26,19 +26,19 @@ const (
 	surveyPause = 5 * time.Second
 )
 
-// yieldWhenSlow hands over the leadership whenever this node's disk has been slow for a while, and another is much faster.
-func (n *Node) yieldWhenSlow(ctx context.Context) error {
-	r := n.group.Raft()
-	period := slowTimeouts * n.cfg.timeouts().Base()
+// WatchDisk hands over the leadership whenever this node's disk has been slow for a while, and another is much faster.
+func (m *Manager) WatchDisk(ctx context.Context) error {
+	r := m.cfg.Group.Raft()
+	period := slowTimeouts * m.cfg.Group.Timeouts().Base()
 	for clock.Tick(ctx, time.Second) {
-		established := n.leading.Load() != nil && !n.group.Follows() // until then, the followers may lack this term's entries
-		if !established || sustainedWrite(n.disk.Latency(), period) == 0 {
+		established := m.cfg.Leading() != nil && !m.cfg.Group.Follows() // until then, the followers may lack this term's entries
+		if !established || sustainedWrite(m.cfg.Disk.Latency(), period) == 0 {
 			continue
 		}
-		survey := n.surveyDisks(ctx, r, nil)
-		own := sustainedWrite(n.disk.Latency(), period) // the disk may have recovered meanwhile
+		survey := m.Survey(ctx, r, nil)
+		own := sustainedWrite(m.cfg.Disk.Latency(), period) // the disk may have recovered meanwhile
 		if successor, found := fasterVoter(survey, own); found {
-			n.yield(leaderchange.WithCause(ctx, leaderchange.Disk), r, successor, survey)
+			m.YieldSlow(leaderchange.WithCause(ctx, leaderchange.Disk), r, successor, survey)
 		}
 		clock.Sleep(ctx, surveyPause)
 	}
@@ -58,7 +58,7 @@ func sustainedWrite(l storage.Latency, period time.Duration) time.Duration {
 }
 
 // fasterVoter returns the voter to which a leader should yield whose writes take own.
-func fasterVoter(survey diskSurvey, own time.Duration) (successor voterDisk, found bool) {
+func fasterVoter(survey Survey, own time.Duration) (successor voterDisk, found bool) {
 	// A slow leader is better than an election that cannot end, so a quorum has to be able to store its votes in time.
 	if write, found := survey.quorumWrite(own); !found || write > maxVoterWrite {
 		return voterDisk{}, false
@@ -66,16 +66,16 @@ func fasterVoter(survey diskSurvey, own time.Duration) (successor voterDisk, fou
 	// A slow leader is better than one that cannot deploy, so an impaired voter is not chosen even if it is faster.
 	return survey.only(func(v voterDisk) bool {
 		return v.measured && !v.heldDown && !v.impaired && fasterBy*v.write < own
-	}).best()
+	}).Best()
 }
 
-// yield hands over the leadership because this node cannot commit, or only slowly.
-func (n *Node) yield(ctx context.Context, r *raft.Raft, successor voterDisk, survey diskSurvey) {
-	latency := n.disk.Latency()
+// YieldSlow hands over the leadership because this node cannot commit, or only slowly.
+func (m *Manager) YieldSlow(ctx context.Context, r *raft.Raft, successor voterDisk, survey Survey) {
+	latency := m.cfg.Disk.Latency()
 	own := max(latency.Last, latency.Pending)
-	n.log.Warn("this leader's writes are slow or stalled: it hands over", "successor", string(successor.server.ID),
+	m.cfg.Logger.Warn("this leader's writes are slow or stalled: it hands over", "successor", string(successor.server.ID),
 		"write", own.Round(time.Millisecond), "successor_write", successor.write.Round(time.Millisecond))
-	if err := n.yieldTo(ctx, r, successor, survey); err != nil {
-		n.log.Warn("leadership not transferred", "error", err)
+	if err := m.yieldTo(ctx, r, successor, survey); err != nil {
+		m.cfg.Logger.Warn("leadership not transferred", "error", err)
 	}
 }

@@ -1,4 +1,4 @@
-package cluster
+package handover
 
 import (
 	"cmp"
@@ -16,9 +16,9 @@ import (
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
-// diskSurvey is what the other voters told their leader about their disks. They measure on request, because raft sends
+// Survey is what the other voters told their leader about their disks. They measure on request, because raft sends
 // them nothing more while the leader's own write is unfinished, and all nodes may be on the same storage.
-type diskSurvey struct {
+type Survey struct {
 	// voters is the number of voters, with the leader.
 	voters int
 	// answers has the other voters that are reachable and whose disks work.
@@ -53,7 +53,7 @@ func (v voterDisk) cost() time.Duration {
 }
 
 // best returns the up-to-date voter with the fastest disk. It chooses an impaired voter only if there is no other.
-func (s diskSurvey) best() (successor voterDisk, found bool) {
+func (s Survey) Best() (successor voterDisk, found bool) {
 	choice := s.only(func(v voterDisk) bool { return v.current && !v.impaired }).answers
 	if len(choice) == 0 {
 		choice = s.only(func(v voterDisk) bool { return v.current }).answers
@@ -65,15 +65,15 @@ func (s diskSurvey) best() (successor voterDisk, found bool) {
 }
 
 // only returns a copy of the survey with just the answers for which `keep` returns true.
-func (s diskSurvey) only(keep func(voterDisk) bool) diskSurvey {
+func (s Survey) only(keep func(voterDisk) bool) Survey {
 	s.answers = slices.DeleteFunc(slices.Clone(s.answers), func(v voterDisk) bool { return !keep(v) })
 	return s
 }
 
-func (s diskSurvey) isQuorum(voters int) bool { return voters > s.voters/2 }
+func (s Survey) isQuorum(voters int) bool { return voters > s.voters/2 }
 
 // quorumWrite returns the slowest write of the fastest quorum, which may include the leader, whose writes take own.
-func (s diskSurvey) quorumWrite(own time.Duration) (write time.Duration, found bool) {
+func (s Survey) quorumWrite(own time.Duration) (write time.Duration, found bool) {
 	writes := []time.Duration{own}
 	for _, v := range s.answers {
 		writes = append(writes, v.write)
@@ -85,31 +85,31 @@ func (s diskSurvey) quorumWrite(own time.Duration) (write time.Duration, found b
 	return writes[s.voters/2], true
 }
 
-// surveyDisks asks the other voters to measure their disks. It returns when all have answered or count as hung, or at the
+// Survey asks the other voters to measure their disks. It returns when all have answered or count as hung, or at the
 // first answer that is sufficient. sufficient may be nil.
-func (n *Node) surveyDisks(ctx context.Context, r *raft.Raft, sufficient func(voterDisk) bool) diskSurvey {
+func (m *Manager) Survey(ctx context.Context, r *raft.Raft, sufficient func(voterDisk) bool) Survey {
 	ctx, cancel := context.WithTimeout(ctx, health.HungWrite)
 	defer cancel()
 	committed := r.CommitIndex()
 	var (
-		survey diskSurvey
+		survey Survey
 		mu     sync.Mutex
 		asking sync.WaitGroup
 	)
-	for _, server := range n.group.Servers() {
+	for _, server := range m.cfg.Group.Servers() {
 		if server.Suffrage != raft.Voter {
 			continue
 		}
 		survey.voters++
-		if string(server.ID) == n.cfg.NodeID {
+		if string(server.ID) == m.cfg.Group.Self() {
 			continue
 		}
 		asking.Go(func() {
-			answer, ok := n.askDisk(ctx, server, &pb.DiskSurvey{})
+			answer, ok := m.askDisk(ctx, server, &pb.DiskSurvey{})
 			if !ok {
 				return
 			}
-			answer.current = n.group.HasEntry(server.ID, committed)
+			answer.current = m.cfg.Group.HasEntry(server.ID, committed)
 			mu.Lock()
 			defer mu.Unlock()
 			survey.answers = append(survey.answers, answer)
@@ -123,11 +123,9 @@ func (n *Node) surveyDisks(ctx context.Context, r *raft.Raft, sufficient func(vo
 }
 
 // askDisk asks one voter. It returns false if that cannot take part in an election.
-func (n *Node) askDisk(ctx context.Context, server raft.Server, survey *pb.DiskSurvey) (voterDisk, bool) {
+func (m *Manager) askDisk(ctx context.Context, server raft.Server, survey *pb.DiskSurvey) (voterDisk, bool) {
 	id := string(server.ID)
-	question := n.peerQuestion()
-	question.DiskSurvey = survey
-	reply, err := n.peers.PeerState(ctx, id, id, n.grpcAddress(id), question)
+	reply, err := m.cfg.SurveyPeer(ctx, id, survey)
 	if err != nil || reply.GetNodeId() != id || !reply.GetHasState() {
 		return voterDisk{}, false
 	}
@@ -138,21 +136,28 @@ func (n *Node) askDisk(ctx context.Context, server raft.Server, survey *pb.DiskS
 	}, true
 }
 
-// reportDisk answers a survey.
-func (n *Node) reportDisk(ctx context.Context, survey *pb.DiskSurvey) (*pb.DiskReport, error) {
-	if err := n.usable(); err != nil {
-		return nil, err
-	}
-	if !n.group.Enabled() {
+// Report answers a survey.
+func (m *Manager) Report(ctx context.Context, survey *pb.DiskSurvey) (*pb.DiskReport, error) {
+	if !m.cfg.Group.Enabled() {
 		return nil, transport.ErrDisabled
 	}
 	if write := time.Duration(survey.GetVoterWriteUs()) * time.Microsecond; write > 0 {
-		n.group.VoteGranted(raftgroup.WritesPerVote * write) // this node's own disk is no sign of how long its election takes
+		m.cfg.Group.VoteGranted(raftgroup.WritesPerVote * write) // this node's own disk is no sign of how long its election takes
 	}
-	write, err := n.diskMonitor.Measure(ctx)
+	write, err := m.cfg.DiskMonitor.Measure(ctx)
 	if err != nil {
 		return nil, err
 	}
-	heldDown := n.holdDown.active(time.Now()) || n.taskStuck.Load() // a node whose task is stuck cannot begin a term
-	return &pb.DiskReport{WriteUs: write.Microseconds(), RecentlyYielded: heldDown, Impaired: n.impaired()}, nil
+	heldDown := m.holdDown.active(time.Now()) || m.taskStuck.Load() // a node whose task is stuck cannot begin a term
+	return &pb.DiskReport{WriteUs: write.Microseconds(), RecentlyYielded: heldDown, Impaired: m.impaired()}, nil
+}
+
+// ReplacementHelps reports whether a stalled leader gains anything by giving up, which may take its layers offline (I14).
+// If it is writing, the others have to elect a leader without its disk. If its disk is idle, raft itself is stuck, as in
+// an interrupted transfer, and a restart ends that. A single voter has no transfers.
+func ReplacementHelps(survey Survey, writing bool) bool {
+	if writing {
+		return survey.isQuorum(len(survey.answers))
+	}
+	return survey.voters > 1
 }

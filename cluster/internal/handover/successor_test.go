@@ -1,4 +1,4 @@
-package cluster
+package handover
 
 import (
 	"fmt"
@@ -32,11 +32,11 @@ func TestSustainedWriteIgnoresBursts(t *testing.T) {
 }
 
 // surveyOf names the answers a, b, c and so on.
-func surveyOf(voters int, answers ...voterDisk) diskSurvey {
+func surveyOf(voters int, answers ...voterDisk) Survey {
 	for i := range answers {
 		answers[i].server.ID = raft.ServerID(fmt.Sprintf("%c", 'a'+i))
 	}
-	return diskSurvey{voters: voters, answers: answers}
+	return Survey{voters: voters, answers: answers}
 }
 
 func currentVoter(write time.Duration) voterDisk {
@@ -50,7 +50,7 @@ func TestSlowLeaderChoosesAMuchFasterVoter(t *testing.T) {
 	heldDown := voterDisk{write: milli, measured: true, current: true, heldDown: true}
 	for name, c := range map[string]struct {
 		own    time.Duration
-		survey diskSurvey
+		survey Survey
 		want   raft.ServerID
 	}{
 		"the faster of two":            {600 * milli, surveyOf(3, currentVoter(90*milli), fast), "b"},
@@ -77,13 +77,13 @@ func TestSlowLeaderChoosesAMuchFasterVoter(t *testing.T) {
 func TestBestVoterHasTheBestKnownDisk(t *testing.T) {
 	olderBuild := voterDisk{current: true}
 	heldDown := voterDisk{write: milli, measured: true, current: true, heldDown: true}
-	for name, survey := range map[string]diskSurvey{
+	for name, survey := range map[string]Survey{
 		"fast before unknown":    surveyOf(3, olderBuild, currentVoter(10*milli)),
 		"fast before held down":  surveyOf(3, heldDown, currentVoter(10*milli)),
 		"unknown before slow":    surveyOf(3, currentVoter(600*milli), olderBuild),
 		"current before lagging": surveyOf(3, voterDisk{write: milli, measured: true}, currentVoter(600*milli)),
 	} {
-		if got, _ := survey.best(); got.server.ID != "b" {
+		if got, _ := survey.Best(); got.server.ID != "b" {
 			t.Errorf("%s: %q", name, got.server.ID)
 		}
 	}

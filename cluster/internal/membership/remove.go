@@ -1,0 +1,157 @@
+package membership
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/hashicorp/raft"
+
+	"github.com/honua-io/honua-gitops/cluster/internal/failure"
+	"github.com/honua-io/honua-gitops/cluster/internal/raftgroup"
+	"github.com/honua-io/honua-gitops/internal/format"
+	"github.com/honua-io/honua-gitops/internal/platform/clock"
+	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
+)
+
+// Remove removes a member for an operator, and returns the index of the change. With keepData, it refuses to remove the
+// last holder of a data file.
+func (m *Manager) Remove(ctx context.Context, id string, keepData bool) (uint64, error) {
+	if err := m.Lock(ctx); err != nil {
+		return 0, err
+	}
+	defer m.Unlock()
+	lead, err := m.cfg.Established()
+	if err != nil {
+		return 0, err
+	}
+	server, ok := m.cfg.Group.Server(id)
+	if !ok {
+		return 0, fmt.Errorf("%w: %s", failure.ErrUnknownNode, id)
+	}
+	if err := m.awaitExpendable(ctx, lead, server); err != nil {
+		return 0, err
+	}
+	if keepData {
+		if err := m.checkLastHolder(id); err != nil {
+			return 0, err
+		}
+	}
+	if id == m.cfg.Group.Self() {
+		// Whether the leadership moves or not, nothing is removed here.
+		err := m.cfg.HandOver(ctx)
+		return 0, fmt.Errorf("%w: the next leader removes %s (%w)", failure.ErrNotLeader, id, err)
+	}
+	if err := m.recordRemoval(ctx, lead.Number, id); err != nil {
+		return 0, err
+	}
+	index, err := m.dropServer(ctx, lead, server.ID)
+	if err != nil {
+		return 0, err
+	}
+	return index, m.forget(ctx, lead.Number, id, "removed by an operator")
+}
+
+// Leave removes a read replica at its own request. It can be repeated.
+func (m *Manager) Leave(ctx context.Context, id, incarnation string) error {
+	if err := m.Lock(ctx); err != nil {
+		return err
+	}
+	defer m.Unlock()
+	lead, err := m.cfg.Established()
+	if err != nil {
+		return err
+	}
+	server, ok := m.cfg.Group.Server(id)
+	if !ok {
+		return nil
+	}
+	if server.Suffrage == raft.Voter {
+		return fmt.Errorf("%w: %s is a voter, and only an operator removes voters", failure.ErrDenied, id)
+	}
+	if record := m.cfg.Store.State().Node(id); record != nil && record.Incarnation != incarnation {
+		return fmt.Errorf("%w: %s has another data directory now", failure.ErrDenied, id)
+	}
+	if err := m.checkLastHolder(id); err != nil {
+		return err
+	}
+	if _, err := m.dropServer(ctx, lead, server.ID); err != nil {
+		return err
+	}
+	return m.forget(ctx, lead.Number, id, "left the cluster")
+}
+
+// awaitExpendable is expendable, but for a leader that is new: it has not heard of every voter yet, and gives them the
+// time to answer that they have later too.
+func (m *Manager) awaitExpendable(ctx context.Context, lead *raftgroup.Term, gone raft.Server) error {
+	for {
+		err := expendable(gone, m.cfg.Group.Servers(), m.cfg.Group.InContact)
+		if !errors.Is(err, failure.ErrWouldLoseQuorum) || time.Since(lead.Since) > m.cfg.Group.Timeouts().Contact() || !clock.Sleep(ctx, raftgroup.ContactPoll) {
+			return err
+		}
+	}
+}
+
+// expendable checks that a cluster of some servers can do without one of them.
+func expendable(gone raft.Server, servers []raft.Server, inContact func(id string) bool) error {
+	if gone.Suffrage != raft.Voter {
+		return nil
+	}
+	voters, alive := 0, 0
+	for _, s := range servers {
+		if s.Suffrage != raft.Voter || s.ID == gone.ID {
+			continue
+		}
+		voters++
+		if inContact(string(s.ID)) {
+			alive++
+		}
+	}
+	if voters == 0 {
+		return fmt.Errorf("%w: %s", failure.ErrLastVoter, gone.ID)
+	}
+	if alive <= voters/2 {
+		return fmt.Errorf("%w: without %s, %d of %d voters are reachable", failure.ErrWouldLoseQuorum, gone.ID, alive, voters)
+	}
+	return nil
+}
+
+// checkLastHolder needs the membership lock, so that two holders do not count on each other. It goes by the
+// configuration, because the state may still name a node that was just removed.
+func (m *Manager) checkLastHolder(id string) error {
+	stays := map[string]bool{}
+	for _, s := range m.cfg.Group.Servers() {
+		stays[string(s.ID)] = string(s.ID) != id
+	}
+	state := m.cfg.Store.State()
+	for f := range state.DataFiles() {
+		holders := state.Holders(f)
+		if f.Detached && f.Refs > 0 && slices.Contains(holders, id) && !slices.ContainsFunc(holders, func(other string) bool { return stays[other] }) {
+			return fmt.Errorf("%w: only node %s has %s", failure.ErrLastHolder, id, f.Path)
+		}
+	}
+	return nil
+}
+
+// recordRemoval is called on the leader before a node leaves the configuration, so that it is never taken for expired.
+func (m *Manager) recordRemoval(ctx context.Context, term uint64, id string) error {
+	if !m.cfg.Store.State().FormatEnabled(format.RecordedRemovals) {
+		return nil
+	}
+	return m.cfg.Propose(ctx, term, &pb.Payload{
+		Command: &pb.Payload_RecordRemoval{RecordRemoval: &pb.RecordRemoval{NodeId: id}},
+	})
+}
+
+// forget takes a node off the record. What fails here the reconciliation of
+// the leader repeats.
+func (m *Manager) forget(ctx context.Context, term uint64, id, reason string) error {
+	if m.cfg.Store.State().Node(id) == nil {
+		return nil
+	}
+	return m.cfg.Propose(ctx, term, &pb.Payload{
+		Command: &pb.Payload_ForgetNode{ForgetNode: &pb.ForgetNode{NodeId: id, Reason: reason}},
+	})
+}
