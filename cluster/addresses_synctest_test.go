@@ -140,7 +140,7 @@ func TestAMovedNodeIsFoundAtOnce(t *testing.T) {
 		if m, ok := leader.node.gossip.Get(moves.cfg.NodeID); !ok || m.GRPC != moves.cfg.GRPCAdvertise {
 			l.t.Errorf("the leader has it at %s", m.GRPC)
 		}
-		l.eventually(5*time.Second, "nobody is told to start it", func() bool { return leader.node.waiting() == "" })
+		l.eventually(5*time.Second, "nobody is told to start it", func() bool { return leader.node.waitReason.get() == "" })
 	})
 }
 

@@ -87,7 +87,7 @@ func (n *Node) lookAround(ctx context.Context) (map[string]*pb.GetPeerStateRespo
 	answers := n.askPeers(ctx)
 	replies, err := n.clones.CheckSelf(answers)
 	if err == nil && len(replies) == len(answers) && n.group.Enabled() && !n.yielded.Load() {
-		n.waitsFor("%s", n.explainNoLeader(replies))
+		n.waitReason.set("%s", n.explainNoLeader(replies))
 	}
 	return replies, err
 }

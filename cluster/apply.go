@@ -26,7 +26,7 @@ func (n *Node) usable() error {
 		return ErrRemoved
 	}
 	if n.yielded.Load() {
-		return fmt.Errorf("%w: %s", ErrYielded, n.waiting())
+		return fmt.Errorf("%w: %s", ErrYielded, n.waitReason.get())
 	}
 	return n.applier.Err()
 }

@@ -17,32 +17,32 @@ type Authorizer interface {
 }
 
 // authorizeCommand checks a command that another node forwards.
-func (n *Node) authorizeCommand(data []byte) error {
-	if n.cfg.Authorizer == nil {
+func (s *peerService) authorizeCommand(data []byte) error {
+	if s.n.cfg.Authorizer == nil {
 		return nil
 	}
 	caller, payload, err := fsm.Peek(data)
 	if err != nil {
 		return fmt.Errorf("%w: %w", ErrUnapplicable, err)
 	}
-	if err := n.cfg.Authorizer.Command(caller, payload); err != nil {
-		return n.denied(caller, err)
+	if err := s.n.cfg.Authorizer.Command(caller, payload); err != nil {
+		return s.denied(caller, err)
 	}
 	return nil
 }
 
-func (n *Node) authorizeMembership(caller *pb.Caller) error {
-	if n.cfg.Authorizer == nil {
+func (s *peerService) authorizeMembership(caller *pb.Caller) error {
+	if s.n.cfg.Authorizer == nil {
 		return nil
 	}
-	if err := n.cfg.Authorizer.Membership(caller); err != nil {
-		return n.denied(caller, err)
+	if err := s.n.cfg.Authorizer.Membership(caller); err != nil {
+		return s.denied(caller, err)
 	}
 	return nil
 }
 
-func (n *Node) denied(caller *pb.Caller, err error) error {
-	n.log.Warn("forwarded call denied", "identity", caller.GetIdentity(), "authentication", caller.GetAuthentication(),
+func (s *peerService) denied(caller *pb.Caller, err error) error {
+	s.n.log.Warn("forwarded call denied", "identity", caller.GetIdentity(), "authentication", caller.GetAuthentication(),
 		"source", caller.GetSource(), "reason", err.Error())
 	return fmt.Errorf("%w: %w", ErrDenied, err)
 }

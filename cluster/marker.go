@@ -35,20 +35,20 @@ func AllowBootstrap(dataDirectory string) error {
 	return durable.WriteFile(filepath.Join(dataDirectory, bootstrapMarker), nil)
 }
 
-func (n *Node) hasMarker() bool {
-	_, err := os.Stat(filepath.Join(n.cfg.DataDirectory, bootstrapMarker))
+func hasBootstrapMarker(directory string) bool {
+	_, err := os.Stat(filepath.Join(directory, bootstrapMarker))
 	return err == nil
 }
 
-func (n *Node) removeMarker() error {
-	err := os.Remove(filepath.Join(n.cfg.DataDirectory, bootstrapMarker))
+func removeBootstrapMarker(directory string) error {
+	err := os.Remove(filepath.Join(directory, bootstrapMarker))
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
 	if err != nil {
 		return err
 	}
-	return durable.SyncDirectory(n.cfg.DataDirectory)
+	return durable.SyncDirectory(directory)
 }
 
 // markerObstacle says why a node with the marker may not found a cluster with the empty voters ids, or returns "".

@@ -44,8 +44,8 @@ func (l *lab) awaitOneCluster(ms ...*machine) {
 	time.Sleep(3 * markerDelay)
 	l.settle(ms...)
 	for _, m := range ms {
-		if got, want := m.node.cluster(), ms[0].node.cluster(); got != want || m.node.hasMarker() {
-			l.t.Fatalf("%s is in cluster %q, want %q; marker: %v", m.cfg.NodeID, got, want, m.node.hasMarker())
+		if got, want := m.node.cluster(), ms[0].node.cluster(); got != want || hasBootstrapMarker(m.node.cfg.DataDirectory) {
+			l.t.Fatalf("%s is in cluster %q, want %q; marker: %v", m.cfg.NodeID, got, want, hasBootstrapMarker(m.node.cfg.DataDirectory))
 		}
 	}
 }

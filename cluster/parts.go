@@ -18,6 +18,9 @@ import (
 
 // assemble creates the parts of a node, and gives each what it needs. Nothing runs yet.
 func (n *Node) assemble() {
+	n.waitReason.log = n.log
+	n.fence = openFence(n.cfg.DataDirectory, n.log)
+	n.proposals = newProposals()
 	n.peers = newPeers(&n.cfg, peerPolicy{n})
 	n.group = raftgroup.New(raftgroup.Config{
 		Self: n.cfg.NodeID, Timeouts: n.cfg.timeouts(), Disk: n.disk, Tasks: &n.tasks, Logger: n.log,
@@ -60,6 +63,10 @@ func (n *Node) assemble() {
 	n.clones = cloneguard.New(cloneguard.Config{
 		Identity: n.identity, Starts: n.starts, Group: n.group, Store: n.store, Peers: n.peers, Tasks: &n.tasks,
 		Logger: n.log, ClusterName: n.cfg.ClusterName,
-		Self: n.self, GRPCAddress: n.grpcAddress, Dial: n.cfg.dial, SetWaitReason: n.waitsFor,
+		Self: n.self, GRPCAddress: n.grpcAddress, Dial: n.cfg.dial, SetWaitReason: n.waitReason.set,
 	})
+	n.watchdog = &watchdog{
+		group: n.group, disk: n.disk, tasks: &n.tasks, proposals: n.proposals, handovers: n.handovers,
+		leaders: &n.leaders, log: n.log, exit: n.cfg.Exit,
+	}
 }

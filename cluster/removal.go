@@ -4,8 +4,10 @@ import (
 	"context"
 	"errors"
 	"io/fs"
+	"log/slog"
 	"os"
 	"path/filepath"
+	"sync/atomic"
 	"time"
 
 	"github.com/honua-io/honua-gitops/fsm"
@@ -24,9 +26,48 @@ const (
 	steadyLooks = 3
 )
 
+// fence keeps a removed node from serving layers. It survives a restart.
+type fence struct {
+	directory string
+	log       *slog.Logger
+	raised    atomic.Bool
+}
+
+func openFence(directory string, log *slog.Logger) *fence {
+	f := &fence{directory: directory, log: log}
+	f.raised.Store(f.hasMarker())
+	return f
+}
+
+func (f *fence) markerPath() string { return filepath.Join(f.directory, removalMarker) }
+
+// hasMarker fails closed.
+func (f *fence) hasMarker() bool {
+	_, err := os.Stat(f.markerPath())
+	return !errors.Is(err, fs.ErrNotExist)
+}
+
+func (f *fence) raise() {
+	defer f.raised.Store(true)
+	if f.hasMarker() {
+		return
+	}
+	if err := durable.WriteFile(f.markerPath(), nil); err != nil {
+		f.log.Warn("the removal of this node cannot be stored", "error", err)
+	}
+}
+
+func (f *fence) lift() error {
+	if err := errors.Join(os.RemoveAll(f.markerPath()), durable.SyncDirectory(f.directory)); err != nil {
+		return err
+	}
+	f.raised.Store(false)
+	return nil
+}
+
 // Fenced reports whether an operator removed this node, and it has not rejoined and caught up since. It cannot learn of
 // withdrawals, so it must serve no layers (I26).
-func (n *Node) Fenced() bool { return n.fenced.Load() }
+func (n *Node) Fenced() bool { return n.fence.raised.Load() }
 
 // explainAbsence tells a caller why it is not in the configuration. Only an established leader knows.
 func (n *Node) explainAbsence(response *pb.GetPeerStateResponse, caller string) {
@@ -54,7 +95,7 @@ func (n *Node) watchRemoval(ctx context.Context) error {
 		}
 		n.unreached.Store(0)
 		if !n.removed.Load() && !n.yielded.Load() {
-			n.waitsFor("")
+			n.waitReason.set("")
 		}
 		// A late heartbeat from before the removal may come once.
 		inTouch++
@@ -74,7 +115,7 @@ func (n *Node) watchRemoval(ctx context.Context) error {
 // checkMembership fences this node if it was removed, and asks for admission if it expired.
 func (n *Node) checkMembership(ctx context.Context, silence time.Duration) error {
 	if n.removed.Load() {
-		n.fence() // in case the marker could not be written
+		n.fence.raise() // in case the marker could not be written
 		return nil
 	}
 	replies, err := n.lookAround(ctx)
@@ -94,34 +135,16 @@ func (n *Node) checkMembership(ctx context.Context, silence time.Duration) error
 	}
 	switch {
 	case removed:
-		n.fence()
+		n.fence.raise()
 		n.removed.Store(true)
 		n.log.Error(removalNotice)
-		n.waitsFor(removalNotice)
+		n.waitReason.set(removalNotice)
 	case expired:
 		if err := n.joinThrough(ctx, leader); err != nil {
 			n.log.Warn("not readmitted yet", "error", err)
 		}
 	}
 	return nil
-}
-
-func (n *Node) removalMarkerPath() string { return filepath.Join(n.cfg.DataDirectory, removalMarker) }
-
-// hasRemovalMarker fails closed.
-func (n *Node) hasRemovalMarker() bool {
-	_, err := os.Stat(n.removalMarkerPath())
-	return !errors.Is(err, fs.ErrNotExist)
-}
-
-func (n *Node) fence() {
-	defer n.fenced.Store(true)
-	if n.hasRemovalMarker() {
-		return
-	}
-	if err := durable.WriteFile(n.removalMarkerPath(), nil); err != nil {
-		n.log.Warn("the removal of this node cannot be stored", "error", err)
-	}
 }
 
 // unfenceIfCaughtUp lifts the fence once this node serves what was active when it was readmitted. That state is nil at
@@ -139,11 +162,10 @@ func (n *Node) unfenceIfCaughtUp(ctx context.Context, readmitted *fsm.State) *fs
 	if n.cfg.Serves != nil && !n.cfg.Serves(readmitted) {
 		return readmitted
 	}
-	if err := errors.Join(os.RemoveAll(n.removalMarkerPath()), durable.SyncDirectory(n.cfg.DataDirectory)); err != nil {
+	if err := n.fence.lift(); err != nil {
 		n.log.Warn("the readmission of this node cannot be stored", "error", err)
 		return readmitted
 	}
-	n.fenced.Store(false)
 	n.log.Info("this node has caught up after its removal, and serves layers again")
 	return nil
 }

@@ -82,7 +82,7 @@ func TestStatusWithoutRaft(t *testing.T) {
 		if got.NodeID != "c" || got.WaitsFor != "the disk is full" || len(got.Servers) != 3 || got.Servers[1] != (Server{"b", "10.0.0.2:7701", true}) || n.Stats().InFlight != 0 {
 			l.t.Errorf("%+v", got)
 		}
-		n.waitsFor("")
+		n.waitReason.set("")
 		if n.Status().WaitsFor != other || !n.LastContact("a").IsZero() {
 			l.t.Errorf("%+v", n.Status())
 		}

@@ -2,6 +2,8 @@ package cluster
 
 import (
 	"fmt"
+	"log/slog"
+	"sync/atomic"
 	"time"
 )
 
@@ -21,27 +23,33 @@ type obstacle struct {
 	loggedAt time.Time
 }
 
-// waitsFor records why this node does not take part, and what to do. The status shows this text, and the log has it
+// waitReason tells the operator why this node is not ready.
+type waitReason struct {
+	log     *slog.Logger
+	current atomic.Pointer[obstacle]
+}
+
+// set records why this node does not take part, and what to do. The status shows this text, and the log has it
 // every minute and whenever it changes. An empty text means that there is no reason any more.
-func (n *Node) waitsFor(format string, args ...any) {
+func (w *waitReason) set(format string, args ...any) {
 	next, now := obstacle{reason: fmt.Sprintf(format, args...), since: time.Now()}, time.Now()
 	if next.reason == "" {
-		n.obstacle.Store(nil)
+		w.current.Store(nil)
 		return
 	}
-	if before := n.obstacle.Load(); before != nil {
+	if before := w.current.Load(); before != nil {
 		next.since, next.logged, next.loggedAt = before.since, before.logged, before.loggedAt
 	}
 	if now.Sub(next.since) >= waitingGrace && (next.logged != next.reason || now.Sub(next.loggedAt) >= waitingNotice) {
 		next.logged, next.loggedAt = next.reason, now
-		n.log.Warn("this node waits", "reason", next.reason)
+		w.log.Warn("this node waits", "reason", next.reason)
 	}
-	n.obstacle.Store(&next)
+	w.current.Store(&next)
 }
 
-// waiting returns the reason why this node does not take part, or "".
-func (n *Node) waiting() string {
-	if o := n.obstacle.Load(); o != nil {
+// get returns the reason why this node does not take part, or "".
+func (w *waitReason) get() string {
+	if o := w.current.Load(); o != nil {
 		return o.reason
 	}
 	return ""

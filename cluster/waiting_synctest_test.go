@@ -12,7 +12,7 @@ func TestWhenAnObstacleIsLogged(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var log bytes.Buffer
 		n := quiet()
-		n.log = slog.New(slog.NewTextHandler(&log, nil))
+		n.waitReason.log = slog.New(slog.NewTextHandler(&log, nil))
 		for i, step := range []struct {
 			after  time.Duration
 			reason string
@@ -23,9 +23,9 @@ func TestWhenAnObstacleIsLogged(t *testing.T) {
 		} {
 			time.Sleep(step.after)
 			log.Reset()
-			n.waitsFor("%s", step.reason)
-			if (log.Len() > 0) != step.logged || n.waiting() != step.reason {
-				t.Errorf("step %d: it waits for %q, and logs %q", i, n.waiting(), log.String())
+			n.waitReason.set("%s", step.reason)
+			if (log.Len() > 0) != step.logged || n.waitReason.get() != step.reason {
+				t.Errorf("step %d: it waits for %q, and logs %q", i, n.waitReason.get(), log.String())
 			}
 		}
 	})
