@@ -8,21 +8,22 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/honua-io/honua-gitops/cluster/internal/handover"
 	"github.com/honua-io/honua-gitops/cluster/internal/raftgroup"
 	"github.com/honua-io/honua-gitops/internal/leaderchange"
 	"github.com/honua-io/honua-gitops/internal/platform/clock"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
-// Yield transfers the leadership to one of the candidates, because this node cannot do the leader's job. It skips
-// voters that have recently given up the leadership, and chooses among the rest with diskSurvey.best. It fails if no
-// candidate is left.
+// Yield hands over the leadership to one of the candidates, because this node cannot do the leader's job. It skips voters
+// that have recently handed over themselves, prefers a fast disk, and fails if no candidate is left.
 func (n *Node) Yield(ctx context.Context, reason string, candidates []string) error {
-	lead, err := n.established()
-	if err != nil {
+	if _, err := n.established(); err != nil {
 		return err
 	}
-	return n.handovers.Yield(ctx, lead.Raft, reason, candidates)
+	return n.handovers.HandOver(ctx, handover.Request{
+		Trigger: handover.Impaired, Cause: leaderchange.CauseOf(ctx), Reason: reason, Candidates: candidates,
+	})
 }
 
 // Transfer gives the leadership to a voter, or to one with a good disk if the id is empty.
@@ -36,13 +37,12 @@ func (n *Node) Transfer(ctx context.Context, caller *pb.Caller, nodeID string) e
 }
 
 func (n *Node) transferHere(ctx context.Context, id string) error {
-	ctx = leaderchange.WithCause(ctx, leaderchange.Transfer)
-	lead, err := n.established()
-	if err != nil {
+	if _, err := n.established(); err != nil {
 		return err
 	}
+	request := handover.Request{Trigger: handover.Planned, Cause: leaderchange.Transfer}
 	if id == "" {
-		return n.handovers.HandOver(ctx, lead.Raft)
+		return n.handovers.HandOver(ctx, request)
 	}
 	server, ok := n.group.Server(id)
 	switch {
@@ -53,7 +53,8 @@ func (n *Node) transferHere(ctx context.Context, id string) error {
 	case id == n.cfg.NodeID:
 		return nil
 	}
-	return n.handovers.TransferTo(ctx, lead.Raft, server, n.group.OthersFormQuorum())
+	request.Successor = &server
+	return n.handovers.HandOver(ctx, request)
 }
 
 // giveAway waits for the commands in flight, and transfers the leadership.
@@ -82,7 +83,7 @@ func (n *Node) giveAway() {
 			err = n.awaitCurrentVoter(ctx, r)
 		}
 		if err == nil {
-			err = n.handovers.HandOver(leaderchange.WithCause(ctx, leaderchange.Shutdown), r)
+			err = n.handovers.HandOver(ctx, handover.Request{Trigger: handover.Planned, Cause: leaderchange.Shutdown})
 		}
 		if err != nil {
 			n.log.Warn("leadership not transferred", "try", try+1, "error", err)

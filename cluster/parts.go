@@ -56,7 +56,7 @@ func (n *Node) assemble() {
 		Group: n.group, Store: n.store, Logger: n.log, Gossip: n.gossip.Get,
 		Established: n.established, Propose: n.proposeInTerm,
 		HandOver: func(ctx context.Context) error {
-			return n.handovers.HandOver(leaderchange.WithCause(ctx, leaderchange.Transfer), n.group.Raft())
+			return n.handovers.HandOver(ctx, handover.Request{Trigger: handover.Planned, Cause: leaderchange.Transfer})
 		},
 		RaftAdvertise: n.cfg.RaftAdvertise, PromotionDelay: n.cfg.PromotionDelay, NonvoterExpiry: n.cfg.NonvoterExpiry,
 	})

@@ -126,7 +126,7 @@ func TestHangingDisk(t *testing.T) {
 		})
 		must(t, fault.Stop())
 		if strings.Contains(n.Log(), logtext.ProcessExits) {
-			ends(t, n, "it hands over", "the leader's log is stalled", "the disk may hang")
+			ends(t, n, "this leader hands over", "the leader's log is stalled", "the disk may hang")
 		}
 		goesOn(t, c, n, func() {})
 	})

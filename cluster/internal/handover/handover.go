@@ -8,7 +8,6 @@ import (
 	"context"
 	"errors"
 	"log/slog"
-	"slices"
 	"sync/atomic"
 	"time"
 
@@ -60,55 +59,77 @@ func (m *Manager) SetTaskStuck(stuck bool) { m.taskStuck.Store(stuck) }
 // TaskStuck returns what SetTaskStuck has recorded.
 func (m *Manager) TaskStuck() bool { return m.taskStuck.Load() }
 
-// A leader that cannot do its job yields (transfers) the leadership to another voter (I32). The former leader is
-// then "held down" for a while, which means that other leaders do not yield the leadership to it. Without the hold-down,
-// a fault that affects whichever node leads would pass the leadership around for ever.
-
-var ErrNoSuccessor = errors.New("no voter can take over now: each is unreachable, lags, or has recently handed over itself")
-
-// Yield implements Node.Yield.
-func (m *Manager) Yield(ctx context.Context, r *raft.Raft, reason string, candidates []string) error {
-	survey := m.Survey(ctx, r, nil)
-	successor, found := survey.only(func(v voterDisk) bool {
-		return !v.heldDown && slices.Contains(candidates, string(v.server.ID))
-	}).Best()
-	if !found {
-		return ErrNoSuccessor
-	}
-	m.cfg.Logger.Warn("this leader hands over", "reason", reason, "successor", string(successor.server.ID))
-	return m.yieldTo(ctx, r, successor, survey)
-}
-
-// yieldTo transfers the leadership to `successor`. It also starts this node's hold-down period, so that the leadership
-// does not come straight back.
-func (m *Manager) yieldTo(ctx context.Context, r *raft.Raft, successor voterDisk, survey Survey) error {
-	ctx, cancel := context.WithTimeout(ctx, m.cfg.Group.StallLimit())
-	defer cancel()
-	latency := m.cfg.Disk.Latency()
-	if write, _ := survey.quorumWrite(max(latency.Last, latency.Pending)); write >= storage.SlowWrite {
-		m.askDisk(ctx, successor.server, &pb.DiskSurvey{VoterWriteUs: write.Microseconds()})
-	}
-	m.holdDown.begin(time.Now())
-	return m.TransferTo(ctx, r, successor.server, survey.isQuorum(len(survey.answers)))
-}
-
 // impaired reports whether this node knows that it would be unable to deploy if it led.
 func (m *Manager) impaired() bool {
 	return m.taskStuck.Load() || (m.cfg.Impaired != nil && m.cfg.Impaired())
 }
 
-// PassOn transfers the leadership away from this node, which cannot work as leader because its task is stuck. Almost
-// any successor is better, so unlike Yield, PassOn accepts a voter that has recently given up the leadership
-// (heldDown). It skips only voters that are both held down and impaired: their own task may be stuck, in which case
-// they would hand the leadership straight back. If no voter is left, this node stays the leader.
-func (m *Manager) PassOn(ctx context.Context, r *raft.Raft) {
-	survey := m.Survey(ctx, r, nil)
-	successor, found := survey.only(func(v voterDisk) bool { return !v.impaired || !v.heldDown }).Best()
-	if !found {
-		return
+// ErrNoSuccessor means that no voter is eligible, so this node remains the leader.
+var ErrNoSuccessor = errors.New("no voter can take over now: each is unreachable, lags, or has recently handed over itself")
+
+// Request describes a handover.
+type Request struct {
+	Trigger Trigger
+	// Cause is recorded in the history of leader changes. Reason is logged, unless the handover is Planned.
+	Cause  leaderchange.Cause
+	Reason string
+	// Successor is an operator's choice for a Planned handover, or nil.
+	Successor *raft.Server
+	// Candidates are the voters that may succeed an Impaired leader.
+	Candidates []string
+	// Survey is one that the caller has just made, or nil.
+	Survey *Survey
+}
+
+// HandOver chooses a successor, and transfers the leadership to it.
+func (m *Manager) HandOver(ctx context.Context, r Request) error {
+	if r.Trigger == Planned {
+		successor := m.plannedSuccessor(ctx, r)
+		return m.transfer(ctx, r.Cause, successor, m.cfg.Group.OthersFormQuorum())
 	}
-	m.cfg.Logger.Warn("this leader hands over", "reason", "its task of an earlier term is stuck", "successor", string(successor.server.ID))
-	if err := m.yieldTo(ctx, r, successor, survey); err != nil {
+
+	survey := r.Survey
+	if survey == nil {
+		survey = new(m.Survey(ctx))
+	}
+	successor, found := chooseSuccessor(r, *survey)
+	if !found {
+		return ErrNoSuccessor
+	}
+	latency := m.cfg.Disk.Latency()
+	ownWrite := max(latency.Last, latency.Pending)
+	m.cfg.Logger.Warn("this leader hands over", "reason", r.Reason, "successor", string(successor.server.ID),
+		"write", ownWrite.Round(time.Millisecond), "successor_write", successor.write.Round(time.Millisecond))
+
+	ctx, cancel := context.WithTimeout(ctx, m.cfg.Group.StallLimit())
+	defer cancel()
+	if write, _ := survey.quorumWrite(ownWrite); write >= storage.SlowWrite {
+		// The successor needs votes from slow disks, so have it lengthen its election timeout.
+		m.askDisk(ctx, successor.server, &pb.DiskSurvey{VoterWriteUs: write.Microseconds()})
+	}
+	m.holdDown.begin(time.Now())
+	return m.transfer(ctx, r.Cause, &successor.server, survey.isQuorum(len(survey.answers)))
+}
+
+// TryHandOver is like HandOver, but logs a failed transfer instead of returning it.
+func (m *Manager) TryHandOver(ctx context.Context, r Request) {
+	if err := m.HandOver(ctx, r); err != nil && !errors.Is(err, ErrNoSuccessor) {
 		m.cfg.Logger.Warn("leadership not transferred", "error", err)
 	}
+}
+
+// plannedSuccessor returns nil if no up-to-date voter responds within half of the remaining time.
+func (m *Manager) plannedSuccessor(ctx context.Context, r Request) *raft.Server {
+	if r.Successor != nil {
+		return r.Successor
+	}
+	if deadline, ok := ctx.Deadline(); ok {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(ctx, time.Until(deadline)/2)
+		defer cancel()
+	}
+	if successor, found := chooseSuccessor(r, m.surveyUntil(ctx, voterDisk.ideal)); found {
+		return &successor.server
+	}
+	return nil
 }

@@ -5,6 +5,10 @@ import (
 	"time"
 )
 
+// A leader that cannot do its job yields (transfers) the leadership to another voter (I32). The former leader is
+// then "held down" for a while, which means that other leaders do not yield the leadership to it. Without the hold-down,
+// a fault that affects whichever node leads would pass the leadership around for ever.
+
 const (
 	// A node that has given up the leadership is held down for MinHoldDown. The period doubles each time that the node
 	// gives up the leadership again, up to maxHoldDown.

@@ -4,8 +4,6 @@ import (
 	"context"
 	"time"
 
-	"github.com/hashicorp/raft"
-
 	"github.com/honua-io/honua-gitops/cluster/internal/raftgroup"
 	"github.com/honua-io/honua-gitops/cluster/internal/storage"
 	"github.com/honua-io/honua-gitops/internal/leaderchange"
@@ -28,21 +26,19 @@ const (
 
 // WatchDisk hands over the leadership whenever this node's disk has been slow for a while, and another is much faster.
 func (m *Manager) WatchDisk(ctx context.Context) error {
-	r := m.cfg.Group.Raft()
-	period := slowTimeouts * m.cfg.Group.Timeouts().Base()
 	for clock.Tick(ctx, time.Second) {
 		established := m.cfg.Leading() != nil && !m.cfg.Group.Follows() // until then, the followers may lack this term's entries
-		if !established || sustainedWrite(m.cfg.Disk.Latency(), period) == 0 {
+		if !established || m.sustainedWrite() == 0 {
 			continue
 		}
-		survey := m.Survey(ctx, r, nil)
-		own := sustainedWrite(m.cfg.Disk.Latency(), period) // the disk may have recovered meanwhile
-		if successor, found := fasterVoter(survey, own); found {
-			m.YieldSlow(leaderchange.WithCause(ctx, leaderchange.Disk), r, successor, survey)
-		}
+		m.TryHandOver(ctx, Request{Trigger: SlowDisk, Cause: leaderchange.Disk, Reason: "its disk is slow"})
 		clock.Sleep(ctx, surveyPause)
 	}
 	return nil
+}
+
+func (m *Manager) sustainedWrite() time.Duration {
+	return sustainedWrite(m.cfg.Disk.Latency(), slowTimeouts*m.cfg.Group.Timeouts().Base())
 }
 
 // sustainedWrite returns how long a write takes at least, if the disk has been slow for a period, and otherwise 0. That
@@ -55,27 +51,4 @@ func sustainedWrite(l storage.Latency, period time.Duration) time.Duration {
 		return l.Min
 	}
 	return 0
-}
-
-// fasterVoter returns the voter to which a leader should yield whose writes take own.
-func fasterVoter(survey Survey, own time.Duration) (successor voterDisk, found bool) {
-	// A slow leader is better than an election that cannot end, so a quorum has to be able to store its votes in time.
-	if write, found := survey.quorumWrite(own); !found || write > maxVoterWrite {
-		return voterDisk{}, false
-	}
-	// A slow leader is better than one that cannot deploy, so an impaired voter is not chosen even if it is faster.
-	return survey.only(func(v voterDisk) bool {
-		return v.measured && !v.heldDown && !v.impaired && fasterBy*v.write < own
-	}).Best()
-}
-
-// YieldSlow hands over the leadership because this node cannot commit, or only slowly.
-func (m *Manager) YieldSlow(ctx context.Context, r *raft.Raft, successor voterDisk, survey Survey) {
-	latency := m.cfg.Disk.Latency()
-	own := max(latency.Last, latency.Pending)
-	m.cfg.Logger.Warn("this leader's writes are slow or stalled: it hands over", "successor", string(successor.server.ID),
-		"write", own.Round(time.Millisecond), "successor_write", successor.write.Round(time.Millisecond))
-	if err := m.yieldTo(ctx, r, successor, survey); err != nil {
-		m.cfg.Logger.Warn("leadership not transferred", "error", err)
-	}
 }

@@ -2,34 +2,14 @@ package handover
 
 import (
 	"fmt"
+	"slices"
 	"testing"
 	"time"
 
 	"github.com/hashicorp/raft"
-
-	"github.com/honua-io/honua-gitops/cluster/internal/storage"
 )
 
 const milli = time.Millisecond
-
-func TestSustainedWriteIgnoresBursts(t *testing.T) {
-	for name, c := range map[string]struct {
-		latency storage.Latency
-		want    time.Duration
-	}{
-		"fast":                       {storage.Latency{Last: milli, Min: milli}, 0},
-		"a burst of slow writes":     {storage.Latency{Last: 300 * milli, Min: 200 * milli, SlowFor: time.Second}, 0},
-		"two slow writes, far apart": {storage.Latency{Last: 300 * milli, Min: milli, SlowFor: time.Minute}, 0},
-		"a short stall":              {storage.Latency{Last: milli, Pending: 2 * time.Second}, 0},
-		"slow for the period":        {storage.Latency{Last: 900 * milli, Min: 600 * milli, SlowFor: 3 * time.Second}, 600 * milli},
-		"a long stall":               {storage.Latency{Last: milli, Pending: 4 * time.Second}, 4 * time.Second},
-		"one very slow write":        {storage.Latency{Last: 5 * time.Second, Min: milli, SlowFor: 5 * time.Second}, 5 * time.Second},
-	} {
-		if got := sustainedWrite(c.latency, 3*time.Second); got != c.want {
-			t.Errorf("%s: %s, want %s", name, got, c.want)
-		}
-	}
-}
 
 // surveyOf names the answers a, b, c and so on.
 func surveyOf(voters int, answers ...voterDisk) Survey {
@@ -68,7 +48,8 @@ func TestSlowLeaderChoosesAMuchFasterVoter(t *testing.T) {
 		"two of five":                  {5 * time.Second, surveyOf(5, fast, fast), ""},
 		"three of five":                {5 * time.Second, surveyOf(5, slow, fast, slow), "b"},
 	} {
-		if got, found := fasterVoter(c.survey, c.own); got.server.ID != c.want || found != (c.want != "") {
+		c.survey.leaderWrite = c.own
+		if got, found := chooseSuccessor(Request{Trigger: SlowDisk}, c.survey); got.server.ID != c.want || found != (c.want != "") {
 			t.Errorf("%s: %q, want %q", name, got.server.ID, c.want)
 		}
 	}
@@ -83,27 +64,38 @@ func TestBestVoterHasTheBestKnownDisk(t *testing.T) {
 		"unknown before slow":    surveyOf(3, currentVoter(600*milli), olderBuild),
 		"current before lagging": surveyOf(3, voterDisk{write: milli, measured: true}, currentVoter(600*milli)),
 	} {
-		if got, _ := survey.Best(); got.server.ID != "b" {
+		if got, _ := chooseSuccessor(Request{Trigger: Planned}, survey); got.server.ID != "b" {
 			t.Errorf("%s: %q", name, got.server.ID)
 		}
 	}
 }
 
-func TestHoldDownDoublesAndIsForgotten(t *testing.T) {
-	var h holdDown
-	now := time.Now()
-	yields := func(want time.Duration) {
-		t.Helper()
-		h.begin(now)
-		h.begin(now) // a second attempt is no second turn
-		if !h.active(now.Add(want-time.Second)) || h.active(now.Add(want)) {
-			t.Errorf("held down for %s, want %s", h.until.Sub(now), want)
+// The triggers differ only in which voters they accept (I32).
+func TestEachTriggerAcceptsItsSuccessors(t *testing.T) {
+	for name, test := range map[string]struct {
+		change func(*Request, *voterDisk)
+		want   []Trigger
+	}{
+		"sound":        {func(*Request, *voterDisk) {}, []Trigger{Planned, Impaired, SlowDisk, Stalled, StuckTask}},
+		"no candidate": {func(r *Request, _ *voterDisk) { r.Candidates = nil }, []Trigger{Planned, SlowDisk, Stalled, StuckTask}},
+		"equally slow": {func(_ *Request, v *voterDisk) { v.write = 600 * milli }, []Trigger{Planned, Impaired, Stalled, StuckTask}},
+		"impaired":     {func(_ *Request, v *voterDisk) { v.impaired = true }, []Trigger{Planned, Impaired, Stalled, StuckTask}},
+		"held down":    {func(_ *Request, v *voterDisk) { v.heldDown = true }, []Trigger{Planned, Stalled, StuckTask}},
+		"stuck":        {func(_ *Request, v *voterDisk) { v.heldDown, v.impaired = true, true }, []Trigger{Planned, Stalled}},
+		"lagging":      {func(_ *Request, v *voterDisk) { v.current = false }, nil},
+	} {
+		var got []Trigger
+		for trigger := range triggerCount {
+			request := Request{Trigger: trigger, Candidates: []string{"a"}}
+			survey := surveyOf(3, currentVoter(milli))
+			survey.leaderWrite = 600 * milli
+			test.change(&request, &survey.answers[0])
+			if _, found := chooseSuccessor(request, survey); found {
+				got = append(got, trigger)
+			}
 		}
-		now = now.Add(want + time.Second)
+		if !slices.Equal(got, test.want) {
+			t.Errorf("%s: accepted by the triggers %v, want %v", name, got, test.want)
+		}
 	}
-	for _, seconds := range []time.Duration{30, 60, 120, 240, 480, 960, 1800, 1800} {
-		yields(seconds * time.Second)
-	}
-	now = now.Add(time.Hour)
-	yields(30 * time.Second)
 }

@@ -1,7 +1,6 @@
 package handover
 
 import (
-	"cmp"
 	"context"
 	"slices"
 	"sync"
@@ -10,7 +9,6 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/honua-io/honua-gitops/cluster/internal/raftgroup"
-	"github.com/honua-io/honua-gitops/cluster/internal/storage"
 	"github.com/honua-io/honua-gitops/cluster/internal/transport"
 	"github.com/honua-io/honua-gitops/internal/health"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
@@ -21,6 +19,8 @@ import (
 type Survey struct {
 	// voters is the number of voters, with the leader.
 	voters int
+	// leaderWrite is the leader's sustainedWrite at the end of the survey, because its disk may recover meanwhile.
+	leaderWrite time.Duration
 	// answers has the other voters that are reachable and whose disks work.
 	answers []voterDisk
 }
@@ -39,37 +39,6 @@ type voterDisk struct {
 	impaired bool
 }
 
-// ideal reports whether no other voter could be a notably better leader.
-func (v voterDisk) ideal() bool {
-	return v.current && v.measured && v.write < storage.SlowWrite && !v.heldDown && !v.impaired
-}
-
-// cost orders voters by their disks. One that is in doubt comes after the fast ones, and before the slow ones.
-func (v voterDisk) cost() time.Duration {
-	if !v.measured || v.heldDown {
-		return max(v.write, storage.SlowWrite)
-	}
-	return v.write
-}
-
-// best returns the up-to-date voter with the fastest disk. It chooses an impaired voter only if there is no other.
-func (s Survey) Best() (successor voterDisk, found bool) {
-	choice := s.only(func(v voterDisk) bool { return v.current && !v.impaired }).answers
-	if len(choice) == 0 {
-		choice = s.only(func(v voterDisk) bool { return v.current }).answers
-	}
-	if len(choice) == 0 {
-		return voterDisk{}, false
-	}
-	return slices.MinFunc(choice, func(a, b voterDisk) int { return cmp.Compare(a.cost(), b.cost()) }), true
-}
-
-// only returns a copy of the survey with just the answers for which `keep` returns true.
-func (s Survey) only(keep func(voterDisk) bool) Survey {
-	s.answers = slices.DeleteFunc(slices.Clone(s.answers), func(v voterDisk) bool { return !keep(v) })
-	return s
-}
-
 func (s Survey) isQuorum(voters int) bool { return voters > s.voters/2 }
 
 // quorumWrite returns the slowest write of the fastest quorum, which may include the leader, whose writes take own.
@@ -85,12 +54,15 @@ func (s Survey) quorumWrite(own time.Duration) (write time.Duration, found bool)
 	return writes[s.voters/2], true
 }
 
-// Survey asks the other voters to measure their disks. It returns when all have answered or count as hung, or at the
+// Survey has all other voters measure their disks.
+func (m *Manager) Survey(ctx context.Context) Survey { return m.surveyUntil(ctx, nil) }
+
+// surveyUntil asks the other voters to measure their disks. It returns when all have answered or count as hung, or at the
 // first answer that is sufficient. sufficient may be nil.
-func (m *Manager) Survey(ctx context.Context, r *raft.Raft, sufficient func(voterDisk) bool) Survey {
+func (m *Manager) surveyUntil(ctx context.Context, sufficient func(voterDisk) bool) Survey {
 	ctx, cancel := context.WithTimeout(ctx, health.HungWrite)
 	defer cancel()
-	committed := r.CommitIndex()
+	committed := m.cfg.Group.Raft().CommitIndex()
 	var (
 		survey Survey
 		mu     sync.Mutex
@@ -119,6 +91,7 @@ func (m *Manager) Survey(ctx context.Context, r *raft.Raft, sufficient func(vote
 		})
 	}
 	asking.Wait()
+	survey.leaderWrite = m.sustainedWrite()
 	return survey
 }
 

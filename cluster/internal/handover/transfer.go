@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"time"
 
 	"github.com/hashicorp/raft"
 
@@ -20,13 +19,6 @@ type attempt struct {
 	cause leaderchange.Cause
 }
 
-// beginHandover remembers the cause in ctx. It explains the end of the term only if a successor starts its election.
-func (m *Manager) beginHandover(ctx context.Context, r *raft.Raft) {
-	if term, leads := raftgroup.LeadingTerm(r); leads {
-		m.attempt.Store(&attempt{term: term, cause: leaderchange.CauseOf(ctx)})
-	}
-}
-
 // Accepted is called when a successor has accepted the request to start an election.
 func (m *Manager) Accepted() {
 	if h := m.attempt.Load(); h != nil {
@@ -34,31 +26,21 @@ func (m *Manager) Accepted() {
 	}
 }
 
-// HandOver transfers the leadership to a current voter with a good disk. If none answers within half of the time that is
-// left, raft chooses by the length of the logs.
-func (m *Manager) HandOver(ctx context.Context, r *raft.Raft) error {
-	surveying := ctx
-	if deadline, ok := ctx.Deadline(); ok {
-		var cancel context.CancelFunc
-		surveying, cancel = context.WithTimeout(ctx, time.Until(deadline)/2)
-		defer cancel()
+// transfer transfers the leadership to a voter, or to the one with the longest log if successor is nil. othersElect means
+// that the other voters can elect it without this node.
+func (m *Manager) transfer(ctx context.Context, cause leaderchange.Cause, successor *raft.Server, othersElect bool) error {
+	r := m.cfg.Group.Raft()
+	if term, leads := raftgroup.LeadingTerm(r); leads {
+		m.attempt.Store(&attempt{term: term, cause: cause})
 	}
-	successor, found := m.Survey(surveying, r, voterDisk.ideal).Best()
-	if !found {
-		m.beginHandover(ctx, r)
+	if successor == nil {
 		return transferError(m.cfg.Group.Await(ctx, r.LeadershipTransfer))
 	}
-	return m.TransferTo(ctx, r, successor.server, m.cfg.Group.OthersFormQuorum())
-}
-
-// TransferTo transfers the leadership to a voter. othersElect means that the other voters can elect it without this node.
-func (m *Manager) TransferTo(ctx context.Context, r *raft.Raft, successor raft.Server, othersElect bool) error {
-	m.beginHandover(ctx, r)
 	// Raft's transfer waits for this node's disk. In return this node can vote, and so starts no election of its own.
 	own := m.cfg.Disk.Latency()
 	blocked := own.Pending > 0 && max(own.Last, own.Pending) > maxVoterWrite
 	if blocked && othersElect {
-		if err := m.startElectionAt(ctx, r, successor); !errors.Is(err, errSuccessorLags) {
+		if err := m.startElectionAt(ctx, r, *successor); !errors.Is(err, errSuccessorLags) {
 			return transferError(err)
 		}
 	}

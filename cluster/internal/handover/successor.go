@@ -1,0 +1,83 @@
+package handover
+
+import (
+	"slices"
+	"time"
+
+	"github.com/honua-io/honua-gitops/cluster/internal/storage"
+)
+
+// Trigger is the situation in which a leader hands over. It decides which voters may take over.
+type Trigger int
+
+const (
+	// Planned is a shutdown, a removal or an operator's transfer.
+	Planned Trigger = iota
+	// Impaired means that the leader's control loop cannot deploy, and has named voters that can.
+	Impaired
+	// SlowDisk means that the leader's disk has been slow for a while.
+	SlowDisk
+	// Stalled means that the leader commits nothing.
+	Stalled
+	// StuckTask means that the leader task of an earlier term has not returned.
+	StuckTask
+
+	triggerCount
+)
+
+// eligibility says for each trigger whether an up-to-date voter may take over.
+var eligibility = [triggerCount]func(Request, Survey, voterDisk) bool{
+	Planned: anyVoter,
+	Stalled: anyVoter,
+	Impaired: func(r Request, _ Survey, v voterDisk) bool {
+		return !v.heldDown && slices.Contains(r.Candidates, string(v.server.ID))
+	},
+	// A slow leader is better than one that cannot deploy, and than an election whose votes are not stored in time.
+	SlowDisk: func(_ Request, s Survey, v voterDisk) bool {
+		quorumWrite, hasQuorum := s.quorumWrite(s.leaderWrite)
+		canElect := hasQuorum && quorumWrite <= maxVoterWrite
+		muchFaster := v.measured && fasterBy*v.write < s.leaderWrite
+		return canElect && muchFaster && !v.heldDown && !v.impaired
+	},
+	// Almost any voter is better than this node. But one whose own task is stuck would hand the leadership straight back.
+	StuckTask: func(_ Request, _ Survey, v voterDisk) bool {
+		mayBeStuck := v.impaired && v.heldDown
+		return !mayBeStuck
+	},
+}
+
+func anyVoter(Request, Survey, voterDisk) bool { return true }
+
+// chooseSuccessor returns the eligible voter with the fastest disk. It chooses an impaired one only if there is no other.
+func chooseSuccessor(r Request, s Survey) (successor voterDisk, found bool) {
+	for _, v := range s.answers {
+		if !v.current || !eligibility[r.Trigger](r, s, v) {
+			continue
+		}
+		if !found || v.betterThan(successor) {
+			successor = v
+			found = true
+		}
+	}
+	return successor, found
+}
+
+func (v voterDisk) betterThan(other voterDisk) bool {
+	if v.impaired != other.impaired {
+		return other.impaired
+	}
+	return v.cost() < other.cost()
+}
+
+// cost orders voters by their disks. One that is in doubt comes after the fast ones, and before the slow ones.
+func (v voterDisk) cost() time.Duration {
+	if !v.measured || v.heldDown {
+		return max(v.write, storage.SlowWrite)
+	}
+	return v.write
+}
+
+// ideal reports whether no other voter could be a notably better leader.
+func (v voterDisk) ideal() bool {
+	return v.current && v.measured && v.write < storage.SlowWrite && !v.heldDown && !v.impaired
+}
