@@ -153,7 +153,7 @@ linters:
       - text: result \d+ .* is always nil
         linters: [unparam]
       # In a synctest bubble the clock is fake, and sleeping is how it moves.
-      - path: (_synctest|^(api/admin/denials|cluster/(bootstrap|failover|fraildisk|lab|lossclients|membership|propose|read|stop|watchdog)|reconciler/(leader/lead|node/drift)))_test\.go
+      - path: (_synctest|^(api/admin/denials|reconciler/(leader/lead|node/drift)))_test\.go
         text: time\.Sleep
         linters: [forbidigo]
 

@@ -1,0 +1,105 @@
+package cluster
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/internal/format"
+	"github.com/honua-io/honua-gitops/internal/syntax/uuid"
+	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
+)
+
+// found makes the first entries of a new cluster, and registers this node.
+func (n *Node) found(ctx context.Context, term Term) error {
+	if err := n.initialise(ctx, term); err != nil {
+		return err
+	}
+	return n.admit(ctx, n.joinRequest())
+}
+
+// initialise makes the first entries of a new cluster. No node is admitted meanwhile, because only a cluster without
+// nodes can begin with the newest format.
+func (n *Node) initialise(ctx context.Context, term Term) error {
+	if err := n.membership.Lock(ctx); err != nil {
+		return err
+	}
+	defer n.membership.Unlock()
+	if n.store.State().Meta().ClusterID == "" {
+		settings, digest := &pb.SettingsValue{}, ""
+		if n.cfg.InitialSettings != nil {
+			settings, digest = n.cfg.InitialSettings()
+		}
+		result, err := term.Propose(ctx, &pb.Payload{Command: &pb.Payload_InitCluster{InitCluster: &pb.InitCluster{
+			ClusterId: cmp.Or(n.identity.Lineage().ClusterID, uuid.NewV4()), ClusterName: n.cfg.ClusterName, Settings: settings, SettingsDigest: digest,
+		}}})
+		if err = errors.Join(err, result.Err()); err != nil {
+			return fmt.Errorf("initialising the cluster: %w", err)
+		}
+	}
+	if err := n.beginPaused(ctx, term); err != nil {
+		return fmt.Errorf("beginning paused: %w", err)
+	}
+	if err := n.beginFormat(ctx, term); err != nil {
+		return fmt.Errorf("beginning with the newest format: %w", err)
+	}
+	if err := n.beginSettings(ctx, term); err != nil {
+		return fmt.Errorf("beginning with all settings: %w", err)
+	}
+	return nil
+}
+
+// beginPaused pauses a new cluster before it has a node that could stage anything.
+func (n *Node) beginPaused(ctx context.Context, term Term) error {
+	state := n.store.State()
+	for range state.Nodes() {
+		return nil
+	}
+	// A cluster that replaces one whose Raft log was lost knows nothing of earlier rollbacks. It starts paused, because
+	// it could otherwise redeploy a version that somebody had rolled back.
+	paused := n.cfg.StartPaused || n.replacesLostCluster.Load()
+	if !paused || state.Meta().Freeze != nil {
+		return nil
+	}
+	result, err := term.Propose(ctx, &pb.Payload{Command: &pb.Payload_Pause{Pause: &pb.PauseCommand{All: true, Reason: fsm.StartPausedReason}}})
+	return errors.Join(err, result.Err())
+}
+
+// beginFormat makes a new cluster begin with the newest format that all its founders know. In a cluster with registered
+// nodes, a later format comes into force only after an upgrade.
+func (n *Node) beginFormat(ctx context.Context, term Term) error {
+	first, state := n.identity.Lineage().FirstFormat, n.store.State()
+	if first <= state.Meta().Format {
+		return nil
+	}
+	for range state.Nodes() {
+		return nil
+	}
+	result, err := n.Propose(ctx, raising(term.Number, first, nil))
+	if err != nil {
+		return err
+	}
+	return result.Err()
+}
+
+// beginSettings completes the settings of a new cluster with those that the first format does not know. Otherwise its first
+// deployments could begin before the leader has followed the nodes' files, and pass a gate between environments.
+func (n *Node) beginSettings(ctx context.Context, term Term) error {
+	state := n.store.State()
+	for range state.Nodes() {
+		return nil
+	}
+	if n.cfg.SettingsIn == nil || !state.FormatEnabled(format.InitialSettings) {
+		return nil
+	}
+	settings, digest := n.cfg.SettingsIn(state)
+	if digest == state.Settings().FileDigest {
+		return nil
+	}
+	result, err := term.Propose(ctx, &pb.Payload{Command: &pb.Payload_SetSettings{SetSettings: &pb.SetSettings{
+		Settings: settings, FileDigest: digest, Supporters: []string{n.cfg.NodeID}, Reason: "the cluster begins with the file of its first leader",
+	}}})
+	return errors.Join(err, result.Err())
+}

@@ -1,0 +1,175 @@
+package cluster
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"github.com/hashicorp/raft"
+
+	"github.com/honua-io/honua-gitops/cluster/internal/gossip"
+	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/internal/platform/clock"
+	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
+)
+
+const (
+	joinTimeout   = 5 * time.Second
+	announcePause = 500 * time.Millisecond
+)
+
+// announce records the addresses and the version of this process, once after
+// each start. It also asks for admission if the node was removed while it did
+// not run.
+func (n *Node) announce(ctx context.Context) error {
+	n.awaitCluster(ctx)
+	for {
+		err := n.announceOnce(ctx)
+		if err == nil {
+			return n.watchRemoval(ctx)
+		}
+		if ctx.Err() == nil {
+			n.log.Debug("not announced yet", "error", err)
+			if _, err := n.lookAround(ctx); err != nil {
+				return err
+			}
+		}
+		if !clock.Sleep(ctx, announcePause) {
+			return nil
+		}
+	}
+}
+
+// awaitCluster waits until this node has received the state. If the leader
+// removed the node right after its admission, nobody sends any state, so the
+// node asks for admission again.
+func (n *Node) awaitCluster(ctx context.Context) {
+	for n.clusterID() == "" && ctx.Err() == nil {
+		wait, cancel := context.WithTimeout(ctx, joinTimeout)
+		_, err := n.store.Until(wait, func(s *fsm.State) bool { return s.Meta().ClusterID != "" })
+		cancel()
+		if err == nil {
+			return
+		}
+		if leader := n.askLeader(ctx); dropped(leader) {
+			err := n.joinThrough(ctx, leader)
+			n.log.Warn("this node was dropped before it had heard anything: it asked to be admitted again", "leader", leader.GetNodeId(), "error", err)
+		}
+	}
+}
+
+func (n *Node) announceOnce(ctx context.Context) error {
+	if _, self := n.group.Leader(); self {
+		return n.admit(ctx, n.joinRequest())
+	}
+	if id, _ := n.group.Leader(); id != "" {
+		own := n.peerState(n.cfg.NodeID, n.Incarnation())
+		return n.joinThrough(ctx, own)
+	}
+	err := ErrNoLeader
+	for _, reply := range n.askPeers(ctx) {
+		if err = n.joinThrough(ctx, reply); err == nil {
+			return nil
+		}
+	}
+	return err
+}
+
+// cutOff reports whether there is a leader that does not reach this node, as while the DNS has a pod's earlier address.
+// One look is not enough, because it may have met the end of an election.
+func (n *Node) cutOff() bool {
+	id, _ := n.group.Leader()
+	return id == "" && n.unreached.Load() > 1
+}
+
+// dropped reports whether a leader has answered that this node is not in its configuration.
+func dropped(leader *pb.GetPeerStateResponse) bool { return leader != nil && !leader.GetKnowsCaller() }
+
+// lookAround asks the other nodes while there is no leader. It records the reason, and ends this process if it runs on
+// a copied data directory.
+func (n *Node) lookAround(ctx context.Context) (map[string]*pb.GetPeerStateResponse, error) {
+	answers := n.askPeers(ctx)
+	replies, err := n.clones.CheckSelf(answers)
+	if err == nil && len(replies) == len(answers) && n.group.Enabled() && !n.yielded.Load() {
+		n.waitReason.set("%s", n.explainNoLeader(replies))
+	}
+	return replies, err
+}
+
+// askLeader asks the leader for its configuration, which is the only one that
+// counts. It returns nil if no leader of this cluster answers.
+func (n *Node) askLeader(ctx context.Context) *pb.GetPeerStateResponse {
+	return n.leaderAmong(n.askPeers(ctx))
+}
+
+func (n *Node) leaderAmong(replies map[string]*pb.GetPeerStateResponse) *pb.GetPeerStateResponse {
+	own := n.clusterID()
+	for _, reply := range replies {
+		if reply.GetLeaderId() == reply.GetNodeId() && (own == "" || reply.GetClusterId() == own) {
+			return reply
+		}
+	}
+	return nil
+}
+
+// joinThrough asks the leader that a peer knows for admission.
+func (n *Node) joinThrough(ctx context.Context, peer *pb.GetPeerStateResponse) error {
+	if peer.GetLeaderGrpcAddress() == "" {
+		return ErrNoLeader
+	}
+	conn, err := n.peers.Conn(peer.GetLeaderId(), peer.GetLeaderGrpcAddress())
+	if err != nil {
+		return err
+	}
+	ctx, cancel := context.WithTimeout(ctx, joinTimeout)
+	defer cancel()
+	_, err = pb.NewPeerServiceClient(conn).Join(ctx, n.joinRequest())
+	return err
+}
+
+// joinRequest returns the request with which this node asks to be admitted.
+func (n *Node) joinRequest() *pb.JoinRequest {
+	return &pb.JoinRequest{
+		NodeId: n.cfg.NodeID, Incarnation: n.Incarnation(), RaftAddress: n.cfg.RaftAdvertise,
+		GrpcAddress: n.cfg.GRPCAdvertise, HttpAddress: n.cfg.HTTPAdvertise, GossipAddress: n.cfg.GossipAdvertise,
+		Voter: n.cfg.Voter, Version: n.cfg.Version, ClusterName: n.cfg.ClusterName, ClusterId: n.clusterID(),
+		Format: fsm.FormatVersion, OldestFormat: fsm.OldestFormat, RecoveryId: n.Recovery(),
+	}
+}
+
+// admit adds a node to the cluster, if it belongs there.
+func (n *Node) admit(ctx context.Context, r *pb.JoinRequest) error {
+	if err := n.checkJoin(r); err != nil {
+		return err
+	}
+	return n.membership.Join(ctx, r)
+}
+
+func (n *Node) checkJoin(r *pb.JoinRequest) error {
+	if r.GetClusterName() != n.cfg.ClusterName {
+		return fmt.Errorf("%w: %s is of cluster %q, this is %q", ErrForeignCluster, r.GetNodeId(), r.GetClusterName(), n.cfg.ClusterName)
+	}
+	if id := n.clusterID(); r.GetClusterId() != "" && r.GetClusterId() != id {
+		return fmt.Errorf("%w: the data directory of %s is of cluster %s, this is %s", ErrForeignCluster, r.GetNodeId(), r.GetClusterId(), id)
+	}
+	if n.joinsFromOtherHistory(r) {
+		return fmt.Errorf("%w: %s has a log from before a recovery: stop it and run there: %s", ErrOtherHistory, r.GetNodeId(), rejoinCommand)
+	}
+	if !gossip.ValidName(r.GetNodeId()) || r.GetIncarnation() == "" || r.GetRaftAddress() == "" || r.GetGrpcAddress() == "" {
+		return fmt.Errorf("%w: the request to join is incomplete", ErrUnapplicable)
+	}
+	if err := speaks(n.store.State().Meta().Format, r.GetFormat(), r.GetOldestFormat()); err != nil {
+		return fmt.Errorf("%w: %s is %s", err, r.GetNodeId(), orUnknown(r.GetVersion()))
+	}
+	return nil
+}
+
+// joinsFromOtherHistory reports whether a node that is not in the configuration has the log of another history. Its
+// entries can have the same indexes and terms as those here, and raft would take them for the same. A node in the
+// configuration is not checked, because an older build that does not record recoveries may have admitted it.
+func (n *Node) joinsFromOtherHistory(r *pb.JoinRequest) bool {
+	if r.GetClusterId() == "" || r.GetRecoveryId() == n.Recovery() {
+		return false
+	}
+	return !n.group.IsMember(raft.ServerID(r.GetNodeId())) || !n.foundedWith(r.GetNodeId(), r.GetIncarnation())
+}

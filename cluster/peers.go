@@ -1,0 +1,152 @@
+package cluster
+
+import (
+	"context"
+	"fmt"
+	"sync"
+
+	"github.com/hashicorp/raft"
+	"google.golang.org/grpc"
+
+	"github.com/honua-io/honua-gitops/cluster/internal/peerconn"
+	"github.com/honua-io/honua-gitops/fsm"
+	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
+)
+
+// Conn returns the pooled connection to a node.
+func (n *Node) Conn(nodeID string) (grpc.ClientConnInterface, error) {
+	return n.dial(nodeID)
+}
+
+// DataConn is like Conn, for data files. It is a connection of its own, so that no command waits behind a file.
+func (n *Node) DataConn(nodeID string) (grpc.ClientConnInterface, error) {
+	address := n.grpcAddress(nodeID)
+	if address == "" {
+		return nil, fmt.Errorf("%w: %s", ErrUnknownNode, nodeID)
+	}
+	return n.peers.ConnFor("data/"+nodeID, nodeID, address)
+}
+
+func (n *Node) dial(nodeID string) (*grpc.ClientConn, error) {
+	address := n.grpcAddress(nodeID)
+	if address == "" {
+		return nil, fmt.Errorf("%w: %s", ErrUnknownNode, nodeID)
+	}
+	return n.peers.Conn(nodeID, address)
+}
+
+// grpcAddress returns the address that a node reports in gossip, or else the
+// one with which it was registered.
+func (n *Node) grpcAddress(id string) string {
+	if id == n.cfg.NodeID {
+		return n.cfg.GRPCAdvertise
+	}
+	record := n.store.State().Node(id)
+	if m, ok := n.gossip.Get(id); ok && (record == nil || m.Status == MemberAlive) {
+		return m.GRPC
+	}
+	if record != nil {
+		return record.GRPCAddress
+	}
+	return n.starts.Of(id).GRPC // where it called from last: a node that starts has not read its log yet
+}
+
+// ServerAddr returns the address of a server, from gossip or from the configuration. Gossip knows a new address
+// earlier. Either can be wrong for a while, so after a failure the other one is used. The greeting checks that the
+// right server answers.
+func (n *Node) ServerAddr(id raft.ServerID) (raft.ServerAddress, error) {
+	configured, err := n.configuredAddress(id)
+	m, _ := n.gossip.Get(string(id))
+	if m.Status != MemberAlive {
+		return configured, err
+	}
+	gossiped := raft.ServerAddress(m.Raft)
+	if err == nil && n.group.Transport().FailedAfter(id, gossiped, configured) {
+		return configured, nil
+	}
+	return gossiped, nil
+}
+
+func (n *Node) configuredAddress(id raft.ServerID) (raft.ServerAddress, error) {
+	if s, ok := n.group.Server(string(id)); ok {
+		return s.Address, nil
+	}
+	return "", fmt.Errorf("%w: %s", ErrUnknownNode, id)
+}
+
+// askPeers asks every living member for its state; who does not answer is not
+// in the result.
+func (n *Node) askPeers(ctx context.Context) map[string]*pb.GetPeerStateResponse {
+	return n.askPeersExcept(ctx, func(Member) bool { return false })
+}
+
+func (n *Node) askPeersExcept(ctx context.Context, skip func(Member) bool) map[string]*pb.GetPeerStateResponse {
+	ctx, cancel := context.WithTimeout(ctx, peerconn.CallTimeout)
+	defer cancel()
+	var (
+		mu      sync.Mutex
+		pending sync.WaitGroup
+		replies = map[string]*pb.GetPeerStateResponse{}
+	)
+	for _, m := range n.gossip.All() {
+		if m.ID == n.cfg.NodeID || m.Status != MemberAlive || skip(m) {
+			continue
+		}
+		pending.Go(func() {
+			reply, err := n.askPeer(ctx, m)
+			if err != nil {
+				n.log.Debug("a peer does not tell its state", "peer", m.ID, "error", err)
+				return
+			}
+			mu.Lock()
+			defer mu.Unlock()
+			replies[m.ID] = reply
+		})
+	}
+	pending.Wait()
+	return replies
+}
+
+func (n *Node) askPeer(ctx context.Context, m Member) (*pb.GetPeerStateResponse, error) {
+	reply, err := n.peers.PeerState(ctx, m.ID, m.ID, m.GRPC, n.peerQuestion())
+	if err == nil && reply.GetNodeId() != m.ID {
+		return nil, fmt.Errorf("%w: %s answers at the address of %s", ErrUnknownNode, reply.GetNodeId(), m.ID)
+	}
+	return reply, err
+}
+
+// peerQuestion returns the request for a peer's state, in which this node names itself.
+func (n *Node) peerQuestion() *pb.GetPeerStateRequest {
+	return &pb.GetPeerStateRequest{
+		NodeId: n.cfg.NodeID, ClusterName: n.cfg.ClusterName, Incarnation: n.Incarnation(), Caller: n.self().Message(),
+		CallerGrpcAddress: n.cfg.GRPCAdvertise,
+	}
+}
+
+// peerState is what this node tells a peer that may want to found a cluster.
+func (n *Node) peerState(caller, incarnation string) *pb.GetPeerStateResponse {
+	who := n.identity.Directory()
+	response := &pb.GetPeerStateResponse{
+		NodeId: n.cfg.NodeID, Incarnation: who.Incarnation, HasState: who.Started, ClusterId: n.cluster(),
+		BootstrapIds: n.founders(), BootstrapExpect: uint32(n.cfg.BootstrapExpect),
+		Format: n.store.State().Meta().Format, Identity: n.self().Message(),
+		NewestFormat: fsm.FormatVersion, FirstFormat: n.identity.Lineage().FirstFormat, WaitsFor: n.waitReason.get(),
+		VotersInContact: uint32(n.group.VotersInContact()), TakesPart: n.group.Enabled(), LostLog: n.lostLog && !who.Started,
+	}
+	response.LastLogTerm, response.LastLogIndex = n.group.LastEntry()
+	disk := n.progress.Of(caller, incarnation)
+	response.CallerTerm, response.CallerIndex = disk.Term, disk.Index
+	server, known := n.group.Server(caller)
+	response.KnowsCaller = known
+	n.explainAbsence(response, caller)
+	response.CallerLearns = known && server.Suffrage == raft.Nonvoter && n.leading.Load() != nil
+	if record := n.store.State().Node(caller); record != nil {
+		response.CallerIncarnation = record.Incarnation
+	} else {
+		response.CallerIncarnation = who.Founders[caller]
+	}
+	if id, _ := n.group.Leader(); id != "" {
+		response.LeaderId, response.LeaderGrpcAddress = id, n.grpcAddress(id)
+	}
+	return response
+}

@@ -1,0 +1,95 @@
+package cluster
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"google.golang.org/grpc/metadata"
+
+	"github.com/honua-io/honua-gitops/cluster/internal/peerconn"
+	"github.com/honua-io/honua-gitops/internal/platform/clock"
+	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
+)
+
+// Remove takes a node out of the cluster, wherever the leader is, and returns
+// the raft index of the change. It refuses what would end the cluster:
+// ErrLastVoter, ErrWouldLoseQuorum. Removing the leader gives its leadership
+// away first.
+func (n *Node) Remove(ctx context.Context, caller *pb.Caller, nodeID string) (index uint64, err error) {
+	return n.remove(ctx, caller, nodeID, false)
+}
+
+func (n *Node) remove(ctx context.Context, caller *pb.Caller, nodeID string, keepData bool) (index uint64, err error) {
+	err = n.onLeader(ctx, func(ctx context.Context) error {
+		index, err = n.membership.Remove(ctx, nodeID, keepData)
+		return err
+	}, func(ctx context.Context, client pb.PeerServiceClient) error {
+		response, err := client.Remove(ctx, &pb.RemoveRequest{NodeId: nodeID, Caller: caller})
+		index = response.GetIndex()
+		return err
+	})
+	return index, err
+}
+
+// keepDataKey in the metadata of a removal asks the leader for checkLastHolder.
+const keepDataKey = "honua-keep-data"
+
+// RemoveUnlessLastHolder is like Remove, and fails with ErrLastHolder if no other member has one of the node's data files.
+func (n *Node) RemoveUnlessLastHolder(ctx context.Context, caller *pb.Caller, nodeID string) (index uint64, err error) {
+	return n.remove(metadata.AppendToOutgoingContext(ctx, keepDataKey, "true"), caller, nodeID, true)
+}
+
+func asksToKeepData(ctx context.Context) bool {
+	return len(metadata.ValueFromIncomingContext(ctx, keepDataKey)) > 0
+}
+
+// leaveTimeout limits how long an ephemeral replica that stops tries to leave. It outlasts an election.
+const leaveTimeout = 2 * time.Second
+
+// leave asks the leader to remove this node. If that fails, the leader removes it once gossip reports that it left, or after
+// Config.NonvoterExpiry.
+func (n *Node) leave() {
+	ctx, cancel := context.WithTimeout(context.Background(), leaveTimeout) //nolint:forbidigo // stopping begins when the context has ended
+	defer cancel()
+	err := n.requestLeave(ctx)
+	for (passing(err) || errors.Is(err, ErrUnknownOutcome)) && clock.Sleep(ctx, 5*retryPause) {
+		err = n.requestLeave(ctx)
+	}
+	if err != nil {
+		n.log.Warn("this replica stops without leaving the cluster", "error", err)
+		return
+	}
+	n.log.Info("this replica has left the cluster")
+}
+
+func (n *Node) requestLeave(ctx context.Context) error {
+	leader, _ := n.group.Leader()
+	conn, err := n.dial(leader)
+	if err != nil {
+		return ErrNoLeader
+	}
+	ctx, sent := peerconn.WithSent(ctx)
+	_, err = pb.NewReplicaServiceClient(conn).Leave(ctx, &pb.LeaveRequest{NodeId: n.cfg.NodeID, Incarnation: n.Incarnation()})
+	if err != nil {
+		return peerError(err, sent.Load())
+	}
+	return nil
+}
+
+// replicaService answers read replicas on the leader.
+type replicaService struct {
+	pb.UnimplementedReplicaServiceServer
+	peers *peerService
+}
+
+// Leave removes the calling replica. It can be repeated.
+func (s *replicaService) Leave(ctx context.Context, r *pb.LeaveRequest) (*pb.LeaveResponse, error) {
+	if err := s.peers.authorize(ctx); err != nil {
+		return nil, err
+	}
+	if err := s.peers.n.membership.Leave(ctx, r.GetNodeId(), r.GetIncarnation()); err != nil {
+		return nil, s.peers.n.rpcError(err)
+	}
+	return &pb.LeaveResponse{}, nil
+}

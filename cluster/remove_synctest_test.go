@@ -1,0 +1,219 @@
+package cluster
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/hashicorp/raft"
+
+	"github.com/honua-io/honua-gitops/cluster/internal/transport"
+	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/fsm/bundle"
+	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
+)
+
+func TestRemove(t *testing.T) {
+	bubble(t, func(l *lab) {
+		ms := l.three()
+		leader := l.awaitLeader()
+		ctx, cancel := context.WithTimeout(l.t.Context(), time.Minute)
+		defer cancel()
+		if _, err := ms[0].node.Remove(ctx, nil, "nobody"); !errors.Is(err, ErrUnknownNode) {
+			t.Errorf("removing nobody: %v", err)
+		}
+		// Removing the leader moves the leadership first.
+		gone := leader.cfg.NodeID
+		if _, err := l.followers()[0].node.Remove(ctx, nil, gone); err != nil {
+			t.Fatalf("removing the leader: %v", err)
+		}
+		rest := []*machine{}
+		for _, m := range ms {
+			if m != leader {
+				rest = append(rest, m)
+			}
+		}
+		l.eventually(5*time.Second, "it is off the record", func() bool {
+			return rest[0].suffrage(gone) == "" && rest[0].node.Store().State().Node(gone) == nil
+		})
+		l.eventually(30*time.Second, "the removed node knows", func() bool { return leader.node.Status().State == StateRemoved })
+		// Of the two remaining nodes, one can be removed, but not the last one.
+		_ = leader.stop()
+		now := l.awaitLeader()
+		other := rest[0]
+		if other == now {
+			other = rest[1]
+		}
+		if _, err := now.node.Remove(ctx, nil, other.cfg.NodeID); err != nil {
+			t.Fatalf("from two to one: %v", err)
+		}
+		if _, err := now.node.Remove(ctx, nil, now.cfg.NodeID); !errors.Is(err, ErrLastVoter) {
+			t.Errorf("removing the last: %v", err)
+		}
+		// A removed node asks to be admitted again when it is restarted.
+		leader.start()
+		l.settle(leader)
+		if got := now.suffrage(gone); got != "nonvoter" {
+			t.Errorf("the removed node came back as %q", got)
+		}
+	})
+}
+
+func TestRemoveKeepsTheQuorum(t *testing.T) {
+	bubble(t, func(l *lab) {
+		l.three()
+		leader, away, other := l.awaitLeader(), l.followers()[0], l.followers()[1]
+		away.kill()
+		time.Sleep(3 * time.Second)
+		if _, err := leader.node.Remove(l.t.Context(), nil, other.cfg.NodeID); !errors.Is(err, ErrWouldLoseQuorum) || !NotExecuted(err) {
+			t.Errorf("removing a node that is needed: %v", err)
+		}
+		if _, err := other.node.Remove(l.t.Context(), nil, away.cfg.NodeID); err != nil {
+			t.Errorf("removing the dead one, through a follower: %v", err)
+		}
+	})
+}
+
+// A new leader has not heard from all nodes yet, and must not treat those that are present as gone.
+func TestRemoveAfterAnElection(t *testing.T) {
+	bubble(t, func(l *lab) {
+		l.three()
+		old, target, other := l.awaitLeader(), l.followers()[0], l.followers()[1]
+		if err := old.node.Transfer(l.t.Context(), nil, target.cfg.NodeID); err != nil {
+			t.Fatal(err)
+		}
+		l.eventually(5*time.Second, "the target leads", func() bool { return l.leader() == target })
+		for _, m := range []*machine{old, other} {
+			target.node.group.Contacts().Update(raft.ServerID(m.cfg.NodeID), func(c *transport.Contact) { *c = transport.Contact{} })
+		}
+		if _, err := target.node.Remove(l.t.Context(), nil, old.cfg.NodeID); err != nil {
+			t.Errorf("removing another node: %v", err)
+		}
+	})
+}
+
+// A removed node comes back with its old disk after all nodes that it knew are gone. The leader admits it, although the
+// node has never seen that leader.
+func TestRemovedNodeOutlivesItsConfiguration(t *testing.T) {
+	bubble(t, func(l *lab) {
+		ms := l.three()
+		d, e := l.machine("d", joiner).start(), l.machine("e", joiner).start()
+		l.settle(d, e)
+		l.eventually(time.Minute, "five vote", func() bool {
+			return l.awaitLeader().suffrage("d") == "voter" && l.awaitLeader().suffrage("e") == "voter"
+		})
+		remove := func(m *machine) {
+			if _, err := d.node.Remove(l.t.Context(), nil, m.cfg.NodeID); err != nil {
+				l.t.Fatal(err)
+			}
+			_ = m.stop()
+		}
+		remove(ms[0])
+		f := l.machine("f", joiner, func(c *Config) { c.Join = append(c.Join, "10.0.0.4:7702", "10.0.0.5:7702") }).start()
+		l.settle(f)
+		l.eventually(time.Minute, "the new one votes", func() bool { return l.awaitLeader().suffrage("f") == "voter" })
+		remove(ms[1])
+		remove(ms[2])
+		remove(e)
+		ms[0].cfg.Join = []string{d.cfg.GossipAdvertise, f.cfg.GossipAdvertise}
+		ms[0].start()
+		l.settle(ms[0])
+	})
+}
+
+// retainFiles records a version with the files "held" and "lost". holds makes a node a holder of the first.
+func (l *lab) retainFiles(leader *machine) (holds func(*machine)) {
+	decide := func(payload *pb.Payload) {
+		result, err := leader.propose(5*time.Second, Command{Term: leader.node.Status().Term, Payload: payload})
+		if err = errors.Join(err, result.Err()); err != nil {
+			l.t.Fatal(err)
+		}
+	}
+	held := bundle.Reference{Path: "held", SHA256: bundle.Digest([]byte("held")), Size: 4}
+	lost := bundle.Reference{Path: "lost", SHA256: bundle.Digest([]byte("lost")), Size: 4}
+	holds = func(m *machine) {
+		decide(&pb.Payload{Command: &pb.Payload_RecordData{RecordData: &pb.RecordData{
+			NodeId: m.cfg.NodeID, Incarnation: m.node.Incarnation(), Index: leader.node.Store().State().Index(), Held: []string{held.SHA256},
+		}}})
+	}
+	encoded, err := bundle.Encode([]bundle.File{held.File(), lost.File()})
+	if err != nil {
+		l.t.Fatal(err)
+	}
+	decide(fsm.ReserveData("", "x", "", []bundle.Reference{held, lost})[0])
+	decide(&pb.Payload{Command: &pb.Payload_UploadChunk{UploadChunk: &pb.UploadChunk{
+		UploadId: "u", Digest: bundle.Digest(encoded), Total: 1, RawSize: int64(len(encoded)), Data: bundle.Compress(encoded),
+	}}})
+	return holds
+}
+
+func TestI20LearnerVotesOnlyWithTheDataFiles(t *testing.T) {
+	bubble(t, func(l *lab) {
+		l.three()
+		leader := l.awaitLeader()
+		holds := l.retainFiles(leader)
+		holds(leader)
+		learner := l.machine("d", joiner).start()
+		l.settle(learner)
+		time.Sleep(30 * time.Second)
+		if got := leader.suffrage("d"); got != "nonvoter" {
+			l.t.Errorf("without the file it is %q", got)
+		}
+		holds(learner)
+		l.eventually(5*time.Second, "it is promoted", func() bool { return leader.suffrage("d") == "voter" })
+	})
+}
+
+func TestTwoRemovalsAtOnceLeaveAHolder(t *testing.T) {
+	t.Run("at the leader", func(t *testing.T) { removeBothHolders(t, false) })
+	t.Run("forwarded", func(t *testing.T) { removeBothHolders(t, true) })
+}
+
+func removeBothHolders(t *testing.T, forwarded bool) {
+	bubble(t, func(l *lab) {
+		all := l.three()
+		leader := l.awaitLeader()
+		holds, asked := l.retainFiles(leader), leader
+		if forwarded {
+			asked = l.machine("d", joiner).start()
+		}
+		holders := slices.DeleteFunc(slices.Clone(all[:]), func(m *machine) bool { return m == leader })
+		holds(holders[0])
+		holds(holders[1])
+		l.settle(asked)
+		outcomes := make(chan error, len(holders))
+		for _, m := range holders {
+			go func() {
+				_, err := asked.node.RemoveUnlessLastHolder(l.t.Context(), nil, m.cfg.NodeID)
+				outcomes <- err
+			}()
+		}
+		if one, other := <-outcomes, <-outcomes; (one == nil) == (other == nil) || !errors.Is(errors.Join(one, other), ErrLastHolder) {
+			l.t.Fatalf("%v, and %v", one, other)
+		}
+		last := holders[slices.IndexFunc(holders, func(m *machine) bool { return leader.suffrage(m.cfg.NodeID) == "voter" })]
+		if _, err := asked.node.Remove(l.t.Context(), nil, last.cfg.NodeID); err != nil {
+			l.t.Errorf("by force: %v", err)
+		}
+	})
+}
+
+func TestRecoveryListsWhatOnlyLostNodesHave(t *testing.T) {
+	bubble(t, func(l *lab) {
+		all := l.three()
+		l.retainFiles(l.awaitLeader())(all[0])
+		time.Sleep(5 * time.Second)
+		for _, m := range all {
+			m.kill()
+		}
+		for m, want := range map[*machine][]string{all[0]: nil, all[1]: {"held"}} {
+			done, err := Recover(m.cfg.NodeID, m.cfg.DataDirectory, m.cfg.RaftAdvertise, slog.New(slog.DiscardHandler))
+			if err != nil || !slices.EqualFunc(done.MissingData, want, func(f *fsm.DataFile, path string) bool { return f.Path == path }) {
+				l.t.Errorf("%s lacks %v, %v", m.cfg.NodeID, done.MissingData, err)
+			}
+		}
+	})
+}

@@ -1,0 +1,96 @@
+package cluster
+
+import (
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"testing"
+	"time"
+
+	"google.golang.org/grpc"
+
+	"github.com/honua-io/honua-gitops/internal/syntax/uuid"
+	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
+)
+
+// If a node cannot write an entry or its term, it leaves the cluster and its process goes on. The others go on too, and the
+// node has acknowledged nothing that it lacks (I3, I15). It takes part again after a new start.
+func TestLeavesWhenItsDiskFails(t *testing.T) {
+	for name, write := range map[string]func(l *lab, m *machine){
+		"an entry": func(l *lab, m *machine) { _, _ = l.leader().node.Propose(l.t.Context(), poll(uuid.NewV4())) },
+		"its term": func(l *lab, m *machine) { _ = l.leader().node.Transfer(l.t.Context(), nil, "") },
+	} {
+		t.Run(name, func(t *testing.T) {
+			bubble(t, func(l *lab) {
+				var ms []*machine
+				for i, id := range []string{"a", "b", "c"} {
+					m := l.machine(id)
+					m.disk, m.cfg.Outlives = newFrailDisk(rand.New(rand.NewPCG(1, uint64(i)))), true
+					ms = append(ms, m.start())
+				}
+				l.settle(ms...)
+				m := l.followers()[0]
+				m.disk.fail()
+				write(l, m)
+				select {
+				case err := <-m.done:
+					if !errors.Is(err, ErrDiskFailed) || m.disk.gaveUp.Load() {
+						l.t.Fatalf("it ends with %v", err)
+					}
+				case <-time.After(10 * time.Second):
+					l.t.Fatal("it does not leave")
+				}
+				m.cancel = nil
+				l.eventually(10*time.Second, "the others have a leader", func() bool { return l.leader() != nil && l.leader() != m })
+				l.leader().mustPropose(uuid.NewV4())
+
+				disk := m.disk
+				m.disk, m.cfg.Aside = nil, "the disk is full"
+				m.start()
+				conn, err := l.leader().node.Conn(m.cfg.NodeID)
+				if err != nil {
+					l.t.Fatal(err)
+				}
+				_, err = pb.NewPeerServiceClient(conn).GetReadIndex(l.t.Context(), &pb.GetReadIndexRequest{}, grpc.WaitForReady(true))
+				if reason := AsideReason(err); reason != "the disk is full" {
+					l.t.Errorf("others are told %q: %v", reason, err)
+				}
+				if _, err := m.node.Linearize(l.t.Context()); !errors.Is(err, ErrNoLeader) {
+					l.t.Errorf("a read that needs the cluster: %v", err)
+				}
+				if err := m.stop(); err != nil {
+					l.t.Fatal(err)
+				}
+
+				m.disk, m.cfg.Aside = disk, ""
+				m.start()
+				l.settle(m)
+				l.eventually(10*time.Second, "it has what it missed", func() bool {
+					return m.node.Store().State().Index() == l.leader().node.Store().State().Index()
+				})
+			})
+		})
+	}
+}
+
+// Only a node that stands aside says why. The same words in another error are somebody's text.
+func TestWhyANodeStandsAside(t *testing.T) {
+	for err, want := range map[error]string{
+		(&Node{cfg: Config{Aside: "no space"}}).Aside(): "no space", errors.New(asideText + "no space"): "", fmt.Errorf("%w: none", ErrNoLeader): "",
+	} {
+		if got := AsideReason(err); got != want {
+			t.Errorf("%v: %q", err, got)
+		}
+	}
+}
+
+// A node outlives only a disk that takes no writes. Anything else that is wrong with it ends the process.
+func TestWhatANodeOutlives(t *testing.T) {
+	for err, outlived := range map[error]bool{fmt.Errorf("%w: raft.db", ErrDiskFailed): true, ErrDamagedSnapshot: false} {
+		ended, failed := false, make(chan error, 1)
+		(&Config{Outlives: true, Exit: func(error) { ended = true }}).diskEnds(failed)(err)
+		if ended == outlived || len(failed) == 1 != outlived {
+			t.Errorf("%v: ended %t, outlived %d", err, ended, len(failed))
+		}
+	}
+}

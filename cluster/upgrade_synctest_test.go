@@ -1,0 +1,205 @@
+package cluster
+
+import (
+	"context"
+	"errors"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/honua-io/honua-gitops/cluster/internal/clustertest"
+	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/internal/syntax/uuid"
+	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
+)
+
+func TestSpeaks(t *testing.T) {
+	for _, test := range []struct {
+		inForce, newest, oldest uint32
+		word                    string
+	}{
+		{1, 1, 1, ""}, {1, 2, 1, ""}, {2, 2, 1, ""}, {1, 0, 0, ""},
+		{2, 1, 1, "knows up to 1"}, {2, 0, 0, "knows up to 1"}, {1, 3, 2, "knows 2 and later"},
+	} {
+		err := speaks(test.inForce, test.newest, test.oldest)
+		if (err == nil) != (test.word == "") || (err != nil && (!errors.Is(err, ErrFormat) || !strings.Contains(err.Error(), test.word))) {
+			t.Errorf("%+v: %v", test, err)
+		}
+	}
+}
+
+// A node whose build is too old for the format in force is not admitted, and says why.
+func TestOldBuildIsNotAdmitted(t *testing.T) {
+	bubble(t, func(l *lab) {
+		l.three()
+		leader := l.awaitLeader()
+		join := func(newest, oldest uint32) error {
+			r := leader.node.joinRequest()
+			r.NodeId, r.Incarnation, r.RaftAddress, r.Format, r.OldestFormat = "late", "late1", "10.0.0.9:7701", newest, oldest
+			return leader.node.checkJoin(r)
+		}
+		if err := join(fsm.FormatVersion, fsm.OldestFormat); err != nil {
+			l.t.Error(err)
+		}
+		if err := join(fsm.FormatVersion+1, fsm.FormatVersion+1); !errors.Is(err, ErrFormat) {
+			l.t.Errorf("a build that dropped the format: %v", err)
+		}
+	})
+}
+
+// Commands of a format that is not in force, and unknown commands, never get into the log, so that no node halts
+// because of them.
+func TestLaterCommandsNeverSplitTheCluster(t *testing.T) {
+	bubble(t, func(l *lab) {
+		ms := l.three()
+		l.awaitLeader()
+		unknown := &pb.Payload{}
+		unknown.ProtoReflect().SetUnknown([]byte{0xfa, 0x3f, 0x00}) // field 1023 stands for a command of a later build
+		pause := &pb.Payload{Command: &pb.Payload_Pause{Pause: &pb.PauseCommand{All: true, Reason: "r"}}}
+		for _, m := range ms {
+			for _, c := range []struct {
+				format  uint32
+				payload *pb.Payload
+			}{{fsm.FirstFormat, unknown}, {fsm.FormatVersion + 1, pause}} {
+				data, err := fsm.Encode(fsm.Header{
+					Format: c.format, RequestID: uuid.NewV4(), IssuedAt: time.Now().UnixMilli(), ProposedAt: time.Now().UnixMilli(),
+				}, c.payload)
+				if err != nil {
+					l.t.Fatal(err)
+				}
+				ctx, cancel := context.WithTimeout(l.t.Context(), time.Second)
+				_, err = m.node.attempt(ctx, data)
+				cancel()
+				if !errors.Is(err, ErrUnapplicable) {
+					l.t.Errorf("%s, format %d: %v", m.cfg.NodeID, c.format, err)
+				}
+			}
+		}
+		for _, m := range ms {
+			if err := m.node.applier.Err(); err != nil {
+				l.t.Error(err)
+			}
+		}
+	})
+}
+
+func TestLeaderFinishesAnUpgradeItself(t *testing.T) {
+	bubble(t, func(l *lab) {
+		l.three()
+		if result, err := l.leader().node.FinishUpgrade(l.t.Context(), nil); err != nil || result.Refusal == nil || result.Refusal.Reason != "format_in_force" {
+			l.t.Errorf("%+v, %v", result, err)
+		}
+	})
+}
+
+// A new cluster begins with the newest format that all of its founders know, and with an id that each of them had before
+// the first entry.
+func TestNewClusterBeginsWithTheNewestFormat(t *testing.T) {
+	bubble(t, func(l *lab) {
+		for _, m := range l.three() {
+			l.eventually(10*time.Second, "the newest format is in force", func() bool { return m.node.Store().State().FormatEnabled(fsm.FormatVersion) })
+			state := m.node.Store().State()
+			if m.node.identity.Lineage().ClusterID != state.Meta().ClusterID {
+				l.t.Errorf("%s: format %d, cluster %s, told %s", m.cfg.NodeID, state.Meta().Format, state.Meta().ClusterID, m.node.identity.Lineage().ClusterID)
+			}
+		}
+	})
+}
+
+// If one of the founders did not know the newest format, an operator can put it into force later, at any node, once
+// every node knows it.
+func TestFinishUpgrade(t *testing.T) {
+	bubble(t, func(l *lab) {
+		a, b, c := l.machine("a"), l.machine("b"), l.machine("c")
+		b.answers = func(answer any) {
+			if state, ok := answer.(*pb.GetPeerStateResponse); ok {
+				state.NewestFormat = 0
+			}
+		}
+		for _, m := range []*machine{a, b, c} {
+			m.start()
+		}
+		l.settle(a, b, c)
+		leader := l.awaitLeader()
+		if format := leader.node.Store().State().Meta().Format; format != fsm.FirstFormat {
+			l.t.Fatalf("it begins with format %d", format)
+		}
+		follower := l.followers()[0]
+		if result, err := follower.node.FinishUpgrade(l.t.Context(), nil); err != nil || fsm.AsRefusal(result.Err()).Reason != "old_node" {
+			l.t.Fatalf("before every node knows it: %+v, %v", result, err)
+		}
+		for _, m := range []*machine{a, b, c} {
+			result, err := leader.node.Propose(l.t.Context(), Command{Term: leader.node.leading.Load().Number, Payload: &pb.Payload{
+				Command: &pb.Payload_ObserveNode{ObserveNode: &pb.ObserveNode{
+					NodeId: m.cfg.NodeID, Incarnation: m.node.Incarnation(), Available: true, Format: fsm.FormatVersion,
+				}},
+			}})
+			if err = errors.Join(err, result.Err()); err != nil {
+				l.t.Fatal(err)
+			}
+		}
+		result, err := follower.node.FinishUpgrade(l.t.Context(), &pb.Caller{Identity: "ann"})
+		if err = errors.Join(err, result.Err()); err != nil {
+			l.t.Fatal(err)
+		}
+		l.eventually(5*time.Second, "it is in force everywhere", func() bool {
+			return a.node.Store().State().FormatEnabled(fsm.FormatVersion) && b.node.Store().State().FormatEnabled(fsm.FormatVersion) &&
+				c.node.Store().State().FormatEnabled(fsm.FormatVersion)
+		})
+	})
+}
+
+// A leader that still runs the earlier release answers that its newest format is enabled already. That is no success.
+func TestFinishUpgradeNamesAnOldLeader(t *testing.T) {
+	bubble(t, func(l *lab) {
+		enabled, err := fsm.EncodeResult(fsm.Result{Refusal: &fsm.Refusal{Class: fsm.ClassExists, Reason: "format_in_force"}})
+		if err != nil {
+			l.t.Fatal(err)
+		}
+		machines := []*machine{l.machine("a"), l.machine("b"), l.machine("c")}
+		for _, m := range machines {
+			m.answers = func(answer any) {
+				switch answer := answer.(type) {
+				case *pb.GetPeerStateResponse:
+					answer.NewestFormat = 0
+				case *pb.RaiseFormatResponse:
+					answer.Result = enabled
+				}
+			}
+			m.start()
+		}
+		l.settle(machines...)
+		leader := l.awaitLeader()
+		observed, err := leader.node.Propose(l.t.Context(), Command{Term: leader.node.leading.Load().Number, Payload: &pb.Payload{
+			Command: &pb.Payload_ObserveNode{ObserveNode: &pb.ObserveNode{
+				NodeId: leader.cfg.NodeID, Incarnation: leader.node.Incarnation(), Available: true, Format: fsm.FirstFormat,
+			}},
+		}})
+		if err = errors.Join(err, observed.Err()); err != nil {
+			l.t.Fatal(err)
+		}
+		result, err := l.followers()[0].node.FinishUpgrade(l.t.Context(), nil)
+		if err != nil || result.Refusal == nil {
+			l.t.Fatalf("%+v, %v", result, err)
+		}
+		if got := result.Refusal; got.Reason != "old_node" || !strings.Contains(got.Message, strconv.Quote(leader.cfg.NodeID)) {
+			l.t.Errorf("the refusal is %+v, and the leader is %s", got, leader.cfg.NodeID)
+		}
+	})
+}
+
+func TestAllBuildsKnowAFormat(t *testing.T) {
+	store := clustertest.NewStore(t)
+	for i, id := range []string{"a", "b"} {
+		for _, payload := range []*pb.Payload{
+			{Command: &pb.Payload_RegisterNode{RegisterNode: &pb.RegisterNode{NodeId: id, Incarnation: "1", Voter: true}}},
+			{Command: &pb.Payload_ObserveNode{ObserveNode: &pb.ObserveNode{NodeId: id, Incarnation: "1", Available: true, Format: uint32(3 - i)}}},
+		} {
+			clustertest.Apply(t, store, payload)
+		}
+	}
+	if !allKnow(store.State(), 2) || allKnow(store.State(), 3) {
+		t.Error("a knows the formats up to 3, and b up to 2")
+	}
+}

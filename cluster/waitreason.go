@@ -1,0 +1,193 @@
+package cluster
+
+import (
+	"fmt"
+	"log/slog"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"github.com/hashicorp/raft"
+	"google.golang.org/grpc/status"
+
+	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
+)
+
+const (
+	// waitingNotice is how often a node says again what it waits for.
+	waitingNotice = time.Minute
+	// waitingGrace is how long a node waits before it logs anything. Nodes that start together find each other faster.
+	waitingGrace = 5 * time.Second
+)
+
+// obstacle is the reason why this node does not take part, and the time since then.
+type obstacle struct {
+	reason string
+	since  time.Time
+	// logged is the reason that was logged last, and loggedAt the time of that.
+	logged   string
+	loggedAt time.Time
+}
+
+// waitReason tells the operator why this node is not ready.
+type waitReason struct {
+	log     *slog.Logger
+	current atomic.Pointer[obstacle]
+}
+
+// set records why this node does not take part, and what to do. The status shows this text, and the log has it
+// every minute and whenever it changes. An empty text means that there is no reason any more.
+func (w *waitReason) set(format string, args ...any) {
+	next, now := obstacle{reason: fmt.Sprintf(format, args...), since: time.Now()}, time.Now()
+	if next.reason == "" {
+		w.current.Store(nil)
+		return
+	}
+	if before := w.current.Load(); before != nil {
+		next.since, next.logged, next.loggedAt = before.since, before.logged, before.loggedAt
+	}
+	if now.Sub(next.since) >= waitingGrace && (next.logged != next.reason || now.Sub(next.loggedAt) >= waitingNotice) {
+		next.logged, next.loggedAt = next.reason, now
+		w.log.Warn("this node waits", "reason", next.reason)
+	}
+	w.current.Store(&next)
+}
+
+// get returns the reason why this node does not take part, or "".
+func (w *waitReason) get() string {
+	if o := w.current.Load(); o != nil {
+		return o.reason
+	}
+	return ""
+}
+
+const recoverCommand = "honua cluster recover --config FILE"
+
+// explainNoCluster says why a node without a log neither joins a cluster nor founds one, and what to do.
+func (n *Node) explainNoCluster(replies map[string]*pb.GetPeerStateResponse, refusals map[string]error) string {
+	for _, id := range slices.Sorted(maps.Keys(replies)) {
+		reply := replies[id]
+		switch {
+		case !reply.GetHasState():
+		case reply.GetWaitsFor() != "":
+			return fmt.Sprintf("%s has the state of a cluster, and waits: %s", id, reply.GetWaitsFor())
+		case reply.GetLeaderId() == "":
+			return fmt.Sprintf("%s has the state of a cluster without a leader: this node joins once there is one", id)
+		case refusals[id] != nil:
+			return fmt.Sprintf("the leader %s does not admit this node: %s", reply.GetLeaderId(), status.Convert(refusals[id]).Message())
+		}
+	}
+	if seeds := n.gossip.KeyMismatches(); len(seeds) > 0 {
+		return fmt.Sprintf("this node's gossip key differs from that of %s: put the cluster's current key into Cluster.GossipKey "+
+			"(/etc/honua/tls/gossip.key on an installed node) wherever it differs, and restart that node", strings.Join(seeds, ", "))
+	}
+	if !n.cfg.Voter {
+		return "this node has no vote, and no node of a cluster answers: start those that vote, and name them in Cluster.Join"
+	}
+	return explainFounding(n.cfg.NodeID, n.cfg.BootstrapExpect, replies)
+}
+
+// explainFounding says why nodes that have no cluster found none.
+func explainFounding(self string, expect int, replies map[string]*pb.GetPeerStateResponse) string {
+	expected := map[int][]string{expect: {self}}
+	voters := 1
+	for id, reply := range replies {
+		if len(reply.GetBootstrapIds()) > 0 || reply.GetBootstrapExpect() > 0 {
+			voters++
+		}
+		value := int(reply.GetBootstrapExpect())
+		expected[value] = append(expected[value], id)
+	}
+	if len(expected) > 1 || expect == 1 {
+		var values []string
+		for _, value := range slices.Sorted(maps.Keys(expected)) {
+			slices.Sort(expected[value])
+			values = append(values, fmt.Sprintf("%d on %s", value, strings.Join(expected[value], ", ")))
+		}
+		right := strconv.Itoa(voters)
+		if voters == 1 {
+			right = "the number of nodes that begin the cluster"
+		}
+		return fmt.Sprintf("found no cluster to join: start its nodes, and open their gossip and gRPC ports. "+
+			"To create a new cluster instead, run honua node install --new-cluster on the first node, or change the settings: "+
+			"Cluster.BootstrapExpect is %s; set it to %s on all of them", strings.Join(values, ", "), right)
+	}
+	here := append(slices.Collect(maps.Keys(replies)), self)
+	slices.Sort(here)
+	if len(here) >= expect {
+		return fmt.Sprintf("%s are here to begin a cluster, and do not all see each other yet: each has to reach the gossip and gRPC addresses of the others",
+			strings.Join(here, ", "))
+	}
+	return fmt.Sprintf("a new cluster begins with %d nodes, as Cluster.BootstrapExpect says; here are %s: start the others, and see that Cluster.Join names them",
+		expect, strings.Join(here, ", "))
+}
+
+// explainNoLeader says why a cluster has no leader, which node has its state, and what to do. It is empty if a majority
+// of the voters answers and has its state.
+func (n *Node) explainNoLeader(replies map[string]*pb.GetPeerStateResponse) string {
+	var holders, keepers, emptied, silent []string // keepers have the state, with or without a vote
+	for _, id := range slices.Sorted(maps.Keys(replies)) {
+		if other := replies[id].GetClusterId(); other != "" && other != n.cluster() {
+			return fmt.Sprintf("%s is of cluster %s, and this data directory of cluster %s: correct Cluster.Join, or start this node on the data directory that it had",
+				id, other, n.cluster())
+		}
+	}
+	if namesakes := n.gossip.MetNamesakes(); len(replies) == 0 && len(namesakes) > 0 {
+		return fmt.Sprintf("%s belong to another cluster with the same names, and none of this one answers: correct Cluster.Join, or start this node on the data directory that it had",
+			strings.Join(namesakes, ", "))
+	}
+	for _, s := range n.group.Servers() {
+		id, reply := string(s.ID), replies[string(s.ID)]
+		has := id == n.cfg.NodeID || (reply.GetHasState() && reply.GetClusterId() == n.cluster())
+		if has {
+			keepers = append(keepers, id)
+		}
+		switch {
+		case s.Suffrage != raft.Voter:
+		case has:
+			holders = append(holders, id)
+		case reply == nil:
+			silent = append(silent, id)
+		default:
+			emptied = append(emptied, id)
+		}
+	}
+	for _, ids := range [][]string{keepers, emptied, silent} {
+		slices.Sort(ids) // the configuration has them in the order in which they came
+	}
+	needed := (len(holders)+len(emptied)+len(silent))/2 + 1
+	switch {
+	case len(holders) >= needed || len(holders)+len(emptied)+len(silent) == 0:
+		return ""
+	case len(holders)+len(silent) >= needed:
+		reason := fmt.Sprintf("there is no leader: %d voters with the state of the cluster have to reach each other; start %s",
+			needed, strings.Join(silent, ", "))
+		if len(emptied) > 0 {
+			reason += fmt.Sprintf(" (%s: answering with an empty data directory)", strings.Join(emptied, ", "))
+		}
+		return reason
+	case len(keepers) == 0:
+		return "there is no leader, and no node that answers has the state of the cluster: start those that do, or found a new cluster and restore a backup"
+	default:
+		return explainRecovery(emptied, keepers)
+	}
+}
+
+// explainRecovery returns the recovery instructions for a cluster that lost quorum because voters lost their data directories.
+// emptied lists those voters, and keepers lists the nodes whose data is intact.
+func explainRecovery(emptied, keepers []string) string {
+	lost := fmt.Sprintf("the data directories of %s were lost", strings.Join(emptied, ", "))
+	if len(emptied) == 1 {
+		lost = fmt.Sprintf("the data directory of %s was lost", emptied[0])
+	}
+	verb := "have"
+	if len(keepers) == 1 {
+		verb = "has"
+	}
+	return fmt.Sprintf("there is no leader: %s, and %s %s the state of the cluster. "+
+		"To go on with it, stop %s, run there: %s, and start it; the others join it",
+		lost, strings.Join(keepers, ", "), verb, keepers[0], recoverCommand)
+}
