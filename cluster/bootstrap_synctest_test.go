@@ -158,7 +158,7 @@ func (l *lab) awaitOneCluster(ms ...*machine) {
 	time.Sleep(3 * markerDelay)
 	l.settle(ms...)
 	for _, m := range ms {
-		if got, want := m.node.cluster(), ms[0].node.cluster(); got != want || hasBootstrapMarker(m.node.cfg.DataDirectory) {
+		if got, want := m.node.expectedClusterID(), ms[0].node.expectedClusterID(); got != want || hasBootstrapMarker(m.node.cfg.DataDirectory) {
 			l.t.Fatalf("%s is in cluster %q, want %q; marker: %v", m.cfg.NodeID, got, want, hasBootstrapMarker(m.node.cfg.DataDirectory))
 		}
 	}
@@ -276,7 +276,7 @@ func TestWhoFoundsACluster(t *testing.T) {
 			replies[id] = &pb.GetPeerStateResponse{BootstrapExpect: 3, BootstrapIds: ids}
 		}
 		test.spoil(&self, &expect, &ids, replies)
-		if mayFound(self, expect, ids, replies) != test.want {
+		if mayBootstrap(self, expect, ids, replies) != test.want {
 			t.Errorf("%s: %t", name, !test.want)
 		}
 	}

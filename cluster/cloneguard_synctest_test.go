@@ -116,8 +116,8 @@ func TestFrozenLeaderAtAFollowersOldAddressIsReplaced(t *testing.T) {
 		if done, err := witness.starts.Replace(id, witness.starts.Of(id), earlier); !done {
 			l.t.Fatal("the earlier process is not recorded: ", err)
 		}
-		if rival, err := witness.clones.Register(l.t.Context(), mover.self(), mover.cfg.GRPCAdvertise); rival != nil || err != nil {
-			l.t.Errorf("the follower is not accepted: %v, %v", rival, err)
+		if duplicate, err := witness.clones.Register(l.t.Context(), mover.self(), mover.cfg.GRPCAdvertise); duplicate != nil || err != nil {
+			l.t.Errorf("the follower is not accepted: %v, %v", duplicate, err)
 		}
 		l.eventually(10*time.Second, "a follower leads", func() bool {
 			return witness.leading.Load() != nil || mover.leading.Load() != nil
@@ -136,14 +136,14 @@ func TestCopyOfAFrozenNodeIsNotAccepted(t *testing.T) {
 		defer resume()
 		clone := l.clone(original)
 		clone.start()
-		if err := leader.admit(l.t.Context(), clone.node.joinRequest()); err != nil {
+		if err := leader.handleJoin(l.t.Context(), clone.node.joinRequest()); err != nil {
 			l.t.Log("its address is registered, but raft has not switched to it:", err)
 		}
 		if address := leader.Store().State().Node(clone.cfg.NodeID).GRPCAddress; address != clone.cfg.GRPCAdvertise {
 			l.t.Fatalf("the registered address is %s", address)
 		}
-		if rival, err := leader.clones.Register(l.t.Context(), clone.node.self(), clone.cfg.GRPCAdvertise); !errors.Is(err, cloneguard.ErrUndecided) {
-			l.t.Errorf("the copy gets %v, %v", rival, err)
+		if duplicate, err := leader.clones.Register(l.t.Context(), clone.node.self(), clone.cfg.GRPCAdvertise); !errors.Is(err, cloneguard.ErrUndecided) {
+			l.t.Errorf("the copy gets %v, %v", duplicate, err)
 		}
 	})
 }
@@ -154,19 +154,19 @@ func TestInterruptedQuestionReplacesNobody(t *testing.T) {
 	bubble(t, func(l *lab) {
 		l.three()
 		l.awaitLeader()
-		asked, node := l.followers()[0].node, l.followers()[1].node
+		called, node := l.followers()[0].node, l.followers()[1].node
 		l.eventually(10*time.Second, "the running process is known", func() bool {
-			return asked.starts.Of(node.cfg.NodeID).StartID == node.self().StartID
+			return called.starts.Of(node.cfg.NodeID).StartID == node.self().StartID
 		})
-		before := asked.starts.Of(node.cfg.NodeID)
+		before := called.starts.Of(node.cfg.NodeID)
 		clone := node.self()
 		clone.StartID = "another"
 		ctx, cancel := context.WithCancel(l.t.Context())
 		cancel()
-		if rival, err := asked.clones.Register(ctx, clone, "10.0.0.9:7700"); !errors.Is(err, cloneguard.ErrUndecided) {
-			l.t.Errorf("%v, %v", rival, err)
+		if duplicate, err := called.clones.Register(ctx, clone, "10.0.0.9:7700"); !errors.Is(err, cloneguard.ErrUndecided) {
+			l.t.Errorf("%v, %v", duplicate, err)
 		}
-		if now := asked.starts.Of(node.cfg.NodeID); now != before {
+		if now := called.starts.Of(node.cfg.NodeID); now != before {
 			l.t.Errorf("%+v is known in the place of %+v", now, before)
 		}
 	})
@@ -219,8 +219,8 @@ func TestReplacedDiskHasNoSay(t *testing.T) {
 		m.wipe()
 		m.start()
 		l.settle(m)
-		l.eventually(5*time.Second, "the old disk is refused", func() bool { return errors.Is(leader.node.admits(before), cloneguard.ErrReplaced) })
-		if err := leader.node.admits(m.node.self()); err != nil {
+		l.eventually(5*time.Second, "the old disk is refused", func() bool { return errors.Is(leader.node.authorizePeer(before), cloneguard.ErrReplaced) })
+		if err := leader.node.authorizePeer(m.node.self()); err != nil {
 			l.t.Errorf("the new one is refused: %v", err)
 		}
 	})
@@ -256,8 +256,8 @@ func TestI15CopyWithoutALeader(t *testing.T) {
 		ms := l.three()
 		var copied atomic.Pointer[pb.PeerIdentity]
 		learner := l.machine("d", joiner, func(c *Config) { c.Voter = false })
-		learner.answers = func(answer any) {
-			if state, ok := answer.(*pb.GetPeerStateResponse); ok {
+		learner.editResponse = func(response any) {
+			if state, ok := response.(*pb.GetPeerStateResponse); ok {
 				state.Rival = copied.Load()
 			}
 		}

@@ -18,13 +18,13 @@ func (a *awaitedIndex) raise(index uint64) {
 	}
 }
 
-// inform tells the followers at once that an index is committed.
-func (n *Node) inform(index uint64) {
+// notifyCommit tells the followers at once that an index is committed.
+func (n *Node) notifyCommit(index uint64) {
 	n.awaited.raise(index)
-	n.informOfAwaited()
+	n.sendCommitNotices()
 }
 
-func (n *Node) informOfAwaited() {
+func (n *Node) sendCommitNotices() {
 	for _, server := range n.group.Servers() {
 		n.sendCommitNotice(server.ID, server.Address)
 	}

@@ -166,9 +166,9 @@ func TestRemovedDataLeavesEveryDisk(t *testing.T) {
 		if err := away.stop(); err != nil {
 			t.Fatal(err)
 		}
-		aside := filepath.Join(away.cfg.DataDirectory, identity.RejoinFolder+"x")
+		archive := filepath.Join(away.cfg.DataDirectory, identity.RejoinFolder+"x")
 		for _, name := range []string{storage.LogFile, storage.SnapshotFolder} {
-			copyTree(t, filepath.Join(away.cfg.DataDirectory, name), filepath.Join(aside, name))
+			copyTree(t, filepath.Join(away.cfg.DataDirectory, name), filepath.Join(archive, name))
 		}
 		part := private[1000:1100]
 		if len(l.filesWith(part)) < 4 {
@@ -196,10 +196,10 @@ func TestRemovedDataLeavesEveryDisk(t *testing.T) {
 				t.Errorf("%s lost another file", m.cfg.NodeID)
 			}
 		}
-		if other := l.filesWith(public[len(public)-100:]); !slices.Contains(other, filepath.Join(aside, storage.LogFile)) {
+		if other := l.filesWith(public[len(public)-100:]); !slices.Contains(other, filepath.Join(archive, storage.LogFile)) {
 			t.Errorf("the log that was set aside lost another file, which is only in %v", other)
 		}
-		kept, err := storage.Open(aside, l.logger(), nil)
+		kept, err := storage.Open(archive, l.logger(), nil)
 		if err != nil {
 			t.Fatalf("the log that was set aside cannot be read any more: %v", err)
 		}

@@ -70,7 +70,7 @@ func TestRaftMultiplierOnlyLengthensTheTimeouts(t *testing.T) {
 	} {
 		c := validConfig()
 		c.RaftMultiplier = multiplier
-		n := quiet(func(n *Node) { n.cfg = c.withDefaults() })
+		n := offlineNode(func(n *Node) { n.cfg = c.withDefaults() })
 		r := n.raftConfig()
 		got := [4]int64{
 			r.HeartbeatTimeout.Milliseconds(), r.ElectionTimeout.Milliseconds(),
@@ -83,7 +83,7 @@ func TestRaftMultiplierOnlyLengthensTheTimeouts(t *testing.T) {
 }
 
 func TestRaftGetsTheSettings(t *testing.T) {
-	n := quiet()
+	n := offlineNode()
 	n.cfg.SnapshotThreshold, n.cfg.SnapshotInterval, n.cfg.TrailingLogs = 1, 2, 3
 	if c := n.raftConfig(); c.SnapshotThreshold != 1 || c.SnapshotInterval != 2 || c.TrailingLogs != 3 || !c.NoLegacyTelemetry || c.Logger == nil || recoveryConfig("a", n.log).Logger == nil {
 		t.Errorf("%+v", c)

@@ -170,9 +170,9 @@ func TestBusyFollowersAcknowledgeOnlyTheirTerm(t *testing.T) {
 			l.t.Error("I3: a write was acknowledged that no follower has stored")
 		}
 		setFsync(0, followers...)
-		for _, asked := range []uint64{term - 1, term, term + 1} {
-			if answered := follower.busyResponse(asked) != nil; answered != (asked == term) {
-				l.t.Errorf("I8: in term %d, a heartbeat of term %d is answered: %t", term, asked, answered)
+		for _, called := range []uint64{term - 1, term, term + 1} {
+			if answered := follower.busyResponse(called) != nil; answered != (called == term) {
+				l.t.Errorf("I8: in term %d, a heartbeat of term %d is answered: %t", term, called, answered)
 			}
 		}
 		l.eventually(5*time.Second, "the leader of hung followers steps down", func() bool { return l.leader() == nil })

@@ -56,7 +56,7 @@ func TestExitedLeaderIsReplacedWithoutATimeout(t *testing.T) {
 					before := l.fastFailovers() - old.node.Stats().FastFailovers
 					l.net.Down(old.ip)
 					for _, m := range survivors {
-						if _, err := m.propose(retryPause, poll(fmt.Sprint(m.cfg.NodeID, round))); err != nil {
+						if _, err := m.propose(retryBackoff, poll(fmt.Sprint(m.cfg.NodeID, round))); err != nil {
 							l.t.Fatalf("round %d, at %s: %v", round, m.cfg.NodeID, err)
 						}
 					}
@@ -83,8 +83,8 @@ func TestExitedLeaderIsReplacedWithoutATimeout(t *testing.T) {
 func TestFastFailoverWaitsForFormat5(t *testing.T) {
 	bubble(t, func(l *lab) {
 		for _, id := range []string{"a", "b", "c"} {
-			l.machine(id).answers = func(answer any) {
-				if state, ok := answer.(*pb.GetPeerStateResponse); ok {
+			l.machine(id).editResponse = func(response any) {
+				if state, ok := response.(*pb.GetPeerStateResponse); ok {
 					state.NewestFormat = fsm.FourthFormat
 				}
 			}

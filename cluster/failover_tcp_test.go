@@ -238,7 +238,7 @@ func (c *wiredCluster) checkNoElection(after string) {
 		c.writes++
 		result, err := n.Propose(c.t.Context(), poll(fmt.Sprint("write-", c.writes)))
 		if err == nil {
-			_, err = n.reach(c.t.Context(), result.Index)
+			_, err = n.awaitApplied(c.t.Context(), result.Index)
 		}
 		if err != nil {
 			c.t.Fatalf("%s: %v", after, err)

@@ -19,11 +19,11 @@ import (
 
 const (
 	// removalMarker is an empty file that keeps a removed node fenced across restarts.
-	removalMarker = "removed"
-	removalNotice = "this node was removed from the cluster; restart it to let it join again"
-	lookInterval  = time.Second
-	// steadyLooks in a row make a contact.
-	steadyLooks = 3
+	removalMarker        = "removed"
+	removalNotice        = "this node was removed from the cluster; restart it to let it join again"
+	removalCheckInterval = time.Second
+	// stableContactChecks in a row make a contact.
+	stableContactChecks = 3
 )
 
 // fence keeps a removed node from serving layers. It survives a restart.
@@ -82,24 +82,24 @@ func (n *Node) explainAbsence(response *pb.GetPeerStateResponse, caller string) 
 
 // watchRemoval asks the leader about this node's membership whenever Raft is silent, which it is to a removed node.
 func (n *Node) watchRemoval(ctx context.Context) error {
-	heard, inTouch := time.Now(), 0
+	heard, contactChecks := time.Now(), 0
 	var readmitted *fsm.State
-	for clock.Sleep(ctx, lookInterval) {
+	for clock.Sleep(ctx, removalCheckInterval) {
 		if !n.Status().HasQuorum {
-			inTouch = 0
+			contactChecks = 0
 			readmitted = nil
 			if err := n.checkMembership(ctx, time.Since(heard)); err != nil {
 				return err
 			}
 			continue
 		}
-		n.unreached.Store(0)
-		if !n.removed.Load() && !n.yielded.Load() {
+		n.cutOffChecks.Store(0)
+		if !n.removed.Load() && !n.splitBrainFenced.Load() {
 			n.waitReason.set("")
 		}
 		// A late heartbeat from before the removal may come once.
-		inTouch++
-		if inTouch >= steadyLooks {
+		contactChecks++
+		if contactChecks >= stableContactChecks {
 			heard = time.Now()
 			if n.removed.Swap(false) {
 				n.log.Info("this node is in the cluster again")
@@ -118,18 +118,18 @@ func (n *Node) checkMembership(ctx context.Context, silence time.Duration) error
 		n.fence.raise() // in case the marker could not be written
 		return nil
 	}
-	replies, err := n.lookAround(ctx)
+	replies, err := n.pollPeers(ctx)
 	if err != nil {
 		return err
 	}
 	leader := n.leaderAmong(replies)
 	if leader.GetKnowsCaller() {
-		n.unreached.Add(1)
+		n.cutOffChecks.Add(1)
 	} else {
-		n.unreached.Store(0)
+		n.cutOffChecks.Store(0)
 	}
 	removed, expired := leader.GetCallerRemoved(), leader.GetCallerExpired()
-	if dropped(leader) && leader.GetFormat() < format.RecordedRemovals { // the leader has no record
+	if excludesCaller(leader) && leader.GetFormat() < format.RecordedRemovals { // the leader has no record
 		expired = !n.cfg.Voter && silence >= n.cfg.NonvoterExpiry*9/10
 		removed = !expired
 	}

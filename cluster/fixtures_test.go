@@ -10,8 +10,8 @@ import (
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
-// quiet returns a node that never runs, for what it decides without others. changes run before its parts are created.
-func quiet(changes ...func(*Node)) *Node {
+// offlineNode returns a node that never runs, for what it decides without others. changes run before its parts are created.
+func offlineNode(changes ...func(*Node)) *Node {
 	n := &Node{
 		cfg: Config{NodeID: "a", ClusterName: "gis"}, log: slog.New(slog.DiscardHandler), store: fsm.NewStore(fsm.New()),
 		identity: identity.Of(identity.Directory{Incarnation: "1", ClusterID: "ours"}, identity.Lineage{}),
@@ -23,10 +23,10 @@ func quiet(changes ...func(*Node)) *Node {
 	return n
 }
 
-// resumed returns a node that does not run, on a data directory of its own, with this lineage.
-func resumed(t *testing.T, lineage identity.Lineage) *Node {
+// nodeWithLineage returns a node that does not run, on a data directory of its own, with this lineage.
+func nodeWithLineage(t *testing.T, lineage identity.Lineage) *Node {
 	t.Helper()
-	n := quiet()
+	n := offlineNode()
 	n.cfg.DataDirectory = t.TempDir()
 	var err error
 	n.identity, err = identity.Open(n.cfg.DataDirectory, false)
@@ -36,7 +36,7 @@ func resumed(t *testing.T, lineage identity.Lineage) *Node {
 	if err := n.identity.Update(func(d *identity.Directory) { d.ClusterID = "ours" }); err != nil {
 		t.Fatal(err)
 	}
-	if err := n.identity.Relate(func(l *identity.Lineage) { lineage.Incarnation, *l = l.Incarnation, lineage }); err != nil {
+	if err := n.identity.UpdateLineage(func(l *identity.Lineage) { lineage.Incarnation, *l = l.Incarnation, lineage }); err != nil {
 		t.Fatal(err)
 	}
 	return n

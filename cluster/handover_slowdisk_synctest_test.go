@@ -272,7 +272,7 @@ func TestIdleHungLeaderStepsDownAndKeepsRunning(t *testing.T) {
 		ms := l.onFrailDisks(3)
 		leader, follower := l.awaitLeader(), l.followers()[0]
 		stall(leader)
-		leader.node.proposals.alarm()
+		leader.node.proposals.wakeWatchdog()
 		l.eventually(3*time.Second, "I15: its tasks end", func() bool { return leader.node.leading.Load() == nil })
 		setFsync(0, leader)
 		l.commitsWithin(time.Second, follower, "elsewhere")

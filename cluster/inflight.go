@@ -13,9 +13,9 @@ import (
 const (
 	// maxInFlight is the number of commands that a leader executes at the same time.
 	maxInFlight = 1024
-	// admissionWait is how long a command may wait for others to finish.
-	admissionWait = 500 * time.Millisecond
-	drainPoll     = 5 * time.Millisecond
+	// slotTimeout is how long a command may wait for others to finish.
+	slotTimeout = 500 * time.Millisecond
+	drainPoll   = 5 * time.Millisecond
 )
 
 // commitBounds are the upper bounds of the buckets that commits are counted in; the last bucket has none.
@@ -36,8 +36,8 @@ func commitBucket(took time.Duration) int {
 // proposals counts what this node, as the leader, has in flight.
 type proposals struct {
 	slots chan struct{}
-	// kick wakes the watchdog, because a command is slower than it should be.
-	kick chan struct{}
+	// watchdogWake wakes the watchdog, because a command is slower than it should be.
+	watchdogWake chan struct{}
 
 	mu      sync.Mutex
 	count   uint64
@@ -49,16 +49,16 @@ type proposals struct {
 }
 
 func newProposals() *proposals {
-	return &proposals{slots: make(chan struct{}, maxInFlight), kick: make(chan struct{}, 1)}
+	return &proposals{slots: make(chan struct{}, maxInFlight), watchdogWake: make(chan struct{}, 1)}
 }
 
-func (p *proposals) enter(ctx context.Context) error {
+func (p *proposals) acquire(ctx context.Context) error {
 	select {
 	case p.slots <- struct{}{}:
 		return nil
 	default:
 	}
-	timer := time.NewTimer(admissionWait)
+	timer := time.NewTimer(slotTimeout)
 	defer timer.Stop()
 	select {
 	case p.slots <- struct{}{}:
@@ -66,11 +66,11 @@ func (p *proposals) enter(ctx context.Context) error {
 	case <-timer.C:
 	case <-ctx.Done():
 	}
-	p.alarm()
+	p.wakeWatchdog()
 	return fmt.Errorf("%w: %d", ErrOverloaded, maxInFlight)
 }
 
-func (p *proposals) leave(start time.Time) {
+func (p *proposals) release(start time.Time) {
 	took := time.Since(start)
 	p.mu.Lock()
 	p.count++
@@ -94,10 +94,10 @@ func (p *proposals) finished() uint64 {
 	return p.count
 }
 
-// alarm asks the watchdog to look.
-func (p *proposals) alarm() {
+// wakeWatchdog asks the watchdog to look.
+func (p *proposals) wakeWatchdog() {
 	select {
-	case p.kick <- struct{}{}:
+	case p.watchdogWake <- struct{}{}:
 	default:
 	}
 }

@@ -11,10 +11,10 @@ func TestCommitTimesAreCounted(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := newProposals()
 		for _, took := range []time.Duration{time.Second, 2 * time.Millisecond} {
-			if err := p.enter(t.Context()); err != nil {
+			if err := p.acquire(t.Context()); err != nil {
 				t.Fatal(err)
 			}
-			p.leave(time.Now().Add(-took))
+			p.release(time.Now().Add(-took))
 		}
 		var s Stats
 		p.stats(&s)
@@ -22,8 +22,8 @@ func TestCommitTimesAreCounted(t *testing.T) {
 			s.CommitBuckets[time.Millisecond] != 0 || s.CommitBuckets[500*time.Millisecond] != 1 || s.CommitBuckets[5*time.Second] != 2 {
 			t.Errorf("%+v", s)
 		}
-		p.alarm()
-		if len(p.kick) != 1 {
+		p.wakeWatchdog()
+		if len(p.watchdogWake) != 1 {
 			t.Error("the alarm is lost while the watchdog is busy")
 		}
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)

@@ -12,12 +12,12 @@ import (
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
-// found makes the first entries of a new cluster, and registers this node.
-func (n *Node) found(ctx context.Context, term Term) error {
+// initAndRegister makes the first entries of a new cluster, and registers this node.
+func (n *Node) initAndRegister(ctx context.Context, term Term) error {
 	if err := n.initialise(ctx, term); err != nil {
 		return err
 	}
-	return n.admit(ctx, n.joinRequest())
+	return n.handleJoin(ctx, n.joinRequest())
 }
 
 // initialise makes the first entries of a new cluster. No node is admitted meanwhile, because only a cluster without
@@ -39,20 +39,20 @@ func (n *Node) initialise(ctx context.Context, term Term) error {
 			return fmt.Errorf("initialising the cluster: %w", err)
 		}
 	}
-	if err := n.beginPaused(ctx, term); err != nil {
+	if err := n.initPause(ctx, term); err != nil {
 		return fmt.Errorf("beginning paused: %w", err)
 	}
-	if err := n.beginFormat(ctx, term); err != nil {
+	if err := n.initFormat(ctx, term); err != nil {
 		return fmt.Errorf("beginning with the newest format: %w", err)
 	}
-	if err := n.beginSettings(ctx, term); err != nil {
+	if err := n.initSettings(ctx, term); err != nil {
 		return fmt.Errorf("beginning with all settings: %w", err)
 	}
 	return nil
 }
 
-// beginPaused pauses a new cluster before it has a node that could stage anything.
-func (n *Node) beginPaused(ctx context.Context, term Term) error {
+// initPause pauses a new cluster before it has a node that could stage anything.
+func (n *Node) initPause(ctx context.Context, term Term) error {
 	state := n.store.State()
 	for range state.Nodes() {
 		return nil
@@ -67,9 +67,9 @@ func (n *Node) beginPaused(ctx context.Context, term Term) error {
 	return errors.Join(err, result.Err())
 }
 
-// beginFormat makes a new cluster begin with the newest format that all its founders know. In a cluster with registered
+// initFormat makes a new cluster begin with the newest format that all its founders know. In a cluster with registered
 // nodes, a later format comes into force only after an upgrade.
-func (n *Node) beginFormat(ctx context.Context, term Term) error {
+func (n *Node) initFormat(ctx context.Context, term Term) error {
 	first, state := n.identity.Lineage().FirstFormat, n.store.State()
 	if first <= state.Meta().Format {
 		return nil
@@ -77,16 +77,16 @@ func (n *Node) beginFormat(ctx context.Context, term Term) error {
 	for range state.Nodes() {
 		return nil
 	}
-	result, err := n.Propose(ctx, raising(term.Number, first, nil))
+	result, err := n.Propose(ctx, raiseFormatCommand(term.Number, first, nil))
 	if err != nil {
 		return err
 	}
 	return result.Err()
 }
 
-// beginSettings completes the settings of a new cluster with those that the first format does not know. Otherwise its first
+// initSettings completes the settings of a new cluster with those that the first format does not know. Otherwise its first
 // deployments could begin before the leader has followed the nodes' files, and pass a gate between environments.
-func (n *Node) beginSettings(ctx context.Context, term Term) error {
+func (n *Node) initSettings(ctx context.Context, term Term) error {
 	state := n.store.State()
 	for range state.Nodes() {
 		return nil

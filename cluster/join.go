@@ -14,27 +14,27 @@ import (
 )
 
 const (
-	joinTimeout   = 5 * time.Second
-	announcePause = 500 * time.Millisecond
+	joinTimeout = 5 * time.Second
+	joinBackoff = 500 * time.Millisecond
 )
 
-// announce records the addresses and the version of this process, once after
+// registerSelf records the addresses and the version of this process, once after
 // each start. It also asks for admission if the node was removed while it did
 // not run.
-func (n *Node) announce(ctx context.Context) error {
+func (n *Node) registerSelf(ctx context.Context) error {
 	n.awaitCluster(ctx)
 	for {
-		err := n.announceOnce(ctx)
+		err := n.tryRegisterSelf(ctx)
 		if err == nil {
 			return n.watchRemoval(ctx)
 		}
 		if ctx.Err() == nil {
 			n.log.Debug("not announced yet", "error", err)
-			if _, err := n.lookAround(ctx); err != nil {
+			if _, err := n.pollPeers(ctx); err != nil {
 				return err
 			}
 		}
-		if !clock.Sleep(ctx, announcePause) {
+		if !clock.Sleep(ctx, joinBackoff) {
 			return nil
 		}
 	}
@@ -51,23 +51,23 @@ func (n *Node) awaitCluster(ctx context.Context) {
 		if err == nil {
 			return
 		}
-		if leader := n.askLeader(ctx); dropped(leader) {
+		if leader := n.fetchLeaderState(ctx); excludesCaller(leader) {
 			err := n.joinThrough(ctx, leader)
 			n.log.Warn("this node was dropped before it had heard anything: it asked to be admitted again", "leader", leader.GetNodeId(), "error", err)
 		}
 	}
 }
 
-func (n *Node) announceOnce(ctx context.Context) error {
+func (n *Node) tryRegisterSelf(ctx context.Context) error {
 	if _, self := n.group.Leader(); self {
-		return n.admit(ctx, n.joinRequest())
+		return n.handleJoin(ctx, n.joinRequest())
 	}
 	if id, _ := n.group.Leader(); id != "" {
 		own := n.peerState(n.cfg.NodeID, n.Incarnation())
 		return n.joinThrough(ctx, own)
 	}
 	err := ErrNoLeader
-	for _, reply := range n.askPeers(ctx) {
+	for _, reply := range n.fetchPeerStates(ctx) {
 		if err = n.joinThrough(ctx, reply); err == nil {
 			return nil
 		}
@@ -79,27 +79,29 @@ func (n *Node) announceOnce(ctx context.Context) error {
 // One look is not enough, because it may have met the end of an election.
 func (n *Node) cutOff() bool {
 	id, _ := n.group.Leader()
-	return id == "" && n.unreached.Load() > 1
+	return id == "" && n.cutOffChecks.Load() > 1
 }
 
-// dropped reports whether a leader has answered that this node is not in its configuration.
-func dropped(leader *pb.GetPeerStateResponse) bool { return leader != nil && !leader.GetKnowsCaller() }
+// excludesCaller reports whether a leader has answered that this node is not in its configuration.
+func excludesCaller(leader *pb.GetPeerStateResponse) bool {
+	return leader != nil && !leader.GetKnowsCaller()
+}
 
-// lookAround asks the other nodes while there is no leader. It records the reason, and ends this process if it runs on
+// pollPeers asks the other nodes while there is no leader. It records the reason, and ends this process if it runs on
 // a copied data directory.
-func (n *Node) lookAround(ctx context.Context) (map[string]*pb.GetPeerStateResponse, error) {
-	answers := n.askPeers(ctx)
-	replies, err := n.clones.CheckSelf(answers)
-	if err == nil && len(replies) == len(answers) && n.group.Enabled() && !n.yielded.Load() {
+func (n *Node) pollPeers(ctx context.Context) (map[string]*pb.GetPeerStateResponse, error) {
+	responses := n.fetchPeerStates(ctx)
+	replies, err := n.clones.CheckSelf(responses)
+	if err == nil && len(replies) == len(responses) && n.group.Enabled() && !n.splitBrainFenced.Load() {
 		n.waitReason.set("%s", n.explainNoLeader(replies))
 	}
 	return replies, err
 }
 
-// askLeader asks the leader for its configuration, which is the only one that
+// fetchLeaderState asks the leader for its configuration, which is the only one that
 // counts. It returns nil if no leader of this cluster answers.
-func (n *Node) askLeader(ctx context.Context) *pb.GetPeerStateResponse {
-	return n.leaderAmong(n.askPeers(ctx))
+func (n *Node) fetchLeaderState(ctx context.Context) *pb.GetPeerStateResponse {
+	return n.leaderAmong(n.fetchPeerStates(ctx))
 }
 
 func (n *Node) leaderAmong(replies map[string]*pb.GetPeerStateResponse) *pb.GetPeerStateResponse {
@@ -137,8 +139,8 @@ func (n *Node) joinRequest() *pb.JoinRequest {
 	}
 }
 
-// admit adds a node to the cluster, if it belongs there.
-func (n *Node) admit(ctx context.Context, r *pb.JoinRequest) error {
+// handleJoin adds a node to the cluster, if it belongs there.
+func (n *Node) handleJoin(ctx context.Context, r *pb.JoinRequest) error {
 	if err := n.checkJoin(r); err != nil {
 		return err
 	}
@@ -152,24 +154,24 @@ func (n *Node) checkJoin(r *pb.JoinRequest) error {
 	if id := n.clusterID(); r.GetClusterId() != "" && r.GetClusterId() != id {
 		return fmt.Errorf("%w: the data directory of %s is of cluster %s, this is %s", ErrForeignCluster, r.GetNodeId(), r.GetClusterId(), id)
 	}
-	if n.joinsFromOtherHistory(r) {
+	if n.joinsFromOtherTimeline(r) {
 		return fmt.Errorf("%w: %s has a log from before a recovery: stop it and run there: %s", ErrOtherHistory, r.GetNodeId(), rejoinCommand)
 	}
 	if !gossip.ValidName(r.GetNodeId()) || r.GetIncarnation() == "" || r.GetRaftAddress() == "" || r.GetGrpcAddress() == "" {
 		return fmt.Errorf("%w: the request to join is incomplete", ErrUnapplicable)
 	}
-	if err := speaks(n.store.State().Meta().Format, r.GetFormat(), r.GetOldestFormat()); err != nil {
+	if err := checkFormat(n.store.State().Meta().Format, r.GetFormat(), r.GetOldestFormat()); err != nil {
 		return fmt.Errorf("%w: %s is %s", err, r.GetNodeId(), orUnknown(r.GetVersion()))
 	}
 	return nil
 }
 
-// joinsFromOtherHistory reports whether a node that is not in the configuration has the log of another history. Its
+// joinsFromOtherTimeline reports whether a node that is not in the configuration has the log of another history. Its
 // entries can have the same indexes and terms as those here, and raft would take them for the same. A node in the
 // configuration is not checked, because an older build that does not record recoveries may have admitted it.
-func (n *Node) joinsFromOtherHistory(r *pb.JoinRequest) bool {
+func (n *Node) joinsFromOtherTimeline(r *pb.JoinRequest) bool {
 	if r.GetClusterId() == "" || r.GetRecoveryId() == n.Recovery() {
 		return false
 	}
-	return !n.group.IsMember(raft.ServerID(r.GetNodeId())) || !n.foundedWith(r.GetNodeId(), r.GetIncarnation())
+	return !n.group.IsMember(raft.ServerID(r.GetNodeId())) || !n.knowsIncarnation(r.GetNodeId(), r.GetIncarnation())
 }

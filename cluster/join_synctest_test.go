@@ -67,7 +67,7 @@ func TestDroppedBeforeTheFirstEntry(t *testing.T) {
 }
 
 func TestWhichAnswerIsTheLeaders(t *testing.T) {
-	n := quiet()
+	n := offlineNode()
 	for name, test := range map[string]struct {
 		reply *pb.GetPeerStateResponse
 		want  bool
@@ -82,7 +82,7 @@ func TestWhichAnswerIsTheLeaders(t *testing.T) {
 }
 
 func TestWhoMayJoin(t *testing.T) {
-	n := quiet()
+	n := offlineNode()
 	for name, test := range map[string]struct {
 		spoil func(*pb.JoinRequest)
 		want  error

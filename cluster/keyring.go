@@ -56,7 +56,7 @@ type NodeKeys struct {
 
 // GossipKeys asks all nodes of the raft configuration which keys they have.
 func (n *Node) GossipKeys(ctx context.Context) []NodeKeys {
-	return n.eachKeyring(ctx, KeyChange{Operation: ListKeys})
+	return n.changeAllKeyrings(ctx, KeyChange{Operation: ListKeys})
 }
 
 // ChangeGossipKey makes one step of a rotation on all nodes of the raft
@@ -67,11 +67,11 @@ func (n *Node) ChangeGossipKey(ctx context.Context, c KeyChange) ([]NodeKeys, er
 		c.Fingerprint = KeyFingerprint(c.Key)
 	}
 	if c.Operation != InstallKey {
-		if err := mayChange(c, n.GossipKeys(ctx)); err != nil {
+		if err := checkKeyChange(c, n.GossipKeys(ctx)); err != nil {
 			return nil, err
 		}
 	}
-	after := n.eachKeyring(ctx, c)
+	after := n.changeAllKeyrings(ctx, c)
 	for _, node := range after {
 		if node.Err != nil {
 			return after, fmt.Errorf("%s: %w", node.NodeID, node.Err)
@@ -81,7 +81,7 @@ func (n *Node) ChangeGossipKey(ctx context.Context, c KeyChange) ([]NodeKeys, er
 	return after, nil
 }
 
-func mayChange(c KeyChange, nodes []NodeKeys) error {
+func checkKeyChange(c KeyChange, nodes []NodeKeys) error {
 	var without, using, silent []string
 	for _, node := range nodes {
 		switch {
@@ -95,7 +95,7 @@ func mayChange(c KeyChange, nodes []NodeKeys) error {
 	}
 	switch {
 	case c.Operation == UseKey && len(without)+len(silent) > 0:
-		return fmt.Errorf("%w: install %s first: %s without it, %s not reachable", ErrUnknownKey, c.Fingerprint, list(without), list(silent))
+		return fmt.Errorf("%w: install %s first: %s without it, %s not reachable", ErrUnknownKey, c.Fingerprint, joinOrNone(without), joinOrNone(silent))
 	case c.Operation == RemoveKey && len(using) > 0:
 		return fmt.Errorf("%w: %s by %s: use another one first", ErrKeyInUse, c.Fingerprint, strings.Join(using, ", "))
 	case c.Operation == RemoveKey && len(without) == len(nodes):
@@ -104,41 +104,41 @@ func mayChange(c KeyChange, nodes []NodeKeys) error {
 	return nil
 }
 
-// eachKeyring does the same on all nodes at once and returns their answers by node id.
-func (n *Node) eachKeyring(ctx context.Context, c KeyChange) []NodeKeys {
+// changeAllKeyrings does the same on all nodes at once and returns their answers by node id.
+func (n *Node) changeAllKeyrings(ctx context.Context, c KeyChange) []NodeKeys {
 	ctx, cancel := context.WithTimeout(ctx, keyringTimeout)
 	defer cancel()
 	servers := n.group.Servers()
-	answers := make([]NodeKeys, len(servers))
-	var asking sync.WaitGroup
+	responses := make([]NodeKeys, len(servers))
+	var calls sync.WaitGroup
 	for i, server := range servers {
-		asking.Go(func() { answers[i] = n.oneKeyring(ctx, string(server.ID), c) })
+		calls.Go(func() { responses[i] = n.changeKeyringOf(ctx, string(server.ID), c) })
 	}
-	asking.Wait()
-	slices.SortFunc(answers, func(a, b NodeKeys) int { return strings.Compare(a.NodeID, b.NodeID) })
-	return answers
+	calls.Wait()
+	slices.SortFunc(responses, func(a, b NodeKeys) int { return strings.Compare(a.NodeID, b.NodeID) })
+	return responses
 }
 
-func (n *Node) oneKeyring(ctx context.Context, id string, c KeyChange) NodeKeys {
-	answer := NodeKeys{NodeID: id}
+func (n *Node) changeKeyringOf(ctx context.Context, id string, c KeyChange) NodeKeys {
+	result := NodeKeys{NodeID: id}
 	if id == n.cfg.NodeID {
-		answer.Keys, answer.Err = n.changeKeyring(c)
-		return answer
+		result.Keys, result.Err = n.changeKeyring(c)
+		return result
 	}
 	conn, err := n.dial(id)
 	if err != nil {
-		answer.Err = err
-		return answer
+		result.Err = err
+		return result
 	}
 	response, err := pb.NewPeerServiceClient(conn).ChangeKeyring(ctx, &pb.ChangeKeyringRequest{
 		Operation: string(c.Operation), Key: c.Key, Fingerprint: c.Fingerprint,
 	}, grpc.WaitForReady(true)) // it may have been away a moment ago
 	if err != nil {
-		answer.Err = fmt.Errorf("%s", status.Convert(err).Message())
-		return answer
+		result.Err = fmt.Errorf("%s", status.Convert(err).Message())
+		return result
 	}
-	answer.Keys = Keys{Primary: response.GetPrimary(), All: response.GetFingerprints()}
-	return answer
+	result.Keys = Keys{Primary: response.GetPrimary(), All: response.GetFingerprints()}
+	return result
 }
 
 // changeKeyring changes this node's own keys. What is removed here and not there is no error.

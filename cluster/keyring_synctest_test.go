@@ -26,7 +26,7 @@ func TestStepsOfARotation(t *testing.T) {
 		"nobody has it":           {KeyChange{Operation: RemoveKey, Fingerprint: "x"}, []NodeKeys{has("a", fresh, fresh)}, ErrUnknownKey},
 		"removed from a minority": {KeyChange{Operation: RemoveKey, Fingerprint: old}, []NodeKeys{has("a", fresh, fresh), has("b", fresh, old, fresh)}, nil},
 	} {
-		if err := mayChange(test.change, test.nodes); !errors.Is(err, test.want) || (test.want == nil && err != nil) {
+		if err := checkKeyChange(test.change, test.nodes); !errors.Is(err, test.want) || (test.want == nil && err != nil) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}

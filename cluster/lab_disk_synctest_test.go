@@ -283,7 +283,7 @@ func (m *machine) open() (*Node, error) {
 	if err := os.MkdirAll(cfg.DataDirectory, 0o700); err != nil {
 		return nil, err
 	}
-	if reason, err := identity.Rejoin.Obey(cfg.DataDirectory); err != nil {
+	if reason, err := identity.Rejoin.Apply(cfg.DataDirectory); err != nil {
 		return nil, err
 	} else if reason != "" { // the node joins anew, so the old log is not used any more
 		m.disk = newFrailDisk(rand.New(rand.NewPCG(1, 1)))
@@ -296,7 +296,7 @@ func (m *machine) open() (*Node, error) {
 		<-ended // here the real program would exit
 	}
 	failed := make(chan error, 1)
-	disk, err := storage.OpenWith(store, store, cfg.DataDirectory, cfg.Logger, cfg.diskEnds(failed))
+	disk, err := storage.OpenWith(store, store, cfg.DataDirectory, cfg.Logger, cfg.diskFailureHandler(failed))
 	if err != nil {
 		return nil, err
 	}

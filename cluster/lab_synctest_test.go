@@ -50,8 +50,8 @@ type machine struct {
 	disk *frailDisk
 	// wrapLog, if set, sits between raft and its log.
 	wrapLog func(raft.LogStore) raft.LogStore
-	// answers, if set, may change the node's answers to its peers.
-	answers func(answer any)
+	// editResponse, if set, may change the node's answers to its peers.
+	editResponse func(response any)
 
 	cancel context.CancelFunc
 	server *grpc.Server
@@ -141,7 +141,7 @@ func (m *machine) start() *machine {
 	if err != nil {
 		m.lab.t.Fatal(err)
 	}
-	m.server = grpc.NewServer(grpc.UnaryInterceptor(m.answer), grpc.KeepaliveEnforcementPolicy(keepalive.EnforcementPolicy{MinTime: 5 * time.Second, PermitWithoutStream: true}))
+	m.server = grpc.NewServer(grpc.UnaryInterceptor(m.intercept), grpc.KeepaliveEnforcementPolicy(keepalive.EnforcementPolicy{MinTime: 5 * time.Second, PermitWithoutStream: true}))
 	node.RegisterPeerService(m.server)
 	served := make(chan struct{})
 	server := m.server
@@ -158,12 +158,12 @@ func (m *machine) start() *machine {
 	return m
 }
 
-func (m *machine) answer(ctx context.Context, request any, _ *grpc.UnaryServerInfo, handle grpc.UnaryHandler) (any, error) {
-	answer, err := handle(ctx, request)
-	if m.answers != nil && err == nil {
-		m.answers(answer)
+func (m *machine) intercept(ctx context.Context, request any, _ *grpc.UnaryServerInfo, handle grpc.UnaryHandler) (any, error) {
+	response, err := handle(ctx, request)
+	if m.editResponse != nil && err == nil {
+		m.editResponse(response)
 	}
-	return answer, err
+	return response, err
 }
 
 // stop ends the node with an orderly shutdown.

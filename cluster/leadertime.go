@@ -11,8 +11,8 @@ import (
 const (
 	// staleTime is how far the replicated clock may be behind before people's commands wait for the right time.
 	staleTime = time.Minute
-	// timeWithin is how long they wait.
-	timeWithin = time.Second
+	// timeSyncTimeout is how long they wait.
+	timeSyncTimeout = time.Second
 )
 
 // leaderTime is the time that this node gives to entries while it leads. The replicated clock follows it and never goes
@@ -66,7 +66,7 @@ func (t *leaderTime) await(ctx context.Context) {
 	t.mu.Lock()
 	known := t.known
 	t.mu.Unlock()
-	timer := time.NewTimer(timeWithin)
+	timer := time.NewTimer(timeSyncTimeout)
 	defer timer.Stop()
 	select {
 	case <-ctx.Done():
@@ -77,4 +77,4 @@ func (t *leaderTime) await(ctx context.Context) {
 
 // SetTime sets the time that this node gives to entries while it leads, in Unix milliseconds. The leader half takes it
 // from the clocks of a majority of the voters.
-func (n *Node) SetTime(at int64) { n.time.set(at) }
+func (n *Node) SetTime(at int64) { n.clock.set(at) }

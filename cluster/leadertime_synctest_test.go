@@ -42,7 +42,7 @@ func TestCommandsWaitForTheTime(t *testing.T) {
 	}{
 		"no standstill":    {time.Second, time.Hour, 0},
 		"soon known":       {time.Hour, 100 * time.Millisecond, 100 * time.Millisecond},
-		"not known":        {time.Hour, time.Hour, timeWithin},
+		"not known":        {time.Hour, time.Hour, timeSyncTimeout},
 		"ahead of its own": {-time.Hour, time.Hour, 0},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -75,16 +75,16 @@ func TestDeploymentsBeginAtTheRightTime(t *testing.T) {
 		l.machine("a", func(c *Config) { c.BootstrapExpect, c.Join = 1, nil }).start()
 		leader := l.awaitLeader().node
 		took := func(payload *pb.Payload) time.Duration {
-			leader.time.begin(time.Now().Add(-48 * time.Hour).UnixMilli())
+			leader.clock.begin(time.Now().Add(-48 * time.Hour).UnixMilli())
 			begun := time.Now()
 			// Whether the state machine takes the command does not matter here.
 			_, _ = leader.Propose(l.t.Context(), Command{Term: leader.leading.Load().Number, Payload: payload})
 			return time.Since(begun)
 		}
-		if got := took(&pb.Payload{Command: &pb.Payload_CreateDeployment{CreateDeployment: &pb.CreateDeployment{}}}); got < timeWithin {
+		if got := took(&pb.Payload{Command: &pb.Payload_CreateDeployment{CreateDeployment: &pb.CreateDeployment{}}}); got < timeSyncTimeout {
 			t.Errorf("a new deployment does not wait for the time: %s", got)
 		}
-		if got := took(&pb.Payload{Command: &pb.Payload_ObservePoll{ObservePoll: &pb.ObservePoll{}}}); got >= timeWithin {
+		if got := took(&pb.Payload{Command: &pb.Payload_ObservePoll{ObservePoll: &pb.ObservePoll{}}}); got >= timeSyncTimeout {
 			t.Errorf("another command waits for the time: %s", got)
 		}
 	})

@@ -116,7 +116,7 @@ func (c *clients) write(ctx context.Context, number int) {
 
 // insist repeats a request until its outcome is known.
 func (c *clients) insist(random *rand.Rand, id string) {
-	command, begun, doubt := poll(id), time.Now(), false
+	command, begun, unknownOutcome := poll(id), time.Now(), false
 	for time.Since(begun) < patience {
 		if c.failed() {
 			return
@@ -130,29 +130,29 @@ func (c *clients) insist(random *rand.Rand, id string) {
 		result, err := n.Propose(ctx, command)
 		cancel()
 		if !c.uses(n) {
-			doubt = true // the node was lost before the client got the answer
+			unknownOutcome = true // the node was lost before the client got the answer
 			continue
 		}
 		if err == nil && result.Err() == nil {
-			c.acknowledge(id, result, doubt)
+			c.acknowledge(id, result, unknownOutcome)
 			return
 		}
 		if err == nil {
 			c.report("I3: request %s is refused: %v", id, result.Err())
 			return
 		}
-		doubt = doubt || errors.Is(err, ErrUnknownOutcome)
+		unknownOutcome = unknownOutcome || errors.Is(err, ErrUnknownOutcome)
 		time.Sleep(10 * time.Millisecond)
 	}
 	c.report("I14: request %s has no outcome for %s", id, patience)
 }
 
-func (c *clients) acknowledge(id string, result fsm.Result, doubt bool) {
+func (c *clients) acknowledge(id string, result fsm.Result, unknownOutcome bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.acknowledged[id] = result
 	c.newest = max(c.newest, result.Index)
-	if doubt {
+	if unknownOutcome {
 		c.doubtful++
 	}
 }

@@ -23,13 +23,13 @@ func openDisk(cfg Config, end func(error)) (*storage.Disk, error) {
 	if err != nil {
 		return nil, err
 	}
-	who, err := identity.Read(cfg.DataDirectory)
-	if err != nil || who.Directory().ClusterID == "" {
+	stored, err := identity.Read(cfg.DataDirectory)
+	if err != nil || stored.Directory().ClusterID == "" {
 		return disk, nil //nolint:nilerr // it has never been in a cluster, or newNode reports the damage
 	}
 	term, _, err := disk.Position()
 	if err == nil && term == 0 {
-		err = identity.MarkLogLost(cfg.DataDirectory, who.Directory().Incarnation)
+		err = identity.MarkLogLost(cfg.DataDirectory, stored.Directory().Incarnation)
 	}
 	if err != nil {
 		return nil, errors.Join(err, disk.Close())
@@ -42,11 +42,11 @@ func openDisk(cfg Config, end func(error)) (*storage.Disk, error) {
 	if err := disk.Close(); err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrDataDirectory, err)
 	}
-	aside, err := identity.SetAside(cfg.DataDirectory)
+	archive, err := identity.Archive(cfg.DataDirectory)
 	if err != nil {
 		return nil, err
 	}
-	cfg.Logger.Warn("the log of this node is lost, so its snapshots were set aside", "component", "cluster", "directory", aside)
+	cfg.Logger.Warn("the log of this node is lost, so its snapshots were set aside", "component", "cluster", "directory", archive)
 	return storage.Open(cfg.DataDirectory, cfg.Logger, end)
 }
 
@@ -69,7 +69,7 @@ func (n *Node) explainLostLog(replies map[string]*pb.GetPeerStateResponse) strin
 	if n.cfg.BackupDirectory != "" {
 		backup = "the newest backup in " + n.cfg.BackupDirectory
 	}
-	first, where := slices.Min(append(n.founders(), n.cfg.NodeID)), ""
+	first, where := slices.Min(append(n.initialVoters(), n.cfg.NodeID)), ""
 	if first != n.cfg.NodeID {
 		where = " on " + first
 	}

@@ -202,7 +202,7 @@ func TestAddressOfAnotherNode(t *testing.T) {
 		leader, taken := l.awaitLeader(), l.followers()[0]
 		request := taken.node.joinRequest()
 		request.NodeId = "impostor"
-		if err := leader.node.admit(l.t.Context(), request); !errors.Is(err, ErrAddressInUse) || !NotExecuted(err) {
+		if err := leader.node.handleJoin(l.t.Context(), request); !errors.Is(err, ErrAddressInUse) || !NotExecuted(err) {
 			l.t.Errorf("%v", err)
 		}
 	})
@@ -221,9 +221,9 @@ func TestLearnerAtTheBeginning(t *testing.T) {
 		if got := l.awaitLeader().suffrage("d"); got != "nonvoter" {
 			l.t.Errorf("it is %q", got)
 		}
-		replies, all := ms[0].node.askVoters(l.t.Context())
-		if asked := names(replies); !all || !slices.Equal(asked, []string{"b", "c"}) {
-			l.t.Errorf("a asked %q about its disk", asked)
+		replies, all := ms[0].node.fetchVoterStates(l.t.Context())
+		if called := names(replies); !all || !slices.Equal(called, []string{"b", "c"}) {
+			l.t.Errorf("a asked %q about its disk", called)
 		}
 	})
 }
@@ -240,7 +240,7 @@ func TestAddressOfAnAdmittedNode(t *testing.T) {
 		}
 		request, before := follower.node.joinRequest(), recorded()
 		request.RaftAddress = "10.0.0.9:7701"
-		if err := leader.node.admit(l.t.Context(), request); err != nil || recorded() != "10.0.0.9:7701" {
+		if err := leader.node.handleJoin(l.t.Context(), request); err != nil || recorded() != "10.0.0.9:7701" {
 			l.t.Errorf("it is at %s, %v", recorded(), err)
 		}
 		l.eventually(10*time.Second, "the address is corrected", func() bool { return recorded() == before })
@@ -259,12 +259,12 @@ func TestVotersWithoutAnAddress(t *testing.T) {
 		l.net.Isolate(m.ip, ms[1].ip, ms[2].ip)
 		m.start()
 		l.eventually(10*time.Second, "its log is open", func() bool { return m.node.group.Raft() != nil })
-		if _, all := m.node.askVoters(l.t.Context()); all {
+		if _, all := m.node.fetchVoterStates(l.t.Context()); all {
 			l.t.Error("it asked voters of which it knows no address")
 		}
 		l.net.Heal()
 		l.settle(m)
-		if _, all := m.node.askVoters(l.t.Context()); !all {
+		if _, all := m.node.fetchVoterStates(l.t.Context()); !all {
 			l.t.Error("it does not know the addresses that all others know")
 		}
 	})

@@ -11,14 +11,14 @@ import (
 	"github.com/honua-io/honua-gitops/fsm"
 )
 
-// nameOf decides which id a node uses. The cluster knows the data directory by its earlier id. With another one the
+// resolveNodeID decides which id a node uses. The cluster knows the data directory by its earlier id. With another one the
 // node would vote but could never lead. The default id is the host's name, which may have changed, so the earlier id is
-// kept. If another id was configured explicitly, nameOf returns an error.
-func nameOf(cfg *Config, who *identity.Identity, disk *storage.Disk) (string, error) {
-	known := who.Lineage().NodeID
+// kept. If another id was configured explicitly, resolveNodeID returns an error.
+func resolveNodeID(cfg *Config, stored *identity.Identity, disk *storage.Disk) (string, error) {
+	known := stored.Lineage().NodeID
 	if known == "" && disk.HasState {
 		var err error
-		known, err = registeredAs(who.Directory(), disk)
+		known, err = registeredAs(stored.Directory(), disk)
 		if err != nil {
 			return "", err
 		}
@@ -37,18 +37,18 @@ func nameOf(cfg *Config, who *identity.Identity, disk *storage.Disk) (string, er
 
 // registeredAs returns the id under which an incarnation was registered last, or with which it founded its cluster. It
 // is for data directories of older builds, which did not store the id.
-func registeredAs(who identity.Directory, disk *storage.Disk) (string, error) {
-	admitted, err := admissions(disk)
+func registeredAs(stored identity.Directory, disk *storage.Disk) (string, error) {
+	registered, err := readRegistrations(disk)
 	if err != nil {
 		return "", err
 	}
-	for _, a := range slices.Backward(admitted) {
-		if a.incarnation == who.Incarnation {
+	for _, a := range slices.Backward(registered) {
+		if a.incarnation == stored.Incarnation {
 			return a.node, nil
 		}
 	}
-	for id, incarnation := range who.Founders {
-		if incarnation == who.Incarnation {
+	for id, incarnation := range stored.Founders {
+		if incarnation == stored.Incarnation {
 			return id, nil
 		}
 	}
@@ -61,8 +61,8 @@ func (n *Node) LastSettingsDigest() (string, error) {
 	if !n.disk.HasState {
 		return "", nil
 	}
-	admitted, err := admissions(n.disk)
-	for _, a := range slices.Backward(admitted) {
+	registered, err := readRegistrations(n.disk)
+	for _, a := range slices.Backward(registered) {
 		if a.incarnation == n.Incarnation() && a.settingsDigest != "" {
 			return a.settingsDigest, nil
 		}
@@ -70,12 +70,12 @@ func (n *Node) LastSettingsDigest() (string, error) {
 	return "", err
 }
 
-// admission is what the cluster recorded when it admitted a data directory, and the settings that it saw there last.
-type admission struct{ node, incarnation, grpc, settingsDigest string }
+// registration is what the cluster recorded when it admitted a data directory, and the settings that it saw there last.
+type registration struct{ node, incarnation, grpc, settingsDigest string }
 
-// admissions returns the admissions in the newest snapshot and the log of a data directory, the oldest first.
-func admissions(disk *storage.Disk) ([]admission, error) {
-	admitted, err := snapshotAdmissions(disk.Snapshots)
+// readRegistrations returns the admissions in the newest snapshot and the log of a data directory, the oldest first.
+func readRegistrations(disk *storage.Disk) ([]registration, error) {
+	registered, err := snapshotRegistrations(disk.Snapshots)
 	if err != nil {
 		return nil, err
 	}
@@ -94,18 +94,18 @@ func admissions(disk *storage.Disk) ([]admission, error) {
 		}
 		_, payload, _ := fsm.Peek(entry.Data) // an entry that cannot be read has no payload
 		if r := payload.GetRegisterNode(); r != nil {
-			admitted = append(admitted, admission{node: r.GetNodeId(), incarnation: r.GetIncarnation(), grpc: r.GetGrpcAddress()})
+			registered = append(registered, registration{node: r.GetNodeId(), incarnation: r.GetIncarnation(), grpc: r.GetGrpcAddress()})
 		}
-		for i, a := range admitted {
+		for i, a := range registered {
 			if seen := payload.GetObserveNode(); seen.GetAvailable() && seen.GetIncarnation() == a.incarnation {
-				admitted[i].settingsDigest = seen.GetSettingsDigest()
+				registered[i].settingsDigest = seen.GetSettingsDigest()
 			}
 		}
 	}
-	return admitted, nil
+	return registered, nil
 }
 
-func snapshotAdmissions(snapshots raft.SnapshotStore) (admitted []admission, err error) {
+func snapshotRegistrations(snapshots raft.SnapshotStore) (registered []registration, err error) {
 	found, err := snapshots.List()
 	if err != nil || len(found) == 0 {
 		return nil, err
@@ -120,7 +120,7 @@ func snapshotAdmissions(snapshots raft.SnapshotStore) (admitted []admission, err
 		return nil, fmt.Errorf("%w: %w", ErrDataDirectory, err)
 	}
 	for record := range state.Nodes() {
-		admitted = append(admitted, admission{record.ID, record.Incarnation, record.GRPCAddress, record.SettingsDigest})
+		registered = append(registered, registration{record.ID, record.Incarnation, record.GRPCAddress, record.SettingsDigest})
 	}
-	return admitted, nil
+	return registered, nil
 }

@@ -42,9 +42,9 @@ func TestNodeRemembersTheSettingsThatItReported(t *testing.T) {
 		if err := ms[1].node.group.Raft().Snapshot().Error(); err != nil {
 			l.t.Fatal(err)
 		}
-		admitted, err := snapshotAdmissions(ms[1].node.disk.Snapshots)
-		if want := (admission{"b", ms[1].node.Incarnation(), "10.0.0.2:7700", "of another node"}); err != nil || !slices.Contains(admitted, want) {
-			l.t.Errorf("%+v, %v", admitted, err)
+		registered, err := snapshotRegistrations(ms[1].node.disk.Snapshots)
+		if want := (registration{"b", ms[1].node.Incarnation(), "10.0.0.2:7700", "of another node"}); err != nil || !slices.Contains(registered, want) {
+			l.t.Errorf("%+v, %v", registered, err)
 		}
 	})
 }
@@ -59,10 +59,10 @@ func TestIDsOfDataDirectories(t *testing.T) {
 		"the same": {"a", true, true, "a"}, "the host was renamed": {"old", true, false, "old"}, "another one was configured": {"old", true, true, ""},
 		"nothing is there yet": {"old", false, true, "a"},
 	} {
-		n := resumed(t, identity.Lineage{NodeID: test.known})
+		n := nodeWithLineage(t, identity.Lineage{NodeID: test.known})
 		disk := storage.None()
 		disk.HasState = test.hasState
-		got, err := nameOf(&Config{NodeID: "a", NodeIDDerived: !test.chosen, Logger: n.log}, n.identity, disk)
+		got, err := resolveNodeID(&Config{NodeID: "a", NodeIDDerived: !test.chosen, Logger: n.log}, n.identity, disk)
 		if got != test.want || (err == nil) != (test.want != "") {
 			t.Errorf("%s: %q, %v", name, got, err)
 		}

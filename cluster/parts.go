@@ -30,7 +30,7 @@ func (n *Node) assemble() {
 		Applier: n.applier, Group: n.group, Self: n.self, Dial: n.dial, DataDirectory: n.cfg.DataDirectory, Logger: n.log,
 	}
 	n.reads = readindex.New(readindex.Config{
-		Group: n.group, Disk: n.disk, Store: n.store, Tasks: &n.tasks, Leading: n.leading.Load, Fetch: n.askedIndex,
+		Group: n.group, Disk: n.disk, Store: n.store, Tasks: &n.tasks, Leading: n.leading.Load, Fetch: n.fetchReadIndex,
 	})
 	n.compactor = compaction.New(compaction.Config{
 		Group: n.group, Disk: n.disk, Store: n.store, Identity: n.identity, Logger: n.log,
@@ -67,6 +67,6 @@ func (n *Node) assemble() {
 	})
 	n.watchdog = &watchdog{
 		group: n.group, disk: n.disk, tasks: &n.tasks, proposals: n.proposals, handovers: n.handovers,
-		leaders: &n.leaders, log: n.log, exit: n.cfg.Exit,
+		leaderChanged: &n.leaderChanged, log: n.log, exit: n.cfg.Exit,
 	}
 }

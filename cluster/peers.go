@@ -74,13 +74,13 @@ func (n *Node) configuredAddress(id raft.ServerID) (raft.ServerAddress, error) {
 	return "", fmt.Errorf("%w: %s", ErrUnknownNode, id)
 }
 
-// askPeers asks every living member for its state; who does not answer is not
+// fetchPeerStates asks every living member for its state; who does not answer is not
 // in the result.
-func (n *Node) askPeers(ctx context.Context) map[string]*pb.GetPeerStateResponse {
-	return n.askPeersExcept(ctx, func(Member) bool { return false })
+func (n *Node) fetchPeerStates(ctx context.Context) map[string]*pb.GetPeerStateResponse {
+	return n.fetchPeerStatesExcept(ctx, func(Member) bool { return false })
 }
 
-func (n *Node) askPeersExcept(ctx context.Context, skip func(Member) bool) map[string]*pb.GetPeerStateResponse {
+func (n *Node) fetchPeerStatesExcept(ctx context.Context, skip func(Member) bool) map[string]*pb.GetPeerStateResponse {
 	ctx, cancel := context.WithTimeout(ctx, peerconn.CallTimeout)
 	defer cancel()
 	var (
@@ -93,7 +93,7 @@ func (n *Node) askPeersExcept(ctx context.Context, skip func(Member) bool) map[s
 			continue
 		}
 		pending.Go(func() {
-			reply, err := n.askPeer(ctx, m)
+			reply, err := n.fetchPeerState(ctx, m)
 			if err != nil {
 				n.log.Debug("a peer does not tell its state", "peer", m.ID, "error", err)
 				return
@@ -107,16 +107,16 @@ func (n *Node) askPeersExcept(ctx context.Context, skip func(Member) bool) map[s
 	return replies
 }
 
-func (n *Node) askPeer(ctx context.Context, m Member) (*pb.GetPeerStateResponse, error) {
-	reply, err := n.peers.PeerState(ctx, m.ID, m.ID, m.GRPC, n.peerQuestion())
+func (n *Node) fetchPeerState(ctx context.Context, m Member) (*pb.GetPeerStateResponse, error) {
+	reply, err := n.peers.PeerState(ctx, m.ID, m.ID, m.GRPC, n.peerStateRequest())
 	if err == nil && reply.GetNodeId() != m.ID {
 		return nil, fmt.Errorf("%w: %s answers at the address of %s", ErrUnknownNode, reply.GetNodeId(), m.ID)
 	}
 	return reply, err
 }
 
-// peerQuestion returns the request for a peer's state, in which this node names itself.
-func (n *Node) peerQuestion() *pb.GetPeerStateRequest {
+// peerStateRequest returns the request for a peer's state, in which this node names itself.
+func (n *Node) peerStateRequest() *pb.GetPeerStateRequest {
 	return &pb.GetPeerStateRequest{
 		NodeId: n.cfg.NodeID, ClusterName: n.cfg.ClusterName, Incarnation: n.Incarnation(), Caller: n.self().Message(),
 		CallerGrpcAddress: n.cfg.GRPCAdvertise,
@@ -125,13 +125,13 @@ func (n *Node) peerQuestion() *pb.GetPeerStateRequest {
 
 // peerState is what this node tells a peer that may want to found a cluster.
 func (n *Node) peerState(caller, incarnation string) *pb.GetPeerStateResponse {
-	who := n.identity.Directory()
+	stored := n.identity.Directory()
 	response := &pb.GetPeerStateResponse{
-		NodeId: n.cfg.NodeID, Incarnation: who.Incarnation, HasState: who.Started, ClusterId: n.cluster(),
-		BootstrapIds: n.founders(), BootstrapExpect: uint32(n.cfg.BootstrapExpect),
+		NodeId: n.cfg.NodeID, Incarnation: stored.Incarnation, HasState: stored.Started, ClusterId: n.expectedClusterID(),
+		BootstrapIds: n.initialVoters(), BootstrapExpect: uint32(n.cfg.BootstrapExpect),
 		Format: n.store.State().Meta().Format, Identity: n.self().Message(),
 		NewestFormat: fsm.FormatVersion, FirstFormat: n.identity.Lineage().FirstFormat, WaitsFor: n.waitReason.get(),
-		VotersInContact: uint32(n.group.VotersInContact()), TakesPart: n.group.Enabled(), LostLog: n.lostLog && !who.Started,
+		VotersInContact: uint32(n.group.VotersInContact()), TakesPart: n.group.Enabled(), LostLog: n.lostLog && !stored.Started,
 	}
 	response.LastLogTerm, response.LastLogIndex = n.group.LastEntry()
 	disk := n.progress.Of(caller, incarnation)
@@ -143,7 +143,7 @@ func (n *Node) peerState(caller, incarnation string) *pb.GetPeerStateResponse {
 	if record := n.store.State().Node(caller); record != nil {
 		response.CallerIncarnation = record.Incarnation
 	} else {
-		response.CallerIncarnation = who.Founders[caller]
+		response.CallerIncarnation = stored.Founders[caller]
 	}
 	if id, _ := n.group.Leader(); id != "" {
 		response.LeaderId, response.LeaderGrpcAddress = id, n.grpcAddress(id)

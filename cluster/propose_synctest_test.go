@@ -179,17 +179,17 @@ func TestRaftErrors(t *testing.T) {
 func TestOverload(t *testing.T) {
 	p := newProposals()
 	for range maxInFlight {
-		if err := p.enter(t.Context()); err != nil {
+		if err := p.acquire(t.Context()); err != nil {
 			t.Fatal(err)
 		}
 	}
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
-	if err := p.enter(ctx); !errors.Is(err, ErrOverloaded) || !NotExecuted(err) {
+	if err := p.acquire(ctx); !errors.Is(err, ErrOverloaded) || !NotExecuted(err) {
 		t.Errorf("one too many: %v", err)
 	}
-	p.leave(time.Now())
-	if err := p.enter(t.Context()); err != nil {
+	p.release(time.Now())
+	if err := p.acquire(t.Context()); err != nil {
 		t.Errorf("after one left: %v", err)
 	}
 }
@@ -295,7 +295,7 @@ func TestWhatOnlyTheLeaderDoes(t *testing.T) {
 		if err != nil {
 			l.t.Fatal(err)
 		}
-		if _, err := follower.node.proposeHere(l.t.Context(), command, 0); !errors.Is(err, ErrNotLeader) {
+		if _, err := follower.node.proposeAsLeader(l.t.Context(), command, 0); !errors.Is(err, ErrNotLeader) {
 			l.t.Errorf("a follower: %v", err)
 		}
 		// Whoever asked has to decide about another attempt if the first one may have been executed.
@@ -307,7 +307,7 @@ func TestWhatOnlyTheLeaderDoes(t *testing.T) {
 		for range maxInFlight {
 			leader.node.proposals.slots <- struct{}{}
 		}
-		if _, err := leader.node.proposeHere(l.t.Context(), command, 0); !errors.Is(err, ErrOverloaded) {
+		if _, err := leader.node.proposeAsLeader(l.t.Context(), command, 0); !errors.Is(err, ErrOverloaded) {
 			l.t.Errorf("one too many: %v", err)
 		}
 		for range maxInFlight {
@@ -343,7 +343,7 @@ func TestProposalEndsInTimeForItsAnswer(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		for given, want := range map[time.Duration]time.Duration{time.Second: 900 * time.Millisecond, 10 * time.Second: 9800 * time.Millisecond, time.Hour: 30 * time.Second} {
 			ctx, cancel := context.WithTimeout(t.Context(), given)
-			bounded, release := bound(ctx)
+			bounded, release := withCallTimeout(ctx)
 			if deadline, _ := bounded.Deadline(); time.Until(deadline) != want {
 				t.Errorf("of %s it takes %s", given, time.Until(deadline))
 			}
@@ -388,7 +388,7 @@ func TestWhatSeveralAttemptsComeTo(t *testing.T) {
 				ctx, cancel := context.WithTimeout(l.t.Context(), time.Second)
 				defer cancel()
 				made := 0
-				_, err := node.proposeAnywhere(ctx, !test.once, func(context.Context) (fsm.Result, error) {
+				_, err := node.proposeWithRetries(ctx, !test.once, func(context.Context) (fsm.Result, error) {
 					made++
 					if outcome := test.attempts[min(made, len(test.attempts))-1]; outcome != nil {
 						return fsm.Result{}, fmt.Errorf("attempt %d: %w", made, outcome)

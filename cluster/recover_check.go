@@ -26,10 +26,10 @@ func CheckRecovery(ctx context.Context, cfg Config) error {
 	if err != nil {
 		return err
 	}
-	known := map[string]admission{}
-	err = offline(cfg.DataDirectory, cfg.Logger, func(disk *storage.Disk, _ *applier.Applier) error {
-		admitted, err := admissions(disk)
-		for _, a := range admitted {
+	known := map[string]registration{}
+	err = withOfflineDisk(cfg.DataDirectory, cfg.Logger, func(disk *storage.Disk, _ *applier.Applier) error {
+		registered, err := readRegistrations(disk)
+		for _, a := range registered {
 			known[a.node] = a
 		}
 		return err
@@ -37,7 +37,7 @@ func CheckRecovery(ctx context.Context, cfg Config) error {
 	if err != nil {
 		return err
 	}
-	replies, err := askAdmitted(ctx, &cfg, plan.NodeID, known)
+	replies, err := fetchRegisteredStates(ctx, &cfg, plan.NodeID, known)
 	if err != nil {
 		return err
 	}
@@ -65,8 +65,8 @@ func CheckRecovery(ctx context.Context, cfg Config) error {
 	return nil
 }
 
-// askAdmitted asks nodes where they listened when they were admitted; who does not answer is not in the result.
-func askAdmitted(ctx context.Context, cfg *Config, self string, known map[string]admission) (map[string]*pb.GetPeerStateResponse, error) {
+// fetchRegisteredStates asks nodes where they listened when they were admitted; who does not answer is not in the result.
+func fetchRegisteredStates(ctx context.Context, cfg *Config, self string, known map[string]registration) (map[string]*pb.GetPeerStateResponse, error) {
 	ctx, cancel := context.WithTimeout(ctx, peerconn.ConnectTimeout)
 	defer cancel()
 	conns := newPeers(cfg, nil) // it only asks who is there

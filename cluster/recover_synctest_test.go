@@ -70,8 +70,8 @@ func TestRejoinSetsADamagedLogAside(t *testing.T) {
 	if err = errors.Join(err, os.WriteFile(filepath.Join(directory, storage.LogFile), bytes.Repeat([]byte("damage"), 1<<14), 0o600)); err != nil {
 		t.Fatal(err)
 	}
-	aside, err := Rejoin(directory, slog.New(slog.DiscardHandler))
-	if _, missing := os.Stat(filepath.Join(aside, storage.LogFile)); err != nil || missing != nil {
+	archive, err := Rejoin(directory, slog.New(slog.DiscardHandler))
+	if _, missing := os.Stat(filepath.Join(archive, storage.LogFile)); err != nil || missing != nil {
 		t.Errorf("%v, %v", err, missing)
 	}
 }

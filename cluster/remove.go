@@ -40,7 +40,7 @@ func (n *Node) RemoveUnlessLastHolder(ctx context.Context, caller *pb.Caller, no
 	return n.remove(metadata.AppendToOutgoingContext(ctx, keepDataKey, "true"), caller, nodeID, true)
 }
 
-func asksToKeepData(ctx context.Context) bool {
+func keepDataRequested(ctx context.Context) bool {
 	return len(metadata.ValueFromIncomingContext(ctx, keepDataKey)) > 0
 }
 
@@ -53,7 +53,7 @@ func (n *Node) leave() {
 	ctx, cancel := context.WithTimeout(context.Background(), leaveTimeout) //nolint:forbidigo // stopping begins when the context has ended
 	defer cancel()
 	err := n.requestLeave(ctx)
-	for (passing(err) || errors.Is(err, ErrUnknownOutcome)) && clock.Sleep(ctx, 5*retryPause) {
+	for (isRetryable(err) || errors.Is(err, ErrUnknownOutcome)) && clock.Sleep(ctx, 5*retryBackoff) {
 		err = n.requestLeave(ctx)
 	}
 	if err != nil {

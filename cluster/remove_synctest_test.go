@@ -176,18 +176,18 @@ func removeBothHolders(t *testing.T, forwarded bool) {
 	bubble(t, func(l *lab) {
 		all := l.three()
 		leader := l.awaitLeader()
-		holds, asked := l.retainFiles(leader), leader
+		holds, called := l.retainFiles(leader), leader
 		if forwarded {
-			asked = l.machine("d", joiner).start()
+			called = l.machine("d", joiner).start()
 		}
 		holders := slices.DeleteFunc(slices.Clone(all[:]), func(m *machine) bool { return m == leader })
 		holds(holders[0])
 		holds(holders[1])
-		l.settle(asked)
+		l.settle(called)
 		outcomes := make(chan error, len(holders))
 		for _, m := range holders {
 			go func() {
-				_, err := asked.node.RemoveUnlessLastHolder(l.t.Context(), nil, m.cfg.NodeID)
+				_, err := called.node.RemoveUnlessLastHolder(l.t.Context(), nil, m.cfg.NodeID)
 				outcomes <- err
 			}()
 		}
@@ -195,7 +195,7 @@ func removeBothHolders(t *testing.T, forwarded bool) {
 			l.t.Fatalf("%v, and %v", one, other)
 		}
 		last := holders[slices.IndexFunc(holders, func(m *machine) bool { return leader.suffrage(m.cfg.NodeID) == "voter" })]
-		if _, err := asked.node.Remove(l.t.Context(), nil, last.cfg.NodeID); err != nil {
+		if _, err := called.node.Remove(l.t.Context(), nil, last.cfg.NodeID); err != nil {
 			l.t.Errorf("by force: %v", err)
 		}
 	})

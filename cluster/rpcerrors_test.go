@@ -16,7 +16,7 @@ import (
 // Nodes recognise each other's errors. Whether it is certain that nothing was executed stays the same on the way.
 func TestErrorsTravel(t *testing.T) {
 	cfg := validConfig()
-	n := quiet(func(n *Node) { n.cfg = cfg })
+	n := offlineNode(func(n *Node) { n.cfg = cfg })
 	for _, row := range refusals {
 		got := peerError(n.rpcError(fmt.Errorf("%w: details", row.err)), true)
 		if !errors.Is(got, row.err) || !NotExecuted(got) {
@@ -63,8 +63,8 @@ func TestNotExecuted(t *testing.T) {
 
 // A node that knows no leader says that, and nothing about a node without a name.
 func TestErrorWithoutALeader(t *testing.T) {
-	n := quiet()
-	if _, err := n.attempt(t.Context(), nil); err != ErrNoLeader {
+	n := offlineNode()
+	if _, err := n.proposeOnce(t.Context(), nil); err != ErrNoLeader {
 		t.Errorf("a command: %v", err)
 	}
 	if _, err := n.reads.Index(t.Context()); err != ErrNoLeader {

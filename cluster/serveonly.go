@@ -19,14 +19,14 @@ import (
 // A node whose disk takes no writes must not vote, acknowledge or activate anything, because it would forget that. What it
 // serves needs no writes. So it stands aside: it answers what it knows, and nothing else, until it is opened anew.
 
-// openAside opens a node that takes no part in its cluster. It only reads the data directory, which has to be one that
+// openServeOnly opens a node that takes no part in its cluster. It only reads the data directory, which has to be one that
 // took part before.
-func openAside(cfg Config) (*Node, error) {
-	who, err := identity.Read(cfg.DataDirectory)
+func openServeOnly(cfg Config) (*Node, error) {
+	stored, err := identity.Read(cfg.DataDirectory)
 	if err != nil {
 		return nil, err
 	}
-	cfg.NodeID = cmp.Or(who.Lineage().NodeID, cfg.NodeID)
+	cfg.NodeID = cmp.Or(stored.Lineage().NodeID, cfg.NodeID)
 	state := cfg.State
 	if state == nil {
 		state = fsm.New()
@@ -34,7 +34,7 @@ func openAside(cfg Config) (*Node, error) {
 	store := fsm.NewStore(state)
 	n := &Node{
 		cfg: cfg, log: cfg.Logger.With("component", "cluster", "node_id", cfg.NodeID),
-		identity: who, disk: storage.None(), store: store,
+		identity: stored, disk: storage.None(), store: store,
 	}
 	n.progress, err = identity.OpenProgress(cfg.DataDirectory, n.log)
 	if err != nil {
@@ -44,7 +44,7 @@ func openAside(cfg Config) (*Node, error) {
 	if err != nil {
 		return nil, err
 	}
-	n.waitReason.current.Store(&obstacle{reason: cfg.Aside, since: time.Now()})
+	n.waitReason.current.Store(&waitState{reason: cfg.Aside, since: time.Now()})
 	n.gossip, err = gossip.New(n.gossipConfig())
 	if err != nil {
 		return nil, err
@@ -58,11 +58,11 @@ func (n *Node) Aside() error {
 	if n.cfg.Aside == "" {
 		return nil
 	}
-	return fmt.Errorf("%w: %s%s", ErrNoLeader, asideText, n.cfg.Aside)
+	return fmt.Errorf("%w: %s%s", ErrNoLeader, serveOnlyPrefix, n.cfg.Aside)
 }
 
-// asideText begins the reason in the answer of a node that stands aside.
-const asideText = "this node only serves what it has: "
+// serveOnlyPrefix begins the reason in the answer of a node that stands aside.
+const serveOnlyPrefix = "this node only serves what it has: "
 
 // AsideReason returns the reason why a node takes no part in its cluster, from the error of Aside or of a call to that
 // node. It returns "" for other errors.
@@ -70,18 +70,18 @@ func AsideReason(err error) string {
 	if errorInfo(err) == nil && !errors.Is(err, ErrNoLeader) {
 		return ""
 	}
-	_, reason, _ := strings.Cut(status.Convert(err).Message(), asideText)
+	_, reason, _ := strings.Cut(status.Convert(err).Message(), serveOnlyPrefix)
 	return reason
 }
 
-// runAside waits for the end. Whoever runs the node opens it anew when its disk can be written again.
-func (n *Node) runAside(ctx context.Context) error {
+// runServeOnly waits for the end. Whoever runs the node opens it anew when its disk can be written again.
+func (n *Node) runServeOnly(ctx context.Context) error {
 	<-ctx.Done()
 	return n.Close()
 }
 
-// diskEnds returns what happens when a write to the disk has failed, or when something on it is damaged.
-func (c *Config) diskEnds(failed chan<- error) func(error) {
+// diskFailureHandler returns what happens when a write to the disk has failed, or when something on it is damaged.
+func (c *Config) diskFailureHandler(failed chan<- error) func(error) {
 	if !c.Outlives {
 		return c.Exit
 	}

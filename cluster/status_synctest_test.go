@@ -47,11 +47,11 @@ func TestNodeWithoutALeaderHasNoQuorum(t *testing.T) {
 	bubble(t, func(l *lab) {
 		l.three()
 		follower := l.followers()[0]
-		follower.node.yielded.Store(true)
+		follower.node.splitBrainFenced.Store(true)
 		if follower.node.Status().HasQuorum {
 			l.t.Error("a side that yielded has a quorum")
 		}
-		follower.node.yielded.Store(false)
+		follower.node.splitBrainFenced.Store(false)
 		l.followers()[1].kill()
 		l.leader().kill()
 		time.Sleep(time.Minute)
@@ -77,7 +77,7 @@ func TestStatusWithoutRaft(t *testing.T) {
 		}
 		defer n.Close()
 		other := "c leads another history"
-		n.otherSide.Store(&other)
+		n.splitBrainWarning.Store(&other)
 		got := n.Status()
 		if got.NodeID != "c" || got.WaitsFor != "the disk is full" || len(got.Servers) != 3 || got.Servers[1] != (Server{"b", "10.0.0.2:7701", true}) || n.Stats().InFlight != 0 {
 			l.t.Errorf("%+v", got)

@@ -18,25 +18,25 @@ import (
 )
 
 const (
-	drainTimeout    = 500 * time.Millisecond
-	transferTries   = 3
-	transferTimeout = 600 * time.Millisecond
-	workTimeout     = 2 * time.Second
-	shutdownTimeout = 1500 * time.Millisecond
-	lastTimeout     = time.Second
+	drainTimeout     = 500 * time.Millisecond
+	transferTries    = 3
+	transferTimeout  = 600 * time.Millisecond
+	loopExitTimeout  = 2 * time.Second
+	shutdownTimeout  = 1500 * time.Millisecond
+	finalCallTimeout = time.Second
 )
 
 // stop leaves in order. Each step is bounded, so that a stuck one delays the
 // end and does not prevent it.
 func (n *Node) stop(cancel context.CancelFunc, background *task.Loops, leaves bool) error {
 	n.stopping.Store(true)
-	n.leaders.Notify()
-	n.giveAway()
+	n.leaderChanged.Notify()
+	n.handOverBeforeStop()
 	cancel()
 	var problems []error
 	// A task may be blocked in a call that cannot be cancelled, such as an fsync or a gossip exchange. That is not a failure, as
 	// long as the call returns while the rest of the node shuts down.
-	if !within(workTimeout, background.Wait) {
+	if !runWithTimeout(loopExitTimeout, background.Wait) {
 		n.log.Warn("tasks of this node are slow to end", "tasks", background.Unfinished())
 	}
 	if leaves {
@@ -45,15 +45,15 @@ func (n *Node) stop(cancel context.CancelFunc, background *task.Loops, leaves bo
 	n.gossip.Stop()
 	problems = append(problems, n.peers.Close())
 	// Let calls end while raft still answers, because it forgets pending ones when it ends.
-	ended := within(shutdownTimeout, n.tasks.Close)
+	ended := runWithTimeout(shutdownTimeout, n.tasks.Close)
 	if !n.shutdownRaft() {
 		// Its goroutines may still write: the stores stay open.
 		return errors.Join(append(problems, fmt.Errorf("%w: raft does not end: the disk may hang", ErrStalled))...)
 	}
-	if !ended && !within(lastTimeout, n.tasks.Close) {
+	if !ended && !runWithTimeout(finalCallTimeout, n.tasks.Close) {
 		problems = append(problems, errors.New("a call does not end"))
 	}
-	if !within(workTimeout, background.Wait) {
+	if !runWithTimeout(loopExitTimeout, background.Wait) {
 		problems = append(problems, fmt.Errorf("a task of this node does not end: %s", strings.Join(background.Unfinished(), ", ")))
 	}
 	if n.disk.Failure() == nil { // nothing is written to a disk that failed
@@ -62,8 +62,8 @@ func (n *Node) stop(cancel context.CancelFunc, background *task.Loops, leaves bo
 	return errors.Join(append(problems, n.disk.Close())...)
 }
 
-// giveAway waits for the commands in flight, and transfers the leadership.
-func (n *Node) giveAway() {
+// handOverBeforeStop waits for the commands in flight, and transfers the leadership.
+func (n *Node) handOverBeforeStop() {
 	r := n.group.Raft()
 	if r == nil || n.applier.Err() != nil {
 		return
@@ -116,7 +116,7 @@ func (n *Node) shutdownRaft() bool {
 	if r == nil {
 		return true
 	}
-	return within(shutdownTimeout, func() {
+	return runWithTimeout(shutdownTimeout, func() {
 		future := r.Shutdown()
 		if err := n.group.Transport().Close(); err != nil {
 			n.log.Debug("raft transport not closed in order", "error", err)
@@ -128,9 +128,9 @@ func (n *Node) shutdownRaft() bool {
 	})
 }
 
-// within runs something that cannot be interrupted and reports whether it
+// runWithTimeout runs something that cannot be interrupted and reports whether it
 // ended in time.
-func within(limit time.Duration, do func()) bool {
+func runWithTimeout(limit time.Duration, do func()) bool {
 	done := make(chan struct{})
 	go func() {
 		defer close(done)

@@ -155,7 +155,7 @@ func TestStopWithAHungDisk(t *testing.T) {
 func TestStopWaitsForASlowTask(t *testing.T) {
 	bubble(t, func(l *lab) {
 		leader, release := l.threeWithStubbornLeader()
-		time.AfterFunc(workTimeout+time.Second, func() { close(release) })
+		time.AfterFunc(loopExitTimeout+time.Second, func() { close(release) })
 		if err := leader.stop(); err != nil {
 			l.t.Error(err)
 		}

@@ -16,11 +16,11 @@ import (
 // A recovery begins a new history of a cluster: what the lost nodes had acknowledged is not in it. Nodes that come back
 // on their old disks are of the history before, and no entry or vote is ever exchanged between the two.
 
-// historyInterval is how often a leader looks for a leader of another history.
-const historyInterval = 2 * time.Second
+// splitBrainInterval is how often a leader looks for a leader of another history.
+const splitBrainInterval = 2 * time.Second
 
-// sameHistory refuses a process that belongs to another history, that is, one with other recoveries than this node.
-func (n *Node) sameHistory(caller peerconn.Identity) error {
+// checkTimeline refuses a process that belongs to another history, that is, one with other recoveries than this node.
+func (n *Node) checkTimeline(caller peerconn.Identity) error {
 	own := n.self()
 	switch {
 	case caller.StartID == "" || own.Cluster == "" || caller.Cluster == "" || caller.RecoveryID == own.RecoveryID:
@@ -29,7 +29,7 @@ func (n *Node) sameHistory(caller peerconn.Identity) error {
 		// Older builds do not record recoveries. The other side knows whether this node was admitted after the
 		// recovery.
 		return nil
-	case caller.Recovery == 0 && n.group.IsMember(raft.ServerID(caller.Node)) && n.foundedWith(caller.Node, caller.Incarnation):
+	case caller.Recovery == 0 && n.group.IsMember(raft.ServerID(caller.Node)) && n.knowsIncarnation(caller.Node, caller.Incarnation):
 		return nil
 	case caller.Recovery < own.Recovery:
 		return fmt.Errorf("%w: %s holds what was before the recovery of this cluster: stop it and run there: %s", ErrOtherHistory, caller.Node, rejoinCommand)
@@ -41,9 +41,9 @@ func (n *Node) sameHistory(caller peerconn.Identity) error {
 
 const rejoinCommand = "honua cluster rejoin --config FILE"
 
-// ofThisHistory returns the answers of nodes with this node's history. If an older build admitted this node after a
+// splitByTimeline returns the answers of nodes with this node's history. If an older build admitted this node after a
 // recovery, the node learns of that recovery here.
-func (n *Node) ofThisHistory(replies map[string]*pb.GetPeerStateResponse) (in, others map[string]*pb.GetPeerStateResponse, err error) {
+func (n *Node) splitByTimeline(replies map[string]*pb.GetPeerStateResponse) (in, others map[string]*pb.GetPeerStateResponse, err error) {
 	in, others = map[string]*pb.GetPeerStateResponse{}, map[string]*pb.GetPeerStateResponse{}
 	for id, reply := range replies {
 		peer, own := peerconn.IdentityOf(reply.GetIdentity()), n.self()
@@ -52,7 +52,7 @@ func (n *Node) ofThisHistory(replies map[string]*pb.GetPeerStateResponse) (in, o
 			continue
 		}
 		if own.Recovery == 0 && reply.GetKnowsCaller() && reply.GetCallerIncarnation() == own.Incarnation {
-			if err := n.identity.Relate(func(l *identity.Lineage) { l.Recovery, l.RecoveryID = peer.Recovery, peer.RecoveryID }); err != nil {
+			if err := n.identity.UpdateLineage(func(l *identity.Lineage) { l.Recovery, l.RecoveryID = peer.Recovery, peer.RecoveryID }); err != nil {
 				return nil, nil, err
 			}
 			in[id] = reply
@@ -63,10 +63,10 @@ func (n *Node) ofThisHistory(replies map[string]*pb.GetPeerStateResponse) (in, o
 	return in, others, nil
 }
 
-// giveWay makes a node that starts with an old log join the cluster that was recovered without it. The node keeps its
+// rejoinIfSuperseded makes a node that starts with an old log join the cluster that was recovered without it. The node keeps its
 // own history if another node answers that continues it. The old log is set aside and never deleted. wait means that the
 // recovered cluster has no leader now, so the node can neither join it nor continue the old history.
-func (n *Node) giveWay(own, others map[string]*pb.GetPeerStateResponse) (wait bool, err error) {
+func (n *Node) rejoinIfSuperseded(own, others map[string]*pb.GetPeerStateResponse) (wait bool, err error) {
 	for _, reply := range own {
 		if reply.GetLeaderId() != "" || reply.GetTakesPart() {
 			return false, nil
@@ -101,17 +101,17 @@ func (n *Node) replicatesWith(id string) bool {
 	return id == leader || (self && n.group.InContact(id))
 }
 
-// watchHistories looks for a leader of another history of this cluster, such as one of nodes that came back on their
+// watchSplitBrain looks for a leader of another history of this cluster, such as one of nodes that came back on their
 // old disks while the recovered node was away. Two histories with their own decisions cannot be merged. The leader that
 // reaches fewer voters therefore stops deciding until an operator chooses a side. The nodes of both sides report this.
-func (n *Node) watchHistories(ctx context.Context) error {
-	for round := 0; clock.Tick(ctx, historyInterval); round++ {
+func (n *Node) watchSplitBrain(ctx context.Context) error {
+	for round := 0; clock.Tick(ctx, splitBrainInterval); round++ {
 		if !n.group.Enabled() {
 			continue
 		}
-		askAll := round%linkedPeerRounds == 0 || n.otherSide.Load() != nil
+		askAll := round%linkedPeerRounds == 0 || n.splitBrainWarning.Load() != nil
 		skip := func(m Member) bool { return !askAll && n.replicatesWith(m.ID) }
-		_, others, err := n.ofThisHistory(n.askPeersExcept(ctx, skip))
+		_, others, err := n.splitByTimeline(n.fetchPeerStatesExcept(ctx, skip))
 		if err != nil {
 			return err
 		}
@@ -120,7 +120,7 @@ func (n *Node) watchHistories(ctx context.Context) error {
 			if reply.GetLeaderId() != id {
 				continue
 			}
-			if !n.mustYield(peerconn.IdentityOf(reply.GetIdentity()), int(reply.GetVotersInContact())) {
+			if !n.losesSplitBrain(peerconn.IdentityOf(reply.GetIdentity()), int(reply.GetVotersInContact())) {
 				otherSide = fmt.Sprintf("%s leads another history of this cluster, and what only one side has decided is not in effect on the other. "+
 					"To go on with this side, stop each node of the other, run there: %s, and start it. To go on with %s, do that on each node of this side, then restart %s",
 					id, rejoinCommand, id, id)
@@ -129,17 +129,17 @@ func (n *Node) watchHistories(ctx context.Context) error {
 			n.waitReason.set("two histories of this cluster have a leader, and %s reaches more voters: this one decides nothing any more. "+
 				"To go on with %s, stop each node of this side and run there: %s. To go on with this side, do that on the other one and restart %s",
 				id, id, rejoinCommand, n.cfg.NodeID)
-			n.yielded.Store(true)
+			n.splitBrainFenced.Store(true)
 		}
-		if before := n.otherSide.Swap(&otherSide); otherSide != "" && (before == nil || *before != otherSide) {
+		if before := n.splitBrainWarning.Swap(&otherSide); otherSide != "" && (before == nil || *before != otherSide) {
 			n.log.Warn("this cluster has two histories", "reason", otherSide)
 		}
 	}
 	return nil
 }
 
-// mustYield reports whether this node leads, and has to stop deciding because of the leader of another history.
-func (n *Node) mustYield(other peerconn.Identity, voters int) bool {
+// losesSplitBrain reports whether this node leads, and has to stop deciding because of the leader of another history.
+func (n *Node) losesSplitBrain(other peerconn.Identity, voters int) bool {
 	if _, self := n.group.Leader(); !self {
 		return false
 	}

@@ -101,14 +101,14 @@ func TestALogFromBeforeARecoveryIsNotAdmitted(t *testing.T) {
 		late := ms[2].node.joinRequest()
 		ms[0].start()
 		l.settle(ms[0])
-		if err := ms[0].node.admit(l.t.Context(), late); !errors.Is(err, ErrOtherHistory) {
+		if err := ms[0].node.handleJoin(l.t.Context(), late); !errors.Is(err, ErrOtherHistory) {
 			l.t.Errorf("its log is admitted: %v", err)
 		}
 		if ms[0].suffrage("c") != "" {
 			l.t.Error("it is in the configuration")
 		}
 		late.ClusterId, late.Incarnation = "", "of an empty disk"
-		if err := ms[0].node.admit(l.t.Context(), late); err != nil || ms[0].suffrage("c") != "nonvoter" {
+		if err := ms[0].node.handleJoin(l.t.Context(), late); err != nil || ms[0].suffrage("c") != "nonvoter" {
 			l.t.Errorf("its empty disk is not: %v", err)
 		}
 	})
@@ -132,7 +132,7 @@ func TestTwoHistories(t *testing.T) {
 			if why := ms[0].node.Status().WaitsFor; !strings.Contains(why, rejoinCommand) || !strings.Contains(why, ms[1].node.Status().LeaderID+" reaches more voters") {
 				l.t.Fatalf("it says %q", why)
 			}
-			time.Sleep(historyInterval)
+			time.Sleep(splitBrainInterval)
 		}
 		ms[1].says("a leads another history", rejoinCommand)
 		ms[2].says("a leads another history", rejoinCommand)
@@ -140,8 +140,8 @@ func TestTwoHistories(t *testing.T) {
 		if err := ms[0].stop(); err != nil {
 			l.t.Fatal(err)
 		}
-		if aside, err := Rejoin(ms[0].cfg.DataDirectory, slog.New(slog.DiscardHandler)); err != nil || aside == "" {
-			l.t.Fatalf("%q, %v", aside, err)
+		if archive, err := Rejoin(ms[0].cfg.DataDirectory, slog.New(slog.DiscardHandler)); err != nil || archive == "" {
+			l.t.Fatalf("%q, %v", archive, err)
 		}
 		ms[0].start()
 		l.settle(ms[:]...)
@@ -209,7 +209,7 @@ func TestWhichHistoryYields(t *testing.T) {
 			{peerconn.Identity{Node: "0"}, 4, true}, {peerconn.Identity{Node: "z", Recovery: 1}, 2, false},
 			{peerconn.Identity{Node: "0", Recovery: 1}, 3, true}, {peerconn.Identity{Node: "z"}, 3, true}, {peerconn.Identity{Node: "0"}, 3, false},
 		} {
-			if leader.mustYield(test.other, test.voters) != test.yields || follower.mustYield(test.other, test.voters) {
+			if leader.losesSplitBrain(test.other, test.voters) != test.yields || follower.losesSplitBrain(test.other, test.voters) {
 				l.t.Errorf("want %+v, and that no follower yields", test)
 			}
 		}
@@ -246,7 +246,7 @@ func TestProcessesOfAnotherHistory(t *testing.T) {
 		"from before the recovery":      {identity.Lineage{Recovery: 2, RecoveryID: "r2"}, peerconn.Identity{StartID: "1", Cluster: "ours", Recovery: 1, RecoveryID: "r1"}, "what was before the recovery"},
 		"from after another recovery":   {identity.Lineage{Recovery: 2, RecoveryID: "r2"}, peerconn.Identity{StartID: "1", Cluster: "ours", Recovery: 2, RecoveryID: "x"}, "was recovered on another node"},
 	} {
-		err := resumed(t, test.own).sameHistory(test.caller)
+		err := nodeWithLineage(t, test.own).checkTimeline(test.caller)
 		if (err == nil) != (test.says == "") || (err != nil && (!errors.Is(err, ErrOtherHistory) || !strings.Contains(err.Error(), test.says))) {
 			t.Errorf("%s: %v", name, err)
 		}
@@ -263,14 +263,14 @@ func TestWhoseHistoryANodeHas(t *testing.T) {
 		"admitted after it": {0, true, false, true}, "not known there": {0, false, false, false},
 		"known with another directory": {0, true, true, false}, "recovered here": {1, true, false, false},
 	} {
-		n := resumed(t, identity.Lineage{Recovery: test.recovery, RecoveryID: strings.Repeat("r", int(test.recovery))})
+		n := nodeWithLineage(t, identity.Lineage{Recovery: test.recovery, RecoveryID: strings.Repeat("r", int(test.recovery))})
 		reply := &pb.GetPeerStateResponse{
 			Identity: &pb.PeerIdentity{StartId: "1", ClusterId: "ours", Recovery: 2, RecoveryId: "r2"}, KnowsCaller: test.knows, CallerIncarnation: n.Incarnation(),
 		}
 		if test.another {
 			reply.CallerIncarnation = "another"
 		}
-		in, others, err := n.ofThisHistory(peerStates{"b": reply})
+		in, others, err := n.splitByTimeline(peerStates{"b": reply})
 		if err != nil || len(in) == 1 != test.in || len(others) == 1 == test.in || n.Recovery() == "r2" != test.in {
 			t.Errorf("%s: %q and %q, %v", name, names(in), names(others), err)
 		}
@@ -293,7 +293,7 @@ func TestWhenANodeGivesWay(t *testing.T) {
 		"its own has a silent node":    {peerStates{"b": {}}, later("c"), false, true},
 		"an earlier one":               {nil, peerStates{"c": {LeaderId: "c", Identity: &pb.PeerIdentity{Recovery: 1, RecoveryId: "x"}}}, false, false},
 	} {
-		wait, err := resumed(t, identity.Lineage{Recovery: 1, RecoveryID: "r1"}).giveWay(test.own, test.others)
+		wait, err := nodeWithLineage(t, identity.Lineage{Recovery: 1, RecoveryID: "r1"}).rejoinIfSuperseded(test.own, test.others)
 		if wait != test.wait || errors.Is(err, ErrRecoveredWithout) != test.gives {
 			t.Errorf("%s: it waits %t, %v", name, wait, err)
 		}

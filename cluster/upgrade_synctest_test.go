@@ -22,7 +22,7 @@ func TestSpeaks(t *testing.T) {
 		{1, 1, 1, ""}, {1, 2, 1, ""}, {2, 2, 1, ""}, {1, 0, 0, ""},
 		{2, 1, 1, "knows up to 1"}, {2, 0, 0, "knows up to 1"}, {1, 3, 2, "knows 2 and later"},
 	} {
-		err := speaks(test.inForce, test.newest, test.oldest)
+		err := checkFormat(test.inForce, test.newest, test.oldest)
 		if (err == nil) != (test.word == "") || (err != nil && (!errors.Is(err, ErrFormat) || !strings.Contains(err.Error(), test.word))) {
 			t.Errorf("%+v: %v", test, err)
 		}
@@ -69,7 +69,7 @@ func TestLaterCommandsNeverSplitTheCluster(t *testing.T) {
 					l.t.Fatal(err)
 				}
 				ctx, cancel := context.WithTimeout(l.t.Context(), time.Second)
-				_, err = m.node.attempt(ctx, data)
+				_, err = m.node.proposeOnce(ctx, data)
 				cancel()
 				if !errors.Is(err, ErrUnapplicable) {
 					l.t.Errorf("%s, format %d: %v", m.cfg.NodeID, c.format, err)
@@ -112,8 +112,8 @@ func TestNewClusterBeginsWithTheNewestFormat(t *testing.T) {
 func TestFinishUpgrade(t *testing.T) {
 	bubble(t, func(l *lab) {
 		a, b, c := l.machine("a"), l.machine("b"), l.machine("c")
-		b.answers = func(answer any) {
-			if state, ok := answer.(*pb.GetPeerStateResponse); ok {
+		b.editResponse = func(response any) {
+			if state, ok := response.(*pb.GetPeerStateResponse); ok {
 				state.NewestFormat = 0
 			}
 		}
@@ -159,8 +159,8 @@ func TestFinishUpgradeNamesAnOldLeader(t *testing.T) {
 		}
 		machines := []*machine{l.machine("a"), l.machine("b"), l.machine("c")}
 		for _, m := range machines {
-			m.answers = func(answer any) {
-				switch answer := answer.(type) {
+			m.editResponse = func(response any) {
+				switch answer := response.(type) {
 				case *pb.GetPeerStateResponse:
 					answer.NewestFormat = 0
 				case *pb.RaiseFormatResponse:
@@ -199,7 +199,7 @@ func TestAllBuildsKnowAFormat(t *testing.T) {
 			clustertest.Apply(t, store, payload)
 		}
 	}
-	if !allKnow(store.State(), 2) || allKnow(store.State(), 3) {
+	if !allSupportFormat(store.State(), 2) || allSupportFormat(store.State(), 3) {
 		t.Error("a knows the formats up to 3, and b up to 2")
 	}
 }

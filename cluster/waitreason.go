@@ -17,14 +17,14 @@ import (
 )
 
 const (
-	// waitingNotice is how often a node says again what it waits for.
-	waitingNotice = time.Minute
-	// waitingGrace is how long a node waits before it logs anything. Nodes that start together find each other faster.
-	waitingGrace = 5 * time.Second
+	// waitLogInterval is how often a node says again what it waits for.
+	waitLogInterval = time.Minute
+	// waitLogDelay is how long a node waits before it logs anything. Nodes that start together find each other faster.
+	waitLogDelay = 5 * time.Second
 )
 
-// obstacle is the reason why this node does not take part, and the time since then.
-type obstacle struct {
+// waitState is the reason why this node does not take part, and the time since then.
+type waitState struct {
 	reason string
 	since  time.Time
 	// logged is the reason that was logged last, and loggedAt the time of that.
@@ -35,13 +35,13 @@ type obstacle struct {
 // waitReason tells the operator why this node is not ready.
 type waitReason struct {
 	log     *slog.Logger
-	current atomic.Pointer[obstacle]
+	current atomic.Pointer[waitState]
 }
 
 // set records why this node does not take part, and what to do. The status shows this text, and the log has it
 // every minute and whenever it changes. An empty text means that there is no reason any more.
 func (w *waitReason) set(format string, args ...any) {
-	next, now := obstacle{reason: fmt.Sprintf(format, args...), since: time.Now()}, time.Now()
+	next, now := waitState{reason: fmt.Sprintf(format, args...), since: time.Now()}, time.Now()
 	if next.reason == "" {
 		w.current.Store(nil)
 		return
@@ -49,7 +49,7 @@ func (w *waitReason) set(format string, args ...any) {
 	if before := w.current.Load(); before != nil {
 		next.since, next.logged, next.loggedAt = before.since, before.logged, before.loggedAt
 	}
-	if now.Sub(next.since) >= waitingGrace && (next.logged != next.reason || now.Sub(next.loggedAt) >= waitingNotice) {
+	if now.Sub(next.since) >= waitLogDelay && (next.logged != next.reason || now.Sub(next.loggedAt) >= waitLogInterval) {
 		next.logged, next.loggedAt = next.reason, now
 		w.log.Warn("this node waits", "reason", next.reason)
 	}
@@ -87,11 +87,11 @@ func (n *Node) explainNoCluster(replies map[string]*pb.GetPeerStateResponse, ref
 	if !n.cfg.Voter {
 		return "this node has no vote, and no node of a cluster answers: start those that vote, and name them in Cluster.Join"
 	}
-	return explainFounding(n.cfg.NodeID, n.cfg.BootstrapExpect, replies)
+	return explainNoBootstrap(n.cfg.NodeID, n.cfg.BootstrapExpect, replies)
 }
 
-// explainFounding says why nodes that have no cluster found none.
-func explainFounding(self string, expect int, replies map[string]*pb.GetPeerStateResponse) string {
+// explainNoBootstrap says why nodes that have no cluster found none.
+func explainNoBootstrap(self string, expect int, replies map[string]*pb.GetPeerStateResponse) string {
 	expected := map[int][]string{expect: {self}}
 	voters := 1
 	for id, reply := range replies {
@@ -115,35 +115,35 @@ func explainFounding(self string, expect int, replies map[string]*pb.GetPeerStat
 			"To create a new cluster instead, run honua node install --new-cluster on the first node, or change the settings: "+
 			"Cluster.BootstrapExpect is %s; set it to %s on all of them", strings.Join(values, ", "), right)
 	}
-	here := append(slices.Collect(maps.Keys(replies)), self)
-	slices.Sort(here)
-	if len(here) >= expect {
+	local := append(slices.Collect(maps.Keys(replies)), self)
+	slices.Sort(local)
+	if len(local) >= expect {
 		return fmt.Sprintf("%s are here to begin a cluster, and do not all see each other yet: each has to reach the gossip and gRPC addresses of the others",
-			strings.Join(here, ", "))
+			strings.Join(local, ", "))
 	}
 	return fmt.Sprintf("a new cluster begins with %d nodes, as Cluster.BootstrapExpect says; here are %s: start the others, and see that Cluster.Join names them",
-		expect, strings.Join(here, ", "))
+		expect, strings.Join(local, ", "))
 }
 
 // explainNoLeader says why a cluster has no leader, which node has its state, and what to do. It is empty if a majority
 // of the voters answers and has its state.
 func (n *Node) explainNoLeader(replies map[string]*pb.GetPeerStateResponse) string {
-	var holders, keepers, emptied, silent []string // keepers have the state, with or without a vote
+	var holders, intact, emptied, silent []string // keepers have the state, with or without a vote
 	for _, id := range slices.Sorted(maps.Keys(replies)) {
-		if other := replies[id].GetClusterId(); other != "" && other != n.cluster() {
+		if other := replies[id].GetClusterId(); other != "" && other != n.expectedClusterID() {
 			return fmt.Sprintf("%s is of cluster %s, and this data directory of cluster %s: correct Cluster.Join, or start this node on the data directory that it had",
-				id, other, n.cluster())
+				id, other, n.expectedClusterID())
 		}
 	}
-	if namesakes := n.gossip.MetNamesakes(); len(replies) == 0 && len(namesakes) > 0 {
+	if conflicts := n.gossip.NameConflicts(); len(replies) == 0 && len(conflicts) > 0 {
 		return fmt.Sprintf("%s belong to another cluster with the same names, and none of this one answers: correct Cluster.Join, or start this node on the data directory that it had",
-			strings.Join(namesakes, ", "))
+			strings.Join(conflicts, ", "))
 	}
 	for _, s := range n.group.Servers() {
 		id, reply := string(s.ID), replies[string(s.ID)]
-		has := id == n.cfg.NodeID || (reply.GetHasState() && reply.GetClusterId() == n.cluster())
+		has := id == n.cfg.NodeID || (reply.GetHasState() && reply.GetClusterId() == n.expectedClusterID())
 		if has {
-			keepers = append(keepers, id)
+			intact = append(intact, id)
 		}
 		switch {
 		case s.Suffrage != raft.Voter:
@@ -155,7 +155,7 @@ func (n *Node) explainNoLeader(replies map[string]*pb.GetPeerStateResponse) stri
 			emptied = append(emptied, id)
 		}
 	}
-	for _, ids := range [][]string{keepers, emptied, silent} {
+	for _, ids := range [][]string{intact, emptied, silent} {
 		slices.Sort(ids) // the configuration has them in the order in which they came
 	}
 	needed := (len(holders)+len(emptied)+len(silent))/2 + 1
@@ -169,25 +169,25 @@ func (n *Node) explainNoLeader(replies map[string]*pb.GetPeerStateResponse) stri
 			reason += fmt.Sprintf(" (%s: answering with an empty data directory)", strings.Join(emptied, ", "))
 		}
 		return reason
-	case len(keepers) == 0:
+	case len(intact) == 0:
 		return "there is no leader, and no node that answers has the state of the cluster: start those that do, or found a new cluster and restore a backup"
 	default:
-		return explainRecovery(emptied, keepers)
+		return explainRecovery(emptied, intact)
 	}
 }
 
 // explainRecovery returns the recovery instructions for a cluster that lost quorum because voters lost their data directories.
 // emptied lists those voters, and keepers lists the nodes whose data is intact.
-func explainRecovery(emptied, keepers []string) string {
+func explainRecovery(emptied, intact []string) string {
 	lost := fmt.Sprintf("the data directories of %s were lost", strings.Join(emptied, ", "))
 	if len(emptied) == 1 {
 		lost = fmt.Sprintf("the data directory of %s was lost", emptied[0])
 	}
 	verb := "have"
-	if len(keepers) == 1 {
+	if len(intact) == 1 {
 		verb = "has"
 	}
 	return fmt.Sprintf("there is no leader: %s, and %s %s the state of the cluster. "+
 		"To go on with it, stop %s, run there: %s, and start it; the others join it",
-		lost, strings.Join(keepers, ", "), verb, keepers[0], recoverCommand)
+		lost, strings.Join(intact, ", "), verb, intact[0], recoverCommand)
 }

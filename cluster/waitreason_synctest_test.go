@@ -139,7 +139,7 @@ func TestWhyNoClusterBegins(t *testing.T) {
 		"is 0 on d, 2 on b, 3 on a, c; set it to 3":                       {3, map[string]*pb.GetPeerStateResponse{"b": {BootstrapExpect: 2}, "c": {BootstrapExpect: 3}, "d": {}}},
 		"is 0 on b, 3 on a; set it to 2":                                  {3, map[string]*pb.GetPeerStateResponse{"b": {BootstrapIds: []string{"b"}}}},
 	} {
-		if got := explainFounding("a", test.expect, test.replies); !strings.Contains(got, want) {
+		if got := explainNoBootstrap("a", test.expect, test.replies); !strings.Contains(got, want) {
 			t.Errorf("got %q, want %q", got, want)
 		}
 	}
@@ -148,7 +148,7 @@ func TestWhyNoClusterBegins(t *testing.T) {
 func TestWhyThereIsNoLeader(t *testing.T) {
 	bubble(t, func(l *lab) {
 		a := l.three()[0].node
-		keeps, empty := &pb.GetPeerStateResponse{HasState: true, ClusterId: a.cluster()}, &pb.GetPeerStateResponse{ClusterId: a.cluster()}
+		keeps, empty := &pb.GetPeerStateResponse{HasState: true, ClusterId: a.expectedClusterID()}, &pb.GetPeerStateResponse{ClusterId: a.expectedClusterID()}
 		for want, replies := range map[string]peerStates{
 			"":           {"b": keeps},
 			"start b, c": nil,
@@ -179,7 +179,7 @@ func TestRecoveryAdviceForOneAndSeveralNodes(t *testing.T) {
 func TestWhenAnObstacleIsLogged(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var log bytes.Buffer
-		n := quiet()
+		n := offlineNode()
 		n.waitReason.log = slog.New(slog.NewTextHandler(&log, nil))
 		for i, step := range []struct {
 			after  time.Duration

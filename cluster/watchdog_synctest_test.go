@@ -53,9 +53,9 @@ func TestHungDiskEndsTheLeader(t *testing.T) {
 			l.t.Errorf("a write to a hung disk: %v", err)
 		}
 		select {
-		case who := <-l.exits:
-			if who != id {
-				l.t.Errorf("%s exits, %s hangs", who, id)
+		case stored := <-l.exits:
+			if stored != id {
+				l.t.Errorf("%s exits, %s hangs", stored, id)
 			}
 		case <-time.After(10 * time.Second):
 			l.t.Fatal("the leader hangs for ever")
@@ -155,7 +155,7 @@ func TestWatchdogWaitsForAPeerThatCatchesUp(t *testing.T) {
 	bubble(t, func(l *lab) {
 		m, disk := l.hanging(3)
 		defer disk.release()
-		m.node.proposals.alarm()
+		m.node.proposals.wakeWatchdog()
 		often := defaultTimeouts.Base() / ticksPerElection / 2
 		for range 15 * time.Second / often {
 			m.node.group.Contacts().Advance()

@@ -55,16 +55,16 @@ func (a *Applier) Apply(log *raft.Log) any { return a.ApplyBatch([]*raft.Log{log
 // configuration.
 func (a *Applier) ApplyBatch(logs []*raft.Log) []any {
 	before := a.store.State()
-	state, answers := before, make([]any, len(logs))
+	state, responses := before, make([]any, len(logs))
 	for i, log := range logs {
 		if log.Type == raft.LogCommand {
-			state, answers[i] = a.next(state, log)
+			state, responses[i] = a.next(state, log)
 		}
 	}
 	if state != before {
 		a.store.Replace(state)
 	}
-	return answers
+	return responses
 }
 
 // next returns the state after an entry, or the same state if the node is halted or halts now.
@@ -83,7 +83,7 @@ func (a *Applier) next(state *fsm.State, log *raft.Log) (*fsm.State, Outcome) {
 	if err != nil {
 		return state, Outcome{Err: a.Halt(fmt.Errorf("%w (the entry is %d:%s)", err, log.Index, EntryDigest(log.Data)))}
 	}
-	a.hashes.note(next)
+	a.hashes.record(next)
 	return next, Outcome{Result: result}
 }
 
@@ -121,8 +121,8 @@ func (a *Applier) Snapshot() (raft.FSMSnapshot, error) {
 // meanwhile, because nearly everything that is allocated stays: it would take a
 // third of the time for a tenth of the memory.
 func (a *Applier) Restore(source io.ReadCloser) error {
-	collection.begin()
-	defer collection.end()
+	processGC.begin()
+	defer processGC.end()
 	state, err := fsm.ReadSnapshot(source)
 	if err = errors.Join(err, source.Close()); err != nil {
 		if errors.Is(err, fsm.ErrSnapshotFormat) {

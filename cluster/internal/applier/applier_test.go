@@ -66,16 +66,16 @@ func TestBatchIsPublishedOnce(t *testing.T) {
 	woken := a.store.Changed()
 	poison := clustertest.Entry(t, 5, &pb.Payload{})
 	configuration := &raft.Log{Index: 3, Term: 1, Type: raft.LogConfiguration, Data: []byte("raft's own")}
-	answers := a.ApplyBatch([]*raft.Log{
+	responses := a.ApplyBatch([]*raft.Log{
 		clustertest.Entry(t, 2, clustertest.Poll()), configuration, clustertest.Entry(t, 4, clustertest.Poll()), poison, clustertest.Entry(t, 6, clustertest.Poll()),
 	})
 	for i, wantErr := range map[int]bool{0: false, 2: false, 3: true, 4: true} {
-		if got := answers[i].(Outcome); (got.Err != nil) != wantErr {
+		if got := responses[i].(Outcome); (got.Err != nil) != wantErr {
 			t.Errorf("answer %d: %v", i, got.Err)
 		}
 	}
-	if answers[1] != nil {
-		t.Errorf("a configuration was executed: %v", answers[1])
+	if responses[1] != nil {
+		t.Errorf("a configuration was executed: %v", responses[1])
 	}
 	select {
 	case <-woken:

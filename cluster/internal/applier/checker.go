@@ -43,17 +43,17 @@ func (c *Checker) Run(ctx context.Context) error {
 		if !ok {
 			continue
 		}
-		verdict := c.Compare(ctx, index, own)
-		if verdict != nil {
-			c.Logger.Error("this node's state differs from that of the other nodes", "index", index, "error", verdict)
+		mismatch := c.Compare(ctx, index, own)
+		if mismatch != nil {
+			c.Logger.Error("this node's state differs from that of the other nodes", "index", index, "error", mismatch)
 		}
-		if !errors.Is(verdict, failure.ErrDiverged) {
+		if !errors.Is(mismatch, failure.ErrDiverged) {
 			continue
 		}
-		if err := identity.Quarantine.Set(c.DataDirectory, verdict.Error()); err != nil {
-			return errors.Join(verdict, err)
+		if err := identity.Quarantine.Set(c.DataDirectory, mismatch.Error()); err != nil {
+			return errors.Join(mismatch, err)
 		}
-		return verdict
+		return mismatch
 	}
 	return nil
 }
@@ -65,17 +65,17 @@ func (c *Checker) Compare(ctx context.Context, index uint64, own [32]byte) error
 		if id == c.Group.Self() {
 			continue
 		}
-		if hash := c.askHash(ctx, id, index); hash != "" && hash != string(own[:]) {
+		if hash := c.fetchHash(ctx, id, index); hash != "" && hash != string(own[:]) {
 			others[hash]++
 		}
 	}
-	return verdictOf(index, own, len(voters), others)
+	return compareHashes(index, own, len(voters), others)
 }
 
-// verdictOf is nil while nobody disagrees, wraps ErrDiverged if a majority of the
+// compareHashes is nil while nobody disagrees, wraps ErrDiverged if a majority of the
 // voters has another state, and is another error if nobody has a majority. others
 // counts the voters with each other state.
-func verdictOf(index uint64, own [32]byte, voters int, others map[string]int) error {
+func compareHashes(index uint64, own [32]byte, voters int, others map[string]int) error {
 	for hash, count := range others {
 		if count*2 > voters {
 			return fmt.Errorf("%w: at index %d it has hash %s, %d of %d voters have %s", failure.ErrDiverged, index,
@@ -88,19 +88,19 @@ func verdictOf(index uint64, own [32]byte, voters int, others map[string]int) er
 	return nil
 }
 
-func (c *Checker) askHash(ctx context.Context, id string, index uint64) string {
+func (c *Checker) fetchHash(ctx context.Context, id string, index uint64) string {
 	conn, err := c.Dial(id)
 	if err != nil {
 		return ""
 	}
 	ctx, cancel := context.WithTimeout(ctx, peerconn.CallTimeout)
 	defer cancel()
-	answer, err := pb.NewPeerServiceClient(conn).GetStateHash(ctx, &pb.GetStateHashRequest{
+	response, err := pb.NewPeerServiceClient(conn).GetStateHash(ctx, &pb.GetStateHashRequest{
 		Index: index, NodeId: c.Group.Self(), Incarnation: c.Self().Incarnation, Term: c.Group.Raft().CurrentTerm(),
 		RecoveryId: c.Self().RecoveryID,
 	})
 	if err != nil {
 		return ""
 	}
-	return string(answer.GetHash())
+	return string(response.GetHash())
 }

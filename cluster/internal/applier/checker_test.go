@@ -17,7 +17,7 @@ func TestI11WhoseStateIsRight(t *testing.T) {
 		"nobody disagrees": {nil, false, true}, "a majority": {map[string]int{"x": 3, "y": 1}, true, false}, "no majority": {map[string]int{"x": 2, "y": 2}, false, false},
 	} {
 		for range 200 { // a map has no order
-			if err := verdictOf(7, [32]byte{}, 5, test.others); errors.Is(err, failure.ErrDiverged) != test.diverged || (err == nil) != test.agreed {
+			if err := compareHashes(7, [32]byte{}, 5, test.others); errors.Is(err, failure.ErrDiverged) != test.diverged || (err == nil) != test.agreed {
 				t.Fatalf("%s: %v", name, err)
 			}
 		}

@@ -14,7 +14,7 @@ type gcPause struct {
 	percent int
 }
 
-var collection gcPause
+var processGC gcPause
 
 // begin turns collection off until as many have ended their pause as have begun one.
 func (p *gcPause) begin() {

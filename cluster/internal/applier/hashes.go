@@ -6,38 +6,38 @@ import (
 	"github.com/honua-io/honua-gitops/fsm"
 )
 
-// rememberedStates is the number of recent states that a node keeps for
+// retainedStates is the number of recent states that a node keeps for
 // comparisons, because a peer can be a little behind. They need little
 // memory, because they share nearly all records.
-const rememberedStates = 128
+const retainedStates = 128
 
 // stateHashes knows the hash that the state had at its newest indexes. It is
 // computed when somebody asks: for each entry it would cost as much as applying it.
 type stateHashes struct {
 	mu     sync.Mutex
 	newest uint64
-	ring   [rememberedStates]*fsm.State
+	ring   [retainedStates]*fsm.State
 }
 
-func (h *stateHashes) note(state *fsm.State) {
+func (h *stateHashes) record(state *fsm.State) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.newest = state.Index()
-	h.ring[h.newest%rememberedStates] = state
+	h.ring[h.newest%retainedStates] = state
 }
 
 // reset forgets the earlier states after a snapshot was restored.
 func (h *stateHashes) reset(state *fsm.State) {
 	h.mu.Lock()
-	h.ring = [rememberedStates]*fsm.State{}
+	h.ring = [retainedStates]*fsm.State{}
 	h.mu.Unlock()
-	h.note(state)
+	h.record(state)
 }
 
 // at returns the hash at an index; ok is false if it is not known.
 func (h *stateHashes) at(index uint64) (hash [32]byte, ok bool) {
 	h.mu.Lock()
-	known := h.ring[index%rememberedStates]
+	known := h.ring[index%retainedStates]
 	h.mu.Unlock()
 	if known == nil || index == 0 || known.Index() != index {
 		return hash, false

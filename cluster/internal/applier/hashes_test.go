@@ -9,16 +9,16 @@ import (
 // The hash of a state is that of its own index only.
 func TestHashesOfIndexes(t *testing.T) {
 	var h stateHashes
-	h.note(fsm.New())
+	h.record(fsm.New())
 	if _, ok := h.at(0); ok {
 		t.Error("there is a hash before the first entry")
 	}
 	state := initialised(t).store.State()
-	h.note(state)
+	h.record(state)
 	if hash, ok := h.at(1); !ok || hash != state.Hash() {
 		t.Error("the hash of the newest state is not known")
 	}
-	if _, ok := h.at(1 + rememberedStates); ok {
+	if _, ok := h.at(1 + retainedStates); ok {
 		t.Error("a later index has the hash of an earlier one")
 	}
 }

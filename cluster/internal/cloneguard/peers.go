@@ -18,9 +18,9 @@ import (
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
-// rivalTimeout limits the question to a process whether it still runs. It is shorter than askTimeout, so that the
+// probeTimeout limits the question to a process whether it still runs. It is shorter than askTimeout, so that the
 // process that wants to replace it gets an answer in time.
-const rivalTimeout = 400 * time.Millisecond
+const probeTimeout = 400 * time.Millisecond
 
 // ErrUndecided means that another process was known for this node, and may still run.
 var ErrUndecided = errors.New("another process speaks for that node: it is asked whether it still runs")
@@ -44,7 +44,7 @@ func (g *Guard) Register(ctx context.Context, caller peerconn.Identity, grpc str
 	for {
 		known := g.cfg.Starts.Of(caller.Node)
 		if known.StartID != caller.StartID && known.StartID != "" {
-			running, err := g.runningOrMoved(ctx, caller, known)
+			running, err := g.probeOrFollowMove(ctx, caller, known)
 			if ctx.Err() != nil { // the caller has gone, and an interrupted question says nothing about the known process
 				return nil, fmt.Errorf("%w: %s", ErrUndecided, caller.Node)
 			}
@@ -69,11 +69,11 @@ func (g *Guard) Register(ctx context.Context, caller peerconn.Identity, grpc str
 	}
 }
 
-// runningOrMoved is like running, but does not wait for an address that another node has taken over. That node may be a
+// probeOrFollowMove is like running, but does not wait for an address that another node has taken over. That node may be a
 // frozen leader, whose followers could otherwise elect no successor (I14).
 //
 // The caller's own new address proves nothing, because the copy of a frozen node can register one too (I15).
-func (g *Guard) runningOrMoved(ctx context.Context, caller peerconn.Identity, known identity.Start) (*peerconn.Identity, error) {
+func (g *Guard) probeOrFollowMove(ctx context.Context, caller peerconn.Identity, known identity.Start) (*peerconn.Identity, error) {
 	running, err := g.Probe(ctx, caller.Node, known)
 	state := g.cfg.Store.State()
 	record := state.Node(caller.Node)
@@ -82,8 +82,8 @@ func (g *Guard) runningOrMoved(ctx context.Context, caller peerconn.Identity, kn
 		return running, err
 	}
 	known.GRPC = record.GRPCAddress
-	if there, _ := g.Probe(ctx, caller.Node, known); there != nil && there.StartID == caller.StartID {
-		return there, nil
+	if remote, _ := g.Probe(ctx, caller.Node, known); remote != nil && remote.StartID == caller.StartID {
+		return remote, nil
 	}
 	return nil, err
 }
@@ -102,11 +102,11 @@ func hasAvailableNodeAt(state *fsm.State, grpcAddress string) bool {
 // that accepts a connection and does not answer may only be slow, so the result is ErrUndecided. That is so as well if
 // the question was interrupted, or if this node stops and asks nobody any more.
 func (g *Guard) Probe(ctx context.Context, node string, known identity.Start) (*peerconn.Identity, error) {
-	ctx, cancel := context.WithTimeout(ctx, rivalTimeout)
+	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
 	defer cancel()
 	// The question does not name this node. Otherwise the other process would first ask the same question about this node.
-	question := &pb.GetPeerStateRequest{ClusterName: g.cfg.ClusterName}
-	reply, err := g.cfg.Peers.PeerState(ctx, "start/"+node, node, known.GRPC, question)
+	request := &pb.GetPeerStateRequest{ClusterName: g.cfg.ClusterName}
+	reply, err := g.cfg.Peers.PeerState(ctx, "start/"+node, node, known.GRPC, request)
 	if status.Code(err) == codes.Unavailable {
 		// For a moment, a connection fails because of an earlier attempt. The process may have come back since.
 		probe, unreachable := g.cfg.Dial(ctx, known.GRPC)
@@ -119,16 +119,16 @@ func (g *Guard) Probe(ctx context.Context, node string, known identity.Start) (*
 			return nil, failed
 		}
 		defer func() { _ = again.Close() }()
-		reply, err = pb.NewPeerServiceClient(again).GetPeerState(ctx, question)
+		reply, err = pb.NewPeerServiceClient(again).GetPeerState(ctx, request)
 	}
-	there := peerconn.IdentityOf(reply.GetIdentity())
+	remote := peerconn.IdentityOf(reply.GetIdentity())
 	switch {
 	case status.Code(err) == codes.DeadlineExceeded, status.Code(err) == codes.Canceled, errors.Is(err, failure.ErrStopping):
 		return nil, fmt.Errorf("%w: %s", ErrUndecided, node)
-	case err != nil || there.StartID == "" || there.Node != node || there.Incarnation != known.Incarnation:
+	case err != nil || remote.StartID == "" || remote.Node != node || remote.Incarnation != known.Incarnation:
 		return nil, nil
 	}
-	return &there, nil
+	return &remote, nil
 }
 
 // Authorize refuses a connection of a process that is not the known one of its node. If no process is known, it accepts

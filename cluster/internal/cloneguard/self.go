@@ -10,16 +10,16 @@ import (
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
-// copyPatience is how long a process that starts waits for the end of another one that may be its copy.
-const copyPatience = 5 * time.Second
+// contestTimeout is how long a process that starts waits for the end of another one that may be its copy.
+const contestTimeout = 5 * time.Second
 
 // CheckSelf returns the answers of nodes that accept this process as its node. If another process is the node and still
 // answers, this one runs on a copy: it marks its data directory and ends. If two processes began at the same time, each
 // may be known to some nodes. Then the one that sorts first continues, and the other one ends. Until that is decided, a
 // process that starts gets no answers.
 func (g *Guard) CheckSelf(replies map[string]*pb.GetPeerStateResponse) (map[string]*pb.GetPeerStateResponse, error) {
-	own, in := g.cfg.Self(), map[string]*pb.GetPeerStateResponse{}
-	var rival peerconn.Identity
+	own, accepting := g.cfg.Self(), map[string]*pb.GetPeerStateResponse{}
+	var duplicate peerconn.Identity
 	var witness string
 	vouched, unsettled := false, false
 	for id, reply := range replies {
@@ -28,36 +28,36 @@ func (g *Guard) CheckSelf(replies map[string]*pb.GetPeerStateResponse) (map[stri
 			continue
 		}
 		if reply.GetRival() == nil {
-			in[id] = reply
+			accepting[id] = reply
 			vouched = vouched || reply.GetIdentity().GetStartId() != ""
 			continue
 		}
-		if other := peerconn.IdentityOf(reply.GetRival()); witness == "" || other.Before(rival) {
-			rival, witness = other, id
+		if other := peerconn.IdentityOf(reply.GetRival()); witness == "" || other.Before(duplicate) {
+			duplicate, witness = other, id
 		}
 	}
 	if witness == "" {
-		return in, nil
+		return accepting, nil
 	}
-	reason := fmt.Sprintf("%s says that the process with start %d of %s runs", witness, rival.Start, own.Node)
+	reason := fmt.Sprintf("%s says that the process with start %d of %s runs", witness, duplicate.Start, own.Node)
 	switch {
-	case rival.Incarnation != own.Incarnation:
+	case duplicate.Incarnation != own.Incarnation:
 		g.cfg.SetWaitReason("another node with the id %s runs, as %s says: stop it, or give this node a Cluster.NodeId of its own and an empty Cluster.DataDirectory", own.Node, witness)
-		return in, nil
+		return accepting, nil
 	case unsettled && !g.cfg.Group.Enabled():
 		return nil, nil // the node that does not know yet may vouch for this process
-	case vouched && own.Before(rival):
+	case vouched && own.Before(duplicate):
 		g.cfg.SetWaitReason("a copy of this node runs too, as %s says: it is about to end", witness)
 		if g.cfg.Group.Enabled() {
-			return in, nil
+			return accepting, nil
 		}
 		// The other process ends if it has just started, too. If it takes part already, this one is the copy.
-		if g.contestedFor() > copyPatience {
+		if g.contestedFor() > contestTimeout {
 			return nil, fmt.Errorf("%w: %s", failure.ErrCopy, reason)
 		}
 		return nil, nil
 	}
-	if err := g.cfg.Identity.Relate(func(l *identity.Lineage) { l.CopyOf = reason }); err != nil {
+	if err := g.cfg.Identity.UpdateLineage(func(l *identity.Lineage) { l.CopyOf = reason }); err != nil {
 		return nil, err
 	}
 	return nil, fmt.Errorf("%w: %s", failure.ErrCopy, reason)

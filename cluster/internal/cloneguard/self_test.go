@@ -36,7 +36,7 @@ func secondStart(t *testing.T) *Guard {
 func TestWhichOfTwoProcessesEnds(t *testing.T) {
 	vouches := &pb.GetPeerStateResponse{Identity: &pb.PeerIdentity{StartId: "1"}}
 	unsettled := &pb.GetPeerStateResponse{Unsettled: true}
-	rival := func(start uint64, id string) *pb.GetPeerStateResponse {
+	duplicate := func(start uint64, id string) *pb.GetPeerStateResponse {
 		return &pb.GetPeerStateResponse{Rival: &pb.PeerIdentity{Start: start, StartId: id}}
 	}
 	for name, test := range map[string]struct {
@@ -47,13 +47,13 @@ func TestWhichOfTwoProcessesEnds(t *testing.T) {
 	}{
 		"no other":                     {peerStates{"b": vouches, "c": vouches}, false, "b c", ""},
 		"one does not know":            {peerStates{"b": vouches, "c": unsettled}, false, "b", ""},
-		"an earlier one":               {peerStates{"b": vouches, "c": rival(1, "z")}, true, "", ""},
-		"one that began with it":       {peerStates{"b": vouches, "c": rival(2, "a")}, true, "", ""},
-		"a later one":                  {peerStates{"b": vouches, "c": rival(3, "a")}, false, "", ""},
-		"a later one, and nobody else": {peerStates{"c": rival(3, "a")}, true, "", ""},
-		"a later and an earlier one":   {peerStates{"b": vouches, "c": rival(3, "a"), "d": rival(1, "a"), "e": rival(4, "a")}, true, "", ""},
-		"an earlier one, or nobody":    {peerStates{"b": unsettled, "c": rival(1, "z")}, false, "", ""},
-		"another node of that name":    {peerStates{"b": vouches, "c": rival(1, "z")}, false, "b", "2"},
+		"an earlier one":               {peerStates{"b": vouches, "c": duplicate(1, "z")}, true, "", ""},
+		"one that began with it":       {peerStates{"b": vouches, "c": duplicate(2, "a")}, true, "", ""},
+		"a later one":                  {peerStates{"b": vouches, "c": duplicate(3, "a")}, false, "", ""},
+		"a later one, and nobody else": {peerStates{"c": duplicate(3, "a")}, true, "", ""},
+		"a later and an earlier one":   {peerStates{"b": vouches, "c": duplicate(3, "a"), "d": duplicate(1, "a"), "e": duplicate(4, "a")}, true, "", ""},
+		"an earlier one, or nobody":    {peerStates{"b": unsettled, "c": duplicate(1, "z")}, false, "", ""},
+		"another node of that name":    {peerStates{"b": vouches, "c": duplicate(1, "z")}, false, "b", "2"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			g := secondStart(t)
@@ -62,9 +62,9 @@ func TestWhichOfTwoProcessesEnds(t *testing.T) {
 					reply.Rival.Incarnation = g.cfg.Self().Incarnation + test.other
 				}
 			}
-			in, err := g.CheckSelf(test.replies)
-			if errors.Is(err, failure.ErrCopy) != test.ends || strings.Join(slices.Sorted(maps.Keys(in)), " ") != test.in {
-				t.Errorf("%q count, %v", slices.Sorted(maps.Keys(in)), err)
+			accepting, err := g.CheckSelf(test.replies)
+			if errors.Is(err, failure.ErrCopy) != test.ends || strings.Join(slices.Sorted(maps.Keys(accepting)), " ") != test.in {
+				t.Errorf("%q count, %v", slices.Sorted(maps.Keys(accepting)), err)
 			}
 			if marked := g.cfg.Identity.Lineage().CopyOf != ""; marked != test.ends {
 				t.Errorf("its directory is marked as a copy: %t", marked)
@@ -72,9 +72,9 @@ func TestWhichOfTwoProcessesEnds(t *testing.T) {
 		})
 	}
 	g := secondStart(t)
-	later := rival(3, "a")
+	later := duplicate(3, "a")
 	later.Rival.Incarnation = g.cfg.Self().Incarnation
-	g.contested.Store(time.Now().Add(-2 * copyPatience).UnixNano())
+	g.contested.Store(time.Now().Add(-2 * contestTimeout).UnixNano())
 	if _, err := g.CheckSelf(peerStates{"b": vouches, "c": later}); !errors.Is(err, failure.ErrCopy) {
 		t.Errorf("the other process does not end, so this one is the copy: %v", err)
 	}

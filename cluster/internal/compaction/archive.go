@@ -11,25 +11,25 @@ import (
 	"github.com/honua-io/honua-gitops/fsm"
 )
 
-// cleanAside takes removed data files out of a log that was set aside. The decisions in it stay, because no other log may
+// scrubArchive takes removed data files out of a log that was set aside. The decisions in it stay, because no other log may
 // have them.
-func cleanAside(folder string, removed fsm.RemovedData, log *slog.Logger) (err error) {
+func scrubArchive(folder string, removed fsm.RemovedData, log *slog.Logger) (err error) {
 	disk, err := storage.Open(folder, log, nil)
 	if err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, disk.Close()) }()
-	if err := cleanEntries(disk.Log, removed); err != nil {
+	if err := scrubEntries(disk.Log, removed); err != nil {
 		return err
 	}
-	if err := cleanSnapshots(disk, removed); err != nil {
+	if err := scrubSnapshots(disk, removed); err != nil {
 		return err
 	}
 	return disk.Rewrite()
 }
 
-// cleanEntries replaces the entries with parts of removed files by empty ones.
-func cleanEntries(log raft.LogStore, removed fsm.RemovedData) error {
+// scrubEntries replaces the entries with parts of removed files by empty ones.
+func scrubEntries(log raft.LogStore, removed fsm.RemovedData) error {
 	first, err := log.FirstIndex()
 	if err != nil {
 		return err
@@ -55,15 +55,15 @@ func cleanEntries(log raft.LogStore, removed fsm.RemovedData) error {
 	return nil
 }
 
-// cleanSnapshots writes the newest snapshot without the removed files, and deletes the others. It does nothing if no
+// scrubSnapshots writes the newest snapshot without the removed files, and deletes the others. It does nothing if no
 // snapshot has one of them.
-func cleanSnapshots(disk *storage.Disk, removed fsm.RemovedData) error {
+func scrubSnapshots(disk *storage.Disk, removed fsm.RemovedData) error {
 	snapshots, err := disk.Snapshots.List()
 	if err != nil {
 		return err
 	}
 	for i, meta := range snapshots { // the newest first
-		state, err := readAside(disk, meta.ID)
+		state, err := readSnapshot(disk, meta.ID)
 		if err != nil {
 			return err
 		}
@@ -87,7 +87,7 @@ func cleanSnapshots(disk *storage.Disk, removed fsm.RemovedData) error {
 	return nil
 }
 
-func readAside(disk *storage.Disk, id string) (*fsm.State, error) {
+func readSnapshot(disk *storage.Disk, id string) (*fsm.State, error) {
 	_, content, err := disk.Snapshots.Open(id)
 	if err != nil {
 		return nil, err

@@ -50,14 +50,14 @@ func TestSnapshotsThatWereSetAside(t *testing.T) {
 				}
 				newest = sink.ID()
 			}
-			if err := cleanSnapshots(disk, fsm.RemovedData{}); err != nil {
+			if err := scrubSnapshots(disk, fsm.RemovedData{}); err != nil {
 				t.Fatal(err)
 			}
 			left, err := disk.Snapshots.List()
 			if err != nil || len(left) != test.kept || left[0].Index != 6 || (left[0].ID != newest) != test.rewrites {
 				t.Fatalf("%d are left, %v", len(left), err)
 			}
-			if state, err := readAside(disk, left[0].ID); err != nil || state.Upload("u") != nil {
+			if state, err := readSnapshot(disk, left[0].ID); err != nil || state.Upload("u") != nil {
 				t.Errorf("it still has what was removed: %v", err)
 			}
 		})
@@ -67,7 +67,7 @@ func TestSnapshotsThatWereSetAside(t *testing.T) {
 // What cannot be cleaned is named, so that people can delete it.
 func TestLogsAsideThatCannotBeCleaned(t *testing.T) {
 	c := New(Config{DataDirectory: t.TempDir(), Logger: slog.New(slog.DiscardHandler)})
-	if err := c.eraseAside(t.Context(), fsm.New()); err != nil {
+	if err := c.scrubArchives(t.Context(), fsm.New()); err != nil {
 		t.Errorf("nothing is there: %v", err)
 	}
 	folder := filepath.Join(c.cfg.DataDirectory, identity.RejoinFolder+"x")
@@ -77,7 +77,7 @@ func TestLogsAsideThatCannotBeCleaned(t *testing.T) {
 	if err := os.WriteFile(filepath.Join(folder, storage.LogFile), []byte("garbage"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if err := c.eraseAside(t.Context(), fsm.New()); !errors.Is(err, failure.ErrDataDirectory) || !strings.Contains(err.Error(), folder) {
+	if err := c.scrubArchives(t.Context(), fsm.New()); !errors.Is(err, failure.ErrDataDirectory) || !strings.Contains(err.Error(), folder) {
 		t.Errorf("%v", err)
 	}
 }

@@ -48,8 +48,8 @@ type Config struct {
 // Compactor shortens the log, and erases removed data.
 type Compactor struct {
 	cfg Config
-	// erasing is the last attempt to erase removed data files, or nil.
-	erasing atomic.Pointer[erasing]
+	// lastAttempt is the last attempt to erase removed data files, or nil.
+	lastAttempt atomic.Pointer[eraseAttempt]
 }
 
 // New returns a Compactor. The node runs Compact and Erase once Raft has started.
@@ -83,14 +83,14 @@ func (c *Compactor) Compact(ctx context.Context) error {
 // Snapshot makes a snapshot, and keeps at most so many entries of the log before it. If two callers meet, raft may keep
 // more.
 func (c *Compactor) Snapshot(ctx context.Context, trailing uint64) error {
-	if err := c.keepTrailing(min(trailing, c.cfg.TrailingLogs)); err != nil {
+	if err := c.setTrailingLogs(min(trailing, c.cfg.TrailingLogs)); err != nil {
 		return err
 	}
 	err := c.cfg.Group.Await(ctx, func() raft.Future { return c.cfg.Group.Raft().Snapshot() })
-	return errors.Join(err, c.keepTrailing(c.cfg.TrailingLogs))
+	return errors.Join(err, c.setTrailingLogs(c.cfg.TrailingLogs))
 }
 
-// keepTrailing says how many entries stay in the log before the next snapshots.
-func (c *Compactor) keepTrailing(entries uint64) error {
+// setTrailingLogs says how many entries stay in the log before the next snapshots.
+func (c *Compactor) setTrailingLogs(entries uint64) error {
 	return c.cfg.Group.Reload(func(config *raft.ReloadableConfig) { config.TrailingLogs = entries })
 }

@@ -34,15 +34,15 @@ func (c *Compactor) dataLocations() []dataLocation {
 	return []dataLocation{
 		{"files for layers, or clones of the repository", c.eraseCopies},
 		{"the log and the snapshots", c.EraseLog},
-		{"logs that were set aside", c.eraseAside},
+		{"logs that were set aside", c.scrubArchives},
 	}
 }
 
-// erasing says how far this node has come with the removal at an index.
-type erasing struct {
+// eraseAttempt says how far this node has come with the removal at an index.
+type eraseAttempt struct {
 	index uint64
-	// left are the places that may still have the file, with the reason if there is one.
-	left []string
+	// remaining are the places that may still have the file, with the reason if there is one.
+	remaining []string
 }
 
 // Erase takes data files that an operator removed out of everything that this node has on disk. What it finished
@@ -57,8 +57,8 @@ func (c *Compactor) Erase(ctx context.Context) error {
 		}
 		state := c.cfg.Store.State()
 		index := state.DataRemovedAt()
-		left := c.erase(ctx, state)
-		c.erasing.Store(&erasing{index, left})
+		left := c.eraseOnce(ctx, state)
+		c.lastAttempt.Store(&eraseAttempt{index, left})
 		if len(left) > 0 {
 			if !clock.Sleep(ctx, eraseRetry) {
 				return nil
@@ -72,8 +72,8 @@ func (c *Compactor) Erase(ctx context.Context) error {
 	}
 }
 
-// erase cleans every place, and returns those that it could not clean.
-func (c *Compactor) erase(ctx context.Context, state *fsm.State) (left []string) {
+// eraseOnce cleans every place, and returns those that it could not clean.
+func (c *Compactor) eraseOnce(ctx context.Context, state *fsm.State) (left []string) {
 	for _, p := range c.dataLocations() {
 		if err := p.clean(ctx, state); err != nil {
 			c.cfg.Logger.Warn("a removed data file may still be on this node's disk", "place", p.name, "error", err)
@@ -89,8 +89,8 @@ func (c *Compactor) RemovedData() []string {
 	if index <= c.cfg.Identity.Directory().Erased {
 		return nil
 	}
-	if tried := c.erasing.Load(); tried != nil && tried.index == index && len(tried.left) > 0 {
-		return tried.left
+	if tried := c.lastAttempt.Load(); tried != nil && tried.index == index && len(tried.remaining) > 0 {
+		return tried.remaining
 	}
 	var names []string
 	for _, p := range c.dataLocations() {
@@ -132,15 +132,15 @@ func (c *Compactor) EraseLog(ctx context.Context, state *fsm.State) error {
 	return c.cfg.Disk.Erase(through)
 }
 
-// eraseAside cleans the logs that were set aside.
-func (c *Compactor) eraseAside(_ context.Context, state *fsm.State) error {
-	folders, err := identity.Aside(c.cfg.DataDirectory)
+// scrubArchives cleans the logs that were set aside.
+func (c *Compactor) scrubArchives(_ context.Context, state *fsm.State) error {
+	folders, err := identity.Archives(c.cfg.DataDirectory)
 	if err != nil {
 		return err
 	}
 	var problems []string
 	for _, folder := range folders {
-		if err := cleanAside(folder, state.RemovedData(), c.cfg.Logger); err != nil {
+		if err := scrubArchive(folder, state.RemovedData(), c.cfg.Logger); err != nil {
 			problems = append(problems, fmt.Sprintf("%s: %v: delete the folder if nobody needs it", folder, err))
 		}
 	}

@@ -12,9 +12,9 @@ import (
 )
 
 const (
-	// firstProbePause doubles with each inconclusive probe. The kernel closes the sockets of a process one by one, so the
+	// firstProbeBackoff doubles with each inconclusive probe. The kernel closes the sockets of a process one by one, so the
 	// first probe may still reach the listener, and is then reset.
-	firstProbePause = time.Millisecond
+	firstProbeBackoff = time.Millisecond
 	// stragglerShare divides the timeout to give the time that a majority waits for the remaining voters. Voters that see
 	// the same confirmations choose the same candidate.
 	stragglerShare = 10
@@ -150,7 +150,7 @@ func (c *Coordinator) attempt(ctx context.Context, loss Loss) {
 func (c *Coordinator) detect(ctx context.Context, leader Leader) bool {
 	ctx, cancel := context.WithTimeout(ctx, c.cfg.Timeout)
 	defer cancel()
-	for pause := firstProbePause; !c.detector.connected(leader.Process); pause *= 2 {
+	for pause := firstProbeBackoff; !c.detector.connected(leader.Process); pause *= 2 {
 		switch c.cfg.Group.Probe(ctx, leader) {
 		case Alive:
 			return false

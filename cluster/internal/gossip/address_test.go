@@ -53,12 +53,12 @@ func TestProvisionalAddress(t *testing.T) {
 
 // If a name first leads to an address that another machine had, or to none, the node corrects what it tells the others.
 func TestAddressIsCorrected(t *testing.T) {
-	for answer, begins := range map[string]string{"192.0.2.9": "192.0.2.9", "": provisional(ownAddresses()).String()} {
-		testCorrection(t, answer, begins)
+	for response, begins := range map[string]string{"192.0.2.9": "192.0.2.9", "": provisional(ownAddresses()).String()} {
+		testCorrection(t, response, begins)
 	}
 }
 
-func testCorrection(t *testing.T, answer, begins string) {
+func testCorrection(t *testing.T, response, begins string) {
 	t.Helper()
 	port := testports.ForTest(t).Port(0)
 	g, err := New(Config{
@@ -66,7 +66,7 @@ func testCorrection(t *testing.T, answer, begins string) {
 		Bind: "127.0.0.1:" + strconv.Itoa(port), DataDirectory: t.TempDir(), Logger: slog.New(slog.DiscardHandler),
 		Transport: func(string) (memberlist.Transport, error) { return nil, nil }, Changed: func() {},
 		Lookup: func(context.Context, string) ([]netip.Addr, error) {
-			address, err := netip.ParseAddr(answer)
+			address, err := netip.ParseAddr(response)
 			return []netip.Addr{address}, err
 		},
 	})
@@ -81,9 +81,9 @@ func testCorrection(t *testing.T, answer, begins string) {
 	if got := tells(); got != begins {
 		t.Errorf("it begins with %s, not %s", got, begins)
 	}
-	answer = "127.0.0.1"
+	response = "127.0.0.1"
 	for range 2 { // the second time, nothing is to be done
-		if err := g.correctAddress(t.Context()); err != nil || tells() != answer {
+		if err := g.correctAddress(t.Context()); err != nil || tells() != response {
 			t.Errorf("it tells %s: %v", tells(), err)
 		}
 	}
@@ -91,7 +91,7 @@ func testCorrection(t *testing.T, answer, begins string) {
 
 // What goes on failing is logged once, and again if it fails after it has worked.
 func TestTroubleBeginsOnce(t *testing.T) {
-	var address trouble
+	var address outage
 	for i, test := range []struct {
 		err  error
 		want bool

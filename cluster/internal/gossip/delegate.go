@@ -31,15 +31,15 @@ func (delegate) LocalState(bool) []byte { return nil }
 func (delegate) MergeRemoteState([]byte, bool) {}
 
 // NotifyJoin notes a member.
-func (d delegate) NotifyJoin(n *memberlist.Node) { d.note(n, MemberAlive) }
+func (d delegate) NotifyJoin(n *memberlist.Node) { d.record(n, MemberAlive) }
 
 // NotifyUpdate notes a member's new description.
-func (d delegate) NotifyUpdate(n *memberlist.Node) { d.note(n, MemberAlive) }
+func (d delegate) NotifyUpdate(n *memberlist.Node) { d.record(n, MemberAlive) }
 
 // NotifyLeave notes that a member is gone: left if it had said so, else failed.
-func (d delegate) NotifyLeave(n *memberlist.Node) { d.note(n, MemberFailed) }
+func (d delegate) NotifyLeave(n *memberlist.Node) { d.record(n, MemberFailed) }
 
-func (d delegate) note(n *memberlist.Node, status MemberStatus) {
+func (d delegate) record(n *memberlist.Node, status MemberStatus) {
 	m, err := decodeMember(n.Name, n.Meta)
 	if err != nil {
 		return
@@ -59,7 +59,7 @@ func (d delegate) NotifyAlive(n *memberlist.Node) error {
 	if m.ClusterName != d.g.cfg.Self.ClusterName {
 		return fmt.Errorf("%w: %s is of cluster %q", failure.ErrForeignCluster, m.ID, m.ClusterName)
 	}
-	if d.g.isNamesake(m) {
+	if d.g.hasNameConflict(m) {
 		return fmt.Errorf("%w: %s is a node of another cluster with the same names", failure.ErrForeignCluster, m.ID)
 	}
 	return nil

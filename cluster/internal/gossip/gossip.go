@@ -75,8 +75,8 @@ type Members struct {
 	ours func(id string) bool
 	// moved has the nodes that report another address than the one in memberlist, by id.
 	moved map[string]movedMember
-	// namesakes has the times at which nodes of another cluster were refused last, by id.
-	namesakes map[string]time.Time
+	// nameConflicts has the times at which nodes of another cluster were refused last, by id.
+	nameConflicts map[string]time.Time
 	// keys is nil where gossip is not encrypted.
 	keys *keyring
 	// mismatches has the seeds whose last answer could not be decrypted.
@@ -98,7 +98,7 @@ func New(cfg Config) (*Members, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Members{cfg: cfg, log: cfg.Logger, members: map[string]Member{}, moved: map[string]movedMember{}, namesakes: map[string]time.Time{}, self: self, meta: data, keys: keys}, nil
+	return &Members{cfg: cfg, log: cfg.Logger, members: map[string]Member{}, moved: map[string]movedMember{}, nameConflicts: map[string]time.Time{}, self: self, meta: data, keys: keys}, nil
 }
 
 // Start begins to listen; nobody is contacted yet.
@@ -159,7 +159,7 @@ func (g *Members) config(ctx context.Context) (*memberlist.Config, error) {
 func (g *Members) Rejoin(ctx context.Context) error {
 	ticker := time.NewTicker(RejoinInterval)
 	defer ticker.Stop()
-	var address, peers trouble
+	var address, peers outage
 	for {
 		if err := g.correctAddress(ctx); address.begins(err) && ctx.Err() == nil {
 			g.log.Warn("this node's address for gossip is not known", "error", err)
@@ -176,11 +176,11 @@ func (g *Members) Rejoin(ctx context.Context) error {
 	}
 }
 
-// trouble remembers that the last attempt has failed, so that the log has one line for it and not one for each attempt.
-type trouble bool
+// outage remembers that the last attempt has failed, so that the log has one line for it and not one for each attempt.
+type outage bool
 
 // begins reports whether an attempt has failed, and the one before it has not.
-func (t *trouble) begins(err error) bool {
+func (t *outage) begins(err error) bool {
 	before := *t
 	*t = err != nil
 	return bool(*t && !before)
@@ -228,12 +228,12 @@ func (g *Members) missing() []string {
 		seeds = append(seeds, g.cfg.Known()...)
 	}
 	slices.Sort(seeds)
-	living := g.living()
+	living := g.alive()
 	return slices.DeleteFunc(slices.Compact(seeds), func(seed string) bool { return seed == g.cfg.Self.Gossip || slices.Contains(living, seed) })
 }
 
-// living returns the gossip addresses of the other members that are alive.
-func (g *Members) living() []string {
+// alive returns the gossip addresses of the other members that are alive.
+func (g *Members) alive() []string {
 	var addresses []string
 	for _, m := range g.All() {
 		if m.ID != g.cfg.Self.ID && m.Status == MemberAlive {
@@ -246,7 +246,7 @@ func (g *Members) living() []string {
 // JoinsNobody reports whether other members are alive, and none of them has an address in Join. It is false if names are in
 // use, because several of them can lead to one node.
 func (g *Members) JoinsNobody() bool {
-	living := g.living()
+	living := g.alive()
 	for _, address := range slices.Concat(living, g.cfg.Join) {
 		if _, err := netip.ParseAddrPort(address); err != nil {
 			return false
@@ -275,10 +275,10 @@ func (g *Members) BelongTo(cluster string, ours func(id string) bool) {
 	}
 }
 
-// isNamesake reports whether a member is of another cluster and has the id of a node of this one. Clusters that were
+// hasNameConflict reports whether a member is of another cluster and has the id of a node of this one. Clusters that were
 // made from one template have the same ids. Gossip knows one node for each id, and a node of another cluster would hide
 // the one that belongs here.
-func (g *Members) isNamesake(m Member) bool {
+func (g *Members) hasNameConflict(m Member) bool {
 	g.mu.Lock()
 	own, ours := g.self.Cluster, g.ours
 	g.mu.Unlock()
@@ -287,16 +287,16 @@ func (g *Members) isNamesake(m Member) bool {
 	}
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	g.namesakes[m.ID] = time.Now()
+	g.nameConflicts[m.ID] = time.Now()
 	return true
 }
 
-// MetNamesakes returns the ids of nodes of another cluster that were refused lately.
-func (g *Members) MetNamesakes() []string {
+// NameConflicts returns the ids of nodes of another cluster that were refused lately.
+func (g *Members) NameConflicts() []string {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	maps.DeleteFunc(g.namesakes, func(_ string, at time.Time) bool { return time.Since(at) > time.Minute })
-	return slices.Sorted(maps.Keys(g.namesakes))
+	maps.DeleteFunc(g.nameConflicts, func(_ string, at time.Time) bool { return time.Since(at) > time.Minute })
+	return slices.Sorted(maps.Keys(g.nameConflicts))
 }
 
 // Contact makes this node and the one at a gossip address know of each other.
@@ -318,7 +318,7 @@ func (g *Members) Stop() {
 	if list == nil {
 		return
 	}
-	g.sayLeaving(list)
+	g.announceLeave(list)
 	if err := list.Leave(leaveTimeout); err != nil {
 		g.log.Debug("gossip not left in order", "error", err)
 	}
@@ -327,7 +327,7 @@ func (g *Members) Stop() {
 	}
 }
 
-func (g *Members) sayLeaving(list *memberlist.Memberlist) {
+func (g *Members) announceLeave(list *memberlist.Memberlist) {
 	g.mu.Lock()
 	g.self.Leaving = true
 	if data, err := encodeMeta(g.self); err == nil {

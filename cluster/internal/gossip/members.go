@@ -9,8 +9,8 @@ import (
 // If a node vanishes and comes back at another address, memberlist needs about 40 s to use the new address. The node
 // itself reports its address at once, so this file remembers those reports.
 
-// movedFor is how long such a report counts. The node repeats it about every 30 s.
-const movedFor = time.Minute
+// moveExpiry is how long such a report counts. The node repeats it about every 30 s.
+const moveExpiry = time.Minute
 
 // movedMember is the description that a node sent of itself, with the time.
 type movedMember struct {
@@ -27,7 +27,7 @@ func (g *Members) All() []Member {
 	}
 	g.mu.Unlock()
 	for i, m := range out {
-		out[i] = g.whereItIs(m)
+		out[i] = g.currentAddress(m)
 	}
 	slices.SortFunc(out, func(a, b Member) int { return strings.Compare(a.ID, b.ID) })
 	return out
@@ -38,7 +38,7 @@ func (g *Members) Get(id string) (m Member, ok bool) {
 	g.mu.Lock()
 	m, ok = g.members[id]
 	g.mu.Unlock()
-	return g.whereItIs(m), ok
+	return g.currentAddress(m), ok
 }
 
 // Forget drops a member, unless it is alive.
@@ -51,14 +51,14 @@ func (g *Members) Forget(id string) {
 	}
 }
 
-// whereItIs returns a member with the addresses that it reports, if the node has proved that it listens there. Others
+// currentAddress returns a member with the addresses that it reports, if the node has proved that it listens there. Others
 // could report the same, such as a copy of the node.
-func (g *Members) whereItIs(m Member) Member {
+func (g *Members) currentAddress(m Member) Member {
 	g.mu.Lock()
 	moved, ok := g.moved[m.ID]
 	g.mu.Unlock()
 	// Release the lock first, because ListensAt may wait for a disk, and memberlist's callbacks wait for the lock.
-	if ok && time.Since(moved.at) < movedFor && g.cfg.ListensAt(m.ID, moved.GRPC) {
+	if ok && time.Since(moved.at) < moveExpiry && g.cfg.ListensAt(m.ID, moved.GRPC) {
 		return moved.Member
 	}
 	return m

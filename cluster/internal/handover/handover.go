@@ -105,10 +105,10 @@ func (m *Manager) HandOver(ctx context.Context, r Request) error {
 	defer cancel()
 	if write, _ := survey.quorumWrite(ownWrite); write >= storage.SlowWrite {
 		// The successor needs votes from slow disks, so have it lengthen its election timeout.
-		m.askDisk(ctx, successor.server, &pb.DiskSurvey{VoterWriteUs: write.Microseconds()})
+		m.surveyVoter(ctx, successor.server, &pb.DiskSurvey{VoterWriteUs: write.Microseconds()})
 	}
 	m.holdDown.begin(time.Now())
-	return m.transfer(ctx, r.Cause, &successor.server, survey.isQuorum(len(survey.answers)))
+	return m.transfer(ctx, r.Cause, &successor.server, survey.isQuorum(len(survey.responses)))
 }
 
 // TryHandOver is like HandOver, but logs a failed transfer instead of returning it.
@@ -128,7 +128,7 @@ func (m *Manager) plannedSuccessor(ctx context.Context, r Request) *raft.Server 
 		ctx, cancel = context.WithTimeout(ctx, time.Until(deadline)/2)
 		defer cancel()
 	}
-	if successor, found := chooseSuccessor(r, m.surveyUntil(ctx, voterDisk.ideal)); found {
+	if successor, found := chooseSuccessor(r, m.surveyUntil(ctx, voterReport.ideal)); found {
 		return &successor.server
 	}
 	return nil

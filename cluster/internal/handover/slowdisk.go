@@ -20,8 +20,8 @@ const (
 	fasterBy = 4
 	// maxVoterWrite is the slowest write with which a voter stores its vote within the longest election timeout.
 	maxVoterWrite = raftgroup.MaxElectionTimeout / (2 * raftgroup.WritesPerVote)
-	// surveyPause is the time between two surveys of a slow leader, each of which may cost every voter a write.
-	surveyPause = 5 * time.Second
+	// surveyInterval is the time between two surveys of a slow leader, each of which may cost every voter a write.
+	surveyInterval = 5 * time.Second
 )
 
 // WatchDisk hands over the leadership whenever this node's disk has been slow for a while, and another is much faster.
@@ -32,7 +32,7 @@ func (m *Manager) WatchDisk(ctx context.Context) error {
 			continue
 		}
 		m.TryHandOver(ctx, Request{Trigger: SlowDisk, Cause: leaderchange.Disk, Reason: "its disk is slow"})
-		clock.Sleep(ctx, surveyPause)
+		clock.Sleep(ctx, surveyInterval)
 	}
 	return nil
 }

@@ -26,32 +26,32 @@ const (
 )
 
 // eligibility says for each trigger whether an up-to-date voter may take over.
-var eligibility = [triggerCount]func(Request, Survey, voterDisk) bool{
+var eligibility = [triggerCount]func(Request, Survey, voterReport) bool{
 	Planned: anyVoter,
 	Stalled: anyVoter,
-	Impaired: func(r Request, _ Survey, v voterDisk) bool {
+	Impaired: func(r Request, _ Survey, v voterReport) bool {
 		return !v.heldDown && slices.Contains(r.Candidates, string(v.server.ID))
 	},
 	// A slow leader is better than one that cannot deploy, and than an election whose votes are not stored in time.
-	SlowDisk: func(_ Request, s Survey, v voterDisk) bool {
+	SlowDisk: func(_ Request, s Survey, v voterReport) bool {
 		quorumWrite, hasQuorum := s.quorumWrite(s.leaderWrite)
 		canElect := hasQuorum && quorumWrite <= maxVoterWrite
 		muchFaster := v.measured && fasterBy*v.write < s.leaderWrite
 		return canElect && muchFaster && !v.heldDown && !v.impaired
 	},
 	// Almost any voter is better than this node. But one whose own task is stuck would hand the leadership straight back.
-	StuckTask: func(_ Request, _ Survey, v voterDisk) bool {
+	StuckTask: func(_ Request, _ Survey, v voterReport) bool {
 		mayBeStuck := v.impaired && v.heldDown
 		return !mayBeStuck
 	},
 }
 
-func anyVoter(Request, Survey, voterDisk) bool { return true }
+func anyVoter(Request, Survey, voterReport) bool { return true }
 
 // chooseSuccessor returns the eligible voter with the fastest disk. It chooses an impaired one only if there is no other.
-func chooseSuccessor(r Request, s Survey) (successor voterDisk, found bool) {
-	for _, v := range s.answers {
-		if !v.current || !eligibility[r.Trigger](r, s, v) {
+func chooseSuccessor(r Request, s Survey) (successor voterReport, found bool) {
+	for _, v := range s.responses {
+		if !v.upToDate || !eligibility[r.Trigger](r, s, v) {
 			continue
 		}
 		if !found || v.betterThan(successor) {
@@ -62,7 +62,7 @@ func chooseSuccessor(r Request, s Survey) (successor voterDisk, found bool) {
 	return successor, found
 }
 
-func (v voterDisk) betterThan(other voterDisk) bool {
+func (v voterReport) betterThan(other voterReport) bool {
 	if v.impaired != other.impaired {
 		return other.impaired
 	}
@@ -70,7 +70,7 @@ func (v voterDisk) betterThan(other voterDisk) bool {
 }
 
 // cost orders voters by their disks. One that is in doubt comes after the fast ones, and before the slow ones.
-func (v voterDisk) cost() time.Duration {
+func (v voterReport) cost() time.Duration {
 	if !v.measured || v.heldDown {
 		return max(v.write, storage.SlowWrite)
 	}
@@ -78,6 +78,6 @@ func (v voterDisk) cost() time.Duration {
 }
 
 // ideal reports whether no other voter could be a notably better leader.
-func (v voterDisk) ideal() bool {
-	return v.current && v.measured && v.write < storage.SlowWrite && !v.heldDown && !v.impaired
+func (v voterReport) ideal() bool {
+	return v.upToDate && v.measured && v.write < storage.SlowWrite && !v.heldDown && !v.impaired
 }

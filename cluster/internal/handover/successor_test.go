@@ -12,22 +12,22 @@ import (
 const milli = time.Millisecond
 
 // surveyOf names the answers a, b, c and so on.
-func surveyOf(voters int, answers ...voterDisk) Survey {
-	for i := range answers {
-		answers[i].server.ID = raft.ServerID(fmt.Sprintf("%c", 'a'+i))
+func surveyOf(voters int, responses ...voterReport) Survey {
+	for i := range responses {
+		responses[i].server.ID = raft.ServerID(fmt.Sprintf("%c", 'a'+i))
 	}
-	return Survey{voters: voters, answers: answers}
+	return Survey{voters: voters, responses: responses}
 }
 
-func currentVoter(write time.Duration) voterDisk {
-	return voterDisk{write: write, measured: true, current: true}
+func currentVoter(write time.Duration) voterReport {
+	return voterReport{write: write, measured: true, upToDate: true}
 }
 
 func TestSlowLeaderChoosesAMuchFasterVoter(t *testing.T) {
 	fast, slow := currentVoter(milli), currentVoter(600*milli)
-	lagging := voterDisk{write: milli, measured: true}
-	olderBuild := voterDisk{current: true}
-	heldDown := voterDisk{write: milli, measured: true, current: true, heldDown: true}
+	lagging := voterReport{write: milli, measured: true}
+	olderBuild := voterReport{upToDate: true}
+	heldDown := voterReport{write: milli, measured: true, upToDate: true, heldDown: true}
 	for name, c := range map[string]struct {
 		own    time.Duration
 		survey Survey
@@ -56,13 +56,13 @@ func TestSlowLeaderChoosesAMuchFasterVoter(t *testing.T) {
 }
 
 func TestBestVoterHasTheBestKnownDisk(t *testing.T) {
-	olderBuild := voterDisk{current: true}
-	heldDown := voterDisk{write: milli, measured: true, current: true, heldDown: true}
+	olderBuild := voterReport{upToDate: true}
+	heldDown := voterReport{write: milli, measured: true, upToDate: true, heldDown: true}
 	for name, survey := range map[string]Survey{
 		"fast before unknown":    surveyOf(3, olderBuild, currentVoter(10*milli)),
 		"fast before held down":  surveyOf(3, heldDown, currentVoter(10*milli)),
 		"unknown before slow":    surveyOf(3, currentVoter(600*milli), olderBuild),
-		"current before lagging": surveyOf(3, voterDisk{write: milli, measured: true}, currentVoter(600*milli)),
+		"current before lagging": surveyOf(3, voterReport{write: milli, measured: true}, currentVoter(600*milli)),
 	} {
 		if got, _ := chooseSuccessor(Request{Trigger: Planned}, survey); got.server.ID != "b" {
 			t.Errorf("%s: %q", name, got.server.ID)
@@ -73,23 +73,23 @@ func TestBestVoterHasTheBestKnownDisk(t *testing.T) {
 // The triggers differ only in which voters they accept (I32).
 func TestEachTriggerAcceptsItsSuccessors(t *testing.T) {
 	for name, test := range map[string]struct {
-		change func(*Request, *voterDisk)
+		change func(*Request, *voterReport)
 		want   []Trigger
 	}{
-		"sound":        {func(*Request, *voterDisk) {}, []Trigger{Planned, Impaired, SlowDisk, Stalled, StuckTask}},
-		"no candidate": {func(r *Request, _ *voterDisk) { r.Candidates = nil }, []Trigger{Planned, SlowDisk, Stalled, StuckTask}},
-		"equally slow": {func(_ *Request, v *voterDisk) { v.write = 600 * milli }, []Trigger{Planned, Impaired, Stalled, StuckTask}},
-		"impaired":     {func(_ *Request, v *voterDisk) { v.impaired = true }, []Trigger{Planned, Impaired, Stalled, StuckTask}},
-		"held down":    {func(_ *Request, v *voterDisk) { v.heldDown = true }, []Trigger{Planned, Stalled, StuckTask}},
-		"stuck":        {func(_ *Request, v *voterDisk) { v.heldDown, v.impaired = true, true }, []Trigger{Planned, Stalled}},
-		"lagging":      {func(_ *Request, v *voterDisk) { v.current = false }, nil},
+		"sound":        {func(*Request, *voterReport) {}, []Trigger{Planned, Impaired, SlowDisk, Stalled, StuckTask}},
+		"no candidate": {func(r *Request, _ *voterReport) { r.Candidates = nil }, []Trigger{Planned, SlowDisk, Stalled, StuckTask}},
+		"equally slow": {func(_ *Request, v *voterReport) { v.write = 600 * milli }, []Trigger{Planned, Impaired, Stalled, StuckTask}},
+		"impaired":     {func(_ *Request, v *voterReport) { v.impaired = true }, []Trigger{Planned, Impaired, Stalled, StuckTask}},
+		"held down":    {func(_ *Request, v *voterReport) { v.heldDown = true }, []Trigger{Planned, Stalled, StuckTask}},
+		"stuck":        {func(_ *Request, v *voterReport) { v.heldDown, v.impaired = true, true }, []Trigger{Planned, Stalled}},
+		"lagging":      {func(_ *Request, v *voterReport) { v.upToDate = false }, nil},
 	} {
 		var got []Trigger
 		for trigger := range triggerCount {
 			request := Request{Trigger: trigger, Candidates: []string{"a"}}
 			survey := surveyOf(3, currentVoter(milli))
 			survey.leaderWrite = 600 * milli
-			test.change(&request, &survey.answers[0])
+			test.change(&request, &survey.responses[0])
 			if _, found := chooseSuccessor(request, survey); found {
 				got = append(got, trigger)
 			}

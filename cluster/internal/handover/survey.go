@@ -21,18 +21,18 @@ type Survey struct {
 	voters int
 	// leaderWrite is the leader's sustainedWrite at the end of the survey, because its disk may recover meanwhile.
 	leaderWrite time.Duration
-	// answers has the other voters that are reachable and whose disks work.
-	answers []voterDisk
+	// responses has the other voters that are reachable and whose disks work.
+	responses []voterReport
 }
 
-// voterDisk is one voter's answer to a survey.
-type voterDisk struct {
+// voterReport is one voter's answer to a survey.
+type voterReport struct {
 	server raft.Server
 	// write is how long a write to its log takes. It is unknown unless measured is set: older builds do not say.
 	write    time.Duration
 	measured bool
-	// current means that it has every entry that was committed when the survey began.
-	current bool
+	// upToDate means that it has every entry that was committed when the survey began.
+	upToDate bool
 	// heldDown means that the voter recently yielded the leadership; see holdDown.
 	heldDown bool
 	// impaired means that the voter would be unable to deploy if it led, for example because it cannot read the repository.
@@ -44,7 +44,7 @@ func (s Survey) isQuorum(voters int) bool { return voters > s.voters/2 }
 // quorumWrite returns the slowest write of the fastest quorum, which may include the leader, whose writes take own.
 func (s Survey) quorumWrite(own time.Duration) (write time.Duration, found bool) {
 	writes := []time.Duration{own}
-	for _, v := range s.answers {
+	for _, v := range s.responses {
 		writes = append(writes, v.write)
 	}
 	if !s.isQuorum(len(writes)) {
@@ -59,14 +59,14 @@ func (m *Manager) Survey(ctx context.Context) Survey { return m.surveyUntil(ctx,
 
 // surveyUntil asks the other voters to measure their disks. It returns when all have answered or count as hung, or at the
 // first answer that is sufficient. sufficient may be nil.
-func (m *Manager) surveyUntil(ctx context.Context, sufficient func(voterDisk) bool) Survey {
+func (m *Manager) surveyUntil(ctx context.Context, sufficient func(voterReport) bool) Survey {
 	ctx, cancel := context.WithTimeout(ctx, health.HungWrite)
 	defer cancel()
 	committed := m.cfg.Group.Raft().CommitIndex()
 	var (
 		survey Survey
 		mu     sync.Mutex
-		asking sync.WaitGroup
+		calls  sync.WaitGroup
 	)
 	for _, server := range m.cfg.Group.Servers() {
 		if server.Suffrage != raft.Voter {
@@ -76,34 +76,34 @@ func (m *Manager) surveyUntil(ctx context.Context, sufficient func(voterDisk) bo
 		if string(server.ID) == m.cfg.Group.Self() {
 			continue
 		}
-		asking.Go(func() {
-			answer, ok := m.askDisk(ctx, server, &pb.DiskSurvey{})
+		calls.Go(func() {
+			response, ok := m.surveyVoter(ctx, server, &pb.DiskSurvey{})
 			if !ok {
 				return
 			}
-			answer.current = m.cfg.Group.HasEntry(server.ID, committed)
+			response.upToDate = m.cfg.Group.HasEntry(server.ID, committed)
 			mu.Lock()
 			defer mu.Unlock()
-			survey.answers = append(survey.answers, answer)
-			if sufficient != nil && sufficient(answer) {
+			survey.responses = append(survey.responses, response)
+			if sufficient != nil && sufficient(response) {
 				cancel()
 			}
 		})
 	}
-	asking.Wait()
+	calls.Wait()
 	survey.leaderWrite = m.sustainedWrite()
 	return survey
 }
 
-// askDisk asks one voter. It returns false if that cannot take part in an election.
-func (m *Manager) askDisk(ctx context.Context, server raft.Server, survey *pb.DiskSurvey) (voterDisk, bool) {
+// surveyVoter asks one voter. It returns false if that cannot take part in an election.
+func (m *Manager) surveyVoter(ctx context.Context, server raft.Server, survey *pb.DiskSurvey) (voterReport, bool) {
 	id := string(server.ID)
 	reply, err := m.cfg.SurveyPeer(ctx, id, survey)
 	if err != nil || reply.GetNodeId() != id || !reply.GetHasState() {
-		return voterDisk{}, false
+		return voterReport{}, false
 	}
 	disk := reply.GetDisk()
-	return voterDisk{
+	return voterReport{
 		server: server, write: time.Duration(disk.GetWriteUs()) * time.Microsecond, measured: disk != nil,
 		heldDown: disk.GetRecentlyYielded(), impaired: disk.GetImpaired(),
 	}, true
@@ -130,7 +130,7 @@ func (m *Manager) Report(ctx context.Context, survey *pb.DiskSurvey) (*pb.DiskRe
 // an interrupted transfer, and a restart ends that. A single voter has no transfers.
 func ReplacementHelps(survey Survey, writing bool) bool {
 	if writing {
-		return survey.isQuorum(len(survey.answers))
+		return survey.isQuorum(len(survey.responses))
 	}
 	return survey.voters > 1
 }

@@ -66,13 +66,13 @@ func write[T content[T]](path string, c T) error {
 		return err
 	}
 	if err := durable.WriteFile(path, data); err != nil {
-		return notWritten(err)
+		return writeError(err)
 	}
 	return nil
 }
 
-// notWritten says whether a file was not written because too many are open, or because something is wrong with the directory.
-func notWritten(cause error) error {
+// writeError says whether a file was not written because too many are open, or because something is wrong with the directory.
+func writeError(cause error) error {
 	if errors.Is(cause, syscall.EMFILE) || errors.Is(cause, syscall.ENFILE) {
 		return fmt.Errorf("%w: %w", failure.ErrFileLimit, cause)
 	}

@@ -31,18 +31,18 @@ func put(t *testing.T, path, content string) {
 func TestDamagedFilesAreRefused(t *testing.T) {
 	for name, use := range map[string]func(dir string) error{
 		"read":          func(dir string) error { _, err := Read(dir); return err },
-		"set aside":     func(dir string) error { _, err := SetAside(dir); return err },
+		"set aside":     func(dir string) error { _, err := Archive(dir); return err },
 		"another start": func(dir string) error { _, err := Open(dir, true); return err },
 	} {
 		dir := t.TempDir()
 		if _, err := Read(dir); !errors.Is(err, failure.ErrDataDirectory) || !strings.Contains(err.Error(), "belongs to no node yet") {
 			t.Errorf("an empty directory belongs to a node: %v", err)
 		}
-		who, err := Open(dir, false)
+		stored, err := Open(dir, false)
 		if err != nil {
 			t.Fatal(err)
 		}
-		if err := who.Begin("a"); err != nil {
+		if err := stored.Begin("a"); err != nil {
 			t.Fatal(err)
 		}
 		if _, err := Read(dir); err != nil {
@@ -52,7 +52,7 @@ func TestDamagedFilesAreRefused(t *testing.T) {
 		if name != "another start" {
 			damaged = directoryFile
 		}
-		put(t, filepath.Join(dir, damaged), `{"incarnation": "`+who.Directory().Incarnation+`", "checksum": "00000000"}`)
+		put(t, filepath.Join(dir, damaged), `{"incarnation": "`+stored.Directory().Incarnation+`", "checksum": "00000000"}`)
 		if err := use(dir); !errors.Is(err, failure.ErrDataDirectory) {
 			t.Errorf("%s: %v", name, err)
 		}
@@ -78,14 +78,14 @@ func TestFilesWithoutChecksums(t *testing.T) {
 func TestALogWithoutIncarnationIsSetAsideOnce(t *testing.T) {
 	dir := t.TempDir()
 	put(t, filepath.Join(dir, storage.LogFile), "decisions")
-	aside, err := SetAside(dir)
-	if content, _ := os.ReadFile(filepath.Join(aside, storage.LogFile)); err != nil || string(content) != "decisions" {
-		t.Fatalf("%q has %q: %v", aside, content, err)
+	archive, err := Archive(dir)
+	if content, _ := os.ReadFile(filepath.Join(archive, storage.LogFile)); err != nil || string(content) != "decisions" {
+		t.Fatalf("%q has %q: %v", archive, content, err)
 	}
-	if again, err := SetAside(dir); again != "" || err != nil {
+	if again, err := Archive(dir); again != "" || err != nil {
 		t.Errorf("the second time: %q, %v", again, err)
 	}
-	if left, err := filepath.Glob(filepath.Join(dir, "*")); err != nil || !slices.Equal(left, []string{aside}) {
+	if left, err := filepath.Glob(filepath.Join(dir, "*")); err != nil || !slices.Equal(left, []string{archive}) {
 		t.Errorf("%q, %v", left, err)
 	}
 }
@@ -97,11 +97,11 @@ func TestFoldersWithLogsThatWereSetAside(t *testing.T) {
 	}
 	put(t, filepath.Join(dir, RejoinFolder+"a0", "notes"), "")
 	want := []string{filepath.Join(dir, RejoinFolder+"a1"), filepath.Join(dir, QuarantineFolder)}
-	if got, err := Aside(dir); err != nil || !slices.Equal(got, want) {
+	if got, err := Archives(dir); err != nil || !slices.Equal(got, want) {
 		t.Errorf("%q, %v", got, err)
 	}
 	put(t, filepath.Join(dir, RejoinFolder+"a2"), "no folder")
-	if _, err := Aside(dir); !errors.Is(err, failure.ErrDataDirectory) {
+	if _, err := Archives(dir); !errors.Is(err, failure.ErrDataDirectory) {
 		t.Errorf("what cannot be read is passed over: %v", err)
 	}
 }
@@ -109,7 +109,7 @@ func TestFoldersWithLogsThatWereSetAside(t *testing.T) {
 // If there are too many open files, nothing is wrong with the directory.
 func TestWhyAFileWasNotWritten(t *testing.T) {
 	for cause, want := range map[error]error{syscall.EMFILE: failure.ErrFileLimit, syscall.ENFILE: failure.ErrFileLimit, syscall.ENOSPC: failure.ErrDataDirectory} {
-		if err := notWritten(&fs.PathError{Op: "open", Err: cause}); !errors.Is(err, want) || !errors.Is(err, cause) {
+		if err := writeError(&fs.PathError{Op: "open", Err: cause}); !errors.Is(err, want) || !errors.Is(err, cause) {
 			t.Errorf("%v: %v", cause, err)
 		}
 	}

@@ -63,8 +63,8 @@ func openLineage(directory, incarnation string) (*file[Lineage], error) {
 // Lineage returns the lineage of this directory.
 func (i *Identity) Lineage() Lineage { return i.lineage.get() }
 
-// Relate changes the lineage, on disk first.
-func (i *Identity) Relate(change func(*Lineage)) error {
+// UpdateLineage changes the lineage, on disk first.
+func (i *Identity) UpdateLineage(change func(*Lineage)) error {
 	return i.lineage.update(func(l *Lineage) bool {
 		before := *l
 		change(l)
@@ -74,5 +74,5 @@ func (i *Identity) Relate(change func(*Lineage)) error {
 
 // Begin stores the number and id of a new process, before another node hears of it.
 func (i *Identity) Begin(nodeID string) error {
-	return i.Relate(func(l *Lineage) { l.NodeID, l.Start, l.StartID = nodeID, l.Start+1, uuid.NewV4() })
+	return i.UpdateLineage(func(l *Lineage) { l.NodeID, l.Start, l.StartID = nodeID, l.Start+1, uuid.NewV4() })
 }

@@ -9,8 +9,8 @@ import (
 
 const (
 	startsFile = "starts.json"
-	// keptReplaced is the number of earlier incarnations that are remembered for a node.
-	keptReplaced = 16
+	// maxReplaced is the number of earlier incarnations that are remembered for a node.
+	maxReplaced = 16
 )
 
 // Start is the process that speaks for a node, as far as this node knows.
@@ -86,7 +86,7 @@ func (s *Starts) Admitted(node, before, now string) error {
 		}
 		list := slices.DeleteFunc(slices.Clone(c.Replaced[node]), func(i string) bool { return i == now || i == before })
 		list = append(list, before)
-		c.Replaced[node] = list[max(0, len(list)-keptReplaced):]
+		c.Replaced[node] = list[max(0, len(list)-maxReplaced):]
 		return true
 	})
 }

@@ -12,7 +12,7 @@ func TestStartsRemembersTheNewestReplacedIncarnations(t *testing.T) {
 		t.Fatal(err)
 	}
 	const forgotten = 2
-	const current = forgotten + keptReplaced
+	const current = forgotten + maxReplaced
 	for i := range current {
 		if err := starts.Admitted("b", strconv.Itoa(i), strconv.Itoa(i+1)); err != nil {
 			t.Fatal(err)

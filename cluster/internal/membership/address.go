@@ -12,14 +12,14 @@ import (
 )
 
 const (
-	// parkedSuffix is the end of the address of a server whose real address is unknown at the moment. No name under
+	// placeholderSuffix is the end of the address of a server whose real address is unknown at the moment. No name under
 	// invalid is ever resolved (RFC 6761).
-	parkedSuffix = ".moved.invalid:1"
+	placeholderSuffix = ".moved.invalid:1"
 )
 
-// relocate records the new address of a server. It was checked before that this server answers there.
-func (m *Manager) relocate(ctx context.Context, lead *raftgroup.Term, s raft.Server, address raft.ServerAddress) error {
-	if err := m.vacate(ctx, lead, s.ID, address); err != nil {
+// changeAddress records the new address of a server. It was checked before that this server answers there.
+func (m *Manager) changeAddress(ctx context.Context, lead *raftgroup.Term, s raft.Server, address raft.ServerAddress) error {
+	if err := m.freeAddress(ctx, lead, s.ID, address); err != nil {
 		return err
 	}
 	s.Address = address
@@ -30,10 +30,10 @@ func (m *Manager) relocate(ctx context.Context, lead *raftgroup.Term, s raft.Ser
 	return m.cfg.Group.Transport().Readdress(ctx, s, place)
 }
 
-// vacate frees an address for a server. Raft changes one server at a time and refuses two with the same address. A
+// freeAddress frees an address for a server. Raft changes one server at a time and refuses two with the same address. A
 // server that is not there any more therefore gets a placeholder until its new address is known. Without this, nodes
 // could not swap their addresses.
-func (m *Manager) vacate(ctx context.Context, lead *raftgroup.Term, id raft.ServerID, address raft.ServerAddress) error {
+func (m *Manager) freeAddress(ctx context.Context, lead *raftgroup.Term, id raft.ServerID, address raft.ServerAddress) error {
 	for _, s := range m.cfg.Group.Servers() {
 		if s.ID == id || s.Address != address {
 			continue
@@ -42,7 +42,7 @@ func (m *Manager) vacate(ctx context.Context, lead *raftgroup.Term, id raft.Serv
 			return fmt.Errorf("%w: %s is %s's; remove that node first", failure.ErrAddressInUse, s.Address, s.ID)
 		}
 		m.cfg.Logger.Warn("a node is not at its address any more, another one has it", "server", string(s.ID), "raft_address", string(address), "other", string(id))
-		return m.relocate(ctx, lead, s, raft.ServerAddress(s.ID)+parkedSuffix)
+		return m.changeAddress(ctx, lead, s, raft.ServerAddress(s.ID)+placeholderSuffix)
 	}
 	return nil
 }
@@ -70,7 +70,7 @@ func (m *Manager) correctAddresses(ctx context.Context, lead *raftgroup.Term) er
 		if s.Address == address || !m.listensAt(s.ID, address) {
 			continue
 		}
-		if err := m.relocate(ctx, lead, s, address); err != nil {
+		if err := m.changeAddress(ctx, lead, s, address); err != nil {
 			return err
 		}
 	}

@@ -22,14 +22,14 @@ func (m *Manager) Join(ctx context.Context, r *pb.JoinRequest) error {
 	if err != nil {
 		return err
 	}
-	if err := m.vacate(ctx, lead, raft.ServerID(r.GetNodeId()), raft.ServerAddress(r.GetRaftAddress())); err != nil {
+	if err := m.freeAddress(ctx, lead, raft.ServerID(r.GetNodeId()), raft.ServerAddress(r.GetRaftAddress())); err != nil {
 		return err
 	}
 	m.cfg.Group.Contacts().JoinRequested(raft.ServerID(r.GetNodeId()))
 	server, known := m.cfg.Group.Server(r.GetNodeId())
-	if known && m.returnsEmpty(r) {
+	if known && m.lostItsLog(r) {
 		m.cfg.Logger.Warn("a node returned without its log: it starts again as a learner", "joining", r.GetNodeId())
-		if _, err := m.dropServer(ctx, lead, server.ID); err != nil {
+		if _, err := m.removeServer(ctx, lead, server.ID); err != nil {
 			return err
 		}
 		known = false
@@ -42,7 +42,7 @@ func (m *Manager) Join(ctx context.Context, r *pb.JoinRequest) error {
 	case !known:
 		return m.configureServer(ctx, lead, raft.Server{ID: raft.ServerID(r.GetNodeId()), Address: address, Suffrage: raft.Nonvoter})
 	case server.Address != address:
-		return m.relocate(ctx, lead, server, address)
+		return m.changeAddress(ctx, lead, server, address)
 	}
 	if server.Suffrage == raft.Voter && !r.GetVoter() {
 		return m.demote(ctx, lead, server)
@@ -52,7 +52,7 @@ func (m *Manager) Join(ctx context.Context, r *pb.JoinRequest) error {
 
 // demote removes the vote of a node whose settings say that it has none.
 func (m *Manager) demote(ctx context.Context, lead *raftgroup.Term, server raft.Server) error {
-	if err := expendable(server, m.cfg.Group.Servers(), m.cfg.Group.InContact); err != nil {
+	if err := checkRemovable(server, m.cfg.Group.Servers(), m.cfg.Group.InContact); err != nil {
 		return err
 	}
 	err := m.cfg.Group.Await(ctx, func() raft.Future {
@@ -65,9 +65,9 @@ func (m *Manager) demote(ctx context.Context, lead *raftgroup.Term, server raft.
 	return nil
 }
 
-// returnsEmpty reports whether a node in the configuration comes back with
+// lostItsLog reports whether a node in the configuration comes back with
 // another data directory, or without its log.
-func (m *Manager) returnsEmpty(r *pb.JoinRequest) bool {
+func (m *Manager) lostItsLog(r *pb.JoinRequest) bool {
 	if r.GetNodeId() == m.cfg.Group.Self() {
 		return false
 	}
@@ -77,7 +77,7 @@ func (m *Manager) returnsEmpty(r *pb.JoinRequest) bool {
 
 // register records the node, if its record differs.
 func (m *Manager) register(ctx context.Context, term uint64, r *pb.JoinRequest) error {
-	if state := m.cfg.Store.State(); recorded(state.Node(r.GetNodeId()), r) && !state.NodeRemoved(r.GetNodeId()) {
+	if state := m.cfg.Store.State(); matchesRecord(state.Node(r.GetNodeId()), r) && !state.NodeRemoved(r.GetNodeId()) {
 		return nil
 	}
 	return m.cfg.Propose(ctx, term, &pb.Payload{
@@ -89,7 +89,7 @@ func (m *Manager) register(ctx context.Context, term uint64, r *pb.JoinRequest) 
 	})
 }
 
-func recorded(record *fsm.Node, r *pb.JoinRequest) bool {
+func matchesRecord(record *fsm.Node, r *pb.JoinRequest) bool {
 	return record != nil && record.Incarnation == r.GetIncarnation() && record.RaftAddress == r.GetRaftAddress() &&
 		record.GRPCAddress == r.GetGrpcAddress() && record.HTTPAddress == r.GetHttpAddress() &&
 		record.GossipAddress == r.GetGossipAddress() && record.Voter == r.GetVoter() && record.Version == r.GetVersion()

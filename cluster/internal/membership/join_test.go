@@ -18,7 +18,7 @@ func TestRecordsThatDiffer(t *testing.T) {
 	} {
 		r := &pb.JoinRequest{Incarnation: "1", RaftAddress: "a:1", GrpcAddress: "a:2", HttpAddress: "a:3", GossipAddress: "a:4", Voter: true, Version: "v1"}
 		spoil(r)
-		if recorded(record, r) != (name == "") {
+		if matchesRecord(record, r) != (name == "") {
 			t.Errorf("with another %q it is on record: %t", name, name != "")
 		}
 	}
@@ -40,7 +40,7 @@ func TestWhoReturnsEmpty(t *testing.T) {
 		"an empty one": {&pb.JoinRequest{NodeId: "b", Incarnation: "old"}, true}, "a node that is not on record": {&pb.JoinRequest{NodeId: "c", Incarnation: "new", ClusterId: "id"}, false},
 		"the leader": {&pb.JoinRequest{NodeId: "a", Incarnation: "new", ClusterId: "id"}, false},
 	} {
-		if m.returnsEmpty(test.request) != test.want {
+		if m.lostItsLog(test.request) != test.want {
 			t.Errorf("%s: %t", name, !test.want)
 		}
 	}

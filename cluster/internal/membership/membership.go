@@ -81,7 +81,7 @@ func (m *Manager) configureServer(ctx context.Context, lead *raftgroup.Term, s r
 	return nil
 }
 
-func (m *Manager) dropServer(ctx context.Context, lead *raftgroup.Term, id raft.ServerID) (uint64, error) {
+func (m *Manager) removeServer(ctx context.Context, lead *raftgroup.Term, id raft.ServerID) (uint64, error) {
 	var future raft.IndexFuture
 	err := m.cfg.Group.Await(ctx, func() raft.Future {
 		future = lead.Raft.RemoveServer(id, 0, m.cfg.Group.ElectionTime())

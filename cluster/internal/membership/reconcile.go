@@ -16,9 +16,9 @@ import (
 
 const (
 	reconcileInterval = time.Second
-	// keepsUp is how many entries a learner may be behind and still count as up
+	// maxPromotionLag is how many entries a learner may be behind and still count as up
 	// to date. A leader under load writes about as many between two heartbeats.
-	keepsUp = 512
+	maxPromotionLag = 512
 	// leaveGrace: a node that left gossip and still answers is not gone.
 	leaveGrace = 2 * time.Second
 )
@@ -65,7 +65,7 @@ func (m *Manager) reconcileOnce(ctx context.Context, term uint64, since learners
 		if present[record.ID] {
 			continue
 		}
-		if err := m.forget(ctx, lead.Number, record.ID, "not in the configuration"); err != nil {
+		if err := m.deregister(ctx, lead.Number, record.ID, "not in the configuration"); err != nil {
 			return err
 		}
 	}
@@ -73,14 +73,14 @@ func (m *Manager) reconcileOnce(ctx context.Context, term uint64, since learners
 }
 
 func (m *Manager) reconcileNonvoter(ctx context.Context, lead *raftgroup.Term, s raft.Server, since learners) error {
-	if m.gone(lead, string(s.ID)) {
+	if m.expired(lead, string(s.ID)) {
 		delete(since, s.ID)
-		_, err := m.dropServer(ctx, lead, s.ID)
+		_, err := m.removeServer(ctx, lead, s.ID)
 		return err
 	}
 	record := m.cfg.Store.State().Node(string(s.ID))
 	contact := m.cfg.Group.Contacts().Get(s.ID)
-	if record == nil || !record.Voter || !m.cfg.Group.InContact(string(s.ID)) || contact.LastLog+keepsUp < lead.Raft.LastIndex() {
+	if record == nil || !record.Voter || !m.cfg.Group.InContact(string(s.ID)) || contact.LastLog+maxPromotionLag < lead.Raft.LastIndex() {
 		delete(since, s.ID)
 		return nil
 	}
@@ -95,10 +95,10 @@ func (m *Manager) reconcileNonvoter(ctx context.Context, lead *raftgroup.Term, s
 	return m.configureServer(ctx, lead, raft.Server{ID: s.ID, Address: s.Address, Suffrage: raft.Voter})
 }
 
-// gone reports whether a non-voter has left, or was away for too long. The time
+// expired reports whether a non-voter has left, or was away for too long. The time
 // begins again with a new leader, or when the node comes back, because gossip
 // may then still report that it left.
-func (m *Manager) gone(lead *raftgroup.Term, id string) bool {
+func (m *Manager) expired(lead *raftgroup.Term, id string) bool {
 	silent := time.Since(latest(m.cfg.Group.LastContact(id), m.cfg.Group.Contacts().Get(raft.ServerID(id)).JoinRequestedAt, lead.Since))
 	if member, ok := m.cfg.Gossip(id); ok && member.Status == gossip.MemberLeft {
 		return silent > leaveGrace

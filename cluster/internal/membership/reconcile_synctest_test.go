@@ -98,13 +98,13 @@ func TestReturnedIsNotGone(t *testing.T) {
 			t.Fatal(err)
 		}
 		time.Sleep(leaveGrace * 2)
-		if !m.gone(lead, "d") {
+		if !m.expired(lead, "d") {
 			t.Error("a node that left and is silent is kept")
 		}
 		if err := m.Join(t.Context(), request); err != nil {
 			t.Fatal(err)
 		}
-		if m.gone(lead, "d") {
+		if m.expired(lead, "d") {
 			t.Error("a node that has just asked to be admitted counts as gone")
 		}
 	})

@@ -31,7 +31,7 @@ func (m *Manager) Remove(ctx context.Context, id string, keepData bool) (uint64,
 	if !ok {
 		return 0, fmt.Errorf("%w: %s", failure.ErrUnknownNode, id)
 	}
-	if err := m.awaitExpendable(ctx, lead, server); err != nil {
+	if err := m.awaitRemovable(ctx, lead, server); err != nil {
 		return 0, err
 	}
 	if keepData {
@@ -47,11 +47,11 @@ func (m *Manager) Remove(ctx context.Context, id string, keepData bool) (uint64,
 	if err := m.recordRemoval(ctx, lead.Number, id); err != nil {
 		return 0, err
 	}
-	index, err := m.dropServer(ctx, lead, server.ID)
+	index, err := m.removeServer(ctx, lead, server.ID)
 	if err != nil {
 		return 0, err
 	}
-	return index, m.forget(ctx, lead.Number, id, "removed by an operator")
+	return index, m.deregister(ctx, lead.Number, id, "removed by an operator")
 }
 
 // Leave removes a read replica at its own request. It can be repeated.
@@ -77,25 +77,25 @@ func (m *Manager) Leave(ctx context.Context, id, incarnation string) error {
 	if err := m.checkLastHolder(id); err != nil {
 		return err
 	}
-	if _, err := m.dropServer(ctx, lead, server.ID); err != nil {
+	if _, err := m.removeServer(ctx, lead, server.ID); err != nil {
 		return err
 	}
-	return m.forget(ctx, lead.Number, id, "left the cluster")
+	return m.deregister(ctx, lead.Number, id, "left the cluster")
 }
 
-// awaitExpendable is expendable, but for a leader that is new: it has not heard of every voter yet, and gives them the
+// awaitRemovable is expendable, but for a leader that is new: it has not heard of every voter yet, and gives them the
 // time to answer that they have later too.
-func (m *Manager) awaitExpendable(ctx context.Context, lead *raftgroup.Term, gone raft.Server) error {
+func (m *Manager) awaitRemovable(ctx context.Context, lead *raftgroup.Term, gone raft.Server) error {
 	for {
-		err := expendable(gone, m.cfg.Group.Servers(), m.cfg.Group.InContact)
+		err := checkRemovable(gone, m.cfg.Group.Servers(), m.cfg.Group.InContact)
 		if !errors.Is(err, failure.ErrWouldLoseQuorum) || time.Since(lead.Since) > m.cfg.Group.Timeouts().Contact() || !clock.Sleep(ctx, raftgroup.ContactPoll) {
 			return err
 		}
 	}
 }
 
-// expendable checks that a cluster of some servers can do without one of them.
-func expendable(gone raft.Server, servers []raft.Server, inContact func(id string) bool) error {
+// checkRemovable checks that a cluster of some servers can do without one of them.
+func checkRemovable(gone raft.Server, servers []raft.Server, inContact func(id string) bool) error {
 	if gone.Suffrage != raft.Voter {
 		return nil
 	}
@@ -145,9 +145,9 @@ func (m *Manager) recordRemoval(ctx context.Context, term uint64, id string) err
 	})
 }
 
-// forget takes a node off the record. What fails here the reconciliation of
+// deregister takes a node off the record. What fails here the reconciliation of
 // the leader repeats.
-func (m *Manager) forget(ctx context.Context, term uint64, id, reason string) error {
+func (m *Manager) deregister(ctx context.Context, term uint64, id, reason string) error {
 	if m.cfg.Store.State().Node(id) == nil {
 		return nil
 	}

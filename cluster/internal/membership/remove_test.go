@@ -26,7 +26,7 @@ func TestI14WhoIsExpendable(t *testing.T) {
 		"a learner answers in the place of a voter": {voter("c"), []raft.Server{voter("a"), voter("b"), voter("c"), learner("d")}, "acd", failure.ErrWouldLoseQuorum},
 		"a learner": {learner("b"), []raft.Server{voter("a"), learner("b")}, "", nil},
 	} {
-		err := expendable(test.gone, test.servers, func(id string) bool { return strings.Contains(test.answer, id) })
+		err := checkRemovable(test.gone, test.servers, func(id string) bool { return strings.Contains(test.answer, id) })
 		if !errors.Is(err, test.want) || (test.want == nil && err != nil) {
 			t.Errorf("%s: %v", name, err)
 		}

@@ -9,31 +9,31 @@ import (
 	"github.com/honua-io/honua-gitops/cluster/internal/task"
 )
 
-// roundTimeout limits one exchange for reads. After that, waiting reads start another one.
-const roundTimeout = 2 * time.Second
+// batchTimeout limits one exchange for reads. After that, waiting reads start another one.
+const batchTimeout = 2 * time.Second
 
-// reads lets any number of concurrent reads share one exchange. A read may only
+// batcher lets any number of concurrent reads share one exchange. A read may only
 // join an exchange that begins after it arrived.
-type reads struct {
+type batcher struct {
 	mu      sync.Mutex
 	running bool
-	next    *round
+	next    *batch
 }
 
-type round struct {
+type batch struct {
 	done  chan struct{}
 	index uint64
 	err   error
 }
 
-func (r *reads) join(ctx context.Context, tasks *task.Group, exchange func(context.Context) (uint64, error)) (uint64, error) {
+func (r *batcher) join(ctx context.Context, tasks *task.Group, roundTrip func(context.Context) (uint64, error)) (uint64, error) {
 	r.mu.Lock()
 	if r.next == nil {
-		r.next = &round{done: make(chan struct{})}
+		r.next = &batch{done: make(chan struct{})}
 	}
 	mine := r.next
 	if !r.running {
-		if !tasks.Go(func() { r.run(exchange) }) {
+		if !tasks.Go(func() { r.run(roundTrip) }) {
 			r.mu.Unlock()
 			return 0, failure.ErrStopping
 		}
@@ -48,7 +48,7 @@ func (r *reads) join(ctx context.Context, tasks *task.Group, exchange func(conte
 	}
 }
 
-func (r *reads) run(exchange func(context.Context) (uint64, error)) {
+func (r *batcher) run(roundTrip func(context.Context) (uint64, error)) {
 	for {
 		r.mu.Lock()
 		current := r.next
@@ -58,8 +58,8 @@ func (r *reads) run(exchange func(context.Context) (uint64, error)) {
 		if current == nil {
 			return
 		}
-		ctx, cancel := context.WithTimeout(context.Background(), roundTimeout) //nolint:forbidigo // a round serves many callers and ends by itself
-		current.index, current.err = exchange(ctx)
+		ctx, cancel := context.WithTimeout(context.Background(), batchTimeout) //nolint:forbidigo // a round serves many callers and ends by itself
+		current.index, current.err = roundTrip(ctx)
 		cancel()
 		close(current.done)
 	}

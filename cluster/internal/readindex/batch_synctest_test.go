@@ -17,7 +17,7 @@ func TestReadsShareRounds(t *testing.T) {
 		var tasks task.Group
 		defer tasks.Close()
 		rounds := 0
-		var r reads
+		var r batcher
 		var callers sync.WaitGroup
 		for range 200 {
 			callers.Go(func() {
@@ -44,17 +44,17 @@ func TestReadThatArrivesDuringAnExchange(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var tasks task.Group
 		defer tasks.Close()
-		var shared reads
+		var shared batcher
 		var committed atomic.Uint64
-		asked, answer := make(chan struct{}), make(chan struct{})
+		called, response := make(chan struct{}), make(chan struct{})
 		read := func() <-chan uint64 {
 			found := make(chan uint64, 1)
 			go func() {
 				index, err := shared.join(t.Context(), &tasks, func(context.Context) (uint64, error) {
 					index := committed.Load()
 					if index == 0 {
-						close(asked)
-						<-answer
+						close(called)
+						<-response
 					}
 					return index, nil
 				})
@@ -66,11 +66,11 @@ func TestReadThatArrivesDuringAnExchange(t *testing.T) {
 			return found
 		}
 		first := read()
-		wait.Receive(t, asked)
+		wait.Receive(t, called)
 		committed.Store(7)
 		second, third := read(), read()
 		synctest.Wait() // both have joined
-		close(answer)
+		close(response)
 		if index := <-first; index != 0 {
 			t.Errorf("the first read is of index %d", index)
 		}
@@ -87,9 +87,9 @@ func TestReadNeverJoinsAnExchangeInProgress(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var tasks task.Group
 		defer tasks.Close()
-		var shared reads
+		var shared batcher
 		var exchanges uint64
-		exchange := func(context.Context) (uint64, error) {
+		roundTrip := func(context.Context) (uint64, error) {
 			exchanges++
 			time.Sleep(time.Second)
 			return exchanges, nil
@@ -99,7 +99,7 @@ func TestReadNeverJoinsAnExchangeInProgress(t *testing.T) {
 		var readers sync.WaitGroup
 		for i, want := range []uint64{1, 2, 2, 3} { // at 0, 0.4, 0.8 and 1.2 seconds
 			readers.Go(func() {
-				if got, err := shared.join(ctx, &tasks, exchange); err != nil || got != want {
+				if got, err := shared.join(ctx, &tasks, roundTrip); err != nil || got != want {
 					t.Errorf("I8: read %d has the answer of exchange %d, want %d: %v", i, got, want, err)
 				}
 			})

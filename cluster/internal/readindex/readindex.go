@@ -33,7 +33,7 @@ type Config struct {
 type Resolver struct {
 	cfg Config
 	// confirmed batches the reads on the leader, and fetched those on a follower.
-	confirmed, fetched reads
+	confirmed, fetched batcher
 	commands           commandScan
 }
 
@@ -55,13 +55,13 @@ func (r *Resolver) Index(ctx context.Context) (uint64, error) {
 
 // LeaderIndex is like Index, but fails unless this node leads.
 func (r *Resolver) LeaderIndex(ctx context.Context) (uint64, error) {
-	return r.confirmed.join(ctx, r.cfg.Tasks, r.verifiedIndex)
+	return r.confirmed.join(ctx, r.cfg.Tasks, r.confirmedIndex)
 }
 
-// verifiedIndex returns the index that a linearizable read has to reflect. This
+// confirmedIndex returns the index that a linearizable read has to reflect. This
 // is the leader's present commit index, after it has verified that it still
 // leads.
-func (r *Resolver) verifiedIndex(ctx context.Context) (uint64, error) {
+func (r *Resolver) confirmedIndex(ctx context.Context) (uint64, error) {
 	lead := r.cfg.Leading()
 	if lead == nil {
 		return 0, failure.ErrNotLeader

@@ -29,7 +29,7 @@ const (
 	branchPage    = 1
 	leafPage      = 2
 	bucketElement = 1
-	leastPage     = 1 << 10
+	minPage       = 1 << 10
 	maxPage       = 1 << 16
 )
 
@@ -55,7 +55,7 @@ func checkLogFile(path string) error {
 	if !lockShared(file) {
 		return file.Close() // another process is using it, which bbolt will say
 	}
-	forgetCached(file)
+	dropPageCache(file)
 	info, err := file.Stat()
 	if err == nil && info.Size() > 0 {
 		err = walkBolt(file, info.Size())
@@ -115,7 +115,7 @@ func boltMetas(file io.ReaderAt, size int64) (newest boltMeta, err error) {
 		return newest, err
 	}
 	newest = slices.MaxFunc([]boltMeta{first, second}, func(a, b boltMeta) int { return cmp.Compare(a.txn, b.txn) })
-	if first.pageSize != second.pageSize || newest.pageSize < leastPage || newest.pageSize > maxPage || int64(newest.pageSize)*2 > size {
+	if first.pageSize != second.pageSize || newest.pageSize < minPage || newest.pageSize > maxPage || int64(newest.pageSize)*2 > size {
 		return newest, errors.New("its page size cannot be right")
 	}
 	return newest, nil

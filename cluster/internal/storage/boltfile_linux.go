@@ -12,10 +12,10 @@ func lockShared(file *os.File) bool {
 	return unix.Flock(int(file.Fd()), unix.LOCK_SH|unix.LOCK_NB) == nil
 }
 
-// forgetCached makes later reads come from the disk. After a failed fsync, the
+// dropPageCache makes later reads come from the disk. After a failed fsync, the
 // kernel still has the unwritten data in memory and returns them, and a
 // restarted node would rely on them.
-func forgetCached(file *os.File) {
+func dropPageCache(file *os.File) {
 	// The kernel may ignore the advice. Nothing else can be done then.
 	_ = unix.Fadvise(int(file.Fd()), 0, 0, unix.FADV_DONTNEED)
 }

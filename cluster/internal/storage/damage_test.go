@@ -89,10 +89,10 @@ func TestDamagedPages(t *testing.T) {
 		"another file":        {func(s *smallLog) { s.magic++ }, "does not match its checksum"},
 		"another version":     {func(s *smallLog) { s.version++ }, "does not match its checksum"},
 		"another checksum":    {func(s *smallLog) { s.sum++ }, "does not match its checksum"},
-		"small pages":         {func(s *smallLog) { s.pageSize, s.second = leastPage/2, leastPage/2 }, "page size"},
+		"small pages":         {func(s *smallLog) { s.pageSize, s.second = minPage/2, minPage/2 }, "page size"},
 		"large pages":         {func(s *smallLog) { s.pageSize, s.second = 2*maxPage, 2*maxPage }, "page size"},
 		"two sizes of pages":  {func(s *smallLog) { s.second *= 2 }, "page size"},
-		"half a page":         {func(s *smallLog) { s.size = leastPage*2 - 1 }, "page size"},
+		"half a page":         {func(s *smallLog) { s.size = minPage*2 - 1 }, "page size"},
 		"no bucket":           {func(s *smallLog) { s.buckets = leafOf(2, votes, element{0, "logs", logs.value}) }, "is no bucket"},
 		"half a bucket":       {func(s *smallLog) { s.buckets = leafOf(2, votes, element{bucketElement, "logs", "short"}) }, "is no bucket"},
 		"a bucket in another": {func(s *smallLog) { s.entries = leafOf(3, element{bucketElement, "1", "an entry"}) }, "does not belong"},
@@ -111,7 +111,7 @@ func TestDamagedPages(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := &smallLog{
-				magic: metaMagic, version: metaVersion, pageSize: leastPage, second: leastPage,
+				magic: metaMagic, version: metaVersion, pageSize: minPage, second: minPage,
 				buckets: leafOf(2, votes, logs), entries: leafOf(3, entry),
 			}
 			test.spoil(s)

@@ -79,7 +79,7 @@ func OpenWith(entries raft.LogStore, votes raft.StableStore, directory string, l
 		return nil, err
 	}
 	d.background = &backgroundLog{LogStore: d.checked, allowed: d.replicates}
-	d.Votes = withWindows(&anonymousVotes{StableStore: flushedVotes{StableStore: checked, log: d.background}})
+	d.Votes = withVoteFailpoints(&anonymousVotes{StableStore: flushedVotes{StableStore: checked, log: d.background}})
 	if err := d.openSnapshots(directory, log, stop); err != nil {
 		return nil, err
 	}

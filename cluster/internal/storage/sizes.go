@@ -12,15 +12,15 @@ import (
 type sizes struct {
 	mu sync.Mutex
 	// entries are in the order of the log.
-	entries []sized
+	entries []cumulativeSize
 	// before is the sum up to the first entry.
 	before int64
 	// grown receives a value after the log has grown.
 	grown chan struct{}
 }
 
-// sized is an entry of the log, and the sum of the bytes up to its end.
-type sized struct {
+// cumulativeSize is an entry of the log, and the sum of the bytes up to its end.
+type cumulativeSize struct {
 	index uint64
 	sum   int64
 }
@@ -30,7 +30,7 @@ func (s *sizes) add(logs ...*raft.Log) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for _, log := range logs {
-		s.entries = append(s.entries, sized{log.Index, s.sum(len(s.entries)) + int64(len(log.Data)+len(log.Extensions))})
+		s.entries = append(s.entries, cumulativeSize{log.Index, s.sum(len(s.entries)) + int64(len(log.Data)+len(log.Extensions))})
 	}
 	select {
 	case s.grown <- struct{}{}:

@@ -17,9 +17,9 @@ import (
 const (
 	// CauseDelay is how long a node waits for the cause of a change before it logs and counts the change.
 	CauseDelay = time.Second
-	// reportRetry and reportPatience say how often, and for how long, a cause is sent to a node that is unreachable.
-	reportRetry    = time.Second
-	reportPatience = 10 * time.Minute
+	// reportRetry and reportExpiry say how often, and for how long, a cause is sent to a node that is unreachable.
+	reportRetry  = time.Second
+	reportExpiry = 10 * time.Minute
 	// reportTimeout limits one attempt, and so the delay of a leader's shutdown.
 	reportTimeout = 500 * time.Millisecond
 	// reportBuffer is how many causes can wait to be sent.
@@ -60,7 +60,7 @@ func (r *Recorder) Run(ctx context.Context) error {
 
 // deliverTermEnd sends a cause to a node until that succeeds. It makes one attempt even if the context has ended.
 func (r *Recorder) deliverTermEnd(ctx context.Context, id raft.ServerID, report *pb.ReportTermEndRequest) {
-	for start := time.Now(); r.cfg.Group.IsMember(id) && time.Since(start) < reportPatience; {
+	for start := time.Now(); r.cfg.Group.IsMember(id) && time.Since(start) < reportExpiry; {
 		err := r.sendTermEnd(context.WithoutCancel(ctx), id, report)
 		olderRelease := status.Code(err) == codes.Unimplemented
 		if err == nil || olderRelease || !clock.Sleep(ctx, reportRetry) {

@@ -111,9 +111,9 @@ func TestAnswersThatNeverCome(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		for name, test := range map[string]struct{ removed, asks bool }{"it was removed": {true, true}, "nobody asks it": {false, false}} {
 			waits := &Transport{contacts: NewContacts(), stream: &streamLayer{}, hooks: Hooks{IsMember: func(raft.ServerID) bool { return !test.removed }}}
-			waits.contacts.ask("b")
+			waits.contacts.heartbeatSent("b")
 			if !test.asks {
-				waits.contacts.unanswered("b")
+				waits.contacts.heartbeatEnded("b")
 			}
 			if waits.awaitPeer("b", "10.0.0.2:7701", time.Now()) {
 				t.Errorf("%s, and it answers", name)

@@ -52,7 +52,7 @@ func TestSilentStrangersAreClosed(t *testing.T) {
 		s := listenAlone(t, network, identity, slog.New(slog.NewTextHandler(&log, nil)))
 		began := time.Now()
 		var closed sync.WaitGroup
-		for i := range waitingPerHost {
+		for i := range maxHandshakesPerHost {
 			stranger := dialRaft(t, network, "10.0.0.9")
 			closed.Go(func() { outlast(t, stranger, i%2 == 1, began) })
 		}
@@ -64,8 +64,8 @@ func TestSilentStrangersAreClosed(t *testing.T) {
 		wait.Done(t, closed.Wait)
 		synctest.Wait()
 		s.mu.Lock()
-		if len(s.waiting) != 0 || len(s.conns) != 1 { // the one of the peer
-			t.Errorf("handshakes under way: %v; %d connections are kept", s.waiting, len(s.conns))
+		if len(s.handshakes) != 0 || len(s.conns) != 1 { // the one of the peer
+			t.Errorf("handshakes under way: %v; %d connections are kept", s.handshakes, len(s.conns))
 		}
 		s.mu.Unlock()
 		if err := s.Close(); err != nil {
@@ -115,20 +115,20 @@ func letIn(t *testing.T, s *streamLayer, peer *tls.Conn) {
 
 // A connection counts towards that limit only until its handshake is over.
 func TestHandshakesAreCountedWhileTheyLast(t *testing.T) {
-	s := &streamLayer{tls: clustertest.TLS{}, waiting: map[string]int{}}
+	s := &streamLayer{tls: clustertest.TLS{}, handshakes: map[string]int{}}
 	a, b := net.Pipe()
 	defer a.Close()
 	defer b.Close()
-	for range waitingPerHost {
-		if !s.begin(a) {
+	for range maxHandshakesPerHost {
+		if !s.beginHandshake(a) {
 			t.Fatal("refused within the bound")
 		}
 	}
-	if s.begin(a) {
+	if s.beginHandshake(a) {
 		t.Error("one more than the bound is let in")
 	}
-	s.ended(a)
-	if !s.begin(a) {
+	s.endHandshake(a)
+	if !s.beginHandshake(a) {
 		t.Error("there is room again")
 	}
 }

@@ -41,9 +41,9 @@ func (m Mark) Set(directory, reason string) error {
 	return nil
 }
 
-// Obey sets the log aside if the mark is there, and returns the reason. Each step can be repeated after a crash, and the
+// Apply sets the log aside if the mark is there, and returns the reason. Each step can be repeated after a crash, and the
 // mark is removed last.
-func (m Mark) Obey(directory string) (reason string, err error) {
+func (m Mark) Apply(directory string) (reason string, err error) {
 	path := filepath.Join(directory, string(m))
 	content, err := os.ReadFile(path)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -55,7 +55,7 @@ func (m Mark) Obey(directory string) (reason string, err error) {
 	if m == Quarantine {
 		err = quarantine(directory)
 	} else {
-		_, err = SetAside(directory)
+		_, err = Archive(directory)
 	}
 	if err != nil {
 		return "", err
@@ -67,18 +67,18 @@ func (m Mark) Obey(directory string) (reason string, err error) {
 }
 
 func quarantine(directory string) error {
-	aside := filepath.Join(directory, QuarantineFolder)
+	archive := filepath.Join(directory, QuarantineFolder)
 	if _, err := os.Stat(filepath.Join(directory, storage.LogFile)); err == nil {
-		if err := os.RemoveAll(aside); err != nil {
+		if err := os.RemoveAll(archive); err != nil {
 			return fmt.Errorf("%w: %w", failure.ErrDataDirectory, err)
 		}
 	}
-	return move(directory, aside, directoryFile, storage.SnapshotFolder, storage.LogFile)
+	return move(directory, archive, directoryFile, storage.SnapshotFolder, storage.LogFile)
 }
 
-// SetAside moves the log and its files into a folder of their own, which it returns. It moves the incarnation last,
+// Archive moves the log and its files into a folder of their own, which it returns. It moves the incarnation last,
 // because that names the folder. If the incarnation file is missing, it writes a new one first.
-func SetAside(directory string) (aside string, err error) {
+func Archive(directory string) (archive string, err error) {
 	path := filepath.Join(directory, directoryFile)
 	d, found, intact, err := read[Directory](path)
 	switch {
@@ -95,12 +95,12 @@ func SetAside(directory string) (aside string, err error) {
 	case !intact:
 		return "", corruptFileError(path)
 	}
-	aside = filepath.Join(directory, RejoinFolder+d.Incarnation)
-	return aside, move(directory, aside, storage.SnapshotFolder, storage.LogFile, progressFile, startsFile, LineageFile, directoryFile)
+	archive = filepath.Join(directory, RejoinFolder+d.Incarnation)
+	return archive, move(directory, archive, storage.SnapshotFolder, storage.LogFile, progressFile, startsFile, LineageFile, directoryFile)
 }
 
-// Aside returns the folders of a data directory that have logs which were set aside.
-func Aside(directory string) (folders []string, err error) {
+// Archives returns the folders of a data directory that have logs which were set aside.
+func Archives(directory string) (folders []string, err error) {
 	entries, err := os.ReadDir(directory)
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", failure.ErrDataDirectory, err)

@@ -6,19 +6,19 @@ import (
 	"github.com/honua-io/honua-gitops/internal/platform/failpoint"
 )
 
-// withWindows returns the store as it is. In builds for the chaos tests it puts windows around the vote.
-func withWindows(store raft.StableStore) raft.StableStore {
+// withVoteFailpoints returns the store as it is. In builds for the chaos tests it puts windows around the vote.
+func withVoteFailpoints(store raft.StableStore) raft.StableStore {
 	if failpoint.Enabled {
-		return voteWindows{store}
+		return voteFailpoints{store}
 	}
 	return store
 }
 
-// voteWindows are windows around what a node stores of its vote.
-type voteWindows struct{ raft.StableStore }
+// voteFailpoints are windows around what a node stores of its vote.
+type voteFailpoints struct{ raft.StableStore }
 
 // Set stores a value.
-func (v voteWindows) Set(key, value []byte) error {
+func (v voteFailpoints) Set(key, value []byte) error {
 	if string(key) != candidateKey { // the last thing that raft stores before it answers
 		return v.StableStore.Set(key, value)
 	}
