@@ -84,8 +84,8 @@ func TestLateFounderIsWaitedFor(t *testing.T) {
 	})
 }
 
-// A founder that is restarted before it ran raft for the first time keeps its incarnation. Its peers, which may already
-// count on it, accept it.
+// An initial voter that is restarted before it ran raft for the first time keeps its incarnation. Its peers, which may
+// already count on it, accept it.
 func TestFounderThatDiedBeforeItBegan(t *testing.T) {
 	bubble(t, func(l *lab) {
 		a, b, c := l.machine("a"), l.machine("b"), l.machine("c")
@@ -177,7 +177,7 @@ func TestMarkerAllowsOneBootstrap(t *testing.T) {
 	})
 }
 
-// I15: the founder's Join list names no other node, so the cluster has to find it.
+// I15: the first node's Join list names no other node, so the cluster has to find it.
 func TestWipedFounderWithMarkerRejoins(t *testing.T) {
 	bubble(t, func(l *lab) {
 		a := l.machine("a", singleNode).allowBootstrap().start()
@@ -251,7 +251,7 @@ func TestWrongGossipKeyIsExplained(t *testing.T) {
 	}
 }
 
-// One cluster is founded, by the first of the voters that agree about each other.
+// One cluster is bootstrapped, by the first of the voters that agree about each other.
 func TestWhoFoundsACluster(t *testing.T) {
 	for name, test := range map[string]struct {
 		spoil func(self *string, expect *int, ids *[]string, replies peerStates)

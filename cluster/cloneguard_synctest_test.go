@@ -148,7 +148,7 @@ func TestCopyOfAFrozenNodeIsNotAccepted(t *testing.T) {
 	})
 }
 
-// A process whose caller has gone is not taken for a running one, and does not replace it: an interrupted question to the
+// A process whose caller has gone is not taken for a running one, and does not replace it: an interrupted request to the
 // running process says nothing about it (I15).
 func TestInterruptedQuestionReplacesNobody(t *testing.T) {
 	bubble(t, func(l *lab) {

@@ -131,8 +131,8 @@ func (l *lab) removeData(hash string) {
 	}
 }
 
-// A data file that an operator removed is in no file of any node any more: neither in the log nor in a snapshot or a log
-// that was set aside, and also not on a node that was away. The cluster goes on, and all other files stay.
+// A data file that an operator removed is in no file of any node any more: neither in the log nor in a snapshot or an
+// archived log, and also not on a node that was away. The cluster continues, and all other files stay.
 func TestRemovedDataLeavesEveryDisk(t *testing.T) {
 	bubble(t, func(l *lab) {
 		ms := [3]*machine{}

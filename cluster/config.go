@@ -21,23 +21,24 @@ import (
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
-// commitTimeout is how long followers may not know of a commit that nobody there waits for: up to twice as long. Every
-// time an idle leader sends them an empty request. It is not multiplied: a change of an address waits for that request.
+// commitTimeout is how often an idle leader sends its commit index to the followers; Raft adds up to as much jitter.
+// RaftMultiplier does not apply, because a change of a member's address waits for that request.
 const commitTimeout = 100 * time.Millisecond
 
-// TLS gives the certificates that nodes show each other.
+// TLS provides the certificates for mutual TLS between nodes.
 type TLS interface {
-	// ServerConfig asks for and verifies client certificates.
+	// ServerConfig requests and verifies client certificates.
 	ServerConfig() *tls.Config
 	// ClientConfig expects the server's certificate to hold the name.
 	ClientConfig(serverName string) *tls.Config
 }
 
-// Config is what a node needs to know of itself. Addresses are host:port.
+// Config has a node's settings. Addresses are host:port.
 type Config struct {
 	// NodeID is unique in the cluster and stays with the data directory.
 	NodeID string
-	// NodeIDDerived: nobody configured NodeID, it is the host's name. A data directory that knows its node keeps that id.
+	// NodeIDDerived means that NodeID is only the host name. An id that is stored in the data directory then takes
+	// precedence.
 	NodeIDDerived bool
 	// ClusterName labels gossip and is part of the certificates' role.
 	ClusterName string
@@ -53,14 +54,14 @@ type Config struct {
 
 	// GossipKey encrypts gossip: 16, 24 or 32 bytes, or none.
 	GossipKey []byte
-	// BootstrapExpect is how many voters found a new cluster together; 0: this
-	// node never does. 1 with Join set does not bootstrap either.
+	// BootstrapExpect is the number of voters that bootstrap a new cluster together. This node never bootstraps if it is 0,
+	// or if it is 1 and Join is set.
 	BootstrapExpect int
 	// Join are gossip addresses of peers.
 	Join []string
 	// RaftMultiplier, 1 to 10, stretches raft's times for slow networks; 0 is 1.
 	RaftMultiplier int
-	// Voter: false makes a node that follows and serves and never votes.
+	// Voter is false for a read replica.
 	Voter bool
 	// Ephemeral makes a node without a vote leave the cluster when it stops.
 	Ephemeral bool
@@ -75,7 +76,7 @@ type Config struct {
 	Impaired func() bool
 	// BackupDirectory appears in the recovery advice of a node that has lost its Raft log. It can be empty.
 	BackupDirectory string
-	// Authorizer decides about what other nodes send on; nil lets everything in.
+	// Authorizer checks the requests that other nodes forward. nil allows all.
 	Authorizer Authorizer
 
 	// InitialSettings returns the settings that this node's own file holds and
@@ -83,8 +84,7 @@ type Config struct {
 	InitialSettings func() (*pb.SettingsValue, string)
 	// StartPaused pauses all environments of a new cluster that this node leads first.
 	StartPaused bool
-	// SettingsIn returns the same as the format in force has them, which may know more settings than the first one. It may
-	// be nil.
+	// SettingsIn is like InitialSettings, but includes the settings that need the state's enabled format. It may be nil.
 	SettingsIn func(*fsm.State) (*pb.SettingsValue, string)
 	Logger     *slog.Logger
 	// LeaderTask runs while this node leads; nil runs nothing.
@@ -92,11 +92,11 @@ type Config struct {
 	// Exit ends the process at once, without any of its cleanup: the disk hangs,
 	// or a write to it failed, or it returned something damaged. It should not return.
 	Exit func(error)
-	// Outlives: the process goes on after a write to the disk failed. Run then leaves the cluster and returns
-	// ErrDiskFailed, instead of calling Exit.
+	// Outlives keeps the process running after a failed disk write. Run then leaves Raft and returns ErrDiskFailed, instead
+	// of calling Exit.
 	Outlives bool
-	// Aside is the reason why this node takes no part in its cluster, such as a full disk; empty if it does. It then has
-	// the state of the field State, or none, writes nothing, and refuses everything that other nodes and callers want.
+	// Aside opens the node in serve-only mode, and gives the reason, such as a full disk. Such a node does not start Raft,
+	// writes nothing, and rejects all calls. Its store holds State, or an empty state if that is nil.
 	Aside string
 	State *fsm.State
 
@@ -106,14 +106,12 @@ type Config struct {
 	// Serves reports whether this process serves the active versions of a state, or later ones. nil means that it does.
 	Serves func(*fsm.State) bool
 
-	// SnapshotThreshold is how many entries make a snapshot worth while,
-	// TrailingLogs how many stay in the log behind it, SnapshotInterval how
-	// often it is looked at. 0 takes the defaults.
+	// SnapshotThreshold is the number of new entries that triggers a snapshot, and SnapshotInterval how often that is
+	// checked. TrailingLogs is the number of entries that stay in the log after a snapshot. 0 selects the default.
 	SnapshotThreshold uint64
 	TrailingLogs      uint64
 	SnapshotInterval  time.Duration
-	// SnapshotBytes makes a snapshot worth while too: the size of the entries since the last one. Half of it may stay in
-	// the log. 0 is 64 MiB.
+	// SnapshotBytes is the size of new entries that triggers a snapshot. Half of it may stay in the log. 0 means 64 MiB.
 	SnapshotBytes int64
 	// PromotionDelay is how long a learner must keep up before it votes; 0 is 10 s.
 	PromotionDelay time.Duration

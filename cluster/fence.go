@@ -22,7 +22,7 @@ const (
 	removalMarker        = "removed"
 	removalNotice        = "this node was removed from the cluster; restart it to let it join again"
 	removalCheckInterval = time.Second
-	// stableContactChecks in a row make a contact.
+	// stableContactChecks is how many consecutive checks must find a leader before the contact counts as restored.
 	stableContactChecks = 3
 )
 
@@ -80,7 +80,8 @@ func (n *Node) explainAbsence(response *pb.GetPeerStateResponse, caller string) 
 	}
 }
 
-// watchRemoval asks the leader about this node's membership whenever Raft is silent, which it is to a removed node.
+// watchRemoval checks this node's membership with the leader whenever Raft is silent, because a removed node gets no
+// messages.
 func (n *Node) watchRemoval(ctx context.Context) error {
 	heard, contactChecks := time.Now(), 0
 	var readmitted *fsm.State
@@ -112,7 +113,7 @@ func (n *Node) watchRemoval(ctx context.Context) error {
 	return nil
 }
 
-// checkMembership fences this node if it was removed, and asks for admission if it expired.
+// checkMembership fences this node if it was removed, and rejoins if it expired.
 func (n *Node) checkMembership(ctx context.Context, silence time.Duration) error {
 	if n.removed.Load() {
 		n.fence.raise() // in case the marker could not be written

@@ -87,14 +87,14 @@ func (p *proposals) drain(ctx context.Context) {
 	}
 }
 
-// finished is how many have ended.
+// finished returns the number of completed proposals.
 func (p *proposals) finished() uint64 {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return p.count
 }
 
-// wakeWatchdog asks the watchdog to look.
+// wakeWatchdog makes the watchdog check for a stall now.
 func (p *proposals) wakeWatchdog() {
 	select {
 	case p.watchdogWake <- struct{}{}:

@@ -67,8 +67,8 @@ func (n *Node) initPause(ctx context.Context, term Term) error {
 	return errors.Join(err, result.Err())
 }
 
-// initFormat makes a new cluster begin with the newest format that all its founders know. In a cluster with registered
-// nodes, a later format comes into force only after an upgrade.
+// initFormat enables the newest format that all initial voters support. Once nodes are registered, only an upgrade raises
+// the format.
 func (n *Node) initFormat(ctx context.Context, term Term) error {
 	first, state := n.identity.Lineage().FirstFormat, n.store.State()
 	if first <= state.Meta().Format {

@@ -18,9 +18,8 @@ const (
 	joinBackoff = 500 * time.Millisecond
 )
 
-// registerSelf records the addresses and the version of this process, once after
-// each start. It also asks for admission if the node was removed while it did
-// not run.
+// registerSelf registers this process's addresses and version, once after each start. That also rejoins the cluster if
+// the node was removed while it was down.
 func (n *Node) registerSelf(ctx context.Context) error {
 	n.awaitCluster(ctx)
 	for {
@@ -40,9 +39,8 @@ func (n *Node) registerSelf(ctx context.Context) error {
 	}
 }
 
-// awaitCluster waits until this node has received the state. If the leader
-// removed the node right after its admission, nobody sends any state, so the
-// node asks for admission again.
+// awaitCluster waits until this node has received the state. If the leader removed the node right after it joined, nobody
+// sends any state, so the node requests to join again.
 func (n *Node) awaitCluster(ctx context.Context) {
 	for n.clusterID() == "" && ctx.Err() == nil {
 		wait, cancel := context.WithTimeout(ctx, joinTimeout)
@@ -76,19 +74,19 @@ func (n *Node) tryRegisterSelf(ctx context.Context) error {
 }
 
 // cutOff reports whether there is a leader that does not reach this node, as while the DNS has a pod's earlier address.
-// One look is not enough, because it may have met the end of an election.
+// One check is not enough, because it may coincide with the end of an election.
 func (n *Node) cutOff() bool {
 	id, _ := n.group.Leader()
 	return id == "" && n.cutOffChecks.Load() > 1
 }
 
-// excludesCaller reports whether a leader has answered that this node is not in its configuration.
+// excludesCaller reports whether a leader has responded that this node is not in its configuration.
 func excludesCaller(leader *pb.GetPeerStateResponse) bool {
 	return leader != nil && !leader.GetKnowsCaller()
 }
 
-// pollPeers asks the other nodes while there is no leader. It records the reason, and ends this process if it runs on
-// a copied data directory.
+// pollPeers fetches the peers' states while there is no leader, and updates the wait reason. It returns ErrCopy if this
+// process is a clone.
 func (n *Node) pollPeers(ctx context.Context) (map[string]*pb.GetPeerStateResponse, error) {
 	responses := n.fetchPeerStates(ctx)
 	replies, err := n.clones.CheckSelf(responses)
@@ -98,8 +96,8 @@ func (n *Node) pollPeers(ctx context.Context) (map[string]*pb.GetPeerStateRespon
 	return replies, err
 }
 
-// fetchLeaderState asks the leader for its configuration, which is the only one that
-// counts. It returns nil if no leader of this cluster answers.
+// fetchLeaderState returns the leader's view of this node, which is authoritative, or nil if no leader of this cluster
+// responds.
 func (n *Node) fetchLeaderState(ctx context.Context) *pb.GetPeerStateResponse {
 	return n.leaderAmong(n.fetchPeerStates(ctx))
 }
@@ -114,7 +112,7 @@ func (n *Node) leaderAmong(replies map[string]*pb.GetPeerStateResponse) *pb.GetP
 	return nil
 }
 
-// joinThrough asks the leader that a peer knows for admission.
+// joinThrough sends a request to join to the leader that a peer has named.
 func (n *Node) joinThrough(ctx context.Context, peer *pb.GetPeerStateResponse) error {
 	if peer.GetLeaderGrpcAddress() == "" {
 		return ErrNoLeader
@@ -129,7 +127,7 @@ func (n *Node) joinThrough(ctx context.Context, peer *pb.GetPeerStateResponse) e
 	return err
 }
 
-// joinRequest returns the request with which this node asks to be admitted.
+// joinRequest describes this node to the leader.
 func (n *Node) joinRequest() *pb.JoinRequest {
 	return &pb.JoinRequest{
 		NodeId: n.cfg.NodeID, Incarnation: n.Incarnation(), RaftAddress: n.cfg.RaftAdvertise,
@@ -166,7 +164,7 @@ func (n *Node) checkJoin(r *pb.JoinRequest) error {
 	return nil
 }
 
-// joinsFromOtherTimeline reports whether a node that is not in the configuration has the log of another history. Its
+// joinsFromOtherTimeline reports whether a node that is not in the configuration has the log of another timeline. Its
 // entries can have the same indexes and terms as those here, and raft would take them for the same. A node in the
 // configuration is not checked, because an older build that does not record recoveries may have admitted it.
 func (n *Node) joinsFromOtherTimeline(r *pb.JoinRequest) bool {

@@ -42,8 +42,8 @@ func (l deafListener) Accept() (net.Conn, error) {
 	}
 }
 
-// A node that is removed after its admission but before its first entry hears from nobody and knows no cluster. It must
-// ask again by itself.
+// A node that is removed after joining but before its first entry hears from nobody and knows no cluster. It must request
+// to join again.
 func TestDroppedBeforeTheFirstEntry(t *testing.T) {
 	bubble(t, func(l *lab) {
 		l.three()

@@ -27,7 +27,7 @@ const (
 	RemoveKey  = gossip.RemoveKey
 )
 
-// What a change of the gossip keys can fail with.
+// The errors of a change to the gossip keys.
 var (
 	ErrNoKeyring  = gossip.ErrNoKeyring
 	ErrBadKey     = gossip.ErrBadKey
@@ -47,14 +47,14 @@ func KeyFingerprint(key []byte) string { return gossip.KeyFingerprint(key) }
 // keyringTimeout bounds what one node may take to change its keys.
 const keyringTimeout = 5 * time.Second
 
-// NodeKeys are one node's gossip keys, or why it did not answer.
+// NodeKeys are one node's gossip keys, or why it did not respond.
 type NodeKeys struct {
 	NodeID string
 	Keys
 	Err error
 }
 
-// GossipKeys asks all nodes of the raft configuration which keys they have.
+// GossipKeys returns the keys of all members.
 func (n *Node) GossipKeys(ctx context.Context) []NodeKeys {
 	return n.changeAllKeyrings(ctx, KeyChange{Operation: ListKeys})
 }
@@ -104,7 +104,7 @@ func checkKeyChange(c KeyChange, nodes []NodeKeys) error {
 	return nil
 }
 
-// changeAllKeyrings does the same on all nodes at once and returns their answers by node id.
+// changeAllKeyrings applies a change on all members concurrently, and returns the results sorted by node id.
 func (n *Node) changeAllKeyrings(ctx context.Context, c KeyChange) []NodeKeys {
 	ctx, cancel := context.WithTimeout(ctx, keyringTimeout)
 	defer cancel()
@@ -141,7 +141,7 @@ func (n *Node) changeKeyringOf(ctx context.Context, id string, c KeyChange) Node
 	return result
 }
 
-// changeKeyring changes this node's own keys. What is removed here and not there is no error.
+// changeKeyring changes this node's own keys. Removing a key that it lacks is not an error.
 func (n *Node) changeKeyring(c KeyChange) (Keys, error) {
 	if c.Operation == RemoveKey {
 		if found, err := n.gossip.ChangeKeys(KeyChange{}); err == nil && !slices.Contains(found.All, c.Fingerprint) {

@@ -20,7 +20,7 @@ import (
 )
 
 // frailDisk keeps a node's log and votes in memory. It is slow at times, fails when the test wants it, and may lose the
-// write that is under way when the machine dies. Completed writes are safe, unless the disk lies.
+// write that is in progress when the machine dies. Completed writes are safe, unless the disk lies.
 type frailDisk struct {
 	// lies means that writes return before the data are safe. Tests plant this fault to show that the checks find it.
 	lies bool
@@ -285,7 +285,7 @@ func (m *machine) open() (*Node, error) {
 	}
 	if reason, err := identity.Rejoin.Apply(cfg.DataDirectory); err != nil {
 		return nil, err
-	} else if reason != "" { // the node joins anew, so the old log is not used any more
+	} else if reason != "" { // the node joins again, so the old log is not used any more
 		m.disk = newFrailDisk(rand.New(rand.NewPCG(1, 1)))
 	}
 	m.disk.mu.Lock()

@@ -50,7 +50,7 @@ type machine struct {
 	disk *frailDisk
 	// wrapLog, if set, sits between raft and its log.
 	wrapLog func(raft.LogStore) raft.LogStore
-	// editResponse, if set, may change the node's answers to its peers.
+	// editResponse, if set, may change the node's responses to its peers.
 	editResponse func(response any)
 
 	cancel context.CancelFunc

@@ -17,7 +17,7 @@ const (
 
 // leaderTime is the time that this node gives to entries while it leads. The replicated clock follows it and never goes
 // back, so it must not depend on this node's own clock, which may be wrong. A term begins with the replicated time, and
-// the leader half sets the time once it knows the clocks of a majority.
+// the leader's control loop sets the time once it knows the clocks of a majority.
 type leaderTime struct {
 	mu sync.Mutex
 	// unix is the time at the moment read, in milliseconds.
@@ -75,6 +75,6 @@ func (t *leaderTime) await(ctx context.Context) {
 	}
 }
 
-// SetTime sets the time that this node gives to entries while it leads, in Unix milliseconds. The leader half takes it
-// from the clocks of a majority of the voters.
+// SetTime sets the time that this node gives to entries while it leads, in Unix milliseconds. The leader's control loop
+// takes it from the clocks of a majority of the voters.
 func (n *Node) SetTime(at int64) { n.clock.set(at) }

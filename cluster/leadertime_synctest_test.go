@@ -15,7 +15,7 @@ func TestTimeOfANewLeader(t *testing.T) {
 		own := time.Now().UnixMilli()
 		for _, replicated := range []int64{own - 30*24*3_600_000, own + 30*24*3_600_000, own} {
 			var leads leaderTime
-			leads.set(own) // the leader half of an earlier term may be late
+			leads.set(own) // the leader's control loop of an earlier term may be late
 			leads.begin(replicated)
 			time.Sleep(2 * time.Second)
 			if got := leads.now(); got != replicated+2000 {

@@ -130,7 +130,7 @@ func (c *clients) insist(random *rand.Rand, id string) {
 		result, err := n.Propose(ctx, command)
 		cancel()
 		if !c.uses(n) {
-			unknownOutcome = true // the node was lost before the client got the answer
+			unknownOutcome = true // the node was lost before the client got the response
 			continue
 		}
 		if err == nil && result.Err() == nil {

@@ -65,7 +65,7 @@ func (r *lossRun) writesGoOn(when string) {
 	})
 }
 
-// moveAll stops the cluster and distributes its addresses anew among its nodes. Every other time, one node gets an
+// moveAll stops the cluster and distributes its addresses again among its nodes. Every other time, one node gets an
 // address that is new.
 func (r *lossRun) moveAll(*machine) {
 	r.powerOff(r.machines...)

@@ -20,7 +20,7 @@ import (
 
 var messageLosses = flag.Int("message-losses", 12, "how many leaders TestMessagesOutliveLeaders kills between a message and its record")
 
-// inbox receives messages. It never answers the first copy of a webhook; instead, the test kills its sender.
+// inbox receives messages. It never responds to the first copy of a webhook; instead, the test kills its sender.
 type inbox struct {
 	mu    sync.Mutex
 	ids   map[string]int

@@ -37,7 +37,7 @@ func openDisk(cfg Config, end func(error)) (*storage.Disk, error) {
 	if term > 0 || !disk.HasState {
 		return disk, nil
 	}
-	// The log is lost, but snapshots remain. Move them aside: Raft would otherwise resume from the newest snapshot, and
+	// The log is lost, but snapshots remain. Archive them: Raft would otherwise resume from the newest snapshot, and
 	// silently lose everything that was committed after it.
 	if err := disk.Close(); err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrDataDirectory, err)

@@ -10,6 +10,6 @@ import (
 func TestMain(m *testing.M) {
 	// Each test makes much garbage in a short time, because whole clusters run only for moments of real time.
 	debug.SetGCPercent(400)
-	// memberlist's Shutdown does not wait for a probe under way, which ends with its own timeout.
+	// memberlist's Shutdown does not wait for a probe in progress, which ends with its own timeout.
 	goleak.VerifyTestMain(m, goleak.IgnoreAnyFunction("github.com/hashicorp/memberlist.(*Memberlist).probeNode"))
 }

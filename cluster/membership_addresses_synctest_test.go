@@ -15,7 +15,8 @@ import (
 	"github.com/honua-io/honua-gitops/test/memnet"
 )
 
-// decide proposes a command and returns a check that the cluster still has it: a repeated request must get the first answer.
+// decide proposes a command and returns a check that the cluster still has it: a repeated request must get the first
+// response.
 func (m *machine) decide(id string) (holds func(m *machine)) {
 	m.lab.t.Helper()
 	first := m.mustPropose(id)

@@ -208,7 +208,7 @@ func TestAddressOfAnotherNode(t *testing.T) {
 	})
 }
 
-// Nodes without a vote can be there from the beginning, and found nothing.
+// Non-voters can be present from the start, and never bootstrap a cluster.
 func TestLearnerAtTheBeginning(t *testing.T) {
 	bubble(t, func(l *lab) {
 		ms := []*machine{l.machine("a"), l.machine("b"), l.machine("c"), l.machine("d", joiner, func(c *Config) { c.Voter = false })}
@@ -228,8 +228,8 @@ func TestLearnerAtTheBeginning(t *testing.T) {
 	})
 }
 
-// When the leader admits a node, it records the address that the node names. If the node does not answer there, the leader
-// corrects the address later.
+// When the leader admits a node, it records the address that the node names. If the node does not respond there, the
+// leader corrects the address later.
 func TestAddressOfAnAdmittedNode(t *testing.T) {
 	bubble(t, func(l *lab) {
 		l.three()
@@ -247,7 +247,7 @@ func TestAddressOfAnAdmittedNode(t *testing.T) {
 	})
 }
 
-// A node that starts knows whether it could ask all voters: one that it cannot reach may know of a recovery (I3).
+// A node that starts knows whether it could call all voters: one that it cannot reach may know of a recovery (I3).
 func TestVotersWithoutAnAddress(t *testing.T) {
 	bubble(t, func(l *lab) {
 		ms := l.three()

@@ -35,8 +35,8 @@ func resolveNodeID(cfg *Config, stored *identity.Identity, disk *storage.Disk) (
 		ErrDataDirectory, cfg.DataDirectory, known, cfg.NodeID, known)
 }
 
-// registeredAs returns the id under which an incarnation was registered last, or with which it founded its cluster. It
-// is for data directories of older builds, which did not store the id.
+// registeredAs returns the id under which an incarnation was registered last, or with which it bootstrapped its cluster.
+// It is for data directories of older builds, which did not store the id.
 func registeredAs(stored identity.Directory, disk *storage.Disk) (string, error) {
 	registered, err := readRegistrations(disk)
 	if err != nil {
@@ -70,10 +70,10 @@ func (n *Node) LastSettingsDigest() (string, error) {
 	return "", err
 }
 
-// registration is what the cluster recorded when it admitted a data directory, and the settings that it saw there last.
+// registration is a node's record as the log has it, with the digest of the settings that the node last reported.
 type registration struct{ node, incarnation, grpc, settingsDigest string }
 
-// readRegistrations returns the admissions in the newest snapshot and the log of a data directory, the oldest first.
+// readRegistrations returns the registrations in the newest snapshot and the log of a data directory, the oldest first.
 func readRegistrations(disk *storage.Disk) ([]registration, error) {
 	registered, err := snapshotRegistrations(disk.Snapshots)
 	if err != nil {

@@ -51,9 +51,9 @@ func (n *Node) grpcAddress(id string) string {
 	return n.starts.Of(id).GRPC // where it called from last: a node that starts has not read its log yet
 }
 
-// ServerAddr returns the address of a server, from gossip or from the configuration. Gossip knows a new address
-// earlier. Either can be wrong for a while, so after a failure the other one is used. The greeting checks that the
-// right server answers.
+// ServerAddr returns the address of a server, from gossip or from the configuration. Gossip knows a new address earlier.
+// Either can be wrong for a while, so after a failure the other one is used. The handshake checks that the right server
+// responds.
 func (n *Node) ServerAddr(id raft.ServerID) (raft.ServerAddress, error) {
 	configured, err := n.configuredAddress(id)
 	m, _ := n.gossip.Get(string(id))
@@ -74,8 +74,7 @@ func (n *Node) configuredAddress(id raft.ServerID) (raft.ServerAddress, error) {
 	return "", fmt.Errorf("%w: %s", ErrUnknownNode, id)
 }
 
-// fetchPeerStates asks every living member for its state; who does not answer is not
-// in the result.
+// fetchPeerStates returns the states of the nodes that are alive in gossip, and omits those that do not respond.
 func (n *Node) fetchPeerStates(ctx context.Context) map[string]*pb.GetPeerStateResponse {
 	return n.fetchPeerStatesExcept(ctx, func(Member) bool { return false })
 }
@@ -123,7 +122,7 @@ func (n *Node) peerStateRequest() *pb.GetPeerStateRequest {
 	}
 }
 
-// peerState is what this node tells a peer that may want to found a cluster.
+// peerState returns this node's state, and what it knows about the caller.
 func (n *Node) peerState(caller, incarnation string) *pb.GetPeerStateResponse {
 	stored := n.identity.Directory()
 	response := &pb.GetPeerStateResponse{

@@ -298,7 +298,7 @@ func TestWhatOnlyTheLeaderDoes(t *testing.T) {
 		if _, err := follower.node.proposeAsLeader(l.t.Context(), command, 0); !errors.Is(err, ErrNotLeader) {
 			l.t.Errorf("a follower: %v", err)
 		}
-		// Whoever asked has to decide about another attempt if the first one may have been executed.
+		// The caller has to decide about another attempt if the first one may have been executed.
 		attempts := 0
 		err = leader.node.onLeader(l.t.Context(), func(context.Context) error { attempts++; return failure.UnknownOutcome(ErrNotLeader) }, nil)
 		if !errors.Is(err, ErrUnknownOutcome) || attempts != 1 {

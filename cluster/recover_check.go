@@ -17,9 +17,8 @@ import (
 // ErrRecoveryNotNeeded means that the other nodes are enough, and that a recovery would lose what they have.
 var ErrRecoveryNotNeeded = errors.New("the cluster needs no recovery")
 
-// CheckRecovery asks the other nodes whether the cluster can continue without a recovery. It can if a leader answers,
-// or if this node and those that answer with their state are a majority. A node with an empty data directory does not
-// count. This node must not run.
+// CheckRecovery returns ErrRecoveryNotNeeded if a leader responds, or if this node and the responding voters that still
+// have their data are a majority. This node must be stopped.
 func CheckRecovery(ctx context.Context, cfg Config) error {
 	cfg = cfg.withDefaults()
 	plan, err := PlanRecovery(cfg.NodeID, cfg.DataDirectory, cfg.Logger)
@@ -65,11 +64,11 @@ func CheckRecovery(ctx context.Context, cfg Config) error {
 	return nil
 }
 
-// fetchRegisteredStates asks nodes where they listened when they were admitted; who does not answer is not in the result.
+// fetchRegisteredStates calls the nodes at their registered addresses, and omits those that do not respond.
 func fetchRegisteredStates(ctx context.Context, cfg *Config, self string, known map[string]registration) (map[string]*pb.GetPeerStateResponse, error) {
 	ctx, cancel := context.WithTimeout(ctx, peerconn.ConnectTimeout)
 	defer cancel()
-	conns := newPeers(cfg, nil) // it only asks who is there
+	conns := newPeers(cfg, nil) // GetPeerState needs no policy
 	var (
 		mu      sync.Mutex
 		pending sync.WaitGroup

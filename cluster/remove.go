@@ -12,10 +12,8 @@ import (
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
-// Remove takes a node out of the cluster, wherever the leader is, and returns
-// the raft index of the change. It refuses what would end the cluster:
-// ErrLastVoter, ErrWouldLoseQuorum. Removing the leader gives its leadership
-// away first.
+// Remove removes a member, and returns the Raft index of the change. It can be called on any node. It fails with
+// ErrLastVoter or ErrWouldLoseQuorum if the cluster would not survive. A leader hands over before it is removed.
 func (n *Node) Remove(ctx context.Context, caller *pb.Caller, nodeID string) (index uint64, err error) {
 	return n.remove(ctx, caller, nodeID, false)
 }
@@ -32,7 +30,7 @@ func (n *Node) remove(ctx context.Context, caller *pb.Caller, nodeID string, kee
 	return index, err
 }
 
-// keepDataKey in the metadata of a removal asks the leader for checkLastHolder.
+// keepDataKey in a removal's gRPC metadata makes the leader refuse to remove the last holder of a data file.
 const keepDataKey = "honua-keep-data"
 
 // RemoveUnlessLastHolder is like Remove, and fails with ErrLastHolder if no other member has one of the node's data files.
@@ -47,7 +45,7 @@ func keepDataRequested(ctx context.Context) bool {
 // leaveTimeout limits how long an ephemeral replica that stops tries to leave. It outlasts an election.
 const leaveTimeout = 2 * time.Second
 
-// leave asks the leader to remove this node. If that fails, the leader removes it once gossip reports that it left, or after
+// leave requests this node's removal. If that fails, the leader removes it once gossip reports that it left, or after
 // Config.NonvoterExpiry.
 func (n *Node) leave() {
 	ctx, cancel := context.WithTimeout(context.Background(), leaveTimeout) //nolint:forbidigo // stopping begins when the context has ended
@@ -77,7 +75,7 @@ func (n *Node) requestLeave(ctx context.Context) error {
 	return nil
 }
 
-// replicaService answers read replicas on the leader.
+// replicaService handles the calls of read replicas on the leader.
 type replicaService struct {
 	pb.UnimplementedReplicaServiceServer
 	peers *peerService

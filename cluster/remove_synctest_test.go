@@ -53,7 +53,7 @@ func TestRemove(t *testing.T) {
 		if _, err := now.node.Remove(ctx, nil, now.cfg.NodeID); !errors.Is(err, ErrLastVoter) {
 			t.Errorf("removing the last: %v", err)
 		}
-		// A removed node asks to be admitted again when it is restarted.
+		// A removed node rejoins when it is restarted.
 		leader.start()
 		l.settle(leader)
 		if got := now.suffrage(gone); got != "nonvoter" {

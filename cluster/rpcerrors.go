@@ -28,7 +28,7 @@ var refusals = [...]struct {
 	// reason and code are how the error travels between nodes.
 	reason string
 	code   codes.Code
-	// class is what the error means for a caller of the admin API, whose table of failures has the answer to each class.
+	// class selects the admin API's response to the error.
 	class fsm.Class
 }{
 	{ErrNotLeader, "NOT_LEADER", codes.FailedPrecondition, "no_quorum"},

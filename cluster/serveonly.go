@@ -16,11 +16,11 @@ import (
 	"github.com/honua-io/honua-gitops/fsm"
 )
 
-// A node whose disk takes no writes must not vote, acknowledge or activate anything, because it would forget that. What it
-// serves needs no writes. So it stands aside: it answers what it knows, and nothing else, until it is opened anew.
+// A node whose disk is unwritable must not vote, acknowledge or activate anything, because it could not persist that.
+// Serving layers needs no writes, so the node runs in serve-only mode until it is reopened. Exported names call this mode
+// "aside".
 
-// openServeOnly opens a node that takes no part in its cluster. It only reads the data directory, which has to be one that
-// took part before.
+// openServeOnly opens a node without Raft. It only reads the data directory, which must have been in a cluster.
 func openServeOnly(cfg Config) (*Node, error) {
 	stored, err := identity.Read(cfg.DataDirectory)
 	if err != nil {
@@ -53,7 +53,7 @@ func openServeOnly(cfg Config) (*Node, error) {
 	return n, nil
 }
 
-// Aside returns an error if this node takes no part in its cluster.
+// Aside returns an error if this node is in serve-only mode.
 func (n *Node) Aside() error {
 	if n.cfg.Aside == "" {
 		return nil
@@ -61,11 +61,12 @@ func (n *Node) Aside() error {
 	return fmt.Errorf("%w: %s%s", ErrNoLeader, serveOnlyPrefix, n.cfg.Aside)
 }
 
-// serveOnlyPrefix begins the reason in the answer of a node that stands aside.
+// serveOnlyPrefix precedes the reason in the errors of a serve-only node. Released builds parse it, so it must not
+// change.
 const serveOnlyPrefix = "this node only serves what it has: "
 
-// AsideReason returns the reason why a node takes no part in its cluster, from the error of Aside or of a call to that
-// node. It returns "" for other errors.
+// AsideReason returns the reason why a node is in serve-only mode, from the error of Aside or of a call to that node. It
+// returns "" for other errors.
 func AsideReason(err error) string {
 	if errorInfo(err) == nil && !errors.Is(err, ErrNoLeader) {
 		return ""
@@ -74,7 +75,7 @@ func AsideReason(err error) string {
 	return reason
 }
 
-// runServeOnly waits for the end. Whoever runs the node opens it anew when its disk can be written again.
+// runServeOnly waits until the context ends. The server reopens the node once its disk is writable.
 func (n *Node) runServeOnly(ctx context.Context) error {
 	<-ctx.Done()
 	return n.Close()

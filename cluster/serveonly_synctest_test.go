@@ -13,8 +13,8 @@ import (
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
-// If a node cannot write an entry or its term, it leaves the cluster and its process goes on. The others go on too, and the
-// node has acknowledged nothing that it lacks (I3, I15). It takes part again after a new start.
+// If a node cannot write an entry or its term, it leaves the cluster and its process keeps running. The others continue,
+// and the node has acknowledged nothing that it lacks (I3, I15). It rejoins after a restart.
 func TestLeavesWhenItsDiskFails(t *testing.T) {
 	for name, write := range map[string]func(l *lab, m *machine){
 		"an entry": func(l *lab, m *machine) { _, _ = l.leader().node.Propose(l.t.Context(), poll(uuid.NewV4())) },
@@ -73,7 +73,7 @@ func TestLeavesWhenItsDiskFails(t *testing.T) {
 	}
 }
 
-// Only a node that stands aside says why. The same words in another error are somebody's text.
+// AsideReason ignores its prefix in errors that do not come from a serve-only node.
 func TestWhyANodeStandsAside(t *testing.T) {
 	for err, want := range map[error]string{
 		(&Node{cfg: Config{Aside: "no space"}}).Aside(): "no space", errors.New(serveOnlyPrefix + "no space"): "", fmt.Errorf("%w: none", ErrNoLeader): "",

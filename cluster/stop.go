@@ -26,8 +26,7 @@ const (
 	finalCallTimeout = time.Second
 )
 
-// stop leaves in order. Each step is bounded, so that a stuck one delays the
-// end and does not prevent it.
+// stop shuts the node down gracefully. Each step has a timeout, so that a stuck one cannot prevent the exit.
 func (n *Node) stop(cancel context.CancelFunc, background *task.Loops, leaves bool) error {
 	n.stopping.Store(true)
 	n.leaderChanged.Notify()
@@ -44,7 +43,7 @@ func (n *Node) stop(cancel context.CancelFunc, background *task.Loops, leaves bo
 	}
 	n.gossip.Stop()
 	problems = append(problems, n.peers.Close())
-	// Let calls end while raft still answers, because it forgets pending ones when it ends.
+	// Wait for calls while Raft still runs, because it never completes pending futures after its shutdown.
 	ended := runWithTimeout(shutdownTimeout, n.tasks.Close)
 	if !n.shutdownRaft() {
 		// Its goroutines may still write: the stores stay open.
@@ -101,7 +100,7 @@ func (n *Node) handOverBeforeStop() {
 // of a lagging follower, and a second one can block behind it for ever (raft.go, leadershipTransfer).
 func (n *Node) awaitCurrentVoter(ctx context.Context, r *raft.Raft) error {
 	isCurrent := func(id string) bool { return n.group.Contacts().Get(raft.ServerID(id)).LastLog >= r.LastIndex() }
-	for clock.Sleep(ctx, drainPoll) { // first, because raft answers a transfer just before it accepts the next one
+	for clock.Sleep(ctx, drainPoll) { // sleep first, because Raft completes a transfer just before it accepts the next
 		if r.State() != raft.Leader || slices.ContainsFunc(n.group.Voters(), isCurrent) {
 			return nil
 		}

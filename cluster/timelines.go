@@ -13,13 +13,14 @@ import (
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
-// A recovery begins a new history of a cluster: what the lost nodes had acknowledged is not in it. Nodes that come back
-// on their old disks are of the history before, and no entry or vote is ever exchanged between the two.
+// As in PostgreSQL, each recovery starts a new timeline, which lacks what only the lost nodes had acknowledged. Nodes
+// that return with their old disks are on the earlier timeline, and the two never exchange entries or votes. Exported
+// names call a timeline a "history".
 
-// splitBrainInterval is how often a leader looks for a leader of another history.
+// splitBrainInterval is how often a leader looks for a leader of another timeline.
 const splitBrainInterval = 2 * time.Second
 
-// checkTimeline refuses a process that belongs to another history, that is, one with other recoveries than this node.
+// checkTimeline refuses a process that belongs to another timeline, that is, one with other recoveries than this node.
 func (n *Node) checkTimeline(caller peerconn.Identity) error {
 	own := n.self()
 	switch {
@@ -41,7 +42,7 @@ func (n *Node) checkTimeline(caller peerconn.Identity) error {
 
 const rejoinCommand = "honua cluster rejoin --config FILE"
 
-// splitByTimeline returns the answers of nodes with this node's history. If an older build admitted this node after a
+// splitByTimeline returns the responses of nodes with this node's timeline. If an older build admitted this node after a
 // recovery, the node learns of that recovery here.
 func (n *Node) splitByTimeline(replies map[string]*pb.GetPeerStateResponse) (in, others map[string]*pb.GetPeerStateResponse, err error) {
 	in, others = map[string]*pb.GetPeerStateResponse{}, map[string]*pb.GetPeerStateResponse{}
@@ -63,9 +64,9 @@ func (n *Node) splitByTimeline(replies map[string]*pb.GetPeerStateResponse) (in,
 	return in, others, nil
 }
 
-// rejoinIfSuperseded makes a node that starts with an old log join the cluster that was recovered without it. The node keeps its
-// own history if another node answers that continues it. The old log is set aside and never deleted. wait means that the
-// recovered cluster has no leader now, so the node can neither join it nor continue the old history.
+// rejoinIfSuperseded makes a starting node archive its log and rejoin, if the cluster was recovered without it. The node
+// stays on its own timeline if a peer still runs on that. wait means that the recovered cluster has no leader now, so the
+// node can neither join it nor continue the old timeline.
 func (n *Node) rejoinIfSuperseded(own, others map[string]*pb.GetPeerStateResponse) (wait bool, err error) {
 	for _, reply := range own {
 		if reply.GetLeaderId() != "" || reply.GetTakesPart() {
@@ -91,8 +92,8 @@ func (n *Node) rejoinIfSuperseded(own, others map[string]*pb.GetPeerStateRespons
 	return wait, nil
 }
 
-// linkedPeerRounds is how many rounds pass between two questions to this node's own leader or followers. They lead no
-// other history, but may know of a recovery.
+// linkedPeerRounds is how many rounds pass between two requests to this node's own leader or followers. They lead no
+// other timeline, but may know of a recovery.
 const linkedPeerRounds = 5
 
 // replicatesWith reports whether a peer is this node's leader, or follows it.
@@ -101,8 +102,8 @@ func (n *Node) replicatesWith(id string) bool {
 	return id == leader || (self && n.group.InContact(id))
 }
 
-// watchSplitBrain looks for a leader of another history of this cluster, such as one of nodes that came back on their
-// old disks while the recovered node was away. Two histories with their own decisions cannot be merged. The leader that
+// watchSplitBrain looks for a leader of another timeline of this cluster, such as one of nodes that came back on their
+// old disks while the recovered node was away. Two timelines with their own decisions cannot be merged. The leader that
 // reaches fewer voters therefore stops deciding until an operator chooses a side. The nodes of both sides report this.
 func (n *Node) watchSplitBrain(ctx context.Context) error {
 	for round := 0; clock.Tick(ctx, splitBrainInterval); round++ {
@@ -138,7 +139,7 @@ func (n *Node) watchSplitBrain(ctx context.Context) error {
 	return nil
 }
 
-// losesSplitBrain reports whether this node leads, and has to stop deciding because of the leader of another history.
+// losesSplitBrain reports whether this node leads, and has to stop deciding because of the leader of another timeline.
 func (n *Node) losesSplitBrain(other peerconn.Identity, voters int) bool {
 	if _, self := n.group.Leader(); !self {
 		return false

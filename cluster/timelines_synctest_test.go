@@ -68,9 +68,9 @@ func TestLateReturnersJoinTheRecoveredCluster(t *testing.T) {
 	})
 }
 
-// A node that gave up its old history has an empty disk and cannot confirm that another node's disk is up to date. A node
-// that returns with its old disk therefore does not take part, and joins the recovered cluster as soon as that answers (I3,
-// I15).
+// A node that gave up its old timeline has an empty disk and cannot confirm that another node's disk is up to date. A
+// node that returns with its old disk therefore does not enable Raft, and joins the recovered cluster as soon as that
+// responds (I3, I15).
 func TestAnEmptiedNodeVouchesForNoDisk(t *testing.T) {
 	bubble(t, func(l *lab) {
 		ms := l.recovered()
@@ -114,8 +114,8 @@ func TestALogFromBeforeARecoveryIsNotAdmitted(t *testing.T) {
 	})
 }
 
-// If both histories of a cluster have a leader, the one that reaches fewer voters stops making decisions and says so.
-// Its nodes join the other history when the operator tells them to. Neither history accepts entries of the other.
+// If both timelines of a cluster have a leader, the one that reaches fewer voters stops making decisions and says so. Its
+// nodes join the other timeline when the operator tells them to. Neither timeline accepts entries of the other.
 func TestTwoHistories(t *testing.T) {
 	bubble(t, func(l *lab) {
 		ms := l.recovered()
@@ -159,7 +159,7 @@ func TestRecoveryIsRefusedWhereNoneIsNeeded(t *testing.T) {
 		check := func() error { return CheckRecovery(l.t.Context(), ms[0].cfg) }
 		ms[0].kill()
 		l.awaitLeader()
-		for range 30 { // the answers have no order
+		for range 30 { // the responses have no order
 			if err := check(); !errors.Is(err, ErrRecoveryNotNeeded) || !strings.Contains(err.Error(), "leads it") {
 				l.t.Errorf("while the others have a leader: %v", err)
 			}
@@ -196,7 +196,7 @@ func TestALearnerDoesNotStandInTheWayOfARecovery(t *testing.T) {
 	})
 }
 
-// Of the leaders of two histories, one yields even if both reach as many voters.
+// Of the leaders of two timelines, one yields even if both reach as many voters.
 func TestWhichHistoryYields(t *testing.T) {
 	bubble(t, func(l *lab) {
 		l.three()
@@ -253,7 +253,7 @@ func TestProcessesOfAnotherHistory(t *testing.T) {
 	}
 }
 
-// A node that hears of a recovery from other nodes takes part in the recovered cluster only if they know its data directory.
+// A node that hears of a recovery from other nodes joins the recovered cluster only if they know its data directory.
 func TestWhoseHistoryANodeHas(t *testing.T) {
 	for name, test := range map[string]struct {
 		recovery       uint64
@@ -277,7 +277,7 @@ func TestWhoseHistoryANodeHas(t *testing.T) {
 	}
 }
 
-// A node gives its log up only for a later history that has a leader, and only if nobody goes on with its own.
+// A node gives its log up only for a later timeline that has a leader, and only if nobody continues with its own.
 func TestWhenANodeGivesWay(t *testing.T) {
 	later := func(leader string) peerStates {
 		return peerStates{"c": {LeaderId: leader, Identity: &pb.PeerIdentity{Recovery: 2, RecoveryId: "r2"}}}

@@ -29,7 +29,7 @@ func TestSpeaks(t *testing.T) {
 	}
 }
 
-// A node whose build is too old for the format in force is not admitted, and says why.
+// A node whose build is too old for the enabled format is not admitted, and says why.
 func TestOldBuildIsNotAdmitted(t *testing.T) {
 	bubble(t, func(l *lab) {
 		l.three()
@@ -48,8 +48,8 @@ func TestOldBuildIsNotAdmitted(t *testing.T) {
 	})
 }
 
-// Commands of a format that is not in force, and unknown commands, never get into the log, so that no node halts
-// because of them.
+// Commands of a format that is not in effect, and unknown commands, never get into the log, so that no node halts because
+// of them.
 func TestLaterCommandsNeverSplitTheCluster(t *testing.T) {
 	bubble(t, func(l *lab) {
 		ms := l.three()
@@ -93,8 +93,8 @@ func TestLeaderFinishesAnUpgradeItself(t *testing.T) {
 	})
 }
 
-// A new cluster begins with the newest format that all of its founders know, and with an id that each of them had before
-// the first entry.
+// A new cluster begins with the newest format that all of its initial voters know, and with an id that each of them had
+// before the first entry.
 func TestNewClusterBeginsWithTheNewestFormat(t *testing.T) {
 	bubble(t, func(l *lab) {
 		for _, m := range l.three() {
@@ -107,8 +107,8 @@ func TestNewClusterBeginsWithTheNewestFormat(t *testing.T) {
 	})
 }
 
-// If one of the founders did not know the newest format, an operator can put it into force later, at any node, once
-// every node knows it.
+// If one of the initial voters did not know the newest format, an operator can enable it later, at any node, once every
+// node knows it.
 func TestFinishUpgrade(t *testing.T) {
 	bubble(t, func(l *lab) {
 		a, b, c := l.machine("a"), l.machine("b"), l.machine("c")
@@ -150,7 +150,7 @@ func TestFinishUpgrade(t *testing.T) {
 	})
 }
 
-// A leader that still runs the earlier release answers that its newest format is enabled already. That is no success.
+// A leader that still runs the earlier release responds that its newest format is enabled already. That is no success.
 func TestFinishUpgradeNamesAnOldLeader(t *testing.T) {
 	bubble(t, func(l *lab) {
 		enabled, err := fsm.EncodeResult(fsm.Result{Refusal: &fsm.Refusal{Class: fsm.ClassExists, Reason: "format_in_force"}})

@@ -23,7 +23,7 @@ const (
 	waitLogDelay = 5 * time.Second
 )
 
-// waitState is the reason why this node does not take part, and the time since then.
+// waitState is the current reason, and since when the node has been waiting.
 type waitState struct {
 	reason string
 	since  time.Time
@@ -38,8 +38,8 @@ type waitReason struct {
 	current atomic.Pointer[waitState]
 }
 
-// set records why this node does not take part, and what to do. The status shows this text, and the log has it
-// every minute and whenever it changes. An empty text means that there is no reason any more.
+// set records why this node is not ready, and the remedy. The text is shown in the status, and logged every minute and
+// whenever it changes. An empty text clears it.
 func (w *waitReason) set(format string, args ...any) {
 	next, now := waitState{reason: fmt.Sprintf(format, args...), since: time.Now()}, time.Now()
 	if next.reason == "" {
@@ -56,7 +56,7 @@ func (w *waitReason) set(format string, args ...any) {
 	w.current.Store(&next)
 }
 
-// get returns the reason why this node does not take part, or "".
+// get returns why this node is not ready, or "".
 func (w *waitReason) get() string {
 	if o := w.current.Load(); o != nil {
 		return o.reason
@@ -66,7 +66,7 @@ func (w *waitReason) get() string {
 
 const recoverCommand = "honua cluster recover --config FILE"
 
-// explainNoCluster says why a node without a log neither joins a cluster nor founds one, and what to do.
+// explainNoCluster says why a node without a log neither joins a cluster nor bootstraps one, and what to do.
 func (n *Node) explainNoCluster(replies map[string]*pb.GetPeerStateResponse, refusals map[string]error) string {
 	for _, id := range slices.Sorted(maps.Keys(replies)) {
 		reply := replies[id]
@@ -90,7 +90,7 @@ func (n *Node) explainNoCluster(replies map[string]*pb.GetPeerStateResponse, ref
 	return explainNoBootstrap(n.cfg.NodeID, n.cfg.BootstrapExpect, replies)
 }
 
-// explainNoBootstrap says why nodes that have no cluster found none.
+// explainNoBootstrap says why empty nodes do not bootstrap a cluster.
 func explainNoBootstrap(self string, expect int, replies map[string]*pb.GetPeerStateResponse) string {
 	expected := map[int][]string{expect: {self}}
 	voters := 1
@@ -126,9 +126,9 @@ func explainNoBootstrap(self string, expect int, replies map[string]*pb.GetPeerS
 }
 
 // explainNoLeader says why a cluster has no leader, which node has its state, and what to do. It is empty if a majority
-// of the voters answers and has its state.
+// of the voters responds and has its state.
 func (n *Node) explainNoLeader(replies map[string]*pb.GetPeerStateResponse) string {
-	var holders, intact, emptied, silent []string // keepers have the state, with or without a vote
+	var holders, intact, emptied, silent []string // intact nodes have the state, with or without a vote
 	for _, id := range slices.Sorted(maps.Keys(replies)) {
 		if other := replies[id].GetClusterId(); other != "" && other != n.expectedClusterID() {
 			return fmt.Sprintf("%s is of cluster %s, and this data directory of cluster %s: correct Cluster.Join, or start this node on the data directory that it had",
@@ -176,8 +176,8 @@ func (n *Node) explainNoLeader(replies map[string]*pb.GetPeerStateResponse) stri
 	}
 }
 
-// explainRecovery returns the recovery instructions for a cluster that lost quorum because voters lost their data directories.
-// emptied lists those voters, and keepers lists the nodes whose data is intact.
+// explainRecovery returns the recovery instructions for a cluster that lost quorum because voters lost their data
+// directories. emptied lists those voters, and intact lists the nodes whose data is intact.
 func explainRecovery(emptied, intact []string) string {
 	lost := fmt.Sprintf("the data directories of %s were lost", strings.Join(emptied, ", "))
 	if len(emptied) == 1 {

@@ -47,7 +47,7 @@ func TestWhoHasTheStateIsSaid(t *testing.T) {
 	})
 }
 
-// Nodes that cannot found a cluster name the values of Cluster.BootstrapExpect that they have, and the right one.
+// Nodes that cannot bootstrap a cluster name the values of Cluster.BootstrapExpect that they have, and the right one.
 func TestWhyNobodyFoundsIsSaid(t *testing.T) {
 	for _, test := range []struct {
 		name   string

@@ -85,7 +85,7 @@ func (l *lab) hanging(voters int) (*machine, *hungLog) {
 		ms = append(ms, m.start())
 	}
 	l.settle(ms...)
-	time.Sleep(2 * time.Second) // until no call is under way that raft would forget when it ends
+	time.Sleep(2 * time.Second) // until no call is in progress that raft would forget when it ends
 	leader := l.awaitLeader()
 	disks[leader].hang()
 	return leader, disks[leader]

@@ -17,11 +17,11 @@ import (
 )
 
 const (
-	// retryAfter is the pause after a failed attempt, or the interval if that is shorter.
+	// retryAfter is the backoff after a failed attempt, or the interval if that is shorter.
 	retryAfter = 30 * time.Second
 	// readTimeout bounds the wait for a state that holds everything acknowledged.
 	readTimeout = 10 * time.Second
-	// busyPause is the pause while another node saves a backup, or the first one is postponed.
+	// busyPause is the backoff while another node saves a backup, or the first one is postponed.
 	busyPause = time.Second
 )
 
@@ -97,7 +97,7 @@ func (s *Saver) Run(ctx context.Context) error {
 	}
 }
 
-// once saves a backup if one is due, and returns the time until the next look.
+// once saves a backup if one is due, and returns the time until the next check.
 func (s *Saver) once(ctx context.Context) (time.Duration, error) {
 	at, size, err := s.saveIfDue(ctx)
 	if ctx.Err() != nil {

@@ -92,8 +92,8 @@ func execute(state *fsm.State, entry fsm.Entry) (next *fsm.State, result fsm.Res
 	return fsm.Apply(state, entry)
 }
 
-// DryRun executes an entry on the state as it is and forgets the outcome. An
-// error is one that would have halted every node.
+// DryRun executes an entry on a state, and discards the result. It returns the error with which every node would have
+// halted.
 func DryRun(state *fsm.State, term uint64, data []byte) (err error) {
 	entry := fsm.Entry{Index: state.Index() + 1, Term: term, Data: data}
 	defer recoverFatal(entry.Index, &err)
@@ -145,7 +145,7 @@ func (a *Applier) Err() error {
 	return a.fatal
 }
 
-// Halt remembers the first reason and tells whoever runs the node.
+// Halt stops applying entries, and closes Halted. It returns the reason of the first call.
 func (a *Applier) Halt(err error) error {
 	a.mu.Lock()
 	defer a.mu.Unlock()

@@ -33,10 +33,9 @@ type Checker struct {
 	Logger        *slog.Logger
 }
 
-// Run compares the state of this node with those of the others (I11).
-// They can differ because of a wrong bit in memory, or because a build decides
-// differently. If a majority of the voters has another state, this node ends,
-// and begins again with an empty log.
+// Run compares the state of this node with those of the others (I11). They can differ because of a wrong bit in memory,
+// or because a build decides differently. If a majority of the voters has another state, this node exits, and restarts
+// with an empty log.
 func (c *Checker) Run(ctx context.Context) error {
 	for clock.Tick(ctx, CompareInterval) {
 		index, own, ok := c.Applier.hashes.last()
@@ -58,7 +57,7 @@ func (c *Checker) Run(ctx context.Context) error {
 	return nil
 }
 
-// Compare asks the other voters for the hash of the state at an index.
+// Compare compares a hash with the other voters' state hashes at the same index. See compareHashes for the errors.
 func (c *Checker) Compare(ctx context.Context, index uint64, own [32]byte) error {
 	voters, others := c.Group.Voters(), map[string]int{}
 	for _, id := range voters {

@@ -11,8 +11,8 @@ import (
 // memory, because they share nearly all records.
 const retainedStates = 128
 
-// stateHashes knows the hash that the state had at its newest indexes. It is
-// computed when somebody asks: for each entry it would cost as much as applying it.
+// stateHashes retains the most recent states, and hashes them on demand. Hashing every state would cost as much as
+// applying its entry.
 type stateHashes struct {
 	mu     sync.Mutex
 	newest uint64

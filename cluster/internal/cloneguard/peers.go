@@ -18,8 +18,8 @@ import (
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
-// probeTimeout limits the question to a process whether it still runs. It is shorter than askTimeout, so that the
-// process that wants to replace it gets an answer in time.
+// probeTimeout limits a Probe. It is shorter than peerconn.CallTimeout, so that the process whose call caused the probe
+// gets its response in time.
 const probeTimeout = 400 * time.Millisecond
 
 // ErrUndecided means that another process was known for this node, and may still run.
@@ -28,11 +28,11 @@ var ErrUndecided = errors.New("another process speaks for that node: it is asked
 // ErrReplaced means that the node was admitted with a new data directory, and comes back with the old one.
 var ErrReplaced = errors.New("the cluster has admitted another data directory of that node since")
 
-// Register accepts a process as its node, or returns the known process of that node if that still answers. The first of
-// two processes is the node, and the second one runs on a copy. It returns ErrUndecided while it is unknown whether
-// the earlier process has ended.
+// Register accepts the caller as the process of its node. If the previously accepted process still responds, the caller
+// is a clone, and Register returns that earlier process instead. It returns ErrUndecided while it is unknown whether the
+// earlier process has exited.
 func (g *Guard) Register(ctx context.Context, caller peerconn.Identity, grpc string) (*peerconn.Identity, error) {
-	if caller.StartID == "" { // of a build that names no process
+	if caller.StartID == "" { // older builds do not identify their process
 		return nil, nil
 	}
 	if caller.Node == g.cfg.Group.Self() {
@@ -45,7 +45,7 @@ func (g *Guard) Register(ctx context.Context, caller peerconn.Identity, grpc str
 		known := g.cfg.Starts.Of(caller.Node)
 		if known.StartID != caller.StartID && known.StartID != "" {
 			running, err := g.probeOrFollowMove(ctx, caller, known)
-			if ctx.Err() != nil { // the caller has gone, and an interrupted question says nothing about the known process
+			if ctx.Err() != nil { // a cancelled probe proves nothing about the known process
 				return nil, fmt.Errorf("%w: %s", ErrUndecided, caller.Node)
 			}
 			if err != nil {
@@ -56,7 +56,7 @@ func (g *Guard) Register(ctx context.Context, caller peerconn.Identity, grpc str
 				if err != nil {
 					return nil, err
 				}
-				if !done { // another call has accepted a process meanwhile, and all callers must get the same answer
+				if !done { // another call has accepted a process meanwhile, and all callers must get the same response
 					continue
 				}
 				return running, nil
@@ -69,7 +69,7 @@ func (g *Guard) Register(ctx context.Context, caller peerconn.Identity, grpc str
 	}
 }
 
-// probeOrFollowMove is like running, but does not wait for an address that another node has taken over. That node may be a
+// probeOrFollowMove is like Probe, but does not wait for an address that another node has taken over. That node may be a
 // frozen leader, whose followers could otherwise elect no successor (I14).
 //
 // The caller's own new address proves nothing, because the copy of a frozen node can register one too (I15).
@@ -97,14 +97,13 @@ func hasAvailableNodeAt(state *fsm.State, grpcAddress string) bool {
 	return false
 }
 
-// Probe asks a known process of a node whether it still runs. It returns the process that answers, which can also be a
-// later one on the same data directory, of which this node has not heard yet. It returns nil if there is none. A process
-// that accepts a connection and does not answer may only be slow, so the result is ErrUndecided. That is so as well if
-// the question was interrupted, or if this node stops and asks nobody any more.
+// Probe returns the process that now runs on a node's known data directory and address, which may be a later one, or nil
+// if there is none. It returns ErrUndecided if the process accepts the connection but does not respond, because it may
+// only be slow. It does so too if the call is cancelled, or this node is stopping.
 func (g *Guard) Probe(ctx context.Context, node string, known identity.Start) (*peerconn.Identity, error) {
 	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
 	defer cancel()
-	// The question does not name this node. Otherwise the other process would first ask the same question about this node.
+	// The request does not identify this node, or the peer would probe this node in turn before it responds.
 	request := &pb.GetPeerStateRequest{ClusterName: g.cfg.ClusterName}
 	reply, err := g.cfg.Peers.PeerState(ctx, "start/"+node, node, known.GRPC, request)
 	if status.Code(err) == codes.Unavailable {
@@ -131,10 +130,11 @@ func (g *Guard) Probe(ctx context.Context, node string, known identity.Start) (*
 	return &remote, nil
 }
 
-// Authorize refuses a connection of a process that is not the known one of its node. If no process is known, it accepts
-// this one. Otherwise it asks the known one first, and the caller connects again later.
+// Authorize rejects a connection unless it comes from the accepted process of its node, or no process is accepted yet.
+// After a rejection it probes the accepted process in the background, so that a restarted peer succeeds when it
+// reconnects.
 func (g *Guard) Authorize(caller peerconn.Identity) error {
-	if caller.StartID == "" { // of a build that names no process
+	if caller.StartID == "" { // older builds do not identify their process
 		return nil
 	}
 	if g.cfg.Starts.Replaced(caller.Node, caller.Incarnation) {
@@ -158,8 +158,8 @@ func (g *Guard) Authorize(caller peerconn.Identity) error {
 	return fmt.Errorf("%w: %s", ErrUndecided, caller.Node)
 }
 
-// TrackReplacements remembers the data directories that were replaced by others. It learns of them from changes in the
-// state. A directory that is only unknown may be newer than this node's state.
+// TrackReplacements records each incarnation that the state replaces with another, so that it is rejected if it returns.
+// An incarnation that is merely unknown is not rejected, because it may be newer than this node's state.
 func (g *Guard) TrackReplacements(ctx context.Context) error {
 	known := map[string]string{}
 	for {

@@ -10,13 +10,13 @@ import (
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
-// contestTimeout is how long a process that starts waits for the end of another one that may be its copy.
+// contestTimeout is how long a starting process waits for a possible clone of itself to exit.
 const contestTimeout = 5 * time.Second
 
-// CheckSelf returns the answers of nodes that accept this process as its node. If another process is the node and still
-// answers, this one runs on a copy: it marks its data directory and ends. If two processes began at the same time, each
-// may be known to some nodes. Then the one that sorts first continues, and the other one ends. Until that is decided, a
-// process that starts gets no answers.
+// CheckSelf returns the responses of the peers that accept this process. If they report a running duplicate, this process
+// is a clone: CheckSelf marks the data directory, and returns failure.ErrCopy. Two processes that started together may
+// each be accepted by some peers. The one that sorts first then wins. Until that is decided, a starting process gets an
+// empty result.
 func (g *Guard) CheckSelf(replies map[string]*pb.GetPeerStateResponse) (map[string]*pb.GetPeerStateResponse, error) {
 	own, accepting := g.cfg.Self(), map[string]*pb.GetPeerStateResponse{}
 	var duplicate peerconn.Identity
@@ -51,7 +51,7 @@ func (g *Guard) CheckSelf(replies map[string]*pb.GetPeerStateResponse) (map[stri
 		if g.cfg.Group.Enabled() {
 			return accepting, nil
 		}
-		// The other process ends if it has just started, too. If it takes part already, this one is the copy.
+		// The duplicate exits if it has just started too. If it already runs Raft, this process is the clone.
 		if g.contestedFor() > contestTimeout {
 			return nil, fmt.Errorf("%w: %s", failure.ErrCopy, reason)
 		}

@@ -43,7 +43,7 @@ func TestWhichOfTwoProcessesEnds(t *testing.T) {
 		replies peerStates
 		ends    bool
 		in      string
-		other   string // the incarnation of the rival, if it is another one
+		other   string // the incarnation of the duplicate, if it is another one
 	}{
 		"no other":                     {peerStates{"b": vouches, "c": vouches}, false, "b c", ""},
 		"one does not know":            {peerStates{"b": vouches, "c": unsettled}, false, "b", ""},

@@ -20,7 +20,7 @@ type Authority struct {
 	Pool *x509.CertPool
 }
 
-// NewCA returns a new authority.
+// NewCA generates a CA.
 func NewCA(t testing.TB) *Authority {
 	a := &Authority{t: t, Pool: x509.NewCertPool()}
 	a.key, a.cert = a.issue(&x509.Certificate{

@@ -11,8 +11,8 @@ import (
 	"github.com/honua-io/honua-gitops/fsm"
 )
 
-// scrubArchive takes removed data files out of a log that was set aside. The decisions in it stay, because no other log may
-// have them.
+// scrubArchive erases removed data files from an archived log. It keeps the other entries, because no other log may have
+// them.
 func scrubArchive(folder string, removed fsm.RemovedData, log *slog.Logger) (err error) {
 	disk, err := storage.Open(folder, log, nil)
 	if err != nil {

@@ -19,7 +19,7 @@ import (
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
-// What is left of a log that was set aside is its newest snapshot, without what was removed.
+// Scrubbing an archive leaves its newest snapshot, without the removed data.
 func TestSnapshotsThatWereSetAside(t *testing.T) {
 	plain := clustertest.NewStore(t)
 	uploading := clustertest.NewStore(t)
@@ -64,7 +64,7 @@ func TestSnapshotsThatWereSetAside(t *testing.T) {
 	}
 }
 
-// What cannot be cleaned is named, so that people can delete it.
+// The error names an archive that cannot be scrubbed, so that an operator can delete it.
 func TestLogsAsideThatCannotBeCleaned(t *testing.T) {
 	c := New(Config{DataDirectory: t.TempDir(), Logger: slog.New(slog.DiscardHandler)})
 	if err := c.scrubArchives(t.Context(), fsm.New()); err != nil {

@@ -55,8 +55,7 @@ type Compactor struct {
 // New returns a Compactor. The node runs Compact and Erase once Raft has started.
 func New(cfg Config) *Compactor { return &Compactor{cfg: cfg} }
 
-// snapshotRetry is the pause after a snapshot that could not be made, for example while a change of the configuration is
-// under way.
+// snapshotRetry is the backoff after a failed snapshot. Raft takes none during a membership change, for example.
 const snapshotRetry = time.Second
 
 // Compact makes a snapshot whenever the entries since the last one have too many bytes. Raft itself counts the entries,
@@ -80,8 +79,7 @@ func (c *Compactor) Compact(ctx context.Context) error {
 	}
 }
 
-// Snapshot makes a snapshot, and keeps at most so many entries of the log before it. If two callers meet, raft may keep
-// more.
+// Snapshot takes a snapshot, and keeps at most trailing entries before it. With concurrent calls, Raft may keep more.
 func (c *Compactor) Snapshot(ctx context.Context, trailing uint64) error {
 	if err := c.setTrailingLogs(min(trailing, c.cfg.TrailingLogs)); err != nil {
 		return err

@@ -16,10 +16,10 @@ import (
 )
 
 const (
-	// EraseDelay is the pause between a removal and the shortening of the log. In this time the other nodes receive the
+	// EraseDelay is the time between a removal and the shortening of the log. In this time the other nodes receive the
 	// removal as an entry, so that they need no snapshot, and the last part of the file arrives if it was being sent.
 	EraseDelay = time.Second
-	// eraseRetry is the pause after an attempt that failed.
+	// eraseRetry is the backoff after an attempt that failed.
 	eraseRetry = 10 * time.Second
 )
 
@@ -29,7 +29,7 @@ type dataLocation struct {
 	clean func(ctx context.Context, state *fsm.State) error
 }
 
-// dataLocations returns all of them. What people and layers can read goes first.
+// dataLocations lists first the copies that users can read.
 func (c *Compactor) dataLocations() []dataLocation {
 	return []dataLocation{
 		{"files for layers, or clones of the repository", c.eraseCopies},
@@ -38,15 +38,15 @@ func (c *Compactor) dataLocations() []dataLocation {
 	}
 }
 
-// eraseAttempt says how far this node has come with the removal at an index.
+// eraseAttempt is the result of erasing the data that were removed up to an index.
 type eraseAttempt struct {
 	index uint64
 	// remaining are the places that may still have the file, with the reason if there is one.
 	remaining []string
 }
 
-// Erase takes data files that an operator removed out of everything that this node has on disk. What it finished
-// is on disk too, so that it continues after a restart.
+// Erase deletes removed data files from this node's disk, until the context ends. It stores its progress, and so resumes
+// after a restart.
 func (c *Compactor) Erase(ctx context.Context) error {
 	for {
 		if _, err := c.cfg.Store.Until(ctx, func(s *fsm.State) bool { return s.DataRemovedAt() > c.cfg.Identity.Directory().Erased }); err != nil {
@@ -117,7 +117,7 @@ func (c *Compactor) EraseLog(ctx context.Context, state *fsm.State) error {
 	for index := through + 1; index <= last; index++ {
 		var entry raft.Log
 		if err := c.cfg.Disk.Log.GetLog(index, &entry); err == nil && entry.Type == raft.LogCommand && removed.In(entry.Data) {
-			through = index // it was under way when the file was removed, and was refused
+			through = index // a chunk that was in flight during the removal
 		}
 	}
 	covered, err := c.cfg.Disk.Covers(through)
@@ -132,7 +132,7 @@ func (c *Compactor) EraseLog(ctx context.Context, state *fsm.State) error {
 	return c.cfg.Disk.Erase(through)
 }
 
-// scrubArchives cleans the logs that were set aside.
+// scrubArchives scrubs all archived logs in the data directory.
 func (c *Compactor) scrubArchives(_ context.Context, state *fsm.State) error {
 	folders, err := identity.Archives(c.cfg.DataDirectory)
 	if err != nil {

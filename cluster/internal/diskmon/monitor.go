@@ -53,7 +53,8 @@ type Monitor struct {
 // New returns a Monitor. The disk must call its method AfterWrite.
 func New(cfg Config) *Monitor { return &Monitor{cfg: cfg} }
 
-// Health takes the fastest of the recent writes, so that a burst of large ones raises no alarm.
+// Health returns the disk's condition. It uses the fastest of the recent writes, so that a burst of large ones raises no
+// alarm.
 func (m *Monitor) Health() health.Disk {
 	latency := m.cfg.Disk.Latency()
 	write := latency.Min
@@ -63,8 +64,8 @@ func (m *Monitor) Health() health.Disk {
 	return health.Disk{Fsync: write / storage.SyncsPerWrite, Writing: latency.Pending}
 }
 
-// Measure returns how long a write takes now. Unless one has just finished, it waits for the next, and starts one if
-// none is under way. So a hung disk gives an error when the context ends, and is left with one probe at most.
+// Measure returns how long a write takes now. Unless one has just finished, it waits for the next, and starts one if none
+// is in progress. So a hung disk gives an error when the context ends, and is left with one probe at most.
 func (m *Monitor) Measure(ctx context.Context) (time.Duration, error) {
 	written := m.writes.Changed()
 	latency := m.cfg.Disk.Latency()
@@ -107,7 +108,7 @@ func (m *Monitor) Probe(ctx context.Context) error {
 	return nil // the call itself reports any other failure
 }
 
-// Slow reports whether this node follows with a slow disk, so that the leader answers changes sooner.
+// Slow reports whether this node follows with a slow disk, so that the leader handles changes sooner.
 func (m *Monitor) Slow() bool { return m.Health().Slow() && m.cfg.Group.Follows() }
 
 // AfterWrite runs after each write to the log or the votes, on the writer's goroutine.

@@ -46,9 +46,9 @@ type Liveness int
 const (
 	// Unknown is any result that proves nothing, such as a timeout, a reset or a failed TLS handshake.
 	Unknown Liveness = iota
-	// Alive means that the leader's process answered.
+	// Alive means that the leader's process responded.
 	Alive
-	// Exited means that the port refused the connection, or that another process answered.
+	// Exited means that the port refused the connection, or that another process responded.
 	Exited
 )
 

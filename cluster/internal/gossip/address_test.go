@@ -89,7 +89,7 @@ func testCorrection(t *testing.T, response, begins string) {
 	}
 }
 
-// What goes on failing is logged once, and again if it fails after it has worked.
+// A lasting failure is logged once, and again if it returns after a success.
 func TestTroubleBeginsOnce(t *testing.T) {
 	var address outage
 	for i, test := range []struct {

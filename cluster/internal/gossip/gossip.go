@@ -1,5 +1,5 @@
-// Package gossip finds the other nodes of a cluster. It only says which nodes answer and where. Raft's configuration
-// decides who belongs to the cluster.
+// Package gossip finds the other nodes of a cluster. It only says which nodes are alive, and at which addresses. Raft's
+// configuration decides who belongs to the cluster.
 package gossip
 
 import (
@@ -49,7 +49,7 @@ type Config struct {
 	Key []byte
 	// DataDirectory holds the keys once they were changed.
 	DataDirectory string
-	// Lookup returns the addresses of a name; nil asks the system.
+	// Lookup returns the addresses of a name; nil uses the system's resolver.
 	Lookup func(ctx context.Context, host string) ([]netip.Addr, error)
 	// Transport returns what carries gossip from and to an address; nil is memberlist's own UDP and TCP.
 	Transport func(address string) (memberlist.Transport, error)
@@ -79,7 +79,7 @@ type Members struct {
 	nameConflicts map[string]time.Time
 	// keys is nil where gossip is not encrypted.
 	keys *keyring
-	// mismatches has the seeds whose last answer could not be decrypted.
+	// mismatches has the seeds whose last response could not be decrypted.
 	mismatches []string
 }
 
@@ -126,10 +126,10 @@ func (g *Members) config(ctx context.Context) (*memberlist.Config, error) {
 	c.TCPTimeout = gossipTimeout
 	c.Logger = libraryLogger(g.log)
 	c.MsgpackUseNewTimeFormat = true
-	// A compressor would be made for each message, and most messages are too small for it. What others compress is read.
+	// Most messages are too small to be worth a compressor each. Compressed messages from peers are still read.
 	c.EnableCompression = false
-	// Without this, the library first asks the DNS server for each name as a complete one. Kubernetes passes such questions on to
-	// servers outside.
+	// Without this, memberlist first resolves each name as a fully qualified one, and Kubernetes forwards such queries to
+	// external DNS servers.
 	c.DNSConfigPath = os.DevNull
 	c.Delegate, c.Events, c.Alive, c.Conflict = delegate{g}, delegate{g}, delegate{g}, delegate{g}
 	var err error
@@ -146,7 +146,7 @@ func (g *Members) config(ctx context.Context) (*memberlist.Config, error) {
 	}
 	c.AdvertiseAddr, err = g.resolve(ctx, host)
 	if err != nil {
-		// The DNS may not know a new node yet, or may be out of order. Rejoin asks again.
+		// DNS may not know a new node yet, or may be down. Rejoin retries.
 		c.AdvertiseAddr = provisional(ownAddresses()).String()
 		g.log.Warn("this node's name has no address yet: others get one of this machine", "host", host, "address", c.AdvertiseAddr, "error", err)
 	}
@@ -275,9 +275,9 @@ func (g *Members) BelongTo(cluster string, ours func(id string) bool) {
 	}
 }
 
-// hasNameConflict reports whether a member is of another cluster and has the id of a node of this one. Clusters that were
-// made from one template have the same ids. Gossip knows one node for each id, and a node of another cluster would hide
-// the one that belongs here.
+// hasNameConflict reports whether a member belongs to another cluster and has the id of a node of this one. Clusters that
+// were made from one template have the same ids. Gossip knows one node for each id, and a node of another cluster would
+// hide the one that belongs here.
 func (g *Members) hasNameConflict(m Member) bool {
 	g.mu.Lock()
 	own, ours := g.self.Cluster, g.ours
@@ -291,7 +291,7 @@ func (g *Members) hasNameConflict(m Member) bool {
 	return true
 }
 
-// NameConflicts returns the ids of nodes of another cluster that were refused lately.
+// NameConflicts returns the ids of nodes of another cluster that were refused recently.
 func (g *Members) NameConflicts() []string {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -419,8 +419,8 @@ func ownAddresses() []netip.Addr {
 	return own
 }
 
-// correctAddress looks this node's name up again, and tells the others if it has another address now. A cache of names may
-// have answered with the address of a machine or a container that had the name before.
+// correctAddress resolves this node's name again, and announces its IP address if that has changed. A DNS cache may have
+// returned the address of a machine or container that had the name before.
 func (g *Members) correctAddress(ctx context.Context) error {
 	host, _, err := splitAddress(g.cfg.Self.Gossip)
 	if err != nil || net.ParseIP(host) != nil {

@@ -35,7 +35,7 @@ func newMembers(t *testing.T, alter func(*Config)) *Members {
 }
 
 // Gossip refuses a node of another cluster, even if both clusters have the same name and both have a node with this id.
-// Otherwise, the stranger would replace this cluster's own node in the list of members.
+// Otherwise, the foreign node would replace this cluster's own node in the list of members.
 func TestNodesOfOtherClusters(t *testing.T) {
 	g := newMembers(t, func(*Config) {})
 	alive := func(m meta) error {
@@ -85,7 +85,7 @@ func TestJoinsNobody(t *testing.T) {
 	}
 }
 
-// It is enough if one of the seeds answers.
+// It is enough if one of the seeds responds.
 func TestContactWithSeeds(t *testing.T) {
 	own := testports.Address(t)
 	const free = "127.0.0.1:0" // nothing can listen there

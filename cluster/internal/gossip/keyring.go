@@ -32,7 +32,7 @@ const (
 	RemoveKey  KeyOperation = "remove"
 )
 
-// What a change of the gossip keys can fail with.
+// The errors of a change to the gossip keys.
 var (
 	ErrNoKeyring  = errors.New("gossip is not encrypted: set Cluster.GossipKey on every node and restart them one after the other")
 	ErrBadKey     = errors.New("not a gossip key of 16, 24 or 32 bytes")

@@ -5,7 +5,7 @@ import (
 	"strings"
 )
 
-// KeyMismatches returns the seeds that answer, but with a gossip key that this node lacks, or without one.
+// KeyMismatches returns the seeds that respond, but with a gossip key that this node lacks, or without one.
 func (g *Members) KeyMismatches() []string {
 	missing := g.missing()
 	g.mu.Lock()

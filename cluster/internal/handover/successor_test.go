@@ -11,7 +11,7 @@ import (
 
 const milli = time.Millisecond
 
-// surveyOf names the answers a, b, c and so on.
+// surveyOf names the responses a, b, c and so on.
 func surveyOf(voters int, responses ...voterReport) Survey {
 	for i := range responses {
 		responses[i].server.ID = raft.ServerID(fmt.Sprintf("%c", 'a'+i))

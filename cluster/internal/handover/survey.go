@@ -25,7 +25,7 @@ type Survey struct {
 	responses []voterReport
 }
 
-// voterReport is one voter's answer to a survey.
+// voterReport is one voter's response to a survey.
 type voterReport struct {
 	server raft.Server
 	// write is how long a write to its log takes. It is unknown unless measured is set: older builds do not say.
@@ -57,8 +57,8 @@ func (s Survey) quorumWrite(own time.Duration) (write time.Duration, found bool)
 // Survey has all other voters measure their disks.
 func (m *Manager) Survey(ctx context.Context) Survey { return m.surveyUntil(ctx, nil) }
 
-// surveyUntil asks the other voters to measure their disks. It returns when all have answered or count as hung, or at the
-// first answer that is sufficient. sufficient may be nil.
+// surveyUntil is like Survey, but returns at the first response for which sufficient is true. sufficient may be nil.
+// Voters whose disks hang are omitted.
 func (m *Manager) surveyUntil(ctx context.Context, sufficient func(voterReport) bool) Survey {
 	ctx, cancel := context.WithTimeout(ctx, health.HungWrite)
 	defer cancel()
@@ -95,7 +95,7 @@ func (m *Manager) surveyUntil(ctx context.Context, sufficient func(voterReport) 
 	return survey
 }
 
-// surveyVoter asks one voter. It returns false if that cannot take part in an election.
+// surveyVoter returns false if the voter is unreachable, or could not vote.
 func (m *Manager) surveyVoter(ctx context.Context, server raft.Server, survey *pb.DiskSurvey) (voterReport, bool) {
 	id := string(server.ID)
 	reply, err := m.cfg.SurveyPeer(ctx, id, survey)
@@ -109,7 +109,7 @@ func (m *Manager) surveyVoter(ctx context.Context, server raft.Server, survey *p
 	}, true
 }
 
-// Report answers a survey.
+// Report measures this node's disk for a leader's survey, and says whether this node could take over.
 func (m *Manager) Report(ctx context.Context, survey *pb.DiskSurvey) (*pb.DiskReport, error) {
 	if !m.cfg.Group.Enabled() {
 		return nil, transport.ErrDisabled

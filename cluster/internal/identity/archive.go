@@ -14,22 +14,22 @@ import (
 	"github.com/honua-io/honua-gitops/internal/syntax/uuid"
 )
 
-// Mark is a file in a data directory that makes the next start set its log and snapshots aside. The node then joins as a
-// learner, and gets the state from the others. The content of the file is the reason, for people.
+// Mark is a file in a data directory that makes the next start archive its log and snapshots. The node then joins as a
+// learner, and gets the state from the others. The content of the file tells the operator why.
 type Mark string
 
 const (
 	// Quarantine is for a log that led to another state than that of the cluster. It is kept, for people to examine,
 	// until another one takes its place, so that the disk does not fill up.
 	Quarantine Mark = "quarantine"
-	// Rejoin is for the log of another history. It may have decisions that no other log has, and nothing deletes it.
+	// Rejoin is for the log of another timeline. It may have decisions that no other log has, and nothing deletes it.
 	Rejoin Mark = "rejoin"
 )
 
 const (
 	// QuarantineFolder holds the log and the snapshots that were quarantined last.
 	QuarantineFolder = "quarantined"
-	// RejoinFolder begins the names of the folders that hold logs of other histories.
+	// RejoinFolder begins the names of the folders that hold logs of other timelines.
 	RejoinFolder = "before-rejoin-"
 )
 
@@ -41,7 +41,7 @@ func (m Mark) Set(directory, reason string) error {
 	return nil
 }
 
-// Apply sets the log aside if the mark is there, and returns the reason. Each step can be repeated after a crash, and the
+// Apply archives the log if the mark exists, and returns the reason. Each step can be repeated after a crash, and the
 // mark is removed last.
 func (m Mark) Apply(directory string) (reason string, err error) {
 	path := filepath.Join(directory, string(m))
@@ -99,7 +99,7 @@ func Archive(directory string) (archive string, err error) {
 	return archive, move(directory, archive, storage.SnapshotFolder, storage.LogFile, progressFile, startsFile, LineageFile, directoryFile)
 }
 
-// Archives returns the folders of a data directory that have logs which were set aside.
+// Archives returns the folders with archived logs in a data directory.
 func Archives(directory string) (folders []string, err error) {
 	entries, err := os.ReadDir(directory)
 	if err != nil {

@@ -23,12 +23,12 @@ type content[T any] interface {
 	sealed() T
 	// complete reports whether a content that was read has what it needs.
 	complete() bool
-	// unsealed reports whether a content that was read is of a build that wrote no checksum.
+	// unsealed reports whether the file was written by an older build, without a checksum.
 	unsealed() bool
 }
 
 // file is a small JSON file with a checksum. Its content is replaced on disk first, and then in memory. Readers get the
-// content without a lock, because an fsync can take seconds, and the other nodes wait for their answers.
+// content without a lock, because an fsync can take seconds, and the other nodes wait for their responses.
 type file[T content[T]] struct {
 	path    string
 	writing sync.Mutex

@@ -115,7 +115,7 @@ func TestWhyAFileWasNotWritten(t *testing.T) {
 	}
 }
 
-// Another process speaks for a node only if nobody else has taken its place meanwhile. What is known already is not written.
+// Replace is a compare-and-swap, and writes nothing if the process is already accepted.
 func TestProcessesOfANode(t *testing.T) {
 	dir := t.TempDir()
 	starts, err := OpenStarts(dir, "a1", slog.New(slog.DiscardHandler))

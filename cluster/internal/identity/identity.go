@@ -27,8 +27,7 @@ type Directory struct {
 	// Started is set before raft runs in this directory for the first time. If
 	// it is set and the log is empty, the log was lost.
 	Started bool `json:"started,omitempty"`
-	// Founders are the incarnations with which this node founded the cluster.
-	// It accepts them until they are registered.
+	// Founders has the incarnations of the initial voters. This node accepts them until they are registered.
 	Founders map[string]string `json:"founders,omitempty"`
 	// Erased is the newest removal of a data file after which this node cleaned its disk, as an index of the log.
 	Erased uint64 `json:"erased,omitempty"`

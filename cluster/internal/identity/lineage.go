@@ -10,19 +10,19 @@ import (
 // be installed again.
 const LineageFile = "lineage.json"
 
-// Lineage says to which node and which history a data directory belongs, and which process uses it.
+// Lineage says to which node and which timeline a data directory belongs, and which process uses it.
 type Lineage struct {
 	// Incarnation is the incarnation to which the file belongs. The file does not count for another one, because older
 	// builds begin a new incarnation without removing it.
 	Incarnation string `json:"incarnation"`
-	// NodeID is the id with which the directory takes part in its cluster.
+	// NodeID is the id under which the cluster knows this data directory.
 	NodeID string `json:"nodeId,omitempty"`
-	// ClusterID is known before the first command of the cluster. The founder makes it before raft starts, and all
-	// others store it before their raft port opens.
+	// ClusterID is known before the first command of the cluster. The bootstrapping node creates it before raft starts, and
+	// all others store it before their raft port opens.
 	ClusterID string `json:"clusterId,omitempty"`
-	// FirstFormat is the newest format that all founders knew, or 0 if a founder's build did not report it.
+	// FirstFormat is the newest format that all initial voters supported, or 0 if one of them did not report it.
 	FirstFormat uint32 `json:"firstFormat,omitempty"`
-	// Recovery is the number of recoveries in this history, and RecoveryID the id of the last one.
+	// Recovery is the number of recoveries in this timeline, and RecoveryID the id of the last one.
 	Recovery   uint64 `json:"recovery,omitempty"`
 	RecoveryID string `json:"recoveryId,omitempty"`
 	// Start counts the processes that began on this directory, StartID names the last one.

@@ -9,8 +9,8 @@ import (
 
 const progressFile = "peers.json"
 
-// Position is the newest term and index on a disk. Raft writes both before it answers, so they only go back if the
-// disk was replaced by an older copy.
+// Position is the newest term and index on a disk. Raft writes both before it responds, so they only go back if the disk
+// was replaced by an older copy.
 type Position struct {
 	Term uint64 `json:"term"`
 	// Index is the index of an entry that was in the log and is committed.

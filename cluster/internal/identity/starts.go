@@ -13,7 +13,7 @@ const (
 	maxReplaced = 16
 )
 
-// Start is the process that speaks for a node, as far as this node knows.
+// Start identifies the process that this node has accepted for a peer.
 type Start struct {
 	Incarnation string `json:"incarnation"`
 	Start       uint64 `json:"start"`
@@ -22,8 +22,8 @@ type Start struct {
 	GRPC string `json:"grpcAddress,omitempty"`
 }
 
-// Starts remembers the process of each node. It writes this to disk before it answers the process. A machine and its
-// clone have the same data directory, and without this both would vote for one node.
+// Starts stores the accepted process of each peer, durably, before this node responds to it. Otherwise a machine and its
+// clone could both vote as one node.
 type Starts struct{ *file[startsContent] }
 
 type startsContent struct {
@@ -60,10 +60,11 @@ func OpenStarts(directory, incarnation string, log *slog.Logger) (*Starts, error
 	return &Starts{newFile(path, c)}, nil
 }
 
-// Of returns the process that speaks for a node; zero if none does yet.
+// Of returns the accepted process of a node, or the zero value.
 func (s *Starts) Of(node string) Start { return s.get().Nodes[node] }
 
-// Replace lets another process speak for a node, unless somebody else has done so since the one before was looked up.
+// Replace accepts another process for a node, as a compare-and-swap: it does nothing if the accepted process has changed
+// meanwhile.
 func (s *Starts) Replace(node string, before, next Start) (done bool, err error) {
 	err = s.update(func(c *startsContent) bool {
 		done = c.Nodes[node] == before

@@ -17,7 +17,7 @@ const (
 	placeholderSuffix = ".moved.invalid:1"
 )
 
-// changeAddress records the new address of a server. It was checked before that this server answers there.
+// changeAddress sets a server's address in the Raft configuration. The caller has verified the address.
 func (m *Manager) changeAddress(ctx context.Context, lead *raftgroup.Term, s raft.Server, address raft.ServerAddress) error {
 	if err := m.freeAddress(ctx, lead, s.ID, address); err != nil {
 		return err
@@ -47,7 +47,7 @@ func (m *Manager) freeAddress(ctx context.Context, lead *raftgroup.Term, id raft
 	return nil
 }
 
-// listensAt reports whether a server answers at an address.
+// listensAt reports whether a server responds at an address.
 func (m *Manager) listensAt(id raft.ServerID, address raft.ServerAddress) bool {
 	if string(id) == m.cfg.Group.Self() {
 		return string(address) == m.cfg.RaftAdvertise

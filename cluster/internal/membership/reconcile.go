@@ -19,7 +19,7 @@ const (
 	// maxPromotionLag is how many entries a learner may be behind and still count as up
 	// to date. A leader under load writes about as many between two heartbeats.
 	maxPromotionLag = 512
-	// leaveGrace: a node that left gossip and still answers is not gone.
+	// leaveGrace is how long a non-voter that has left gossip must also be silent in Raft before it is removed.
 	leaveGrace = 2 * time.Second
 )
 

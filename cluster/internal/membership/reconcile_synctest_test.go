@@ -87,7 +87,7 @@ func TestOnlyTheLeaderRemovesRecordsOfAbsentNodes(t *testing.T) {
 	})
 }
 
-// Gossip may still report that a node has left although it has come back, and its last answer may be old. The node must
+// Gossip may still report that a node has left although it has come back, and its last response may be old. The node must
 // not count as gone.
 func TestReturnedIsNotGone(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {

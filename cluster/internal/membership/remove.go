@@ -83,8 +83,7 @@ func (m *Manager) Leave(ctx context.Context, id, incarnation string) error {
 	return m.deregister(ctx, lead.Number, id, "left the cluster")
 }
 
-// awaitRemovable is expendable, but for a leader that is new: it has not heard of every voter yet, and gives them the
-// time to answer that they have later too.
+// awaitRemovable is like checkRemovable, but gives a newly elected leader time to hear from its followers.
 func (m *Manager) awaitRemovable(ctx context.Context, lead *raftgroup.Term, gone raft.Server) error {
 	for {
 		err := checkRemovable(gone, m.cfg.Group.Servers(), m.cfg.Group.InContact)
@@ -94,7 +93,7 @@ func (m *Manager) awaitRemovable(ctx context.Context, lead *raftgroup.Term, gone
 	}
 }
 
-// checkRemovable checks that a cluster of some servers can do without one of them.
+// checkRemovable checks that the reachable voters still form a quorum after a server is removed.
 func checkRemovable(gone raft.Server, servers []raft.Server, inContact func(id string) bool) error {
 	if gone.Suffrage != raft.Voter {
 		return nil
@@ -118,8 +117,9 @@ func checkRemovable(gone raft.Server, servers []raft.Server, inContact func(id s
 	return nil
 }
 
-// checkLastHolder needs the membership lock, so that two holders do not count on each other. It goes by the
-// configuration, because the state may still name a node that was just removed.
+// checkLastHolder fails if no other member has one of a node's data files. The caller holds the lock, so that two
+// removals cannot each rely on the other node. It reads the Raft configuration, because the state may still list a node
+// that was just removed.
 func (m *Manager) checkLastHolder(id string) error {
 	stays := map[string]bool{}
 	for _, s := range m.cfg.Group.Servers() {
@@ -145,8 +145,7 @@ func (m *Manager) recordRemoval(ctx context.Context, term uint64, id string) err
 	})
 }
 
-// deregister takes a node off the record. What fails here the reconciliation of
-// the leader repeats.
+// deregister deletes a node's record from the state. If that fails, Reconcile retries it.
 func (m *Manager) deregister(ctx context.Context, term uint64, id, reason string) error {
 	if m.cfg.Store.State().Node(id) == nil {
 		return nil

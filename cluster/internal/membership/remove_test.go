@@ -10,7 +10,7 @@ import (
 	"github.com/honua-io/honua-gitops/cluster/internal/failure"
 )
 
-// I14: only voters that answer count when one is to go.
+// I14: a removal counts only the voters that respond.
 func TestI14WhoIsExpendable(t *testing.T) {
 	voter := func(id raft.ServerID) raft.Server { return raft.Server{ID: id} }
 	learner := func(id raft.ServerID) raft.Server { return raft.Server{ID: id, Suffrage: raft.Nonvoter} }

@@ -16,8 +16,8 @@ type request struct {
 	round    Round
 }
 
-// With one to five voters, responses arrive late, twice and out of order. A read is confirmed exactly if more than half of
-// the voters have answered a request that was sent after it began (I8).
+// With one to five voters, responses arrive late, twice and out of order. A read is confirmed exactly if more than half
+// of the voters have responded to a request that was sent after it began (I8).
 func TestTrackerAgainstModel(t *testing.T) {
 	const term = 3
 	ended, cancel := context.WithCancel(t.Context())

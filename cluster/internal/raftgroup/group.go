@@ -36,7 +36,7 @@ type Config struct {
 type Group struct {
 	cfg      Config
 	contacts *transport.Contacts
-	// transport is set before raft, so whoever sees raft may read it.
+	// transport is set before raft, so it is safe to read once raft is not nil.
 	transport *transport.Transport
 	raft      atomic.Pointer[raft.Raft]
 	// reloading is held while Raft's settings change.
@@ -79,7 +79,7 @@ func (g *Group) Servers() []raft.Server {
 
 // Voters returns the ids of the servers that vote, as this node's log names them.
 func (g *Group) Voters() (ids []string) {
-	for _, s := range g.Servers() { // which is raft's own: it is only read
+	for _, s := range g.Servers() { // Raft owns this slice
 		if s.Suffrage == raft.Voter {
 			ids = append(ids, string(s.ID))
 		}

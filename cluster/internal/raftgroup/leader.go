@@ -57,19 +57,19 @@ func (g *Group) Follows() bool {
 	return r != nil && (r.State() != raft.Leader || g.Deposed())
 }
 
-// Deposed reports whether a voter has answered with a later term. Raft does not act on that while it waits for the disk.
+// Deposed reports whether a voter has responded with a later term. Raft does not act on that while it waits for the disk.
 func (g *Group) Deposed() bool {
 	term := g.raft.Load().CurrentTerm()
 	return slices.ContainsFunc(g.Voters(), func(id string) bool { return g.contacts.Get(raft.ServerID(id)).LaterTerm > term })
 }
 
-// ContactPoll is how often a new leader looks whom it has heard of.
+// ContactPoll is the polling interval of a leader that waits for a follower's response.
 const ContactPoll = 20 * time.Millisecond
 
 // Contacts returns what this node, as the leader, has learned from its followers' responses.
 func (g *Group) Contacts() *transport.Contacts { return g.contacts }
 
-// LastContact is when a follower last answered this node as its leader; zero if never.
+// LastContact returns when a follower last responded to this node as its leader, or the zero time.
 func (g *Group) LastContact(nodeID string) time.Time {
 	if nodeID == g.cfg.Self {
 		return time.Now()
@@ -77,7 +77,7 @@ func (g *Group) LastContact(nodeID string) time.Time {
 	return g.contacts.Get(raft.ServerID(nodeID)).At
 }
 
-// InContact reports whether a node answered its leader lately.
+// InContact reports whether a follower has responded to this leader within Timeouts.Contact.
 func (g *Group) InContact(id string) bool {
 	return time.Since(g.LastContact(id)) < g.cfg.Timeouts.Contact()
 }
@@ -102,7 +102,7 @@ func (g *Group) VotersInContact() int {
 	return reached
 }
 
-// OthersFormQuorum reports whether the voters that answer this leader form a quorum without it.
+// OthersFormQuorum reports whether the voters in contact with this leader form a quorum without it.
 func (g *Group) OthersFormQuorum() bool {
 	voters := g.Voters()
 	others := 0

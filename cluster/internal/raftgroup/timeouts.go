@@ -70,7 +70,7 @@ func (g *Group) EnforceHeartbeatTimeout(ctx context.Context) error {
 }
 
 // An election needs several writes in a row, so its timeout follows the latency of the disks. The heartbeat timeout and
-// the lease need not, because heartbeats do not wait for a disk: see heartbeats.go. Each node has its own value, and
+// the lease need not, because heartbeats do not wait for a disk: see package transport. Each node has its own value, and
 // safety depends on none of them.
 
 const (
@@ -135,8 +135,8 @@ func (g *Group) AdaptElectionTimeout() {
 	}
 }
 
-// stallElections is the multiple of ElectionTime after which a leader gives up.
+// stallElections is StallLimit in multiples of ElectionTime.
 const stallElections = 5
 
-// StallLimit is how long a leader may commit nothing before it gives up.
+// StallLimit returns how long a leader may commit nothing before it hands over.
 func (g *Group) StallLimit() time.Duration { return stallElections * g.ElectionTime() }

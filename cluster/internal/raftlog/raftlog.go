@@ -66,7 +66,7 @@ func (s *sink) Accept(_ string, level hclog.Level, message string, args ...any) 
 	s.to.Log(context.Background(), to, message, plain(args)...) //nolint:forbidigo // hclog hands over no context
 }
 
-// repeats reports whether there was a warning lately that says the same of the same peer.
+// repeats reports whether the same warning about the same peer was logged recently.
 func (s *sink) repeats(message string, args []any) bool {
 	peer := slices.IndexFunc(args, func(arg any) bool { return arg == "peer" || arg == "target" })
 	if peer < 0 || peer+1 == len(args) {
@@ -87,7 +87,7 @@ func (s *sink) repeats(message string, args []any) bool {
 func slogLevel(level hclog.Level) slog.Level {
 	switch {
 	case level >= hclog.Error:
-		// What raft calls an error is mostly a peer that is away.
+		// Most of Raft's errors only mean that a peer is unreachable.
 		return slog.LevelWarn
 	case level == hclog.Warn:
 		return slog.LevelInfo

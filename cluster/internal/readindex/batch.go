@@ -9,11 +9,10 @@ import (
 	"github.com/honua-io/honua-gitops/cluster/internal/task"
 )
 
-// batchTimeout limits one exchange for reads. After that, waiting reads start another one.
+// batchTimeout limits one round trip. After that, waiting reads start another.
 const batchTimeout = 2 * time.Second
 
-// batcher lets any number of concurrent reads share one exchange. A read may only
-// join an exchange that begins after it arrived.
+// batcher lets concurrent reads share one round trip. A read may only join a round trip that begins after it arrived.
 type batcher struct {
 	mu      sync.Mutex
 	running bool
@@ -58,7 +57,7 @@ func (r *batcher) run(roundTrip func(context.Context) (uint64, error)) {
 		if current == nil {
 			return
 		}
-		ctx, cancel := context.WithTimeout(context.Background(), batchTimeout) //nolint:forbidigo // a round serves many callers and ends by itself
+		ctx, cancel := context.WithTimeout(context.Background(), batchTimeout) //nolint:forbidigo // a batch serves many callers, and has its own timeout
 		current.index, current.err = roundTrip(ctx)
 		cancel()
 		close(current.done)

@@ -82,7 +82,8 @@ func TestReadThatArrivesDuringAnExchange(t *testing.T) {
 	})
 }
 
-// Reads that arrive during an exchange share the next one. The answer of the running one may be older than they are (I8).
+// Reads that arrive during an exchange share the next one. The response of the running one may be older than they are
+// (I8).
 func TestReadNeverJoinsAnExchangeInProgress(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var tasks task.Group

@@ -80,7 +80,7 @@ func (r *Resolver) confirmedIndex(ctx context.Context) (uint64, error) {
 func (r *Resolver) confirmLeadership(ctx context.Context, lead *raftgroup.Term) error {
 	round := r.cfg.Group.Transport().Acks().Begin()
 	// VerifyLeader sends heartbeats at once, and fails early if the leadership is lost. Its success proves nothing: see
-	// package quorum. A single voter has nobody to ask, and so can read while raft's main loop waits for the disk.
+	// package quorum. A single voter has no peers to wait for, and so can read while raft's main loop waits for the disk.
 	if r.cfg.Group.HasOtherVoters() {
 		if err := r.cfg.Group.Await(ctx, func() raft.Future { return lead.Raft.VerifyLeader() }); err != nil {
 			return err

@@ -67,7 +67,7 @@ func (l *backgroundLog) flush() error {
 	return b.err
 }
 
-// DeleteRange deletes entries, after the write that is under way.
+// DeleteRange deletes entries, after the write that is in progress.
 func (l *backgroundLog) DeleteRange(first, last uint64) error {
 	if err := l.flush(); err != nil {
 		return err
@@ -134,5 +134,5 @@ func (d *Disk) AwaitStored(index uint64, stop <-chan struct{}) error {
 	}
 }
 
-// Flush waits for the write that raft has left under way. Failure reports whether it failed.
+// Flush waits for the write that raft has left in progress. Failure reports whether it failed.
 func (d *Disk) Flush() { _ = d.background.flush() }

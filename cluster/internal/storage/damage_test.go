@@ -179,7 +179,7 @@ func TestEntryAtAnotherPlace(t *testing.T) {
 	}
 }
 
-// If nothing was written, nothing on the disk is unknown, and the node goes on.
+// If nothing was written, nothing on the disk is unknown, and the node continues.
 func TestWritesThatDidNotHappen(t *testing.T) {
 	for cause, want := range map[error]error{
 		bolterrors.ErrDatabaseNotOpen: bolterrors.ErrDatabaseNotOpen, syscall.EMFILE: failure.ErrFileLimit, syscall.ENFILE: failure.ErrFileLimit,

@@ -118,14 +118,14 @@ func (d *Disk) openSnapshots(directory string, log *slog.Logger, stop *failStop)
 	return snapshots.findEnd()
 }
 
-// Leave says that the process goes on after a write has failed, and that raft, which runs now, has to end. Without it, the
-// function that Open got ends the process.
+// Leave makes a failed write stop only Raft, which must be running. Until it is called, a failed write exits the process
+// through the function that was passed to Open.
 func (d *Disk) Leave() { d.checked.failStop.left.Store(true) }
 
 // Failure returns the first failure of the disk, or nil. Nothing is written after it.
 func (d *Disk) Failure() error { return d.checked.failStop.failure() }
 
-// None returns the disk of a node that takes no part in a cluster. Nothing can be read or written there.
+// None returns the disk of a serve-only node. It can be neither read nor written.
 func None() *Disk { return &Disk{HasState: true, checked: &checkedLog{failStop: &failStop{}}} }
 
 func (d *Disk) leads() bool { return d.Leads != nil && d.Leads() }

@@ -31,7 +31,7 @@ func found(t *testing.T, dir, text string) (names []string) {
 	return names
 }
 
-// What was deleted is in no file of the disk any more. The rest of the log and the votes stay, also after a restart.
+// Deleted entries are in no file of the disk any more. The rest of the log and the votes stay, also after a restart.
 func TestErase(t *testing.T) {
 	dir := t.TempDir()
 	d := openDisk(t, dir)

@@ -129,7 +129,8 @@ func TestSnapshotOfSomebodyElseIsNotCalledDamaged(t *testing.T) {
 	}
 }
 
-// If the log does not go on from an older snapshot, a damaged one is all that has the newest state, and the node does not start.
+// If the log does not continue from an older snapshot, a damaged one is all that has the newest state, and the node does
+// not start.
 func TestDamagedSnapshotWithoutALog(t *testing.T) {
 	dir := t.TempDir()
 	ids := snapshots(t, dir, 9)
@@ -141,7 +142,7 @@ func TestDamagedSnapshotWithoutALog(t *testing.T) {
 	}
 }
 
-// What is no finished snapshot does not count as a damaged one.
+// An unfinished snapshot does not count as damaged.
 func TestOtherFilesBesideSnapshots(t *testing.T) {
 	dir := t.TempDir()
 	snapshots(t, dir, 5)

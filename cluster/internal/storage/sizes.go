@@ -34,7 +34,7 @@ func (s *sizes) add(logs ...*raft.Log) {
 	}
 	select {
 	case s.grown <- struct{}{}:
-	default: // whoever waits for it looks at the newest sizes
+	default: // a notification is already pending
 	}
 }
 

@@ -9,7 +9,7 @@ import (
 	"github.com/honua-io/honua-gitops/test/seed"
 )
 
-// The log grows, is compacted at its beginning, and loses its end to a new leader. The model adds up its entries anew.
+// The log grows, is compacted at its beginning, and loses its end to a new leader. The model adds up its entries again.
 func TestSizesAgainstModel(t *testing.T) {
 	seed.Run(t, 50, func(t *testing.T, random *rand.Rand) {
 		var s sizes

@@ -8,12 +8,12 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// boundaryLog answers for the entry at which the newest snapshot ends. A leader sends the entries after a snapshot
-// together with the index and term of the entry before them. A follower that installed the snapshot does not have that
-// entry. It would refuse the same request a second time, for example because its first answer was lost, and the leader
-// would send the same snapshot again and again (https://github.com/hashicorp/raft/issues/697). The last entry of a
-// snapshot is committed, so its index and term are enough to compare (Ongaro and Ousterhout, In Search of an
-// Understandable Consensus Algorithm, figure 13).
+// boundaryLog supplies the entry at which the newest snapshot ends. A leader sends the entries after a snapshot together
+// with the index and term of the entry before them. A follower that installed the snapshot does not have that entry. It
+// would refuse the same request a second time, for example because its first response was lost, and the leader would send
+// the same snapshot again and again (https://github.com/hashicorp/raft/issues/697). The last entry of a snapshot is
+// committed, so its index and term are enough to compare (Ongaro and Ousterhout, In Search of an Understandable Consensus
+// Algorithm, figure 13).
 type boundaryLog struct {
 	raft.LogStore
 	// end is the last entry of the newest snapshot, or nil.

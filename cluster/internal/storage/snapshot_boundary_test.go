@@ -95,8 +95,8 @@ func (f *follower) header() raft.RPCHeader {
 	return raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax, ID: []byte("leader"), Addr: []byte(f.leaderAddr)}
 }
 
-// When an answer is lost, the leader sends the entries after a snapshot again. The follower must accept them again;
-// otherwise it would ask for the snapshot again and again.
+// When a response is lost, the leader sends the entries after a snapshot again. The follower must accept them again;
+// otherwise it would need the snapshot again and again.
 func TestEntriesAfterASnapshotAreTakenAgain(t *testing.T) {
 	f := newFollower(t)
 	f.install(100, 2)

@@ -19,7 +19,7 @@ type voteFailpoints struct{ raft.StableStore }
 
 // Set stores a value.
 func (v voteFailpoints) Set(key, value []byte) error {
-	if string(key) != candidateKey { // the last thing that raft stores before it answers
+	if string(key) != candidateKey { // the last thing that raft stores before it responds
 		return v.StableStore.Set(key, value)
 	}
 	failpoint.Reach(failpoint.BeforeVote)

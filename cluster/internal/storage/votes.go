@@ -52,8 +52,8 @@ func (v *checkedVotes) put(key, content []byte) error {
 	}
 	err := v.failStop.write(LogFile, v.timer.timed(func() error { return v.StableStore.Set(key, content) }))
 	if err != nil && v.failStop.left.Load() {
-		// Raft panics if it cannot store its term, and the process has to go on. So only raft's main loop ends, and with
-		// it the answer to whoever asked for the vote.
+		// Raft panics if it cannot store its term, but the process must keep serving. So only Raft's main loop exits, and the
+		// candidate gets no response.
 		runtime.Goexit()
 	}
 	return err
@@ -75,7 +75,7 @@ func (v *checkedVotes) GetUint64(key []byte) (uint64, error) {
 	return binary.BigEndian.Uint64(value), nil
 }
 
-// Get reads a text. A text with only printable characters is of an older build. It has no checksum and is not checked.
+// Get reads a string. Older builds wrote no checksum, so a value with only printable characters is not checked.
 func (v *checkedVotes) Get(key []byte) ([]byte, error) {
 	content, err := v.StableStore.Get(key)
 	if err != nil {

@@ -8,8 +8,7 @@ import (
 	"github.com/honua-io/honua-gitops/cluster/internal/failure"
 )
 
-// Group is a group of goroutines with a common end. Unlike with
-// sync.WaitGroup, others may try to start more while close waits.
+// Group tracks goroutines until a shutdown. Unlike with sync.WaitGroup, it is safe to call Go while Close waits.
 type Group struct {
 	mu     sync.Mutex
 	closed bool
@@ -27,7 +26,7 @@ func (g *Group) Go(task func()) bool {
 	return true
 }
 
-// Close starts nothing more and waits for what runs.
+// Close rejects new tasks, and waits for the running ones.
 func (g *Group) Close() {
 	g.mu.Lock()
 	g.closed = true

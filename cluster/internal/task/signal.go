@@ -8,8 +8,7 @@ type Signal struct {
 	ch chan struct{}
 }
 
-// Changed returns a channel that is closed at the next notify. Take it before
-// looking at what may have changed.
+// Changed returns a channel that the next Notify closes. Call it before reading the condition, or a change can be missed.
 func (s *Signal) Changed() <-chan struct{} {
 	s.mu.Lock()
 	defer s.mu.Unlock()

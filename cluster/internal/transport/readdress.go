@@ -13,9 +13,9 @@ const moveWait = time.Second
 
 var errMoving = errors.New("the server's address is being changed")
 
-// move stops the replication to a server while its address changes in raft's configuration. After each answer, raft
-// 1.8.0 reads the address without the lock under which it changes it (https://github.com/hashicorp/raft/issues/681).
-// When the replication asks to send again, it has finished reading. It is then refused until raft has the new address.
+// move stops the replication to a server while its address changes in raft's configuration. After each response, raft
+// 1.8.0 reads the address without the lock under which it changes it (https://github.com/hashicorp/raft/issues/681). When
+// the replication tries to send again, it has finished reading. It is then refused until raft has the new address.
 type move struct {
 	id raft.ServerID
 	to raft.ServerAddress
@@ -36,8 +36,8 @@ func (t *Transport) defersReplication(id raft.ServerID, address raft.ServerAddre
 	return true
 }
 
-// Readdress changes the address of a server while the replication to it is stopped. The caller holds the admission, so
-// that one server moves at a time.
+// Readdress changes the address of a server while the replication to it is stopped. The caller holds the membership lock,
+// so that one server moves at a time.
 func (t *Transport) Readdress(ctx context.Context, s raft.Server, change func() error) error {
 	m := &move{id: s.ID, to: s.Address, refused: make(chan struct{}, 1)}
 	t.moving.Store(m)
@@ -46,7 +46,7 @@ func (t *Transport) Readdress(ctx context.Context, s raft.Server, change func() 
 	defer timer.Stop()
 	select {
 	case <-m.refused:
-	case <-timer.C: // nothing is answered there, so that raft reads nothing either
+	case <-timer.C: // the server does not respond, so Raft is not reading its address
 	case <-ctx.Done():
 		return context.Cause(ctx)
 	}

@@ -16,11 +16,11 @@ import (
 
 const roundTrip = 100 * time.Millisecond
 
-// replication reads the fields of a peer as raft does: with the lock before it sends, and without it after an answer.
+// replication reads the fields of a peer as raft does: with the lock before it sends, and without it after a response.
 type replication struct {
 	mu   sync.Mutex
 	peer raft.Server
-	// reads is true from the moment it sends until it has read the peer after the answer.
+	// reads is true from the moment it sends until it has read the peer after the response.
 	reads atomic.Bool
 }
 
@@ -94,7 +94,7 @@ func TestMoveOfASilentServer(t *testing.T) {
 	})
 }
 
-// While a server moves, raft gets no answer from it that would make it read the address.
+// While a server moves, raft gets no response from it that would make it read the address.
 func TestNoEntriesForAServerThatMoves(t *testing.T) {
 	moving := &Transport{contacts: NewContacts(), stream: &streamLayer{}}
 	moving.moving.Store(&move{id: "b", to: "10.0.1.2:7701"})
@@ -106,7 +106,8 @@ func TestNoEntriesForAServerThatMoves(t *testing.T) {
 	}
 }
 
-// Nobody waits for the answer of a server that was removed, or that is sent nothing any more because this node does not lead.
+// Nobody waits for the response of a server that was removed, or that is sent nothing any more because this node does not
+// lead.
 func TestAnswersThatNeverCome(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		for name, test := range map[string]struct{ removed, asks bool }{"it was removed": {true, true}, "nobody asks it": {false, false}} {

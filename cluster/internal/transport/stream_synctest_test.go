@@ -42,7 +42,7 @@ func dialRaft(t *testing.T, network *memnet.Network, from string) net.Conn {
 	return conn
 }
 
-// Connections of strangers that send nothing, or almost nothing, are closed when the time for a handshake is over, and
+// Unauthenticated connections that send nothing, or almost nothing, are closed when the time for a handshake is over, and
 // nothing of them is kept. Meanwhile a peer can connect without waiting.
 func TestSilentStrangersAreClosed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
@@ -77,7 +77,7 @@ func TestSilentStrangersAreClosed(t *testing.T) {
 	})
 }
 
-// outlast reads until the connection of a stranger is closed. The stranger sends nothing or, if it talks, one byte of a
+// outlast reads until an unauthenticated connection is closed. The client sends nothing or, if it talks, one byte of a
 // handshake each second.
 func outlast(t *testing.T, conn net.Conn, talks bool, began time.Time) {
 	var talk sync.WaitGroup
