@@ -28,7 +28,7 @@ func (n *Node) registerSelf(ctx context.Context) error {
 			return n.watchRemoval(ctx)
 		}
 		if ctx.Err() == nil {
-			n.log.Debug("not announced yet", "error", err)
+			n.log.Debug("not registered yet", "error", err)
 			if _, err := n.pollPeers(ctx); err != nil {
 				return err
 			}
@@ -51,7 +51,7 @@ func (n *Node) awaitCluster(ctx context.Context) {
 		}
 		if leader := n.fetchLeaderState(ctx); excludesCaller(leader) {
 			err := n.joinThrough(ctx, leader)
-			n.log.Warn("this node was dropped before it had heard anything: it asked to be admitted again", "leader", leader.GetNodeId(), "error", err)
+			n.log.Warn("this node was removed before it received any entry; rejoining", "leader", leader.GetNodeId(), "error", err)
 		}
 	}
 }
@@ -147,10 +147,10 @@ func (n *Node) handleJoin(ctx context.Context, r *pb.JoinRequest) error {
 
 func (n *Node) checkJoin(r *pb.JoinRequest) error {
 	if r.GetClusterName() != n.cfg.ClusterName {
-		return fmt.Errorf("%w: %s is of cluster %q, this is %q", ErrForeignCluster, r.GetNodeId(), r.GetClusterName(), n.cfg.ClusterName)
+		return fmt.Errorf("%w: %s belongs to cluster %q, this is %q", ErrForeignCluster, r.GetNodeId(), r.GetClusterName(), n.cfg.ClusterName)
 	}
 	if id := n.clusterID(); r.GetClusterId() != "" && r.GetClusterId() != id {
-		return fmt.Errorf("%w: the data directory of %s is of cluster %s, this is %s", ErrForeignCluster, r.GetNodeId(), r.GetClusterId(), id)
+		return fmt.Errorf("%w: the data directory of %s belongs to cluster %s, this is %s", ErrForeignCluster, r.GetNodeId(), r.GetClusterId(), id)
 	}
 	if n.joinsFromOtherTimeline(r) {
 		return fmt.Errorf("%w: %s has a log from before a recovery: stop it and run there: %s", ErrOtherHistory, r.GetNodeId(), rejoinCommand)

@@ -46,7 +46,7 @@ func openDisk(cfg Config, end func(error)) (*storage.Disk, error) {
 	if err != nil {
 		return nil, err
 	}
-	cfg.Logger.Warn("the log of this node is lost, so its snapshots were set aside", "component", "cluster", "directory", archive)
+	cfg.Logger.Warn("the log of this node is lost, so its snapshots were archived", "component", "cluster", "directory", archive)
 	return storage.Open(cfg.DataDirectory, cfg.Logger, end)
 }
 

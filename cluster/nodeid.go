@@ -31,7 +31,7 @@ func resolveNodeID(cfg *Config, stored *identity.Identity, disk *storage.Disk) (
 			"component", "cluster", "node_id", known, "host", cfg.NodeID)
 		return known, nil
 	}
-	return "", fmt.Errorf("%w: %s is of node %s, and Cluster.NodeId is %s: set it back to %s; for a new node, use an empty Cluster.DataDirectory",
+	return "", fmt.Errorf("%w: %s belongs to node %s, and Cluster.NodeId is %s: set it back to %s; for a new node, use an empty Cluster.DataDirectory",
 		ErrDataDirectory, cfg.DataDirectory, known, cfg.NodeID, known)
 }
 

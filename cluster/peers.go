@@ -94,7 +94,7 @@ func (n *Node) fetchPeerStatesExcept(ctx context.Context, skip func(Member) bool
 		pending.Go(func() {
 			reply, err := n.fetchPeerState(ctx, m)
 			if err != nil {
-				n.log.Debug("a peer does not tell its state", "peer", m.ID, "error", err)
+				n.log.Debug("peer state unavailable", "peer", m.ID, "error", err)
 				return
 			}
 			mu.Lock()
@@ -109,7 +109,7 @@ func (n *Node) fetchPeerStatesExcept(ctx context.Context, skip func(Member) bool
 func (n *Node) fetchPeerState(ctx context.Context, m Member) (*pb.GetPeerStateResponse, error) {
 	reply, err := n.peers.PeerState(ctx, m.ID, m.ID, m.GRPC, n.peerStateRequest())
 	if err == nil && reply.GetNodeId() != m.ID {
-		return nil, fmt.Errorf("%w: %s answers at the address of %s", ErrUnknownNode, reply.GetNodeId(), m.ID)
+		return nil, fmt.Errorf("%w: %s responds at the address of %s", ErrUnknownNode, reply.GetNodeId(), m.ID)
 	}
 	return reply, err
 }

@@ -85,7 +85,7 @@ func fetchRegisteredStates(ctx context.Context, cfg *Config, self string, known 
 		pending.Go(func() {
 			reply, err := pb.NewPeerServiceClient(conn).GetPeerState(ctx, &pb.GetPeerStateRequest{ClusterName: cfg.ClusterName})
 			if err != nil || reply.GetNodeId() != id {
-				cfg.Logger.Debug("a node does not answer", "peer", id, "error", err)
+				cfg.Logger.Debug("peer state unavailable", "peer", id, "error", err)
 				return
 			}
 			mu.Lock()

@@ -76,7 +76,7 @@ func TestStatusWithoutRaft(t *testing.T) {
 			l.t.Fatal(err)
 		}
 		defer n.Close()
-		other := "c leads another history"
+		other := "c leads another timeline"
 		n.splitBrainWarning.Store(&other)
 		got := n.Status()
 		if got.NodeID != "c" || got.WaitsFor != "the disk is full" || len(got.Servers) != 3 || got.Servers[1] != (Server{"b", "10.0.0.2:7701", true}) || n.Stats().InFlight != 0 {

@@ -118,10 +118,10 @@ func (n *Node) shutdownRaft() bool {
 	return runWithTimeout(shutdownTimeout, func() {
 		future := r.Shutdown()
 		if err := n.group.Transport().Close(); err != nil {
-			n.log.Debug("raft transport not closed in order", "error", err)
+			n.log.Debug("failed to close the Raft transport", "error", err)
 		}
 		if err := future.Error(); err != nil {
-			n.log.Warn("raft not ended in order", "error", err)
+			n.log.Warn("failed to shut down Raft", "error", err)
 		}
 		n.disk.Flush()
 	})

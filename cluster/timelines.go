@@ -33,9 +33,9 @@ func (n *Node) checkTimeline(caller peerconn.Identity) error {
 	case caller.Recovery == 0 && n.group.IsMember(raft.ServerID(caller.Node)) && n.knowsIncarnation(caller.Node, caller.Incarnation):
 		return nil
 	case caller.Recovery < own.Recovery:
-		return fmt.Errorf("%w: %s holds what was before the recovery of this cluster: stop it and run there: %s", ErrOtherHistory, caller.Node, rejoinCommand)
+		return fmt.Errorf("%w: %s has a log from before the recovery of this cluster: stop it and run there: %s", ErrOtherHistory, caller.Node, rejoinCommand)
 	default:
-		return fmt.Errorf("%w: the cluster was recovered on another node, and %s follows that: on the side that is to end, stop each node and run: %s",
+		return fmt.Errorf("%w: the cluster was recovered on another node, and %s follows that: on the side that you discard, stop each node and run: %s",
 			ErrOtherHistory, caller.Node, rejoinCommand)
 	}
 }
@@ -75,7 +75,7 @@ func (n *Node) rejoinIfSuperseded(own, others map[string]*pb.GetPeerStateRespons
 	}
 	for id, reply := range others {
 		if reply.GetIdentity().GetRecovery() <= n.self().Recovery {
-			n.waitReason.set("%s has another history of this cluster: on the side that is to end, stop each node and run: %s", id, rejoinCommand)
+			n.waitReason.set("%s is on another timeline of this cluster: on the side that you discard, stop each node and run: %s", id, rejoinCommand)
 			continue
 		}
 		if reply.GetLeaderId() == "" {
@@ -122,18 +122,18 @@ func (n *Node) watchSplitBrain(ctx context.Context) error {
 				continue
 			}
 			if !n.losesSplitBrain(peerconn.IdentityOf(reply.GetIdentity()), int(reply.GetVotersInContact())) {
-				otherSide = fmt.Sprintf("%s leads another history of this cluster, and what only one side has decided is not in effect on the other. "+
-					"To go on with this side, stop each node of the other, run there: %s, and start it. To go on with %s, do that on each node of this side, then restart %s",
+				otherSide = fmt.Sprintf("%s leads another timeline of this cluster (split brain), and what only one side has decided is not in effect on the other. "+
+					"To continue with this side, stop each node of the other, run there: %s, and start it. To continue with %s, do that on each node of this side, then restart %s",
 					id, rejoinCommand, id, id)
 				continue
 			}
-			n.waitReason.set("two histories of this cluster have a leader, and %s reaches more voters: this one decides nothing any more. "+
-				"To go on with %s, stop each node of this side and run there: %s. To go on with this side, do that on the other one and restart %s",
+			n.waitReason.set("split brain: two timelines of this cluster have a leader, and %s reaches more voters: this side rejects all changes. "+
+				"To continue with %s, stop each node of this side and run there: %s. To continue with this side, do that on the other one and restart %s",
 				id, id, rejoinCommand, n.cfg.NodeID)
 			n.splitBrainFenced.Store(true)
 		}
 		if before := n.splitBrainWarning.Swap(&otherSide); otherSide != "" && (before == nil || *before != otherSide) {
-			n.log.Warn("this cluster has two histories", "reason", otherSide)
+			n.log.Warn("split brain detected", "reason", otherSide)
 		}
 	}
 	return nil

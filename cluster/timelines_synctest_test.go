@@ -134,8 +134,8 @@ func TestTwoHistories(t *testing.T) {
 			}
 			time.Sleep(splitBrainInterval)
 		}
-		ms[1].says("a leads another history", rejoinCommand)
-		ms[2].says("a leads another history", rejoinCommand)
+		ms[1].says("a leads another timeline", rejoinCommand)
+		ms[2].says("a leads another timeline", rejoinCommand)
 		ms[2].mustPropose("the larger side goes on")
 		if err := ms[0].stop(); err != nil {
 			l.t.Fatal(err)
@@ -243,7 +243,7 @@ func TestProcessesOfAnotherHistory(t *testing.T) {
 		"an old build":                  {identity.Lineage{Recovery: 2, RecoveryID: "r2"}, peerconn.Identity{Cluster: "ours"}, ""},
 		"no cluster yet":                {identity.Lineage{Recovery: 2, RecoveryID: "r2"}, peerconn.Identity{StartID: "1"}, ""},
 		"admitted by an old build here": {identity.Lineage{}, peerconn.Identity{StartID: "1", Cluster: "ours", Recovery: 2, RecoveryID: "r2"}, ""},
-		"from before the recovery":      {identity.Lineage{Recovery: 2, RecoveryID: "r2"}, peerconn.Identity{StartID: "1", Cluster: "ours", Recovery: 1, RecoveryID: "r1"}, "what was before the recovery"},
+		"from before the recovery":      {identity.Lineage{Recovery: 2, RecoveryID: "r2"}, peerconn.Identity{StartID: "1", Cluster: "ours", Recovery: 1, RecoveryID: "r1"}, "a log from before the recovery"},
 		"from after another recovery":   {identity.Lineage{Recovery: 2, RecoveryID: "r2"}, peerconn.Identity{StartID: "1", Cluster: "ours", Recovery: 2, RecoveryID: "x"}, "was recovered on another node"},
 	} {
 		err := nodeWithLineage(t, test.own).checkTimeline(test.caller)

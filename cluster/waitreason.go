@@ -51,7 +51,7 @@ func (w *waitReason) set(format string, args ...any) {
 	}
 	if now.Sub(next.since) >= waitLogDelay && (next.logged != next.reason || now.Sub(next.loggedAt) >= waitLogInterval) {
 		next.logged, next.loggedAt = next.reason, now
-		w.log.Warn("this node waits", "reason", next.reason)
+		w.log.Warn("node is not ready", "reason", next.reason)
 	}
 	w.current.Store(&next)
 }
@@ -85,7 +85,7 @@ func (n *Node) explainNoCluster(replies map[string]*pb.GetPeerStateResponse, ref
 			"(/etc/honua/tls/gossip.key on an installed node) wherever it differs, and restart that node", strings.Join(seeds, ", "))
 	}
 	if !n.cfg.Voter {
-		return "this node has no vote, and no node of a cluster answers: start those that vote, and name them in Cluster.Join"
+		return "this node has no vote, and no node of a cluster responds: start those that vote, and name them in Cluster.Join"
 	}
 	return explainNoBootstrap(n.cfg.NodeID, n.cfg.BootstrapExpect, replies)
 }
@@ -131,12 +131,12 @@ func (n *Node) explainNoLeader(replies map[string]*pb.GetPeerStateResponse) stri
 	var holders, intact, emptied, silent []string // intact nodes have the state, with or without a vote
 	for _, id := range slices.Sorted(maps.Keys(replies)) {
 		if other := replies[id].GetClusterId(); other != "" && other != n.expectedClusterID() {
-			return fmt.Sprintf("%s is of cluster %s, and this data directory of cluster %s: correct Cluster.Join, or start this node on the data directory that it had",
+			return fmt.Sprintf("%s belongs to cluster %s, and this data directory to cluster %s: correct Cluster.Join, or start this node on the data directory that it had",
 				id, other, n.expectedClusterID())
 		}
 	}
 	if conflicts := n.gossip.NameConflicts(); len(replies) == 0 && len(conflicts) > 0 {
-		return fmt.Sprintf("%s belong to another cluster with the same names, and none of this one answers: correct Cluster.Join, or start this node on the data directory that it had",
+		return fmt.Sprintf("%s belong to another cluster with the same names, and no node of this one responds: correct Cluster.Join, or start this node on the data directory that it had",
 			strings.Join(conflicts, ", "))
 	}
 	for _, s := range n.group.Servers() {
@@ -166,11 +166,11 @@ func (n *Node) explainNoLeader(replies map[string]*pb.GetPeerStateResponse) stri
 		reason := fmt.Sprintf("there is no leader: %d voters with the state of the cluster have to reach each other; start %s",
 			needed, strings.Join(silent, ", "))
 		if len(emptied) > 0 {
-			reason += fmt.Sprintf(" (%s: answering with an empty data directory)", strings.Join(emptied, ", "))
+			reason += fmt.Sprintf(" (%s: running with an empty data directory)", strings.Join(emptied, ", "))
 		}
 		return reason
 	case len(intact) == 0:
-		return "there is no leader, and no node that answers has the state of the cluster: start those that do, or found a new cluster and restore a backup"
+		return "there is no leader, and no reachable node has the state of the cluster: start those that do, or create a new cluster and restore a backup"
 	default:
 		return explainRecovery(emptied, intact)
 	}
@@ -188,6 +188,6 @@ func explainRecovery(emptied, intact []string) string {
 		verb = "has"
 	}
 	return fmt.Sprintf("there is no leader: %s, and %s %s the state of the cluster. "+
-		"To go on with it, stop %s, run there: %s, and start it; the others join it",
+		"To continue with it, stop %s, run there: %s, and start it; the others join it",
 		lost, strings.Join(intact, ", "), verb, intact[0], recoverCommand)
 }

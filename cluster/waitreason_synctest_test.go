@@ -152,9 +152,9 @@ func TestWhyThereIsNoLeader(t *testing.T) {
 		for want, replies := range map[string]peerStates{
 			"":           {"b": keeps},
 			"start b, c": nil,
-			"start c (b: answering with an empty data directory)":            {"b": empty},
+			"start c (b: running with an empty data directory)":              {"b": empty},
 			"the data directories of b, c were lost, and a has the state of": {"b": empty, "c": {HasState: true}},
-			"b is of cluster theirs":                                         {"b": {ClusterId: "theirs"}},
+			"b belongs to cluster theirs":                                    {"b": {ClusterId: "theirs"}},
 		} {
 			if got := a.explainNoLeader(replies); !strings.Contains(got, want) || (got == "") != (want == "") {
 				l.t.Errorf("got %q, want %q", got, want)

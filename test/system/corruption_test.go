@@ -45,7 +45,7 @@ const (
 
 // The remedies that a node names. Most of its data directory is of use only as a whole.
 const (
-	joinAnew = "move the data directory away and let this node join anew"
+	joinAnew = "move the data directory away and let this node rejoin"
 	deleteIt = "delete it"
 )
 

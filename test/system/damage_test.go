@@ -41,7 +41,7 @@ func TestFlippedBits(t *testing.T) {
 			n.Stop()
 			flip(t, filepath.Join(data, damage.file), damage.text(e))
 			n.Start()
-			ends(t, n, damage.says, "move the data directory away and let this node join anew")
+			ends(t, n, damage.says, "move the data directory away and let this node rejoin")
 			goesOn(t, c, n, func() { must(t, os.Rename(data, filepath.Join(t.TempDir(), "damaged"))) })
 		})
 	}

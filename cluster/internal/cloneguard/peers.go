@@ -23,7 +23,7 @@ import (
 const probeTimeout = 400 * time.Millisecond
 
 // ErrUndecided means that another process was known for this node, and may still run.
-var ErrUndecided = errors.New("another process speaks for that node: it is asked whether it still runs")
+var ErrUndecided = errors.New("an earlier process of that node may still be running")
 
 // ErrReplaced means that the node was admitted with a new data directory, and comes back with the old one.
 var ErrReplaced = errors.New("the cluster has admitted another data directory of that node since")
@@ -152,7 +152,7 @@ func (g *Guard) Authorize(caller peerconn.Identity) error {
 		ctx, cancel := context.WithTimeout(context.Background(), peerconn.CallTimeout) //nolint:forbidigo // it outlives the connection that brought it up
 		defer cancel()
 		if _, err := g.Register(ctx, caller, g.cfg.GRPCAddress(caller.Node)); err != nil && !errors.Is(err, ErrUndecided) {
-			g.cfg.Logger.Error("a node's process is not remembered", "peer", caller.Node, "error", err)
+			g.cfg.Logger.Error("failed to record a peer's process", "peer", caller.Node, "error", err)
 		}
 	})
 	return fmt.Errorf("%w: %s", ErrUndecided, caller.Node)

@@ -34,7 +34,7 @@ func (c *Compactor) dataLocations() []dataLocation {
 	return []dataLocation{
 		{"files for layers, or clones of the repository", c.eraseCopies},
 		{"the log and the snapshots", c.EraseLog},
-		{"logs that were set aside", c.scrubArchives},
+		{"archived Raft logs", c.scrubArchives},
 	}
 }
 
@@ -68,7 +68,7 @@ func (c *Compactor) Erase(ctx context.Context) error {
 		if err := c.cfg.Identity.Update(func(d *identity.Directory) { d.Erased = index }); err != nil {
 			return err
 		}
-		c.cfg.Logger.Info("removed data files are in no file of this node any more", "index", index)
+		c.cfg.Logger.Info("removed data files erased from this node", "index", index)
 	}
 }
 

@@ -4,15 +4,15 @@
 // A voter considers the leader lost in two cases:
 //
 //   - The leader has exited. Its kernel has then closed all its connections, and its port refuses new ones, or another
-//     process answers there.
+//     process responds there.
 //   - The leader is silent: it has sent nothing for Config.Silence, not counting the voter's own pauses. A silent leader
 //     may be alive, so any message from it revokes the verdict, up to the last step.
 //
 // The voter then takes these steps:
 //
-//  1. It asks the other voters to confirm the loss for this term. Each one answers from its own observation, with the
+//  1. It asks the other voters to confirm the loss for this term. Each one responds from its own observation, with the
 //     end of its log. Without a majority nothing happens, so one broken link causes no election.
-//  2. The voter with the most complete log among those that confirmed asks them for their endorsement. A voter endorses
+//  2. The voter with the most complete log among those that confirmed requests their endorsement. A voter endorses
 //     one candidate per term, whose log is at least as complete as its own. So there is no split vote.
 //  3. With a majority of endorsements it hands raft a TimeoutNow request, which starts an election without a pre-vote.
 //

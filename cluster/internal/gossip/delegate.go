@@ -57,7 +57,7 @@ func (d delegate) NotifyAlive(n *memberlist.Node) error {
 		return err
 	}
 	if m.ClusterName != d.g.cfg.Self.ClusterName {
-		return fmt.Errorf("%w: %s is of cluster %q", failure.ErrForeignCluster, m.ID, m.ClusterName)
+		return fmt.Errorf("%w: %s belongs to cluster %q", failure.ErrForeignCluster, m.ID, m.ClusterName)
 	}
 	if d.g.hasNameConflict(m) {
 		return fmt.Errorf("%w: %s is a node of another cluster with the same names", failure.ErrForeignCluster, m.ID)

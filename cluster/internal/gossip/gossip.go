@@ -148,7 +148,7 @@ func (g *Members) config(ctx context.Context) (*memberlist.Config, error) {
 	if err != nil {
 		// DNS may not know a new node yet, or may be down. Rejoin retries.
 		c.AdvertiseAddr = provisional(ownAddresses()).String()
-		g.log.Warn("this node's name has no address yet: others get one of this machine", "host", host, "address", c.AdvertiseAddr, "error", err)
+		g.log.Warn("this node's name does not resolve yet; advertising a local IP address", "host", host, "address", c.AdvertiseAddr, "error", err)
 	}
 	c.AdvertisePort = port
 	c.Transport, err = g.cfg.Transport(g.cfg.Bind)
@@ -166,7 +166,7 @@ func (g *Members) Rejoin(ctx context.Context) error {
 		}
 		missing := g.missing()
 		if err := g.contact(ctx, missing); peers.begins(err) {
-			g.log.Warn("no peer answers gossip yet", "seeds", missing, "error", err)
+			g.log.Warn("no gossip peer is reachable yet", "seeds", missing, "error", err)
 		}
 		select {
 		case <-ctx.Done():
@@ -320,10 +320,10 @@ func (g *Members) Stop() {
 	}
 	g.announceLeave(list)
 	if err := list.Leave(leaveTimeout); err != nil {
-		g.log.Debug("gossip not left in order", "error", err)
+		g.log.Debug("failed to leave gossip", "error", err)
 	}
 	if err := list.Shutdown(); err != nil {
-		g.log.Warn("gossip not ended in order", "error", err)
+		g.log.Warn("failed to shut down gossip", "error", err)
 	}
 }
 

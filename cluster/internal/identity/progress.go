@@ -71,7 +71,7 @@ func OpenProgress(directory string, log *slog.Logger) (*Progress, error) {
 		return nil, err
 	}
 	if found && !intact {
-		log.Warn("what was known of how far the other nodes had come is damaged, and is begun anew", "file", p.path)
+		log.Warn("the file with the peers' log positions is corrupt; resetting it", "file", p.path)
 		return p, nil
 	}
 	for id, one := range known {

@@ -52,7 +52,7 @@ func OpenStarts(directory, incarnation string, log *slog.Logger) (*Starts, error
 		return nil, err
 	}
 	if found && !intact {
-		log.Warn("what was known of the other nodes' processes is damaged, and is begun anew", "file", path)
+		log.Warn("the file with the peers' processes is corrupt; resetting it", "file", path)
 	}
 	if !intact || c.Incarnation != incarnation {
 		c = startsContent{Incarnation: incarnation, Nodes: map[string]Start{}}

@@ -27,7 +27,7 @@ const (
 )
 
 // JoinAnew is the remedy for damage on the disk of one node.
-const JoinAnew = "move the data directory away and let this node join anew"
+const JoinAnew = "move the data directory away and let this node rejoin"
 
 // Disk is what raft keeps in a data directory.
 type Disk struct {

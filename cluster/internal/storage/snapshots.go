@@ -180,7 +180,7 @@ func (s *checkedSnapshots) verify(firstEntry uint64, log *slog.Logger) error {
 		return errors.Join(problems...)
 	}
 	for _, problem := range problems {
-		log.Error("a snapshot is damaged and not used; this node goes on from an older one and its log", "error", problem)
+		log.Error("a snapshot is damaged and not used; this node continues from an older one and its log", "error", problem)
 	}
 	return nil
 }
