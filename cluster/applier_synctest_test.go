@@ -95,13 +95,13 @@ func TestI11MinorityQuarantinesItself(t *testing.T) {
 			return a.Index() == b.Index() && a.Hash() == b.Hash()
 		})
 		if _, err := os.Stat(filepath.Join(odd.cfg.DataDirectory, identity.QuarantineFolder, storage.LogFile)); err != nil {
-			t.Errorf("what was set aside is not there: %v", err)
+			t.Errorf("the archive is not there: %v", err)
 		}
 	})
 }
 
 // A node whose state differs continues unless a majority disagrees with it.
-func TestNoVerdictWithoutMajority(t *testing.T) {
+func TestNodeKeepsRunningUnlessAMajorityDiffers(t *testing.T) {
 	bubble(t, func(l *lab) {
 		l.three()
 		fs := l.followers()
@@ -118,7 +118,7 @@ func TestNoVerdictWithoutMajority(t *testing.T) {
 	})
 }
 
-func TestEqualStatesGetNoVerdict(t *testing.T) {
+func TestEqualStatesPassTheComparison(t *testing.T) {
 	bubble(t, func(l *lab) {
 		m := l.three()[0]
 		time.Sleep(time.Second)

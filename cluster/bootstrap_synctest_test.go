@@ -9,7 +9,7 @@ import (
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
-func TestThreeNodesFoundOneCluster(t *testing.T) {
+func TestThreeNodesBootstrapOneCluster(t *testing.T) {
 	bubble(t, func(l *lab) {
 		ms := l.three()
 		id := ms[0].node.Status().ClusterID
@@ -31,7 +31,7 @@ func TestThreeNodesFoundOneCluster(t *testing.T) {
 	})
 }
 
-func TestFoundingNeedsExactlyTheExpected(t *testing.T) {
+func TestBootstrapNeedsExactlyTheExpectedVoters(t *testing.T) {
 	for _, test := range []struct {
 		name   string
 		start  int
@@ -73,7 +73,7 @@ func TestFoundingNeedsExactlyTheExpected(t *testing.T) {
 	}
 }
 
-func TestLateFounderIsWaitedFor(t *testing.T) {
+func TestBootstrapWaitsForALateVoter(t *testing.T) {
 	bubble(t, func(l *lab) {
 		a, b, c := l.machine("a"), l.machine("b"), l.machine("c")
 		b.start()
@@ -86,7 +86,7 @@ func TestLateFounderIsWaitedFor(t *testing.T) {
 
 // An initial voter that is restarted before it ran raft for the first time keeps its incarnation. Its peers, which may
 // already count on it, accept it.
-func TestFounderThatDiedBeforeItBegan(t *testing.T) {
+func TestInitialVoterMayRestartBeforeRaftStarts(t *testing.T) {
 	bubble(t, func(l *lab) {
 		a, b, c := l.machine("a"), l.machine("b"), l.machine("c")
 		a.start()
@@ -103,7 +103,7 @@ func TestFounderThatDiedBeforeItBegan(t *testing.T) {
 	})
 }
 
-func TestAllAtOnceResume(t *testing.T) {
+func TestClusterResumesAfterAllNodesRestart(t *testing.T) {
 	bubble(t, func(l *lab) {
 		ms := l.three()
 		result := ms[0].mustPropose("before")
@@ -178,7 +178,7 @@ func TestMarkerAllowsOneBootstrap(t *testing.T) {
 }
 
 // I15: the first node's Join list names no other node, so the cluster has to find it.
-func TestWipedFounderWithMarkerRejoins(t *testing.T) {
+func TestWipedFirstNodeWithMarkerRejoins(t *testing.T) {
 	bubble(t, func(l *lab) {
 		a := l.machine("a", singleNode).allowBootstrap().start()
 		l.awaitOneCluster(a)
@@ -252,7 +252,7 @@ func TestWrongGossipKeyIsExplained(t *testing.T) {
 }
 
 // One cluster is bootstrapped, by the first of the voters that agree about each other.
-func TestWhoFoundsACluster(t *testing.T) {
+func TestOnlyTheFirstAgreedVoterBootstraps(t *testing.T) {
 	for name, test := range map[string]struct {
 		spoil func(self *string, expect *int, ids *[]string, replies peerStates)
 		want  bool

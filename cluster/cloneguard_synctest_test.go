@@ -33,7 +33,7 @@ func (m *machine) ended() error {
 
 // If a node and its clone start at the same time, only one keeps running. The other one marks its disk and never starts
 // with it again (I15).
-func TestCopyEnds(t *testing.T) {
+func TestCloneExits(t *testing.T) {
 	bubble(t, func(l *lab) {
 		l.three()
 		l.awaitLeader()
@@ -64,7 +64,7 @@ func TestCopyEnds(t *testing.T) {
 
 // The clone of a running node ends before anything is sent or received on its raft port, and the node continues. That is
 // so even if another node has not heard of the running process, and only knows the one before.
-func TestCopyOfARunningNodeEnds(t *testing.T) {
+func TestCloneOfARunningNodeExits(t *testing.T) {
 	t.Run("known to all", func(t *testing.T) { testCopyOfARunningNode(t, false) })
 	t.Run("unknown to one", func(t *testing.T) { testCopyOfARunningNode(t, true) })
 }
@@ -126,7 +126,7 @@ func TestFrozenLeaderAtAFollowersOldAddressIsReplaced(t *testing.T) {
 }
 
 // The copy is a later start and has another address, like a node that has moved (I15).
-func TestCopyOfAFrozenNodeIsNotAccepted(t *testing.T) {
+func TestCloneOfAFrozenNodeIsNotAccepted(t *testing.T) {
 	bubble(t, func(l *lab) {
 		l.three()
 		leader := l.awaitLeader().node
@@ -150,7 +150,7 @@ func TestCopyOfAFrozenNodeIsNotAccepted(t *testing.T) {
 
 // A process whose caller has gone is not taken for a running one, and does not replace it: an interrupted request to the
 // running process says nothing about it (I15).
-func TestInterruptedQuestionReplacesNobody(t *testing.T) {
+func TestCancelledProbeReplacesNoProcess(t *testing.T) {
 	bubble(t, func(l *lab) {
 		l.three()
 		l.awaitLeader()
@@ -174,7 +174,7 @@ func TestInterruptedQuestionReplacesNobody(t *testing.T) {
 
 // A node that is restarted, at the same address or another one, replaces its earlier process at once and does not count
 // as a copy.
-func TestRestartIsNoCopy(t *testing.T) {
+func TestRestartIsNotMistakenForAClone(t *testing.T) {
 	bubble(t, func(l *lab) {
 		ms := l.three()
 		for i, m := range ms {
@@ -208,7 +208,7 @@ func TestTwoNodesWithOneID(t *testing.T) {
 
 // A node lost its disk, continued with an empty one, and is later started with the old disk again. It gets no vote and no
 // entries until the cluster has admitted it again, because the old disk lacks everything that it acknowledged in between.
-func TestReplacedDiskHasNoSay(t *testing.T) {
+func TestReplacedIncarnationIsRejected(t *testing.T) {
 	bubble(t, func(l *lab) {
 		l.three()
 		leader, m := l.awaitLeader(), l.followers()[0]
@@ -251,7 +251,7 @@ func TestI15SilentProcessIsNotReplaced(t *testing.T) {
 }
 
 // A node that runs on a copy also finds out from a node without a vote, while there is no leader (I15).
-func TestI15CopyWithoutALeader(t *testing.T) {
+func TestI15CloneIsDetectedWithoutALeader(t *testing.T) {
 	bubble(t, func(l *lab) {
 		ms := l.three()
 		var copied atomic.Pointer[pb.PeerIdentity]

@@ -197,11 +197,11 @@ func TestRemovedDataLeavesEveryDisk(t *testing.T) {
 			}
 		}
 		if other := l.filesWith(public[len(public)-100:]); !slices.Contains(other, filepath.Join(archive, storage.LogFile)) {
-			t.Errorf("the log that was set aside lost another file, which is only in %v", other)
+			t.Errorf("the archived log lost another file, which is only in %v", other)
 		}
 		kept, err := storage.Open(archive, l.logger(), nil)
 		if err != nil {
-			t.Fatalf("the log that was set aside cannot be read any more: %v", err)
+			t.Fatalf("the archived log cannot be read any more: %v", err)
 		}
 		if err := kept.Close(); err != nil {
 			t.Fatal(err)

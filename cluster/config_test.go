@@ -51,7 +51,7 @@ func TestConfigValidate(t *testing.T) {
 	}
 }
 
-func TestAllProblemsAtOnce(t *testing.T) {
+func TestValidateReportsAllProblems(t *testing.T) {
 	err := (&Config{}).Validate()
 	for _, name := range []string{"NodeID", "ClusterName", "DataDirectory", "RaftBind", "GossipAdvertise", "Logger", "Exit"} {
 		if !strings.Contains(err.Error(), name) {

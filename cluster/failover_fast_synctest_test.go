@@ -140,7 +140,7 @@ func TestProbeOfTheLeadersPort(t *testing.T) {
 	})
 }
 
-func TestOtherErrorsProveNothing(t *testing.T) {
+func TestOtherProbeErrorsProveNoExit(t *testing.T) {
 	for _, err := range []error{io.EOF, syscall.ECONNRESET, syscall.EHOSTUNREACH, os.ErrDeadlineExceeded, memnet.ErrDown, errors.New("tls: bad certificate")} {
 		if got := liveness(failover.Leader{Process: "a/1/x"}, peerconn.Identity{}, err); got != failover.Unknown {
 			t.Errorf("%v: %v", err, got)

@@ -11,7 +11,7 @@ import (
 
 // While a majority is alive, commands commit within 3 s (I14). Callers with a later deadline do not notice that the
 // leader died.
-func TestFailoverIsHidden(t *testing.T) {
+func TestFailoverIsTransparentToCallers(t *testing.T) {
 	bubble(t, func(l *lab) {
 		l.three()
 		for round := range 5 {
@@ -31,7 +31,7 @@ func TestFailoverIsHidden(t *testing.T) {
 	})
 }
 
-func TestQuorumLostAndFound(t *testing.T) {
+func TestClusterRecoversWhenItsQuorumReturns(t *testing.T) {
 	bubble(t, func(l *lab) {
 		l.three()
 		leader := l.awaitLeader()

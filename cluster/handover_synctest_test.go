@@ -51,7 +51,7 @@ func TestYieldGoesToACandidate(t *testing.T) {
 }
 
 // I32: if a fault affects whichever node leads, handovers become less and less frequent.
-func TestYieldsShareAGrowingPause(t *testing.T) {
+func TestHandoversShareAGrowingHoldDown(t *testing.T) {
 	bubble(t, func(l *lab) {
 		ms := l.three()
 		handoversIn := func(period time.Duration) uint64 {

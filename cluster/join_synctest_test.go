@@ -44,7 +44,7 @@ func (l deafListener) Accept() (net.Conn, error) {
 
 // A node that is removed after joining but before its first entry hears from nobody and knows no cluster. It must request
 // to join again.
-func TestDroppedBeforeTheFirstEntry(t *testing.T) {
+func TestNodeRemovedBeforeItsFirstEntryRejoins(t *testing.T) {
 	bubble(t, func(l *lab) {
 		l.three()
 		leader := l.awaitLeader()
@@ -66,7 +66,7 @@ func TestDroppedBeforeTheFirstEntry(t *testing.T) {
 	})
 }
 
-func TestWhichAnswerIsTheLeaders(t *testing.T) {
+func TestLeaderAmongIgnoresFollowersAndOtherClusters(t *testing.T) {
 	n := offlineNode()
 	for name, test := range map[string]struct {
 		reply *pb.GetPeerStateResponse
@@ -81,7 +81,7 @@ func TestWhichAnswerIsTheLeaders(t *testing.T) {
 	}
 }
 
-func TestWhoMayJoin(t *testing.T) {
+func TestJoinRequestsAreValidated(t *testing.T) {
 	n := offlineNode()
 	for name, test := range map[string]struct {
 		spoil func(*pb.JoinRequest)

@@ -36,10 +36,10 @@ type clients struct {
 const (
 	writers = 3
 	readers = 2
-	// patience is how long a client repeats a request before it reports a failure.
-	patience = 60 * time.Second
-	// askedAgain is the number of newest entries whose writes are repeated at the end.
-	askedAgain = 60
+	// retryTimeout is how long a client repeats a request before it reports a failure.
+	retryTimeout = 60 * time.Second
+	// repeatedWrites is the number of newest entries whose writes are repeated at the end.
+	repeatedWrites = 60
 )
 
 func (c *clients) begin(l *lab, seed uint64) {
@@ -117,7 +117,7 @@ func (c *clients) write(ctx context.Context, number int) {
 // insist repeats a request until its outcome is known.
 func (c *clients) insist(random *rand.Rand, id string) {
 	command, begun, unknownOutcome := poll(id), time.Now(), false
-	for time.Since(begun) < patience {
+	for time.Since(begun) < retryTimeout {
 		if c.failed() {
 			return
 		}
@@ -144,7 +144,7 @@ func (c *clients) insist(random *rand.Rand, id string) {
 		unknownOutcome = unknownOutcome || errors.Is(err, ErrUnknownOutcome)
 		time.Sleep(10 * time.Millisecond)
 	}
-	c.report("I14: request %s has no outcome for %s", id, patience)
+	c.report("I14: request %s has no outcome for %s", id, retryTimeout)
 }
 
 func (c *clients) acknowledge(id string, result fsm.Result, unknownOutcome bool) {
@@ -213,7 +213,7 @@ func (r *lossRun) once() {
 			r.report("I3: requests %s and %s were given the same value %d", id, other, first.Value)
 		}
 		values[first.Value] = id
-		if first.Index+askedAgain < r.newest {
+		if first.Index+repeatedWrites < r.newest {
 			continue
 		}
 		again, err := r.machines[0].propose(10*time.Second, poll(id))

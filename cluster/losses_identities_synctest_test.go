@@ -26,7 +26,7 @@ const confusedEvery = 8
 // confuse causes the next of these faults, and waits until the cluster is complete again.
 func (r *lossRun) confuse(leader *machine) {
 	r.net.SetWeather(memnet.Weather{}) // on a bad network, a running process may look as if it had ended
-	kinds := []func(*machine){r.moveAll, r.putBackOldDisk, r.admitStranger, r.recoverOnOne}
+	kinds := []func(*machine){r.moveAll, r.putBackOldDisk, r.addForeignNode, r.recoverOnOne}
 	kinds[(r.seed+uint64(r.lost/confusedEvery))%uint64(len(kinds))](leader)
 	r.ready()
 	r.await(time.Minute, "I14: every node is on record at its address, with its vote", func() bool {
@@ -126,9 +126,9 @@ func (r *lossRun) putBackOldDisk(m *machine) {
 	r.begin(m)
 }
 
-// admitStranger gives the address and the id of a stopped node to a node of another cluster, while most of the others
+// addForeignNode gives the address and the id of a stopped node to a node of another cluster, while most of the others
 // are stopped too. Neither cluster may count the other's nodes or write into their logs.
-func (r *lossRun) admitStranger(gone *machine) {
+func (r *lossRun) addForeignNode(gone *machine) {
 	stranger := r.extra(gone, "stranger")
 	stranger.cfg.BootstrapExpect, stranger.cfg.Join = 1, nil
 	stranger.cfg.LeaderTask = &recordedTask{id: "stranger", log: &taskLog{}} // its terms have nothing to do with those of the cluster

@@ -22,7 +22,7 @@ func withoutPeers(c *Config) {
 
 func (m *machine) logFile() string { return filepath.Join(m.cfg.DataDirectory, storage.LogFile) }
 
-func TestNodeThatLostItsLogFoundsNoCluster(t *testing.T) {
+func TestNodeThatLostItsLogDoesNotBootstrap(t *testing.T) {
 	for name, lose := range map[string]func(*machine){
 		"deleted":          func(m *machine) { m.kill(); m.removeLog() },
 		"deleted, running": func(m *machine) { m.removeLog(); m.kill() },
@@ -59,7 +59,7 @@ func TestNodeThatLostItsLogFoundsNoCluster(t *testing.T) {
 
 // The node whose name sorts first bootstraps the cluster. If its data directory was wiped, only its peers can tell it
 // that a cluster existed before. They do so by reporting that they have lost their Raft logs.
-func TestWipedFounderWaitsForPeersThatLostTheirLogs(t *testing.T) {
+func TestWipedFirstNodeWaitsForPeersThatLostTheirLogs(t *testing.T) {
 	bubble(t, func(l *lab) {
 		ms := l.three()
 		for _, m := range ms {

@@ -296,7 +296,7 @@ func (h namedHost) Dial(ctx context.Context, address string) (net.Conn, error) {
 
 // Nodes swap their addresses, and for a while their names still lead to the old ones. The cluster continues as soon as the
 // names are right (I3, I14).
-func TestNamesThatLeadElsewhereForAWhile(t *testing.T) {
+func TestClusterSurvivesStaleDNSRecords(t *testing.T) {
 	bubble(t, func(l *lab) {
 		names := &resolver{}
 		names.set(map[string]string{"a.test": "10.0.0.1", "b.test": "10.0.0.2", "c.test": "10.0.0.3"})

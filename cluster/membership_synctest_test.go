@@ -13,7 +13,7 @@ import (
 
 func joiner(c *Config) { c.BootstrapExpect = 0 }
 
-func TestNewNodeLearnsThenVotes(t *testing.T) {
+func TestNewNodeIsPromotedFromLearnerToVoter(t *testing.T) {
 	bubble(t, func(l *lab) {
 		l.three()
 		d := l.machine("d", joiner).start()
@@ -30,7 +30,7 @@ func TestNewNodeLearnsThenVotes(t *testing.T) {
 	})
 }
 
-func TestNonvoterStaysOne(t *testing.T) {
+func TestReadReplicaIsNeverPromoted(t *testing.T) {
 	bubble(t, func(l *lab) {
 		l.three()
 		d := l.machine("d", joiner, func(c *Config) { c.Voter = false }).start()
@@ -144,7 +144,7 @@ func TestNonvoterThatLeavesIsDropped(t *testing.T) {
 	})
 }
 
-func TestGoneForTooLong(t *testing.T) {
+func TestSilentNonvoterExpires(t *testing.T) {
 	bubble(t, func(l *lab) {
 		const limit = 30 * time.Second
 		var ms []*machine
@@ -177,7 +177,7 @@ func TestGoneForTooLong(t *testing.T) {
 	})
 }
 
-func TestVoteIsGivenBack(t *testing.T) {
+func TestVoterIsDemotedByItsSettings(t *testing.T) {
 	bubble(t, func(l *lab) {
 		l.three()
 		m := l.followers()[0]
@@ -196,7 +196,7 @@ func TestVoteIsGivenBack(t *testing.T) {
 	})
 }
 
-func TestAddressOfAnotherNode(t *testing.T) {
+func TestJoinAtAnAddressInUseIsRefused(t *testing.T) {
 	bubble(t, func(l *lab) {
 		l.three()
 		leader, taken := l.awaitLeader(), l.followers()[0]
@@ -209,7 +209,7 @@ func TestAddressOfAnotherNode(t *testing.T) {
 }
 
 // Non-voters can be present from the start, and never bootstrap a cluster.
-func TestLearnerAtTheBeginning(t *testing.T) {
+func TestNonvoterMayBePresentAtBootstrap(t *testing.T) {
 	bubble(t, func(l *lab) {
 		ms := []*machine{l.machine("a"), l.machine("b"), l.machine("c"), l.machine("d", joiner, func(c *Config) { c.Voter = false })}
 		for _, m := range []*machine{ms[3], ms[0], ms[1]} {
@@ -230,7 +230,7 @@ func TestLearnerAtTheBeginning(t *testing.T) {
 
 // When the leader admits a node, it records the address that the node names. If the node does not respond there, the
 // leader corrects the address later.
-func TestAddressOfAnAdmittedNode(t *testing.T) {
+func TestLeaderRecordsAndCorrectsAJoiningAddress(t *testing.T) {
 	bubble(t, func(l *lab) {
 		l.three()
 		leader, follower := l.awaitLeader(), l.followers()[0]

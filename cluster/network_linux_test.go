@@ -12,7 +12,7 @@ import (
 
 // A peer can connect even if another host opens any number of silent connections, because the handshakes of each host
 // are limited. The other host is a second loopback address, which macOS lacks.
-func TestOneStrangerKeepsNoPeerOut(t *testing.T) {
+func TestUnauthenticatedHostCannotBlockPeers(t *testing.T) {
 	ca := clustertest.NewCA(t)
 	identity := ca.IdentityOf("server.tcp.honua")
 	node := tcpCluster(t, 1, func(c *Config) { c.TLS = identity })[0]

@@ -140,7 +140,7 @@ func TestClusterOverTCP(t *testing.T) {
 	}
 }
 
-func TestOnlyNodesAreLetIn(t *testing.T) {
+func TestPeerPortsAcceptOnlyNodeCertificates(t *testing.T) {
 	ca, foreign := clustertest.NewCA(t), clustertest.NewCA(t)
 	node := tcpCluster(t, 1, func(c *Config) { c.TLS = ca.IdentityOf("server.tcp.honua") })[0]
 	for _, test := range []struct {
@@ -206,7 +206,7 @@ func TestOldTLSIsRefused(t *testing.T) {
 }
 
 // Strangers that connect and send nothing do not delay others.
-func TestSilentStrangerDelaysNobody(t *testing.T) {
+func TestSilentClientDelaysNoPeer(t *testing.T) {
 	ca := clustertest.NewCA(t)
 	node := tcpCluster(t, 1, func(c *Config) { c.TLS = ca.IdentityOf("server.tcp.honua") })[0]
 	for range 2 * transport.MaxHandshakes {

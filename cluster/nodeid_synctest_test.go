@@ -50,7 +50,7 @@ func TestNodeRemembersTheSettingsThatItReported(t *testing.T) {
 }
 
 // A node keeps the id of its data directory, unless somebody configured another one.
-func TestIDsOfDataDirectories(t *testing.T) {
+func TestNodeKeepsTheIDOfItsDataDirectory(t *testing.T) {
 	for name, test := range map[string]struct {
 		known            string
 		hasState, chosen bool

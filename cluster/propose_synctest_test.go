@@ -46,7 +46,7 @@ func TestEveryNodeProposes(t *testing.T) {
 	})
 }
 
-func TestSameRequestTwice(t *testing.T) {
+func TestRepeatedRequestIsExecutedOnce(t *testing.T) {
 	bubble(t, func(l *lab) {
 		ms := l.three()
 		first := ms[0].mustPropose("same")
@@ -88,7 +88,7 @@ func TestCommandsThatNeverEnterTheLog(t *testing.T) {
 	})
 }
 
-func TestRefusalTravels(t *testing.T) {
+func TestForwardedCommandReturnsItsRefusal(t *testing.T) {
 	bubble(t, func(l *lab) {
 		l.three()
 		unknown := poll("nowhere")
@@ -281,7 +281,7 @@ func TestSettingsOfManyEnvironments(t *testing.T) {
 	})
 }
 
-func TestWhatOnlyTheLeaderDoes(t *testing.T) {
+func TestFollowerRejectsLeaderOnlyCalls(t *testing.T) {
 	bubble(t, func(l *lab) {
 		l.three()
 		leader, follower := l.awaitLeader(), l.followers()[0]
@@ -339,7 +339,7 @@ func TestEntryNamesCallerProposerAndFormat(t *testing.T) {
 	})
 }
 
-func TestProposalEndsInTimeForItsAnswer(t *testing.T) {
+func TestProposalTimesOutInTimeForItsResponse(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		for given, want := range map[time.Duration]time.Duration{time.Second: 900 * time.Millisecond, 10 * time.Second: 9800 * time.Millisecond, time.Hour: 30 * time.Second} {
 			ctx, cancel := context.WithTimeout(t.Context(), given)
@@ -355,7 +355,7 @@ func TestProposalEndsInTimeForItsAnswer(t *testing.T) {
 
 // The result for the caller depends on all attempts, not only on the last one (I3). After an attempt with an unknown
 // outcome, even a final refusal of a later attempt does not prove that the first one was not executed.
-func TestWhatSeveralAttemptsComeTo(t *testing.T) {
+func TestRetriesPreserveAnUnknownOutcome(t *testing.T) {
 	unknown := failure.UnknownOutcome(errors.New("the connection broke"))
 	for _, test := range []struct {
 		name string
@@ -407,7 +407,7 @@ func TestWhatSeveralAttemptsComeTo(t *testing.T) {
 }
 
 // Without a quorum, a caller learns before its deadline, not after it, that nothing was executed (I14).
-func TestAnswersBeforeTheDeadline(t *testing.T) {
+func TestCallTimesOutBeforeItsCallersDeadline(t *testing.T) {
 	bubble(t, func(l *lab) {
 		ms := l.three()
 		left := l.followers()[0]

@@ -64,7 +64,7 @@ func TestRecoveryOfOneNode(t *testing.T) {
 	})
 }
 
-func TestRejoinSetsADamagedLogAside(t *testing.T) {
+func TestRejoinArchivesADamagedLog(t *testing.T) {
 	directory := t.TempDir()
 	_, err := identity.Open(directory, false)
 	if err = errors.Join(err, os.WriteFile(filepath.Join(directory, storage.LogFile), bytes.Repeat([]byte("damage"), 1<<14), 0o600)); err != nil {

@@ -14,7 +14,7 @@ import (
 )
 
 // Nodes recognise each other's errors. Whether it is certain that nothing was executed stays the same on the way.
-func TestErrorsTravel(t *testing.T) {
+func TestErrorsSurviveAnRPC(t *testing.T) {
 	cfg := validConfig()
 	n := offlineNode(func(n *Node) { n.cfg = cfg })
 	for _, row := range refusals {

@@ -15,7 +15,7 @@ import (
 
 // If a node cannot write an entry or its term, it leaves the cluster and its process keeps running. The others continue,
 // and the node has acknowledged nothing that it lacks (I3, I15). It rejoins after a restart.
-func TestLeavesWhenItsDiskFails(t *testing.T) {
+func TestNodeLeavesRaftWhenItsDiskFails(t *testing.T) {
 	for name, write := range map[string]func(l *lab, m *machine){
 		"an entry": func(l *lab, m *machine) { _, _ = l.leader().node.Propose(l.t.Context(), poll(uuid.NewV4())) },
 		"its term": func(l *lab, m *machine) { _ = l.leader().node.Transfer(l.t.Context(), nil, "") },
@@ -74,7 +74,7 @@ func TestLeavesWhenItsDiskFails(t *testing.T) {
 }
 
 // AsideReason ignores its prefix in errors that do not come from a serve-only node.
-func TestWhyANodeStandsAside(t *testing.T) {
+func TestServeOnlyReasonIsParsedFromItsError(t *testing.T) {
 	for err, want := range map[error]string{
 		(&Node{cfg: Config{Aside: "no space"}}).Aside(): "no space", errors.New(serveOnlyPrefix + "no space"): "", fmt.Errorf("%w: none", ErrNoLeader): "",
 	} {
@@ -85,7 +85,7 @@ func TestWhyANodeStandsAside(t *testing.T) {
 }
 
 // A node outlives only a disk that takes no writes. Anything else that is wrong with it ends the process.
-func TestWhatANodeOutlives(t *testing.T) {
+func TestProcessSurvivesOnlyFailedWrites(t *testing.T) {
 	for err, outlived := range map[error]bool{fmt.Errorf("%w: raft.db", ErrDiskFailed): true, ErrDamagedSnapshot: false} {
 		ended, failed := false, make(chan error, 1)
 		(&Config{Outlives: true, Exit: func(error) { ended = true }}).diskFailureHandler(failed)(err)

@@ -29,8 +29,8 @@ func (l *lab) recovered() [3]*machine {
 	return ms
 }
 
-// setAsides returns the old logs that a node keeps in its folders for abandoned data.
-func (m *machine) setAsides() []string {
+// archives returns the old logs that a node keeps in its folders for abandoned data.
+func (m *machine) archives() []string {
 	found, err := filepath.Glob(filepath.Join(m.cfg.DataDirectory, identity.RejoinFolder+"*", storage.LogFile))
 	if err != nil {
 		m.lab.t.Fatal(err)
@@ -40,7 +40,7 @@ func (m *machine) setAsides() []string {
 
 // Nodes that come back with their old disks join the cluster that was recovered without them. Their old data are kept
 // in a folder.
-func TestLateReturnersJoinTheRecoveredCluster(t *testing.T) {
+func TestReturningNodesJoinTheRecoveredCluster(t *testing.T) {
 	bubble(t, func(l *lab) {
 		ms := l.recovered()
 		ms[0].start()
@@ -61,8 +61,8 @@ func TestLateReturnersJoinTheRecoveredCluster(t *testing.T) {
 		l.eventually(time.Minute, "three voters", func() bool {
 			return ms[0].suffrage("b") == "voter" && ms[0].suffrage("c") == "voter"
 		})
-		if len(ms[1].setAsides()) != 1 || len(ms[2].setAsides()) != 1 {
-			l.t.Errorf("set aside: %q, %q", ms[1].setAsides(), ms[2].setAsides())
+		if len(ms[1].archives()) != 1 || len(ms[2].archives()) != 1 {
+			l.t.Errorf("archived: %q, %q", ms[1].archives(), ms[2].archives())
 		}
 		ms[2].mustPropose("together")
 	})
@@ -116,7 +116,7 @@ func TestALogFromBeforeARecoveryIsNotAdmitted(t *testing.T) {
 
 // If both timelines of a cluster have a leader, the one that reaches fewer voters stops making decisions and says so. Its
 // nodes join the other timeline when the operator tells them to. Neither timeline accepts entries of the other.
-func TestTwoHistories(t *testing.T) {
+func TestSplitBrainFencesTheSmallerSide(t *testing.T) {
 	bubble(t, func(l *lab) {
 		ms := l.recovered()
 		ms[1].start()
@@ -145,7 +145,7 @@ func TestTwoHistories(t *testing.T) {
 		}
 		ms[0].start()
 		l.settle(ms[:]...)
-		if len(ms[0].setAsides()) != 1 {
+		if len(ms[0].archives()) != 1 {
 			l.t.Error("its log is not kept")
 		}
 		ms[0].mustPropose("together")
@@ -197,7 +197,7 @@ func TestALearnerDoesNotStandInTheWayOfARecovery(t *testing.T) {
 }
 
 // Of the leaders of two timelines, one yields even if both reach as many voters.
-func TestWhichHistoryYields(t *testing.T) {
+func TestSplitBrainTieFencesOneLeader(t *testing.T) {
 	bubble(t, func(l *lab) {
 		l.three()
 		leader, follower := l.awaitLeader().node, l.followers()[0].node
@@ -216,7 +216,7 @@ func TestWhichHistoryYields(t *testing.T) {
 	})
 }
 
-func TestHistoriesThatDiffer(t *testing.T) {
+func TestRecoveryMakesTimelinesDiverge(t *testing.T) {
 	own := peerconn.Identity{Cluster: "c", RecoveryID: "r1", StartID: "s1"}
 	for name, test := range map[string]struct {
 		peer peerconn.Identity
@@ -233,7 +233,7 @@ func TestHistoriesThatDiffer(t *testing.T) {
 	}
 }
 
-func TestProcessesOfAnotherHistory(t *testing.T) {
+func TestPeersOnAnotherTimelineAreRejected(t *testing.T) {
 	for name, test := range map[string]struct {
 		own    identity.Lineage
 		caller peerconn.Identity
@@ -254,7 +254,7 @@ func TestProcessesOfAnotherHistory(t *testing.T) {
 }
 
 // A node that hears of a recovery from other nodes joins the recovered cluster only if they know its data directory.
-func TestWhoseHistoryANodeHas(t *testing.T) {
+func TestNodeAdoptsATimelineThatKnowsItsIncarnation(t *testing.T) {
 	for name, test := range map[string]struct {
 		recovery       uint64
 		knows, another bool
@@ -278,7 +278,7 @@ func TestWhoseHistoryANodeHas(t *testing.T) {
 }
 
 // A node gives its log up only for a later timeline that has a leader, and only if nobody continues with its own.
-func TestWhenANodeGivesWay(t *testing.T) {
+func TestNodeRejoinsOnlyALaterTimelineWithALeader(t *testing.T) {
 	later := func(leader string) peerStates {
 		return peerStates{"c": {LeaderId: leader, Identity: &pb.PeerIdentity{Recovery: 2, RecoveryId: "r2"}}}
 	}

@@ -14,7 +14,7 @@ import (
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
-func TestSpeaks(t *testing.T) {
+func TestCheckFormatAcceptsOnlySupportedFormats(t *testing.T) {
 	for _, test := range []struct {
 		inForce, newest, oldest uint32
 		word                    string
@@ -189,7 +189,7 @@ func TestFinishUpgradeNamesAnOldLeader(t *testing.T) {
 	})
 }
 
-func TestAllBuildsKnowAFormat(t *testing.T) {
+func TestFormatNeedsTheSupportOfEveryNode(t *testing.T) {
 	store := clustertest.NewStore(t)
 	for i, id := range []string{"a", "b"} {
 		for _, payload := range []*pb.Payload{

@@ -31,7 +31,7 @@ func (m *machine) says(words ...string) {
 
 // After a majority has lost its disks, every node names the one that still has the state, and the command with which
 // the cluster can continue from it.
-func TestWhoHasTheStateIsSaid(t *testing.T) {
+func TestWaitReasonNamesTheNodesWithState(t *testing.T) {
 	bubble(t, func(l *lab) {
 		ms := l.three()
 		for _, m := range ms[:2] {
@@ -48,7 +48,7 @@ func TestWhoHasTheStateIsSaid(t *testing.T) {
 }
 
 // Nodes that cannot bootstrap a cluster name the values of Cluster.BootstrapExpect that they have, and the right one.
-func TestWhyNobodyFoundsIsSaid(t *testing.T) {
+func TestWaitReasonNamesAWrongBootstrapExpect(t *testing.T) {
 	for _, test := range []struct {
 		name   string
 		expect []int
@@ -74,7 +74,7 @@ func TestWhyNobodyFoundsIsSaid(t *testing.T) {
 }
 
 // A node whose Cluster.Join leads to another cluster says so, and a removed one that it was removed.
-func TestForeignAndRemovedNodesSaySo(t *testing.T) {
+func TestForeignAndRemovedNodesHaveAWaitReason(t *testing.T) {
 	bubble(t, func(l *lab) {
 		ms := l.three()
 		stranger := l.machine("x", func(c *Config) { c.BootstrapExpect, c.Join = 1, nil }).start()
@@ -113,7 +113,7 @@ func TestALearnerWithTheStateIsNamed(t *testing.T) {
 	})
 }
 
-func TestWhyNoLeaderAnswers(t *testing.T) {
+func TestNoLeaderErrorNamesTheCause(t *testing.T) {
 	bubble(t, func(l *lab) {
 		refused := func(c *Config) { c.Refused = func() string { return "its certificate has expired" } }
 		ms := []*machine{l.machine("a", refused), l.machine("b"), l.machine("c")}
@@ -130,7 +130,7 @@ func TestWhyNoLeaderAnswers(t *testing.T) {
 	})
 }
 
-func TestWhyNoClusterBegins(t *testing.T) {
+func TestWaitReasonExplainsAMissingBootstrap(t *testing.T) {
 	for want, test := range map[string]struct {
 		expect  int
 		replies map[string]*pb.GetPeerStateResponse
@@ -145,7 +145,7 @@ func TestWhyNoClusterBegins(t *testing.T) {
 	}
 }
 
-func TestWhyThereIsNoLeader(t *testing.T) {
+func TestWaitReasonExplainsAMissingLeader(t *testing.T) {
 	bubble(t, func(l *lab) {
 		a := l.three()[0].node
 		keeps, empty := &pb.GetPeerStateResponse{HasState: true, ClusterId: a.expectedClusterID()}, &pb.GetPeerStateResponse{ClusterId: a.expectedClusterID()}
@@ -176,7 +176,7 @@ func TestRecoveryAdviceForOneAndSeveralNodes(t *testing.T) {
 	}
 }
 
-func TestWhenAnObstacleIsLogged(t *testing.T) {
+func TestWaitReasonIsLoggedOnChangeAndEveryMinute(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var log bytes.Buffer
 		n := offlineNode()

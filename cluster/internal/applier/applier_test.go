@@ -108,7 +108,7 @@ func (*sink) ID() string      { return "sink" }
 func (s *sink) Close() error  { s.closed = true; return nil }
 func (s *sink) Cancel() error { s.cancelled = true; return nil }
 
-func TestSnapshotIsOfItsMoment(t *testing.T) {
+func TestSnapshotExcludesLaterEntries(t *testing.T) {
 	a := initialised(t)
 	captured, err := a.Snapshot()
 	if err != nil {

@@ -8,7 +8,7 @@ import (
 )
 
 // I11: a node gives its state up only for that of a majority of the voters.
-func TestI11WhoseStateIsRight(t *testing.T) {
+func TestI11OnlyAMajorityProvesDivergence(t *testing.T) {
 	for name, test := range map[string]struct {
 		others   map[string]int
 		diverged bool

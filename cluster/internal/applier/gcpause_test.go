@@ -6,7 +6,7 @@ import (
 )
 
 // After overlapping restores, the garbage collector has the setting from before the first one.
-func TestCollectionIsResumed(t *testing.T) {
+func TestGarbageCollectionResumesAfterTheLastPause(t *testing.T) {
 	const before = 77
 	defer debug.SetGCPercent(debug.SetGCPercent(before))
 	var p gcPause

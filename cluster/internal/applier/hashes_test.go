@@ -7,7 +7,7 @@ import (
 )
 
 // The hash of a state is that of its own index only.
-func TestHashesOfIndexes(t *testing.T) {
+func TestHashIsKnownOnlyForItsOwnIndex(t *testing.T) {
 	var h stateHashes
 	h.record(fsm.New())
 	if _, ok := h.at(0); ok {

@@ -12,7 +12,7 @@ import (
 	"github.com/honua-io/honua-gitops/fsm"
 )
 
-func TestWhatNamesNoEntry(t *testing.T) {
+func TestMalformedSkipIsRejected(t *testing.T) {
 	digest := EntryDigest(nil)
 	for _, text := range []string{"7", "7:ab", "x:" + digest, "99999999999999999999:" + digest, "7:" + digest + "z", "0:" + digest} {
 		if _, _, err := parseSkip(text); !errors.Is(err, ErrSkip) {

@@ -33,7 +33,7 @@ func secondStart(t *testing.T) *Guard {
 }
 
 // Of two processes on copies of one data directory, one ends.
-func TestWhichOfTwoProcessesEnds(t *testing.T) {
+func TestLaterOfTwoDuplicateProcessesExits(t *testing.T) {
 	vouches := &pb.GetPeerStateResponse{Identity: &pb.PeerIdentity{StartId: "1"}}
 	unsettled := &pb.GetPeerStateResponse{Unsettled: true}
 	duplicate := func(start uint64, id string) *pb.GetPeerStateResponse {

@@ -20,7 +20,7 @@ import (
 )
 
 // Scrubbing an archive leaves its newest snapshot, without the removed data.
-func TestSnapshotsThatWereSetAside(t *testing.T) {
+func TestScrubbingKeepsTheNewestArchivedSnapshot(t *testing.T) {
 	plain := clustertest.NewStore(t)
 	uploading := clustertest.NewStore(t)
 	part := &pb.Payload{Command: &pb.Payload_UploadChunk{UploadChunk: &pb.UploadChunk{UploadId: "u", Digest: strings.Repeat("0", 64), Total: 2, RawSize: 9, Data: []byte("part")}}}
@@ -65,7 +65,7 @@ func TestSnapshotsThatWereSetAside(t *testing.T) {
 }
 
 // The error names an archive that cannot be scrubbed, so that an operator can delete it.
-func TestLogsAsideThatCannotBeCleaned(t *testing.T) {
+func TestCorruptArchiveIsReported(t *testing.T) {
 	c := New(Config{DataDirectory: t.TempDir(), Logger: slog.New(slog.DiscardHandler)})
 	if err := c.scrubArchives(t.Context(), fsm.New()); err != nil {
 		t.Errorf("nothing is there: %v", err)

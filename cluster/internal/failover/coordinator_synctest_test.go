@@ -135,7 +135,7 @@ func (p fakePort) Campaign(_ context.Context, unchanged func() bool) bool {
 	return true
 }
 
-func TestWhoCampaigns(t *testing.T) {
+func TestBestConfirmedCandidateCampaigns(t *testing.T) {
 	two, four := []string{"a", "b"}, []string{"a", "b", "c", "d"}
 	for name, test := range map[string]struct {
 		followers, disconnected []string

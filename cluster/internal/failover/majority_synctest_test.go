@@ -27,7 +27,7 @@ func TestElectionNeedsAMajorityOfAnyNumberOfVoters(t *testing.T) {
 }
 
 // An endorsement binds a voter for one term. The loss of the next leader may need another candidate.
-func TestSecondFailoverChoosesAnew(t *testing.T) {
+func TestSecondFailoverChoosesItsOwnCandidate(t *testing.T) {
 	inGroup(t, []string{"a", "b"}, func(t *testing.T, g *fakeGroup) {
 		g.disconnect("a", "b")
 		next := Leader{Term: testLeader().Term + 1, ID: "leader", Process: "leader/2/x"}

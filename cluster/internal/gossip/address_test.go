@@ -90,7 +90,7 @@ func testCorrection(t *testing.T, response, begins string) {
 }
 
 // A lasting failure is logged once, and again if it returns after a success.
-func TestTroubleBeginsOnce(t *testing.T) {
+func TestOutageIsLoggedOnce(t *testing.T) {
 	var address outage
 	for i, test := range []struct {
 		err  error

@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-func TestLibraryLogsToOurs(t *testing.T) {
+func TestMemberlistUsesTheNodesLogger(t *testing.T) {
 	var out bytes.Buffer
 	logger := slog.New(slog.NewTextHandler(&out, &slog.HandlerOptions{Level: slog.LevelDebug, ReplaceAttr: func(_ []string, a slog.Attr) slog.Attr {
 		if a.Key == slog.TimeKey {

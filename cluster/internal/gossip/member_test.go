@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-func TestMemberTravels(t *testing.T) {
+func TestMemberSurvivesEncoding(t *testing.T) {
 	data, err := encodeMeta(meta{ClusterName: "honua", Incarnation: "6f1d8f0e-1f5b-4a39-9a52-1a5c1c3e7b11", Raft: "a.example:7701", GRPC: "a.example:7700",
 		HTTP: "a.example:5000", Gossip: "a.example:7702", Version: "1.2.3", Voter: true})
 	if err != nil {

@@ -31,7 +31,7 @@ func put(t *testing.T, path, content string) {
 func TestDamagedFilesAreRefused(t *testing.T) {
 	for name, use := range map[string]func(dir string) error{
 		"read":          func(dir string) error { _, err := Read(dir); return err },
-		"set aside":     func(dir string) error { _, err := Archive(dir); return err },
+		"archived":      func(dir string) error { _, err := Archive(dir); return err },
 		"another start": func(dir string) error { _, err := Open(dir, true); return err },
 	} {
 		dir := t.TempDir()
@@ -75,7 +75,7 @@ func TestFilesWithoutChecksums(t *testing.T) {
 	}
 }
 
-func TestALogWithoutIncarnationIsSetAsideOnce(t *testing.T) {
+func TestLogWithoutIncarnationIsArchivedOnce(t *testing.T) {
 	dir := t.TempDir()
 	put(t, filepath.Join(dir, storage.LogFile), "decisions")
 	archive, err := Archive(dir)
@@ -90,7 +90,7 @@ func TestALogWithoutIncarnationIsSetAsideOnce(t *testing.T) {
 	}
 }
 
-func TestFoldersWithLogsThatWereSetAside(t *testing.T) {
+func TestArchivesListsArchivedLogs(t *testing.T) {
 	dir := t.TempDir()
 	for _, folder := range []string{"bundles", QuarantineFolder, RejoinFolder + "a1"} {
 		put(t, filepath.Join(dir, folder, storage.LogFile), "")
@@ -107,7 +107,7 @@ func TestFoldersWithLogsThatWereSetAside(t *testing.T) {
 }
 
 // If there are too many open files, nothing is wrong with the directory.
-func TestWhyAFileWasNotWritten(t *testing.T) {
+func TestWriteErrorsAreClassified(t *testing.T) {
 	for cause, want := range map[error]error{syscall.EMFILE: failure.ErrFileLimit, syscall.ENFILE: failure.ErrFileLimit, syscall.ENOSPC: failure.ErrDataDirectory} {
 		if err := writeError(&fs.PathError{Op: "open", Err: cause}); !errors.Is(err, want) || !errors.Is(err, cause) {
 			t.Errorf("%v: %v", cause, err)
@@ -116,7 +116,7 @@ func TestWhyAFileWasNotWritten(t *testing.T) {
 }
 
 // Replace is a compare-and-swap, and writes nothing if the process is already accepted.
-func TestProcessesOfANode(t *testing.T) {
+func TestReplaceIsACompareAndSwap(t *testing.T) {
 	dir := t.TempDir()
 	starts, err := OpenStarts(dir, "a1", slog.New(slog.DiscardHandler))
 	if err != nil {

@@ -9,7 +9,7 @@ import (
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
-func TestRecordsThatDiffer(t *testing.T) {
+func TestEveryFieldOfARecordIsCompared(t *testing.T) {
 	record := &fsm.Node{Incarnation: "1", RaftAddress: "a:1", GRPCAddress: "a:2", HTTPAddress: "a:3", GossipAddress: "a:4", Voter: true, Version: "v1"}
 	for name, spoil := range map[string]func(*pb.JoinRequest){
 		"": func(*pb.JoinRequest) {}, "incarnation": func(r *pb.JoinRequest) { r.Incarnation = "2" }, "raft": func(r *pb.JoinRequest) { r.RaftAddress = "b" },
@@ -25,7 +25,7 @@ func TestRecordsThatDiffer(t *testing.T) {
 }
 
 // A node that comes back with another data directory, or with none, begins as a learner. The leader itself cannot.
-func TestWhoReturnsEmpty(t *testing.T) {
+func TestJoinDetectsALostLog(t *testing.T) {
 	store := clustertest.NewStore(t)
 	for _, id := range []string{"a", "b"} {
 		payload := &pb.Payload{Command: &pb.Payload_RegisterNode{RegisterNode: &pb.RegisterNode{NodeId: id, Incarnation: "old", Voter: true}}}

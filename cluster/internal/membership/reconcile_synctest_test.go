@@ -89,7 +89,7 @@ func TestOnlyTheLeaderRemovesRecordsOfAbsentNodes(t *testing.T) {
 
 // Gossip may still report that a node has left although it has come back, and its last response may be old. The node must
 // not count as gone.
-func TestReturnedIsNotGone(t *testing.T) {
+func TestRejoinedNodeDoesNotExpire(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		m, lead := leaderOfThree(t)
 		m.cfg.Gossip = func(id string) (gossip.Member, bool) { return gossip.Member{ID: id, Status: gossip.MemberLeft}, true }

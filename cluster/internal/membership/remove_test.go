@@ -11,7 +11,7 @@ import (
 )
 
 // I14: a removal counts only the voters that respond.
-func TestI14WhoIsExpendable(t *testing.T) {
+func TestI14RemovalMustLeaveAReachableQuorum(t *testing.T) {
 	voter := func(id raft.ServerID) raft.Server { return raft.Server{ID: id} }
 	learner := func(id raft.ServerID) raft.Server { return raft.Server{ID: id, Suffrage: raft.Nonvoter} }
 	for name, test := range map[string]struct {

@@ -10,7 +10,7 @@ import (
 func fiveVoters() []string { return []string{"a", "b", "c", "d", "e"} }
 
 // In each case the leader a and the voter b confirm the read, and one more response decides (I8).
-func TestWhichResponsesConfirmARead(t *testing.T) {
+func TestOnlyCurrentResponsesOfVotersConfirmARead(t *testing.T) {
 	const term = 7
 	for name, test := range map[string]struct {
 		follower   string

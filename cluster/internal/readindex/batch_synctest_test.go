@@ -12,7 +12,7 @@ import (
 	"github.com/honua-io/honua-gitops/test/wait"
 )
 
-func TestReadsShareRounds(t *testing.T) {
+func TestConcurrentReadsAreBatched(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var tasks task.Group
 		defer tasks.Close()
@@ -40,7 +40,7 @@ func TestReadsShareRounds(t *testing.T) {
 
 // A read that arrives during an exchange with the leader waits for the next exchange, because the current one may not
 // include writes that were acknowledged since it began (I8).
-func TestReadThatArrivesDuringAnExchange(t *testing.T) {
+func TestLateReadWaitsForTheNextBatch(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var tasks task.Group
 		defer tasks.Close()
@@ -84,7 +84,7 @@ func TestReadThatArrivesDuringAnExchange(t *testing.T) {
 
 // Reads that arrive during an exchange share the next one. The response of the running one may be older than they are
 // (I8).
-func TestReadNeverJoinsAnExchangeInProgress(t *testing.T) {
+func TestReadNeverJoinsABatchInProgress(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var tasks task.Group
 		defer tasks.Close()

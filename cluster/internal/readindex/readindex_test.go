@@ -20,7 +20,7 @@ func (k kinds) GetLog(index uint64, log *raft.Log) error {
 	return nil
 }
 
-func TestNewestCommandBefore(t *testing.T) {
+func TestScanFindsTheNewestCommittedCommand(t *testing.T) {
 	const (
 		command = raft.LogCommand
 		other   = raft.LogNoop

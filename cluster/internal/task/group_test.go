@@ -2,7 +2,7 @@ package task
 
 import "testing"
 
-func TestNothingStartsAfterTheEnd(t *testing.T) {
+func TestClosedGroupStartsNoTask(t *testing.T) {
 	var g Group
 	if !g.Go(func() {}) {
 		t.Error("nothing starts")

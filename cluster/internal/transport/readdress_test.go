@@ -108,7 +108,7 @@ func TestNoEntriesForAServerThatMoves(t *testing.T) {
 
 // Nobody waits for the response of a server that was removed, or that is sent nothing any more because this node does not
 // lead.
-func TestAnswersThatNeverCome(t *testing.T) {
+func TestReplicationStopsWaitingForADepartedPeer(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		for name, test := range map[string]struct{ removed, asks bool }{"it was removed": {true, true}, "nobody asks it": {false, false}} {
 			waits := &Transport{contacts: NewContacts(), stream: &streamLayer{}, hooks: Hooks{IsMember: func(raft.ServerID) bool { return !test.removed }}}

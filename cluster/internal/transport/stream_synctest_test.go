@@ -44,7 +44,7 @@ func dialRaft(t *testing.T, network *memnet.Network, from string) net.Conn {
 
 // Unauthenticated connections that send nothing, or almost nothing, are closed when the time for a handshake is over, and
 // nothing of them is kept. Meanwhile a peer can connect without waiting.
-func TestSilentStrangersAreClosed(t *testing.T) {
+func TestSilentConnectionsAreClosed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		identity := clustertest.NewCA(t).IdentityOf("server.tcp.honua")
 		network := memnet.New()
