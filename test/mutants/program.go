@@ -82,6 +82,9 @@ func testersOf(ctx context.Context, p pkg) ([]pkg, error) {
 	if strings.HasPrefix(p.relative(""), "cmd/honua/") {
 		others = []string{"./cmd/honua"} // its tests run whole command lines
 	}
+	if strings.HasPrefix(p.relative(""), "cluster/internal/") {
+		others = []string{"./cluster"} // its tests run whole clusters
+	}
 	if len(others) == 0 {
 		return []pkg{p}, nil
 	}
