@@ -5,16 +5,15 @@ import "time"
 // MaxBackoff is the longest pause after errors, before jitter.
 const MaxBackoff = 5 * time.Minute
 
-// Backoff computes the pause before the next poll. It has no state: equal arguments,
-// equal results.
+// Backoff computes the delay before the next poll. It is stateless.
 type Backoff struct {
-	// Interval is the pause between polls that succeed.
+	// Interval is the time between polls that succeed.
 	Interval time.Duration
 }
 
-// Next returns the pause after the given number of errors in a row (0 after a success).
-// It doubles with every error, up to MaxBackoff (or Interval, if that is longer), and is
-// then spread by up to a tenth in either direction; random is in [0, 1).
+// Next returns the delay after the given number of errors in a row (0 after a success). It doubles with every error, up
+// to MaxBackoff (or Interval, if that is longer), and is then spread by up to a tenth in either direction; random is in
+// [0, 1).
 func (b Backoff) Next(errors int, random float64) time.Duration {
 	longest := max(b.Interval, MaxBackoff)
 	pause := b.Interval

@@ -69,7 +69,7 @@ func objectsOf(t *testing.T, repo *gitserver.Repo) *objects {
 	return store
 }
 
-// One store is asked about all pairs, in both directions, so no cached lineage may stand in for another (I13).
+// One store is queried for all pairs, in both directions, so no cached lineage may stand in for another (I13).
 func TestLineagesAgainstModel(t *testing.T) {
 	seed.Run(t, 4, func(t *testing.T, random *rand.Rand) {
 		repo := gitserver.NewRepo(t, t.TempDir())
@@ -105,7 +105,7 @@ func TestSharedCachesChangeNoReading(t *testing.T) {
 			}
 		}
 		random.Shuffle(len(requests), func(i, j int) { requests[i], requests[j] = requests[j], requests[i] })
-		var together []*Reading // compared at the end, so that a later request cannot change an earlier answer unseen
+		var together []*Reading // compared at the end, so that a later request cannot change an earlier response unseen
 		s.open(s.fileURL()).ReadEach(t.Context(), requests, func(_ int, reading *Reading, err error) {
 			must(t, err)
 			together = append(together, reading)
@@ -137,7 +137,7 @@ func TestFolderCacheStaysRightBeyondItsLimit(t *testing.T) {
 	}
 }
 
-// The limit and the type that a caller asks for apply to a cached object too.
+// The limit and the type that a caller requests apply to a cached object too.
 func TestCachedObjectsAreCheckedForEachCaller(t *testing.T) {
 	repo := gitserver.NewRepo(t, t.TempDir())
 	commit, store := plumbing.NewHash(repo.Commit(gitserver.Change{Files: sample(nil)})), objectsOf(t, repo)

@@ -25,7 +25,7 @@ func startChild(executable string) *confined.Process {
 // maxRetries is how often a child is started again after it was killed, as by the OOM killer.
 const maxRetries = 2
 
-// runWorker runs a job in a child process. If the child fails at a request, the failure is the answer to this request,
+// runWorker runs a job in a child process. If the child fails at a request, the failure becomes that request's result,
 // and another child continues with the next one. c is a child that was started before, or nil.
 func runWorker(ctx context.Context, c *confined.Process, executable string, j job, log *slog.Logger, to *caller) {
 	for retries := 0; to.next < len(j.Requests); c = nil {
@@ -53,7 +53,7 @@ type worker struct {
 	job job
 	log *slog.Logger
 	to  *caller
-	// ready is set once the commit was fetched. An error before that is the answer to all requests.
+	// ready is set once the commit was fetched. An error before that fails all requests.
 	ready bool
 	// events counts what the child has reported for the log.
 	events int
@@ -61,8 +61,8 @@ type worker struct {
 	killed bool
 }
 
-// run gives the job to a child and reads its answers. The child is killed with everything it started when ctx ends, or
-// when its time is over.
+// run sends the job to a child, and reads its results. The child and its descendants are killed when ctx ends, or on a
+// timeout.
 func (w *worker) run(ctx context.Context, c *confined.Process) error {
 	in, out, err := c.Pipes()
 	if err != nil {
@@ -99,8 +99,8 @@ func (w *worker) converse(c *confined.Process, in io.WriteCloser, out io.Reader)
 	return answerErr
 }
 
-// listen sends the job, and serves the child until all requests are answered. It returns an error if the child fails,
-// or reports one for all requests. A write that fails needs no check, because that child gives no answer.
+// listen sends the job, and serves the child until all requests have a result. It returns an error if the child fails, or
+// reports one for all requests. A write that fails needs no check, because that child returns no result.
 func (w *worker) listen(in io.Writer, out io.Reader) error {
 	replies := json.NewEncoder(in)
 	_ = writeJob(in, w.job)
@@ -150,7 +150,7 @@ func (w *worker) logEvent(event mirrorEvent) {
 	}
 }
 
-// reply answers a question of the child.
+// reply responds to a call from the child.
 func (w *worker) reply(question frameHeader, out io.Reader) (r reply, err error) {
 	request := w.to.requests[w.to.next]
 	switch {
@@ -178,7 +178,7 @@ func (w *worker) reply(question frameHeader, out io.Reader) (r reply, err error)
 	return r, err
 }
 
-// exitError says why a child ended without an answer. It does not repeat the child's error output, which may show what
+// exitError says why a child exited without a result. It does not repeat the child's error output, which may show what
 // the child was reading.
 func exitError(state *os.ProcessState, limits Limits, answer, wait error) error {
 	if confined.ReachedLimit(state, limits.FetchMemoryBytes) {

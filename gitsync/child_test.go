@@ -16,7 +16,7 @@ import (
 	"github.com/honua-io/honua-gitops/test/gitserver"
 )
 
-// A child process gives the same answers as this process, and the same errors.
+// A child process gives the same responses as this process, and the same errors.
 func TestChildGivesTheSameAnswers(t *testing.T) {
 	s := newSite(t)
 	first := s.repo.Commit(gitserver.Change{Files: sample(nil)})

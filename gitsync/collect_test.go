@@ -132,7 +132,7 @@ func TestRefusedDataFiles(t *testing.T) {
 	}
 }
 
-// A file is read once while the store has it. Damage never reaches the store, and a full store spoils no other answer.
+// A file is read once while the store has it. Damage never reaches the store, and a full store spoils no other result.
 func TestDataFilesOnTheirWayToTheStore(t *testing.T) {
 	for _, where := range []func(*Config){func(*Config) {}, inChild(t)} {
 		s, store := newSite(t), &memoryStore{}

@@ -26,7 +26,7 @@ type Config struct {
 	MirrorDir string
 	// Credentials for the server; unused for file://.
 	Credentials Credentials
-	// Keys name the files with the keys that may sign commits. They are read if a Request asks for verification.
+	// Keys name the files with the keys that may sign commits. They are read if a Request needs verification.
 	Keys Keys
 	// Limits of one fetch and read; zero values mean defaults.
 	Limits Limits
@@ -106,7 +106,7 @@ func (r Request) validate() error {
 	return validateEnvironment(r.Environment)
 }
 
-// validateAll checks requests that are answered together.
+// validateAll checks requests that form one job.
 func validateAll(requests []Request) error {
 	for _, r := range requests {
 		if err := r.validate(); err != nil {

@@ -37,7 +37,7 @@ func TestContributionsToAnEnvironment(t *testing.T) {
 		"backup/environments/production/layers.json": false,
 	} {
 		change := s.repo.Commit(gitserver.Change{Files: sample(map[string]string{path: "changed"}), Parents: []string{first}, Author: "Ada <ada@example.com>"})
-		// The same person goes on with something else.
+		// The same person continues with something else.
 		head := s.repo.Commit(gitserver.Change{Files: sample(map[string]string{path: "changed", "b.md": "b"}), Parents: []string{change}, Author: "Ada <ada@example.com>"})
 		got := read(t, mirror, Request{Commit: head, Deployed: first})
 		want := []Contribution(nil)

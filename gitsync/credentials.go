@@ -23,7 +23,7 @@ type Credentials struct {
 	SSHKeyFile string
 	// SSHKnownHostsFile lists trusted host keys; if "", ~/.ssh/known_hosts and the system's file.
 	SSHKnownHostsFile string
-	// CAFile holds the authorities to trust for https, PEM; if "", the system's.
+	// CAFile is a PEM file with the CAs to trust for HTTPS. "" selects the system's.
 	CAFile string
 }
 

@@ -4,7 +4,7 @@
 //
 // A repository is input that others can write to, so nothing of it is trusted:
 //
-//   - A poll asks for one branch head only. It is parsed here, in the calling
+//   - A poll requests one branch head only. It is parsed here, in the calling
 //     process, within a fixed number of bytes; garbage is an error and never
 //     looks like an empty repository.
 //   - Everything else, fetching, unpacking and walking, happens in a short-lived
@@ -28,11 +28,11 @@
 // commits and opens the packs. It downloads and stores files without the lock, so that a
 // large file delays no other read. Polls need no lock.
 //
-// Each part has a package of its own below internal/: protocol speaks with servers,
-// repository reads and writes refs, packs and objects, and signature judges who signed a commit.
+// Each part has a package of its own below internal/: protocol talks to servers, repository reads and writes refs, packs
+// and objects, and signature verifies who signed a commit.
 //
-// Errors carry a code ([Code]) and a kind ([KindOf]) that says what the caller should
-// do: try again later, record the commit as bad, or ask an operator.
+// Errors carry a code ([Code]) and a kind ([KindOf]) that says what the caller should do: try again later, record the
+// commit as bad, or alert an operator.
 //
 // # The life of a mirror
 //

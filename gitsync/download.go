@@ -88,8 +88,8 @@ func movePacks(download, mirror string) error {
 	return nil
 }
 
-// sweepDownloads removes the folders of downloads that were killed, and reports whether one is still under way. The caller
-// holds the mirror's lock.
+// sweepDownloads removes the folders of downloads that were killed, and reports whether one is still in progress. The
+// caller holds the mirror's lock.
 func sweepDownloads(mirror string) (active bool) {
 	folders, _ := filepath.Glob(filepath.Join(mirror, downloadPrefix+"*"))
 	for _, folder := range folders {
@@ -106,7 +106,7 @@ func sweepDownloads(mirror string) (active bool) {
 	return active
 }
 
-// isCurrent reports whether a mirror is still the one in use, after any replacement that is under way.
+// isCurrent reports whether a mirror is still the one in use, after any replacement that is in progress.
 func (h *mirrorDir) isCurrent(ctx context.Context, mirror string) bool {
 	err := h.locked(ctx, func() error {
 		if path, ok := h.current(); !ok || path != mirror {

@@ -66,7 +66,7 @@ func TestLargeAndMissingFilesAreDeferred(t *testing.T) {
 	}
 }
 
-// heldDownload is a read whose download the server does not answer before release is called.
+// heldDownload is a read whose download the server delays until release is called.
 type heldDownload struct {
 	*site
 	mirror  *Mirror

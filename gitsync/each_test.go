@@ -75,7 +75,7 @@ func TestReadEachThatCannotFetch(t *testing.T) {
 	}
 	s.http.Behave(gitserver.Fetch, gitserver.Hang())
 	check(t.Context(), "hang", ErrTimeout)
-	m.config.Limits.FetchTimeout = time.Minute // the next answers come, but slowly on a busy machine
+	m.config.Limits.FetchTimeout = time.Minute // the next results come, but slowly on a busy machine
 	s.http.Behave(gitserver.Fetch, gitserver.Status(500))
 	check(t.Context(), "status", ErrUnavailable)
 	ctx, cancel := context.WithCancel(t.Context())

@@ -12,7 +12,7 @@ type Kind = failure.Kind
 const (
 	// Transient errors may pass by themselves: back off and try again.
 	Transient = failure.Transient
-	// Content errors belong to one commit: trying again gives the same answer.
+	// Content errors belong to one commit: trying again gives the same result.
 	Content = failure.Content
 	// Configuration errors need an operator; trying again (slowly) is harmless.
 	Configuration = failure.Configuration
@@ -31,9 +31,9 @@ var (
 	ErrRedirect = failure.ErrRedirect
 	// ErrUnsupported means that the repository uses a format that cannot be read.
 	ErrUnsupported = failure.ErrUnsupported
-	// ErrUnavailable means that the repository cannot be reached or answers with an error.
+	// ErrUnavailable means that the repository cannot be reached or returns an error.
 	ErrUnavailable = failure.ErrUnavailable
-	// ErrGarbage means that the server's answer is not what the protocol says.
+	// ErrGarbage means that the server's response violates the protocol.
 	ErrGarbage = failure.ErrGarbage
 	// ErrEmptyRepository means that the repository exists and has no branch at all.
 	ErrEmptyRepository = failure.ErrEmptyRepository
@@ -53,7 +53,7 @@ var (
 	ErrMemory = failure.ErrMemory
 	// ErrTransferSize means that the server sent more than Limits allow.
 	ErrTransferSize = failure.ErrTransferSize
-	// ErrWorker means that the child process ended without an answer.
+	// ErrWorker means that the child process exited without a result.
 	ErrWorker = failure.ErrWorker
 	// ErrStorage means that the mirror's directory or the DataStore cannot be read or written.
 	ErrStorage = failure.ErrStorage

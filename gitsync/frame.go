@@ -12,8 +12,8 @@ import (
 )
 
 // The child sends frames: the length of a header, the header in JSON, and the contents that it announces. The parent
-// sends the job, and a JSON reply to each question. It limits all sizes, because it does not trust the child: the child
-// reads data that nobody checked.
+// sends the job, and a JSON reply to each call of the child. It limits all sizes, because it does not trust the child:
+// the child reads data that nobody checked.
 
 // maxHeaderBytes bounds paths, history and contributors.
 const maxHeaderBytes = 32 * mib
@@ -21,17 +21,17 @@ const maxHeaderBytes = 32 * mib
 type frameKind int
 
 const (
-	// frameAnswer has a Reading with its Files, or an Error. An error before frameReady answers all requests.
+	// frameAnswer has a Reading with its Files, or an Error. An error before frameReady fails all requests.
 	frameAnswer frameKind = iota
 	// frameReady says that the commit was fetched.
 	frameReady
 	// frameProgress has the Size that was unpacked since the last one.
 	frameProgress
-	// frameChoose has Files, and asks for a Selection.
+	// frameChoose has Files, and requests a Selection.
 	frameChoose
-	// frameStored asks which of the IDs are stored.
+	// frameStored queries which of the IDs are stored.
 	frameStored
-	// framePut begins a data file with an ID and a Size, and asks for its hash. Its content follows in frameChunks, up to
+	// framePut begins a data file with an ID and a Size, and requests its hash. Its content follows in frameChunks, up to
 	// one without a Size, which may have an Error.
 	framePut
 	frameChunk
@@ -64,7 +64,7 @@ type wireFile struct {
 	Stored bool `json:",omitempty"`
 }
 
-// reply is the parent's answer to a question.
+// reply is the parent's response to a call from the child.
 type reply struct {
 	Error     *wireError
 	Selection Selection
@@ -81,11 +81,11 @@ type wireError struct {
 	Text   string
 	Path   string
 	Reason string
-	// Until is the time at which a server wants to be asked again, or zero if it named none.
+	// Until is the time of the server's Retry-After, or zero.
 	Until time.Time
 }
 
-// writeAnswer writes the answer to a request.
+// writeAnswer writes the result of a request.
 func writeAnswer(to io.Writer, reading *Reading, failed error) error {
 	if failed != nil {
 		return writeFrame(to, frameHeader{Error: packError(failed)})
@@ -153,7 +153,7 @@ var (
 	errUntimely  = fmt.Errorf("%w: an unexpected message", ErrWorker)
 )
 
-// answer reads the rest of what writeAnswer wrote. An answer that is cut off or oversized is ErrWorker.
+// answer reads the rest of what writeAnswer wrote. A result that is cut off or oversized is ErrWorker.
 func (h frameHeader) answer(from io.Reader, limits Limits) (reading *Reading, err error) {
 	if h.Error != nil {
 		return nil, h.Error.unpack()

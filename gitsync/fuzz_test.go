@@ -11,8 +11,7 @@ import (
 
 var shaA = strings.Repeat("a", 40)
 
-// FuzzAnswer checks that no answer of a child makes the parent crash, or use
-// more memory than its limits allow.
+// FuzzAnswer checks that no response of a child makes the parent crash, or use more memory than its limits allow.
 func FuzzAnswer(f *testing.F) {
 	var good, bad bytes.Buffer
 	must(f, errors.Join(

@@ -22,7 +22,7 @@ const (
 	fingerprintBytes = 10
 )
 
-// GraphRequest asks for the part of the commit graph that the caller does not have yet.
+// GraphRequest selects the part of the commit graph that the caller does not have yet.
 type GraphRequest struct {
 	Wanted bool
 	// Known is the SHA of the newest commit that the caller already has in its graph, or "".

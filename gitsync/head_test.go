@@ -102,8 +102,8 @@ func TestHeadIsOneRequest(t *testing.T) {
 	}
 }
 
-// A fetch after a poll is one request too, because the poll found out what the server can do. If that is not true any more,
-// the server is asked again.
+// A fetch after a poll is one request too, because the poll found out what the server can do. If that is not true any
+// more, discovery is repeated.
 func TestFetchAfterAPollIsOneRequest(t *testing.T) {
 	s := newSite(t)
 	m := s.open(s.httpURL(), inChild(t))

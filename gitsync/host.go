@@ -10,21 +10,21 @@ import (
 	"time"
 )
 
-// host is what a job needs of the process that asked for it, about the request that is being answered.
+// host gives a job access to the calling process, for the current request.
 type host interface {
-	// choose asks the request's Selector.
+	// choose calls the request's Selector.
 	choose(files []File) (Selection, error)
 	// stored returns those of the contents with these Git ids that the request's DataStore has. It is never nil.
 	stored(ids []string) (map[string]storedBlob, error)
-	// cached asks the request's ReadCache.
+	// cached queries the request's ReadCache.
 	cached(query cacheQuery) (cacheAnswer, error)
-	// put gives a content to the DataStore, and returns its SHA-256.
+	// put writes a blob to the DataStore, and returns its SHA-256.
 	put(id string, size int64, content io.Reader) (string, error)
 	// progress says that the job advances, and how many more bytes it has unpacked.
 	progress(bytes int64)
 }
 
-// storedBlob is a content in a DataStore.
+// storedBlob identifies a blob in a DataStore.
 type storedBlob struct {
 	SHA256 string
 	Size   int64
@@ -62,7 +62,7 @@ func (k *knownBlobs) add(id string, blob storedBlob) {
 	k.byID[id] = blob
 }
 
-// caller is the receiver of a job in the process that asked for it.
+// caller receives a job's results in the process that started it.
 type caller struct {
 	requests []Request
 	answers  func(i int, reading *Reading, err error)
@@ -111,7 +111,7 @@ func (c *caller) answer(reading *Reading, err error) error {
 	return nil
 }
 
-// failRest answers all requests that have no answer yet.
+// failRest fails all requests that have no result yet.
 func (c *caller) failRest(err error) {
 	for ; c.next < len(c.requests); c.next++ {
 		c.answers(c.next, nil, err)
@@ -160,7 +160,7 @@ func (c *caller) put(id string, size int64, content io.Reader) (string, error) {
 	c.unpacked, c.storing = 0, size
 	defer func() { c.unpacked, c.storing = 0, 0 }()
 	hash, err := c.requests[c.next].Store.Put(size, content)
-	// Only its end shows whether a content is sound, and a fault of the content is not the store's.
+	// A blob can only be verified at its end, and a corrupt one must not be blamed on the store.
 	if _, err := io.Copy(io.Discard, content); err != nil {
 		return "", err
 	}
@@ -175,7 +175,7 @@ func (c *caller) put(id string, size int64, content io.Reader) (string, error) {
 const (
 	// progressBytes is how much a job has to unpack within FetchTimeout to count as making progress.
 	progressBytes = 1 * mib
-	// maxTimeouts is how many times FetchTimeout a job that makes progress may take for one answer.
+	// maxTimeouts limits one request of a job that keeps making progress, in multiples of FetchTimeout.
 	maxTimeouts = 30
 )
 

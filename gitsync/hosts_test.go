@@ -18,7 +18,7 @@ import (
 	"github.com/honua-io/honua-gitops/test/gitserver"
 )
 
-// Servers have different capabilities. Some refuse clients that ask for one which they do not have, or that lack one
+// Servers have different capabilities. Some refuse clients that request one which they do not have, or that lack one
 // which they require.
 func TestCapabilitiesOfServers(t *testing.T) {
 	for name, prepare := range map[string]func(*gitserver.Server){
@@ -49,8 +49,7 @@ func TestCapabilitiesOfServers(t *testing.T) {
 	}
 }
 
-// An answer about too many requests is not taken for refused credentials. The server is not asked again before the time
-// that it names.
+// A rate limit is not mistaken for rejected credentials, and its Retry-After is obeyed.
 func TestRateLimits(t *testing.T) {
 	s := newSite(t)
 	want := s.repo.Commit(gitserver.Change{Files: sample(nil)})
@@ -88,7 +87,7 @@ func TestRateLimits(t *testing.T) {
 			t.Errorf("%s, afterwards: %s", name, got)
 		}
 	}
-	// After the server refused a fetch for a minute, it is not asked for a head either.
+	// After the server refused a fetch for a minute, it is not polled either.
 	m := s.open(s.httpURL(), inChild(t))
 	s.http.Behave(gitserver.Fetch, answer(http.StatusTooManyRequests, "Retry-After", "60"))
 	if _, err := m.Read(t.Context(), Request{Commit: want, Environment: "production"}); !errors.Is(err, ErrUnavailable) {
@@ -168,8 +167,8 @@ func TestProxy(t *testing.T) {
 	}
 }
 
-// Some servers send deltas whose bases are only in the mirror, although a complete pack was asked for. The mirror is
-// then cloned again, and every commit can be read.
+// Some servers send deltas whose bases are only in the mirror, although a complete pack was requested. The mirror is then
+// cloned again, and every commit can be read.
 func TestIncompletePack(t *testing.T) {
 	s := newSite(t)
 	text := strings.Repeat("a line of a file that is changed a little\n", 200)

@@ -33,7 +33,7 @@ type job struct {
 	Server *protocol.Discovery
 	// Pause is the server's last Retry-After. While it is active, the job can only read what the mirror already has.
 	Pause gitpause.Pause
-	// Requests are of one commit.
+	// Requests all name the same commit.
 	Requests []task
 }
 
@@ -62,7 +62,7 @@ func newJob(c Config, login protocol.Login, requests []Request) job {
 	}
 }
 
-// receiver gets the results of a job: first that the commit was fetched, then an answer for each request, in order. An
+// receiver gets the results of a job: first that the commit was fetched, then a result for each request, in order. An
 // error of the receiver ends the job.
 type receiver interface {
 	host
@@ -73,7 +73,7 @@ type receiver interface {
 // objectStore opens the objects of a repository. doubt is nil, or says what is wrong with those that it opened before.
 type objectStore func(ctx context.Context, doubt error) (*objects, error)
 
-// run does the work in this process. An error is the answer to all requests that have none yet.
+// run does the work in this process. An error fails all requests that have no result yet.
 func (j job) run(ctx context.Context, to receiver, report func(mirrorEvent)) error {
 	r, err := protocol.Parse(j.URL)
 	if err != nil {
@@ -98,7 +98,7 @@ func (j job) run(ctx context.Context, to receiver, report func(mirrorEvent)) err
 	return j.each(ctx, f.objectStore(j.Requests[0].Commit), needsClone, to)
 }
 
-// each answers the requests. If an answer shows that the opened repository may be damaged, it is opened again, once.
+// each executes the requests. If a result shows that the opened repository may be damaged, it is opened again, once.
 func (j job) each(ctx context.Context, open objectStore, doubtful func(error) bool, to receiver) error {
 	store, err := j.open(ctx, open, nil)
 	if err != nil {

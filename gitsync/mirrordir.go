@@ -25,7 +25,7 @@ const (
 	// partialFile marks a mirror that was cloned without the contents of files.
 	partialFile = "honua-partial"
 	clonePrefix = "mirror-"
-	// lockPatience is the pause before a lock that another process holds is tried again.
+	// lockPatience is the backoff while another process holds the lock.
 	lockPatience = 20 * time.Millisecond
 )
 
@@ -151,8 +151,8 @@ func (h *mirrorDir) adopt(path string) error {
 	return nil
 }
 
-// Forget deletes the clones in a directory for mirrors, with the downloads that are under way. The next read clones again.
-// It leaves a directory alone that is not one of ours.
+// Forget deletes the clones in a directory for mirrors, with the downloads that are in progress. The next read clones
+// again. It leaves a directory alone that is not one of ours.
 func Forget(ctx context.Context, dir string) error {
 	if _, err := os.Stat(filepath.Join(dir, markerFile)); errors.Is(err, fs.ErrNotExist) {
 		return nil
@@ -177,7 +177,7 @@ func (h *mirrorDir) removeClones() error {
 	return nil
 }
 
-// sweep removes every mirror but one. What cannot be removed now is removed next time.
+// sweep removes every mirror but one. A failed removal is retried next time.
 func (h *mirrorDir) sweep(keep string) {
 	others, _ := filepath.Glob(filepath.Join(h.dir, clonePrefix+"*"))
 	for _, other := range others {

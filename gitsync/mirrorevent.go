@@ -21,7 +21,7 @@ const (
 )
 
 // mirrorEvent is what a fetch has to say in the node's log. A child process has no log of its own, and sends its events
-// to the parent. They have no free text, which could repeat the server's answers or the content of files.
+// to the parent. They have no free text, which could repeat the server's responses or the content of files.
 type mirrorEvent struct {
 	Kind eventKind
 	// Code is that of the error that caused the event, or "".

@@ -31,7 +31,7 @@ type snapshot struct {
 	patterns string
 }
 
-// cachedFile is a content with its Git id.
+// cachedFile is a file's content and its Git id.
 type cachedFile struct {
 	id      string
 	content []byte
@@ -102,9 +102,9 @@ func (c *collector) cachedSizes(files []entry) ([]int64, error) {
 
 // cacheQuery is a message from a job to the cache of its request. One field is set.
 type cacheQuery struct {
-	// All asks whether all files of the previous read can be used again.
+	// All queries whether all files of the previous read can be used again.
 	All bool `json:",omitempty"`
-	// Files asks for configuration files by path and Git id.
+	// Files requests configuration files by path and Git id.
 	Files [][2]string `json:",omitempty"`
 	// Inputs are those of the files that are being read.
 	Inputs *inputs `json:",omitempty"`
@@ -149,7 +149,7 @@ func (c *cachedRead) describe(t *task) {
 	}
 }
 
-// retainer is a DataStore with a cheaper form of Has, which does not look at the disk.
+// retainer is a DataStore with a cheaper form of Has, which does not read the disk.
 type retainer interface{ Retain(sha256 string) bool }
 
 // stillHas is the store's Has for a file of the previous read. Damage since then is for the store's scrub to find.
@@ -160,7 +160,7 @@ func (c *cachedRead) stillHas(hash string) bool {
 	return c.request.Store.Has(hash)
 }
 
-// storeHas returns a form of the store's Has that looks at the disk only for files which the previous read lacked.
+// storeHas returns a form of the store's Has that reads the disk only for files which the previous read lacked.
 func (c *cachedRead) storeHas() func(hash string) bool {
 	previous := make(map[string]bool, len(c.previous.files))
 	for _, file := range c.previous.files {

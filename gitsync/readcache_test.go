@@ -106,7 +106,7 @@ func TestI17ContentThatNobodyHasIsNotAnEmptyFile(t *testing.T) {
 	}
 }
 
-// The child reads untrusted input, so a question that it should not ask must not crash the node.
+// The child reads untrusted input, so an unexpected call from it must not crash the node.
 func TestCacheQueryWithoutACacheIsRefused(t *testing.T) {
 	host := &caller{requests: []Request{{Environment: "production"}}}
 	if _, err := host.cached(cacheQuery{All: true}); !errors.Is(err, errUntimely) {
@@ -114,7 +114,7 @@ func TestCacheQueryWithoutACacheIsRefused(t *testing.T) {
 	}
 }
 
-// retainingStore counts its looks at the disk.
+// retainingStore counts its disk reads.
 type retainingStore struct {
 	memoryStore
 	looks int

@@ -34,7 +34,7 @@ func (m *Mirror) highestTag(ctx context.Context, login protocol.Login) (commit, 
 }
 
 // TaggedCommits returns the commits that some tags name now. Tags that do not exist are left out. It fails like Head, and
-// with ErrTagNotFound if the repository shows no tag at all, which may be a broken answer.
+// with ErrTagNotFound if the repository shows no tag at all, which may be a broken response.
 func (m *Mirror) TaggedCommits(ctx context.Context, names []string) (map[string]string, error) {
 	login, err := m.login()
 	if err != nil {

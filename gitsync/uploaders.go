@@ -38,9 +38,10 @@ func (c *collector) newlyNamed() []string {
 	return newlyNamed(c.read, c.task.deployedPatterns())
 }
 
-// addUploaders adds whoever last changed some files, however long before the deployed commit that was. Otherwise it would
-// depend on the time of a poll whether they count as contributors to the files' first publication. Like git log, it follows
-// the first parent that has the same file. If the history ends too early, the contributions are unknown.
+// addUploaders adds the authors of the last changes to some files, however long before the deployed commit that was.
+// Otherwise it would depend on the time of a poll whether they count as contributors to the files' first publication.
+// Like git log, it follows the first parent that has the same file. If the history ends too early, the contributions are
+// unknown.
 func (r *Reading) addUploaders(ctx context.Context, store *objects, head commit, paths []string) error {
 	type search struct {
 		at    commit

@@ -6,7 +6,7 @@ import "github.com/honua-io/honua-gitops/gitsync/internal/signature"
 type VerifyMode string
 
 const (
-	// VerifyNone looks at no signature.
+	// VerifyNone checks no signature.
 	VerifyNone VerifyMode = ""
 	// VerifyWarn reports bad signatures, and accepts the commits.
 	VerifyWarn VerifyMode = "warn"
@@ -28,7 +28,7 @@ type Keys = signature.Keys
 type SignatureStatus = signature.Status
 
 const (
-	// SignatureUnchecked means that no check was asked for.
+	// SignatureUnchecked means that no check was requested.
 	SignatureUnchecked = signature.Unchecked
 	// SignatureGood means: signed by a key that is trusted, valid and not revoked.
 	SignatureGood = signature.Good

@@ -28,7 +28,7 @@ type roots struct {
 	environments                      []string
 }
 
-// maxEnvironments bounds the list of an answer's environments.
+// maxEnvironments limits the environments that one Reading lists.
 const maxEnvironments = 10_000
 
 // environmentNames returns the folders of environments/ that are environments.

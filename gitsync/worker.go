@@ -21,9 +21,9 @@ const chunkBytes = 64 << 10
 // ballastBytes is memory that is never touched. It spares a small job most garbage collections.
 const ballastBytes = 8 * mib
 
-// WorkerMain fetches and reads for one job. The job comes from stdin, and the answers go to stdout. It limits its own
-// memory first, because the data are not trusted. It returns the exit code of the process, which is 0 if all answers
-// were written, even if they are errors.
+// WorkerMain fetches and reads for one job. The job comes from stdin, and the results go to stdout. It limits its own
+// memory first, because the data are not trusted. It returns the exit code of the process, which is 0 if all results were
+// written, even if they are errors.
 func WorkerMain(ctx context.Context, stdin io.Reader, stdout io.Writer) int {
 	defer runtime.KeepAlive(make([]byte, ballastBytes))
 	from := bufio.NewReader(stdin)
@@ -51,7 +51,7 @@ type parent struct {
 	from  *json.Decoder
 	chunk []byte
 	begun bool
-	// pending are the requests without an answer.
+	// pending are the requests without a result.
 	pending []task
 	// failed is the first error of the pipes.
 	failed error

@@ -36,7 +36,7 @@ type workTree struct {
 	converted map[string]int64
 	// decomposed has the path on disk of each entry that git commits under its composed name.
 	decomposed map[string]string
-	// autocrlf is nil until git has been asked.
+	// autocrlf is nil until it has been read from git's configuration.
 	autocrlf *bool
 	// precomposes reports whether core.precomposeUnicode is set. It is nil outside a repository.
 	precomposes func() bool

@@ -12,7 +12,7 @@ import (
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
-// askTimeout bounds one question; the operation's deadline bounds them all.
+// askTimeout limits one request to a node. The operation's deadline limits the retries.
 const askTimeout = 20 * time.Second
 
 func (q Question) key() string {
@@ -25,7 +25,7 @@ type Ask struct {
 	Verify *pb.VerifyRequest
 }
 
-// operationOf returns the operation that a question is about, or nil if it has ended.
+// operationOf returns the operation that a request is about, or nil if it has ended.
 func operationOf(state *fsm.State, q Question) *fsm.Operation {
 	env := state.Environment(q.Environment)
 	if env == nil || env.Operation == nil || env.Operation.ID != q.Operation {
@@ -34,8 +34,8 @@ func operationOf(state *fsm.State, q Question) *fsm.Operation {
 	return env.Operation
 }
 
-// Ask returns the request for a question, or false if its operation has ended. The request's index is that of the decision
-// which the question is about, so that a node does not wait for later decisions about something else.
+// Ask builds the gRPC request for a Question, or returns false if its operation has ended. The request carries the index
+// of the entry that started the step, so that the node does not wait for later, unrelated entries.
 func (q Question) Ask(state *fsm.State) (Ask, bool) {
 	op := operationOf(state, q)
 	switch {
@@ -63,19 +63,19 @@ func activatedAt(state *fsm.State, op *fsm.Operation, environment string) uint64
 // Awaited reports whether somebody waits at the other nodes for a decision.
 func Awaited(decision *pb.Payload) bool { return fsm.Awaited(decision) }
 
-// Staged converts a node's answer about staging.
+// Staged converts a node's response to Stage.
 func Staged(r *pb.StageResponse) Answer {
 	return Answer{Incarnation: r.GetIncarnation(), Accepted: r.GetAccepted(), Problems: r.GetProblems(), Services: r.GetServices(), Abstained: r.GetAbstained()}
 }
 
-// Verified converts a node's answer about verification. It returns false if the node does not serve the activation yet.
+// Verified converts a node's response to Verify. It returns false if the node does not serve the activation yet.
 func Verified(r *pb.VerifyResponse) (Answer, bool) {
 	a := Answer{Incarnation: r.GetIncarnation(), Accepted: !r.GetFailed(), Problems: r.GetProblems()}
 	return a, r.GetServed() || r.GetFailed()
 }
 
-// Counts reports whether an answer comes from the data directory that the state knows. An answer from a new directory
-// does not count until the state has it, because Plan would ignore it and ask again at once.
+// Counts reports whether a response comes from the node's registered incarnation. One from a new incarnation does not
+// count until that is registered, because Plan would ignore it and repeat the request at once.
 func (q Question) Counts(state *fsm.State, a Answer) bool {
 	incarnation := ""
 	if n := state.Node(q.Node); n != nil {
@@ -84,7 +84,7 @@ func (q Question) Counts(state *fsm.State, a Answer) bool {
 	return a.Incarnation == incarnation
 }
 
-// question asks a node. If there is no answer, the node is asked again until the deadline.
+// question sends a request to a node. Without a response, it is retried until the deadline.
 func (t *tenure) question(ctx context.Context, q Question) func() {
 	ctx, cancel := context.WithTimeout(ctx, askTimeout)
 	defer cancel()
@@ -129,7 +129,7 @@ func (t *tenure) ask(ctx context.Context, q Question) (_ Answer, err error) {
 	return Staged(r), nil
 }
 
-// watch keeps one goroutine for each member, which asks the member for its status.
+// watch runs one goroutine for each member, which polls that member's status.
 func (t *tenure) watch(ctx context.Context, members []string) {
 	for id, stop := range t.watched {
 		if !slices.Contains(members, id) {

@@ -29,7 +29,7 @@ func (early) Verify(context.Context, *pb.VerifyRequest, ...grpc.CallOption) (*pb
 	return &pb.VerifyResponse{}, nil
 }
 
-// A question whose operation has ended is not asked, and "not yet" is no answer.
+// No request is sent for an operation that has ended, and "not yet" is not a result.
 func TestQuestionsWithoutAnAnswer(t *testing.T) {
 	r := newRig(t)
 	term := &tenure{Config: Config{Store: r.store, Nodes: early{}, Tracer: tracing.None()}, planner: NewPlanner()}
@@ -61,7 +61,7 @@ func TestWhatNodesAreAskedAndWhatTheyAnswer(t *testing.T) {
 	} {
 		r.in.Answers[Question{"prod", op.ID, node, false}] = Staged(response)
 	}
-	r.decides("ask c to stage", "wake 2000") // another data directory has answered
+	r.decides("ask c to stage", "wake 2000") // another data directory has responded
 	r.in.Answers[Question{"prod", op.ID, "c", false}] = Staged(&pb.StageResponse{Incarnation: "c1", Abstained: true, Problems: []string{"no room"}})
 	prototest.Has(t, r.plan().Proposals[0].Payload, `record_staging { services: 4 answers { accepted: true } answers { accepted: true } answers { abstained: true problems: "no room" } }`)
 	r.answer(false, true, "c")

@@ -47,7 +47,7 @@ func newBusyDay(t *testing.T) *busyDay {
 	return b
 }
 
-// look lets the leader look and do what it decides until nothing is left to do at this time.
+// look reconciles, and executes the decisions, until nothing is left to do at this time.
 func (b *busyDay) look() {
 	b.t.Helper()
 	for range 100 {
@@ -131,8 +131,7 @@ func (b *busyDay) report() {
 	}
 }
 
-// While a short trouble of staging keeps a gate closed after its time, the leader waits for news, and does not look again and
-// again.
+// While a short outage of staging keeps a gate closed after its time, the leader waits for an event instead of spinning.
 func TestGateInAShortTrouble(t *testing.T) {
 	b := newBusyDay(t)
 	b.head = "c001"
@@ -151,7 +150,7 @@ func TestGateInAShortTrouble(t *testing.T) {
 }
 
 // On a busy day with 100 commits in an hour, during which staging breaks twice, production is deployed all the same, and
-// never gets what staging has not served itself for the time that the policy asks for. It ends with the newest commit.
+// never gets what staging has not served itself for the time that the policy requires. It ends with the newest commit.
 func TestBusyDay(t *testing.T) {
 	b := newBusyDay(t)
 	commits := 0

@@ -83,8 +83,7 @@ func TestPreparedContentIsWhatWasRead(t *testing.T) {
 	}
 }
 
-// A policy that no longer asks for approval raises the risk of a plan, even if
-// nothing else changes.
+// A policy that no longer requires approval raises the risk of a plan, even if nothing else changes.
 func TestChangeOfPolicyRaisesTheRisk(t *testing.T) {
 	m, _ := catalog.Parse("prod", []catalog.File{{Path: "environments/prod/metadata.json", Content: []byte(emptyCatalog)}})
 	plain := prepare("prod", "main", baseline{digest: "d", model: m}, readingOf(emptyCatalog, ""))

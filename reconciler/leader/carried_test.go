@@ -44,7 +44,7 @@ func TestCommandHasAllOfACandidate(t *testing.T) {
 	}
 }
 
-// Each change in a node's status is recorded, and a status that is on record is not proposed again.
+// Each change in a node's status is recorded, and a status that is recorded is not proposed again.
 func TestEverythingThatANodeReportsIsNews(t *testing.T) {
 	r := newRig(t)
 	said := &pb.GetNodeStatusResponse{}

@@ -26,7 +26,7 @@ func (d *dials) right() int64 { return start + d.uptime.Milliseconds() }
 
 func (d *dials) clock(id string) int64 { return d.right() + d.ahead[id].Milliseconds() }
 
-// look lets the leader hear the given voters, and look.
+// look reports the given voters' clocks to the leader, and reconciles.
 func (d *dials) look(heard ...string) Actions {
 	for _, id := range heard {
 		d.planner.Heard(id, &pb.GetNodeStatusResponse{NodeId: id, NowMs: d.clock(id)}, d.clock("a"))

@@ -36,7 +36,7 @@ type Group interface {
 	Silence(id string) time.Duration
 }
 
-// Nodes reaches the node half of a member, this node's own included.
+// Nodes calls the node control loop of any member, including this node's.
 type Nodes interface {
 	Node(id string) (pb.NodeServiceClient, error)
 }
@@ -74,7 +74,7 @@ type Config struct {
 	// Yield hands the leadership to one of `candidates` when this node cannot work as the leader. If Yield is nil,
 	// Transfer is called with the first candidate. If both are nil, the leader never steps down voluntarily.
 	Yield func(ctx context.Context, reason string, candidates []string) error
-	// Repositories returns a gRPC client with which the leader asks another node whether that node can read Git (see
+	// Repositories returns a gRPC client with which the leader checks whether another node can read Git (see
 	// Leader.CheckRepository). If Repositories is nil, a leader that cannot reach Git keeps the leadership.
 	Repositories func(nodeID string) (pb.RepositoryServiceClient, error)
 	// Transfer makes another voter the leader.
@@ -108,7 +108,7 @@ func (c Config) Validate() error {
 	return nil
 }
 
-// Leader is the leader half of one node. It does nothing outside of Lead.
+// Leader is the control loop that a node runs while it leads. It does nothing outside of Lead.
 type Leader struct {
 	config Config
 	// transferred has, by branch, the commit for which this node last gave up the leadership.

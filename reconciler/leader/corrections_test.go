@@ -36,7 +36,7 @@ func (r *reviewRig) see(commit string, layers ...string) {
 	r.branch, r.layers[commit], r.in.sightings["prod"] = append(r.branch, commit), layers, Sighting{Head: commit}
 }
 
-// propose applies the proposals of one look whose keys have a prefix, and returns them.
+// propose applies the proposals of one reconciliation whose keys have a prefix, and returns them.
 func (r *reviewRig) propose(prefix string) (applied []*pb.Payload) {
 	for _, p := range r.plan().Proposals {
 		if strings.HasPrefix(p.Key, prefix) {

@@ -28,7 +28,7 @@ func commitOf(sha, metadata string) *gitsync.Reading {
 	}}
 }
 
-// find lets a watcher look at a commit. The watcher must read the repository exactly as often as asked says.
+// find has a watcher evaluate a commit, and checks how often it reads the repository.
 func find(t *testing.T, l *BranchWatcher, r *rig, reading *gitsync.Reading, asked int) *Candidate {
 	t.Helper()
 	found := l.Find(r.store.State(), r.env(), reading.Commit.SHA, func(gitsync.Request) (*gitsync.Reading, error) {
@@ -97,8 +97,8 @@ func TestWaitingIsNoFailure(t *testing.T) {
 	}
 }
 
-// I12: builds before and after an upgrade give a commit the same digest. A bundle that the first dialect can read
-// keeps its digest, whatever format is in force.
+// I12: builds before and after an upgrade give a commit the same digest. A bundle that the first dialect can read keeps
+// its digest, whatever format is in effect.
 func TestI12OneDigestInEveryFormat(t *testing.T) {
 	r := newRig(t)
 	reading := commitOf("c1", emptyCatalog)

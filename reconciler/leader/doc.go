@@ -1,12 +1,11 @@
 // Package leader runs the leader's control loop, which polls Git, plans deployments and drives them to completion.
 //
-// # One look
+// # One reconciliation
 //
-// [Leader.Lead] runs for one term. Its loop collects what has happened: a new
-// state, a poll of a branch, an answer or the status of a node. A [Planner] turns this
-// into the [Inputs] of [Plan], which returns [Decisions]: commands to propose, nodes to ask,
-// contents to upload, branches to read again. Lead carries out each of them in a goroutine
-// of its own, whose result comes back to the loop.
+// [Leader.Lead] runs for one term. Its loop collects what has happened: a new state, a poll of a branch, or a node's
+// response or status. A [Planner] turns this into the [Inputs] of [Plan], which returns [Decisions]: commands to propose,
+// nodes to call, bundles to upload, branches to read again. Lead executes each of them in a goroutine of its own, whose
+// result comes back to the loop.
 //
 // # Concurrency
 //
@@ -18,7 +17,7 @@
 //
 //   - Everything that matters is in the replicated state. The next leader begins with
 //     nothing else, and continues.
-//   - Plan is a pure function. It looks at the present state, and not at what changed.
+//   - Plan is a pure function. It is level-triggered: it reads the current state, not the changes.
 //   - Every command names the term and the sequence of the environment on which it is based.
 //     The state machine refuses it if they are out of date (I10).
 //
@@ -44,8 +43,8 @@
 // # Slow and rejoined voters
 //
 // A voter that is still transferring or importing at the deadline is skipped if a majority has staged, and delays no
-// further deployment until it has caught up. If too few participants remain for a majority, the leader also asks voters
-// that have rejoined; they cannot reject the version. Read replicas stage too, but cannot reject it.
+// further deployment until it has caught up. If too few participants remain for a majority, the leader also stages on
+// voters that have rejoined; they cannot reject the version. Read replicas stage too, but cannot reject it.
 //
 // # The policy of a rollback
 //

@@ -55,7 +55,7 @@ func (r *rig) activate(c *Candidate) {
 	r.t.Fatalf("%s is not active: %+v", c.Commit, r.env().Operation)
 }
 
-// The plan of a commit says how many features change. The policy in force says which loss raises the risk.
+// The plan of a commit says how many features change. The policy in effect says which loss raises the risk.
 func TestPlanCountsFeatures(t *testing.T) {
 	strict := policyOf(t, func(p *policy.Policy) {
 		p.RemovedFeaturesRisk = policy.RemovedFeatures{Share: 0.1, Risk: model.RiskCritical}

@@ -44,7 +44,7 @@ func TestPlanRaisesTheFormat(t *testing.T) {
 	r.decides("wake 2000")
 }
 
-// The leader also waits for nodes that are on record but no longer members, because the state machine would refuse the
+// The leader also waits for nodes that are recorded but no longer members, because the state machine would refuse the
 // format.
 func TestPlanWaitsForNodesOnRecord(t *testing.T) {
 	r := newRig(t)

@@ -48,7 +48,8 @@ type gitAccess struct {
 	url     string
 }
 
-// pauses returns the tracker that all requests of this node share. A change of the repository's URL ends the pause.
+// pauses returns the Retry-After tracker that all requests of this node share. A change of the repository's URL resets
+// it.
 func (a *gitAccess) pauses(settings *fsm.Settings) *gitpause.Tracker {
 	if settings == nil {
 		return &gitpause.Tracker{}

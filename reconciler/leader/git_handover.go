@@ -31,7 +31,7 @@ const (
 // the head of the branch succeeded, even if the fetch then failed.
 func (p *poller) notePoll(ctx context.Context, poll Poll, err error) {
 	var fault *gitFault
-	// A Git server that asks for a pause is reachable, so the leader waits instead of handing over.
+	// A Git server that sends Retry-After is reachable, so the leader waits instead of handing over.
 	if poll.Code != "" && !p.gitPause().Active() {
 		fault = faultOf(poll.Branch, err == nil, poll.Code, poll.Err)
 	}
@@ -96,7 +96,7 @@ func (t *tenure) otherVoters() []string {
 	return slices.DeleteFunc(slices.Clone(t.Group.Voters()), func(id string) bool { return id == t.NodeID })
 }
 
-// votersWithGit asks the given voters to try the repository once, and returns those that succeed, sorted.
+// votersWithGit has the given voters try the repository once, and returns those that succeed, sorted.
 func (t *tenure) votersWithGit(ctx context.Context, voters []string, request *pb.CheckRepositoryRequest) (able []string) {
 	ctx, cancel := context.WithTimeout(ctx, checkTimeout+statusInterval)
 	defer cancel()
@@ -131,7 +131,7 @@ type recheck struct {
 	pause time.Duration
 }
 
-// recheckGit asks the follower `id` to retry the branches that it failed to read, if the next retry is due.
+// recheckGit has a follower retry the branches that it failed to read, if the next retry is due.
 func (t *tenure) recheckGit(ctx context.Context, id string, status *pb.GetNodeStatusResponse, r *recheck) {
 	if status.GetRepositoryError() == "" || id == t.NodeID || t.Repositories == nil {
 		*r = recheck{}
@@ -156,15 +156,15 @@ func (t *tenure) gitPause() gitpause.Pause {
 	return t.access.pauses(t.Store.State().Settings()).Current()
 }
 
-// shareGitPause tells the follower `id` of an active pause, so that a change of leader does not end it. It is called after
-// every status request, because a follower forgets the pause when it restarts.
+// shareGitPause tells a follower of an active Retry-After, so that a change of leader does not end it. It is called after
+// every status request, because a follower forgets it when it restarts.
 func (t *tenure) shareGitPause(ctx context.Context, id string) {
 	pause := t.gitPause()
 	left := time.Until(pause.Until).Milliseconds()
 	if left <= 0 || t.Repositories == nil || !slices.Contains(t.otherVoters(), id) {
 		return
 	}
-	// A node of 0.9.0 ignores the pause, and would contact Git unless the request names a branch that cannot exist.
+	// A node of 0.9.0 ignores the Retry-After, and would contact Git unless the request names a branch that cannot exist.
 	request := &pb.CheckRepositoryRequest{Branch: "..", PauseMs: left, PauseReason: truncate(pause.Text, maxErrorText)}
 	t.workers.Go(func() { t.votersWithGit(ctx, []string{id}, request) })
 }

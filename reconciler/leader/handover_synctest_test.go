@@ -246,7 +246,7 @@ func TestLeaderStaysIfNobodyHasGit(t *testing.T) {
 	})
 }
 
-// rateLimited returns a hook that acts like a mirror whose server answers with a Retry-After of half an hour.
+// rateLimited returns a hook that acts like a mirror whose server responds with a Retry-After of half an hour.
 func rateLimited() *func(context.Context) error {
 	refuse := func(ctx context.Context) error {
 		gitpause.FromContext(ctx).Extend(gitpause.Pause{Text: "too many requests", Until: time.Now().Add(30 * time.Minute)})

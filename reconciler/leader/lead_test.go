@@ -38,7 +38,7 @@ type fakes struct {
 	fails map[string]error
 	// between is called after each reading of ReadEach, unless it is nil.
 	between func(i int)
-	// polls are the times at which the head was asked for.
+	// polls are the times at which the head was requested.
 	polls []time.Time
 	// prepared counts the polls that were announced to the repository.
 	prepared int

@@ -1,7 +1,6 @@
 package leader
 
-// Operators search for these messages. Later versions must not change their
-// wording.
+// Operators search for the capitalized messages, and for any that the manual names, so their wording must not change.
 const (
 	msgStarted         = "GitWatcher started. Watching branch '%s' every %d seconds"
 	msgInitial         = "Initial commit: %s"

@@ -9,9 +9,9 @@ import (
 	"github.com/honua-io/honua-gitops/internal/scheduler"
 )
 
-// Each new head discards the work on the commit before it, and the proof that a waiting deployment is on the branch (I21).
-// That is right for a correction, but would starve a feed whose commits come as fast as Git answers. So on a busy branch,
-// a poll records its head, lets the small work on earlier commits finish, and only then reads the new commit.
+// Each new head discards the work on the commit before it, and the proof that a waiting deployment is on the branch
+// (I21). That is right for a correction, but would starve a feed whose commits come as fast as Git responds. So on a busy
+// branch, a poll records its head, lets the small work on earlier commits finish, and only then reads the new commit.
 const (
 	// busyWindow is the time within which two heads have to overtake an environment's work for it to count as busy.
 	busyWindow = time.Minute

@@ -29,8 +29,8 @@ type comparison struct {
 	obsolete  map[string]bool
 }
 
-// enqueueComparison starts the comparison of a candidate, after the one that is under way. That may still be importing files
-// which both need.
+// enqueueComparison starts the comparison of a candidate, after the one that is in progress. That may still be importing
+// files which both need.
 func (p *Pipelines) enqueueComparison(ctx context.Context, line *pipeline, c *Candidate) {
 	c.meters, c.comparison.candidate = []*meter{&line.meter}, c
 	line.next = c.comparison
@@ -87,8 +87,8 @@ func (line *pipeline) abandonComparisons() {
 	}
 }
 
-// supersede abandons a pipeline's comparisons for a newer commit, whose reading may be nil. The one under way goes on only as
-// long as it works on files that the newer commit has too.
+// supersede abandons a pipeline's comparisons for a newer commit, whose reading may be nil. The one in progress continues
+// only as long as it works on files that the newer commit has too.
 func (line *pipeline) supersede(successor *gitsync.Reading) {
 	line.abandonComparisons()
 	job := line.running

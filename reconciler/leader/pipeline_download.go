@@ -63,7 +63,8 @@ func (p *Pipelines) startDownloads(ctx context.Context, steps []step) {
 	}
 }
 
-// joinDownloads returns the downloads under way whose files a step needs all, and the files that they lack.
+// joinDownloads returns the running downloads that fetch only files which a step needs, and the files that none of them
+// fetches.
 func (p *Pipelines) joinDownloads(s step, alone bool) (joined []*download, missing []string) {
 	needed := map[string]bool{}
 	for _, id := range s.deferred {
@@ -159,7 +160,7 @@ func (line *pipeline) waitFor(downloads []*download) {
 	line.downloads = downloads
 }
 
-// waitsForDownloads reports whether a download is under way, and none has failed.
+// waitsForDownloads reports whether a download is in progress, and none has failed.
 func (line *pipeline) waitsForDownloads() bool {
 	failed := slices.ContainsFunc(line.downloads, func(d *download) bool { return d.err != nil })
 	return !failed && slices.ContainsFunc(line.downloads, func(d *download) bool { return !d.done })

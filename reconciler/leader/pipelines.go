@@ -20,7 +20,7 @@ type Executor interface {
 	// Download is a read that may take long. It is called from work that was given to Go.
 	Download(ctx context.Context, request gitsync.Request) (*gitsync.Reading, error)
 	// Go calls work in the background. It calls the result on the goroutine that owns the Pipelines, when no other call to
-	// them is under way.
+	// them is in progress.
 	Go(work func() (then func()))
 	// Found passes a candidate to the planner, possibly before its poll has ended.
 	Found(ctx context.Context, c *Candidate)
@@ -62,7 +62,7 @@ type pipeline struct {
 	// downloads are those that its candidate waits for. downloaded is the commit for which that wait last ended.
 	downloads  []*download
 	downloaded string
-	// running is the comparison that is under way, and next the one that follows it. Both report to meter.
+	// running is the comparison that is in progress, and next the one that follows it. Both report to meter.
 	running, next *comparison
 	meter         meter
 }
@@ -228,7 +228,7 @@ func (p *Pipelines) accept(ctx context.Context, s step, finding Finding) *Candid
 		return c
 	}
 	p.countReplaced(s, c)
-	// While Git does not say which files a commit needs, the work on those of its predecessor goes on.
+	// Until Git has shown which files a commit needs, the work on its predecessor's files continues.
 	unknown := c != nil && c.unreadable()
 	if !unknown || !s.waitsForDownloads() {
 		s.waitFor(nil)
@@ -260,7 +260,7 @@ func (p *Pipelines) countReplaced(s step, successor *Candidate) {
 	}
 }
 
-// backOff lets an environment whose reads fail skip more and more polls, while the others go on at the usual interval.
+// backOff lets an environment whose reads fail skip more and more polls, while the others continue at the usual interval.
 func (p *Pipelines) backOff(line *pipeline, c *Candidate) {
 	if !c.unreadable() {
 		line.failures = 0

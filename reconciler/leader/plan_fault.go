@@ -9,11 +9,11 @@ import (
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
-// trouble is one kind of fault on one branch.
+// trouble identifies one kind of fault on one branch.
 type trouble struct{ branch, code string }
 
-// planFaults records faults that keep the repository from being read. It compares them with the replicated state, so
-// that a fault is recorded once, whoever leads. There is one record for the branch if all its environments have the
+// planFaults records faults that keep the repository from being read. It compares them with the replicated state, so that
+// a fault is recorded once, even across leaders. There is one record for the branch if all its environments have the
 // fault, and otherwise one for each environment.
 func planFaults(in Inputs, d *Decisions) {
 	troubles := map[trouble][]*fsm.Environment{}

@@ -10,8 +10,8 @@ import (
 // replicaGraceMs is how long an activation waits for read replicas after the voters have staged.
 const replicaGraceMs = 10_000
 
-// stageOnReplicas asks the available read replicas to stage alongside the voters, so that all switch together. It reports
-// whether an answer is outstanding. What a replica answers is never recorded: it cannot reject a version.
+// stageOnReplicas has the available read replicas stage alongside the voters, so that all switch together. It reports
+// whether a response is outstanding. A replica's result is never recorded: it cannot reject a version.
 func stageOnReplicas(in Inputs, env *fsm.Environment, op *fsm.Operation, d *Decisions) (outstanding bool) {
 	if in.State.Settings().DryRun && op.Kind == fsm.Deploy {
 		return false

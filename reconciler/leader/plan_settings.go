@@ -72,7 +72,8 @@ func filesComplete(in Inputs) bool {
 	return complete*2 > len(in.Voters)
 }
 
-// completeStatus returns a node's status, if that is of the incarnation on record and has all keys of its file.
+// completeStatus returns a node's status, if it comes from the registered incarnation and has all keys of the node's
+// file.
 func completeStatus(in Inputs, id string) *pb.GetNodeStatusResponse {
 	n, status := in.State.Node(id), in.Peers[id].Status
 	if n == nil || status.GetIncarnation() != n.Incarnation || status.GetSettingsDigest() == "" {

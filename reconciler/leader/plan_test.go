@@ -10,8 +10,8 @@ import (
 	"github.com/honua-io/honua-gitops/test/prototest"
 )
 
-// The decisions of each look, from a new commit to the completed deployment. In
-// 2000 ms a node would become unavailable if raft heard nothing from it.
+// The decisions of each reconciliation, from a new commit to the completed deployment. In 2000 ms a node would become
+// unavailable if raft heard nothing from it.
 func TestPlanOfADeployment(t *testing.T) {
 	r := newRig(t)
 	r.decides("wake 2000")
@@ -213,7 +213,7 @@ func TestPlanOfCandidates(t *testing.T) {
 	})
 }
 
-// A node answers a question as soon as it knows the decision in question, whatever else was decided since.
+// A node responds as soon as it has applied the entry that the request is about, whatever was committed since.
 func TestQuestionsWaitForTheirDecisionOnly(t *testing.T) {
 	r := newRig(t)
 	r.create("c1", emptyCatalog)
@@ -231,7 +231,7 @@ func TestQuestionsWaitForTheirDecisionOnly(t *testing.T) {
 	r.carryOut() // it begins
 	ask(false)
 	r.answer(false, true, "a", "b", "c")
-	r.carryOut() // what was staged is on record
+	r.carryOut() // what was staged is recorded
 	r.carryOut() // it is activated
 	ask(true)
 }
@@ -324,7 +324,7 @@ func TestFindingsOfOtherBranches(t *testing.T) {
 	r.decides("reread other", "reread main", "wake 2000") // a sync would find no result for c1
 }
 
-// At its deadline an operation ends, whoever has not answered.
+// An operation ends at its deadline, even if responses are missing.
 func TestOperationsEndAtTheirDeadline(t *testing.T) {
 	r := newRig(t)
 	r.create("c1", "one")
@@ -379,7 +379,7 @@ func TestSettingsThatAreNotFollowed(t *testing.T) {
 				r.in.Peers[id] = Peer{Status: s}
 				r.apply(observe(report(s)))
 			}
-			r.in.Voters, r.in.Members = append(r.in.Voters, "new"), append(r.in.Members, "new") // not on record yet
+			r.in.Voters, r.in.Members = append(r.in.Voters, "new"), append(r.in.Members, "new") // not recorded yet
 			r.in.Voters = r.in.Voters[1:]                                                       // b, c and new
 			r.decides("wake 2000")
 			r.in.Voters = []string{"a", "b", "c"}

@@ -12,7 +12,7 @@ import (
 	"github.com/honua-io/honua-gitops/test/prototest"
 )
 
-// A failed action rests for a moment, and none is under way twice.
+// A failed action backs off, and no action runs twice at once.
 func TestActionsRest(t *testing.T) {
 	p := NewPlanner()
 	for i, step := range []struct {
@@ -34,7 +34,7 @@ func TestActionsRest(t *testing.T) {
 	}
 }
 
-// look lets a planner look at the rig's state, a while after the start. The clocks of all nodes are right.
+// look runs a planner on the rig's state, a while after the start. The clocks of all nodes are right.
 func (r *rig) look(p *Planner, uptime time.Duration, silence time.Duration) (keys []string, actions Actions) {
 	now := start + uptime.Milliseconds()
 	for _, id := range r.in.Voters {

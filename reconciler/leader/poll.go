@@ -51,12 +51,12 @@ type poller struct {
 	// background has the downloads, comparisons and reads for reviews. results has what follows from the first two.
 	background sync.WaitGroup
 	results    chan func()
-	// early takes the candidates while a poll is under way.
+	// early takes the candidates while a poll is in progress.
 	early *handover
 	head  string
 	// newGraphs are the commit graphs that the current read has found so far.
 	newGraphs []*pb.CommitGraphValue
-	// begun and answered are the times at which the head was asked for last, and at which the answer came.
+	// begun is when the last request for the head was sent, and responded when its response arrived.
 	begun, answered time.Time
 	// announceAt is when a poll is next logged at the default level.
 	announceAt time.Time
@@ -182,7 +182,7 @@ func (p *poller) serveWaiting(ctx context.Context) {
 	}
 }
 
-// poll asks for the head, and moves the environments to it. expected means that a new commit is likely.
+// poll reads the head, and moves the environments to it. expected means that a new commit is likely.
 func (p *poller) poll(ctx context.Context, poll *Poll, expected bool) ([]*Candidate, error) {
 	var head, tag string
 	var err error

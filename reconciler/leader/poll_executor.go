@@ -84,7 +84,7 @@ func readOne(ctx context.Context, from reader, request gitsync.Request) (reading
 	return reading, err
 }
 
-// handover gives candidates to the planner while their poll goes on. It does not wait for the planner.
+// handover gives candidates to the planner while their poll continues. It does not wait for the planner.
 type handover struct {
 	*poller
 	found []*Candidate

@@ -6,8 +6,7 @@ import (
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
-// c is unavailable when staging begins. It comes back when b becomes
-// unavailable, and is asked instead.
+// c is unavailable when staging begins. It comes back when b becomes unavailable, and stages instead.
 func TestPlanAsksWhoCameBackForAMajority(t *testing.T) {
 	r := newRig(t)
 	observed := func(id string, available bool, silent int64) {

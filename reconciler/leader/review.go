@@ -18,8 +18,8 @@ import (
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
-// Review is a question about something on record whose answer takes too long for Plan, because bundles or the repository
-// have to be read. The watcher of Branch answers it.
+// Review is a query about the state that is too slow for Plan, because it reads bundles or the repository. The watcher of
+// Branch evaluates it in the background.
 type Review struct {
 	Branch string
 
@@ -35,14 +35,14 @@ const (
 	reviewPlan     reviewKind = "plan"
 	reviewAncestry reviewKind = "ancestry"
 	reviewManifest reviewKind = "manifest"
-	// reviewRows is answered by Config.CheckRows, not by a watcher. Its object is the id of an operation.
+	// reviewRows is evaluated by Config.CheckRows, not by a watcher. Its object is the id of an operation.
 	reviewRows reviewKind = "rows"
 )
 
 const (
 	// manifestPart is the number of components in one command.
 	manifestPart = 500
-	// reviewPause is the pause after a review that failed, because another attempt may start a fetch.
+	// reviewPause is the backoff after a review that failed, because another attempt may start a fetch.
 	reviewPause = 5 * time.Second
 )
 
@@ -51,7 +51,7 @@ func (r Review) key() string { return string(r.kind) + "/" + r.environment + "/"
 // readFunc reads the repository.
 type readFunc = func(gitsync.Request) (*gitsync.Reading, error)
 
-// Review returns the commands that answer a review, in their order. There are none if the state has moved on.
+// Review evaluates a review, and returns the resulting commands in order. There are none if the review is obsolete.
 func (w *BranchWatcher) Review(state *fsm.State, r Review, read func(gitsync.Request) (*gitsync.Reading, error)) ([]*pb.Payload, error) {
 	env, d := state.Environment(r.environment), state.Deployment(r.object)
 	switch {
@@ -86,7 +86,7 @@ func manifestCommands(versions *planning.Versions, state *fsm.State, environment
 	return commands, nil
 }
 
-// onBranch reports whether the head on record descends from the commit of a deployment.
+// onBranch reports whether the recorded head descends from the commit of a deployment.
 func (w *BranchWatcher) onBranch(state *fsm.State, env *fsm.Environment, d *fsm.Deployment, read readFunc) (bool, error) {
 	return w.descends(state, env.Name, env.KnownHead(), d.Commit, read)
 }
@@ -132,7 +132,8 @@ func (w *BranchWatcher) fork() *BranchWatcher {
 	return &forked
 }
 
-// reviewer answers reviews beside a poller. The poller starts the reads, because it owns the repository.
+// reviewer evaluates reviews concurrently with its branch's polls. It reads through the poller, which owns the
+// repository.
 type reviewer struct {
 	// template is never changed.
 	template *BranchWatcher
@@ -160,7 +161,7 @@ func (r *reviewer) read(request gitsync.Request) (reading *gitsync.Reading, err 
 	}
 }
 
-// review answers a review, and proposes the answer.
+// review evaluates a review, and proposes the resulting commands.
 func (t *tenure) review(ctx context.Context, by *reviewer, r Review) func() {
 	watcher := by.template.fork()
 	var failure error

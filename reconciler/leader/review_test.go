@@ -31,7 +31,7 @@ func newReviewRig(t *testing.T, gate *pb.GateValue) *reviewRig {
 	return r
 }
 
-// read answers as Git would. The author of a commit has the commit's name.
+// read responds as Git would. The author of a commit has the commit's name.
 func (r *reviewRig) read(request gitsync.Request) (*gitsync.Reading, error) {
 	var layers []string
 	for _, layer := range r.layers[request.Commit] {
@@ -70,7 +70,7 @@ func (r *reviewRig) push(commit string, layers ...string) (id string) {
 	return id
 }
 
-// step carries out what one look decides about the environments, and reports whether there was anything.
+// step carries out what one reconciliation decides about the environments, and reports whether there was anything.
 func (r *reviewRig) step() (busy bool) {
 	d := r.plan()
 	for _, p := range d.Proposals {
@@ -90,7 +90,7 @@ func (r *reviewRig) deploy() {
 	}
 }
 
-// review answers the reviews of one look, and returns their keys.
+// review evaluates the reviews of one reconciliation, and returns their keys.
 func (r *reviewRig) review() (keys []string) {
 	for _, review := range r.plan().Reviews {
 		commands, err := r.watcher.fork().Review(r.store.State(), review, r.read)

@@ -16,7 +16,7 @@ type rowCheck struct {
 	failures  []string
 }
 
-// rowsPass reports whether a staged version may be activated as far as its rows are concerned. If not, it asks for the
+// rowsPass reports whether a staged version may be activated as far as its rows are concerned. If not, it requests the
 // checks or records their failure. A rollback is never checked.
 func rowsPass(in Inputs, env *fsm.Environment, op *fsm.Operation, d *Decisions) bool {
 	if in.rowChecks == nil || op.Kind != fsm.Deploy || !in.State.FormatEnabled(format.DatabaseRows) {

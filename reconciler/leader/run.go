@@ -16,14 +16,14 @@ import (
 
 // Pauses of the loop.
 const (
-	// planInterval is the least time between two looks, so that many commands in a short time cause few looks. With
-	// hundreds of environments a look takes longer. The pause after it is then twice as long as the look, up to
+	// planInterval is the minimum time between two reconciliations, so that a burst of commands causes few of them. With
+	// hundreds of environments a reconciliation takes longer, and the interval is then twice its duration, up to
 	// planIntervalMax.
 	planInterval    = 2 * time.Millisecond
 	planIntervalMax = 20 * time.Millisecond
-	// retryPause is the pause after a failed proposal or question.
+	// retryPause is the backoff after a failed proposal or request.
 	retryPause = 200 * time.Millisecond
-	// statusInterval is how often each member is asked for its status.
+	// statusInterval is how often each member's status is polled.
 	statusInterval = time.Second
 )
 
@@ -34,12 +34,11 @@ const (
 	// a small one as uploadLeast at least.
 	uploadsAtOnce = 4 * fsm.MaxChunk
 	uploadLeast   = fsm.MaxChunk / 16
-	// questionsAtOnce is the limit for each node, so that a node which does not answer delays no other.
+	// questionsAtOnce limits the concurrent requests to each node, so that an unresponsive node delays no other.
 	questionsAtOnce = 32
 )
 
-// Lead does the work of the leader half for one term. It returns after ctx
-// ended and all its goroutines have ended.
+// Lead runs the control loop for one term. It returns once ctx has ended, and all its goroutines have exited.
 func (l *Leader) Lead(ctx context.Context, term uint64) error {
 	t := &tenure{
 		Config:      l.config,
@@ -82,8 +81,8 @@ func (l *Leader) Lead(ctx context.Context, term uint64) error {
 	return nil
 }
 
-// tenure is one term of leadership. Its planner and maps belong to the goroutine
-// of run; workers hand it closures through events.
+// tenure is the state of the leader's control loop in one term. Only the goroutine of run uses its planner and maps;
+// workers send it closures through events.
 type tenure struct {
 	Config
 	term    uint64
@@ -98,7 +97,7 @@ type tenure struct {
 	// compressor compresses contents. It is made when the first one is uploaded.
 	compressor func() bundle.Compressor
 	uploads    *semaphore.Weighted
-	// asked limits, by node, the questions that are under way.
+	// asked has a semaphore for each node, which limits the requests in flight.
 	asked map[string]*semaphore.Weighted
 	// uploadSlot is held while data files are uploaded.
 	uploadSlot chan struct{}
@@ -133,7 +132,7 @@ func (t *tenure) run(ctx context.Context) {
 	}
 }
 
-// drain handles all events that are ready, so that one look is enough for them.
+// drain handles all events that are ready, so that one reconciliation is enough for them.
 func (t *tenure) drain() {
 	for {
 		select {

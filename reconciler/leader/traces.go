@@ -14,7 +14,7 @@ import (
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
-// The names of the leader half's spans. The node half has its own spans.
+// The names of the leader's spans. Package node has its own.
 const (
 	spanDeployment = "deployment"
 	spanRollback   = "rollback"
@@ -37,7 +37,7 @@ func (t *tenure) span(ctx context.Context, name, environment, commit string, mor
 	return t.Tracer.Start(subject.Context(ctx), name, subject.Attributes(more...))
 }
 
-// askSpan begins the span of a question to a node.
+// askSpan begins the span of a request to a node.
 func (t *tenure) askSpan(ctx context.Context, state *fsm.State, q Question) (context.Context, trace.Span) {
 	name := spanStage
 	if q.Verify {

@@ -14,7 +14,7 @@ import (
 const (
 	// ampleRoom is the free space with which a node is worth a try even if the leader has more: its fault is another one then.
 	ampleRoom = 1 << 30
-	// transferPause is the pause after a transfer that failed.
+	// transferPause is the backoff after a transfer that failed.
 	transferPause = 5 * time.Second
 
 	msgNoHandover = "the leadership could not be handed over"
@@ -43,7 +43,7 @@ func (t *tenure) transferIfUnable(ctx context.Context) {
 		}
 		t.workers.Go(func() {
 			ctx := leaderchange.WithCause(ctx, cause)
-			if err := t.Yield(ctx, "it cannot store commit "+c.Commit, to); err != nil && clock.Sleep(ctx, transferPause) { // the term goes on
+			if err := t.Yield(ctx, "it cannot store commit "+c.Commit, to); err != nil && clock.Sleep(ctx, transferPause) { // the term continues
 				t.Logger.WarnContext(ctx, msgNoHandover, "to", to, "error", err)
 				t.transferred.CompareAndDelete(c.Branch, c.Commit)
 			}

@@ -162,7 +162,7 @@ func (d *fullDisk) CreateTemp(directory, pattern string) (string, durable.File, 
 	return d.Disk.CreateTemp(directory, pattern)
 }
 
-// A node that cannot store what it has to activate must stop, and not go on with the next environment.
+// A node that cannot store what it has to activate must stop, and not continue with the next environment.
 func TestActivationOnAFullDisk(t *testing.T) {
 	l, disk := newLab(t), &fullDisk{}
 	l.disk = disk

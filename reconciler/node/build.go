@@ -102,9 +102,8 @@ func (n *Node) fail(err error) {
 	}
 }
 
-// build makes a catalog without a look at the data sources, because an
-// unreachable source must not keep a node from serving when it starts or
-// catches up.
+// build creates a catalog without contacting the data sources, because an unreachable source must not keep a node from
+// serving when it starts or catches up.
 func (n *Node) build(ctx context.Context, environment, digest, deployment string, model *model.Model, captures capture.Binding) (*registry.Catalog, error) {
 	ctx = scheduler.WithRequester(ctx, scheduler.Requester{Environment: environment, Priority: scheduler.Active})
 	built, problems := n.config.Registry.Build(ctx, registry.BuildInput{

@@ -106,8 +106,7 @@ func TestBundleStorePrunes(t *testing.T) {
 	}
 }
 
-// A node that cannot store a bundle does not reject it: it gives no answer,
-// and ends.
+// A node that cannot store a bundle does not reject it: it returns no result, and stops.
 func TestFailedDiskEndsTheNode(t *testing.T) {
 	l := newLab(t)
 	n := l.open()

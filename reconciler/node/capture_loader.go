@@ -110,7 +110,7 @@ func (n *Node) importsAhead(state *fsm.State, c *fsm.Capture) bool {
 	return c.DeploymentID == "" && self != nil && self.Voter
 }
 
-// ensure starts the load of a capture unless that is done or under way. failure is that of the last attempt.
+// ensure starts the load of a capture unless that is done or in progress. failure is that of the last attempt.
 func (l *captureLoader) ensure(ctx context.Context, state *fsm.State, env *fsm.Environment, c *fsm.Capture) (loaded bool, failure error) {
 	key := captureKey{env.Name, c.SHA256, env.Active.Index}
 	load := l.loads[key]

@@ -59,7 +59,7 @@ type Config struct {
 	Room func() int64
 	// Ephemeral keeps only the data files of the active, previous and staging versions.
 	Ephemeral bool
-	// Ready reports whether this node answers 200 on /health/ready; optional.
+	// Ready reports whether this node returns 200 on /health/ready; optional.
 	Ready func() bool
 	// CaughtUp reports whether the state is as new as the leader's was when
 	// this process started. Until then the node does not act on the entries

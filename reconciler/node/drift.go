@@ -19,7 +19,7 @@ import (
 const (
 	// defaultProbeInterval is how often the node looks for drift.
 	defaultProbeInterval = 10 * time.Second
-	// probeShare limits the cost of a comparison: the pause after it is at least this many times as long.
+	// probeShare limits the cost of a comparison: the interval after it is at least this many times as long.
 	probeShare = 20
 	// maxDatabasePause limits that pause for the probes of many tables.
 	maxDatabasePause = time.Minute
@@ -27,16 +27,16 @@ const (
 	shownDrift = 8
 )
 
-// searchDrift compares what is served with what is deployed, again and again. What breaks after a deployment completed
-// is drift. The node repairs it if it can, and reports it otherwise; nothing is rolled back. The state files are
-// checked by their writer, at an interval of its own.
+// searchDrift periodically compares the served version with the deployed one. Drift is anything that breaks after a
+// deployment has completed. The node repairs or reports it, and never rolls back. The writer of the state files checks
+// those at its own interval.
 func (n *Node) searchDrift(ctx context.Context) {
 	interval := n.config.ProbeInterval
 	if interval == 0 {
 		interval = defaultProbeInterval
 	}
 	for pause := interval; clock.Sleep(ctx, pause); {
-		if prober, ok := n.config.Registry.(scopedProber); ok { // databases were probed during the pause
+		if prober, ok := n.config.Registry.(scopedProber); ok { // databases were probed in the meantime
 			if rest := min(probeShare*prober.TakeProbeWork(), maxDatabasePause) - pause; rest > 0 && !clock.Sleep(ctx, rest) {
 				return
 			}

@@ -46,10 +46,10 @@ type Drift struct {
 
 // inspection is the result of looking at one environment.
 type inspection struct {
-	// digest is that of the stored bytes, computed anew; empty if there are none.
+	// digest is that of the stored bytes, computed again; empty if there are none.
 	digest string
 	drift  []Drift
-	// complete means that every source was asked in time, whether it answered or failed.
+	// complete means that every source was probed in time, whether the probe passed or failed.
 	complete bool
 }
 
@@ -82,7 +82,7 @@ func (n *Node) inspect(ctx context.Context, s Serving, files bool) inspection {
 	return found
 }
 
-// fails reports whether the source of a layer was asked and did not answer as it has to.
+// fails reports whether a layer's source was probed, and failed.
 func fails(r registry.ProbeResult) bool { return !r.OK && !r.Unknown }
 
 // failsOnDataFile is like fails, for the layers that read files of the repository. A database that is down is no reason
@@ -215,8 +215,8 @@ func (n *Node) rebuild(ctx context.Context, s Serving, model *model.Model, finge
 	return true, nil
 }
 
-// inspectFiles asks the writer of the state files to check those of one environment. It finds nothing if the writer
-// does not run or is busy.
+// inspectFiles has the writer of the state files check those of one environment. It finds nothing if the writer does not
+// run or is busy.
 func (n *Node) inspectFiles(ctx context.Context, environment string) []Drift {
 	ctx, cancel := context.WithTimeout(ctx, fileAnswer)
 	defer cancel()
@@ -234,7 +234,7 @@ func (n *Node) inspectFiles(ctx context.Context, environment string) []Drift {
 	}
 }
 
-// fileQuestion asks whether the files of an environment are as they were written.
+// fileQuestion requests a check for edits to an environment's state files.
 type fileQuestion struct {
 	environment string
 	answer      chan []Drift // buffered, so that the writer does not wait for a caller that gave up

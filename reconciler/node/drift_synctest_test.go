@@ -10,7 +10,7 @@ import (
 	"time"
 )
 
-// A node looks for drift by itself. It reports what broke, repairs what it can, and notices when everything works
+// A node detects drift automatically. It reports what broke, repairs what it can, and notices when everything works
 // again.
 func TestDriftIsFoundOnTheInterval(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
@@ -61,7 +61,7 @@ func TestManyFilesAreWrittenInBatches(t *testing.T) {
 		l := newLabOf(t, names...)
 		stop := l.run(l.open())
 		defer stop()
-		time.Sleep(viewInterval / 2) // before the node looks at all files by itself
+		time.Sleep(viewInterval / 2) // before the periodic check of all files
 		synctest.Wait()
 		written, err := filepath.Glob(filepath.Join(l.dir, "state", "env-*.json"))
 		if err != nil || len(written) != len(names) {

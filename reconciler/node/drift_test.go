@@ -198,7 +198,7 @@ func TestContentDriftIsCorrected(t *testing.T) {
 // no drift. The next inspection finds what is edited after this one.
 func TestFilesAreInStepBeforeTheAnswer(t *testing.T) {
 	l := newLab(t)
-	n := l.open() // without Run, nothing writes files by itself
+	n := l.open() // without Run, nothing writes files in the background
 	t.Cleanup(func() { _ = n.Close() })
 	l.begin("points.geojson", "cities")
 	ask := fileQuestion{environment: labEnvironment, answer: make(chan []Drift, 1)}
@@ -216,7 +216,7 @@ func TestFilesAreInStepBeforeTheAnswer(t *testing.T) {
 func TestFileDriftIsCorrected(t *testing.T) {
 	l, n := deployed(t)
 	if found := look(t, n); len(found) != 0 {
-		t.Fatalf("%q", found) // the files are written now: the question went through their writer
+		t.Fatalf("%q", found) // the files are written now: the request went through their writer
 	}
 	path := filepath.Join(l.dir, "state", labEnvironment+".json")
 	good, err := os.ReadFile(path)

@@ -8,17 +8,17 @@ import (
 	"github.com/honua-io/honua-gitops/internal/platform/clock"
 )
 
-// retryInterval is the pause after a failed activation.
+// retryInterval is the backoff after a failed activation.
 const retryInterval = time.Second
 
-// followPauseMax limits the pause after a look at the state. The pause is as long as the look was, because most looks
-// find nothing when there are many changes.
+// followPauseMax caps the delay after a reconciliation. That delay equals the reconciliation's duration, because during a
+// burst of changes most reconciliations find nothing to do.
 const followPauseMax = 10 * time.Millisecond
 
-// shortLook is the duration below which another look costs less than a timer.
+// shortLook is the duration below which another reconciliation costs less than a timer.
 const shortLook = 200 * time.Microsecond
 
-// caughtUpInterval is how often a starting node looks whether it has caught up.
+// caughtUpInterval is how often a starting node checks whether it has caught up.
 const caughtUpInterval = 20 * time.Millisecond
 
 // Run follows the replicated state until ctx ends. An error means that this

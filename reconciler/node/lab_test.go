@@ -26,7 +26,7 @@ const (
 	within         = 10 * time.Second
 )
 
-// lab is one node half with a real state machine, registry and disk.
+// lab is one node's control loop with a real state machine, registry and disk.
 type lab struct {
 	t       *testing.T
 	dir     string
@@ -154,7 +154,7 @@ func (l *lab) recordFiles(sources, metadata string) string {
 	}}}).DeploymentID
 }
 
-// question returns the leader's request to stage the operation that is under way.
+// request returns the leader's request to stage the operation that is in progress.
 func (l *lab) question() *pb.StageRequest {
 	op := l.environment().Operation
 	return &pb.StageRequest{Environment: l.focus, DeploymentId: op.TargetID, Digest: op.Digest, Operation: op.ID, Index: l.index}

@@ -1,7 +1,6 @@
 package node
 
-// Operators search for these messages. Later versions must not change their
-// wording.
+// Operators search for the capitalized messages, and for any that the manual names, so their wording must not change.
 const (
 	msgStarting       = "Starting reconciliation for environment '%s' at commit '%s'"
 	msgReconciling    = "Reconciling environment-specific configuration from '%s'"

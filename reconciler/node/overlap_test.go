@@ -44,8 +44,8 @@ func (l *lab) ask(ctx context.Context, n *Node) <-chan stageAnswer {
 	return answered
 }
 
-// Two leaders may ask at once, and one of them may give up. The content is built once, both get the same answer, and
-// the node serves this catalog when the content is activated.
+// Two leaders may call at once, and one of them may give up. The version is built once, both get the same response, and
+// the node serves this catalog when the version is activated.
 func TestOverlappingQuestionsToStage(t *testing.T) {
 	l := newLab(t)
 	n := l.open()
@@ -69,8 +69,8 @@ func TestOverlappingQuestionsToStage(t *testing.T) {
 	}
 }
 
-// If a leader gives up its question while the content is being built, the work goes on, and later questions get
-// its answer.
+// If a leader gives up its request while the content is being built, the work continues, and later requests get its
+// response.
 func TestQuestionToStageThatIsGivenUp(t *testing.T) {
 	l := newLab(t)
 	n := l.open()

@@ -14,7 +14,7 @@ import (
 // dataReady reports whether a node has the data of an environment's active version, so that it may activate it.
 type dataReady func(ctx context.Context, state *fsm.State, env *fsm.Environment) bool
 
-// loadActive gets the data of an active version that this node has not staged. If a file is missing, the node goes on
+// loadActive gets the data of an active version that this node has not staged. If a file is missing, the node continues
 // serving what it has, and says why.
 func (n *Node) loadActive(ctx context.Context, state *fsm.State, env *fsm.Environment, fetch fetchFunc) error {
 	model, err := n.model(state, env.Name, env.Active.Digest)

@@ -37,7 +37,8 @@ func (l *lab) beginWithFile(text string) string {
 	return digest
 }
 
-// A node that lacks a file goes on serving its old version (I6), and keeps that on its disk although the state has dropped it.
+// A node that lacks a file continues serving its old version (I6), and keeps that on its disk although the state has
+// dropped it.
 func TestNodeThatLacksAFileServesWhatItHas(t *testing.T) {
 	l := newLab(t)
 	l.lead(&pb.Payload{Command: &pb.Payload_ObserveNode{ObserveNode: &pb.ObserveNode{NodeId: "n1", Incarnation: "i1", Available: true, Format: fsm.FourthFormat}}})

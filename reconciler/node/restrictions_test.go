@@ -56,8 +56,8 @@ func TestStagingRefusesAccessThatWouldNotHold(t *testing.T) {
 	}
 }
 
-// A node that still serves the public version hides the layer as soon as it applies the entry. It goes on doing so when later
-// versions publish a part of the layer, also after a start without a leader.
+// A node that still serves the public version hides the layer as soon as it applies the entry. It continues doing so when
+// later versions publish a part of the layer, also after a start without a leader.
 func TestLateNodeKeepsRestrictions(t *testing.T) {
 	l := newAccessLab(t)
 	n := l.open()

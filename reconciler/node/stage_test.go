@@ -46,7 +46,7 @@ func TestReasonsOfRefusals(t *testing.T) {
 	}
 }
 
-// A leader may ask about an operation that ended meanwhile. That is neither a yes nor a no.
+// A leader may send a request for an operation that ended meanwhile. That is neither a yes nor a no.
 func TestQuestionsAboutOtherOperations(t *testing.T) {
 	l := newLabOf(t, "my-env", "idle")
 	n := l.open()
@@ -142,7 +142,7 @@ func TestStagingEndsWithItsOperationOrItsNode(t *testing.T) {
 	}
 }
 
-// failingFetch answers every request for data files with one error.
+// failingFetch fails every request for data files with one error.
 func failingFetch(err error) fetchFunc {
 	return func(context.Context, []string, *replicator.Task) error { return err }
 }

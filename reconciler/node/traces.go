@@ -11,7 +11,7 @@ import (
 	"github.com/honua-io/honua-gitops/internal/platform/tracing"
 )
 
-// The spans of the node half.
+// The names of this package's spans.
 const (
 	spanStage    = "stage"
 	spanActivate = "activate"

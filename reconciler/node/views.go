@@ -14,9 +14,8 @@ import (
 	"github.com/honua-io/honua-gitops/internal/platform/clock"
 )
 
-// Pacing of the views: a single change is written at once, a storm of changes
-// costs at most viewBatch files of environments in every viewPause. Deployments
-// that are under way in a storm are shown when they have ended, or after viewInterval.
+// State files are rate-limited. A single change is written at once, and a burst costs at most viewBatch environment files
+// per viewPause. During a burst, running deployments appear when they have ended, or after viewInterval.
 const (
 	viewBatch    = 32
 	viewPause    = 100 * time.Millisecond

@@ -17,7 +17,7 @@ type Kind int
 const (
 	// Transient errors may pass by themselves: back off and try again.
 	Transient Kind = iota
-	// Content errors belong to one commit: trying again gives the same answer.
+	// Content errors belong to one commit: trying again gives the same result.
 	Content
 	// Configuration errors need an operator; trying again (slowly) is harmless.
 	Configuration
@@ -105,7 +105,7 @@ func Known(err error) bool {
 	return errors.As(err, &f)
 }
 
-// WaitError is ErrUnavailable from a server that does not want to be asked again before a certain time.
+// WaitError is ErrUnavailable with a Retry-After.
 type WaitError struct {
 	Text  string
 	Until time.Time

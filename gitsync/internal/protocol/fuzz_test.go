@@ -12,8 +12,7 @@ import (
 
 var shaA = strings.Repeat("a", 40)
 
-// FuzzAdvertisement checks that no first answer of a server causes a crash, or
-// is read as a commit that is none.
+// FuzzAdvertisement checks that no first response of a server causes a crash, or is read as a commit that is none.
 func FuzzAdvertisement(f *testing.F) {
 	for _, seed := range []string{
 		"", "0000", "000eversion 2\n000cls-refs\n000afetch\n0000",
@@ -31,7 +30,7 @@ func FuzzAdvertisement(f *testing.F) {
 	})
 }
 
-// FuzzListing reads answers to ls-refs.
+// FuzzListing reads responses to ls-refs.
 func FuzzListing(f *testing.F) {
 	for _, seed := range []string{
 		"0000", "003d" + shaA + " refs/heads/main\n0000", "0052" + shaA + " refs/heads/main symref-target:refs/heads/x\n0000",
@@ -56,7 +55,7 @@ func checkScan(t *testing.T, scan refScan, err error) {
 	}
 }
 
-// FuzzPackStream reads answers to a fetch, up to the pack.
+// FuzzPackStream reads responses to a fetch, up to the pack.
 func FuzzPackStream(f *testing.F) {
 	f.Add([]byte("000dpackfile\n0009\x01PACK0000"), true)
 	f.Add([]byte("0008NAK\n0009\x01PACK0000"), false)

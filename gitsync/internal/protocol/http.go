@@ -26,23 +26,21 @@ const (
 	maxRedirects      = 5
 )
 
-// HTTPRemote speaks Git's smart HTTP protocol. It remembers where the repository is after
-// redirects and that the server speaks version 2, so that a poll is a single request on a
-// connection that stays open.
+// HTTPRemote implements Git's smart HTTP protocol. It remembers where the repository is after redirects and that the
+// server supports version 2, so that a poll is a single request on a connection that stays open.
 type HTTPRemote struct {
 	origin    *url.URL
 	maxAnswer int64
 
 	mu     sync.Mutex
 	client *http.Client
-	// authorities are those that client trusts, PEM; nil for the system's.
+	// authorities has the CAs that client trusts, as PEM, or nil for the system's.
 	authorities []byte
-	// found is nil until the server was found to speak version 2.
+	// found is nil until the server is known to support version 2.
 	found *Discovery
 }
 
-// Discovery is what polls found out about a server that speaks version 2. The process that fetches gets it, and saves a
-// request with it.
+// Discovery has the capabilities of a version 2 server. Passing it to the fetch process saves a request.
 type Discovery struct {
 	// Base is the address after redirects, without a login.
 	Base         *url.URL
@@ -53,13 +51,13 @@ func (d *Discovery) advertisement() advertisement {
 	return advertisement{version: 2, capabilities: d.Capabilities}
 }
 
-// NewHTTPRemote prepares for questions to a server, whose answers may have maxAnswer bytes.
+// NewHTTPRemote returns a client for a server. Responses are limited to maxResponse bytes.
 func NewHTTPRemote(r Remote, maxAnswer int64) *HTTPRemote {
 	return &HTTPRemote{origin: r.base, maxAnswer: maxAnswer, client: newClient(nil)}
 }
 
-// newClient returns a client that trusts these authorities, or those of the system for nil. It uses the proxy that
-// HTTPS_PROXY, HTTP_PROXY and NO_PROXY name.
+// newClient returns a client that trusts these CAs, or those of the system for nil. It uses the proxy that HTTPS_PROXY,
+// HTTP_PROXY and NO_PROXY name.
 func newClient(authorities *x509.CertPool) *http.Client {
 	return &http.Client{
 		CheckRedirect: checkRedirect,
@@ -75,8 +73,7 @@ func newClient(authorities *x509.CertPool) *http.Client {
 	}
 }
 
-// clientFor returns a client that trusts the authorities which are in the
-// login's file now.
+// clientFor returns a client that trusts the CAs that are currently in the login's file.
 func (h *HTTPRemote) clientFor(login Login) (*http.Client, error) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -137,7 +134,7 @@ func (h *HTTPRemote) Head(ctx context.Context, branch string, login Login) (stri
 	return scan.result()
 }
 
-// list asks for refs. After an error it forgets what it remembered about the server, which may have been replaced.
+// list lists refs. After an error it discards the discovery, because the server may have been replaced.
 func (h *HTTPRemote) list(ctx context.Context, branch string, login Login) (refScan, error) {
 	if found := h.Discovery(); found != nil {
 		scan, err := listRefs(ctx, found.advertisement(), h.asker(found.Base, login), branch)
@@ -174,7 +171,7 @@ func (h *HTTPRemote) remember(found *Discovery) {
 	h.found = found
 }
 
-// discover asks for the server's protocol version and capabilities, and finds the repository's address after redirects.
+// discover requests the server's protocol version and capabilities, and finds the repository's URL after redirects.
 func (h *HTTPRemote) discover(ctx context.Context, login Login, scan *refScan) (advertisement, *url.URL, error) {
 	address := h.origin.JoinPath("info", "refs")
 	address.RawQuery = "service=git-upload-pack"
@@ -229,7 +226,7 @@ func (h *HTTPRemote) bounded(body io.Reader) io.Reader {
 	return &boundedReader{from: body, left: h.maxAnswer}
 }
 
-// do sends a request and accepts only the expected kind of answer. It sends nothing while the server's last Retry-After,
+// do sends a request and accepts only the expected content type. It sends nothing while the server's last Retry-After,
 // which the request's context tracks, is in effect.
 func (h *HTTPRemote) do(request *http.Request, login Login, contentType string) (*http.Response, error) {
 	pauses := cmp.Or(gitpause.FromContext(request.Context()), &gitpause.Tracker{})
@@ -247,7 +244,7 @@ func (h *HTTPRemote) do(request *http.Request, login Login, contentType string) 
 	if err != nil {
 		return nil, err
 	}
-	response, err := client.Do(request) //nolint:gosec // the configured repository is what is asked
+	response, err := client.Do(request) //nolint:gosec // the URL is the configured repository
 	if err != nil {
 		return nil, requestError(err)
 	}

@@ -5,11 +5,11 @@ import (
 	"io"
 )
 
-// asker sends one version 2 request and returns the answer.
+// asker sends one version 2 request and returns the response.
 type asker func(ctx context.Context, request string) (io.ReadCloser, error)
 
-// listRefs asks for one branch, or for the tags if branch is empty. If the branch does not exist, it asks for all others,
-// to tell a deleted branch from an empty repository.
+// listRefs lists one branch, or for the tags if branch is empty. If the branch does not exist, it lists all others, to
+// tell a deleted branch from an empty repository.
 func listRefs(ctx context.Context, ad advertisement, ask asker, branch string) (refScan, error) {
 	scan := refScan{branch: branch}
 	prefixes := []string{"refs/heads/" + branch, "refs/heads/"}

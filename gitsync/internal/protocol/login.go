@@ -16,7 +16,7 @@ type Login struct {
 	Username, Password string
 	// KeyFile is a private SSH key, KnownHostsFile lists trusted host keys; both may be "".
 	KeyFile, KnownHostsFile string
-	// CAFile holds the authorities to trust for https, PEM; "" means the system's.
+	// CAFile is a PEM file with the CAs to trust for HTTPS. "" selects the system's.
 	CAFile string
 	// guessed means that nobody configured a user, and Username was chosen for the host.
 	guessed bool

@@ -20,7 +20,7 @@ type Pack struct {
 // Close ends the transfer.
 func (p *Pack) Close() error { return p.closer() }
 
-// openPack reads the answer to a fetch up to the first byte of the pack.
+// openPack reads the response to a fetch up to the first byte of the pack.
 func openPack(answer io.Reader, ad advertisement) (io.Reader, error) {
 	if ad.version == 2 {
 		return openSection(newPktReader(answer))
@@ -36,8 +36,8 @@ func openPack(answer io.Reader, ad advertisement) (io.Reader, error) {
 	return buffered, nil
 }
 
-// skipAcknowledgements reads the NAK, or one ACK or more, with which an answer of version 0
-// begins. Nothing marks their end, so each line is looked at before it is read.
+// skipAcknowledgements reads the NAK, or one ACK or more, with which a response of version 0 begins. Nothing marks their
+// end, so it peeks at each line.
 func skipAcknowledgements(buffered *bufio.Reader, lines *pktReader) error {
 	for first := true; ; first = false {
 		start, err := buffered.Peek(8)
@@ -75,7 +75,7 @@ func openSection(lines *pktReader) (io.Reader, error) {
 	}
 }
 
-// sideband reads the pack out of a multiplexed answer, and stops at the server's errors.
+// sideband reads the pack out of a multiplexed response, and stops at the server's errors.
 type sideband struct {
 	lines *pktReader
 	rest  []byte

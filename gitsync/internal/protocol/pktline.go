@@ -82,7 +82,7 @@ func parseHex4(head [4]byte) (int, bool) {
 	return size, true
 }
 
-// streamError tells an answer that ended early from one that could not be read.
+// streamError distinguishes a truncated response from a read error.
 func streamError(err error) error {
 	if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
 		return fmt.Errorf("%w: it ends too early: %w", failure.ErrGarbage, io.ErrUnexpectedEOF)
@@ -93,7 +93,7 @@ func streamError(err error) error {
 	return fmt.Errorf("%w: %w", failure.ErrUnavailable, err)
 }
 
-// ErrFilter means that a server offers filters, but not the one that was asked for.
+// ErrFilter means that a server offers filters, but not the one that was requested.
 var ErrFilter = fmt.Errorf("%w with a filter", failure.ErrUnavailable)
 
 // serverError wraps what the server says about itself, made printable.

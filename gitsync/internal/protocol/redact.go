@@ -2,8 +2,8 @@ package protocol
 
 import "strings"
 
-// Redact returns a repository address without user information, query and fragment, for logs, errors and API answers. A
-// text that looks like an address but cannot be parsed safely is replaced altogether.
+// Redact returns a repository URL without user information, query and fragment, for logs, errors and API responses. A
+// string that looks like a URL but cannot be parsed safely is replaced altogether.
 func Redact(address string) string {
 	scheme, rest, ok := strings.Cut(address, "://")
 	if !ok {

@@ -11,7 +11,7 @@ import (
 )
 
 const (
-	// PollAnswerBytes bounds the answer to a poll: enough for 100,000 branches of an older server.
+	// PollAnswerBytes bounds the response to a poll: enough for 100,000 branches of an older server.
 	PollAnswerBytes = 16 << 20
 	maxCapabilities = 256
 )
@@ -68,9 +68,9 @@ func (s *refScan) result() (string, error) {
 	}
 }
 
-// advertisement is the first answer of a server: its protocol version and capabilities.
+// advertisement is the first response of a server: its protocol version and capabilities.
 type advertisement struct {
-	// version of the protocol that the server speaks: 2, or 0, which lists the refs at once.
+	// version is the server's protocol version: 2, or 0, which lists the refs at once.
 	version      int
 	capabilities map[string]string
 }
@@ -110,8 +110,7 @@ func (a *advertisement) check() error {
 	return nil
 }
 
-// readAdvertisement reads a server's first answer. Where the server speaks version 0, the refs
-// go to scan.
+// readAdvertisement reads a server's first response. With version 0, the refs go to scan.
 func readAdvertisement(from io.Reader, scan *refScan) (advertisement, error) {
 	lines := newPktReader(from)
 	ad := advertisement{capabilities: map[string]string{}}
@@ -209,7 +208,7 @@ func readRef(text string, scan *refScan) error {
 	return scan.add(sha, name)
 }
 
-// listRequest asks a version 2 server for the refs that begin with prefix.
+// listRequest builds a version 2 request for the refs that begin with prefix.
 func listRequest(ad advertisement, prefix string) string {
 	var w pktWriter
 	w.line("command=ls-refs")
@@ -223,7 +222,7 @@ func listRequest(ad advertisement, prefix string) string {
 	return w.String()
 }
 
-// readListing reads the answer to listRequest into scan.
+// readListing reads the response to listRequest into scan.
 func readListing(from io.Reader, scan *refScan) error {
 	lines := newPktReader(from)
 	for {

@@ -15,7 +15,7 @@ import (
 	"github.com/honua-io/honua-gitops/internal/syntax/shell"
 )
 
-// SSHHead asks for branch heads over SSH. Each poll is a connection of its own.
+// SSHHead reads branch heads over SSH. Each poll is a connection of its own.
 type SSHHead struct{ Remote Remote }
 
 // Close does nothing: each poll ends its own connection.
@@ -59,8 +59,8 @@ type sshSession struct {
 
 const dialTimeout = 10 * time.Second
 
-// dialSSH connects and starts git-upload-pack, asking for protocol version 2; a server that
-// does not take the variable speaks version 0.
+// dialSSH connects, and starts git-upload-pack with protocol version 2. A server that ignores the environment variable
+// uses version 0.
 func dialSSH(ctx context.Context, r Remote, login Login) (*sshSession, error) {
 	auth, err := newSSHAuth(r, login)
 	if err != nil {
@@ -100,7 +100,7 @@ func (s *sshSession) start(auth *sshAuth, r Remote) error {
 	if err != nil {
 		return fmt.Errorf("%w: %w", failure.ErrUnavailable, err)
 	}
-	// Like OpenSSH, ask for no reply: many servers refuse the variable, which is fine, and some never answer.
+	// Like OpenSSH, request no reply: many servers refuse the variable, which is fine, and some never respond.
 	variable := struct{ Name, Value string }{"GIT_PROTOCOL", "version=2"}
 	if _, err := s.session.SendRequest("env", false, ssh.Marshal(variable)); err != nil {
 		return fmt.Errorf("%w: %w", failure.ErrUnavailable, err)
@@ -119,7 +119,7 @@ func (s *sshSession) ask(_ context.Context, request string) (io.ReadCloser, erro
 	return io.NopCloser(s.out), nil
 }
 
-// explain adds the server's error output to an error about an answer that ended too early. A server that does not have
+// explain adds the server's error output to an error about a response that ended too early. A server that does not have
 // the repository says so there.
 func (s *sshSession) explain(err error) error {
 	if !errors.Is(err, io.ErrUnexpectedEOF) {

@@ -79,7 +79,7 @@ func (a *sshAuth) close() {
 	}
 }
 
-// explain says why a handshake failed. The library's errors have no types, so it looks at how far the handshake came.
+// explain says why a handshake failed. The library's errors have no types, so it checks how far the handshake got.
 func (a *sshAuth) explain(err error) error {
 	var netError net.Error
 	switch {

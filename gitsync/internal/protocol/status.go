@@ -13,13 +13,13 @@ import (
 )
 
 const (
-	// maxWait is the longest pause that a server can ask for.
+	// maxWait caps a server's Retry-After.
 	maxWait = time.Hour
 	// maxSaid limits how much of a server's message is repeated.
 	maxSaid = 300
 )
 
-// checkStatus accepts only the expected kind of answer.
+// checkStatus returns an error unless the response has the expected status and content type.
 func checkStatus(response *http.Response, contentType string, login Login) error {
 	code := response.StatusCode
 	status := fmt.Sprintf("HTTP status %d", code)
@@ -72,8 +72,8 @@ func userHint(login Login) string {
 	return fmt.Sprintf("; the password was sent for the user %q: if the host wants another one with this kind of token, set GitOps.Credentials.Username", login.Username)
 }
 
-// askAgain returns the time before which a server does not want to be asked again, or zero. Retry-After is described in
-// RFC 9110, section 10.2.3. GitHub may instead name the time at which a limit that was reached is reset
+// askAgain returns the time before which the server must not be called again, or zero. Retry-After is described in RFC
+// 9110, section 10.2.3. GitHub may instead name the time at which a limit that was reached is reset
 // (https://docs.github.com/rest/using-the-rest-api/rate-limits-for-the-rest-api). GitLab does the same, without "X-" in
 // the names of the headers.
 func askAgain(header http.Header, now time.Time) time.Time {

@@ -16,7 +16,7 @@ type baseCache struct {
 	bytes    int
 }
 
-// get returns a content that needs no release, or nil.
+// get returns an object's data that needs no release, or nil.
 func (c *baseCache) get(p *storedPack, offset int64) *scratchFile {
 	content, ok := c.contents[objectLocation{pack: p, offset: offset}]
 	if !ok {
@@ -25,7 +25,7 @@ func (c *baseCache) get(p *storedPack, offset int64) *scratchFile {
 	return &scratchFile{at: bytes.NewReader(content), size: int64(len(content)), data: content}
 }
 
-// add keeps a content if it is small. content may be nil.
+// add caches an object's data if they are small. content may be nil.
 func (c *baseCache) add(p *storedPack, offset int64, content *scratchFile) {
 	if content == nil || content.data == nil || content.size > maxBaseBytes {
 		return

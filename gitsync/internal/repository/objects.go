@@ -21,8 +21,8 @@ const (
 // ErrTooLarge means that an object is larger than the reader allows.
 var ErrTooLarge = errors.New("object too large")
 
-// Objects reads the objects of a repository, and trusts none of them. It looks at the size before it reads the content,
-// and compares the hash of the content with the name of the object.
+// Objects reads the objects of a repository, and trusts none of them. It checks the size before it reads the content, and
+// compares the hash of the content with the name of the object.
 type Objects struct {
 	folders []*objectFolder
 	// remembered are folders and commits that were read, of recentBytes in all.

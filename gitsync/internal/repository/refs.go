@@ -159,7 +159,7 @@ func (l Layout) refs(prefix string) (map[string]string, error) {
 	return found, lines.Err()
 }
 
-// SetBranch writes a branch's ref, for the next fetch and for people who look with git.
+// SetBranch writes a branch's ref, for the next fetch and for operators who inspect the mirror.
 func SetBranch(path, branch, commit string) error {
 	file := filepath.Join(path, "refs", "heads", filepath.FromSlash(branch))
 	if err := os.MkdirAll(filepath.Dir(file), 0o700); err != nil {

@@ -26,7 +26,7 @@ type scratch struct {
 	progress Progress
 }
 
-// scratchFile is a content that is written once from beginning to end, and then read at any offset.
+// scratchFile is temporary storage that is written once from beginning to end, and then read at any offset.
 type scratchFile struct {
 	at   io.ReaderAt
 	size int64
@@ -37,7 +37,7 @@ type scratchFile struct {
 	scratch *scratch
 }
 
-// room reserves space for a content of at most this size.
+// room reserves space for an object of at most this size.
 func (s *scratch) room(size int64) (*scratchFile, error) {
 	if s.memory+size <= maxScratchMemory {
 		s.memory += size

@@ -82,7 +82,7 @@ func (v *verifier) Close() error {
 	return nil
 }
 
-// ReadAll reads a content of a known size, and its end.
+// ReadAll reads an object of a known size up to its EOF.
 func ReadAll(from io.Reader, size int64) ([]byte, error) {
 	content := make([]byte, size)
 	if _, err := io.ReadFull(from, content); err != nil {

@@ -9,7 +9,7 @@ import (
 type Status string
 
 const (
-	// Unchecked means that no check was asked for.
+	// Unchecked means that no check was requested.
 	Unchecked Status = ""
 	// Good means: signed by a key that is trusted, valid and not revoked.
 	Good Status = "good"
