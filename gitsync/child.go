@@ -43,7 +43,7 @@ func runWorker(ctx context.Context, c *confined.Process, executable string, j jo
 		case !w.ready || ctx.Err() != nil:
 			to.failRest(err)
 		default:
-			_ = to.answer(nil, err) // never fails
+			_ = to.deliver(nil, err) // never fails
 		}
 	}
 }
@@ -72,7 +72,7 @@ func (w *worker) run(ctx context.Context, c *confined.Process) error {
 	defer cancel()
 	stop := context.AfterFunc(bounded, c.Cancel)
 	defer stop()
-	err = w.converse(c, in, out)
+	err = w.exchange(c, in, out)
 	switch {
 	case err == nil || bounded.Err() == nil:
 		return err
@@ -82,7 +82,7 @@ func (w *worker) run(ctx context.Context, c *confined.Process) error {
 	return context.Cause(bounded)
 }
 
-func (w *worker) converse(c *confined.Process, in io.WriteCloser, out io.Reader) error {
+func (w *worker) exchange(c *confined.Process, in io.WriteCloser, out io.Reader) error {
 	answerErr := w.listen(in, bufio.NewReader(out))
 	in.Close()
 	if errors.Is(answerErr, ErrWorker) {
@@ -119,13 +119,13 @@ func (w *worker) listen(in io.Writer, out io.Reader) error {
 		case !w.ready && header.Error != nil:
 			return header.Error.unpack()
 		case !w.ready:
-			return errUntimely
-		case header.Kind == frameAnswer:
-			reading, err := header.answer(out, w.job.Limits)
+			return errUnexpectedFrame
+		case header.Kind == frameResult:
+			reading, err := header.readResult(out, w.job.Limits)
 			if errors.Is(err, ErrWorker) {
 				return err
 			}
-			_ = w.to.answer(reading, err) // never fails
+			_ = w.to.deliver(reading, err) // never fails
 		default:
 			r, err := w.reply(header, out)
 			if errors.Is(err, ErrWorker) {
@@ -169,7 +169,7 @@ func (w *worker) reply(question frameHeader, out io.Reader) (r reply, err error)
 	case question.Kind == frameStored && request.Store != nil:
 		r.Stored, err = w.to.stored(question.IDs)
 	case question.Kind != framePut || request.Store == nil || !untrusted.IsObjectName(question.ID):
-		err = errUntimely
+		err = errUnexpectedFrame
 	case question.Size < 0 || question.Size > w.job.Limits.MaxDataFileBytes:
 		err = errOversized
 	default:
@@ -180,12 +180,12 @@ func (w *worker) reply(question frameHeader, out io.Reader) (r reply, err error)
 
 // exitError says why a child exited without a result. It does not repeat the child's error output, which may show what
 // the child was reading.
-func exitError(state *os.ProcessState, limits Limits, answer, wait error) error {
+func exitError(state *os.ProcessState, limits Limits, result, wait error) error {
 	if confined.ReachedLimit(state, limits.FetchMemoryBytes) {
 		return ErrMemory
 	}
 	if wait != nil {
-		return fmt.Errorf("%w: %w", answer, wait)
+		return fmt.Errorf("%w: %w", result, wait)
 	}
-	return answer
+	return result
 }

@@ -17,7 +17,7 @@ import (
 )
 
 // A child process gives the same responses as this process, and the same errors.
-func TestChildGivesTheSameAnswers(t *testing.T) {
+func TestChildReturnsTheSameResults(t *testing.T) {
 	s := newSite(t)
 	first := s.repo.Commit(gitserver.Change{Files: sample(nil)})
 	second := s.repo.Commit(gitserver.Change{Files: sample(map[string]string{"environments/production/empty": ""})})

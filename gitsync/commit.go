@@ -91,7 +91,7 @@ var coAuthorLine = regexp.MustCompile(`(?mi)^\s*co-authored-by:\s*([^<\n]*)<([^>
 
 // coAuthors reads the trailers of a message.
 func coAuthors(message string) []Contributor {
-	found := newPeople()
+	found := newContributorSet()
 	for _, match := range coAuthorLine.FindAllStringSubmatch(message, -1) {
 		found.add([]Contributor{{Name: untrusted.Clean(match[1], maxNameRunes), Email: untrusted.Clean(match[2], maxNameRunes), Role: CoAuthor}})
 	}

@@ -22,8 +22,8 @@ const (
 
 // touched says which environments a commit changes.
 type touched struct {
-	sha    string
-	people []Contributor
+	sha          string
+	contributors []Contributor
 	// all means that the commit changes the common files or the policies, or that it could not be found out.
 	all          bool
 	environments map[string]bool
@@ -39,7 +39,7 @@ func (o *objects) touches(ctx context.Context, commits []*node) ([]touched, erro
 		if err := ctx.Err(); err != nil {
 			return nil, err
 		}
-		t := touched{sha: n.commit.info.SHA, people: n.people, environments: map[string]bool{}}
+		t := touched{sha: n.commit.info.SHA, contributors: n.contributors, environments: map[string]bool{}}
 		if err := o.touch(ctx, n.commit, &t, &left); err != nil {
 			if ctx.Err() != nil {
 				return nil, ctx.Err()
@@ -273,7 +273,7 @@ func (r *Reading) findContributions(ctx context.Context, line lineage, environme
 	for _, sha := range line.fresh {
 		if len(touches) > 0 && touches[0].sha == sha {
 			if touches[0].includes(environment) {
-				r.contribute(sha, touches[0].people)
+				r.contribute(sha, touches[0].contributors)
 				changes[sha] = true
 			}
 			touches = touches[1:]

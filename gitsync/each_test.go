@@ -62,15 +62,15 @@ func TestReadEachThatCannotFetch(t *testing.T) {
 	requests := []Request{{Commit: sha, Environment: "production"}, {Commit: sha, Environment: "staging"}, {Commit: sha, Environment: "lab"}}
 	check := func(ctx context.Context, name string, want error) {
 		t.Helper()
-		before, answers := s.http.Requests(gitserver.Fetch), 0
+		before, results := s.http.Requests(gitserver.Fetch), 0
 		m.ReadEach(ctx, requests, func(_ int, r *Reading, err error) {
-			answers++
+			results++
 			if !errors.Is(err, want) || r != nil {
 				t.Errorf("%s: %v and %v", name, r, err)
 			}
 		})
-		if n := s.http.Requests(gitserver.Fetch) - before; answers != 3 || n > 1 {
-			t.Errorf("%s: %d answers, %d fetches", name, answers, n)
+		if n := s.http.Requests(gitserver.Fetch) - before; results != 3 || n > 1 {
+			t.Errorf("%s: %d answers, %d fetches", name, results, n)
 		}
 	}
 	s.http.Behave(gitserver.Fetch, gitserver.Hang())

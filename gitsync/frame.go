@@ -21,8 +21,8 @@ const maxHeaderBytes = 32 * mib
 type frameKind int
 
 const (
-	// frameAnswer has a Reading with its Files, or an Error. An error before frameReady fails all requests.
-	frameAnswer frameKind = iota
+	// frameResult has a Reading with its Files, or an Error. An error before frameReady fails all requests.
+	frameResult frameKind = iota
 	// frameReady says that the commit was fetched.
 	frameReady
 	// frameProgress has the Size that was unpacked since the last one.
@@ -72,7 +72,7 @@ type reply struct {
 	SameData bool                  `json:",omitempty"`
 	Stored   map[string]storedBlob `json:",omitempty"`
 	SHA256   string
-	Cached   cacheAnswer `json:",omitzero"`
+	Cached   cacheResult `json:",omitzero"`
 }
 
 // wireError is an error of this package in a form that survives the pipe.
@@ -85,8 +85,8 @@ type wireError struct {
 	Until time.Time
 }
 
-// writeAnswer writes the result of a request.
-func writeAnswer(to io.Writer, reading *Reading, failed error) error {
+// writeResult writes the result of a request.
+func writeResult(to io.Writer, reading *Reading, failed error) error {
 	if failed != nil {
 		return writeFrame(to, frameHeader{Error: packError(failed)})
 	}
@@ -148,13 +148,13 @@ func readHeader(from io.Reader) (frameHeader, error) {
 }
 
 var (
-	errOversized = fmt.Errorf("%w: more content than allowed", ErrWorker)
-	errCutOff    = fmt.Errorf("%w: content cut off", ErrWorker)
-	errUntimely  = fmt.Errorf("%w: an unexpected message", ErrWorker)
+	errOversized       = fmt.Errorf("%w: more content than allowed", ErrWorker)
+	errTruncated       = fmt.Errorf("%w: content cut off", ErrWorker)
+	errUnexpectedFrame = fmt.Errorf("%w: an unexpected message", ErrWorker)
 )
 
-// answer reads the rest of what writeAnswer wrote. A result that is cut off or oversized is ErrWorker.
-func (h frameHeader) answer(from io.Reader, limits Limits) (reading *Reading, err error) {
+// readResult reads the rest of what writeResult wrote. A result that is cut off or oversized is ErrWorker.
+func (h frameHeader) readResult(from io.Reader, limits Limits) (reading *Reading, err error) {
 	if h.Error != nil {
 		return nil, h.Error.unpack()
 	}
@@ -202,7 +202,7 @@ func readContent(from io.Reader, size, limit int64) ([]byte, error) {
 	}
 	content := make([]byte, size)
 	if _, err := io.ReadFull(from, content); err != nil {
-		return nil, errCutOff
+		return nil, errTruncated
 	}
 	return content, nil
 }
@@ -226,7 +226,7 @@ func (r *chunkReader) Read(p []byte) (int, error) {
 	n, err := r.from.Read(p[:min(int64(len(p)), r.inChunk)])
 	r.inChunk -= int64(n)
 	if err != nil {
-		r.err = errCutOff
+		r.err = errTruncated
 	}
 	return n, r.err
 }
@@ -239,7 +239,7 @@ func (r *chunkReader) next() error {
 	case header.Kind == frameProgress:
 		r.progress(header.Size)
 	case header.Kind != frameChunk:
-		return errUntimely
+		return errUnexpectedFrame
 	case header.Error != nil:
 		return header.Error.unpack()
 	case header.Size < 0 || header.Size > r.afterChunk:
@@ -247,7 +247,7 @@ func (r *chunkReader) next() error {
 	case header.Size > 0:
 		r.inChunk, r.afterChunk = header.Size, r.afterChunk-header.Size
 	case r.afterChunk > 0:
-		return errCutOff
+		return errTruncated
 	default:
 		return io.EOF
 	}

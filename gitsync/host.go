@@ -17,7 +17,7 @@ type host interface {
 	// stored returns those of the contents with these Git ids that the request's DataStore has. It is never nil.
 	stored(ids []string) (map[string]storedBlob, error)
 	// cached queries the request's ReadCache.
-	cached(query cacheQuery) (cacheAnswer, error)
+	cached(query cacheQuery) (cacheResult, error)
 	// put writes a blob to the DataStore, and returns its SHA-256.
 	put(id string, size int64, content io.Reader) (string, error)
 	// progress says that the job advances, and how many more bytes it has unpacked.
@@ -65,7 +65,7 @@ func (k *knownBlobs) add(id string, blob storedBlob) {
 // caller receives a job's results in the process that started it.
 type caller struct {
 	requests []Request
-	answers  func(i int, reading *Reading, err error)
+	results  func(i int, reading *Reading, err error)
 	known    *knownBlobs
 	// caches has the requests with a cache, by their positions.
 	caches map[int]*cachedRead
@@ -87,12 +87,12 @@ func (c *caller) useCaches(j job) {
 	}
 }
 
-func (c *caller) cached(query cacheQuery) (cacheAnswer, error) {
+func (c *caller) cached(query cacheQuery) (cacheResult, error) {
 	cache := c.caches[c.next]
 	if cache == nil {
-		return cacheAnswer{}, errUntimely
+		return cacheResult{}, errUnexpectedFrame
 	}
-	return cache.answer(query)
+	return cache.query(query)
 }
 
 func (c *caller) ready() error {
@@ -100,12 +100,12 @@ func (c *caller) ready() error {
 	return nil
 }
 
-func (c *caller) answer(reading *Reading, err error) error {
+func (c *caller) deliver(reading *Reading, err error) error {
 	c.watchdog.pause() // the caller's time does not count
 	if err == nil {
 		err = c.caches[c.next].complete(reading)
 	}
-	c.answers(c.next, reading, err)
+	c.results(c.next, reading, err)
 	c.next++
 	c.watchdog.restart()
 	return nil
@@ -114,7 +114,7 @@ func (c *caller) answer(reading *Reading, err error) error {
 // failRest fails all requests that have no result yet.
 func (c *caller) failRest(err error) {
 	for ; c.next < len(c.requests); c.next++ {
-		c.answers(c.next, nil, err)
+		c.results(c.next, nil, err)
 	}
 }
 

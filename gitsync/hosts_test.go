@@ -53,7 +53,7 @@ func TestCapabilitiesOfServers(t *testing.T) {
 func TestRateLimits(t *testing.T) {
 	s := newSite(t)
 	want := s.repo.Commit(gitserver.Change{Files: sample(nil)})
-	answer := func(status int, header, value string) gitserver.Behaviour {
+	result := func(status int, header, value string) gitserver.Behaviour {
 		return func(w http.ResponseWriter, _ *http.Request, _ http.Handler, _ <-chan struct{}) {
 			w.Header().Set("X-RateLimit-Remaining", "0")
 			w.Header().Set(header, value)
@@ -62,11 +62,11 @@ func TestRateLimits(t *testing.T) {
 	}
 	soon := time.Now().Add(time.Minute)
 	for name, behaviour := range map[string]gitserver.Behaviour{
-		"403 of GitHub":   answer(http.StatusForbidden, "Retry-After", "60"),
-		"limit used up":   answer(http.StatusForbidden, "X-RateLimit-Reset", fmt.Sprint(soon.Unix())),
-		"429":             answer(http.StatusTooManyRequests, "Retry-After", "60"),
-		"429 with a date": answer(http.StatusTooManyRequests, "Retry-After", soon.UTC().Format(http.TimeFormat)),
-		"503":             answer(http.StatusServiceUnavailable, "Retry-After", "60"),
+		"403 of GitHub":   result(http.StatusForbidden, "Retry-After", "60"),
+		"limit used up":   result(http.StatusForbidden, "X-RateLimit-Reset", fmt.Sprint(soon.Unix())),
+		"429":             result(http.StatusTooManyRequests, "Retry-After", "60"),
+		"429 with a date": result(http.StatusTooManyRequests, "Retry-After", soon.UTC().Format(http.TimeFormat)),
+		"503":             result(http.StatusServiceUnavailable, "Retry-After", "60"),
 	} {
 		m := s.open(s.httpURL())
 		s.http.Behave(gitserver.Advertise, behaviour)
@@ -81,15 +81,15 @@ func TestRateLimits(t *testing.T) {
 			t.Errorf("%s: asked %d times", name, asked)
 		}
 		s.http.Reset()
-		m.pauses = gitpause.Tracker{}
-		m.pauses.Extend(gitpause.Pause{Until: time.Now()})
+		m.retryAfter = gitpause.Tracker{}
+		m.retryAfter.Extend(gitpause.Pause{Until: time.Now()})
 		if got := head(t, m); got != want {
 			t.Errorf("%s, afterwards: %s", name, got)
 		}
 	}
 	// After the server refused a fetch for a minute, it is not polled either.
 	m := s.open(s.httpURL(), inChild(t))
-	s.http.Behave(gitserver.Fetch, answer(http.StatusTooManyRequests, "Retry-After", "60"))
+	s.http.Behave(gitserver.Fetch, result(http.StatusTooManyRequests, "Retry-After", "60"))
 	if _, err := m.Read(t.Context(), Request{Commit: want, Environment: "production"}); !errors.Is(err, ErrUnavailable) {
 		t.Error(err)
 	}
@@ -103,7 +103,7 @@ func TestRateLimits(t *testing.T) {
 }
 
 // Like git, this program uses the user in the address, whether the password is beside it or in the credentials.
-func TestUserOfTheAddress(t *testing.T) {
+func TestUserIsTakenFromTheURL(t *testing.T) {
 	s := newSite(t)
 	want := s.repo.Commit(gitserver.Change{Files: sample(nil)})
 	s.http.RequireLogin("alice", "s3cret")
@@ -134,7 +134,7 @@ func TestHostKeyOfAnotherType(t *testing.T) {
 }
 
 // A private certificate authority is trusted if a file names it, by the fetch process too. The file is read each time.
-func TestPrivateAuthority(t *testing.T) {
+func TestPrivateCAIsTrusted(t *testing.T) {
 	s := newSite(t)
 	want := s.repo.Commit(gitserver.Change{Files: sample(nil)})
 	secured := httptest.NewTLSServer(s.http)

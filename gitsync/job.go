@@ -67,7 +67,7 @@ func newJob(c Config, login protocol.Login, requests []Request) job {
 type receiver interface {
 	host
 	ready() error
-	answer(reading *Reading, err error) error
+	deliver(reading *Reading, err error) error
 }
 
 // objectStore opens the objects of a repository. doubt is nil, or says what is wrong with those that it opened before.
@@ -121,7 +121,7 @@ func (j job) each(ctx context.Context, open objectStore, doubtful func(error) bo
 				reading, err = j.read(ctx, store, request, to)
 			}
 		}
-		if err := to.answer(reading, err); err != nil {
+		if err := to.deliver(reading, err); err != nil {
 			return err
 		}
 	}

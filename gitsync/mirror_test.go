@@ -153,7 +153,7 @@ func packName(i int) string {
 }
 
 // A directory with something else in it is never touched.
-func TestMirrorDirOfSomeoneElse(t *testing.T) {
+func TestForeignMirrorDirectoryIsLeftAlone(t *testing.T) {
 	s := newSite(t)
 	sha := s.repo.Commit(gitserver.Change{Files: sample(nil)})
 	clone := filepath.Join(t.TempDir(), "clone")

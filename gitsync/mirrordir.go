@@ -25,8 +25,8 @@ const (
 	// partialFile marks a mirror that was cloned without the contents of files.
 	partialFile = "honua-partial"
 	clonePrefix = "mirror-"
-	// lockPatience is the backoff while another process holds the lock.
-	lockPatience = 20 * time.Millisecond
+	// lockBackoff is the backoff while another process holds the lock.
+	lockBackoff = 20 * time.Millisecond
 )
 
 // mirrorDir is the directory in which mirrors are kept: one that is in use, named by the
@@ -93,7 +93,7 @@ func takeLock(ctx context.Context, path string) (unlock func(), err error) {
 		select {
 		case <-ctx.Done():
 			return nil, ctx.Err()
-		case <-time.After(lockPatience):
+		case <-time.After(lockBackoff):
 		}
 	}
 }

@@ -185,7 +185,7 @@ func readRevision(ctx context.Context, dir string, request Request, limits Limit
 		return nil, err
 	}
 	j := job{Directory: directory, Limits: limits, Requests: tasks(request)}
-	to := &caller{requests: []Request{request}, answers: func(_ int, r *Reading, e error) { reading, err = r, e }}
+	to := &caller{requests: []Request{request}, results: func(_ int, r *Reading, e error) { reading, err = r, e }}
 	to.failRest(j.each(ctx, clone.objects(commit), isStale, to))
 	if errors.Is(err, errNoDirectory) && repository.IsDir(filepath.Join(dir, environmentsFolder)) { // the configuration is newer
 		return &Reading{Commit: CommitInfo{SHA: commit}, NoEnvironment: true, Relation: New}, nil

@@ -21,7 +21,7 @@ func coAuthored(subject string, many int) string {
 
 // A Reading has all contributors up to the limit. Beyond it, the Reading says that somebody is missing, so that nobody
 // can approve their own work. It makes no difference whether one commit names them or many.
-func TestMostContributors(t *testing.T) {
+func TestContributorsAreLimited(t *testing.T) {
 	const others = maxContributors - 2 // beside author and committer
 	for _, test := range []struct {
 		name     string

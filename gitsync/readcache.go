@@ -78,8 +78,8 @@ func (c *collector) reuse(ctx context.Context, parts roots) bool {
 	if err != nil || hashOfSearch(found.files, found.unread) != previous.Elsewhere {
 		return false
 	}
-	answer, err := c.host.cached(cacheQuery{All: true})
-	if err != nil || !answer.All {
+	result, err := c.host.cached(cacheQuery{All: true})
+	if err != nil || !result.All {
 		return false
 	}
 	c.patterns = previous.Patterns
@@ -96,8 +96,8 @@ func (c *collector) cachedSizes(files []entry) ([]int64, error) {
 	for _, file := range files {
 		query.Files = append(query.Files, [2]string{file.path, file.id()})
 	}
-	answer, err := c.host.cached(query)
-	return answer.Sizes, err
+	result, err := c.host.cached(query)
+	return result.Sizes, err
 }
 
 // cacheQuery is a message from a job to the cache of its request. One field is set.
@@ -110,8 +110,8 @@ type cacheQuery struct {
 	Inputs *inputs `json:",omitempty"`
 }
 
-// cacheAnswer says which contents the job leaves out, because the host adds them.
-type cacheAnswer struct {
+// cacheResult says which contents the job leaves out, because the host adds them.
+type cacheResult struct {
 	All   bool    `json:",omitempty"`
 	Sizes []int64 `json:",omitempty"`
 }
@@ -174,17 +174,17 @@ func (c *cachedRead) storeHas() func(hash string) bool {
 	}
 }
 
-func (c *cachedRead) answer(query cacheQuery) (cacheAnswer, error) {
+func (c *cachedRead) query(query cacheQuery) (cacheResult, error) {
 	lost := func(file File) bool { return file.SHA256 != "" && !c.stillHas(file.SHA256) }
 	c.reused = query.All && !slices.ContainsFunc(c.previous.files, lost)
-	answer := cacheAnswer{All: c.reused}
+	result := cacheResult{All: c.reused}
 	if query.Inputs != nil {
 		c.next.inputs = *query.Inputs
 	}
 	for _, file := range query.Files {
 		path, id := file[0], file[1]
 		if len(path) > maxPathBytes || !untrusted.IsObjectName(id) || len(c.next.configuration) > c.limits.MaxFiles {
-			return answer, errOversized
+			return result, errOversized
 		}
 		known, again := c.next.configuration[path] // a job starts over if it was killed, or its mirror was damaged
 		if !again {
@@ -196,9 +196,9 @@ func (c *cachedRead) answer(query cacheQuery) (cacheAnswer, error) {
 			size = notCached
 		}
 		c.next.configuration[path] = known
-		answer.Sizes = append(answer.Sizes, size)
+		result.Sizes = append(result.Sizes, size)
 	}
-	return answer, nil
+	return result, nil
 }
 
 // fill keeps the contents that the job has sent, and adds those that it left out. A missing one must not pass for an
@@ -212,7 +212,7 @@ func (c *cachedRead) fill(files []File) error {
 			files[i].Content = c.contentOf(file)
 		}
 		if files[i].Content == nil {
-			return errCutOff
+			return errTruncated
 		}
 	}
 	return nil

@@ -109,8 +109,8 @@ func TestI17ContentThatNobodyHasIsNotAnEmptyFile(t *testing.T) {
 // The child reads untrusted input, so an unexpected call from it must not crash the node.
 func TestCacheQueryWithoutACacheIsRefused(t *testing.T) {
 	host := &caller{requests: []Request{{Environment: "production"}}}
-	if _, err := host.cached(cacheQuery{All: true}); !errors.Is(err, errUntimely) {
-		t.Errorf("got %v, want %v", err, errUntimely)
+	if _, err := host.cached(cacheQuery{All: true}); !errors.Is(err, errUnexpectedFrame) {
+		t.Errorf("got %v, want %v", err, errUnexpectedFrame)
 	}
 }
 

@@ -40,7 +40,7 @@ func (m *Mirror) TaggedCommits(ctx context.Context, names []string) (map[string]
 	if err != nil {
 		return nil, err
 	}
-	ctx = m.withPauses(ctx)
+	ctx = m.withRetryAfter(ctx)
 	ctx, cancel := context.WithTimeout(ctx, min(maxPollTime, m.config.Limits.FetchTimeout))
 	defer cancel()
 	tags, err := m.poller.Tags(ctx, login)

@@ -154,7 +154,7 @@ func TestLongHistoryIsNotVerified(t *testing.T) {
 
 // All commits are checked up to the limit. With one more, the result is that
 // not every signature could be checked.
-func TestMostCommitsThatAreVerified(t *testing.T) {
+func TestVerifiedCommitsAreLimited(t *testing.T) {
 	grace := newSSHKey(t)
 	s := newSite(t)
 	earlier := s.repo.Commit(gitserver.Change{Files: sample(nil), Sign: grace.sign})

@@ -37,7 +37,7 @@ func WorkerMain(ctx context.Context, stdin io.Reader, stdout io.Writer) int {
 	defer stop()
 	to := &parent{to: stdout, from: json.NewDecoder(from), pending: j.Requests, chunk: make([]byte, chunkBytes)}
 	if err := j.run(ctx, to, to.report); err != nil && !to.begun {
-		to.failed = writeAnswer(stdout, nil, err)
+		to.failed = writeResult(stdout, nil, err)
 	}
 	if to.failed != nil {
 		return exitBroken
@@ -63,8 +63,8 @@ func (p *parent) send(header frameHeader, contents ...[]byte) {
 	}
 }
 
-// ask sends a frame, and waits for the reply.
-func (p *parent) ask(header frameHeader, contents ...[]byte) (reply, error) {
+// call sends a frame, and waits for the reply.
+func (p *parent) call(header frameHeader, contents ...[]byte) (reply, error) {
 	r := reply{Stored: map[string]storedBlob{}}
 	p.send(header, contents...)
 	if p.failed == nil {
@@ -82,10 +82,10 @@ func (p *parent) ready() error {
 	return p.failed
 }
 
-func (p *parent) answer(reading *Reading, err error) error {
+func (p *parent) deliver(reading *Reading, err error) error {
 	p.pending = p.pending[1:]
 	if p.failed == nil {
-		p.failed = writeAnswer(p.to, reading, err)
+		p.failed = writeResult(p.to, reading, err)
 	}
 	return p.failed
 }
@@ -96,7 +96,7 @@ func (p *parent) report(event mirrorEvent) { p.send(frameHeader{Kind: frameEvent
 
 func (p *parent) choose(files []File) (Selection, error) {
 	packed, contents := packFiles(files)
-	r, err := p.ask(frameHeader{Kind: frameChoose, Files: packed}, contents...)
+	r, err := p.call(frameHeader{Kind: frameChoose, Files: packed}, contents...)
 	if r.SameData {
 		r.Selection.Data = p.pending[0].deployedPatterns()
 	}
@@ -104,12 +104,12 @@ func (p *parent) choose(files []File) (Selection, error) {
 }
 
 func (p *parent) stored(ids []string) (map[string]storedBlob, error) {
-	r, err := p.ask(frameHeader{Kind: frameStored, IDs: ids})
+	r, err := p.call(frameHeader{Kind: frameStored, IDs: ids})
 	return r.Stored, err
 }
 
-func (p *parent) cached(query cacheQuery) (cacheAnswer, error) {
-	r, err := p.ask(frameHeader{Kind: frameCache, Query: query})
+func (p *parent) cached(query cacheQuery) (cacheResult, error) {
+	r, err := p.call(frameHeader{Kind: frameCache, Query: query})
 	return r.Cached, err
 }
 
@@ -127,7 +127,7 @@ func (p *parent) put(id string, size int64, content io.Reader) (string, error) {
 	if err != nil && !errors.Is(err, io.EOF) {
 		last.Error = packError(err)
 	}
-	r, err := p.ask(last)
+	r, err := p.call(last)
 	return r.SHA256, err
 }
 

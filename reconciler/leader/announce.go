@@ -26,18 +26,18 @@ func truncate(text string, limit int) string {
 // maxPollSilence is the longest time without a line about polls at the default log level, unless polls are rarer.
 const maxPollSilence = 10 * time.Minute
 
-// announcePoll logs a poll. At the default level it logs the first ones and then ever fewer, so that an operator sees that
+// logPoll logs a poll. At the default level it logs the first ones and then ever fewer, so that an operator sees that
 // polling works, and an idle log stays short.
-func (p *poller) announcePoll(ctx context.Context) {
+func (p *poller) logPoll(ctx context.Context) {
 	p.Logger.DebugContext(ctx, sprintf(msgPolling, p.watcher.branch))
-	if now := p.Now(); !now.Before(p.announceAt) {
+	if now := p.Now(); !now.Before(p.logAt) {
 		p.Logger.InfoContext(ctx, sprintf(msgWatcherPolling, p.watcher.branch))
-		p.announceAt = now.Add(min(now.Sub(p.tenure.begun)/2, maxPollSilence))
+		p.logAt = now.Add(min(now.Sub(p.controlLoop.begun)/2, maxPollSilence))
 	}
 }
 
-// announceHead logs the messages about the branch's head.
-func (p *poller) announceHead(ctx context.Context, head string) {
+// logHead logs the messages about the branch's head.
+func (p *poller) logHead(ctx context.Context, head string) {
 	if p.head == "" {
 		p.head = p.recorded()
 	}
@@ -63,8 +63,8 @@ func (p *poller) recorded() string {
 	return ""
 }
 
-// announceReading logs the messages about a commit that was read.
-func (p *poller) announceReading(ctx context.Context, c *Candidate, r *gitsync.Reading) {
+// logReading logs the messages about a commit that was read.
+func (p *poller) logReading(ctx context.Context, c *Candidate, r *gitsync.Reading) {
 	p.Logger.InfoContext(ctx, sprintf(msgAuthor, r.Commit.Author))
 	p.Logger.InfoContext(ctx, sprintf(msgMessage, firstLine(r.Commit.Message)))
 	p.Logger.InfoContext(ctx, sprintf(msgChanged, r.ChangedFiles))
@@ -88,11 +88,11 @@ func (p *poller) announceReading(ctx context.Context, c *Candidate, r *gitsync.R
 	}
 }
 
-func (p *poller) announceFinding(ctx context.Context, found Finding) {
+func (p *poller) logFinding(ctx context.Context, found Finding) {
 	c := found.Candidate
 	switch {
 	case found.Reading != nil:
-		p.announceReading(ctx, c, found.Reading)
+		p.logReading(ctx, c, found.Reading)
 	case found.Err != nil && c.Code == "":
 		p.Logger.ErrorContext(ctx, msgChecksFailed, "environment", c.Environment, "commit", c.Commit, "error", found.Err)
 	case found.Err != nil:
@@ -100,8 +100,8 @@ func (p *poller) announceFinding(ctx context.Context, found Finding) {
 	}
 }
 
-// announcePlan logs the problems that a comparison has found.
-func (p *poller) announcePlan(ctx context.Context, c *Candidate) {
+// logPlan logs the problems that a comparison has found.
+func (p *poller) logPlan(ctx context.Context, c *Candidate) {
 	if c.Code == codeImportFailed {
 		p.Logger.WarnContext(ctx, "the commit cannot be imported, and is retried", "environment", c.Environment, "commit", c.Commit, "error", c.Err)
 	}

@@ -13,25 +13,25 @@ import (
 
 func loggingPoller(r *rig) (*poller, *bytes.Buffer) {
 	var log bytes.Buffer
-	p := &poller{tenure: &tenure{}, watcher: NewBranchWatcher(r.store.State().Settings(), "main")}
+	p := &poller{controlLoop: &controlLoop{}, watcher: NewBranchWatcher(r.store.State().Settings(), "main")}
 	p.Store, p.Logger = r.store, slog.New(slog.NewTextHandler(&log, nil))
 	return p, &log
 }
 
-func TestNewLeaderAnnouncesChangesFromTheRecordedHead(t *testing.T) {
+func TestNewLeaderLogsChangesFromTheRecordedHead(t *testing.T) {
 	r := newRig(t)
 	r.follow(map[string]string{"next": "other", "prod": "main"})
 	r.store.State().Environment("next").LatestCommit, r.env().LatestCommit = "c0", "c1"
 	p, log := loggingPoller(r)
 	for _, head := range []string{"c2", "c2", "c3"} {
-		p.announceHead(t.Context(), head)
+		p.logHead(t.Context(), head)
 	}
 	if lines := strings.Split(log.String(), "\n"); len(lines) != 5 || !strings.Contains(lines[0], sprintf(msgDetected, "c1", "c2")) || !strings.Contains(lines[2], sprintf(msgDetected, "c2", "c3")) {
 		t.Error(log)
 	}
 }
 
-func TestWhatIsLoggedAboutAFinding(t *testing.T) {
+func TestFindingsAreLogged(t *testing.T) {
 	signed := func(status gitsync.SignatureStatus) *gitsync.Reading {
 		return &gitsync.Reading{Signature: gitsync.Signature{Status: status}}
 	}
@@ -49,7 +49,7 @@ func TestWhatIsLoggedAboutAFinding(t *testing.T) {
 		"known":            {Finding{Candidate: &Candidate{}}, ""},
 	} {
 		p, log := loggingPoller(newRig(t))
-		p.announceFinding(t.Context(), test.found)
+		p.logFinding(t.Context(), test.found)
 		lines := slices.DeleteFunc(slices.Collect(strings.Lines(log.String())), func(line string) bool { return strings.Contains(line, "level=INFO") })
 		if got := strings.Join(lines, ""); len(lines) != min(len(test.want), 1) || !strings.Contains(got, test.want) {
 			t.Errorf("%s: %s", name, got)

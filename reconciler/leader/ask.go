@@ -12,8 +12,8 @@ import (
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
-// askTimeout limits one request to a node. The operation's deadline limits the retries.
-const askTimeout = 20 * time.Second
+// requestTimeout limits one request to a node. The operation's deadline limits the retries.
+const requestTimeout = 20 * time.Second
 
 func (q Question) key() string {
 	return fmt.Sprintf("ask/%s/%d/%s/%t", q.Environment, q.Operation, q.Node, q.Verify)
@@ -84,30 +84,30 @@ func (q Question) Counts(state *fsm.State, a Answer) bool {
 	return a.Incarnation == incarnation
 }
 
-// question sends a request to a node. Without a response, it is retried until the deadline.
-func (t *tenure) question(ctx context.Context, q Question) func() {
-	ctx, cancel := context.WithTimeout(ctx, askTimeout)
+// requestNode sends a request to a node. Without a response, it is retried until the deadline.
+func (l *controlLoop) requestNode(ctx context.Context, q Question) func() {
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
-	answer, err := t.ask(ctx, q)
-	if err == nil && !q.Counts(t.Store.State(), answer) {
-		err = errUnanswered
+	response, err := l.callNode(ctx, q)
+	if err == nil && !q.Counts(l.Store.State(), response) {
+		err = errNoResponse
 	}
 	if err != nil {
-		t.Logger.DebugContext(ctx, msgNodeSilent, "node", q.Node, "environment", q.Environment, "error", err)
+		l.Logger.DebugContext(ctx, msgNodeSilent, "node", q.Node, "environment", q.Environment, "error", err)
 		return nil
 	}
-	return func() { t.planner.Answered(q, answer) }
+	return func() { l.planner.Answered(q, response) }
 }
 
-func (t *tenure) ask(ctx context.Context, q Question) (_ Answer, err error) {
-	state := t.Store.State()
+func (l *controlLoop) callNode(ctx context.Context, q Question) (_ Answer, err error) {
+	state := l.Store.State()
 	ask, ok := q.Ask(state)
 	if !ok {
-		return Answer{}, errUnanswered
+		return Answer{}, errNoResponse
 	}
-	ctx, span := t.askSpan(ctx, state, q)
+	ctx, span := l.requestSpan(ctx, state, q)
 	defer func() { tracing.End(span, err) }()
-	node, err := t.Nodes.Node(q.Node)
+	node, err := l.Nodes.Node(q.Node)
 	if err != nil {
 		return Answer{}, err
 	}
@@ -116,11 +116,11 @@ func (t *tenure) ask(ctx context.Context, q Question) (_ Answer, err error) {
 		if err != nil {
 			return Answer{}, err
 		}
-		answer, ok := Verified(r)
+		response, ok := Verified(r)
 		if !ok {
-			return Answer{}, errUnanswered
+			return Answer{}, errNoResponse
 		}
-		return answer, nil
+		return response, nil
 	}
 	r, err := node.Stage(ctx, ask.Stage)
 	if err != nil {
@@ -129,32 +129,32 @@ func (t *tenure) ask(ctx context.Context, q Question) (_ Answer, err error) {
 	return Staged(r), nil
 }
 
-// watch runs one goroutine for each member, which polls that member's status.
-func (t *tenure) watch(ctx context.Context, members []string) {
-	for id, stop := range t.watched {
+// pollStatuses runs one goroutine for each member, which polls that member's status.
+func (l *controlLoop) pollStatuses(ctx context.Context, members []string) {
+	for id, stop := range l.watched {
 		if !slices.Contains(members, id) {
 			stop()
-			delete(t.watched, id)
-			delete(t.asked, id)
+			delete(l.watched, id)
+			delete(l.requestSlots, id)
 		}
 	}
 	for _, id := range members {
-		if t.watched[id] != nil {
+		if l.watched[id] != nil {
 			continue
 		}
 		watchCtx, stop := context.WithCancel(ctx)
-		t.watched[id] = stop
-		t.workers.Go(func() { t.watchNode(watchCtx, id) })
+		l.watched[id] = stop
+		l.workers.Go(func() { l.pollStatus(watchCtx, id) })
 	}
 }
 
-func (t *tenure) watchNode(ctx context.Context, id string) {
+func (l *controlLoop) pollStatus(ctx context.Context, id string) {
 	var git recheck
 	for {
-		if status, err := t.status(ctx, id); err == nil {
-			t.post(ctx, func() { t.planner.Heard(id, status, t.Now().UnixMilli()) })
-			t.shareGitPause(ctx, id)
-			t.recheckGit(ctx, id, status, &git)
+		if status, err := l.status(ctx, id); err == nil {
+			l.post(ctx, func() { l.planner.Heard(id, status, l.Now().UnixMilli()) })
+			l.shareRetryAfter(ctx, id)
+			l.recheckGit(ctx, id, status, &git)
 		}
 		if !clock.Tick(ctx, statusInterval) {
 			return
@@ -162,12 +162,12 @@ func (t *tenure) watchNode(ctx context.Context, id string) {
 	}
 }
 
-func (t *tenure) status(ctx context.Context, id string) (*pb.GetNodeStatusResponse, error) {
+func (l *controlLoop) status(ctx context.Context, id string) (*pb.GetNodeStatusResponse, error) {
 	ctx, cancel := context.WithTimeout(ctx, statusInterval)
 	defer cancel()
-	node, err := t.Nodes.Node(id)
+	node, err := l.Nodes.Node(id)
 	if err != nil {
 		return nil, err
 	}
-	return node.GetNodeStatus(ctx, &pb.GetNodeStatusRequest{SettingsDigest: knownFile(t.Store.State(), id)})
+	return node.GetNodeStatus(ctx, &pb.GetNodeStatusRequest{SettingsDigest: knownFile(l.Store.State(), id)})
 }

@@ -13,7 +13,7 @@ import (
 	"github.com/honua-io/honua-gitops/test/prototest"
 )
 
-func TestQuestionsWithoutAnOperation(t *testing.T) {
+func TestNoRequestIsSentForAnEndedOperation(t *testing.T) {
 	r := newRig(t)
 	if ask, ok := (Question{Environment: "prod", Operation: 1, Node: "a"}).Ask(r.store.State()); ok {
 		t.Errorf("it asks %+v", ask)
@@ -30,20 +30,20 @@ func (early) Verify(context.Context, *pb.VerifyRequest, ...grpc.CallOption) (*pb
 }
 
 // No request is sent for an operation that has ended, and "not yet" is not a result.
-func TestQuestionsWithoutAnAnswer(t *testing.T) {
+func TestRequestsWithoutAUsableResponseFail(t *testing.T) {
 	r := newRig(t)
-	term := &tenure{Config: Config{Store: r.store, Nodes: early{}, Tracer: tracing.None()}, planner: NewPlanner()}
-	if _, err := term.ask(t.Context(), Question{Environment: "prod", Operation: 1, Node: "a"}); !errors.Is(err, errUnanswered) {
+	term := &controlLoop{Config: Config{Store: r.store, Nodes: early{}, Tracer: tracing.None()}, planner: NewPlanner()}
+	if _, err := term.callNode(t.Context(), Question{Environment: "prod", Operation: 1, Node: "a"}); !errors.Is(err, errNoResponse) {
 		t.Errorf("the operation has ended: %v", err)
 	}
 	r.create("c1", "one")
 	r.carryOut()
-	if _, err := term.ask(t.Context(), Question{Environment: "prod", Operation: r.env().Operation.ID, Node: "a", Verify: true}); !errors.Is(err, errUnanswered) {
+	if _, err := term.callNode(t.Context(), Question{Environment: "prod", Operation: r.env().Operation.ID, Node: "a", Verify: true}); !errors.Is(err, errNoResponse) {
 		t.Errorf("it is not served yet: %v", err)
 	}
 }
 
-func TestWhatNodesAreAskedAndWhatTheyAnswer(t *testing.T) {
+func TestNodeRequestsAndResponsesAreConverted(t *testing.T) {
 	r := newRig(t)
 	r.create("c1", "one")
 	r.carryOut()

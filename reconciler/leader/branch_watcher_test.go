@@ -15,7 +15,7 @@ import (
 	"github.com/honua-io/honua-gitops/test/prototest"
 )
 
-func TestWhichBranchesAreWatchedAndHinted(t *testing.T) {
+func TestWatcherFollowsItsBranchesAndPollRequests(t *testing.T) {
 	settings := &fsm.Settings{Environments: []fsm.EnvironmentSettings{
 		{Name: "a", Branch: "main"}, {Name: "b", Branch: "next"}, {Name: "c", Branch: "main", Policy: &fsm.Policy{After: &fsm.Gate{Environment: "a"}}},
 	}}

@@ -132,7 +132,7 @@ func (b *busyDay) report() {
 }
 
 // While a short outage of staging keeps a gate closed after its time, the leader waits for an event instead of spinning.
-func TestGateInAShortTrouble(t *testing.T) {
+func TestLeaderDoesNotSpinAtAGateDuringAShortOutage(t *testing.T) {
 	b := newBusyDay(t)
 	b.head = "c001"
 	b.in.Polls["main"] = Poll{Branch: "main", Head: b.head}

@@ -105,7 +105,7 @@ func TestProblemsOfReading(t *testing.T) {
 		t.Fatalf("%+v would be taken for a commit", c)
 	}
 	many := make([]string, 250)
-	if got := bounded(many); len(got) != maxProblems+1 || got[maxProblems] != "and 150 more" {
+	if got := limitProblems(many); len(got) != maxProblems+1 || got[maxProblems] != "and 150 more" {
 		t.Fatalf("%d problems are kept", len(got))
 	}
 }
@@ -188,7 +188,7 @@ func TestActiveContentThatCannotBeRead(t *testing.T) {
 }
 
 // The files that a reading has with a hash are data files.
-func TestWhatIsADataFile(t *testing.T) {
+func TestCandidateClassifiesDataFiles(t *testing.T) {
 	c := newCommitFiles(&gitsync.Reading{Files: []gitsync.File{
 		{Path: "environments/prod/metadata.json", Content: []byte("{}")}, {Path: "environments/prod/data/a.geojson", SHA256: "b"},
 		{Path: "environments/prod/data/b.json", Content: []byte("{}")},

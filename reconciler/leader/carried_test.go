@@ -45,7 +45,7 @@ func TestCommandHasAllOfACandidate(t *testing.T) {
 }
 
 // Each change in a node's status is recorded, and a status that is recorded is not proposed again.
-func TestEverythingThatANodeReportsIsNews(t *testing.T) {
+func TestEveryChangeOfANodesStatusIsRecorded(t *testing.T) {
 	r := newRig(t)
 	said := &pb.GetNodeStatusResponse{}
 	filled.Message(said)
@@ -148,11 +148,11 @@ func TestSettingsOfHalfOfTheVoters(t *testing.T) {
 }
 
 // The record of a broken configuration names problems up to a limit, and counts the rest.
-func TestMostProblemsOfARecord(t *testing.T) {
-	if got := bounded(make([]string, maxProblems)); len(got) != maxProblems || got[maxProblems-1] != "" {
+func TestProblemsOfARecordAreLimited(t *testing.T) {
+	if got := limitProblems(make([]string, maxProblems)); len(got) != maxProblems || got[maxProblems-1] != "" {
 		t.Errorf("%d problems became %d", maxProblems, len(got))
 	}
-	if got := bounded(make([]string, maxProblems+1)); len(got) != maxProblems+1 || got[maxProblems] != "and 1 more" {
+	if got := limitProblems(make([]string, maxProblems+1)); len(got) != maxProblems+1 || got[maxProblems] != "and 1 more" {
 		t.Errorf("one more became %q", got[maxProblems:])
 	}
 }

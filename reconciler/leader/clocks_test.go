@@ -175,7 +175,7 @@ func TestJumpOfAllClocksHasToLastWithoutABreak(t *testing.T) {
 		if step.clock != 0 {
 			c.voters["a"] = step.clock
 		}
-		if wait := c.judge([]string{"a"}, step.uptime); wait != step.wait || c.since != step.since {
+		if wait := c.evaluate([]string{"a"}, step.uptime); wait != step.wait || c.since != step.since {
 			t.Errorf("step %d: it waits %s, and is steady since %s", i, wait, c.since)
 		}
 	}

@@ -91,20 +91,20 @@ func (q *graphQueue) take() []*pb.CommitGraphValue {
 }
 
 // recordGraphs proposes the queued graphs to the Raft log, until the leader's term ends.
-func (t *tenure) recordGraphs(ctx context.Context) {
+func (l *controlLoop) recordGraphs(ctx context.Context) {
 	for ctx.Err() == nil {
-		graphs := t.graphs.take()
+		graphs := l.graphs.take()
 		if len(graphs) == 0 {
 			select {
 			case <-ctx.Done():
-			case <-t.graphs.added:
+			case <-l.graphs.added:
 			}
 			continue
 		}
 		command := &pb.Payload{Command: &pb.Payload_RecordCommits{RecordCommits: &pb.RecordCommits{Graphs: graphs}}}
 		for {
-			_, err := t.Proposer.Propose(ctx, t.term, command)
-			if err == nil || !clock.Sleep(ctx, retryPause) {
+			_, err := l.Proposer.Propose(ctx, l.term, command)
+			if err == nil || !clock.Sleep(ctx, retryBackoff) {
 				break
 			}
 		}

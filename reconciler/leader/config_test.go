@@ -15,7 +15,7 @@ func TestConfigNeedsItsParts(t *testing.T) {
 	r := newRig(t)
 	good := Config{
 		NodeID: "a", Store: r.store, Proposer: &forgetful{}, Group: anyGroup{}, Nodes: anyNodes{}, Now: time.Now, Logger: slog.Default(),
-		Open: func(*fsm.Settings, string) (Repository, error) { return nil, errUnanswered }, Random: func() float64 { return 0 },
+		Open: func(*fsm.Settings, string) (Repository, error) { return nil, errNoResponse }, Random: func() float64 { return 0 },
 	}
 	if err := good.Validate(); err != nil {
 		t.Fatal(err)

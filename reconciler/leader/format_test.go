@@ -46,7 +46,7 @@ func TestPlanRaisesTheFormat(t *testing.T) {
 
 // The leader also waits for nodes that are recorded but no longer members, because the state machine would refuse the
 // format.
-func TestPlanWaitsForNodesOnRecord(t *testing.T) {
+func TestPlanWaitsForAllRegisteredNodes(t *testing.T) {
 	r := newRig(t)
 	r.in.Format = 2
 	for _, id := range []string{"a", "b", "c"} {
@@ -60,7 +60,7 @@ func TestPlanWaitsForNodesOnRecord(t *testing.T) {
 
 // In an upgraded cluster every node can go back to the build before, until an operator finishes the upgrade or all
 // nodes have run for a day.
-func TestPlanLeavesADayToGoBack(t *testing.T) {
+func TestPlanAllowsADayForADowngrade(t *testing.T) {
 	r := newRig(t)
 	r.in.Format, r.in.ClockTrusted = 2, true
 	const last = 5000

@@ -48,9 +48,9 @@ type gitAccess struct {
 	url     string
 }
 
-// pauses returns the Retry-After tracker that all requests of this node share. A change of the repository's URL resets
+// retryAfter returns the Retry-After tracker that all requests of this node share. A change of the repository's URL resets
 // it.
-func (a *gitAccess) pauses(settings *fsm.Settings) *gitpause.Tracker {
+func (a *gitAccess) retryAfter(settings *fsm.Settings) *gitpause.Tracker {
 	if settings == nil {
 		return &gitpause.Tracker{}
 	}
@@ -115,7 +115,7 @@ func (l *Leader) RepositoryError() string {
 // CheckRepository makes one attempt to read the repository from this node. A leader that cannot reach Git calls it to find a
 // successor that can. If the request announces a pause, the node only records that.
 func (l *Leader) CheckRepository(ctx context.Context, r *pb.CheckRepositoryRequest) (*pb.CheckRepositoryResponse, error) {
-	pauses := l.access.pauses(l.config.Store.State().Settings())
+	pauses := l.access.retryAfter(l.config.Store.State().Settings())
 	if left := time.Duration(r.GetPauseMs()) * time.Millisecond; left > 0 {
 		pauses.Extend(gitpause.Pause{Text: r.GetPauseReason(), Until: time.Now().Add(left)})
 		return &pb.CheckRepositoryResponse{}, nil
@@ -125,7 +125,7 @@ func (l *Leader) CheckRepository(ctx context.Context, r *pb.CheckRepositoryReque
 	if r.GetBranch() == "" {
 		attempts = l.access.current(l.config.Store.State().Settings())
 	}
-	answer := &pb.CheckRepositoryResponse{}
+	response := &pb.CheckRepositoryResponse{}
 	for _, attempt := range attempts {
 		fetched, err := l.config.tryRepository(ctx, attempt.branch, attempt.fetch)
 		if ctx.Err() != nil {
@@ -133,14 +133,14 @@ func (l *Leader) CheckRepository(ctx context.Context, r *pb.CheckRepositoryReque
 		}
 		var fault *gitFault
 		if err != nil {
-			answer.Error = errorText(err)
-			fault = faultOf(attempt.branch, fetched, gitsync.Code(err), answer.GetError())
+			response.Error = errorText(err)
+			fault = faultOf(attempt.branch, fetched, gitsync.Code(err), response.GetError())
 		}
 		if !pauses.Current().Active() { // a rate limit says nothing about this node's access
 			l.access.record(attempt.branch, fault)
 		}
 	}
-	return answer, nil
+	return response, nil
 }
 
 // faultOf returns the gitFault for an error code, or nil if the error does not indicate a problem with this node. A

@@ -14,25 +14,25 @@ import (
 )
 
 const (
-	// firstGitPause is how long the leader waits after a failed poll before it tries Git again. Further pauses double, up
+	// firstGitBackoff is how long the leader waits after a failed poll before it tries Git again. Further pauses double, up
 	// to gitsync.MaxBackoff.
-	firstGitPause = 5 * time.Second
-	// lastGitTry is the timeout of the leader's final attempt to reach Git before it hands over. It is short because I32
+	firstGitBackoff = 5 * time.Second
+	// finalGitTimeout is the timeout of the leader's final attempt to reach Git before it hands over. It is short because I32
 	// requires deployments to resume within a minute of the first failed attempt. If the network drops packets, the
 	// timeouts of the earlier attempts have used up most of that minute.
-	lastGitTry = 3 * time.Second
-	// maxRecheckPause is the longest time between two retries by a follower that has failed to read Git (see recheck).
+	finalGitTimeout = 3 * time.Second
+	// maxRecheckBackoff is the longest time between two retries by a follower that has failed to read Git (see recheck).
 	// It limits how long `honua status` keeps reporting a node whose access to Git has been repaired.
-	maxRecheckPause = time.Minute
+	maxRecheckBackoff = time.Minute
 )
 
-// notePoll records whether this node could read Git in the given poll. The first poll with a gitFault starts the search
+// recordPollResult records whether this node could read Git in the given poll. The first poll with a gitFault starts the search
 // for a voter that can take over as leader, and the first poll without one stops that search. `err` is nil if looking up
 // the head of the branch succeeded, even if the fetch then failed.
-func (p *poller) notePoll(ctx context.Context, poll Poll, err error) {
+func (p *poller) recordPollResult(ctx context.Context, poll Poll, err error) {
 	var fault *gitFault
 	// A Git server that sends Retry-After is reachable, so the leader waits instead of handing over.
-	if poll.Code != "" && !p.gitPause().Active() {
+	if poll.Code != "" && !p.gitRetryAfter().Active() {
 		fault = faultOf(poll.Branch, err == nil, poll.Code, poll.Err)
 	}
 	p.access.record(poll.Branch, fault)
@@ -54,9 +54,9 @@ func (p *poller) searchSuccessor(ctx context.Context) {
 	}
 	ctx, p.stopSearch = context.WithCancel(ctx)
 	p.workers.Go(func() {
-		for pause := firstGitPause; clock.Sleep(ctx, pause); {
-			if p.yieldForGit(ctx, *p.fault.Load()) {
-				pause = 2 * firstGitPause
+		for pause := firstGitBackoff; clock.Sleep(ctx, pause); {
+			if p.handOverForGit(ctx, *p.fault.Load()) {
+				pause = 2 * firstGitBackoff
 			} else {
 				pause = min(2*pause, gitsync.MaxBackoff)
 			}
@@ -64,9 +64,9 @@ func (p *poller) searchSuccessor(ctx context.Context) {
 	})
 }
 
-// yieldForGit hands the leadership over if this node still cannot read the branch, but another voter can (I32). It reports
+// handOverForGit hands the leadership over if this node still cannot read the branch, but another voter can (I32). It reports
 // whether it found such a voter, even if the handover itself failed.
-func (p *poller) yieldForGit(ctx context.Context, fault gitFault) (found bool) {
+func (p *poller) handOverForGit(ctx context.Context, fault gitFault) (found bool) {
 	others := p.otherVoters()
 	recovered := func(within time.Duration) bool {
 		ctx, cancel := context.WithTimeout(ctx, within)
@@ -77,13 +77,13 @@ func (p *poller) yieldForGit(ctx context.Context, fault gitFault) (found bool) {
 		}
 		return err == nil
 	}
-	if len(others) == 0 || recovered(checkTimeout) || p.gitPause().Active() {
+	if len(others) == 0 || recovered(checkTimeout) || p.gitRetryAfter().Active() {
 		return false
 	}
 	able := p.votersWithGit(ctx, others, &pb.CheckRepositoryRequest{Branch: fault.branch, Fetch: fault.fetch})
 	// Try once more from this node: the Git server may have been down for all nodes, and have come back just before the
 	// other voters tried.
-	if len(able) == 0 || recovered(lastGitTry) || p.gitPause().Active() || ctx.Err() != nil {
+	if len(able) == 0 || recovered(finalGitTimeout) || p.gitRetryAfter().Active() || ctx.Err() != nil {
 		return false
 	}
 	if err := p.Yield(leaderchange.WithCause(ctx, leaderchange.Git), "it cannot read the repository: "+fault.text, able); err != nil && ctx.Err() == nil {
@@ -92,12 +92,12 @@ func (p *poller) yieldForGit(ctx context.Context, fault gitFault) (found bool) {
 	return true
 }
 
-func (t *tenure) otherVoters() []string {
-	return slices.DeleteFunc(slices.Clone(t.Group.Voters()), func(id string) bool { return id == t.NodeID })
+func (l *controlLoop) otherVoters() []string {
+	return slices.DeleteFunc(slices.Clone(l.Group.Voters()), func(id string) bool { return id == l.NodeID })
 }
 
 // votersWithGit has the given voters try the repository once, and returns those that succeed, sorted.
-func (t *tenure) votersWithGit(ctx context.Context, voters []string, request *pb.CheckRepositoryRequest) (able []string) {
+func (l *controlLoop) votersWithGit(ctx context.Context, voters []string, request *pb.CheckRepositoryRequest) (able []string) {
 	ctx, cancel := context.WithTimeout(ctx, checkTimeout+statusInterval)
 	defer cancel()
 	var (
@@ -106,12 +106,12 @@ func (t *tenure) votersWithGit(ctx context.Context, voters []string, request *pb
 	)
 	for _, id := range voters {
 		asking.Go(func() {
-			node, err := t.Repositories(id)
+			node, err := l.Repositories(id)
 			if err != nil {
 				return
 			}
-			answer, err := node.CheckRepository(ctx, request)
-			if err != nil || answer.GetError() != "" { // nodes before 0.9.0 do not implement this call
+			response, err := node.CheckRepository(ctx, request)
+			if err != nil || response.GetError() != "" { // nodes before 0.9.0 do not implement this call
 				return
 			}
 			mu.Lock()
@@ -127,44 +127,44 @@ func (t *tenure) votersWithGit(ctx context.Context, voters []string, request *pb
 // recheck schedules new attempts for a follower that has failed to read the repository. Only the leader polls Git, so the
 // follower would otherwise never notice that its access has been repaired.
 type recheck struct {
-	due   time.Time
-	pause time.Duration
+	due     time.Time
+	backoff time.Duration
 }
 
 // recheckGit has a follower retry the branches that it failed to read, if the next retry is due.
-func (t *tenure) recheckGit(ctx context.Context, id string, status *pb.GetNodeStatusResponse, r *recheck) {
-	if status.GetRepositoryError() == "" || id == t.NodeID || t.Repositories == nil {
+func (l *controlLoop) recheckGit(ctx context.Context, id string, status *pb.GetNodeStatusResponse, r *recheck) {
+	if status.GetRepositoryError() == "" || id == l.NodeID || l.Repositories == nil {
 		*r = recheck{}
 		return
 	}
 	// While the leader cannot read Git either, searchSuccessor already makes the other voters retry. Reset the backoff,
 	// so that the follower is rechecked as soon as the leader recovers. The follower has probably recovered by then too.
-	if len(t.access.current(t.Store.State().Settings())) > 0 {
+	if len(l.access.current(l.Store.State().Settings())) > 0 {
 		*r = recheck{}
 		return
 	}
-	if time.Now().Before(r.due) || t.gitPause().Active() {
+	if time.Now().Before(r.due) || l.gitRetryAfter().Active() {
 		return
 	}
-	r.pause = min(max(2*r.pause, 2*firstGitPause), maxRecheckPause)
-	r.due = time.Now().Add(r.pause)
-	t.workers.Go(func() { t.votersWithGit(ctx, []string{id}, &pb.CheckRepositoryRequest{}) })
+	r.backoff = min(max(2*r.backoff, 2*firstGitBackoff), maxRecheckBackoff)
+	r.due = time.Now().Add(r.backoff)
+	l.workers.Go(func() { l.votersWithGit(ctx, []string{id}, &pb.CheckRepositoryRequest{}) })
 }
 
-// gitPause returns the Git server's last Retry-After.
-func (t *tenure) gitPause() gitpause.Pause {
-	return t.access.pauses(t.Store.State().Settings()).Current()
+// gitRetryAfter returns the Git server's last Retry-After.
+func (l *controlLoop) gitRetryAfter() gitpause.Pause {
+	return l.access.retryAfter(l.Store.State().Settings()).Current()
 }
 
-// shareGitPause tells a follower of an active Retry-After, so that a change of leader does not end it. It is called after
+// shareRetryAfter tells a follower of an active Retry-After, so that a change of leader does not end it. It is called after
 // every status request, because a follower forgets it when it restarts.
-func (t *tenure) shareGitPause(ctx context.Context, id string) {
-	pause := t.gitPause()
+func (l *controlLoop) shareRetryAfter(ctx context.Context, id string) {
+	pause := l.gitRetryAfter()
 	left := time.Until(pause.Until).Milliseconds()
-	if left <= 0 || t.Repositories == nil || !slices.Contains(t.otherVoters(), id) {
+	if left <= 0 || l.Repositories == nil || !slices.Contains(l.otherVoters(), id) {
 		return
 	}
 	// A node of 0.9.0 ignores the Retry-After, and would contact Git unless the request names a branch that cannot exist.
 	request := &pb.CheckRepositoryRequest{Branch: "..", PauseMs: left, PauseReason: truncate(pause.Text, maxErrorText)}
-	t.workers.Go(func() { t.votersWithGit(ctx, []string{id}, request) })
+	l.workers.Go(func() { l.votersWithGit(ctx, []string{id}, request) })
 }

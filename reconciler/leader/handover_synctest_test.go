@@ -282,8 +282,8 @@ func TestAllNodesObeyTheRetryAfterOfAFetch(t *testing.T) {
 
 func TestRetryAfterDoesNotApplyToAnotherRepository(t *testing.T) {
 	var access gitAccess
-	access.pauses(&fsm.Settings{RepositoryURL: "old"}).Extend(gitpause.Pause{Until: time.Now().Add(time.Hour)})
-	if access.pauses(&fsm.Settings{RepositoryURL: "new"}).Current().Active() {
+	access.retryAfter(&fsm.Settings{RepositoryURL: "old"}).Extend(gitpause.Pause{Until: time.Now().Add(time.Hour)})
+	if access.retryAfter(&fsm.Settings{RepositoryURL: "new"}).Current().Active() {
 		t.Error("the new repository is paused")
 	}
 }

@@ -270,7 +270,7 @@ func TestHintPollsAtOnce(t *testing.T) {
 	})
 }
 
-func TestFailingRepositoryIsAskedLessAndLess(t *testing.T) {
+func TestPollsOfAFailingRepositoryBackOff(t *testing.T) {
 	leading(t, func(f *fakes) { f.err = errors.New("no route") }, func(t *testing.T, f *fakes) {
 		time.Sleep(8 * time.Minute)
 		synctest.Wait()

@@ -20,7 +20,7 @@ const (
 	msgWaitsForFormat  = "The commit waits for the end of the upgrade"
 	msgWarning         = "The configuration has a warning"
 	msgProposal        = "a decision was not taken"
-	msgClockUntrust    = "this node's clock is far from the other voters': the cluster goes by theirs"
+	msgClockSkew       = "this node's clock is far from the other voters': the cluster goes by theirs"
 	msgNodeSilent      = "a node's status is not to be had"
 	msgUploadRefused   = "the content was refused"
 )

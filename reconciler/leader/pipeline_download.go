@@ -166,9 +166,9 @@ func (line *pipeline) waitsForDownloads() bool {
 	return !failed && slices.ContainsFunc(line.downloads, func(d *download) bool { return !d.done })
 }
 
-// downloadThatAnswers returns a download whose result is also that of a request, or nil. A fault of the content belongs to
+// downloadWithResult returns a download whose result is also that of a request, or nil. A fault of the content belongs to
 // one environment and commit. Any other error is shared, so that many environments do not repeat a download that fails.
-func (line *pipeline) downloadThatAnswers(request gitsync.Request) *download {
+func (line *pipeline) downloadWithResult(request gitsync.Request) *download {
 	for _, d := range line.downloads {
 		same := d.request.Environment == request.Environment && d.request.Commit == request.Commit
 		switch {

@@ -39,8 +39,8 @@ type Pipelines struct {
 	// The poller sets these. Without compare, candidates are planned at once by the watcher.
 	compare    compareFunc
 	lookUpTags func(ctx context.Context, tags []string) (map[string]string, error)
-	// judged is told of the result of each read, with the times at which that began and ended.
-	judged func(ctx context.Context, found Finding, begun, ended time.Time)
+	// evaluated is told of the result of each read, with the times at which that began and ended.
+	evaluated func(ctx context.Context, found Finding, begun, ended time.Time)
 	// afterRead is called once judged has all results of a read.
 	afterRead func()
 	// planned is told of the result of each comparison.
@@ -71,7 +71,7 @@ type pipeline struct {
 func NewPipelines(watcher *BranchWatcher, executor Executor) *Pipelines {
 	return &Pipelines{
 		watcher: watcher, executor: executor, byName: map[string]*pipeline{},
-		judged:    func(context.Context, Finding, time.Time, time.Time) {},
+		evaluated: func(context.Context, Finding, time.Time, time.Time) {},
 		afterRead: func() {},
 	}
 }
@@ -158,12 +158,12 @@ func (p *Pipelines) read(ctx context.Context, lines []*pipeline) (candidates []*
 	state := p.executor.State()
 	byCommit := map[string][]step{}
 	for _, line := range lines {
-		s, finding := p.look(state, line)
+		s, finding := p.inspect(state, line)
 		if s.pending == nil {
 			found(p.accept(ctx, s, finding))
-		} else if d := line.downloadThatAnswers(s.pending.Request); d != nil {
+		} else if d := line.downloadWithResult(s.pending.Request); d != nil {
 			d.leaseFilesTo(s.pending.Request.Store)
-			found(p.judge(ctx, s, d.reading, d.err, d.begun))
+			found(p.evaluate(ctx, s, d.reading, d.err, d.begun))
 		} else {
 			byCommit[line.poll.Head] = append(byCommit[line.poll.Head], s)
 		}
@@ -176,7 +176,7 @@ func (p *Pipelines) read(ctx context.Context, lines []*pipeline) (candidates []*
 	return candidates
 }
 
-func (p *Pipelines) look(state *fsm.State, line *pipeline) (step, Finding) {
+func (p *Pipelines) inspect(state *fsm.State, line *pipeline) (step, Finding) {
 	s := step{pipeline: line, earlier: p.watcher.known[line.name]}
 	if s.earlier != nil && s.earlier.fetching && !line.waitsForDownloads() {
 		delete(p.watcher.known, line.name)
@@ -198,7 +198,7 @@ func (p *Pipelines) readTogether(ctx context.Context, steps []step, found func(*
 	p.executor.ReadEach(ctx, requests, func(i int, reading *gitsync.Reading, err error) {
 		s := steps[i]
 		if err != nil || len(reading.Deferred) == 0 {
-			found(p.judge(ctx, s, reading, err, begun))
+			found(p.evaluate(ctx, s, reading, err, begun))
 			return
 		}
 		s.deferred = reading.Deferred
@@ -211,12 +211,12 @@ func (p *Pipelines) readTogether(ctx context.Context, steps []step, found func(*
 	}
 }
 
-// judge returns the candidate for the result of a read.
-func (p *Pipelines) judge(ctx context.Context, s step, reading *gitsync.Reading, err error, begun time.Time) *Candidate {
+// evaluate returns the candidate for the result of a read.
+func (p *Pipelines) evaluate(ctx context.Context, s step, reading *gitsync.Reading, err error, begun time.Time) *Candidate {
 	s.pending.baseline.deferred = p.compare != nil
 	ended := time.Now()
 	finding := p.watcher.Judge(s.pending, reading, err)
-	p.judged(ctx, finding, begun, ended)
+	p.evaluated(ctx, finding, begun, ended)
 	p.backOff(s.pipeline, finding.Candidate)
 	return p.accept(ctx, s, finding)
 }

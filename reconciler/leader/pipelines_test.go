@@ -87,7 +87,7 @@ func TestI22ObsoleteWorkIsCancelled(t *testing.T) {
 	}
 }
 
-func TestImportGoesOnWhileItsFileIsNeeded(t *testing.T) {
+func TestImportContinuesWhileItsFileIsNeeded(t *testing.T) {
 	r := newPipelineRig(t, fsm.FifthFormat, environment("dev"))
 	r.push("c1", "dev: a b")
 	job := r.pipelines.pipeline("dev").running

@@ -168,7 +168,7 @@ func TestFilesOfACandidateStayOrAreReadAgain(t *testing.T) {
 	}
 }
 
-func TestAnswersAreRecordedWhileANodeMakesProgress(t *testing.T) {
+func TestResponsesAreRecordedWhileANodeMakesProgress(t *testing.T) {
 	r := newDataRig(t, fsm.FourthFormat)
 	r.upload(r.poll("c1"))
 	r.carryOut()

@@ -9,14 +9,14 @@ import (
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
-// trouble identifies one kind of fault on one branch.
-type trouble struct{ branch, code string }
+// faultKey identifies one kind of fault on one branch.
+type faultKey struct{ branch, code string }
 
 // planFaults records faults that keep the repository from being read. It compares them with the replicated state, so that
 // a fault is recorded once, even across leaders. There is one record for the branch if all its environments have the
 // fault, and otherwise one for each environment.
 func planFaults(in Inputs, d *Decisions) {
-	troubles := map[trouble][]*fsm.Environment{}
+	troubles := map[faultKey][]*fsm.Environment{}
 	watching := map[string]int{}
 	for env := range in.State.Environments() {
 		if env.Retired {
@@ -24,11 +24,11 @@ func planFaults(in Inputs, d *Decisions) {
 		}
 		watching[env.Branch]++
 		if code := env.UnrecordedFault(); code != "" {
-			what := trouble{env.Branch, code}
+			what := faultKey{env.Branch, code}
 			troubles[what] = append(troubles[what], env)
 		}
 	}
-	byName := func(a, b trouble) int {
+	byName := func(a, b faultKey) int {
 		return cmp.Or(cmp.Compare(a.branch, b.branch), cmp.Compare(a.code, b.code))
 	}
 	for _, what := range slices.SortedFunc(maps.Keys(troubles), byName) {

@@ -55,7 +55,7 @@ func TestPlanAtTheDeadline(t *testing.T) {
 	r.decides("ask b to stage", "ask c to stage", "wake 0")
 }
 
-func TestPlanAsksOnlyThoseWhoCount(t *testing.T) {
+func TestPlanCallsOnlyNodesWhoseResponseCounts(t *testing.T) {
 	r := newRig(t)
 	r.create("c1", "one")
 	r.carryOut()
@@ -173,7 +173,7 @@ func TestPlanWaits(t *testing.T) {
 }
 
 func TestWindowNeverFailsOpen(t *testing.T) {
-	if open, next := (windows{}).look(&fsm.Policy{Canonical: []byte("garbage")}, start); open || next != 0 {
+	if open, next := (windows{}).evaluate(&fsm.Policy{Canonical: []byte("garbage")}, start); open || next != 0 {
 		t.Fatalf("a window that cannot be read is open: %t, %d", open, next)
 	}
 }
@@ -214,7 +214,7 @@ func TestPlanOfCandidates(t *testing.T) {
 }
 
 // A node responds as soon as it has applied the entry that the request is about, whatever was committed since.
-func TestQuestionsWaitForTheirDecisionOnly(t *testing.T) {
+func TestRequestsWaitOnlyForTheirOwnEntry(t *testing.T) {
 	r := newRig(t)
 	r.create("c1", emptyCatalog)
 	ask := func(verify bool) {
@@ -237,7 +237,7 @@ func TestQuestionsWaitForTheirDecisionOnly(t *testing.T) {
 }
 
 // While a decision about an environment is on its way into the log, nothing else is decided about it (I10).
-func TestNothingIsPlannedForADecisionUnderWay(t *testing.T) {
+func TestNothingIsPlannedWhileAProposalIsInFlight(t *testing.T) {
 	r := newRig(t)
 	r.in.Polls = map[string]Poll{}
 	r.in.Candidates["prod"] = &Candidate{Environment: "prod", Branch: "main", Commit: "c1", Digest: "d", Problems: []string{"wrong"}}
@@ -245,7 +245,7 @@ func TestNothingIsPlannedForADecisionUnderWay(t *testing.T) {
 	if before := Plan(r.in); len(before.Proposals) != 1 || before.Proposals[0].Key != "env/prod" {
 		t.Fatalf("%+v", before)
 	}
-	r.in.underWay = map[string]bool{"env/prod": true}
+	r.in.inProgress = map[string]bool{"env/prod": true}
 	if d := Plan(r.in); len(d.Proposals)+len(d.Questions)+len(d.Uploads)+len(d.Reread) > 0 {
 		t.Errorf("%+v", d)
 	}
@@ -448,7 +448,7 @@ func TestNoDeadlinePassesByAClockThatIsNotTrusted(t *testing.T) {
 	r.decides("ask a to verify", "ask b to verify", "ask c to verify", "propose env/prod finish deadline", "propose freeze ExpirePause", "wake 2000")
 }
 
-func TestWhatExpiresIsNamed(t *testing.T) {
+func TestPlanExpiresPausesAndApprovals(t *testing.T) {
 	r := newRig(t, &pb.PolicyValue{RequiresApproval: true, MinimumApprovers: 1, ApprovalTimeoutMs: 1000})
 	r.create("c1", "one")
 	r.apply(&pb.Payload{Command: &pb.Payload_Pause{Pause: &pb.PauseCommand{Environment: "prod", Reason: "r", UntilMs: start + 500}}})
@@ -458,7 +458,7 @@ func TestWhatExpiresIsNamed(t *testing.T) {
 	prototest.Equal(t, proposals[1].Payload, `expire_approval { environment: "prod" expected_sequence: %d deployment_id: %q }`, r.env().Sequence, r.env().CurrentID)
 }
 
-func TestNoTimeIsNoReasonToWake(t *testing.T) {
+func TestZeroTimeSchedulesNoWakeup(t *testing.T) {
 	d := Decisions{now: start, Wake: start + 5000}
 	d.wakeAt(0)
 	if d.Wake != start+5000 {

@@ -13,7 +13,7 @@ import (
 )
 
 // A failed action backs off, and no action runs twice at once.
-func TestActionsRest(t *testing.T) {
+func TestFailedActionsBackOff(t *testing.T) {
 	p := NewPlanner()
 	for i, step := range []struct {
 		at   time.Duration
@@ -25,11 +25,11 @@ func TestActionsRest(t *testing.T) {
 	}
 	p.Finish("k", 0, false)
 	var actions Actions
-	p.begin(&actions, retryPause/2, Action{Key: "k"})
+	p.begin(&actions, retryBackoff/2, Action{Key: "k"})
 	if !actions.Resting || len(actions.Begin) != 0 {
 		t.Errorf("it does not rest: %+v", actions)
 	}
-	if p.Begin("k", retryPause-1) || !p.Begin("k", retryPause) {
+	if p.Begin("k", retryBackoff-1) || !p.Begin("k", retryBackoff) {
 		t.Error("it begins too early, or too late")
 	}
 }

@@ -15,31 +15,31 @@ import (
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
-// follow keeps one poller for each branch that the settings name.
-func (t *tenure) follow(ctx context.Context, state *fsm.State) {
+// followBranches keeps one poller for each branch that the settings name.
+func (l *controlLoop) followBranches(ctx context.Context, state *fsm.State) {
 	settings := state.Settings()
-	if settings == t.settings || settings == nil {
+	if settings == l.settings || settings == nil {
 		return
 	}
-	t.settings = settings
-	t.planner.SettingsChanged()
-	for branch, p := range t.pollers {
+	l.settings = settings
+	l.planner.SettingsChanged()
+	for branch, p := range l.pollers {
 		p.stop()
-		delete(t.pollers, branch)
+		delete(l.pollers, branch)
 	}
 	for _, branch := range Branches(settings) {
-		pollCtx, cancel := context.WithCancel(gitpause.NewContext(ctx, t.access.pauses(settings)))
-		p := t.newPoller(pollCtx, settings, branch)
+		pollCtx, cancel := context.WithCancel(gitpause.NewContext(ctx, l.access.retryAfter(settings)))
+		p := l.newPoller(pollCtx, settings, branch)
 		p.stop = cancel
-		t.pollers[branch] = p
-		t.workers.Go(func() { p.run(pollCtx) })
+		l.pollers[branch] = p
+		l.workers.Go(func() { p.run(pollCtx) })
 	}
 }
 
 // poller watches one branch, and is the Executor of its pipelines. Everything but kick, the reviewer and Download belongs to
 // its goroutine.
 type poller struct {
-	*tenure
+	*controlLoop
 	watcher   *BranchWatcher
 	pipelines *Pipelines
 	reviewer  *reviewer
@@ -52,35 +52,35 @@ type poller struct {
 	background sync.WaitGroup
 	results    chan func()
 	// early takes the candidates while a poll is in progress.
-	early *handover
+	early *candidateQueue
 	head  string
 	// newGraphs are the commit graphs that the current read has found so far.
 	newGraphs []*pb.CommitGraphValue
 	// begun is when the last request for the head was sent, and responded when its response arrived.
-	begun, answered time.Time
-	// announceAt is when a poll is next logged at the default level.
-	announceAt time.Time
+	begun, responded time.Time
+	// logAt is when a poll is next logged at the default level.
+	logAt time.Time
 	// fault is the most recent fault that a poll found. stopSearch cancels the search for a voter that can take over as
 	// leader, and is nil if no search is running.
 	fault      atomic.Pointer[gitFault]
 	stopSearch context.CancelFunc
 }
 
-func (t *tenure) newPoller(ctx context.Context, settings *fsm.Settings, branch string) *poller {
-	p := &poller{tenure: t, watcher: NewBranchWatcher(settings, branch), stopped: ctx.Done(), kicked: make(chan struct{}, 1), results: make(chan func())}
-	p.watcher.versions = t.Versions
+func (l *controlLoop) newPoller(ctx context.Context, settings *fsm.Settings, branch string) *poller {
+	p := &poller{controlLoop: l, watcher: NewBranchWatcher(settings, branch), stopped: ctx.Done(), kicked: make(chan struct{}, 1), results: make(chan func())}
+	p.watcher.versions = l.Versions
 	p.watcher.graphSteps = map[string]graphStep{}
-	p.watcher.withoutAuth = t.WithoutAuth
+	p.watcher.withoutAuth = l.WithoutAuth
 	p.watcher.Compare = func(before, after *model.Model, open func(sha256 string) io.WriterTo) []catalog.LayerData {
-		return t.compare(ctx, before, after, open, func(string) {})
+		return l.compare(ctx, before, after, open, func(string) {})
 	}
-	if t.Data != nil {
-		p.watcher.Blobs = t.Data.Blobs()
+	if l.Data != nil {
+		p.watcher.Blobs = l.Data.Blobs()
 	}
 	p.reviewer = &reviewer{template: p.watcher.fork(), reads: make(chan func(context.Context, Repository)), stopped: ctx.Done()}
 	p.pipelines = NewPipelines(p.watcher, p)
-	p.pipelines.compare, p.pipelines.lookUpTags = t.compare, p.lookUpTags
-	p.pipelines.judged, p.pipelines.planned = p.judged, p.announcePlan
+	p.pipelines.compare, p.pipelines.lookUpTags = l.compare, p.lookUpTags
+	p.pipelines.evaluated, p.pipelines.planned = p.evaluated, p.logPlan
 	p.pipelines.afterRead = p.queueGraphs
 	return p
 }
@@ -108,11 +108,11 @@ func (p *poller) run(ctx context.Context) {
 			poll.Code, poll.Err = gitsync.Code(err), errorText(err)
 			p.Logger.WarnContext(ctx, msgPollFailed, "branch", poll.Branch, "code", poll.Code, "error", err)
 		}
-		p.notePoll(ctx, poll, err)
+		p.recordPollResult(ctx, poll, err)
 		next := p.Now().Add(backoff.Next(p.watcher.Failures(poll, candidates), p.Random()))
 		poll.NextPoll = next.UnixMilli()
 		pinned := p.pipelines.Pinned()
-		p.tell(ctx, func() {
+		p.notify(ctx, func() {
 			p.planner.Pin(poll.Branch, pinned)
 			p.planner.Polled(poll, candidates)
 		})
@@ -128,8 +128,8 @@ func (p *poller) close() {
 	}
 }
 
-// tell calls a function on the planner's goroutine, unless the settings have changed by then.
-func (p *poller) tell(ctx context.Context, event func()) {
+// notify calls a function on the planner's goroutine, unless the settings have changed by then.
+func (p *poller) notify(ctx context.Context, event func()) {
 	p.post(ctx, func() {
 		if ctx.Err() == nil {
 			event()
@@ -192,14 +192,14 @@ func (p *poller) poll(ctx context.Context, poll *Poll, expected bool) ([]*Candid
 	}
 	p.watcher.tag = tag
 	busy := p.pipelines.overtakenBy(head, p.Now())
-	if err := p.sight(ctx, head); err != nil {
+	if err := p.reportHead(ctx, head); err != nil {
 		return nil, err
 	}
 	poll.Head, poll.Tag = head, tag
-	p.announceHead(ctx, head)
+	p.logHead(ctx, head)
 	p.finishSmallWork(ctx, *poll, busy)
-	p.early = &handover{poller: p}
-	defer p.endHandover()
+	p.early = &candidateQueue{poller: p}
+	defer p.closeCandidateQueue()
 	return p.pipelines.Advance(ctx, poll), nil
 }
 
@@ -214,20 +214,20 @@ func (p *poller) lookUpHead(ctx context.Context, expected bool) (head, tag strin
 	if r, ok := p.repository.(preparer); ok && expected {
 		r.Prepare()
 	}
-	p.announcePoll(ctx)
+	p.logPoll(ctx)
 	p.begun = time.Now()
 	head, tag, err = resolve(ctx, p.repository)
-	p.answered = time.Now()
+	p.responded = time.Now()
 	return head, tag, err
 }
 
-// sight tells the planner of a head before its files are read, which can take long.
-func (p *poller) sight(ctx context.Context, head string) error {
+// reportHead tells the planner of a head before its files are read, which can take long.
+func (p *poller) reportHead(ctx context.Context, head string) error {
 	sightings, err := p.watcher.Sight(p.Store.State(), head, func(tags []string) (map[string]string, error) { return p.lookUpTags(ctx, tags) })
 	if err != nil {
 		return err
 	}
-	p.tell(ctx, func() {
+	p.notify(ctx, func() {
 		p.planner.Seen(sightings)
 		p.planner.fetching[p.watcher.branch] = head
 	})

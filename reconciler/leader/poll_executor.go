@@ -48,13 +48,13 @@ func (p *poller) Found(ctx context.Context, c *Candidate) {
 		p.early.add(ctx, c)
 		return
 	}
-	p.tell(ctx, func() { p.planner.Found([]*Candidate{c}) })
+	p.notify(ctx, func() { p.planner.Found([]*Candidate{c}) })
 }
 
-// judged logs and traces the result of reading a commit from Git, and collects the commit graph that came with it.
-func (p *poller) judged(ctx context.Context, found Finding, begun, ended time.Time) {
+// evaluated logs and traces the result of reading a commit from Git, and collects the commit graph that came with it.
+func (p *poller) evaluated(ctx context.Context, found Finding, begun, ended time.Time) {
 	if ctx.Err() == nil {
-		p.announceFinding(ctx, found)
+		p.logFinding(ctx, found)
 	}
 	if graph := graphValue(found); graph != nil {
 		p.newGraphs = append(p.newGraphs, graph)
@@ -84,15 +84,15 @@ func readOne(ctx context.Context, from reader, request gitsync.Request) (reading
 	return reading, err
 }
 
-// handover gives candidates to the planner while their poll continues. It does not wait for the planner.
-type handover struct {
+// candidateQueue gives candidates to the planner while their poll continues. It does not wait for the planner.
+type candidateQueue struct {
 	*poller
 	found []*Candidate
 	// taken is closed when the planner has the newest candidates that were given to it. It is nil before the first ones.
 	taken chan struct{}
 }
 
-func (h *handover) add(ctx context.Context, c *Candidate) {
+func (h *candidateQueue) add(ctx context.Context, c *Candidate) {
 	h.found = append(h.found, c)
 	if h.taken != nil {
 		select {
@@ -105,13 +105,13 @@ func (h *handover) add(ctx context.Context, c *Candidate) {
 	h.found, h.taken = nil, taken
 	h.workers.Go(func() {
 		defer close(taken)
-		h.tell(ctx, func() { h.planner.Found(part) })
+		h.notify(ctx, func() { h.planner.Found(part) })
 	})
 }
 
-// endHandover waits until the planner has the candidates that were given to it, because the result of the whole poll must
+// closeCandidateQueue waits until the planner has the candidates that were given to it, because the result of the whole poll must
 // come after them.
-func (p *poller) endHandover() {
+func (p *poller) closeCandidateQueue() {
 	if p.early.taken != nil {
 		<-p.early.taken
 	}

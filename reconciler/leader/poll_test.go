@@ -27,7 +27,7 @@ func TestNewerPollIsRecordedToo(t *testing.T) {
 	}
 }
 
-func TestWhichFailureIsThatOfThePoll(t *testing.T) {
+func TestPollFailuresAreClassified(t *testing.T) {
 	for _, test := range [][3]string{{"cut", "cut", "cut"}, {"cut", "slow", ""}, {"", "", ""}, {codeFormat, codeFormat, ""}} {
 		code, text := shared([]*Candidate{{Code: test[0], Err: "first"}, {Code: test[1], Err: "second"}})
 		if code != test[2] || (text == "first") != (code != "") {

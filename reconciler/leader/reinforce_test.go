@@ -7,7 +7,7 @@ import (
 )
 
 // c is unavailable when staging begins. It comes back when b becomes unavailable, and stages instead.
-func TestPlanAsksWhoCameBackForAMajority(t *testing.T) {
+func TestPlanStagesOnLateVotersForAMajority(t *testing.T) {
 	r := newRig(t)
 	observed := func(id string, available bool, silent int64) {
 		r.apply(observe(&pb.ObserveNode{NodeId: id, Incarnation: id + "1", Available: available}))

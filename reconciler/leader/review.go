@@ -42,8 +42,8 @@ const (
 const (
 	// manifestPart is the number of components in one command.
 	manifestPart = 500
-	// reviewPause is the backoff after a review that failed, because another attempt may start a fetch.
-	reviewPause = 5 * time.Second
+	// reviewBackoff is the backoff after a review that failed, because another attempt may start a fetch.
+	reviewBackoff = 5 * time.Second
 )
 
 func (r Review) key() string { return string(r.kind) + "/" + r.environment + "/" + r.object }
@@ -162,16 +162,16 @@ func (r *reviewer) read(request gitsync.Request) (reading *gitsync.Reading, err 
 }
 
 // review evaluates a review, and proposes the resulting commands.
-func (t *tenure) review(ctx context.Context, by *reviewer, r Review) func() {
+func (l *controlLoop) review(ctx context.Context, by *reviewer, r Review) func() {
 	watcher := by.template.fork()
 	var failure error
 	watcher.Compare = func(before, after *model.Model, open func(sha256 string) io.WriterTo) []catalog.LayerData {
 		ctx := scheduler.WithRequester(ctx, scheduler.Requester{Environment: r.environment, Priority: scheduler.Plan})
-		layers := t.compare(ctx, before, after, open, func(string) {})
+		layers := l.compare(ctx, before, after, open, func(string) {})
 		failure = importError(layers)
 		return layers
 	}
-	commands, err := watcher.Review(t.Store.State(), r, by.read)
+	commands, err := watcher.Review(l.Store.State(), r, by.read)
 	if err == nil && isShortage(failure) { // such a plan would reset the approvals
 		err = failure
 	}
@@ -181,12 +181,12 @@ func (t *tenure) review(ctx context.Context, by *reviewer, r Review) func() {
 	default:
 	}
 	if err != nil {
-		t.Logger.WarnContext(ctx, "a deployment has to wait, because something cannot be read", "review", r.key(), "error", err)
-		clock.Sleep(ctx, reviewPause)
+		l.Logger.WarnContext(ctx, "a deployment has to wait, because something cannot be read", "review", r.key(), "error", err)
+		clock.Sleep(ctx, reviewBackoff)
 		return nil
 	}
 	for _, command := range commands {
-		if t.proposal(ctx, r.key(), command) == nil {
+		if l.propose(ctx, r.key(), command) == nil {
 			return nil
 		}
 	}

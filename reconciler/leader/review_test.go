@@ -244,7 +244,7 @@ func TestAncestryBehindAHeadThatCannotBeRead(t *testing.T) {
 	}
 }
 
-func TestAncestryIsAskedOnlyAtARecordedHead(t *testing.T) {
+func TestAncestryIsCheckedOnlyAtARecordedHead(t *testing.T) {
 	for _, test := range []struct {
 		recorded, polled string
 		found            *Candidate

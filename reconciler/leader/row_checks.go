@@ -27,7 +27,7 @@ func rowsPass(in Inputs, env *fsm.Environment, op *fsm.Operation, d *Decisions) 
 	case result.operation != op.ID:
 		d.Reviews = append(d.Reviews, rowReview(env))
 	case len(result.failures) > 0:
-		m := &pb.RecordStaging{Environment: env.Name, ExpectedSequence: env.Sequence, Operation: op.ID, FailedChecks: bounded(result.failures)}
+		m := &pb.RecordStaging{Environment: env.Name, ExpectedSequence: env.Sequence, Operation: op.ID, FailedChecks: limitProblems(result.failures)}
 		d.propose("env/"+env.Name, &pb.Payload{Command: &pb.Payload_RecordStaging{RecordStaging: m}})
 	default:
 		return true
@@ -39,19 +39,19 @@ func rowReview(env *fsm.Environment) Review {
 	return Review{Branch: env.Branch, kind: reviewRows, environment: env.Name, object: strconv.FormatUint(env.Operation.ID, 10)}
 }
 
-func (t *tenure) checkRows(ctx context.Context, r Review) func() {
-	state := t.Store.State()
+func (l *controlLoop) checkRows(ctx context.Context, r Review) func() {
+	state := l.Store.State()
 	env := state.Environment(r.environment)
 	if env == nil || env.Operation == nil || rowReview(env) != r {
 		return func() {}
 	}
-	result := rowCheck{operation: env.Operation.ID, failures: t.CheckRows(ctx, state, env)}
+	result := rowCheck{operation: env.Operation.ID, failures: l.CheckRows(ctx, state, env)}
 	if ctx.Err() != nil {
 		return nil
 	}
 	return func() {
-		if result.operation > t.planner.rowChecks[env.Name].operation {
-			t.planner.rowChecks[env.Name] = result
+		if result.operation > l.planner.rowChecks[env.Name].operation {
+			l.planner.rowChecks[env.Name] = result
 		}
 	}
 }

@@ -21,8 +21,8 @@ const (
 	// planIntervalMax.
 	planInterval    = 2 * time.Millisecond
 	planIntervalMax = 20 * time.Millisecond
-	// retryPause is the backoff after a failed proposal or request.
-	retryPause = 200 * time.Millisecond
+	// retryBackoff is the backoff after a failed proposal or request.
+	retryBackoff = 200 * time.Millisecond
 	// statusInterval is how often each member's status is polled.
 	statusInterval = time.Second
 )
@@ -30,17 +30,17 @@ const (
 // How much is done at once when a commit touches hundreds of environments. More would not be faster, and would delay
 // urgent work such as heartbeats.
 const (
-	// uploadsAtOnce is the number of bytes that are uploaded at the same time. A large content counts as one chunk, and
+	// maxConcurrentUploads is the number of bytes that are uploaded at the same time. A large content counts as one chunk, and
 	// a small one as uploadLeast at least.
-	uploadsAtOnce = 4 * fsm.MaxChunk
-	uploadLeast   = fsm.MaxChunk / 16
-	// questionsAtOnce limits the concurrent requests to each node, so that an unresponsive node delays no other.
-	questionsAtOnce = 32
+	maxConcurrentUploads = 4 * fsm.MaxChunk
+	uploadLeast          = fsm.MaxChunk / 16
+	// maxRequestsPerNode limits the concurrent requests to each node, so that an unresponsive node delays no other.
+	maxRequestsPerNode = 32
 )
 
 // Lead runs the control loop for one term. It returns once ctx has ended, and all its goroutines have exited.
 func (l *Leader) Lead(ctx context.Context, term uint64) error {
-	t := &tenure{
+	t := &controlLoop{
 		Config:      l.config,
 		term:        term,
 		begun:       l.config.Now(),
@@ -56,8 +56,8 @@ func (l *Leader) Lead(ctx context.Context, term uint64) error {
 
 		compressor: sync.OnceValue(bundle.NewCompressor),
 
-		uploads: semaphore.NewWeighted(uploadsAtOnce),
-		asked:   map[string]*semaphore.Weighted{},
+		uploads:      semaphore.NewWeighted(maxConcurrentUploads),
+		requestSlots: map[string]*semaphore.Weighted{},
 
 		uploadSlot: make(chan struct{}, 1),
 	}
@@ -75,15 +75,15 @@ func (l *Leader) Lead(ctx context.Context, term uint64) error {
 		t.captures = l.captures
 		t.workers.Go(func() { l.captures.Lead(ctx, term) })
 	}
-	t.workers.Go(func() { t.yieldWhenStuck(ctx) })
+	t.workers.Go(func() { t.handOverWhenStuck(ctx) })
 	t.workers.Go(func() { t.recordGraphs(ctx) })
 	t.run(ctx)
 	return nil
 }
 
-// tenure is the state of the leader's control loop in one term. Only the goroutine of run uses its planner and maps;
+// controlLoop is the state of the leader's control loop in one term. Only the goroutine of run uses its planner and maps;
 // workers send it closures through events.
-type tenure struct {
+type controlLoop struct {
 	Config
 	term    uint64
 	begun   time.Time
@@ -97,8 +97,8 @@ type tenure struct {
 	// compressor compresses contents. It is made when the first one is uploaded.
 	compressor func() bundle.Compressor
 	uploads    *semaphore.Weighted
-	// asked has a semaphore for each node, which limits the requests in flight.
-	asked map[string]*semaphore.Weighted
+	// requestSlots has a semaphore for each node, which limits the requests in flight.
+	requestSlots map[string]*semaphore.Weighted
 	// uploadSlot is held while data files are uploaded.
 	uploadSlot chan struct{}
 	// `transferred`, `access` and `steps` point to fields of the Leader, so that their contents outlive this Raft term.
@@ -111,21 +111,21 @@ type tenure struct {
 	captures *captureloop.Controller
 }
 
-func (t *tenure) run(ctx context.Context) {
+func (l *controlLoop) run(ctx context.Context) {
 	for ctx.Err() == nil {
-		changed, begun := t.Store.Changed(), t.Now()
+		changed, begun := l.Store.Changed(), l.Now()
 		var wake time.Duration
-		t.steps.do("planning", func() { wake = t.look(ctx) })
-		if !clock.Sleep(ctx, min(max(planInterval, 2*t.Now().Sub(begun)), planIntervalMax)) {
+		l.steps.do("planning", func() { wake = l.reconcile(ctx) })
+		if !clock.Sleep(ctx, min(max(planInterval, 2*l.Now().Sub(begun)), planIntervalMax)) {
 			return
 		}
 		timer := time.NewTimer(wake)
 		select {
 		case <-ctx.Done():
 		case <-changed:
-		case event := <-t.events:
-			t.steps.do("taking results", event)
-			t.drain()
+		case event := <-l.events:
+			l.steps.do("taking results", event)
+			l.drain()
 		case <-timer.C:
 		}
 		timer.Stop()
@@ -133,66 +133,66 @@ func (t *tenure) run(ctx context.Context) {
 }
 
 // drain handles all events that are ready, so that one reconciliation is enough for them.
-func (t *tenure) drain() {
+func (l *controlLoop) drain() {
 	for {
 		select {
-		case event := <-t.events:
-			t.steps.do("taking results", event)
+		case event := <-l.events:
+			l.steps.do("taking results", event)
 		default:
 			return
 		}
 	}
 }
 
-// look plans, and starts the new actions. It returns the time after which the
+// reconcile plans, and starts the new actions. It returns the time after which the
 // decisions may change without an event.
-func (t *tenure) look(ctx context.Context) time.Duration {
-	state, members, now := t.Store.State(), t.Group.Members(), t.Now()
-	t.watch(ctx, members)
-	t.follow(ctx, state)
-	actions := t.planner.Look(Observation{
-		State: state, Format: fsm.FormatVersion, Now: now.UnixMilli(), Uptime: now.Sub(t.begun),
-		Voters: t.Group.Voters(), Members: members, Silence: t.Group.Silence,
+func (l *controlLoop) reconcile(ctx context.Context) time.Duration {
+	state, members, now := l.Store.State(), l.Group.Members(), l.Now()
+	l.pollStatuses(ctx, members)
+	l.followBranches(ctx, state)
+	actions := l.planner.Look(Observation{
+		State: state, Format: fsm.FormatVersion, Now: now.UnixMilli(), Uptime: now.Sub(l.begun),
+		Voters: l.Group.Voters(), Members: members, Silence: l.Group.Silence,
 	})
-	if t.SetTime != nil && actions.Time > 0 {
-		t.SetTime(actions.Time)
+	if l.SetTime != nil && actions.Time > 0 {
+		l.SetTime(actions.Time)
 	}
 	if actions.ClockLost {
-		t.Logger.ErrorContext(ctx, msgClockUntrust, "skew", actions.Skew)
+		l.Logger.ErrorContext(ctx, msgClockSkew, "skew", actions.Skew)
 	}
-	if t.captures != nil {
-		t.captures.SetUpcoming(actions.upcoming)
+	if l.captures != nil {
+		l.captures.SetUpcoming(actions.upcoming)
 	}
 	for _, action := range actions.Begin {
-		t.start(ctx, action)
+		l.start(ctx, action)
 	}
 	for _, branch := range actions.Reread {
-		if p := t.pollers[branch]; p != nil {
+		if p := l.pollers[branch]; p != nil {
 			p.kick()
 		}
 	}
-	t.transferIfUnable(ctx)
+	l.handOverIfUnable(ctx)
 	return actions.Wake
 }
 
 // start carries out an action in its own goroutine. The action returns a function that the loop runs, or nil if it
 // failed.
-func (t *tenure) start(ctx context.Context, action Action) {
-	slots, weight := t.semaphoreFor(action)
+func (l *controlLoop) start(ctx context.Context, action Action) {
+	slots, weight := l.semaphoreFor(action)
 	var by *reviewer
 	if action.Review != nil {
-		by = t.pollers[action.Review.Branch].reviewer
+		by = l.pollers[action.Review.Branch].reviewer
 	}
-	t.workers.Go(func() {
+	l.workers.Go(func() {
 		if slots != nil {
 			if slots.Acquire(ctx, weight) != nil {
 				return
 			}
 			defer slots.Release(weight)
 		}
-		done := t.carryOut(ctx, action, by)
-		t.post(ctx, func() {
-			t.planner.Finish(action.Key, t.Now().Sub(t.begun), done != nil)
+		done := l.execute(ctx, action, by)
+		l.post(ctx, func() {
+			l.planner.Finish(action.Key, l.Now().Sub(l.begun), done != nil)
 			if done != nil {
 				done()
 			}
@@ -202,42 +202,42 @@ func (t *tenure) start(ctx context.Context, action Action) {
 
 // semaphoreFor returns the semaphore for actions of this kind, and the weight of this one. It returns nil if the action need
 // not wait.
-func (t *tenure) semaphoreFor(action Action) (*semaphore.Weighted, int64) {
+func (l *controlLoop) semaphoreFor(action Action) (*semaphore.Weighted, int64) {
 	switch {
 	case action.Review != nil && action.Review.kind == reviewManifest:
-		return t.uploads, uploadLeast
+		return l.uploads, uploadLeast
 	case action.Upload != nil:
-		return t.uploads, int64(min(max(len(action.Upload.Encoded), uploadLeast), fsm.MaxChunk))
+		return l.uploads, int64(min(max(len(action.Upload.Encoded), uploadLeast), fsm.MaxChunk))
 	case action.Question != nil:
 		node := action.Question.Node
-		if t.asked[node] == nil {
-			t.asked[node] = semaphore.NewWeighted(questionsAtOnce)
+		if l.requestSlots[node] == nil {
+			l.requestSlots[node] = semaphore.NewWeighted(maxRequestsPerNode)
 		}
-		return t.asked[node], 1
+		return l.requestSlots[node], 1
 	default:
 		return nil, 0
 	}
 }
 
-func (t *tenure) carryOut(ctx context.Context, action Action, by *reviewer) func() {
+func (l *controlLoop) execute(ctx context.Context, action Action, by *reviewer) func() {
 	switch {
 	case action.Review != nil && action.Review.kind == reviewRows:
-		return t.checkRows(ctx, *action.Review)
+		return l.checkRows(ctx, *action.Review)
 	case action.Review != nil:
-		return t.review(ctx, by, *action.Review)
+		return l.review(ctx, by, *action.Review)
 	case action.Question != nil:
-		return t.question(ctx, *action.Question)
+		return l.requestNode(ctx, *action.Question)
 	case action.Upload != nil:
-		return t.upload(ctx, action.Upload)
+		return l.upload(ctx, action.Upload)
 	default:
-		return t.proposal(ctx, action.Key, action.Proposal)
+		return l.propose(ctx, action.Key, action.Proposal)
 	}
 }
 
 // post hands a closure to the loop, unless the term has ended.
-func (t *tenure) post(ctx context.Context, event func()) {
+func (l *controlLoop) post(ctx context.Context, event func()) {
 	select {
 	case <-ctx.Done():
-	case t.events <- event:
+	case l.events <- event:
 	}
 }

@@ -22,8 +22,8 @@ const (
 // fetches, and the import and comparison of data files, are not tracked: they may take long, and have their own
 // timeouts.
 type stepWatch struct {
-	mu       sync.Mutex
-	underWay map[*watchedStep]bool
+	mu      sync.Mutex
+	running map[*watchedStep]bool
 }
 
 type watchedStep struct {
@@ -35,23 +35,23 @@ type watchedStep struct {
 func (w *stepWatch) do(name string, step func()) {
 	watched := &watchedStep{name: name}
 	w.mu.Lock()
-	if w.underWay == nil {
-		w.underWay = map[*watchedStep]bool{}
+	if w.running == nil {
+		w.running = map[*watchedStep]bool{}
 	}
-	w.underWay[watched] = true
+	w.running[watched] = true
 	w.mu.Unlock()
 
 	step()
 
 	w.mu.Lock()
-	delete(w.underWay, watched)
+	delete(w.running, watched)
 	w.mu.Unlock()
 }
 
 // tick ages the steps, and returns the name of one that is stuck, or "".
 func (w *stepWatch) tick() string {
 	w.mu.Lock()
-	for step := range w.underWay {
+	for step := range w.running {
 		step.ticks++
 	}
 	w.mu.Unlock()
@@ -61,7 +61,7 @@ func (w *stepWatch) tick() string {
 func (w *stepWatch) stuck() string {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	for step := range w.underWay {
+	for step := range w.running {
 		if step.ticks >= stuckTicks {
 			return step.name
 		}
@@ -72,24 +72,24 @@ func (w *stepWatch) stuck() string {
 // Stuck reports whether a step of this node's control loop has been running for too long.
 func (l *Leader) Stuck() bool { return l.steps.stuck() != "" }
 
-// yieldWhenStuck keeps trying to hand the leadership over while a step of the control loop is stuck (I32). Exiting the
+// handOverWhenStuck keeps trying to hand the leadership over while a step of the control loop is stuck (I32). Exiting the
 // process would be dangerous, because the cause of the hang may be in the replicated state. Each new leader would then
 // hang and exit in turn, until no node was left to serve the layers.
-func (t *tenure) yieldWhenStuck(ctx context.Context) {
+func (l *controlLoop) handOverWhenStuck(ctx context.Context) {
 	reported := false
 	for clock.Sleep(ctx, stuckTick) {
-		name := t.steps.tick()
+		name := l.steps.tick()
 		if name == "" {
 			reported = false
 			continue
 		}
 		if !reported {
-			t.Logger.ErrorContext(ctx, "the leader's control loop is stuck", "step", name)
+			l.Logger.ErrorContext(ctx, "the leader's control loop is stuck", "step", name)
 		}
-		if t.Yield != nil {
-			err := t.Yield(leaderchange.WithCause(ctx, leaderchange.Stuck), "its control loop is stuck in "+name, t.otherVoters())
+		if l.Yield != nil {
+			err := l.Yield(leaderchange.WithCause(ctx, leaderchange.Stuck), "its control loop is stuck in "+name, l.otherVoters())
 			if err != nil && !reported && ctx.Err() == nil {
-				t.Logger.WarnContext(ctx, msgNoHandover, "error", err)
+				l.Logger.WarnContext(ctx, msgNoHandover, "error", err)
 			}
 		}
 		reported = true

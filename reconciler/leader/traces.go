@@ -27,24 +27,24 @@ const (
 )
 
 // subject returns the subject of a commit's trace.
-func (t *tenure) subject(environment, commit string) tracing.Subject {
-	return tracing.Subject{ClusterID: t.Store.State().Meta().ClusterID, Environment: environment, Commit: commit}
+func (l *controlLoop) subject(environment, commit string) tracing.Subject {
+	return tracing.Subject{ClusterID: l.Store.State().Meta().ClusterID, Environment: environment, Commit: commit}
 }
 
 // span begins a span of a commit's trace.
-func (t *tenure) span(ctx context.Context, name, environment, commit string, more ...attribute.KeyValue) (context.Context, trace.Span) {
-	subject := t.subject(environment, commit)
-	return t.Tracer.Start(subject.Context(ctx), name, subject.Attributes(more...))
+func (l *controlLoop) span(ctx context.Context, name, environment, commit string, more ...attribute.KeyValue) (context.Context, trace.Span) {
+	subject := l.subject(environment, commit)
+	return l.Tracer.Start(subject.Context(ctx), name, subject.Attributes(more...))
 }
 
-// askSpan begins the span of a request to a node.
-func (t *tenure) askSpan(ctx context.Context, state *fsm.State, q Question) (context.Context, trace.Span) {
+// requestSpan begins the span of a request to a node.
+func (l *controlLoop) requestSpan(ctx context.Context, state *fsm.State, q Question) (context.Context, trace.Span) {
 	name := spanStage
 	if q.Verify {
 		name = spanVerify
 	}
-	_, commit, _ := commitUnderWay(state, q.Environment)
-	return t.span(ctx, name, q.Environment, commit, attribute.String("honua.node", q.Node))
+	_, commit, _ := commitInProgress(state, q.Environment)
+	return l.span(ctx, name, q.Environment, commit, attribute.String("honua.node", q.Node))
 }
 
 // traceReading sends spans for the poll, the read and the check of a commit.
@@ -54,20 +54,20 @@ func (p *poller) traceReading(ctx context.Context, begun, ended time.Time, found
 		_, span := p.Tracer.Start(subject.Context(ctx), name, trace.WithTimestamp(begun), subject.Attributes(more...))
 		tracing.End(span, err, trace.WithTimestamp(ended))
 	}
-	past(spanPoll, p.begun, p.answered, nil)
+	past(spanPoll, p.begun, p.responded, nil)
 	past(spanRead, begun, ended, found.Err)
 	if c := found.Candidate; found.Reading != nil {
-		past(spanCheck, ended, time.Now(), nil, attribute.String("honua.digest", c.Digest), attribute.StringSlice("honua.problems", bounded(c.Problems)))
+		past(spanCheck, ended, time.Now(), nil, attribute.String("honua.digest", c.Digest), attribute.StringSlice("honua.problems", limitProblems(c.Problems)))
 	}
 }
 
 // decisionOf names a proposal that belongs to a commit's trace; ok is false for others.
-func (t *tenure) decisionOf(p *pb.Payload) (name, environment, commit string, ok bool) {
+func (l *controlLoop) decisionOf(p *pb.Payload) (name, environment, commit string, ok bool) {
 	switch c := p.GetCommand().(type) {
 	case *pb.Payload_CreateDeployment:
 		return "create", c.CreateDeployment.GetEnvironment(), c.CreateDeployment.GetCommit(), true
 	case *pb.Payload_BeginStaging:
-		d := t.Store.State().Deployment(c.BeginStaging.GetDeploymentId())
+		d := l.Store.State().Deployment(c.BeginStaging.GetDeploymentId())
 		if d == nil {
 			return "", "", "", false
 		}
@@ -81,12 +81,12 @@ func (t *tenure) decisionOf(p *pb.Payload) (name, environment, commit string, ok
 	default:
 		return "", "", "", false
 	}
-	_, commit, ok = commitUnderWay(t.Store.State(), environment)
+	_, commit, ok = commitInProgress(l.Store.State(), environment)
 	return name, environment, commit, ok
 }
 
-// commitUnderWay returns the operation in an environment and its commit.
-func commitUnderWay(state *fsm.State, environment string) (op *fsm.Operation, commit string, ok bool) {
+// commitInProgress returns the operation in an environment and its commit.
+func commitInProgress(state *fsm.State, environment string) (op *fsm.Operation, commit string, ok bool) {
 	env := state.Environment(environment)
 	if env == nil || env.Operation == nil {
 		return nil, "", false
@@ -100,37 +100,37 @@ func commitUnderWay(state *fsm.State, environment string) (op *fsm.Operation, co
 
 // traced proposes a command and sends a span for it. If the command ends an operation, it also sends the operation's
 // span.
-func (t *tenure) traced(ctx context.Context, payload *pb.Payload) (fsm.Result, error) {
-	name, environment, commit, ok := t.decisionOf(payload)
+func (l *controlLoop) traced(ctx context.Context, payload *pb.Payload) (fsm.Result, error) {
+	name, environment, commit, ok := l.decisionOf(payload)
 	if !ok {
-		return t.Proposer.Propose(ctx, t.term, payload)
+		return l.Proposer.Propose(ctx, l.term, payload)
 	}
-	before, _, _ := commitUnderWay(t.Store.State(), environment)
-	ctx, span := t.span(ctx, name, environment, commit)
-	result, err := t.Proposer.Propose(ctx, t.term, payload)
+	before, _, _ := commitInProgress(l.Store.State(), environment)
+	ctx, span := l.span(ctx, name, environment, commit)
+	result, err := l.Proposer.Propose(ctx, l.term, payload)
 	tracing.End(span, errors.Join(err, result.Err()))
 	if err == nil {
-		t.traceEnd(ctx, environment, commit, before)
+		l.traceEnd(ctx, environment, commit, before)
 	}
 	return result, err
 }
 
 // traceEnd sends the span of an operation that is over now.
-func (t *tenure) traceEnd(ctx context.Context, environment, commit string, before *fsm.Operation) {
-	state := t.Store.State()
-	if now, _, _ := commitUnderWay(state, environment); before == nil || (now != nil && now.ID == before.ID) {
+func (l *controlLoop) traceEnd(ctx context.Context, environment, commit string, before *fsm.Operation) {
+	state := l.Store.State()
+	if now, _, _ := commitInProgress(state, environment); before == nil || (now != nil && now.ID == before.ID) {
 		return
 	}
 	d := state.Deployment(before.DeploymentID)
 	if d == nil {
 		return
 	}
-	about := t.subject(environment, d.Commit).Attributes(attribute.String("honua.deployment", d.ID), attribute.String("honua.state", d.State.String()))
+	about := l.subject(environment, d.Commit).Attributes(attribute.String("honua.deployment", d.ID), attribute.String("honua.state", d.State.String()))
 	var span trace.Span
 	if before.TargetID == before.DeploymentID {
-		span = t.subject(environment, commit).StartRoot(ctx, t.Tracer, spanDeployment, trace.WithTimestamp(time.UnixMilli(d.Created)), about)
+		span = l.subject(environment, commit).StartRoot(ctx, l.Tracer, spanDeployment, trace.WithTimestamp(time.UnixMilli(d.Created)), about)
 	} else {
-		_, span = t.Tracer.Start(t.subject(environment, commit).Context(ctx), spanRollback, trace.WithTimestamp(time.UnixMilli(before.Begun)), about)
+		_, span = l.Tracer.Start(l.subject(environment, commit).Context(ctx), spanRollback, trace.WithTimestamp(time.UnixMilli(before.Begun)), about)
 	}
 	if d.State == fsm.Failed {
 		span.SetStatus(codes.Error, d.Error)

@@ -14,38 +14,38 @@ import (
 const (
 	// ampleRoom is the free space with which a node is worth a try even if the leader has more: its fault is another one then.
 	ampleRoom = 1 << 30
-	// transferPause is the backoff after a transfer that failed.
-	transferPause = 5 * time.Second
+	// transferBackoff is the backoff after a transfer that failed.
+	transferBackoff = 5 * time.Second
 
 	msgNoHandover = "the leadership could not be handed over"
 )
 
-// transferIfUnable gives up the leadership if this node cannot store or import a commit. It does so once for each commit,
+// handOverIfUnable gives up the leadership if this node cannot store or import a commit. It does so once for each commit,
 // so that elections end if no node can.
-func (t *tenure) transferIfUnable(ctx context.Context) {
+func (l *controlLoop) handOverIfUnable(ctx context.Context) {
 	code := gitsync.Code(gitsync.ErrStorage)
-	for _, c := range t.planner.candidates {
+	for _, c := range l.planner.candidates {
 		unable := c.Code == code || c.Code == codeImportFailed
-		if !unable || t.Yield == nil {
+		if !unable || l.Yield == nil {
 			continue
 		}
-		to := successors(t.NodeID, t.Group.Voters(), t.planner.peers)
+		to := successors(l.NodeID, l.Group.Voters(), l.planner.peers)
 		if len(to) == 0 {
 			return
 		}
-		if last, _ := t.transferred.Swap(c.Branch, c.Commit); last == c.Commit {
+		if last, _ := l.transferred.Swap(c.Branch, c.Commit); last == c.Commit {
 			continue
 		}
-		t.Logger.WarnContext(ctx, "this node cannot store the commit, and hands the leadership over", "commit", c.Commit, "to", to, "error", c.Err)
+		l.Logger.WarnContext(ctx, "this node cannot store the commit, and hands the leadership over", "commit", c.Commit, "to", to, "error", c.Err)
 		cause := leaderchange.Disk
 		if c.Code == codeImportFailed {
 			cause = leaderchange.Git
 		}
-		t.workers.Go(func() {
+		l.workers.Go(func() {
 			ctx := leaderchange.WithCause(ctx, cause)
-			if err := t.Yield(ctx, "it cannot store commit "+c.Commit, to); err != nil && clock.Sleep(ctx, transferPause) { // the term continues
-				t.Logger.WarnContext(ctx, msgNoHandover, "to", to, "error", err)
-				t.transferred.CompareAndDelete(c.Branch, c.Commit)
+			if err := l.Yield(ctx, "it cannot store commit "+c.Commit, to); err != nil && clock.Sleep(ctx, transferBackoff) { // the term continues
+				l.Logger.WarnContext(ctx, msgNoHandover, "to", to, "error", err)
+				l.transferred.CompareAndDelete(c.Branch, c.Commit)
 			}
 		})
 		return
@@ -61,8 +61,8 @@ func successors(self string, voters []string, peers map[string]Peer) (found []st
 	}
 	free := func(id string) int64 { return peers[id].Status.GetFreeBytes() }
 	for _, id := range voters {
-		answers := peers[id].SilentMs < statusInterval.Milliseconds()
-		if id != self && answers && free(id) > min(free(self), ampleRoom) {
+		responses := peers[id].SilentMs < statusInterval.Milliseconds()
+		if id != self && responses && free(id) > min(free(self), ampleRoom) {
 			found = append(found, id)
 		}
 	}

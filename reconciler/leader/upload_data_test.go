@@ -25,7 +25,7 @@ func dataOf(texts ...string) *Candidate {
 	return c
 }
 
-func TestWhichDataAreTooLargeForTheLog(t *testing.T) {
+func TestDataInTheLogAreLimitedInSize(t *testing.T) {
 	r := newDataRig(t, fsm.ThirdFormat)
 	r.store.State().Settings().MaxBundleBytes = 12
 	for want, c := range map[string]*Candidate{"": dataOf("roads", "rivers"), "power lines.geojson": dataOf("power lines"), "lakes.geojson": dataOf("roads", "rivers", "lakes")} {
@@ -63,7 +63,7 @@ func TestUploadThroughTheLogContinuesWhereItStopped(t *testing.T) {
 	c := dataOf(strings.Repeat("x", fsm.DataPart+1), "roads", "")
 	c.Data[0].Path = "large"
 	proposer := &applying{rig: r}
-	term := &tenure{Config: Config{Store: r.store, Proposer: proposer}, uploadSlot: make(chan struct{}, 1), compressor: sync.OnceValue(bundle.NewCompressor)}
+	term := &controlLoop{Config: Config{Store: r.store, Proposer: proposer}, uploadSlot: make(chan struct{}, 1), compressor: sync.OnceValue(bundle.NewCompressor)}
 	first := DataPart(c, c.Data[0], 0, bundle.Compress)
 	r.apply(first)
 	if refusal, err := term.uploadData(t.Context(), c); refusal != nil || err != nil {

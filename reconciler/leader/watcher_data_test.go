@@ -6,7 +6,7 @@ import (
 	"github.com/honua-io/honua-gitops/fsm"
 )
 
-func TestWhenDataAreReadFromGitAgain(t *testing.T) {
+func TestMissingDataAreReadFromGitAgain(t *testing.T) {
 	r := newDataRig(t, fsm.FourthFormat)
 	c := r.poll("c1", "roads")
 	r.carryOut()

@@ -8,7 +8,7 @@ import (
 	"github.com/honua-io/honua-gitops/reconciler/policy"
 )
 
-func TestWhenADeploymentWillBegin(t *testing.T) {
+func TestWindowPredictsADeploymentsStart(t *testing.T) {
 	const wednesday = start + (3600+46*60+40)*1000 // the next midnight
 	r := newRig(t, policyOf(t, func(p *policy.Policy) { p.Window.Days = []time.Weekday{time.Wednesday} }))
 	r.create("c1", "one")
@@ -24,7 +24,7 @@ func TestWhenADeploymentWillBegin(t *testing.T) {
 	}
 }
 
-func TestWhichWindowsNeedAClock(t *testing.T) {
+func TestOnlyLimitedWindowsNeedAClock(t *testing.T) {
 	for i, alter := range []func(*policy.Policy){
 		func(*policy.Policy) {},
 		func(p *policy.Policy) { p.Window.Start = 60 },

@@ -137,14 +137,14 @@ func TestAnOldStateDropsNoNewStaging(t *testing.T) {
 	defer func() { _ = n.Close() }()
 	before := l.store.State()
 	l.begin("points.geojson", "cities")
-	answer, err := n.Stage(t.Context(), l.question())
+	response, err := n.Stage(t.Context(), l.question())
 	if err != nil {
 		t.Fatal(err)
 	}
 	if _, err := n.CatchUp(t.Context(), before); err != nil {
 		t.Fatal(err)
 	}
-	if again, err := n.Stage(t.Context(), l.question()); err != nil || again != answer {
+	if again, err := n.Stage(t.Context(), l.question()); err != nil || again != response {
 		t.Errorf("asked again, it staged anew: %v, %v", again, err)
 	}
 }

@@ -9,15 +9,15 @@ import (
 	"github.com/honua-io/honua-gitops/fsm"
 )
 
-// announce logs messages about approvals, rollbacks and the ends of
+// logAuditEvents logs messages about approvals, rollbacks and the ends of
 // deployments. It takes them from the audit records, beginning with the number
 // next, so that every node logs the same ones in the same order.
-func (n *Node) announce(ctx context.Context, next uint64) {
+func (n *Node) logAuditEvents(ctx context.Context, next uint64) {
 	for {
 		changed := n.config.Store.Changed()
 		state := n.config.Store.State()
 		for r := range state.Audit(next) {
-			n.announceRecord(ctx, state, r)
+			n.logAuditRecord(ctx, state, r)
 			next = r.Sequence + 1
 		}
 		select {
@@ -40,7 +40,7 @@ func reconciled(d *fsm.Deployment, at int64) (took int64, ok bool) {
 	return max(0, at-d.Started), completed
 }
 
-func (n *Node) announceRecord(ctx context.Context, state *fsm.State, r *fsm.AuditRecord) {
+func (n *Node) logAuditRecord(ctx context.Context, state *fsm.State, r *fsm.AuditRecord) {
 	switch r.Action {
 	case "deployment.phase":
 		if _, target, found := strings.Cut(r.Detail, "verification failed, rolling back to "); found {

@@ -43,7 +43,7 @@ func (s *said) has(parts ...string) bool {
 
 // A deployment that waits for approval is logged with the command that approves it. The logged duration of a deployment
 // is that of all its steps, as in the metric, not that of the last one.
-func TestAnnouncements(t *testing.T) {
+func TestAuditEventsAreLogged(t *testing.T) {
 	l := newLab(t)
 	n := l.open()
 	var log said

@@ -52,7 +52,7 @@ func openBundleStore(files durable.Files, directory string) (*bundleStore, error
 		return nil, fmt.Errorf("%w: %w", ErrBundle, err)
 	}
 	s := &bundleStore{files: files, directory: directory}
-	if err := s.tidy(); err != nil {
+	if err := s.removeTempFiles(); err != nil {
 		return nil, err
 	}
 	return s, s.adopt()
@@ -76,8 +76,8 @@ func (s *bundleStore) adopt() error {
 	return nil
 }
 
-// tidy removes the unfinished files of a process that died.
-func (s *bundleStore) tidy() error {
+// removeTempFiles removes the unfinished files of a process that died.
+func (s *bundleStore) removeTempFiles() error {
 	return s.remove(func(name string) bool { return !strings.HasSuffix(name, bundleSuffix) })
 }
 

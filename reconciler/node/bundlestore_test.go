@@ -120,8 +120,8 @@ func TestFailedDiskEndsTheNode(t *testing.T) {
 		t.Fatal(err)
 	}
 	l.begin("points.geojson", "one")
-	if answer, err := n.Stage(t.Context(), l.question()); status.Code(err) != codes.Unavailable {
-		t.Errorf("%v, %v", answer, err)
+	if response, err := n.Stage(t.Context(), l.question()); status.Code(err) != codes.Unavailable {
+		t.Errorf("%v, %v", response, err)
 	}
 	if err := wait.Receive(t, done); !errors.Is(err, ErrDisk) || !strings.Contains(err.Error(), "bundles") {
 		t.Errorf("the node ends with %v", err)
@@ -137,7 +137,7 @@ type stuckDisk struct{ durable.Disk }
 func (stuckDisk) Remove(string) error { return syscall.EROFS }
 
 // A store that cannot remove what an earlier process left behind is not used.
-func TestStoreThatCannotBeTidied(t *testing.T) {
+func TestBundleStoreReportsAFailedCleanup(t *testing.T) {
 	dir := t.TempDir()
 	if _, err := openBundleStore(durable.Files{FS: stuckDisk{}}, dir); err != nil {
 		t.Errorf("nothing is left behind: %v", err)

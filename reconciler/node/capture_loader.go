@@ -90,7 +90,7 @@ func (l *captureLoader) step(ctx context.Context, state *fsm.State) bool {
 			problems[env.Name] = fmt.Sprintf("capture %s of table %s is not served yet: %v", c.ID, c.Table, failure)
 		}
 	}
-	n.noteCaptureProblems(problems)
+	n.recordCaptureProblems(problems)
 	errs := []error{l.report(ctx, imported)}
 	for environment := range swaps {
 		errs = append(errs, l.swap(ctx, state.Environment(environment)))
@@ -197,8 +197,8 @@ func (l *captureLoader) dropUnwanted() {
 	}
 }
 
-// noteCaptureProblems records, by environment, why a published capture is not served.
-func (n *Node) noteCaptureProblems(problems map[string]string) {
+// recordCaptureProblems records, by environment, why a published capture is not served.
+func (n *Node) recordCaptureProblems(problems map[string]string) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.captureProblems = problems

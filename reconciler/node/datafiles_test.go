@@ -73,7 +73,7 @@ func (r *indexing) Prepare(context.Context, *model.Model, func(_, _ int64)) (err
 
 func (*indexing) Prune([]*model.Model, func(string) bool) error { return syscall.EIO }
 
-func TestWhatAFailedImportMeans(t *testing.T) {
+func TestImportFailuresAreClassified(t *testing.T) {
 	l, imports := newDataLab(t), &indexing{}
 	l.alter = func(c *Config) { imports.Registry, c.Registry = c.Registry, imports }
 	n := l.open()
@@ -84,8 +84,8 @@ func TestWhatAFailedImportMeans(t *testing.T) {
 		t.Fatal(err)
 	}
 	imports.errs = []error{dataset.ErrNoRoom}
-	if answer, err := n.Stage(t.Context(), l.question()); err != nil || !answer.GetAbstained() {
-		t.Errorf("without room for the index: %v, %v", answer, err)
+	if response, err := n.Stage(t.Context(), l.question()); err != nil || !response.GetAbstained() {
+		t.Errorf("without room for the index: %v, %v", response, err)
 	}
 	l.activate()
 	load := func(errs ...error) error {
@@ -133,7 +133,7 @@ func TestInspectionRepairsADataFile(t *testing.T) {
 	if err := os.WriteFile(path, []byte("toads"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	go func() { (<-n.fileQuestions).answer <- nil }() // in the place of the writer of state files
+	go func() { (<-n.fileChecks).result <- nil }() // in the place of the writer of state files
 	for _, files := range []bool{false, true} {
 		found := n.inspect(t.Context(), n.Serves()[0], files)
 		content, _ := os.ReadFile(path)

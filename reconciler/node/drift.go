@@ -21,23 +21,23 @@ const (
 	defaultProbeInterval = 10 * time.Second
 	// probeShare limits the cost of a comparison: the interval after it is at least this many times as long.
 	probeShare = 20
-	// maxDatabasePause limits that pause for the probes of many tables.
-	maxDatabasePause = time.Minute
-	// shownDrift is how many differences a message names.
-	shownDrift = 8
+	// maxDatabaseInterval limits that pause for the probes of many tables.
+	maxDatabaseInterval = time.Minute
+	// maxShownDrift is how many differences a message names.
+	maxShownDrift = 8
 )
 
-// searchDrift periodically compares the served version with the deployed one. Drift is anything that breaks after a
+// watchDrift periodically compares the served version with the deployed one. Drift is anything that breaks after a
 // deployment has completed. The node repairs or reports it, and never rolls back. The writer of the state files checks
 // those at its own interval.
-func (n *Node) searchDrift(ctx context.Context) {
+func (n *Node) watchDrift(ctx context.Context) {
 	interval := n.config.ProbeInterval
 	if interval == 0 {
 		interval = defaultProbeInterval
 	}
 	for pause := interval; clock.Sleep(ctx, pause); {
 		if prober, ok := n.config.Registry.(scopedProber); ok { // databases were probed in the meantime
-			if rest := min(probeShare*prober.TakeProbeWork(), maxDatabasePause) - pause; rest > 0 && !clock.Sleep(ctx, rest) {
+			if rest := min(probeShare*prober.TakeProbeWork(), maxDatabaseInterval) - pause; rest > 0 && !clock.Sleep(ctx, rest) {
 				return
 			}
 		}
@@ -51,14 +51,14 @@ func (n *Node) searchDrift(ctx context.Context) {
 func (n *Node) LookForDrift(ctx context.Context) {
 	for _, s := range n.Serves() {
 		if s.Problem == "" {
-			_, _ = n.lookForDrift(ctx, s, false) // it fails only when the context has ended
-			n.layerFiles(ctx, s.Environment)     // large files take longer than an inspection may
+			_, _ = n.detectDrift(ctx, s, false) // it fails only when the context has ended
+			n.layerFiles(ctx, s.Environment)    // large files take longer than an inspection may
 		}
 	}
 }
 
-// lookForDrift inspects one environment, one inspection at a time, and records what it found.
-func (n *Node) lookForDrift(ctx context.Context, s Serving, files bool) (inspection, error) {
+// detectDrift inspects one environment, one inspection at a time, and records what it found.
+func (n *Node) detectDrift(ctx context.Context, s Serving, files bool) (inspection, error) {
 	select {
 	case n.inspecting <- struct{}{}:
 		defer func() { <-n.inspecting }()
@@ -87,7 +87,7 @@ func (n *Node) report(ctx context.Context, s Serving, found inspection) {
 	if message == "" && !found.complete {
 		return // an incomplete inspection does not show that all is well
 	}
-	if !n.noteDrift(s, broken) {
+	if !n.recordDrift(s, broken) {
 		return
 	}
 	if message == "" {
@@ -111,12 +111,12 @@ func driftMessage(broken []Drift) string {
 	for i, d := range broken {
 		texts[i] = d.text()
 	}
-	return strings.Join(quantity.Truncate(texts, shownDrift), "; ")
+	return strings.Join(quantity.Truncate(texts, maxShownDrift), "; ")
 }
 
-// noteDrift records the result of an inspection, unless another activation is served by now. It reports whether the
+// recordDrift records the result of an inspection, unless another activation is served by now. It reports whether the
 // result is new.
-func (n *Node) noteDrift(inspected Serving, found []Drift) bool {
+func (n *Node) recordDrift(inspected Serving, found []Drift) bool {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	s := n.serves[inspected.Environment]
@@ -144,7 +144,7 @@ func (n *Node) InspectDrift(ctx context.Context, request *pb.InspectDriftRequest
 		if n.config.InspectRows != nil {
 			rows.Go(func() { response.Rows = n.config.InspectRows(ctx, s.Environment) })
 		}
-		found, err := n.lookForDrift(ctx, s, true)
+		found, err := n.detectDrift(ctx, s, true)
 		rows.Wait()
 		if err != nil {
 			return nil, status.FromContextError(err).Err()

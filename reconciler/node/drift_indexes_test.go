@@ -24,7 +24,7 @@ func TestInspectionVerifiesIndexes(t *testing.T) {
 	l.beginWithFile("roads")
 	l.activate()
 	l.catchUp(n)
-	go func() { (<-n.fileQuestions).answer <- nil }() // in the place of the writer of state files
+	go func() { (<-n.fileChecks).result <- nil }() // in the place of the writer of state files
 	for _, asked := range []bool{false, true} {
 		found := n.inspect(t.Context(), n.Serves()[0], asked)
 		if reported := len(found.drift) == 1 && found.drift[0].Corrected; reported != asked {

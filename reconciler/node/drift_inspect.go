@@ -25,9 +25,9 @@ const (
 	DriftData = "data"
 )
 
-// fileAnswer is how long an inspection waits for the writer of the files, which
+// fileCheckTimeout is how long an inspection waits for the writer of the files, which
 // may be busy.
-const fileAnswer = 2 * time.Second
+const fileCheckTimeout = 2 * time.Second
 
 // Drift is one difference between what is deployed and what this node has.
 type Drift struct {
@@ -218,24 +218,24 @@ func (n *Node) rebuild(ctx context.Context, s Serving, model *model.Model, finge
 // inspectFiles has the writer of the state files check those of one environment. It finds nothing if the writer does not
 // run or is busy.
 func (n *Node) inspectFiles(ctx context.Context, environment string) []Drift {
-	ctx, cancel := context.WithTimeout(ctx, fileAnswer)
+	ctx, cancel := context.WithTimeout(ctx, fileCheckTimeout)
 	defer cancel()
-	ask := fileQuestion{environment: environment, answer: make(chan []Drift, 1)}
+	ask := fileCheck{environment: environment, result: make(chan []Drift, 1)}
 	select {
-	case n.fileQuestions <- ask:
+	case n.fileChecks <- ask:
 	case <-ctx.Done():
 		return nil
 	}
 	select {
-	case drift := <-ask.answer:
+	case drift := <-ask.result:
 		return drift
 	case <-ctx.Done():
 		return nil
 	}
 }
 
-// fileQuestion requests a check for edits to an environment's state files.
-type fileQuestion struct {
+// fileCheck requests a check for edits to an environment's state files.
+type fileCheck struct {
 	environment string
-	answer      chan []Drift // buffered, so that the writer does not wait for a caller that gave up
+	result      chan []Drift // buffered, so that the writer does not wait for a caller that gave up
 }

@@ -20,8 +20,8 @@ func deployed(t *testing.T) (*lab, *Node) {
 	n := l.open()
 	t.Cleanup(l.run(n))
 	l.begin("points.geojson", "cities", "roads")
-	if answer, err := n.Stage(t.Context(), l.question()); err != nil || !answer.GetAccepted() {
-		t.Fatalf("%v, %v", answer, err)
+	if response, err := n.Stage(t.Context(), l.question()); err != nil || !response.GetAccepted() {
+		t.Fatalf("%v, %v", response, err)
 	}
 	l.activate()
 	l.awaitServing(n, 1)
@@ -32,16 +32,16 @@ func deployed(t *testing.T) (*lab, *Node) {
 // look inspects now and returns the findings as text.
 func look(t *testing.T, n *Node) []string {
 	t.Helper()
-	answer, err := n.InspectDrift(t.Context(), &pb.InspectDriftRequest{Environment: labEnvironment})
+	response, err := n.InspectDrift(t.Context(), &pb.InspectDriftRequest{Environment: labEnvironment})
 	if err != nil {
 		t.Fatal(err)
 	}
 	served := n.Serves()[0]
-	if answer.GetNodeId() != "n1" || answer.GetActivationIndex() != 1 || answer.GetDigest() != served.Digest {
-		t.Errorf("%v, served is %+v", answer, served)
+	if response.GetNodeId() != "n1" || response.GetActivationIndex() != 1 || response.GetDigest() != served.Digest {
+		t.Errorf("%v, served is %+v", response, served)
 	}
 	var found []string
-	for _, f := range answer.GetFindings() {
+	for _, f := range response.GetFindings() {
 		text := f.GetKind() + " " + f.GetObject() + ": " + f.GetMessage()
 		if f.GetCorrected() {
 			text += " (put right)"
@@ -122,9 +122,9 @@ func TestDamagedFeatureIsNamed(t *testing.T) {
 	if served := n.Serves()[0]; !strings.Contains(served.Drift, "features[1]") {
 		t.Errorf("%+v", served)
 	}
-	answer, err := n.Probe(t.Context(), &pb.VerifyRequest{Environment: labEnvironment, Digest: n.Serves()[0].Digest})
-	if err != nil || !answer.GetServed() || answer.GetFailed() {
-		t.Errorf("%v, %v", answer, err)
+	response, err := n.Probe(t.Context(), &pb.VerifyRequest{Environment: labEnvironment, Digest: n.Serves()[0].Digest})
+	if err != nil || !response.GetServed() || response.GetFailed() {
+		t.Errorf("%v, %v", response, err)
 	}
 }
 
@@ -196,14 +196,14 @@ func TestContentDriftIsCorrected(t *testing.T) {
 
 // An inspection of the files first writes those that are behind the state. A file that was not written yet is therefore
 // no drift. The next inspection finds what is edited after this one.
-func TestFilesAreInStepBeforeTheAnswer(t *testing.T) {
+func TestStateFilesAreWrittenBeforeTheyAreChecked(t *testing.T) {
 	l := newLab(t)
 	n := l.open() // without Run, nothing writes files in the background
 	t.Cleanup(func() { _ = n.Close() })
 	l.begin("points.geojson", "cities")
-	ask := fileQuestion{environment: labEnvironment, answer: make(chan []Drift, 1)}
-	n.views.answer(t.Context(), ask)
-	if found := wait.Receive(t, ask.answer); len(found) != 0 {
+	ask := fileCheck{environment: labEnvironment, result: make(chan []Drift, 1)}
+	n.views.handleCheck(t.Context(), ask)
+	if found := wait.Receive(t, ask.result); len(found) != 0 {
 		t.Errorf("%+v", found)
 	}
 	shown, err := os.ReadFile(filepath.Join(l.dir, "state", labEnvironment+".json"))
@@ -253,7 +253,7 @@ func TestDriftOfAnUnknownEnvironment(t *testing.T) {
 func TestDriftOfAnEarlierActivationIsDropped(t *testing.T) {
 	n := &Node{serves: map[string]serving{}, advanced: make(chan struct{})}
 	n.note("production", serving{Entry: Entry{ActivationIndex: 4}})
-	if n.noteDrift(Serving{Environment: "production", ActivationIndex: 3}, []Drift{{Kind: DriftSource, Object: "roads"}}) {
+	if n.recordDrift(Serving{Environment: "production", ActivationIndex: 3}, []Drift{{Kind: DriftSource, Object: "roads"}}) {
 		t.Error("the drift of activation 3 was put down to activation 4")
 	}
 }
@@ -283,7 +283,7 @@ func TestEditedFilesOfOtherEnvironments(t *testing.T) {
 }
 
 // A drift that stays is not logged again.
-func TestDriftIsToldOnce(t *testing.T) {
+func TestDriftIsReportedOnce(t *testing.T) {
 	var log strings.Builder
 	n := &Node{serves: map[string]serving{}, advanced: make(chan struct{}), meter: newDriftMeter(), config: Config{Logger: slog.New(slog.NewTextHandler(&log, nil)), Now: time.Now}}
 	n.note("production", serving{Entry: Entry{ActivationIndex: 4}})

@@ -11,12 +11,12 @@ import (
 // retryInterval is the backoff after a failed activation.
 const retryInterval = time.Second
 
-// followPauseMax caps the delay after a reconciliation. That delay equals the reconciliation's duration, because during a
+// maxReconcileDelay caps the delay after a reconciliation. That delay equals the reconciliation's duration, because during a
 // burst of changes most reconciliations find nothing to do.
-const followPauseMax = 10 * time.Millisecond
+const maxReconcileDelay = 10 * time.Millisecond
 
-// shortLook is the duration below which another reconciliation costs less than a timer.
-const shortLook = 200 * time.Microsecond
+// shortReconcile is the duration below which another reconciliation costs less than a timer.
+const shortReconcile = 200 * time.Microsecond
 
 // caughtUpInterval is how often a starting node checks whether it has caught up.
 const caughtUpInterval = 20 * time.Millisecond
@@ -35,13 +35,13 @@ func (n *Node) Run(ctx context.Context) error {
 	defer workers.Wait()
 	workers.Go(func() { n.followRestrictions(ctx) })
 	workers.Go(func() { n.writeViews(ctx) })
-	workers.Go(func() { n.announce(ctx, next) })
-	workers.Go(func() { n.searchDrift(ctx) })
+	workers.Go(func() { n.logAuditEvents(ctx, next) })
+	workers.Go(func() { n.watchDrift(ctx) })
 	workers.Go(func() { n.followLayers(ctx) })
 	workers.Go(func() { n.followCaptures(ctx) })
 	workers.Go(func() { n.data.Run(ctx) })
 	workers.Go(func() { n.pruneRegularly(ctx) })
-	if err := n.follow(ctx); err != nil {
+	if err := n.reconcile(ctx); err != nil {
 		cancel(err)
 		return err
 	}
@@ -59,9 +59,9 @@ func (n *Node) awaitCaughtUp(ctx context.Context) bool {
 	return ctx.Err() == nil
 }
 
-// follow activates the contents that the newest state names. It may skip
+// reconcile activates the contents that the newest state names. It may skip
 // activations that were replaced before this node saw them (I1).
-func (n *Node) follow(ctx context.Context) error {
+func (n *Node) reconcile(ctx context.Context) error {
 	data := newPrefetcher(n)
 	defer data.stop()
 	polled := n.config.Store.State().Meta().PollGeneration
@@ -79,8 +79,8 @@ func (n *Node) follow(ctx context.Context) error {
 		if behind {
 			retry = retryInterval
 		}
-		if took := n.config.Now().Sub(begun); took >= shortLook {
-			clock.Sleep(ctx, min(took, followPauseMax))
+		if took := n.config.Now().Sub(begun); took >= shortReconcile {
+			clock.Sleep(ctx, min(took, maxReconcileDelay))
 		}
 		timer := time.NewTimer(retry)
 		select {

@@ -14,16 +14,16 @@ import (
 
 // replace replaces a state file. If the old file has a history that nothing else has, it is kept under another name.
 func (v *views) replace(ctx context.Context, path string, content []byte) error {
-	if err := v.keepForeign(ctx, path); err != nil {
+	if err := v.archiveForeign(ctx, path); err != nil {
 		return err
 	}
 	return v.node.files.Replace(path, content)
 }
 
-// keepForeign renames a state file with a history that the cluster does not know, before the file is replaced. It may
+// archiveForeign renames a state file with a history that the cluster does not know, before the file is replaced. It may
 // be from a Honua.Server that ran here before, or a backup that somebody copied back. The new name does not end in
 // .json, so that scripts which read all state files see each environment once.
-func (v *views) keepForeign(ctx context.Context, path string) error {
+func (v *views) archiveForeign(ctx context.Context, path string) error {
 	found, err := v.node.files.ReadFile(path)
 	// A file that this user may not read can still be renamed, and may belong to the old server. After any other error
 	// there is nothing to keep, and writing the new file reports the problem.
@@ -41,7 +41,7 @@ func (v *views) keepForeign(ctx context.Context, path string) error {
 		v.node.config.Logger.WarnContext(ctx, msgGarbled, "file", path, "kept_as", kept)
 		return nil
 	}
-	v.node.config.Logger.WarnContext(ctx, msgKept, "file", path, "kept_as", kept, "command", "honua environment import "+kept)
+	v.node.config.Logger.WarnContext(ctx, msgArchived, "file", path, "kept_as", kept, "command", "honua environment import "+kept)
 	return nil
 }
 

@@ -19,7 +19,7 @@ const oldHistory = `{"environment": "my-env", "deployedCommit": "def456a",
   "history": [{"id": "my-env-20251020-100000", "commit": "aaa456a", "state": "Completed"}]}`
 
 // A node replaces the state files that it finds, but keeps those with a history that nothing else has.
-func TestForeignStateFileIsKept(t *testing.T) {
+func TestForeignStateFileIsArchived(t *testing.T) {
 	for _, c := range []struct {
 		name, found string
 		kept        bool
@@ -120,7 +120,7 @@ func TestFilesOfThisCluster(t *testing.T) {
 			t.Errorf("%s is of another program: %t", text, !want)
 		}
 	}
-	if underWay(l.store.State(), &fsm.Environment{Name: "new"}) {
+	if inProgress(l.store.State(), &fsm.Environment{Name: "new"}) {
 		t.Error("an environment without deployments is about to change")
 	}
 }

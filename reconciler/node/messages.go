@@ -23,7 +23,7 @@ const (
 	msgOutdated       = "the active configuration is served as it was; its next change will be refused unless this is mended"
 	msgStagingWarning = "a layer is served otherwise than its configuration or its data may suggest"
 	msgDrift          = "a state file was changed by hand and is written again: it is a view, see the runbook for what replaces editing it"
-	msgKept           = "a state file held a history that this cluster does not know; it was set aside, and the command puts it on record"
+	msgArchived       = "a state file held a history that this cluster does not know; it was set aside, and the command puts it on record"
 	msgGarbled        = "a state file was not valid JSON; it was set aside and is written again, so no action is needed"
 	msgDriftFound     = "what is served has broken since it was deployed: it is reported, nothing is rolled back"
 	msgDriftCorrected = "what is served, or what it is served from, was not as deployed and has been put right"

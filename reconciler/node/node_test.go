@@ -52,11 +52,11 @@ func TestActivateAndResume(t *testing.T) {
 	n := l.open()
 	stop := l.run(n)
 	l.begin("points.geojson", "cities")
-	answer, err := n.Stage(t.Context(), l.question())
-	if err != nil || !answer.GetAccepted() || answer.GetServices() != 1 {
-		t.Fatal(answer, err)
+	response, err := n.Stage(t.Context(), l.question())
+	if err != nil || !response.GetAccepted() || response.GetServices() != 1 {
+		t.Fatal(response, err)
 	}
-	if again, err := n.Stage(t.Context(), l.question()); err != nil || again != answer {
+	if again, err := n.Stage(t.Context(), l.question()); err != nil || again != response {
 		t.Errorf("asked again, the answer is %v, %v", again, err)
 	}
 	l.activate()
@@ -124,8 +124,8 @@ func TestIntentWithoutActiveIsRecovered(t *testing.T) {
 	l := newLab(t)
 	n := l.open()
 	l.begin("points.geojson", "cities")
-	if answer, err := n.Stage(t.Context(), l.question()); err != nil || !answer.GetAccepted() {
-		t.Fatal(answer, err)
+	if response, err := n.Stage(t.Context(), l.question()); err != nil || !response.GetAccepted() {
+		t.Fatal(response, err)
 	}
 	l.activate()
 	active := l.environment().Active
@@ -187,13 +187,13 @@ func TestStageRejectsWhatCannotBeServed(t *testing.T) {
 	stop := l.run(n)
 	defer stop()
 	l.begin("nowhere.geojson", "cities")
-	answer, err := n.Stage(t.Context(), l.question())
-	if err != nil || answer.GetAccepted() || len(answer.GetProblems()) != 1 {
-		t.Fatal(answer, err)
+	response, err := n.Stage(t.Context(), l.question())
+	if err != nil || response.GetAccepted() || len(response.GetProblems()) != 1 {
+		t.Fatal(response, err)
 	}
 	for _, part := range []string{"datasources.json:1:", "nowhere.geojson", "cities"} {
-		if !strings.Contains(answer.GetProblems()[0], part) {
-			t.Errorf("%q does not name %s", answer.GetProblems()[0], part)
+		if !strings.Contains(response.GetProblems()[0], part) {
+			t.Errorf("%q does not name %s", response.GetProblems()[0], part)
 		}
 	}
 	if _, ok := l.registry.Digest(labEnvironment); ok {
@@ -239,7 +239,7 @@ func TestStateFile(t *testing.T) {
 }
 
 // The node reports a file that it cannot write until it can, and continues to work.
-func TestUnwrittenFileIsToldOf(t *testing.T) {
+func TestUnwrittenFileIsReported(t *testing.T) {
 	l := newLab(t)
 	n := l.open()
 	stop := l.run(n)
@@ -253,9 +253,9 @@ func TestUnwrittenFileIsToldOf(t *testing.T) {
 	}
 	l.begin("points.geojson", "cities", "towns")
 	eventually(t, func() bool { return n.Unwritten() == "write "+path+": not a directory" })
-	answer, err := n.GetNodeStatus(t.Context(), &pb.GetNodeStatusRequest{})
-	if err != nil || len(answer.GetWarnings()) != 1 || !strings.Contains(answer.GetWarnings()[0], path) || !answer.GetServes()[0].GetHealthy() {
-		t.Errorf("%v, %v", answer, err)
+	response, err := n.GetNodeStatus(t.Context(), &pb.GetNodeStatusRequest{})
+	if err != nil || len(response.GetWarnings()) != 1 || !strings.Contains(response.GetWarnings()[0], path) || !response.GetServes()[0].GetHealthy() {
+		t.Errorf("%v, %v", response, err)
 	}
 	if err := errors.Join(os.Remove(folder), os.Rename(folder+".away", folder)); err != nil {
 		t.Fatal(err)
@@ -297,7 +297,7 @@ func TestConfigNeedsItsParts(t *testing.T) {
 	}
 }
 
-func TestWhatANodeHasReached(t *testing.T) {
+func TestReachedComparesActivations(t *testing.T) {
 	n := &Node{serves: map[string]serving{}, advanced: make(chan struct{})}
 	n.note("production", serving{Entry: Entry{Epoch: 2, ActivationIndex: 4}})
 	for request, want := range map[*pb.VerifyRequest]bool{
@@ -307,7 +307,7 @@ func TestWhatANodeHasReached(t *testing.T) {
 			t.Errorf("%v: %t", request, !want)
 		}
 	}
-	if n.noteDrift(Serving{Environment: "production", Epoch: 1, ActivationIndex: 4}, []Drift{{Kind: DriftSource, Object: "roads"}}) {
+	if n.recordDrift(Serving{Environment: "production", Epoch: 1, ActivationIndex: 4}, []Drift{{Kind: DriftSource, Object: "roads"}}) {
 		t.Error("the drift from before a restore was put down to what is served now")
 	}
 }
@@ -317,9 +317,9 @@ func TestWhatANodeHasReached(t *testing.T) {
 func TestStatusOfUnknownEnvironments(t *testing.T) {
 	_, n := deployed(t)
 	n.note("forgotten", serving{Entry: Entry{ActivationIndex: 4}})
-	answer, err := n.GetNodeStatus(t.Context(), &pb.GetNodeStatusRequest{})
-	if err != nil || len(answer.GetServes()) != 1 || answer.GetServes()[0].GetEnvironment() != labEnvironment {
-		t.Errorf("%v, %v", answer.GetServes(), err)
+	response, err := n.GetNodeStatus(t.Context(), &pb.GetNodeStatusRequest{})
+	if err != nil || len(response.GetServes()) != 1 || response.GetServes()[0].GetEnvironment() != labEnvironment {
+		t.Errorf("%v, %v", response.GetServes(), err)
 	}
 }
 

@@ -46,7 +46,7 @@ func (l *lab) ask(ctx context.Context, n *Node) <-chan stageAnswer {
 
 // Two leaders may call at once, and one of them may give up. The version is built once, both get the same response, and
 // the node serves this catalog when the version is activated.
-func TestOverlappingQuestionsToStage(t *testing.T) {
+func TestConcurrentStageRequestsShareOneResult(t *testing.T) {
 	l := newLab(t)
 	n := l.open()
 	held := &heldRegistry{Registry: l.registry, begun: make(chan struct{}, 10), goOn: make(chan struct{})}
@@ -71,7 +71,7 @@ func TestOverlappingQuestionsToStage(t *testing.T) {
 
 // If a leader gives up its request while the content is being built, the work continues, and later requests get its
 // response.
-func TestQuestionToStageThatIsGivenUp(t *testing.T) {
+func TestStagingOutlivesACancelledRequest(t *testing.T) {
 	l := newLab(t)
 	n := l.open()
 	held := &heldRegistry{Registry: l.registry, begun: make(chan struct{}, 10), goOn: make(chan struct{})}

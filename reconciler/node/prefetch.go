@@ -41,9 +41,9 @@ func (n *Node) loadActive(ctx context.Context, state *fsm.State, env *fsm.Enviro
 	return err
 }
 
-// noteLoaded records why the data of an active version are not there, and reports whether they are.
-func (n *Node) noteLoaded(ctx context.Context, environment string, err error) bool {
-	n.noteShortage(environment, err)
+// recordLoaded records why the data of an active version are not there, and reports whether they are.
+func (n *Node) recordLoaded(ctx context.Context, environment string, err error) bool {
+	n.recordShortage(environment, err)
 	if known, ok, _ := n.served(environment); err != nil && ok && ctx.Err() == nil {
 		if known.problem == "" {
 			n.config.Logger.ErrorContext(ctx, msgReloadFailed, "environment", environment, "error", err)
@@ -88,7 +88,7 @@ func (p *prefetcher) ready(ctx context.Context, state *fsm.State, env *fsm.Envir
 			p.start(ctx, state, env)
 			return false
 		}
-		return p.node.noteLoaded(ctx, env.Name, err)
+		return p.node.recordLoaded(ctx, env.Name, err)
 	default:
 		return false
 	}

@@ -69,8 +69,8 @@ func TestNodeThatLacksAFileServesWhatItHas(t *testing.T) {
 	for l.store.State().Bundle(old) != nil {
 		text += "+"
 		newest = l.beginWithFile(text)
-		if answer, err := n.Stage(t.Context(), l.question()); err != nil || answer.GetAccepted() {
-			t.Fatalf("staged without the file: %v, %v", answer, err)
+		if response, err := n.Stage(t.Context(), l.question()); err != nil || response.GetAccepted() {
+			t.Fatalf("staged without the file: %v, %v", response, err)
 		}
 		l.activate()
 		l.finish()
@@ -94,7 +94,7 @@ func TestNodeThatLacksAFileServesWhatItHas(t *testing.T) {
 }
 
 // A node that serves nothing does not wait for a file that nobody has: the other layers are better than none.
-func TestWhenAnActivationWaitsForAFile(t *testing.T) {
+func TestActivationWaitsForMissingFiles(t *testing.T) {
 	l := newDataLab(t)
 	n := l.open()
 	defer n.Close()

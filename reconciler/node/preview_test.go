@@ -96,7 +96,7 @@ func TestSecretsStayUntilASourceIsOpened(t *testing.T) {
 }
 
 // A bundle that the cluster does not keep any more has no preview, although the node may still have it on its disk.
-func TestPreviewOfWhatIsGone(t *testing.T) {
+func TestPreviewOfADeletedVersionFails(t *testing.T) {
 	l := newLab(t)
 	n := l.open()
 	defer func() { _ = n.Close() }()
@@ -112,7 +112,7 @@ func TestPreviewOfWhatIsGone(t *testing.T) {
 	}
 }
 
-func TestPreviewsThatThereAreNot(t *testing.T) {
+func TestUnknownPreviewsAreRefused(t *testing.T) {
 	l := newLab(t)
 	n := l.open()
 	defer func() { _ = n.Close() }()

@@ -43,9 +43,9 @@ func TestStagingRefusesAccessThatWouldNotHold(t *testing.T) {
 		n.config.IdentifiesReaders = test.auth
 		stop := l.run(n)
 		l.beginWith(test.dialect, test.member)
-		answer, err := n.Stage(t.Context(), l.question())
-		if err != nil || answer.GetAccepted() != (test.problem == "") || !strings.Contains(strings.Join(answer.GetProblems(), " "), test.problem) {
-			t.Errorf("%+v: %v, %v", test, answer, err)
+		response, err := n.Stage(t.Context(), l.question())
+		if err != nil || response.GetAccepted() != (test.problem == "") || !strings.Contains(strings.Join(response.GetProblems(), " "), test.problem) {
+			t.Errorf("%+v: %v, %v", test, response, err)
 		}
 		digest := l.environment().Operation.Digest
 		model, _, _ := n.modelFromDisk(l.focus, digest)
@@ -167,8 +167,8 @@ func TestOnlyChangedLayersFailStaging(t *testing.T) {
 			t.Fatal(err)
 		}
 		l.beginRecorded(l.recordFiles(sources, metadata(member)))
-		if answer, err := n.Stage(t.Context(), l.question()); err != nil || answer.GetAccepted() != accepted {
-			t.Errorf("%s: %v, %v", member, answer, err)
+		if response, err := n.Stage(t.Context(), l.question()); err != nil || response.GetAccepted() != accepted {
+			t.Errorf("%s: %v, %v", member, response, err)
 		}
 		stop()
 	}

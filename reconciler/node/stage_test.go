@@ -47,7 +47,7 @@ func TestReasonsOfRefusals(t *testing.T) {
 }
 
 // A leader may send a request for an operation that ended meanwhile. That is neither a yes nor a no.
-func TestQuestionsAboutOtherOperations(t *testing.T) {
+func TestRequestsForOtherOperationsGetNoVerdict(t *testing.T) {
 	l := newLabOf(t, "my-env", "idle")
 	n := l.open()
 	defer func() { _ = n.Close() }()
@@ -60,8 +60,8 @@ func TestQuestionsAboutOtherOperations(t *testing.T) {
 	} {
 		question := l.question()
 		spoil(question)
-		if answer, err := n.Stage(t.Context(), question); status.Code(err) != codes.FailedPrecondition {
-			t.Errorf("%s: %v, %v", name, answer, err)
+		if response, err := n.Stage(t.Context(), question); status.Code(err) != codes.FailedPrecondition {
+			t.Errorf("%s: %v, %v", name, response, err)
 		}
 	}
 }
@@ -79,33 +79,33 @@ func (d *crowdedDisk) CreateTemp(directory, pattern string) (string, durable.Fil
 	return d.Disk.CreateTemp(directory, pattern)
 }
 
-func TestWantOfDescriptorsNeitherRejectsNorEndsTheNode(t *testing.T) {
+func TestDescriptorShortageNeitherRejectsNorStopsTheNode(t *testing.T) {
 	l, disk := newLab(t), &crowdedDisk{}
 	l.disk = disk
 	n := l.open()
 	defer func() { _ = n.Close() }()
 	l.begin("points.geojson", "cities")
 	disk.crowded = true
-	if answer, err := n.Stage(t.Context(), l.question()); status.Code(err) != codes.Unavailable || len(n.failed) > 0 {
-		t.Errorf("%v, %v", answer, err)
+	if response, err := n.Stage(t.Context(), l.question()); status.Code(err) != codes.Unavailable || len(n.failed) > 0 {
+		t.Errorf("%v, %v", response, err)
 	}
 	disk.crowded = false
-	if answer, err := n.Stage(t.Context(), l.question()); !answer.GetAccepted() {
-		t.Errorf("asked again: %v, %v", answer, err)
+	if response, err := n.Stage(t.Context(), l.question()); !response.GetAccepted() {
+		t.Errorf("asked again: %v, %v", response, err)
 	}
 }
 
-func TestAnswerOfStagingNamesTheNode(t *testing.T) {
+func TestStageResponseNamesTheNode(t *testing.T) {
 	l := newLab(t)
 	var now atomic.Int64
 	l.alter = func(c *Config) { c.Now = func() time.Time { return time.UnixMilli(now.Add(1)) } }
 	n := l.open()
 	defer n.Close()
 	l.begin("points.geojson", "cities")
-	answer, err := n.Stage(t.Context(), l.question())
-	prototest.Has(t, answer, `node_id: "n1" incarnation: "i1" accepted: true services: 1`)
-	if err != nil || answer.GetDurationMs() == 0 {
-		t.Errorf("%v, %v", answer, err)
+	response, err := n.Stage(t.Context(), l.question())
+	prototest.Has(t, response, `node_id: "n1" incarnation: "i1" accepted: true services: 1`)
+	if err != nil || response.GetDurationMs() == 0 {
+		t.Errorf("%v, %v", response, err)
 	}
 	digest := l.environment().Operation.Digest
 	other, _ := n.stages.take(labEnvironment, "other")
@@ -153,7 +153,7 @@ func newDataLab(t *testing.T) *lab {
 	return l
 }
 
-func TestWhatAMissingFileMeansForStaging(t *testing.T) {
+func TestStagingClassifiesMissingFiles(t *testing.T) {
 	for cause, want := range map[error]string{blobstore.ErrNoRoom: "abstains", dataset.ErrNoRoom: "is asked again", replicator.ErrNoHolder: "rejects", io.ErrUnexpectedEOF: "is asked again"} {
 		l := newDataLab(t)
 		n := l.open()
@@ -161,9 +161,9 @@ func TestWhatAMissingFileMeansForStaging(t *testing.T) {
 		state := l.store.State()
 		staging, err := n.beginStaging(state, l.question(), func(env *fsm.Environment, st *staged) { n.stage(t.Context(), state, env, st, failingFetch(cause)) })
 		got := "is asked again"
-		if answer, _ := staging.Answer(); answer.GetAbstained() {
+		if response, _ := staging.Answer(); response.GetAbstained() {
 			got = "abstains"
-		} else if strings.Contains(strings.Join(answer.GetProblems(), ""), cause.Error()) {
+		} else if strings.Contains(strings.Join(response.GetProblems(), ""), cause.Error()) {
 			got = "rejects"
 		}
 		if err = errors.Join(err, n.Close()); got != want || err != nil {

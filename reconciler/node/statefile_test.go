@@ -56,7 +56,7 @@ func TestStatesOfAnApproval(t *testing.T) {
 
 // If a commit changes many environments, the file of each is written when its deployment has ended, not at every step.
 // One that does not end soon is shown too, after viewInterval.
-func TestStormWritesWhatHasEnded(t *testing.T) {
+func TestBurstWritesFinishedDeployments(t *testing.T) {
 	var names []string
 	for i := range 2 * viewBatch {
 		names = append(names, fmt.Sprintf("env-%02d", i))

@@ -10,7 +10,7 @@ import (
 	"github.com/honua-io/honua-gitops/test/prototest"
 )
 
-func TestJudge(t *testing.T) {
+func TestVerificationFailsOnlyForNewlyBrokenLayers(t *testing.T) {
 	fine := registry.ProbeResult{Layer: "fine", OK: true, PassedAtStaging: true}
 	broken := registry.ProbeResult{Layer: "broken", PassedAtStaging: true, Reason: "no answer"}
 	unknown := registry.ProbeResult{Layer: "unknown", PassedAtStaging: true, Reason: "the time is over", Unknown: true}
@@ -34,7 +34,7 @@ func TestJudge(t *testing.T) {
 		"only the failure counts":                 {[]registry.ProbeResult{before, damaged, broken}, true, true, []string{"layer broken: no answer"}},
 	} {
 		response := &pb.VerifyResponse{}
-		judge(response, test.results)
+		setVerdict(response, test.results)
 		answered := response.GetServed() || response.GetFailed()
 		if answered != test.answered || response.GetFailed() != test.failed || !slices.Equal(response.GetProblems(), test.problems) {
 			t.Errorf("%s: %v", name, response)

@@ -15,11 +15,11 @@ import (
 )
 
 // State files are rate-limited. A single change is written at once, and a burst costs at most viewBatch environment files
-// per viewPause. During a burst, running deployments appear when they have ended, or after viewInterval.
+// per viewBatchInterval. During a burst, running deployments appear when they have ended, or after viewInterval.
 const (
-	viewBatch    = 32
-	viewPause    = 100 * time.Millisecond
-	viewInterval = 10 * time.Second
+	viewBatch         = 32
+	viewBatchInterval = 100 * time.Millisecond
+	viewInterval      = 10 * time.Second
 )
 
 // views writes the state and approval files, which are views of the replicated state. It belongs to one goroutine.
@@ -33,7 +33,7 @@ type views struct {
 	behind map[string]time.Time
 	// failed has the errors of the last writes, by the name of an environment or the path of a file.
 	failed map[string]string
-	// begun is the start of the present viewPause, and spent the number of files that were written since.
+	// begun is the start of the present viewBatchInterval, and spent the number of files that were written since.
 	begun time.Time
 	spent int
 }
@@ -54,7 +54,7 @@ func (n *Node) writeViews(ctx context.Context) {
 		n.awaitOutcome(ctx)
 		changed := n.config.Store.Changed()
 		if n.ShowViews(ctx, n.config.Store.State()) {
-			if !clock.Sleep(ctx, viewPause) {
+			if !clock.Sleep(ctx, viewBatchInterval) {
 				return
 			}
 			continue
@@ -65,20 +65,20 @@ func (n *Node) writeViews(ctx context.Context) {
 		case <-changed:
 		case <-inspect.C:
 			v.inspect(ctx, "")
-		case ask := <-n.fileQuestions:
-			v.answer(ctx, ask)
+		case ask := <-n.fileChecks:
+			v.handleCheck(ctx, ask)
 		}
 	}
 }
 
-// awaitOutcome waits up to a viewPause while files are out of date only because a commit is being read or deployed. Its
+// awaitOutcome waits up to a viewBatchInterval while files are out of date only because a commit is being read or deployed. Its
 // environment changes every few milliseconds, and each change would replace a file.
 func (n *Node) awaitOutcome(ctx context.Context) {
 	ready := func(state *fsm.State) bool { return !n.views.lacksOnlyProgress(state) }
 	if ready(n.config.Store.State()) {
 		return
 	}
-	ctx, cancel := context.WithTimeout(ctx, viewPause)
+	ctx, cancel := context.WithTimeout(ctx, viewBatchInterval)
 	defer cancel()
 	_, _ = n.config.Store.Until(ctx, ready) // after the timeout the files show the progress
 }
@@ -91,7 +91,7 @@ func (v *views) lacksOnlyProgress(state *fsm.State) bool {
 		}
 		outdated++
 		beingRead := env.KnownHead() != env.LatestCommit
-		changesSoon := beingRead || underWay(state, env)
+		changesSoon := beingRead || inProgress(state, env)
 		if !changesSoon || outdated > viewBatch { // due handles a storm of changes
 			return false
 		}
@@ -99,11 +99,11 @@ func (v *views) lacksOnlyProgress(state *fsm.State) bool {
 	return outdated > 0
 }
 
-// answer writes the files that are behind the state, and then looks for edited files of an environment. A change of the
+// handleCheck writes the files that are behind the state, and then looks for edited files of an environment. A change of the
 // state that was not written yet could otherwise hide an edit.
-func (v *views) answer(ctx context.Context, ask fileQuestion) {
+func (v *views) handleCheck(ctx context.Context, ask fileCheck) {
 	v.node.ShowViews(ctx, v.node.config.Store.State())
-	ask.answer <- v.inspect(ctx, ask.environment)
+	ask.result <- v.inspect(ctx, ask.environment)
 }
 
 func newViews(n *Node) *views {
@@ -111,7 +111,7 @@ func newViews(n *Node) *views {
 }
 
 // ShowViews writes the files that changed. full reports that some have to wait
-// for the next viewPause. Run calls it, or the simulator does, but never two
+// for the next viewBatchInterval. Run calls it, or the simulator does, but never two
 // callers at once.
 func (n *Node) ShowViews(ctx context.Context, state *fsm.State) (full bool) {
 	v := n.views
@@ -143,13 +143,13 @@ func (v *views) due(state *fsm.State) (due []*fsm.Environment, later bool) {
 		if !known {
 			v.behind[env.Name], since = now, now
 		}
-		return underWay(state, env) && now.Sub(since).Abs() < viewInterval
+		return inProgress(state, env) && now.Sub(since).Abs() < viewInterval
 	})
 	return due, len(due) < changed
 }
 
-// underWay reports whether a deployment is about to change again.
-func underWay(state *fsm.State, env *fsm.Environment) bool {
+// inProgress reports whether a deployment is about to change again.
+func inProgress(state *fsm.State, env *fsm.Environment) bool {
 	if env.Operation != nil {
 		return true
 	}
@@ -158,7 +158,7 @@ func underWay(state *fsm.State, env *fsm.Environment) bool {
 }
 
 func (v *views) spend() bool {
-	if now := v.node.config.Now(); now.Sub(v.begun).Abs() >= viewPause {
+	if now := v.node.config.Now(); now.Sub(v.begun).Abs() >= viewBatchInterval {
 		v.begun, v.spent = now, 0
 	}
 	v.spent++

@@ -23,7 +23,7 @@ func TestStateFileDelaysProgressButNotTheOutcome(t *testing.T) {
 			n.ShowViews(t.Context(), l.store.State())
 		}
 		l.begin("points.geojson", "cities")
-		expectDelay("staging", viewPause)
+		expectDelay("staging", viewBatchInterval)
 		expectDelay("no change", 0)
 		l.activate()
 		go func() {
@@ -39,6 +39,6 @@ func TestStateFileDelaysProgressButNotTheOutcome(t *testing.T) {
 		l.lead(&pb.Payload{Command: &pb.Payload_ObserveHead{ObserveHead: head}})
 		graphs := []*pb.CommitGraphValue{{Environment: l.focus, Commits: []*pb.CommitValue{{Id: head.GetHead()}}}}
 		l.lead(&pb.Payload{Command: &pb.Payload_RecordCommits{RecordCommits: &pb.RecordCommits{Graphs: graphs}}})
-		expectDelay("a new head is being read", viewPause)
+		expectDelay("a new head is being read", viewBatchInterval)
 	})
 }

@@ -29,15 +29,15 @@ const (
 // HTTPRemote implements Git's smart HTTP protocol. It remembers where the repository is after redirects and that the
 // server supports version 2, so that a poll is a single request on a connection that stays open.
 type HTTPRemote struct {
-	origin    *url.URL
-	maxAnswer int64
+	origin      *url.URL
+	maxResponse int64
 
 	mu     sync.Mutex
 	client *http.Client
-	// authorities has the CAs that client trusts, as PEM, or nil for the system's.
-	authorities []byte
-	// found is nil until the server is known to support version 2.
-	found *Discovery
+	// rootCAs has the CAs that client trusts, as PEM, or nil for the system's.
+	rootCAs []byte
+	// discovery is nil until the server is known to support version 2.
+	discovery *Discovery
 }
 
 // Discovery has the capabilities of a version 2 server. Passing it to the fetch process saves a request.
@@ -52,18 +52,18 @@ func (d *Discovery) advertisement() advertisement {
 }
 
 // NewHTTPRemote returns a client for a server. Responses are limited to maxResponse bytes.
-func NewHTTPRemote(r Remote, maxAnswer int64) *HTTPRemote {
-	return &HTTPRemote{origin: r.base, maxAnswer: maxAnswer, client: newClient(nil)}
+func NewHTTPRemote(r Remote, maxResponse int64) *HTTPRemote {
+	return &HTTPRemote{origin: r.base, maxResponse: maxResponse, client: newClient(nil)}
 }
 
 // newClient returns a client that trusts these CAs, or those of the system for nil. It uses the proxy that HTTPS_PROXY,
 // HTTP_PROXY and NO_PROXY name.
-func newClient(authorities *x509.CertPool) *http.Client {
+func newClient(rootCAs *x509.CertPool) *http.Client {
 	return &http.Client{
 		CheckRedirect: checkRedirect,
 		Transport: &http.Transport{
 			Proxy:                  http.ProxyFromEnvironment,
-			TLSClientConfig:        &tls.Config{MinVersion: tls.VersionTLS12, RootCAs: authorities},
+			TLSClientConfig:        &tls.Config{MinVersion: tls.VersionTLS12, RootCAs: rootCAs},
 			ForceAttemptHTTP2:      true,
 			MaxIdleConns:           2,
 			IdleConnTimeout:        15 * time.Minute,
@@ -84,13 +84,13 @@ func (h *HTTPRemote) clientFor(login Login) (*http.Client, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%w: GitOps.Credentials.CaFile: %w", failure.ErrConfig, err)
 	}
-	if !bytes.Equal(content, h.authorities) {
+	if !bytes.Equal(content, h.rootCAs) {
 		pool := x509.NewCertPool()
 		if !pool.AppendCertsFromPEM(content) {
 			return nil, fmt.Errorf("%w: GitOps.Credentials.CaFile: %s holds no PEM certificate", failure.ErrConfig, login.CAFile)
 		}
 		h.client.CloseIdleConnections()
-		h.client, h.authorities = newClient(pool), content
+		h.client, h.rootCAs = newClient(pool), content
 	}
 	return h.client, nil
 }
@@ -137,7 +137,7 @@ func (h *HTTPRemote) Head(ctx context.Context, branch string, login Login) (stri
 // list lists refs. After an error it discards the discovery, because the server may have been replaced.
 func (h *HTTPRemote) list(ctx context.Context, branch string, login Login) (refScan, error) {
 	if found := h.Discovery(); found != nil {
-		scan, err := listRefs(ctx, found.advertisement(), h.asker(found.Base, login), branch)
+		scan, err := listRefs(ctx, found.advertisement(), h.roundTripper(found.Base, login), branch)
 		if err == nil {
 			return scan, nil
 		}
@@ -151,7 +151,7 @@ func (h *HTTPRemote) list(ctx context.Context, branch string, login Login) (refS
 	if err != nil || ad.version != 2 {
 		return scan, err
 	}
-	scan, err = listRefs(ctx, ad, h.asker(base, login), branch)
+	scan, err = listRefs(ctx, ad, h.roundTripper(base, login), branch)
 	if err == nil {
 		h.remember(&Discovery{Base: base, Capabilities: ad.capabilities})
 	}
@@ -162,13 +162,13 @@ func (h *HTTPRemote) list(ctx context.Context, branch string, login Login) (refS
 func (h *HTTPRemote) Discovery() *Discovery {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	return h.found
+	return h.discovery
 }
 
 func (h *HTTPRemote) remember(found *Discovery) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	h.found = found
+	h.discovery = found
 }
 
 // discover requests the server's protocol version and capabilities, and finds the repository's URL after redirects.
@@ -194,8 +194,8 @@ func (h *HTTPRemote) discover(ctx context.Context, login Login, scan *refScan) (
 	return ad, &base, err
 }
 
-// asker sends requests to the upload-pack service at base.
-func (h *HTTPRemote) asker(base *url.URL, login Login) asker {
+// roundTripper sends requests to the upload-pack service at base.
+func (h *HTTPRemote) roundTripper(base *url.URL, login Login) roundTripper {
 	return func(ctx context.Context, text string) (io.ReadCloser, error) {
 		return h.post(ctx, base, login, text, "version=2")
 	}
@@ -223,7 +223,7 @@ func (h *HTTPRemote) post(ctx context.Context, base *url.URL, login Login, text,
 }
 
 func (h *HTTPRemote) bounded(body io.Reader) io.Reader {
-	return &boundedReader{from: body, left: h.maxAnswer}
+	return &boundedReader{from: body, left: h.maxResponse}
 }
 
 // do sends a request and accepts only the expected content type. It sends nothing while the server's last Retry-After,

@@ -21,11 +21,11 @@ type Pack struct {
 func (p *Pack) Close() error { return p.closer() }
 
 // openPack reads the response to a fetch up to the first byte of the pack.
-func openPack(answer io.Reader, ad advertisement) (io.Reader, error) {
+func openPack(response io.Reader, ad advertisement) (io.Reader, error) {
 	if ad.version == 2 {
-		return openSection(newPktReader(answer))
+		return openSection(newPktReader(response))
 	}
-	buffered := bufio.NewReader(answer)
+	buffered := bufio.NewReader(response)
 	lines := newPktReader(buffered)
 	if err := skipAcknowledgements(buffered, lines); err != nil {
 		return nil, err

@@ -11,9 +11,9 @@ import (
 )
 
 const (
-	// PollAnswerBytes bounds the response to a poll: enough for 100,000 branches of an older server.
-	PollAnswerBytes = 16 << 20
-	maxCapabilities = 256
+	// PollResponseBytes bounds the response to a poll: enough for 100,000 branches of an older server.
+	PollResponseBytes = 16 << 20
+	maxCapabilities   = 256
 )
 
 // refScan looks for one branch among the refs that a server lists. Without a branch it collects the tags.

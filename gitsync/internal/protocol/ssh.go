@@ -37,12 +37,12 @@ func (s SSHHead) list(ctx context.Context, branch string, login Login) (refScan,
 		return scan, err
 	}
 	defer session.close()
-	session.out = &boundedReader{from: session.out, left: PollAnswerBytes}
+	session.out = &boundedReader{from: session.out, left: PollResponseBytes}
 	ad, err := readAdvertisement(session.out, &scan)
 	if err != nil || ad.version != 2 {
 		return scan, session.explain(err)
 	}
-	return listRefs(ctx, ad, session.ask, branch)
+	return listRefs(ctx, ad, session.send, branch)
 }
 
 // sshSession is one git-upload-pack on the server. It ends when the context that it was
@@ -111,8 +111,8 @@ func (s *sshSession) start(auth *sshAuth, r Remote) error {
 	return nil
 }
 
-// ask sends a request within the session.
-func (s *sshSession) ask(_ context.Context, request string) (io.ReadCloser, error) {
+// send sends a request within the session.
+func (s *sshSession) send(_ context.Context, request string) (io.ReadCloser, error) {
 	if _, err := io.WriteString(s.in, request); err != nil {
 		return nil, s.explain(fmt.Errorf("%w: %w", failure.ErrUnavailable, err))
 	}

@@ -15,8 +15,8 @@ import (
 const (
 	// maxWait caps a server's Retry-After.
 	maxWait = time.Hour
-	// maxSaid limits how much of a server's message is repeated.
-	maxSaid = 300
+	// maxServerMessage limits how much of a server's message is repeated.
+	maxServerMessage = 300
 )
 
 // checkStatus returns an error unless the response has the expected status and content type.
@@ -27,7 +27,7 @@ func checkStatus(response *http.Response, contentType string, login Login) error
 		status += errorText(response, login)
 	}
 	busy := code == http.StatusTooManyRequests || code == http.StatusServiceUnavailable || code == http.StatusForbidden
-	if until := askAgain(response.Header, time.Now()); busy && !until.IsZero() {
+	if until := retryAfter(response.Header, time.Now()); busy && !until.IsZero() {
 		return &failure.WaitError{Until: until, Text: fmt.Sprintf("%v: %s; it limits requests, and is asked again at %s",
 			failure.ErrUnavailable, status, until.UTC().Format(time.RFC3339))}
 	}
@@ -53,8 +53,8 @@ func errorText(response *http.Response, login Login) string {
 	if !strings.HasPrefix(response.Header.Get("Content-Type"), "text/plain") {
 		return ""
 	}
-	body, err := io.ReadAll(io.LimitReader(response.Body, maxSaid))
-	text := strings.Join(strings.Fields(untrusted.Clean(string(body), maxSaid)), " ")
+	body, err := io.ReadAll(io.LimitReader(response.Body, maxServerMessage))
+	text := strings.Join(strings.Fields(untrusted.Clean(string(body), maxServerMessage)), " ")
 	if err != nil || text == "" || text == http.StatusText(response.StatusCode) {
 		return ""
 	}
@@ -72,11 +72,11 @@ func userHint(login Login) string {
 	return fmt.Sprintf("; the password was sent for the user %q: if the host wants another one with this kind of token, set GitOps.Credentials.Username", login.Username)
 }
 
-// askAgain returns the time before which the server must not be called again, or zero. Retry-After is described in RFC
+// retryAfter returns the time before which the server must not be called again, or zero. Retry-After is described in RFC
 // 9110, section 10.2.3. GitHub may instead name the time at which a limit that was reached is reset
 // (https://docs.github.com/rest/using-the-rest-api/rate-limits-for-the-rest-api). GitLab does the same, without "X-" in
 // the names of the headers.
-func askAgain(header http.Header, now time.Time) time.Time {
+func retryAfter(header http.Header, now time.Time) time.Time {
 	var until time.Time
 	after := header.Get("Retry-After")
 	if seconds, err := strconv.ParseInt(after, 10, 32); err == nil && seconds >= 0 {

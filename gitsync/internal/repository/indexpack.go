@@ -30,16 +30,16 @@ const (
 	maxDeltaDepth = 4095
 )
 
-// unpacking is a pack that is being indexed. The library would need memory for each whole object. Here objects are
+// unpacker is a pack that is being indexed. The library would need memory for each whole object. Here objects are
 // hashed while they are unpacked, so that an object that is small in the pack and huge afterwards only takes time.
 // Bases of deltas are kept in memory or in a file, within limits.
-type unpacking struct {
+type unpacker struct {
 	// check ends the work with an error when its time is over.
 	check func() error
 	// objects are all objects of the pack, in its order. Those that are stored as a delta have no name until the delta
 	// is applied.
 	objects []packedObject
-	kin     deltaIndex
+	deltas  deltaIndex
 	// descendants has the number of deltas that depend on each object.
 	descendants []uint32
 	// left is the number of bytes that may still be unpacked.
@@ -68,7 +68,7 @@ func (p kindAndOffset) offset() int64             { return int64(p & (1<<56 - 1)
 // indexPack reads a whole pack from stream, and returns its objects and its checksum. file already has what was read
 // from stream.
 func indexPack(ctx context.Context, stream io.Reader, file *os.File, limits PackLimits) ([]packedObject, plumbing.Hash, error) {
-	u := &unpacking{check: ctx.Err, scratch: scratch{dir: filepath.Dir(file.Name()), progress: limits.Progress}, buffer: make([]byte, 32<<10)}
+	u := &unpacker{check: ctx.Err, scratch: scratch{dir: filepath.Dir(file.Name()), progress: limits.Progress}, buffer: make([]byte, 32<<10)}
 	scanner := packfile.NewScanner(struct{ io.Reader }{stream}) // hides Seek, because the pack is still arriving
 	_, count, err := scanner.Header()
 	if err != nil {
@@ -96,7 +96,7 @@ func indexPack(ctx context.Context, stream io.Reader, file *os.File, limits Pack
 }
 
 // next reads the next object as it arrives. Deltas are applied after the whole pack has arrived.
-func (u *unpacking) next(scanner *packfile.Scanner) error {
+func (u *unpacker) next(scanner *packfile.Scanner) error {
 	if err := u.check(); err != nil {
 		return err
 	}
@@ -113,7 +113,7 @@ func (u *unpacking) next(scanner *packfile.Scanner) error {
 	if header.Type.IsDelta() {
 		return u.difference(scanner, header)
 	}
-	hasher := u.newNamer(header.Type, header.Length)
+	hasher := u.newHasher(header.Type, header.Length)
 	crc, err := readObject(scanner, header, hasher)
 	if err != nil {
 		return err
@@ -124,7 +124,7 @@ func (u *unpacking) next(scanner *packfile.Scanner) error {
 
 // difference reads a delta as it arrives. It counts the claimed size of the result already now, before the delta is
 // applied.
-func (u *unpacking) difference(scanner *packfile.Scanner, header *packfile.ObjectHeader) error {
+func (u *unpacker) difference(scanner *packfile.Scanner, header *packfile.ObjectHeader) error {
 	start := beginning{progress: u.scratch.progress}
 	crc, err := readObject(scanner, header, &start)
 	if err != nil {
@@ -134,7 +134,7 @@ func (u *unpacking) difference(scanner *packfile.Scanner, header *packfile.Objec
 	if err != nil {
 		return err
 	}
-	u.kin.add(len(u.objects), header)
+	u.deltas.add(len(u.objects), header)
 	u.objects = append(u.objects, packedObject{crc: crc, location: packKindAndOffset(header.Type, header.Offset)})
 	return u.spend(size)
 }
@@ -160,7 +160,7 @@ func (b *beginning) Write(p []byte) (int, error) {
 }
 
 // spend counts bytes before they are unpacked, and fails if there are too many.
-func (u *unpacking) spend(bytes int64) error {
+func (u *unpacker) spend(bytes int64) error {
 	if bytes > u.left {
 		return fmt.Errorf("%w: the pack unpacks to more than GitOps.Limits.MaxHistoryBytes", failure.ErrTransferSize)
 	}
@@ -184,22 +184,22 @@ func endsWith(file *os.File, checksum plumbing.Hash) error {
 	return nil
 }
 
-// namer computes the name of an object. It does not look for collisions of SHA-1, which would take most of the time of
+// objectHasher computes the name of an object. It does not look for collisions of SHA-1, which would take most of the time of
 // a long history: an object that is used is hashed again when it is read, with that check.
-type namer struct {
+type objectHasher struct {
 	hash     hash.Hash
 	progress Progress
 }
 
-func (u *unpacking) newNamer(kind plumbing.ObjectType, size int64) namer {
-	n := namer{hash: sha1.New(), progress: u.scratch.progress} //nolint:gosec // the format has it
+func (u *unpacker) newHasher(kind plumbing.ObjectType, size int64) objectHasher {
+	n := objectHasher{hash: sha1.New(), progress: u.scratch.progress} //nolint:gosec // the format has it
 	fmt.Fprintf(n.hash, "%s %d\x00", kind, size)
 	return n
 }
 
-func (n namer) Write(p []byte) (int, error) {
+func (n objectHasher) Write(p []byte) (int, error) {
 	n.progress.add(len(p))
 	return n.hash.Write(p)
 }
 
-func (n namer) Sum() plumbing.Hash { return plumbing.Hash(n.hash.Sum(nil)) }
+func (n objectHasher) Sum() plumbing.Hash { return plumbing.Hash(n.hash.Sum(nil)) }

@@ -19,7 +19,7 @@ import (
 type objectFolder struct {
 	dir     string
 	packs   []*storedPack
-	looked  bool
+	loaded  bool
 	scratch *scratch
 	buffer  []byte
 	bases   baseCache
@@ -55,7 +55,7 @@ func (s *objectFolder) close() {
 
 // locate finds an object; it fails with fs.ErrNotExist if it is not here.
 func (s *objectFolder) locate(hash plumbing.Hash) (objectLocation, error) {
-	if err := s.look(); err != nil {
+	if err := s.loadPacks(); err != nil {
 		return objectLocation{}, err
 	}
 	for _, p := range s.packs {
@@ -75,9 +75,9 @@ func (s *objectFolder) locate(hash plumbing.Hash) (objectLocation, error) {
 	return objectLocation{file: file}, nil
 }
 
-// look opens the packs' indexes, once.
-func (s *objectFolder) look() error {
-	if s.looked {
+// loadPacks opens the packs' indexes, once.
+func (s *objectFolder) loadPacks() error {
+	if s.loaded {
 		return nil
 	}
 	names, err := fs.Glob(os.DirFS(s.dir), "pack/pack-*.idx") // the folder's own path may contain brackets
@@ -95,7 +95,7 @@ func (s *objectFolder) look() error {
 		}
 		s.packs = append(s.packs, &storedPack{path: strings.TrimSuffix(name, ".idx") + ".pack", index: index})
 	}
-	s.looked = true
+	s.loaded = true
 	return nil
 }
 

@@ -106,8 +106,8 @@ func (o *Objects) Close() {
 // A pack that cannot be opened fails when it is read.
 func (o *Objects) Pin() {
 	for _, folder := range o.folders {
-		folder.looked = false
-		_ = folder.look()
+		folder.loaded = false
+		_ = folder.loadPacks()
 		for _, pack := range folder.packs {
 			_ = pack.open()
 		}

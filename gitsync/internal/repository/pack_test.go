@@ -103,9 +103,9 @@ func TestDamagedPacksAreNotStored(t *testing.T) {
 // were made.
 func TestScratchIsBounded(t *testing.T) {
 	s := scratch{dir: t.TempDir()}
-	small, err := s.room(maxScratchMemory)
+	small, err := s.reserve(maxScratchMemory)
 	must(t, err)
-	large, err := s.room(4)
+	large, err := s.reserve(4)
 	must(t, err)
 	if small.file != nil || large.file == nil || len(entries(t, s.dir)) != 0 {
 		t.Errorf("%v, %v, left is %v", small.file, large.file, entries(t, s.dir))
@@ -119,7 +119,7 @@ func TestScratchIsBounded(t *testing.T) {
 	if _, err := large.at.ReadAt(got[:], 1); err != nil || string(got[:]) != "23" {
 		t.Errorf("%q, %v", got, err)
 	}
-	if _, err := s.room(maxScratchFiles); !errors.Is(err, failure.ErrTransferSize) {
+	if _, err := s.reserve(maxScratchFiles); !errors.Is(err, failure.ErrTransferSize) {
 		t.Errorf("%v", err)
 	}
 	for _, k := range []*scratchFile{small, large, large, nil} {
@@ -225,7 +225,7 @@ func TestIndexOfALargePack(t *testing.T) {
 }
 
 // The number of objects that a history may have depends on the memory that the operator allows, and the error says so.
-func TestMostObjects(t *testing.T) {
+func TestObjectsOfAPackAreLimited(t *testing.T) {
 	pack, err := os.ReadFile(packsOfGit(t)["whole"] + ".pack")
 	must(t, err)
 	count := int64(binary.BigEndian.Uint32(pack[8:]))

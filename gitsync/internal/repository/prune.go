@@ -26,7 +26,7 @@ const (
 // mirror would otherwise grow by its size with every commit. Afterwards the objects must be opened again.
 func (o *Objects) Prune(ctx context.Context, needed func(plumbing.Hash) bool, limits PackLimits) error {
 	for _, folder := range o.folders {
-		if err := folder.look(); err != nil {
+		if err := folder.loadPacks(); err != nil {
 			return err
 		}
 		for _, pack := range folder.packs {

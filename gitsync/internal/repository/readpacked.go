@@ -115,7 +115,7 @@ func (s *objectFolder) unpackAt(p *storedPack, root *packfile.ObjectHeader) (*sc
 	if _, err := p.scanner.SeekObjectHeader(root.Offset); err != nil {
 		return nil, err
 	}
-	content, err := s.scratch.room(root.Length)
+	content, err := s.scratch.reserve(root.Length)
 	if err != nil {
 		return nil, err
 	}
@@ -142,7 +142,7 @@ func (s *objectFolder) applied(p *storedPack, offset int64, base *scratchFile) (
 	if err != nil {
 		return nil, err
 	}
-	content, err := s.scratch.room(change.size)
+	content, err := s.scratch.reserve(change.size)
 	if err != nil {
 		return nil, err
 	}

@@ -70,15 +70,15 @@ func (k *deltaIndex) mayBeBase(offset int64) bool {
 
 // resolve finds the names of the objects that are stored as deltas. It begins with each whole object, applies the
 // deltas to it, then the deltas of these results, and so on.
-func (u *unpacking) resolve(scanner *packfile.Scanner) error {
-	u.kin.sort()
+func (u *unpacker) resolve(scanner *packfile.Scanner) error {
+	u.deltas.sort()
 	u.countDescendants()
 	for i := range u.objects {
 		root := u.objects[i]
 		if root.location.kind().IsDelta() {
 			continue
 		}
-		children := u.kin.of(root.location.offset(), root.name)
+		children := u.deltas.of(root.location.offset(), root.name)
 		if len(children) == 0 {
 			continue
 		}
@@ -92,17 +92,17 @@ func (u *unpacking) resolve(scanner *packfile.Scanner) error {
 			return err
 		}
 	}
-	if u.kin.found < len(u.kin.byOffset)+len(u.kin.byName) {
+	if u.deltas.found < len(u.deltas.byOffset)+len(u.deltas.byName) {
 		return ErrNoBase
 	}
 	return nil
 }
 
 // countDescendants counts the deltas that depend on each object by its offset. A base stands before these.
-func (u *unpacking) countDescendants() {
+func (u *unpacker) countDescendants() {
 	u.descendants = make([]uint32, len(u.objects))
 	base := len(u.objects) - 1
-	for _, delta := range slices.Backward(u.kin.byOffset) {
+	for _, delta := range slices.Backward(u.deltas.byOffset) {
 		for base > 0 && u.objects[base].location.offset() > delta.base {
 			base--
 		}
@@ -110,7 +110,7 @@ func (u *unpacking) countDescendants() {
 	}
 }
 
-func (u *unpacking) unpackWhole(scanner *packfile.Scanner, offset int64) (*scratchFile, error) {
+func (u *unpacker) unpackWhole(scanner *packfile.Scanner, offset int64) (*scratchFile, error) {
 	header, err := scanner.SeekObjectHeader(offset)
 	if err != nil {
 		return nil, err
@@ -118,7 +118,7 @@ func (u *unpacking) unpackWhole(scanner *packfile.Scanner, offset int64) (*scrat
 	if err := u.spend(header.Length); err != nil {
 		return nil, err
 	}
-	base, err := u.scratch.room(header.Length)
+	base, err := u.scratch.reserve(header.Length)
 	if err != nil {
 		return nil, err
 	}
@@ -131,7 +131,7 @@ func (u *unpacking) unpackWhole(scanner *packfile.Scanner, offset int64) (*scrat
 
 // descend resolves the deltas of base, and then the deltas of the results. The objects keep the kind of a delta, so
 // that resolve skips them.
-func (u *unpacking) descend(scanner *packfile.Scanner, kind plumbing.ObjectType, base *scratchFile, children []uint32, depth int) error {
+func (u *unpacker) descend(scanner *packfile.Scanner, kind plumbing.ObjectType, base *scratchFile, children []uint32, depth int) error {
 	if depth > maxDeltaDepth {
 		return errDeepened
 	}
@@ -146,7 +146,7 @@ func (u *unpacking) descend(scanner *packfile.Scanner, kind plumbing.ObjectType,
 			continue // its base is in the pack twice
 		}
 		offset := object.location.offset()
-		name, content, err := u.apply(scanner, kind, base, offset, u.kin.mayBeBase(offset))
+		name, content, err := u.apply(scanner, kind, base, offset, u.deltas.mayBeBase(offset))
 		if err != nil {
 			return err
 		}
@@ -154,8 +154,8 @@ func (u *unpacking) descend(scanner *packfile.Scanner, kind plumbing.ObjectType,
 			base.release()
 		}
 		object.name = name
-		u.kin.found++
-		if next := u.kin.of(offset, name); len(next) > 0 {
+		u.deltas.found++
+		if next := u.deltas.of(offset, name); len(next) > 0 {
 			err = u.descend(scanner, kind, content, next, depth+1)
 		}
 		content.release()
@@ -168,7 +168,7 @@ func (u *unpacking) descend(scanner *packfile.Scanner, kind plumbing.ObjectType,
 
 // apply applies a delta to its base and computes the name of the result. It keeps the content only if the result may be
 // a base itself.
-func (u *unpacking) apply(scanner *packfile.Scanner, kind plumbing.ObjectType, base *scratchFile, offset int64, keep bool) (name plumbing.Hash, content *scratchFile, err error) {
+func (u *unpacker) apply(scanner *packfile.Scanner, kind plumbing.ObjectType, base *scratchFile, offset int64, keep bool) (name plumbing.Hash, content *scratchFile, err error) {
 	if _, err = scanner.SeekObjectHeader(offset); err != nil {
 		return name, nil, err
 	}
@@ -181,10 +181,10 @@ func (u *unpacking) apply(scanner *packfile.Scanner, kind plumbing.ObjectType, b
 	if err != nil {
 		return name, nil, err
 	}
-	hasher := u.newNamer(kind, p.size)
+	hasher := u.newHasher(kind, p.size)
 	to := io.Writer(hasher)
 	if keep {
-		content, err = u.scratch.room(p.size)
+		content, err = u.scratch.reserve(p.size)
 		if err != nil {
 			return name, nil, err
 		}

@@ -37,8 +37,8 @@ type scratchFile struct {
 	scratch *scratch
 }
 
-// room reserves space for an object of at most this size.
-func (s *scratch) room(size int64) (*scratchFile, error) {
+// reserve reserves space for an object of at most this size.
+func (s *scratch) reserve(size int64) (*scratchFile, error) {
 	if s.memory+size <= maxScratchMemory {
 		s.memory += size
 		k := &scratchFile{size: size, data: make([]byte, size), scratch: s}
