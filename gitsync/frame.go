@@ -130,7 +130,7 @@ func readHeader(from io.Reader) (frameHeader, error) {
 	var header frameHeader
 	var prefix [4]byte
 	if _, err := io.ReadFull(from, prefix[:]); err != nil {
-		return header, fmt.Errorf("%w: no answer", ErrWorker)
+		return header, fmt.Errorf("%w: no result", ErrWorker)
 	}
 	size := binary.BigEndian.Uint32(prefix[:])
 	if size > maxHeaderBytes {
@@ -139,7 +139,7 @@ func readHeader(from io.Reader) (frameHeader, error) {
 	// The buffer grows as the data arrive, so that a wrong length alone costs no memory.
 	var text bytes.Buffer
 	if n, err := io.CopyN(&text, from, int64(size)); err != nil {
-		return header, fmt.Errorf("%w: answer cut off after %d bytes", ErrWorker, n)
+		return header, fmt.Errorf("%w: result truncated after %d bytes", ErrWorker, n)
 	}
 	if err := json.Unmarshal(text.Bytes(), &header); err != nil {
 		return header, fmt.Errorf("%w: %w", ErrWorker, err)

@@ -73,7 +73,7 @@ func TestRateLimits(t *testing.T) {
 		before := s.http.Requests(gitserver.Advertise)
 		for range 3 {
 			if _, err := m.Head(t.Context()); !errors.Is(err, ErrUnavailable) || !strings.Contains(err.Error(), "secondary rate limit") ||
-				!strings.Contains(err.Error(), "asked again at 20") {
+				!strings.Contains(err.Error(), "next attempt is at 20") {
 				t.Errorf("%s: %v", name, err)
 			}
 		}

@@ -19,8 +19,8 @@ const (
 	msgChecksFailed    = "The configuration was refused"
 	msgWaitsForFormat  = "The commit waits for the end of the upgrade"
 	msgWarning         = "The configuration has a warning"
-	msgProposal        = "a decision was not taken"
-	msgClockSkew       = "this node's clock is far from the other voters': the cluster goes by theirs"
-	msgNodeSilent      = "a node's status is not to be had"
-	msgUploadRefused   = "the content was refused"
+	msgProposal        = "proposal failed"
+	msgClockSkew       = "this node's clock is far from the other voters': the cluster uses theirs"
+	msgNodeSilent      = "node status unavailable"
+	msgUploadRefused   = "bundle upload rejected"
 )

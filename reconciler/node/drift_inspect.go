@@ -165,7 +165,7 @@ func (n *Node) inspectCatalog(ctx context.Context, s Serving, encoded []byte) []
 	rebuilt, err := n.rebuild(ctx, s, model, want)
 	switch {
 	case err != nil:
-		drift.Message += "; it cannot be built anew: " + err.Error()
+		drift.Message += "; it cannot be rebuilt: " + err.Error()
 	case !rebuilt:
 		return nil // something else was activated meanwhile
 	default:

@@ -44,7 +44,7 @@ func look(t *testing.T, n *Node) []string {
 	for _, f := range response.GetFindings() {
 		text := f.GetKind() + " " + f.GetObject() + ": " + f.GetMessage()
 		if f.GetCorrected() {
-			text += " (put right)"
+			text += " (corrected)"
 		}
 		found = append(found, text)
 	}
@@ -139,7 +139,7 @@ func TestCatalogDriftIsCorrected(t *testing.T) {
 	current.Model().Services[0].Layers[0].Title = "something else"
 	release()
 	found := look(t, n)
-	if !slices.Equal(found, []string{"catalog my-env: what is served is not what its content says (put right)"}) {
+	if !slices.Equal(found, []string{"catalog my-env: what is served is not what its content says (corrected)"}) {
 		t.Errorf("%q", found)
 	}
 	mended, release, _ := l.registry.Current(labEnvironment)
@@ -162,7 +162,7 @@ func TestCatalogDriftIsCorrected(t *testing.T) {
 func TestAnotherCatalogIsReplaced(t *testing.T) {
 	l, n := deployed(t)
 	l.registry.Swap(labEnvironment, nil)
-	if found := look(t, n); !slices.Equal(found, []string{"catalog my-env: nothing is served (put right)"}) {
+	if found := look(t, n); !slices.Equal(found, []string{"catalog my-env: nothing is served (corrected)"}) {
 		t.Errorf("%q", found)
 	}
 	if digest, _ := l.registry.Digest(labEnvironment); digest != n.Serves()[0].Digest {
@@ -182,7 +182,7 @@ func TestContentDriftIsCorrected(t *testing.T) {
 			t.Fatal(err)
 		}
 		found := look(t, n)
-		if len(found) != 1 || !strings.HasPrefix(found[0], "content "+n.Serves()[0].Digest) || !strings.HasSuffix(found[0], "(put right)") {
+		if len(found) != 1 || !strings.HasPrefix(found[0], "content "+n.Serves()[0].Digest) || !strings.HasSuffix(found[0], "(corrected)") {
 			t.Errorf("%s: %q", what, found)
 		}
 		if _, err := n.bundles.get(n.Serves()[0].Digest); err != nil {
@@ -230,7 +230,7 @@ func TestFileDriftIsCorrected(t *testing.T) {
 		if err := harm(); err != nil {
 			t.Fatal(err)
 		}
-		if found := look(t, n); !slices.Equal(found, []string{"file " + path + ": the file was not as it was written (put right)"}) {
+		if found := look(t, n); !slices.Equal(found, []string{"file " + path + ": the file was not as it was written (corrected)"}) {
 			t.Errorf("%s: %q", what, found)
 		}
 		if got, err := os.ReadFile(path); err != nil || string(got) != string(good) {

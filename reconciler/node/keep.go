@@ -35,7 +35,7 @@ func (v *views) archiveForeign(ctx context.Context, path string) error {
 		return err
 	}
 	if err := errors.Join(v.node.files.Rename(path, kept), v.node.files.SyncDirectory(filepath.Dir(path))); err != nil {
-		return fmt.Errorf("it holds a history that this cluster does not know, and cannot be set aside: %w", err)
+		return fmt.Errorf("it holds a history that this cluster does not know, and cannot be archived: %w", err)
 	}
 	if len(found) > 0 && !json.Valid(bytes.TrimPrefix(found, []byte("\uFEFF"))) {
 		v.node.config.Logger.WarnContext(ctx, msgGarbled, "file", path, "kept_as", kept)

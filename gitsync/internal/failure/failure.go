@@ -52,7 +52,7 @@ var (
 	ErrRedirect        error = &failure{"redirect_refused", Configuration, "refused a redirect to another host"}
 	ErrUnsupported     error = &failure{"unsupported_repository", Configuration, "unsupported repository format"}
 	ErrUnavailable     error = &failure{"repository_unavailable", Transient, "the repository is unavailable"}
-	ErrGarbage         error = &failure{"garbage_answer", Transient, "the Git server sent an invalid answer"}
+	ErrGarbage         error = &failure{"garbage_answer", Transient, "the Git server sent an invalid response"}
 	ErrEmptyRepository error = &failure{"empty_repository", Transient, "the repository is empty"}
 	ErrBranchNotFound  error = &failure{"branch_not_found", Transient, "branch not found"}
 	ErrTagNotFound     error = &failure{"tag_not_found", Transient, "tag not found"}

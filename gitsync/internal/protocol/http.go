@@ -103,7 +103,7 @@ func checkRedirect(next *http.Request, via []*http.Request) error {
 	case len(via) > maxRedirects:
 		return fmt.Errorf("%w: too many redirects", failure.ErrUnavailable)
 	case first.Method != http.MethodGet:
-		return fmt.Errorf("%w: it came in answer to a request with content", failure.ErrRedirect)
+		return fmt.Errorf("%w: it was the response to a request with a body", failure.ErrRedirect)
 	case !sameHost(first.URL, next.URL):
 		return fmt.Errorf("%w: from %s to %s", failure.ErrRedirect, first.URL.Host, next.URL.Host)
 	}

@@ -28,7 +28,7 @@ func checkStatus(response *http.Response, contentType string, login Login) error
 	}
 	busy := code == http.StatusTooManyRequests || code == http.StatusServiceUnavailable || code == http.StatusForbidden
 	if until := retryAfter(response.Header, time.Now()); busy && !until.IsZero() {
-		return &failure.WaitError{Until: until, Text: fmt.Sprintf("%v: %s; it limits requests, and is asked again at %s",
+		return &failure.WaitError{Until: until, Text: fmt.Sprintf("%v: %s; it limits requests, so the next attempt is at %s",
 			failure.ErrUnavailable, status, until.UTC().Format(time.RFC3339))}
 	}
 	switch {
