@@ -13,21 +13,21 @@
 // # Files
 //
 //   - Applying an entry: start with commands.go, which names the function that executes each command. It is run by
-//     store.go, apply.go, command.go and change.go, with requests.go (idempotency), clock.go, errors.go and
+//     store.go, apply.go, envelope.go and transaction.go, with requests.go (idempotency), clock.go, errors.go and
 //     format*.go.
 //   - The state: state.go, table*.go and enums.go. Each kind of record is in a record_*.go, together with its
 //     encoding, which codec_*.go implements.
-//   - A deployment, in order: poll.go, tag.go, planning.go, create.go, gate.go (whether it needs approval),
+//   - A deployment, in order: poll.go, tag.go, planning.go, create.go, approval_wait.go (whether it needs approval),
 //     approv*.go, staging.go, progress.go, activate.go and verify.go. rules.go says which step is allowed, and
-//     moves.go changes the deployment's state.
+//     transitions.go changes the deployment's state.
 //   - Other paths of a deployment: pause.go, preview.go, replan.go, retry.go, rollback*.go, withdrawal.go and
 //     import.go.
 //   - Policies: policy*.go, signature.go, change_limits.go and restrictions.go.
-//   - Promotion gates: after.go, manifest.go, passage.go, trial.go and evidence.go.
+//   - Promotion gates: gate.go, manifest.go, gate_content.go, trial.go and evidence.go.
 //   - Captured tables: capture_*.go. The rules for their approval are in capture_rules.go.
-//   - Versions and data files: upload.go, datafile.go, reservation.go, holders.go, bundles_in_service.go,
+//   - Versions and data files: upload.go, datafile.go, reservation.go, data_replicas.go, bundles_in_service.go,
 //     retention.go, removed_data.go, commit_graph.go and layer_times.go.
-//   - Health: assess.go, health_change.go, *fault.go, *outage.go and layer_rows.go.
+//   - Health: health.go, health_change.go, *fault.go, *outage.go and layer_rows.go.
 //   - Nodes and settings: *nodes.go, terms.go, settings*.go, default_environment.go and retirement.go.
 //   - Credentials and the audit log: token.go, session.go, credentials.go and audit.go.
 //   - Notifications: event.go, notification.go and delivery.go.

@@ -1,0 +1,139 @@
+package fsm
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/honua-io/honua-gitops/internal/format"
+)
+
+// await makes a new deployment wait: for approvals, if it needs any. It
+// supersedes older deployments that wait.
+func (c *change) await(env *Environment, d *Deployment) error {
+	c.unwait(env, d.ID)
+	env.Waiting = append(env.Waiting, d.ID)
+	d.TrialEnded = 0
+	if c.meta.Format >= format.LayerGates {
+		d.Head, d.Evidence, d.AfterReplaced, d.Corrected = d.Commit, nil, false, ""
+		if d.InitiatedBy != Watcher { // whoever retries a commit wants it, wherever the branch is
+			d.Head = env.KnownHead()
+		}
+	}
+	if err := c.gate(env, d, ""); err != nil {
+		return err
+	}
+	c.deployments.put(d)
+	return c.supersede(env, d)
+}
+
+// gate asks for approvals if the policy in force requires them. Approvals count
+// only for that policy. again says why earlier approvals do not count, or is "".
+func (c *change) gate(env *Environment, d *Deployment, again string) error {
+	before := d.Gate()
+	d.Policy = policyInForce(c.meta.Settings, env, env.Name)
+	d.First, d.AskedAgain, d.DecidedRisk = c.isFirst(env, d), "", RiskNone
+	if gate := d.Gate(); c.meta.Format >= format.LayerGates && before != nil && (gate == nil || gate.Environment != before.Environment) {
+		d.Crossing, d.Evidence, d.AfterReplaced = nil, nil, false
+	}
+	if gate := d.Gate(); gate == nil || before == nil || *gate != *before {
+		d.TrialEnded = 0
+	}
+	d.InTrial = c.inTrial(d)
+	c.cross(d)
+	d.Approvals, d.AwaitingSince, d.Reminded = nil, 0, false
+	d.ApprovalReasons, d.Required = reasonsUnder(d.Policies(), d, env.AfterRollback), 0
+	if len(d.ApprovalReasons) == 0 || d.Overridden {
+		return nil
+	}
+	for _, p := range d.Policies() {
+		if len(approvalReasons(p, d, env.AfterRollback)) > 0 {
+			d.Required = max(d.Required, p.requiredApprovers())
+		}
+	}
+	d.AwaitingSince = c.now()
+	if c.meta.Format >= format.Replanning {
+		d.AskedAgain = again
+	}
+	return c.move(d, AwaitingApproval, "approval is needed: "+strings.Join(d.ApprovalReasons, ", "))
+}
+
+// isFirst reports whether the policy in a deployment's own content counts, because nothing is active yet.
+func (c *change) isFirst(env *Environment, d *Deployment) bool {
+	return c.meta.Format >= format.FirstPolicy && env.Active == nil && d.NextPolicy != nil
+}
+
+// reasonsUnder returns the reasons for an approval that any of the policies has.
+func reasonsUnder(policies []*Policy, d *Deployment, afterRollback bool) []string {
+	var reasons []string
+	for _, p := range policies {
+		for _, reason := range approvalReasons(p, d, afterRollback) {
+			if !slices.Contains(reasons, reason) {
+				reasons = append(reasons, reason)
+			}
+		}
+	}
+	return reasons
+}
+
+// regate asks again for approvals of waiting deployments, if the policy in
+// force has changed or now sees another reason.
+func (c *change) regate(env *Environment) {
+	policy := policyInForce(c.meta.Settings, env, env.Name)
+	for known := range c.waiting(env) {
+		if known.Overridden {
+			continue
+		}
+		d := *known
+		d.Policy, d.First = policy, c.isFirst(env, known)
+		reasons := reasonsUnder(d.Policies(), known, env.AfterRollback)
+		d = *known
+		if known.Policy.same(policy) && known.First == c.isFirst(env, known) && stillAsked(reasons, known.ApprovalReasons) {
+			if len(reasons) != len(known.ApprovalReasons) {
+				d.ApprovalReasons = reasons
+				c.deployments.put(&d)
+			}
+			continue
+		}
+		if d.State == AwaitingApproval {
+			if c.move(&d, Pending, "the policy changed") != nil {
+				continue
+			}
+		}
+		if c.gate(env, &d, "the policy changed") == nil {
+			c.deployments.put(&d)
+		}
+	}
+}
+
+// stillAsked reports whether the earlier approvals still count: there must be
+// no new reason for approval, and not all reasons may be gone.
+func stillAsked(reasons, before []string) bool {
+	for _, reason := range reasons {
+		if !slices.Contains(before, reason) {
+			return false
+		}
+	}
+	return len(reasons) > 0 || len(before) == 0
+}
+
+// approved reports whether a deployment has what its gate asked for (I5).
+func (d *Deployment) approved() bool {
+	return d.Overridden || enoughApprovals(d.Approvals, d.Required)
+}
+
+// supersede ends deployments that wait and are older than another one. An
+// approved deployment is superseded only by one that may begin itself.
+//
+// At a gate, the oldest one that can still pass keeps its place until a newer one begins. Otherwise a busy branch would
+// never deploy anything.
+func (c *change) supersede(env *Environment, by *Deployment) error {
+	if c.meta.Format >= format.LayerGates && by.Gate() != nil {
+		return c.supersedeAtGate(env, by)
+	}
+	first, gated := c.first(env, by), by.Gate() != nil
+	return c.supersedeWhere(env, by, func(known *Deployment) bool {
+		kept := known.State == Pending && (known.Required > 0 || known.Overridden) && known.approved()
+		replaceable := gated || !kept || by.State == Pending
+		return known.Ordinal <= by.Ordinal && known.ID != first && replaceable
+	})
+}
