@@ -6,10 +6,10 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// Raft tells followers of a commit with the next entry, or after commitTimeout. If somebody waits at a follower, the
+// Raft tells followers of a commit with the next entry, or after commitTimeout. If a request waits at a follower, the
 // leader sends a commit notice at once: the request without entries that raft would send later. No node writes for it.
 
-// awaitedIndex is the newest index for which somebody waits at a follower.
+// awaitedIndex is the newest index for which a request waits at a follower.
 type awaitedIndex struct{ atomic.Uint64 }
 
 func (a *awaitedIndex) raise(index uint64) {

@@ -9,7 +9,7 @@ import (
 )
 
 const (
-	// staleTime is how far the replicated clock may be behind before people's commands wait for the right time.
+	// staleTime is how far the replicated clock may be behind before users' commands wait for the right time.
 	staleTime = time.Minute
 	// timeSyncTimeout is how long they wait.
 	timeSyncTimeout = time.Second

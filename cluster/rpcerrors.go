@@ -56,7 +56,7 @@ var refusals = [...]struct {
 	{ErrKeyInUse, "KEY_IN_USE", codes.FailedPrecondition, fsm.ClassPrecondition},
 }
 
-// Class returns what an error of a cluster means for a caller of the admin API, and nothing for errors of others.
+// Class returns the admin API's class for an error of this package, and "" for any other error.
 func Class(err error) fsm.Class {
 	if errors.Is(err, ErrUnknownOutcome) {
 		return "unknown_outcome"

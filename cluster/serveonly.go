@@ -81,7 +81,7 @@ func (n *Node) runServeOnly(ctx context.Context) error {
 	return n.Close()
 }
 
-// diskFailureHandler returns what happens when a write to the disk has failed, or when something on it is damaged.
+// diskFailureHandler returns the callback for a failed write or a corrupt file.
 func (c *Config) diskFailureHandler(failed chan<- error) func(error) {
 	if !c.Outlives {
 		return c.Exit

@@ -98,7 +98,8 @@ func coAuthors(message string) []Contributor {
 	return found.list
 }
 
-// contributors lists the people of a commit. The list is longer than maxContributors if some are missing from it.
+// contributors lists the authors and the committer of a commit. The list is longer than maxContributors if some are
+// missing from it.
 func (c commit) contributors() []Contributor {
 	return append([]Contributor{
 		{Name: c.info.Author, Email: c.info.AuthorEmail, Role: Author},

@@ -265,8 +265,9 @@ func namesIn(folders []map[string]object.TreeEntry) map[string]bool {
 	return names
 }
 
-// findContributions adds the people of the commits that change an environment, and returns these commits. Unless all
-// are needed, it does not compare the data files of commits whose people are known already, as those of a nightly job.
+// findContributions adds the contributors of the commits that change an environment, and returns these commits. Unless
+// all are needed, it does not compare the data files of commits whose contributors are known already, as those of a
+// nightly job.
 func (r *Reading) findContributions(ctx context.Context, line lineage, environment string, data *namedFiles, all bool) (map[string]bool, error) {
 	changes := map[string]bool{}
 	touches := line.touches
@@ -297,7 +298,7 @@ func (r *Reading) lacks(person Contributor) bool {
 	return !slices.ContainsFunc(r.Contributions, func(c Contribution) bool { return c.Contributor.key() == person.key() })
 }
 
-// contribute adds people of a commit that changes the environment, each role of each address once.
+// contribute adds the contributors of a commit that changes the environment, once per role and email address.
 func (r *Reading) contribute(commit string, people []Contributor) {
 	for _, person := range people {
 		if !r.lacks(person) {

@@ -74,7 +74,7 @@ func KindOf(err error) Kind { return failure.KindOf(err) }
 type RejectedTreeError struct {
 	// Path is relative to the repository's root, quoted if it is not printable.
 	Path string
-	// Reason is one clause for people, such as "is a symbolic link".
+	// Reason is a human-readable clause, such as "is a symbolic link".
 	Reason string
 }
 

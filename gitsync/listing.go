@@ -132,7 +132,7 @@ func (l *listing) searchIn(ctx context.Context, folder entry, wanted *glob.Set) 
 	return nil
 }
 
-// pass notes a file that is not read.
+// pass records a file that is skipped.
 func (l *listing) pass(name string) {
 	if len(l.unread) < MaxUnread && dataNameProblem(name, path.Base(name)) == "" {
 		l.unread = append(l.unread, name)

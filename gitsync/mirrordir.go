@@ -19,7 +19,7 @@ const (
 	markerFile = ".honua-mirror"
 	markerText = "This directory is a mirror that Honua keeps. It may be deleted at any time; do not commit in it.\n"
 	lockFile   = ".honua-lock"
-	// pointerFile names the repository inside the directory, so that people can use git there.
+	// pointerFile names the repository inside the directory, so that operators can use git there.
 	pointerFile  = ".git"
 	identityFile = "honua-identity"
 	// partialFile marks a mirror that was cloned without the contents of files.

@@ -51,7 +51,7 @@ func (f commitFiles) parse(dialect model.Dialect, environment string) catalog.Pa
 	return f.cache.ParseShared(dialect, environment, f.files, slices.Concat(f.data, f.unread))
 }
 
-// bundle returns what is stored of the files. If no data source names a data file, the content has every file as it is,
+// bundle returns the stored form of the files. If no data source names a data file, the bundle has every file as it is,
 // and so the digest that earlier releases gave it. Otherwise it has the hashes of the data files that are named.
 func (f commitFiles) bundle(parsed catalog.Parsed, dialect model.Dialect, policy []byte) content.Bundle {
 	c := content.Bundle{Files: f.files, Policy: policy, Dialect: dialect}

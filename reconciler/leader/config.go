@@ -60,7 +60,7 @@ type Config struct {
 	// Open opens a branch of the repository that the settings name.
 	Open func(settings *fsm.Settings, branch string) (Repository, error)
 	Now  func() time.Time
-	// SetTime is told the time that a majority of the voters' clocks shows, in Unix milliseconds; nil if nobody needs it.
+	// SetTime receives the time of a majority of the voters' clocks, in Unix milliseconds. It may be nil.
 	SetTime func(at int64)
 	// Random returns a number in [0, 1), for jitter.
 	Random func() float64

@@ -60,7 +60,7 @@ func activatedAt(state *fsm.State, op *fsm.Operation, environment string) uint64
 	return state.Index()
 }
 
-// Awaited reports whether somebody waits at the other nodes for a decision.
+// Awaited reports whether the other nodes should learn at once that a command is committed.
 func Awaited(decision *pb.Payload) bool { return fsm.Awaited(decision) }
 
 // Staged converts a node's response to Stage.

@@ -22,7 +22,7 @@ const (
 	quickStaging = 250 * time.Millisecond
 )
 
-// overtakenBy notes which pipelines have small work left when a head arrives, and returns those that are busy.
+// overtakenBy records which pipelines have small work left when a head arrives, and returns those that are busy.
 func (p *Pipelines) overtakenBy(head string, now time.Time) (busy []*pipeline) {
 	state := p.executor.State()
 	for _, env := range p.watcher.Watched(state) {

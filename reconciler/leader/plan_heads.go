@@ -17,7 +17,7 @@ type Sighting struct {
 	Untagged []string
 }
 
-// Seen notes the sightings of a poll that has not ended yet, by environment.
+// Seen records the sightings of a poll that has not ended yet, by environment.
 func (p *Planner) Seen(sightings map[string]Sighting) {
 	for environment, sighting := range sightings {
 		p.sightings[environment] = sighting

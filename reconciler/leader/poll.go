@@ -48,7 +48,7 @@ type poller struct {
 	stop       context.CancelFunc
 	stopped    <-chan struct{}
 	kicked     chan struct{}
-	// background has the downloads, comparisons and reads for reviews. results has what follows from the first two.
+	// background runs downloads, comparisons and reads for reviews. results receives the callbacks of the first two.
 	background sync.WaitGroup
 	results    chan func()
 	// early takes the candidates while a poll is in progress.

@@ -85,9 +85,8 @@ func (s *bundleStore) path(digest string) string {
 	return filepath.Join(s.directory, digest+bundleSuffix)
 }
 
-// put stores a bundle that is not there yet. When it returns, the content is
-// on disk. Two goroutines may store the same content at once, because both
-// write the same file.
+// put stores a bundle that is not there yet. When it returns, the bundle is on disk. Two goroutines may store the same
+// bundle at once, because both write the same file.
 func (s *bundleStore) put(digest string, compressed []byte, rawSize int64) error {
 	if !digestPattern.MatchString(digest) {
 		return fmt.Errorf("%w: %q is no digest", ErrBundle, digest)

@@ -46,7 +46,7 @@ type Config struct {
 	DataDirectory string
 	// LayerDirectory has the files that layers read and that did not come with a commit; optional.
 	LayerDirectory string
-	// StateDirectory and ApprovalDirectory have the files for people and scripts.
+	// StateDirectory and ApprovalDirectory hold the files that operators and scripts read.
 	StateDirectory    string
 	ApprovalDirectory string
 	// Files is where these directories are; nil is the machine's disk.
@@ -82,7 +82,7 @@ type Config struct {
 	LastCaptureRead func(environment, table string) time.Time
 	// Backup returns the state of this node's scheduled backups; optional.
 	Backup func() *pb.BackupStatus
-	// Warnings returns what else people have to know of this node, each with the remedy; optional.
+	// Warnings returns further warnings for the operator, each with its remedy; optional.
 	Warnings func() []string
 	// RepositoryError returns why this node last failed to read the repository, or ""; optional.
 	RepositoryError func() string
@@ -99,7 +99,7 @@ type Config struct {
 	Logger     *slog.Logger
 	// Tracer makes the spans of what is done for a commit; nil makes none.
 	Tracer trace.Tracer
-	// IdentifiesReaders means that people can sign in to read private layers. Otherwise the node rejects such layers.
+	// IdentifiesReaders means that readers can sign in to read private layers. Otherwise the node rejects such layers.
 	IdentifiesReaders bool
 	// ExpectCommit is called after a webhook or a sync, and must not block; optional.
 	ExpectCommit func()

@@ -47,7 +47,7 @@ func (n *Node) watchDrift(ctx context.Context) {
 	}
 }
 
-// LookForDrift compares once what is served with what is deployed. Run does so again and again.
+// LookForDrift runs one drift detection. Run does that periodically.
 func (n *Node) LookForDrift(ctx context.Context) {
 	for _, s := range n.Serves() {
 		if s.Problem == "" {

@@ -28,7 +28,7 @@ func (v *views) archiveForeign(ctx context.Context, path string) error {
 	// A file that this user may not read can still be renamed, and may belong to the old server. After any other error
 	// there is nothing to keep, and writing the new file reports the problem.
 	if unreadable := errors.Is(err, fs.ErrPermission); !unreadable && (err != nil || !foreign(v.node.config.Store.State(), found)) {
-		return nil //nolint:nilerr // there is nothing to keep, and writing says what is wrong
+		return nil //nolint:nilerr // nothing to archive; the write will report any error
 	}
 	kept, err := v.freeName(path, found)
 	if err != nil || kept == "" {

@@ -71,9 +71,8 @@ func (c *Checker) Compare(ctx context.Context, index uint64, own [32]byte) error
 	return compareHashes(index, own, len(voters), others)
 }
 
-// compareHashes is nil while nobody disagrees, wraps ErrDiverged if a majority of the
-// voters has another state, and is another error if nobody has a majority. others
-// counts the voters with each other state.
+// compareHashes returns nil if no voter differs, ErrDiverged if a majority shares another hash, and another error
+// otherwise. others counts the voters with each other hash.
 func compareHashes(index uint64, own [32]byte, voters int, others map[string]int) error {
 	for hash, count := range others {
 		if count*2 > voters {

@@ -30,13 +30,13 @@ func (delegate) LocalState(bool) []byte { return nil }
 // MergeRemoteState has none.
 func (delegate) MergeRemoteState([]byte, bool) {}
 
-// NotifyJoin notes a member.
+// NotifyJoin records a new member.
 func (d delegate) NotifyJoin(n *memberlist.Node) { d.record(n, MemberAlive) }
 
-// NotifyUpdate notes a member's new description.
+// NotifyUpdate records a member's new metadata.
 func (d delegate) NotifyUpdate(n *memberlist.Node) { d.record(n, MemberAlive) }
 
-// NotifyLeave notes that a member is gone: left if it had said so, else failed.
+// NotifyLeave marks a member as left if it had announced that, and otherwise as failed.
 func (d delegate) NotifyLeave(n *memberlist.Node) { d.record(n, MemberFailed) }
 
 func (d delegate) record(n *memberlist.Node, status MemberStatus) {
@@ -65,7 +65,7 @@ func (d delegate) NotifyAlive(n *memberlist.Node) error {
 	return nil
 }
 
-// NotifyConflict notes that a node is at another address than before, or that two have one id.
+// NotifyConflict handles a node that has changed its address, or two nodes with one id.
 func (d delegate) NotifyConflict(existing, other *memberlist.Node) {
 	d.g.log.Warn("a node moved, or two nodes have the same id", "node_id", existing.Name,
 		"address", existing.Address(), "other_address", other.Address())

@@ -51,7 +51,7 @@ type Config struct {
 	DataDirectory string
 	// Lookup returns the addresses of a name; nil uses the system's resolver.
 	Lookup func(ctx context.Context, host string) ([]netip.Addr, error)
-	// Transport returns what carries gossip from and to an address; nil is memberlist's own UDP and TCP.
+	// Transport returns the gossip transport for an address. nil selects memberlist's own UDP and TCP.
 	Transport func(address string) (memberlist.Transport, error)
 	// Changed is called when the list of members changed. It must not block, and must not call back.
 	Changed func()
@@ -101,7 +101,7 @@ func New(cfg Config) (*Members, error) {
 	return &Members{cfg: cfg, log: cfg.Logger, members: map[string]Member{}, moved: map[string]movedMember{}, nameConflicts: map[string]time.Time{}, self: self, meta: data, keys: keys}, nil
 }
 
-// Start begins to listen; nobody is contacted yet.
+// Start opens the gossip port. It contacts no peer yet.
 func (g *Members) Start(ctx context.Context) error {
 	config, err := g.config(ctx)
 	if err != nil {
@@ -155,7 +155,7 @@ func (g *Members) config(ctx context.Context) (*memberlist.Config, error) {
 	return c, err
 }
 
-// Rejoin contacts the seeds that are not members, again and again.
+// Rejoin periodically contacts the seeds that are not members.
 func (g *Members) Rejoin(ctx context.Context) error {
 	ticker := time.NewTicker(RejoinInterval)
 	defer ticker.Stop()

@@ -19,8 +19,7 @@ import (
 type Mark string
 
 const (
-	// Quarantine is for a log that led to another state than that of the cluster. It is kept, for people to examine,
-	// until another one takes its place, so that the disk does not fill up.
+	// Quarantine is for a log whose state has diverged. Only the newest such log is kept for inspection, to limit disk use.
 	Quarantine Mark = "quarantine"
 	// Rejoin is for the log of another timeline. It may have decisions that no other log has, and nothing deletes it.
 	Rejoin Mark = "rejoin"

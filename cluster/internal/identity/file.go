@@ -21,7 +21,7 @@ import (
 type content[T any] interface {
 	// sealed returns the content with its checksum, as it is written.
 	sealed() T
-	// complete reports whether a content that was read has what it needs.
+	// complete reports whether all required fields were read.
 	complete() bool
 	// unsealed reports whether the file was written by an older build, without a checksum.
 	unsealed() bool
@@ -59,7 +59,7 @@ func (f *file[T]) update(change func(*T) bool) error {
 	return nil
 }
 
-// write replaces a file by a content with its checksum.
+// write atomically replaces a file with a value and its checksum.
 func write[T content[T]](path string, c T) error {
 	data, err := encode(c.sealed())
 	if err != nil {

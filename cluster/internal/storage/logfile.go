@@ -20,8 +20,7 @@ import (
 // copyBatch is how many entries are copied with one fsync.
 const copyBatch = 256
 
-// logFile is the file with the log and the votes. bbolt keeps what was deleted in the pages that it will use next, so the
-// file can be replaced by one that only has what the log has.
+// logFile holds the log and the votes. It can be rewritten, because bbolt leaves deleted data in its free pages.
 type logFile struct {
 	path string
 	// mu is locked while the file is replaced.

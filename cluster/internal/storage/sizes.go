@@ -25,7 +25,7 @@ type cumulativeSize struct {
 	sum   int64
 }
 
-// add notes entries that were stored.
+// add records entries that were stored.
 func (s *sizes) add(logs ...*raft.Log) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -38,7 +38,7 @@ func (s *sizes) add(logs ...*raft.Log) {
 	}
 }
 
-// remove notes that entries were deleted, at the beginning of the log or at its end.
+// remove records that entries were deleted, at the beginning of the log or at its end.
 func (s *sizes) remove(first, last uint64) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

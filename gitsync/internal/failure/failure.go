@@ -35,7 +35,7 @@ func (k Kind) String() string {
 	}
 }
 
-// failure is a sentinel: a text for people, a code for machines, and its kind.
+// failure is a sentinel error with a message, a code and a kind.
 type failure struct {
 	code string
 	kind Kind

@@ -56,7 +56,7 @@ func (s *refScan) add(sha, name string) error {
 	return nil
 }
 
-// result says what a complete listing means.
+// result returns the branch's head from a complete listing, or why it has none.
 func (s *refScan) result() (string, error) {
 	switch {
 	case s.commit != "":

@@ -19,10 +19,10 @@ import (
 )
 
 const (
-	// objectMemory is what indexing needs for each object of a pack, with what the runtime adds, in bytes.
+	// objectMemory is the memory that indexing needs per object, in bytes, including the runtime's overhead.
 	objectMemory = 80
-	// unpackedForEach is what each object may unpack to beside PackLimits.Unpacked, because a long history has each
-	// version of a large folder.
+	// unpackedForEach is a per-object allowance on top of PackLimits.Unpacked, because a long history has every version of
+	// a large tree.
 	unpackedForEach = 64 << 10
 	// reservedType is a kind of object that does not exist yet.
 	reservedType = plumbing.ObjectType(5)

@@ -55,7 +55,7 @@ func (s *objectFolder) resolve(p *storedPack, chain []int64, root *packfile.Obje
 	return content, err
 }
 
-// describe is chain with the size of the object. If that is no delta, the scanner stands at its content afterwards.
+// describe is like chain, and adds the object's size. Unless it is a delta, the scanner is then at its data.
 func (p *storedPack) describe(offset int64) (chain []int64, root *packfile.ObjectHeader, size int64, err error) {
 	chain, root, err = p.chain(offset)
 	if err != nil {

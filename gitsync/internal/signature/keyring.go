@@ -19,7 +19,7 @@ type Keys struct {
 	SSHRevokedKeys string
 }
 
-// empty reports whether nobody may sign.
+// empty reports whether no signing keys are configured.
 func (k Keys) empty() bool { return len(k.PGPKeyrings) == 0 && k.SSHAllowedSigners == "" }
 
 const (
