@@ -7,7 +7,6 @@ import (
 
 	"github.com/honua-io/honua-gitops/cluster/internal/identity"
 	"github.com/honua-io/honua-gitops/fsm"
-	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
 // offlineNode returns a node that never runs, for what it decides without others. changes run before its parts are created.
@@ -41,8 +40,6 @@ func nodeWithLineage(t *testing.T, lineage identity.Lineage) *Node {
 	}
 	return n
 }
-
-type peerStates = map[string]*pb.GetPeerStateResponse
 
 func names(replies peerStates) (ids []string) {
 	for id := range replies {

@@ -32,12 +32,15 @@ func (n *Node) initialise(ctx context.Context, term Term) error {
 		if n.cfg.InitialSettings != nil {
 			settings, digest = n.cfg.InitialSettings()
 		}
-		result, err := term.Propose(ctx, &pb.Payload{Command: &pb.Payload_InitCluster{InitCluster: &pb.InitCluster{
+		err := n.proposeInTerm(ctx, term.Number, &pb.Payload{Command: &pb.Payload_InitCluster{InitCluster: &pb.InitCluster{
 			ClusterId: cmp.Or(n.identity.Lineage().ClusterID, uuid.NewV4()), ClusterName: n.cfg.ClusterName, Settings: settings, SettingsDigest: digest,
 		}}})
-		if err = errors.Join(err, result.Err()); err != nil {
+		if err != nil {
 			return fmt.Errorf("initialising the cluster: %w", err)
 		}
+	}
+	for range n.store.State().Nodes() {
+		return nil // the cluster is not new
 	}
 	if err := n.initPause(ctx, term); err != nil {
 		return fmt.Errorf("beginning paused: %w", err)
@@ -54,17 +57,13 @@ func (n *Node) initialise(ctx context.Context, term Term) error {
 // initPause pauses a new cluster before it has a node that could stage anything.
 func (n *Node) initPause(ctx context.Context, term Term) error {
 	state := n.store.State()
-	for range state.Nodes() {
-		return nil
-	}
 	// A cluster that replaces one whose Raft log was lost knows nothing of earlier rollbacks. It starts paused, because
 	// it could otherwise redeploy a version that somebody had rolled back.
 	paused := n.cfg.StartPaused || n.replacesLostCluster.Load()
 	if !paused || state.Meta().Freeze != nil {
 		return nil
 	}
-	result, err := term.Propose(ctx, &pb.Payload{Command: &pb.Payload_Pause{Pause: &pb.PauseCommand{All: true, Reason: fsm.StartPausedReason}}})
-	return errors.Join(err, result.Err())
+	return n.proposeInTerm(ctx, term.Number, &pb.Payload{Command: &pb.Payload_Pause{Pause: &pb.PauseCommand{All: true, Reason: fsm.StartPausedReason}}})
 }
 
 // initFormat enables the newest format that all initial voters support. Once nodes are registered, only an upgrade raises
@@ -74,23 +73,14 @@ func (n *Node) initFormat(ctx context.Context, term Term) error {
 	if first <= state.Meta().Format {
 		return nil
 	}
-	for range state.Nodes() {
-		return nil
-	}
 	result, err := n.Propose(ctx, raiseFormatCommand(term.Number, first, nil))
-	if err != nil {
-		return err
-	}
-	return result.Err()
+	return errors.Join(err, result.Err())
 }
 
 // initSettings completes the settings of a new cluster with those that the first format does not know. Otherwise its first
 // deployments could begin before the leader has followed the nodes' files, and pass a gate between environments.
 func (n *Node) initSettings(ctx context.Context, term Term) error {
 	state := n.store.State()
-	for range state.Nodes() {
-		return nil
-	}
 	if n.cfg.SettingsIn == nil || !state.FormatEnabled(format.InitialSettings) {
 		return nil
 	}
@@ -98,8 +88,7 @@ func (n *Node) initSettings(ctx context.Context, term Term) error {
 	if digest == state.Settings().FileDigest {
 		return nil
 	}
-	result, err := term.Propose(ctx, &pb.Payload{Command: &pb.Payload_SetSettings{SetSettings: &pb.SetSettings{
+	return n.proposeInTerm(ctx, term.Number, &pb.Payload{Command: &pb.Payload_SetSettings{SetSettings: &pb.SetSettings{
 		Settings: settings, FileDigest: digest, Supporters: []string{n.cfg.NodeID}, Reason: "the cluster begins with the file of its first leader",
 	}}})
-	return errors.Join(err, result.Err())
 }

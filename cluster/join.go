@@ -87,7 +87,7 @@ func excludesCaller(leader *pb.GetPeerStateResponse) bool {
 
 // pollPeers fetches the peers' states while there is no leader, and updates the wait reason. It returns ErrCopy if this
 // process is a clone.
-func (n *Node) pollPeers(ctx context.Context) (map[string]*pb.GetPeerStateResponse, error) {
+func (n *Node) pollPeers(ctx context.Context) (peerStates, error) {
 	responses := n.fetchPeerStates(ctx)
 	replies, err := n.clones.CheckSelf(responses)
 	if err == nil && len(replies) == len(responses) && n.group.Enabled() && !n.splitBrainFenced.Load() {
@@ -102,7 +102,7 @@ func (n *Node) fetchLeaderState(ctx context.Context) *pb.GetPeerStateResponse {
 	return n.leaderAmong(n.fetchPeerStates(ctx))
 }
 
-func (n *Node) leaderAmong(replies map[string]*pb.GetPeerStateResponse) *pb.GetPeerStateResponse {
+func (n *Node) leaderAmong(replies peerStates) *pb.GetPeerStateResponse {
 	own := n.clusterID()
 	for _, reply := range replies {
 		if reply.GetLeaderId() == reply.GetNodeId() && (own == "" || reply.GetClusterId() == own) {

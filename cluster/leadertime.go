@@ -5,6 +5,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/honua-io/honua-gitops/cluster/internal/task"
 	"github.com/honua-io/honua-gitops/internal/platform/clock"
 )
 
@@ -66,13 +67,7 @@ func (t *leaderTime) await(ctx context.Context) {
 	t.mu.Lock()
 	known := t.known
 	t.mu.Unlock()
-	timer := time.NewTimer(timeSyncTimeout)
-	defer timer.Stop()
-	select {
-	case <-ctx.Done():
-	case <-known:
-	case <-timer.C:
-	}
+	task.Await(ctx, known, timeSyncTimeout)
 }
 
 // SetTime sets the time that this node gives to entries while it leads, in Unix milliseconds. The leader's control loop

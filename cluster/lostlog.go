@@ -9,7 +9,6 @@ import (
 
 	"github.com/honua-io/honua-gitops/cluster/internal/identity"
 	"github.com/honua-io/honua-gitops/cluster/internal/storage"
-	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
 // A node that has lost its Raft log looks like a new node. If it bootstrapped a cluster, it would forget every rollback,
@@ -56,7 +55,7 @@ func (n *Node) LostIncarnation() string { return n.lostIncarnation }
 
 // explainLostLog returns "" unless this node or a peer has lost its Raft log. In that case, it returns a message that
 // tells the operator why no new cluster is bootstrapped.
-func (n *Node) explainLostLog(replies map[string]*pb.GetPeerStateResponse) string {
+func (n *Node) explainLostLog(replies peerStates) string {
 	if !n.lostLog {
 		for _, id := range slices.Sorted(maps.Keys(replies)) {
 			if replies[id].GetLostLog() {

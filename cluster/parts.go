@@ -8,13 +8,39 @@ import (
 	"github.com/honua-io/honua-gitops/cluster/internal/compaction"
 	"github.com/honua-io/honua-gitops/cluster/internal/diskmon"
 	"github.com/honua-io/honua-gitops/cluster/internal/failover"
+	"github.com/honua-io/honua-gitops/cluster/internal/gossip"
 	"github.com/honua-io/honua-gitops/cluster/internal/handover"
+	"github.com/honua-io/honua-gitops/cluster/internal/identity"
 	"github.com/honua-io/honua-gitops/cluster/internal/membership"
 	"github.com/honua-io/honua-gitops/cluster/internal/raftgroup"
 	"github.com/honua-io/honua-gitops/cluster/internal/readindex"
+	"github.com/honua-io/honua-gitops/cluster/internal/storage"
 	"github.com/honua-io/honua-gitops/cluster/internal/termend"
+	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/internal/leaderchange"
 )
+
+// openParts returns a node with all its parts. It only reads the data directory.
+func openParts(cfg Config, stored *identity.Identity, disk *storage.Disk, state *fsm.State) (n *Node, err error) {
+	n = &Node{
+		cfg: cfg, log: cfg.Logger.With("component", "cluster", "node_id", cfg.NodeID),
+		identity: stored, disk: disk, store: fsm.NewStore(state),
+	}
+	n.progress, err = identity.OpenProgress(cfg.DataDirectory, n.log)
+	if err != nil {
+		return nil, err
+	}
+	n.starts, err = identity.OpenStarts(cfg.DataDirectory, stored.Directory().Incarnation, n.log)
+	if err != nil {
+		return nil, err
+	}
+	n.gossip, err = gossip.New(n.gossipConfig())
+	if err != nil {
+		return nil, err
+	}
+	n.assemble()
+	return n, nil
+}
 
 // assemble creates the parts of a node, and gives each what it needs. Nothing runs yet.
 func (n *Node) assemble() {

@@ -3,7 +3,10 @@ package cluster
 import (
 	"context"
 	"fmt"
+	"log/slog"
+	"slices"
 	"sync"
+	"time"
 
 	"github.com/hashicorp/raft"
 	"google.golang.org/grpc"
@@ -75,26 +78,42 @@ func (n *Node) configuredAddress(id raft.ServerID) (raft.ServerAddress, error) {
 }
 
 // fetchPeerStates returns the states of the nodes that are alive in gossip, and omits those that do not respond.
-func (n *Node) fetchPeerStates(ctx context.Context) map[string]*pb.GetPeerStateResponse {
+func (n *Node) fetchPeerStates(ctx context.Context) peerStates {
 	return n.fetchPeerStatesExcept(ctx, func(Member) bool { return false })
 }
 
-func (n *Node) fetchPeerStatesExcept(ctx context.Context, skip func(Member) bool) map[string]*pb.GetPeerStateResponse {
-	ctx, cancel := context.WithTimeout(ctx, peerconn.CallTimeout)
-	defer cancel()
-	var (
-		mu      sync.Mutex
-		pending sync.WaitGroup
-		replies = map[string]*pb.GetPeerStateResponse{}
-	)
-	for _, m := range n.gossip.All() {
-		if m.ID == n.cfg.NodeID || m.Status != MemberAlive || skip(m) {
-			continue
-		}
-		pending.Go(func() {
-			reply, err := n.fetchPeerState(ctx, m)
+func (n *Node) fetchPeerStatesExcept(ctx context.Context, skip func(Member) bool) peerStates {
+	peers := slices.DeleteFunc(n.gossip.All(), func(m Member) bool {
+		return m.ID == n.cfg.NodeID || m.Status != MemberAlive || skip(m)
+	})
+	return n.stateFetcher().all(ctx, peers)
+}
+
+func (n *Node) stateFetcher() stateFetcher {
+	return stateFetcher{pool: n.peers, request: n.peerStateRequest(), timeout: peerconn.CallTimeout, log: n.log}
+}
+
+// peerStates has the responses to GetPeerState, by node id.
+type peerStates = map[string]*pb.GetPeerStateResponse
+
+// stateFetcher calls GetPeerState.
+type stateFetcher struct {
+	pool    *peerconn.Pool
+	request *pb.GetPeerStateRequest
+	timeout time.Duration
+	log     *slog.Logger
+}
+
+// all calls the peers concurrently, and omits those that do not respond.
+func (f stateFetcher) all(ctx context.Context, peers []Member) peerStates {
+	var mu sync.Mutex
+	var calls sync.WaitGroup
+	replies := peerStates{}
+	for _, m := range peers {
+		calls.Go(func() {
+			reply, err := f.one(ctx, m)
 			if err != nil {
-				n.log.Debug("peer state unavailable", "peer", m.ID, "error", err)
+				f.log.Debug("peer state unavailable", "peer", m.ID, "error", err)
 				return
 			}
 			mu.Lock()
@@ -102,12 +121,14 @@ func (n *Node) fetchPeerStatesExcept(ctx context.Context, skip func(Member) bool
 			replies[m.ID] = reply
 		})
 	}
-	pending.Wait()
+	calls.Wait()
 	return replies
 }
 
-func (n *Node) fetchPeerState(ctx context.Context, m Member) (*pb.GetPeerStateResponse, error) {
-	reply, err := n.peers.PeerState(ctx, m.ID, m.ID, m.GRPC, n.peerStateRequest())
+func (f stateFetcher) one(ctx context.Context, m Member) (*pb.GetPeerStateResponse, error) {
+	ctx, cancel := context.WithTimeout(ctx, f.timeout)
+	defer cancel()
+	reply, err := f.pool.PeerState(ctx, m.ID, m.ID, m.GRPC, f.request)
 	if err == nil && reply.GetNodeId() != m.ID {
 		return nil, fmt.Errorf("%w: %s responds at the address of %s", ErrUnknownNode, reply.GetNodeId(), m.ID)
 	}

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"sync"
 
 	"github.com/honua-io/honua-gitops/cluster/internal/applier"
 	"github.com/honua-io/honua-gitops/cluster/internal/peerconn"
@@ -65,34 +64,15 @@ func CheckRecovery(ctx context.Context, cfg Config) error {
 }
 
 // fetchRegisteredStates calls the nodes at their registered addresses, and omits those that do not respond.
-func fetchRegisteredStates(ctx context.Context, cfg *Config, self string, known map[string]registration) (map[string]*pb.GetPeerStateResponse, error) {
-	ctx, cancel := context.WithTimeout(ctx, peerconn.ConnectTimeout)
-	defer cancel()
-	conns := newPeers(cfg, nil) // GetPeerState needs no policy
-	var (
-		mu      sync.Mutex
-		pending sync.WaitGroup
-		replies = map[string]*pb.GetPeerStateResponse{}
-	)
-	for id, a := range known {
-		if id == self || a.grpc == "" {
-			continue
+func fetchRegisteredStates(ctx context.Context, cfg *Config, self string, known map[string]registration) (peerStates, error) {
+	var peers []Member
+	for id, r := range known {
+		if id != self && r.grpc != "" {
+			peers = append(peers, Member{ID: id, GRPC: r.grpc})
 		}
-		conn, err := conns.Conn(id, a.grpc)
-		if err != nil {
-			return nil, errors.Join(err, conns.Close())
-		}
-		pending.Go(func() {
-			reply, err := pb.NewPeerServiceClient(conn).GetPeerState(ctx, &pb.GetPeerStateRequest{ClusterName: cfg.ClusterName})
-			if err != nil || reply.GetNodeId() != id {
-				cfg.Logger.Debug("peer state unavailable", "peer", id, "error", err)
-				return
-			}
-			mu.Lock()
-			defer mu.Unlock()
-			replies[id] = reply
-		})
 	}
-	pending.Wait()
-	return replies, conns.Close()
+	pool := newPeers(cfg, nil) // GetPeerState needs no policy
+	request := &pb.GetPeerStateRequest{ClusterName: cfg.ClusterName}
+	replies := stateFetcher{pool: pool, request: request, timeout: peerconn.ConnectTimeout, log: cfg.Logger}.all(ctx, peers)
+	return replies, pool.Close()
 }

@@ -6,11 +6,9 @@ import (
 	"errors"
 	"fmt"
 	"strings"
-	"time"
 
 	"google.golang.org/grpc/status"
 
-	"github.com/honua-io/honua-gitops/cluster/internal/gossip"
 	"github.com/honua-io/honua-gitops/cluster/internal/identity"
 	"github.com/honua-io/honua-gitops/cluster/internal/storage"
 	"github.com/honua-io/honua-gitops/fsm"
@@ -27,29 +25,11 @@ func openServeOnly(cfg Config) (*Node, error) {
 		return nil, err
 	}
 	cfg.NodeID = cmp.Or(stored.Lineage().NodeID, cfg.NodeID)
-	state := cfg.State
-	if state == nil {
-		state = fsm.New()
-	}
-	store := fsm.NewStore(state)
-	n := &Node{
-		cfg: cfg, log: cfg.Logger.With("component", "cluster", "node_id", cfg.NodeID),
-		identity: stored, disk: storage.None(), store: store,
-	}
-	n.progress, err = identity.OpenProgress(cfg.DataDirectory, n.log)
+	n, err := openParts(cfg, stored, storage.None(), cmp.Or(cfg.State, fsm.New()))
 	if err != nil {
 		return nil, err
 	}
-	n.starts, err = identity.OpenStarts(cfg.DataDirectory, n.Incarnation(), n.log)
-	if err != nil {
-		return nil, err
-	}
-	n.waitReason.current.Store(&waitState{reason: cfg.Aside, since: time.Now()})
-	n.gossip, err = gossip.New(n.gossipConfig())
-	if err != nil {
-		return nil, err
-	}
-	n.assemble()
+	n.waitReason.set("%s", cfg.Aside)
 	return n, nil
 }
 

@@ -10,7 +10,6 @@ import (
 	"github.com/honua-io/honua-gitops/cluster/internal/identity"
 	"github.com/honua-io/honua-gitops/cluster/internal/peerconn"
 	"github.com/honua-io/honua-gitops/internal/platform/clock"
-	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
 // As in PostgreSQL, each recovery starts a new timeline, which lacks what only the lost nodes had acknowledged. Nodes
@@ -44,8 +43,8 @@ const rejoinCommand = "honua cluster rejoin --config FILE"
 
 // splitByTimeline returns the responses of nodes with this node's timeline. If an older build admitted this node after a
 // recovery, the node learns of that recovery here.
-func (n *Node) splitByTimeline(replies map[string]*pb.GetPeerStateResponse) (in, others map[string]*pb.GetPeerStateResponse, err error) {
-	in, others = map[string]*pb.GetPeerStateResponse{}, map[string]*pb.GetPeerStateResponse{}
+func (n *Node) splitByTimeline(replies peerStates) (in, others peerStates, err error) {
+	in, others = peerStates{}, peerStates{}
 	for id, reply := range replies {
 		peer, own := peerconn.IdentityOf(reply.GetIdentity()), n.self()
 		if !peer.Diverges(own) {
@@ -67,7 +66,7 @@ func (n *Node) splitByTimeline(replies map[string]*pb.GetPeerStateResponse) (in,
 // rejoinIfSuperseded makes a starting node archive its log and rejoin, if the cluster was recovered without it. The node
 // stays on its own timeline if a peer still runs on that. wait means that the recovered cluster has no leader now, so the
 // node can neither join it nor continue the old timeline.
-func (n *Node) rejoinIfSuperseded(own, others map[string]*pb.GetPeerStateResponse) (wait bool, err error) {
+func (n *Node) rejoinIfSuperseded(own, others peerStates) (wait bool, err error) {
 	for _, reply := range own {
 		if reply.GetLeaderId() != "" || reply.GetTakesPart() {
 			return false, nil

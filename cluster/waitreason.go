@@ -12,8 +12,6 @@ import (
 
 	"github.com/hashicorp/raft"
 	"google.golang.org/grpc/status"
-
-	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
 const (
@@ -67,7 +65,7 @@ func (w *waitReason) get() string {
 const recoverCommand = "honua cluster recover --config FILE"
 
 // explainNoCluster says why a node without a log neither joins a cluster nor bootstraps one, and what to do.
-func (n *Node) explainNoCluster(replies map[string]*pb.GetPeerStateResponse, refusals map[string]error) string {
+func (n *Node) explainNoCluster(replies peerStates, refusals map[string]error) string {
 	for _, id := range slices.Sorted(maps.Keys(replies)) {
 		reply := replies[id]
 		switch {
@@ -91,7 +89,7 @@ func (n *Node) explainNoCluster(replies map[string]*pb.GetPeerStateResponse, ref
 }
 
 // explainNoBootstrap says why empty nodes do not bootstrap a cluster.
-func explainNoBootstrap(self string, expect int, replies map[string]*pb.GetPeerStateResponse) string {
+func explainNoBootstrap(self string, expect int, replies peerStates) string {
 	expected := map[int][]string{expect: {self}}
 	voters := 1
 	for id, reply := range replies {
@@ -127,7 +125,7 @@ func explainNoBootstrap(self string, expect int, replies map[string]*pb.GetPeerS
 
 // explainNoLeader says why a cluster has no leader, which node has its state, and what to do. It is empty if a majority
 // of the voters responds and has its state.
-func (n *Node) explainNoLeader(replies map[string]*pb.GetPeerStateResponse) string {
+func (n *Node) explainNoLeader(replies peerStates) string {
 	var holders, intact, emptied, silent []string // intact nodes have the state, with or without a vote
 	for _, id := range slices.Sorted(maps.Keys(replies)) {
 		if other := replies[id].GetClusterId(); other != "" && other != n.expectedClusterID() {

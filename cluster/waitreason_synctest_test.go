@@ -133,11 +133,11 @@ func TestNoLeaderErrorNamesTheCause(t *testing.T) {
 func TestWaitReasonExplainsAMissingBootstrap(t *testing.T) {
 	for want, test := range map[string]struct {
 		expect  int
-		replies map[string]*pb.GetPeerStateResponse
+		replies peerStates
 	}{
 		"is 1 on a; set it to the number of nodes that begin the cluster": {1, nil},
-		"is 0 on d, 2 on b, 3 on a, c; set it to 3":                       {3, map[string]*pb.GetPeerStateResponse{"b": {BootstrapExpect: 2}, "c": {BootstrapExpect: 3}, "d": {}}},
-		"is 0 on b, 3 on a; set it to 2":                                  {3, map[string]*pb.GetPeerStateResponse{"b": {BootstrapIds: []string{"b"}}}},
+		"is 0 on d, 2 on b, 3 on a, c; set it to 3":                       {3, peerStates{"b": {BootstrapExpect: 2}, "c": {BootstrapExpect: 3}, "d": {}}},
+		"is 0 on b, 3 on a; set it to 2":                                  {3, peerStates{"b": {BootstrapIds: []string{"b"}}}},
 	} {
 		if got := explainNoBootstrap("a", test.expect, test.replies); !strings.Contains(got, want) {
 			t.Errorf("got %q, want %q", got, want)

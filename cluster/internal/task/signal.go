@@ -1,6 +1,10 @@
 package task
 
-import "sync"
+import (
+	"context"
+	"sync"
+	"time"
+)
 
 // Signal wakes everyone who waits for something to change.
 type Signal struct {
@@ -26,4 +30,14 @@ func (s *Signal) Notify() {
 		close(s.ch)
 		s.ch = nil
 	}
+}
+
+// Await waits until a channel is closed or a timeout expires. It returns false if the context has ended.
+func Await(ctx context.Context, closed <-chan struct{}, timeout time.Duration) bool {
+	select {
+	case <-ctx.Done():
+	case <-closed:
+	case <-time.After(timeout):
+	}
+	return ctx.Err() == nil
 }

@@ -115,7 +115,7 @@ func letIn(t *testing.T, s *streamLayer, peer *tls.Conn) {
 
 // A connection counts towards that limit only until its handshake is over.
 func TestHandshakesAreCountedWhileTheyLast(t *testing.T) {
-	s := &streamLayer{tls: clustertest.TLS{}, handshakes: map[string]int{}}
+	s := &streamLayer{cfg: Config{TLS: clustertest.TLS{}}, handshakes: map[string]int{}}
 	a, b := net.Pipe()
 	defer a.Close()
 	defer b.Close()
