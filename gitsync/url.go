@@ -14,3 +14,10 @@ func Redact(address string) string { return protocol.Redact(address) }
 func SplitLogin(address string) (clean, username, password string, err error) {
 	return protocol.SplitLogin(address)
 }
+
+// SSHEndpoint returns the host:port of a repository's SSH server, or "" if the URL has another scheme. It fails with
+// ErrConfig for a URL that nodes cannot use.
+func SSHEndpoint(url string) (string, error) {
+	remote, err := protocol.Parse(url)
+	return remote.SSHEndpoint(), err
+}

@@ -13,6 +13,7 @@ import (
 	raftboltdb "github.com/hashicorp/raft-boltdb/v2"
 
 	"github.com/honua-io/honua-gitops/cluster/internal/failure"
+	"github.com/honua-io/honua-gitops/internal/platform/failpoint"
 )
 
 // checkedVotes keeps a node's term and votes with a checksum: with a flipped bit
@@ -110,4 +111,26 @@ func (v *checkedVotes) verify() error {
 
 func (v *checkedVotes) corruptValueError(key []byte) error {
 	return v.failStop.fail(fmt.Errorf("%w: %s: %s does not match its checksum: %s", failure.ErrDamagedLog, LogFile, key, JoinAnew))
+}
+
+// withVoteFailpoints returns the store as it is. In builds for the chaos tests it puts windows around the vote.
+func withVoteFailpoints(store raft.StableStore) raft.StableStore {
+	if failpoint.Enabled {
+		return voteFailpoints{store}
+	}
+	return store
+}
+
+// voteFailpoints are windows around what a node stores of its vote.
+type voteFailpoints struct{ raft.StableStore }
+
+// Set stores a value.
+func (v voteFailpoints) Set(key, value []byte) error {
+	if string(key) != candidateKey { // the last thing that raft stores before it responds
+		return v.StableStore.Set(key, value)
+	}
+	failpoint.Reach(failpoint.BeforeVote)
+	err := v.StableStore.Set(key, value)
+	failpoint.Reach(failpoint.AfterVote)
+	return err
 }
