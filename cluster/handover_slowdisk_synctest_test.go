@@ -280,5 +280,3 @@ func TestIdleHungLeaderStepsDownAndKeepsRunning(t *testing.T) {
 		l.wantNoExit(ms)
 	})
 }
-
-const milli = time.Millisecond

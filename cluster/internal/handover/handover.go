@@ -140,7 +140,7 @@ func (m *Manager) plannedSuccessor(ctx context.Context, r Request) *raft.Server 
 // a fault that affects whichever node leads would pass the leadership around for ever.
 
 const (
-	// A node that has given up the leadership is held down for MinHoldDown. The period doubles each time that the node
+	// MinHoldDown is the hold-down after a first handover. The period doubles each time that the node
 	// gives up the leadership again, up to maxHoldDown.
 	MinHoldDown = 30 * time.Second
 	maxHoldDown = 30 * time.Minute

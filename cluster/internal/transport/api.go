@@ -89,7 +89,11 @@ func (t *Transport) Acks() *quorum.Tracker { return &t.acks }
 func (t *Transport) Peers() []raft.ServerID { return t.outbound.ids() }
 
 // Incarnation returns the data directory that a peer named in its last handshake, or "".
-func (t *Transport) Incarnation(id string) string { return t.stream.incarnation(id) }
+func (t *Transport) Incarnation(id string) string {
+	t.stream.mu.Lock()
+	defer t.stream.mu.Unlock()
+	return t.stream.incarnations[id]
+}
 
 // OpenConns returns the number of open connections.
 func (t *Transport) OpenConns() int {
@@ -100,7 +104,9 @@ func (t *Transport) OpenConns() int {
 
 // FailedAfter reports whether the last dial of a server's address failed, and later than that of another.
 func (t *Transport) FailedAfter(id raft.ServerID, address, other raft.ServerAddress) bool {
-	return t.stream.failedAfter(targetOf(id, address), targetOf(id, other))
+	t.stream.mu.Lock()
+	defer t.stream.mu.Unlock()
+	return t.stream.failed[targetOf(id, address)].After(t.stream.failed[targetOf(id, other)])
 }
 
 // Reaches reports whether a server accepts a connection at an address.
