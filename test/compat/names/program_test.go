@@ -179,7 +179,7 @@ func (p *program) useAs(subject, scope, expression string, t types.Type) {
 	}
 	p.helpers++
 	helper := fmt.Sprintf("infer%d", p.helpers)
-	p.add(subject+": type", "func %s[%s any](%s) {}; func _%s { %s(%s) }", helper, strings.Join(s.inferred, ", "), spelled, scope, helper, expression)
+	p.add(subject+": type", "func %s[%s](%s) {}; func _%s { %s(%s) }", helper, strings.Join(s.inferred, ", "), spelled, scope, helper, expression)
 }
 
 // spellExactly returns a type as source code, or false if other programs cannot name a part of it.

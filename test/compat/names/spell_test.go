@@ -28,7 +28,7 @@ func (s *speller) spell(t types.Type) string {
 		return s.named(t.Obj(), t.TypeArgs())
 	case *types.Named:
 		if !isNameable(t.Obj()) {
-			return s.infer()
+			return s.infer(t)
 		}
 		return s.named(t.Obj(), t.TypeArgs())
 	case *types.Pointer:
@@ -59,9 +59,14 @@ func isNameable(name *types.TypeName) bool {
 	return name.Exported() && !isInternal(name.Pkg().Path())
 }
 
-func (s *speller) infer() string {
+// infer returns a type parameter for a hidden type. It is comparable if that type is, because it may be the key of a map.
+func (s *speller) infer(t types.Type) string {
+	constraint := "any"
+	if types.Comparable(t) {
+		constraint = "comparable"
+	}
 	name := fmt.Sprintf("Hidden%d", len(s.inferred))
-	s.inferred = append(s.inferred, name)
+	s.inferred = append(s.inferred, name+" "+constraint)
 	return name
 }
 
@@ -96,7 +101,7 @@ func (s *speller) tuple(t *types.Tuple) []string {
 func (s *speller) structure(t *types.Struct) string {
 	for field := range t.Fields() {
 		if !field.Exported() {
-			return s.infer()
+			return s.infer(t)
 		}
 	}
 	var fields []string
@@ -113,7 +118,7 @@ func (s *speller) structure(t *types.Struct) string {
 func (s *speller) methodSet(t *types.Interface) string {
 	for method := range t.Methods() {
 		if !method.Exported() {
-			return s.infer()
+			return s.infer(t)
 		}
 	}
 	var methods []string
