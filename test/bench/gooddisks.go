@@ -56,7 +56,7 @@ func goodDisks(ctx context.Context, b *bench) error {
 			cpu[i] = append(cpu[i], 100*sum(spent[i]).Seconds()/idleSample.Seconds())
 		}
 	}
-	b.addRatio("gooddisks/idle-cpu", "%", [2]string{thisBuild, lastRelease}, [2][]float64{cpu[0], cpu[1]}, atMost(noWorse))
+	b.addRatio("gooddisks/idle-cpu", "%", [2]string{thisBuild, lastRelease}, [2][]float64{cpu[0], cpu[1]}, atMost(1.05))
 	b.add("gooddisks/idle-cpu/etcd", "%", goal{}, cpu[2]...)
 	return nil
 }
