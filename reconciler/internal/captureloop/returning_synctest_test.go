@@ -4,6 +4,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/fsm/bundle"
 	"github.com/honua-io/honua-gitops/internal/format"
 	"github.com/honua-io/honua-gitops/internal/geo"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
@@ -166,6 +168,30 @@ func TestInvisibleCapturesKeepTheRollbackTarget(t *testing.T) {
 		for range 55 { // more than a table has records
 			c.loadAndTake("a", editSecretRows(nil, c.db.rows("a")))
 		}
+		c.rollBackRows("a")
+		c.want("a", 100, -1)
+	})
+}
+
+// A commit leaves room for one earlier capture. The target gets it, although the invisible captures are newer.
+func TestFullQuotaEvictsInvisibleCapturesFirst(t *testing.T) {
+	inCluster(t, func(c *cluster) {
+		c.deployAll(version{filtered: true})
+		target := c.store.State().Capture(c.table("a").Published())
+		c.loadAndTake("a", places(98))
+		for range 3 {
+			c.loadAndTake("a", editSecretRows(nil, c.db.rows("a")))
+		}
+		state := c.store.State()
+		sizes := map[string]int64{target.SHA256: target.Size * 3 / 2}
+		for inUse := range state.CapturesInUse() {
+			sizes[inUse.SHA256] = inUse.Size
+		}
+		file := bundle.Reference{SHA256: strings.Repeat("a", 64), Size: state.MaxDataBytes(), Path: "data/large.csv"}
+		for _, size := range sizes {
+			file.Size -= size
+		}
+		c.must(c.apply(0, "", fsm.ReserveData(production, strings.Repeat("b", 64), "commit", []bundle.Reference{file})[0]).Err())
 		c.rollBackRows("a")
 		c.want("a", 100, -1)
 	})

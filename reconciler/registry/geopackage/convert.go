@@ -1,8 +1,9 @@
 package geopackage
 
 import (
-	"github.com/paulmach/orb"
 	"math"
+
+	"github.com/paulmach/orb"
 
 	"github.com/honua-io/honua-gitops/internal/format"
 	"github.com/honua-io/honua-gitops/internal/geo"
