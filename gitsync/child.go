@@ -173,7 +173,7 @@ func (w *worker) reply(question frameHeader, out io.Reader) (r reply, err error)
 	case question.Size < 0 || question.Size > w.job.Limits.MaxDataFileBytes:
 		err = errOversized
 	default:
-		r.SHA256, err = w.to.put(question.ID, question.Size, &chunkReader{from: out, progress: w.to.progress, afterChunk: question.Size})
+		r.SHA256, err = w.to.putBlob(question.ID, question.Size, &chunkReader{from: out, progress: w.to.progress, afterChunk: question.Size})
 	}
 	return r, err
 }

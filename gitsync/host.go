@@ -18,8 +18,8 @@ type host interface {
 	stored(ids []string) (map[string]storedBlob, error)
 	// cached queries the request's ReadCache.
 	cached(query cacheQuery) (cacheResult, error)
-	// put writes a blob to the DataStore, and returns its SHA-256.
-	put(id string, size int64, content io.Reader) (string, error)
+	// putBlob writes a blob to the DataStore, and returns its SHA-256.
+	putBlob(id string, size int64, content io.Reader) (string, error)
 	// progress says that the job advances, and how many more bytes it has unpacked.
 	progress(bytes int64)
 }
@@ -156,7 +156,7 @@ func (c *caller) stored(ids []string) (map[string]storedBlob, error) {
 	return found, nil
 }
 
-func (c *caller) put(id string, size int64, content io.Reader) (string, error) {
+func (c *caller) putBlob(id string, size int64, content io.Reader) (string, error) {
 	c.unpacked, c.storing = 0, size
 	defer func() { c.unpacked, c.storing = 0, 0 }()
 	hash, err := c.requests[c.next].Store.Put(size, content)

@@ -35,7 +35,7 @@ func WorkerMain(ctx context.Context, stdin io.Reader, stdout io.Writer) int {
 	watch := confined.LimitMemory(ctx, j.Limits.childMemory())
 	defer watch.Wait()
 	defer stop()
-	to := &parent{to: stdout, from: json.NewDecoder(from), pending: j.Requests, chunk: make([]byte, chunkBytes)}
+	to := &parentClient{to: stdout, from: json.NewDecoder(from), pending: j.Requests, chunk: make([]byte, chunkBytes)}
 	if err := j.run(ctx, to, to.report); err != nil && !to.begun {
 		to.failed = writeResult(stdout, nil, err)
 	}
@@ -45,8 +45,8 @@ func WorkerMain(ctx context.Context, stdin io.Reader, stdout io.Writer) int {
 	return 0
 }
 
-// parent is the receiver of a job in the child.
-type parent struct {
+// parentClient is the receiver of a job in the child.
+type parentClient struct {
 	to    io.Writer
 	from  *json.Decoder
 	chunk []byte
@@ -57,14 +57,14 @@ type parent struct {
 	failed error
 }
 
-func (p *parent) send(header frameHeader, contents ...[]byte) {
+func (p *parentClient) send(header frameHeader, contents ...[]byte) {
 	if p.failed == nil {
 		p.failed = writeFrame(p.to, header, contents...)
 	}
 }
 
 // call sends a frame, and waits for the reply.
-func (p *parent) call(header frameHeader, contents ...[]byte) (reply, error) {
+func (p *parentClient) call(header frameHeader, contents ...[]byte) (reply, error) {
 	r := reply{Stored: map[string]storedBlob{}}
 	p.send(header, contents...)
 	if p.failed == nil {
@@ -76,13 +76,13 @@ func (p *parent) call(header frameHeader, contents ...[]byte) (reply, error) {
 	return r, p.failed
 }
 
-func (p *parent) ready() error {
+func (p *parentClient) ready() error {
 	p.begun = true
 	p.send(frameHeader{Kind: frameReady})
 	return p.failed
 }
 
-func (p *parent) deliver(reading *Reading, err error) error {
+func (p *parentClient) deliver(reading *Reading, err error) error {
 	p.pending = p.pending[1:]
 	if p.failed == nil {
 		p.failed = writeResult(p.to, reading, err)
@@ -90,11 +90,11 @@ func (p *parent) deliver(reading *Reading, err error) error {
 	return p.failed
 }
 
-func (p *parent) progress(bytes int64) { p.send(frameHeader{Kind: frameProgress, Size: bytes}) }
+func (p *parentClient) progress(bytes int64) { p.send(frameHeader{Kind: frameProgress, Size: bytes}) }
 
-func (p *parent) report(event mirrorEvent) { p.send(frameHeader{Kind: frameEvent, Event: event}) }
+func (p *parentClient) report(event mirrorEvent) { p.send(frameHeader{Kind: frameEvent, Event: event}) }
 
-func (p *parent) choose(files []File) (Selection, error) {
+func (p *parentClient) choose(files []File) (Selection, error) {
 	packed, contents := packFiles(files)
 	r, err := p.call(frameHeader{Kind: frameChoose, Files: packed}, contents...)
 	if r.SameData {
@@ -103,17 +103,17 @@ func (p *parent) choose(files []File) (Selection, error) {
 	return r.Selection, err
 }
 
-func (p *parent) stored(ids []string) (map[string]storedBlob, error) {
+func (p *parentClient) stored(ids []string) (map[string]storedBlob, error) {
 	r, err := p.call(frameHeader{Kind: frameStored, IDs: ids})
 	return r.Stored, err
 }
 
-func (p *parent) cached(query cacheQuery) (cacheResult, error) {
+func (p *parentClient) cached(query cacheQuery) (cacheResult, error) {
 	r, err := p.call(frameHeader{Kind: frameCache, Query: query})
 	return r.Cached, err
 }
 
-func (p *parent) put(id string, size int64, content io.Reader) (string, error) {
+func (p *parentClient) putBlob(id string, size int64, content io.Reader) (string, error) {
 	p.send(frameHeader{Kind: framePut, ID: id, Size: size})
 	var err error
 	for err == nil && p.failed == nil {

@@ -28,7 +28,7 @@ func isShortage(err error) bool {
 	return errors.Is(err, dataset.ErrKilled) || errors.Is(err, dataset.ErrNoRoom)
 }
 
-// notImported returns the candidate that stands for this one until its data can be imported.
+// notImported returns a placeholder candidate for the same commit, which carries the import error.
 func (c *Candidate) notImported(err error) Candidate {
 	return Candidate{
 		Environment: c.Environment, Branch: c.Branch, Commit: c.Commit, BasedOn: c.BasedOn,

@@ -74,12 +74,12 @@ func (p *poller) startRead(ctx context.Context, read func(context.Context, Repos
 	p.background.Go(func() { read(ctx, repository) })
 }
 
-// reader is a Repository or an Executor.
-type reader interface {
+// commitReader is a Repository or an Executor.
+type commitReader interface {
 	ReadEach(ctx context.Context, requests []gitsync.Request, each func(i int, reading *gitsync.Reading, err error))
 }
 
-func readOne(ctx context.Context, from reader, request gitsync.Request) (reading *gitsync.Reading, err error) {
+func readOne(ctx context.Context, from commitReader, request gitsync.Request) (reading *gitsync.Reading, err error) {
 	from.ReadEach(ctx, []gitsync.Request{request}, func(_ int, found *gitsync.Reading, failure error) { reading, err = found, failure })
 	return reading, err
 }

@@ -51,10 +51,10 @@ func (n *Node) parse(environment string, encoded []byte) (*model.Model, error) {
 	return version.Model, err
 }
 
-// warnOfUnread logs which parts of a bundle from an earlier release would have another meaning by the present rules.
+// warnOfDialectDifferences logs which parts of a bundle from an earlier release would have another meaning by the present rules.
 // The node serves it as before, because a new build must not change what a cluster serves. Only a starting node needs
 // this: later contents were read by the present rules.
-func (n *Node) warnOfUnread(environment, digest string, opened content.Bundle) {
+func (n *Node) warnOfDialectDifferences(environment, digest string, opened content.Bundle) {
 	if opened.Dialect >= model.NewestDialect {
 		return
 	}

@@ -21,8 +21,8 @@ func shortageOf(err error) nodecondition.Condition {
 	return ""
 }
 
-// recordShortage records the result of loading the data of an environment.
-func (n *Node) recordShortage(environment string, err error) {
+// updateResourcePressure records the result of loading the data of an environment.
+func (n *Node) updateResourcePressure(environment string, err error) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	if shortage := shortageOf(err); shortage != "" {

@@ -36,7 +36,7 @@ func (n *Node) watchDrift(ctx context.Context) {
 		interval = defaultProbeInterval
 	}
 	for pause := interval; clock.Sleep(ctx, pause); {
-		if prober, ok := n.config.Registry.(scopedProber); ok { // databases were probed in the meantime
+		if prober, ok := n.config.Registry.(scopedProber); ok { // wait longer, in proportion to the database time that background probes used
 			if rest := min(probeShare*prober.TakeProbeWork(), maxDatabaseInterval) - pause; rest > 0 && !clock.Sleep(ctx, rest) {
 				return
 			}

@@ -191,8 +191,8 @@ func (n *Node) catalogDifference(s Serving, want string) string {
 	return ""
 }
 
-// rebuild builds the catalog of an activation again, and serves it. This is no new activation, so the journal has it as
-// Resumed (I2). It does nothing if another activation is served by now, or if the catalog turns out to be right.
+// rebuild replaces a drifted catalog, and reports whether it did. It journals Resumed, because a node performs each
+// activation at most once (I2). It does nothing if s is no longer served, or the drift is gone.
 func (n *Node) rebuild(ctx context.Context, s Serving, model *model.Model, fingerprint string) (bool, error) {
 	n.activating.Lock()
 	defer n.activating.Unlock()

@@ -109,7 +109,7 @@ func TestI6ActiveContentIsReadAsItWasActivated(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	n.warnOfUnread("prod", digest, opened)
+	n.warnOfDialectDifferences("prod", digest, opened)
 	if layer, _ := model.Layer("l"); layer.Properties != nil {
 		t.Errorf("it shows %v only", layer.Properties)
 	}

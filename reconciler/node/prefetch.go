@@ -43,7 +43,7 @@ func (n *Node) loadActive(ctx context.Context, state *fsm.State, env *fsm.Enviro
 
 // recordLoaded records why the data of an active version are not there, and reports whether they are.
 func (n *Node) recordLoaded(ctx context.Context, environment string, err error) bool {
-	n.recordShortage(environment, err)
+	n.updateResourcePressure(environment, err)
 	if known, ok, _ := n.served(environment); err != nil && ok && ctx.Err() == nil {
 		if known.problem == "" {
 			n.config.Logger.ErrorContext(ctx, msgReloadFailed, "environment", environment, "error", err)

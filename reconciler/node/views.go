@@ -27,7 +27,7 @@ type views struct {
 	node *Node
 	// written is the content that each file was given last, by path.
 	written map[string]viewFile
-	// shown is the index of the change that each environment's file shows.
+	// shown has each environment's Changed index as of the last successful write of its state file.
 	shown map[string]uint64
 	// behind has the time since when the file of an environment does not show its newest change, during a storm of changes.
 	behind map[string]time.Time

@@ -44,7 +44,7 @@ type node struct {
 	viewer  bool
 	state   *fsm.State
 	applied uint64
-	// shown is the index of the state that its process showed last.
+	// shown has each environment's Changed index as of the last successful write of its state file.
 	shown uint64
 	// catchUpTo is the index that it has to reach before it acts on its state.
 	catchUpTo uint64

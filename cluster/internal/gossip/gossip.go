@@ -221,7 +221,7 @@ func (g *Members) contact(ctx context.Context, seeds []string) error {
 	return nil
 }
 
-// missing returns the seeds, and the known addresses of nodes, that no living member has.
+// missing returns the addresses of seeds and known peers, except those of this node and of live members.
 func (g *Members) missing() []string {
 	seeds := slices.Clone(g.cfg.Join)
 	if g.cfg.Known != nil {

@@ -28,8 +28,8 @@ func NewPauseAware(to *slog.Logger, wasPaused func() bool) hclog.Logger {
 	return logger
 }
 
-// repeatNotice is how often the same trouble with the same peer is a warning. Raft tries several times a second.
-const repeatNotice = time.Minute
+// warningDedupWindow is how often the same trouble with the same peer is a warning. Raft tries several times a second.
+const warningDedupWindow = time.Minute
 
 // afterPause replaces the messages that a pause of this process can cause. An empty text drops the message. Raft's
 // messages have no codes, so a test with real processes checks the wording of those about the lease.
@@ -76,7 +76,7 @@ func (s *sink) repeats(message string, args []any) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	now := time.Now()
-	maps.DeleteFunc(s.warned, func(_ string, at time.Time) bool { return now.Sub(at) >= repeatNotice })
+	maps.DeleteFunc(s.warned, func(_ string, at time.Time) bool { return now.Sub(at) >= warningDedupWindow })
 	if _, known := s.warned[message]; known {
 		return true
 	}

@@ -38,7 +38,7 @@ func TestRepeatedTroubleWithAPeerIsADetail(t *testing.T) {
 		for _, peer := range []string{"b", "b", "c"} {
 			logger.Error("failed to heartbeat to", "peer", peer, "error", "refused")
 		}
-		<-time.After(repeatNotice)
+		<-time.After(warningDedupWindow)
 		logger.Error("failed to heartbeat to", "peer", "b", "error", "refused")
 		for range 2 { // these are about no peer
 			logger.Error("failed to commit", "error", "no space")

@@ -73,12 +73,12 @@ func (b *Loops) Go(ctx context.Context, name string, task func(context.Context) 
 	defer b.mu.Unlock()
 	b.running[name] = true
 	b.group.Go(func() error {
-		defer b.ended(name)
+		defer b.markFinished(name)
 		return task(ctx)
 	})
 }
 
-func (b *Loops) ended(name string) {
+func (b *Loops) markFinished(name string) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	delete(b.running, name)

@@ -149,7 +149,7 @@ func (r *Recorder) Explain(term uint64, cause leaderchange.Cause) {
 func (r *Recorder) Run(ctx context.Context) error {
 	var reports sync.WaitGroup
 	defer reports.Wait()
-	for ctx.Err() == nil || len(r.unsent) > 0 { // a leader that shuts down has just queued its cause
+	for ctx.Err() == nil || len(r.unsent) > 0 { // drain the queue at shutdown, so that peers learn why this leader left
 		select {
 		case <-ctx.Done():
 		case <-time.After(clock.UntilTick(CauseDelay)):
