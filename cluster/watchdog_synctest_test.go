@@ -2,11 +2,14 @@ package cluster
 
 import (
 	"errors"
+	"fmt"
 	"sync"
 	"testing"
 	"time"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/honua-io/honua-gitops/test/wait"
 )
 
 // hungLog is a disk that can hang.
@@ -168,6 +171,27 @@ func TestWatchdogWaitsForAPeerThatCatchesUp(t *testing.T) {
 		case <-l.exits:
 		case <-time.After(15 * time.Second):
 			l.t.Error("nobody looks afterwards")
+		}
+	})
+}
+
+// Under steady writes, a barrier waits for two writes of the followers, who show progress only once per heartbeat (I14).
+func TestWatchdogSparesALeaderWhoseFollowersAreSlow(t *testing.T) {
+	bubble(t, func(l *lab) {
+		ms := l.onFrailDisks(3)
+		leader := l.awaitLeader()
+		term := leader.node.Status().Term
+		setFsync(950*time.Millisecond, l.followers()...)
+		var clients sync.WaitGroup
+		for i := range 200 {
+			clients.Go(func() { l.commitsWithin(20*time.Second, leader, fmt.Sprint(i)) })
+			time.Sleep(700 * time.Millisecond)
+		}
+		wait.Done(l.t, clients.Wait)
+		setFsync(0, ms...)
+		l.wantNoExit(ms)
+		if now := leader.node.Status().Term; now != term {
+			l.t.Errorf("the term changed from %d to %d", term, now)
 		}
 	})
 }
