@@ -172,7 +172,9 @@ func TestNewRuleForIDsIsAnnouncedAndHoldsNoCapture(t *testing.T) {
 		c.deployAll(version{filtered: true})
 		c.finishUpgrade()
 		next := version{filtered: true, capture: `{}`, renamed: true}
-		if warnings := c.planFor(next).Warnings; len(warnings) != 1 || !strings.HasPrefix(warnings[0], "a: 36 feature ids change") {
+		// The upgrade enables dialect 11 too, which announces its own rule.
+		want := []string{"a: 36 feature ids change", "from this deployment on, ten or eleven digits"}
+		if warnings := c.planFor(next).Warnings; !slices.EqualFunc(warnings, want, strings.HasPrefix) {
 			t.Errorf("the plan warns: %q", warnings)
 		}
 		c.db.load("a", history(50))
