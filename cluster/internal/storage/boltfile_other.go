@@ -7,4 +7,4 @@ import "os"
 // lockShared does nothing on this system. bbolt locks the file itself a moment later.
 func lockShared(*os.File) bool { return true }
 
-func forgetCached(*os.File) {}
+func dropPageCache(*os.File) {}
