@@ -102,9 +102,10 @@ func TestWindowOpensWithoutAPoll(t *testing.T) {
 	c := startOne(t, staging, nil)
 	await(t, c, staging, c.Repo.Commits()[0], complete)
 	opens := time.Now().Add(8 * time.Second).UTC().Truncate(time.Second)
+	closed := opens.Add(-time.Hour)
 	writePolicy(c, fmt.Sprintf(`    minimumRiskLevelForApproval: Critical
     blackouts:
-      - {from: "2026-01-01T00:00:00Z", to: %q, reason: "the year's end"}`, opens.Format(time.RFC3339)))
+      - {from: %q, to: %q, reason: "the year's end"}`, closed.Format(time.RFC3339), opens.Format(time.RFC3339)))
 	await(t, c, staging, synced(t, c, "Close"), awaiting, complete)
 	c.CLI("deployment", "approve", current(t, c).GetId(), "--approver", "grace")
 	await(t, c, staging, c.Repo.Commits()[1], complete)
