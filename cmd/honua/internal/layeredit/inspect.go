@@ -86,7 +86,9 @@ func (e *Editor) inspect(ctx context.Context, source model.DataSource, layer mod
 	}
 	if layer.IDColumn == "" && len(layer.Properties) == 0 {
 		found.keys = findKeys(x, layer.ID, layer.Table, nameOf(source.Path))
-		found.uniqueColumns = uniqueTextColumns(x)
+		if slices.ContainsFunc(found.Findings, reportsMissingIDs) {
+			found.uniqueColumns = uniqueTextColumns(x)
+		}
 	}
 	return found, nil
 }
@@ -124,9 +126,11 @@ func (i *inspection) chooseID() {
 	}
 }
 
-// suggestID completes the warning about features without ids with a listed column that is unique.
+func reportsMissingIDs(f geo.Finding) bool { return f.Code == geo.CodeOrder }
+
+// suggestID adds the name of a unique, listed column to the warning about missing ids.
 func (i *inspection) suggestID() {
-	warning := slices.IndexFunc(i.Findings, func(f geo.Finding) bool { return f.Code == geo.CodeOrder })
+	warning := slices.IndexFunc(i.Findings, reportsMissingIDs)
 	column := slices.IndexFunc(i.Layer.Properties, func(p model.Property) bool { return slices.Contains(i.uniqueColumns, p.Name) })
 	if warning >= 0 && column >= 0 {
 		i.Findings[warning].Message += fmt.Sprintf(", as %q is now (--id-column)", i.Layer.Properties[column].Name)
