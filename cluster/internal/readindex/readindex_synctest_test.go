@@ -11,9 +11,23 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/honua-io/honua-gitops/cluster/internal/failure"
+	"github.com/honua-io/honua-gitops/cluster/internal/raftgroup"
 	"github.com/honua-io/honua-gitops/cluster/internal/task"
 	"github.com/honua-io/honua-gitops/test/wait"
 )
+
+// I8.
+func TestReadWithoutALeaderFailsAtOnce(t *testing.T) {
+	resolver := New(Config{
+		Group: raftgroup.New(raftgroup.Config{Self: "a"}),
+		Tasks: new(task.Group),
+		Fetch: func(context.Context) (uint64, error) { return 7, nil },
+	})
+	if index, err := resolver.Index(t.Context()); !errors.Is(err, failure.ErrNoLeader) {
+		t.Errorf("index %d, error %v; want ErrNoLeader", index, err)
+	}
+}
 
 // kinds is a log that only has the types of its entries, beginning with index 1.
 type kinds []raft.LogType

@@ -1,9 +1,16 @@
 package projection
 
 import (
+	"errors"
 	"math"
 	"testing"
 )
+
+func TestNodeFilesRefuseAnUnsupportedDefinition(t *testing.T) {
+	if system, err := NodeFileRules().Parse(`LOCAL_CS["Site grid",UNIT["metre",1]]`); !errors.Is(err, ErrUnknown) {
+		t.Errorf("system %v, error %v; want ErrUnknown", system, err)
+	}
+}
 
 // An upgrade changes the rules for files on the nodes, and must not take their geometries away.
 func TestNodeFilesKeepEveryCRSAndArea(t *testing.T) {
