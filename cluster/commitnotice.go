@@ -30,9 +30,9 @@ func (n *Node) sendCommitNotices() {
 	}
 }
 
-// sendCommitNotice tells a follower of the awaited commit, if it has the entry and does not know. While commands are in
-// flight, their entries do that, and the last command sends the notices if necessary. If a notice is lost, raft's own
-// request follows.
+// sendCommitNotice sends the commit index to a follower that has stored the awaited entry, but has not learned that it is
+// committed. It sends nothing while commands are in flight: their AppendEntries requests carry the index, and the last
+// command sends any remaining notices. If a notice is lost, the follower learns the index from Raft's next request.
 func (n *Node) sendCommitNotice(id raft.ServerID, address raft.ServerAddress) {
 	lead := n.leading.Load()
 	if lead == nil || len(n.proposals.slots) > 0 {

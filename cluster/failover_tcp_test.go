@@ -77,7 +77,7 @@ func (r *replaceableTLS) ServerConfig() *tls.Config {
 
 func (r *replaceableTLS) ClientConfig(name string) *tls.Config { return r.Load().ClientConfig(name) }
 
-func (r *replaceableTLS) issue(ca *clustertest.Authority) {
+func (r *replaceableTLS) issue(ca *clustertest.CA) {
 	identity := ca.IdentityOf("server.tcp.honua")
 	r.Store(&identity)
 }
@@ -102,7 +102,7 @@ func (n *wiredNode) start(t *testing.T) {
 // that a busy machine causes no election.
 type wiredCluster struct {
 	t         *testing.T
-	ca        *clustertest.Authority
+	ca        *clustertest.CA
 	leader    *wiredNode
 	followers []*wiredNode
 	term      uint64

@@ -150,9 +150,9 @@ func TestPeerPortsAcceptOnlyNodeCertificates(t *testing.T) {
 		code   codes.Code
 	}{
 		{"a node", ca.IdentityOf("server.tcp.honua"), true, codes.OK},
-		{"a client of the same authority", ca.IdentityOf("operator"), false, codes.PermissionDenied},
+		{"a client of the same CA", ca.IdentityOf("operator"), false, codes.PermissionDenied},
 		{"a node of another cluster", ca.IdentityOf("server.other.honua"), false, codes.PermissionDenied},
-		{"a node of another authority", func() clustertest.TLS {
+		{"a node of another CA", func() clustertest.TLS {
 			c := foreign.IdentityOf("server.tcp.honua")
 			c.Pool = ca.Pool
 			return c

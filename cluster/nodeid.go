@@ -35,8 +35,8 @@ func resolveNodeID(cfg *Config, stored *identity.Identity, disk *storage.Disk) (
 		ErrDataDirectory, cfg.DataDirectory, known, cfg.NodeID, known)
 }
 
-// registeredAs returns the id under which an incarnation was registered last, or with which it bootstrapped its cluster.
-// It is for data directories of older builds, which did not store the id.
+// registeredAs finds the node id of a data directory from an older build, which did not store it. It takes the id from the
+// directory's latest registration, or else from the list of the cluster's initial members.
 func registeredAs(stored identity.Directory, disk *storage.Disk) (string, error) {
 	registered, err := readRegistrations(disk)
 	if err != nil {

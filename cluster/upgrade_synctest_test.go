@@ -98,7 +98,7 @@ func TestLeaderFinishesAnUpgradeItself(t *testing.T) {
 func TestNewClusterBeginsWithTheNewestFormat(t *testing.T) {
 	bubble(t, func(l *lab) {
 		for _, m := range l.three() {
-			l.eventually(10*time.Second, "the newest format is in force", func() bool { return m.node.Store().State().FormatEnabled(fsm.FormatVersion) })
+			l.eventually(10*time.Second, "the newest format is enabled", func() bool { return m.node.Store().State().FormatEnabled(fsm.FormatVersion) })
 			state := m.node.Store().State()
 			if m.node.identity.Lineage().ClusterID != state.Meta().ClusterID {
 				l.t.Errorf("%s: format %d, cluster %s, told %s", m.cfg.NodeID, state.Meta().Format, state.Meta().ClusterID, m.node.identity.Lineage().ClusterID)
@@ -143,7 +143,7 @@ func TestFinishUpgrade(t *testing.T) {
 		if err = errors.Join(err, result.Err()); err != nil {
 			l.t.Fatal(err)
 		}
-		l.eventually(5*time.Second, "it is in force everywhere", func() bool {
+		l.eventually(5*time.Second, "it is enabled everywhere", func() bool {
 			return a.node.Store().State().FormatEnabled(fsm.FormatVersion) && b.node.Store().State().FormatEnabled(fsm.FormatVersion) &&
 				c.node.Store().State().FormatEnabled(fsm.FormatVersion)
 		})

@@ -26,7 +26,7 @@ func (c *change) await(env *Environment, d *Deployment) error {
 	return c.supersede(env, d)
 }
 
-// gate asks for approvals if the policy in force requires them. Approvals count
+// gate asks for approvals if the policy in effect requires them. Approvals count
 // only for that policy. again says why earlier approvals do not count, or is "".
 func (c *change) gate(env *Environment, d *Deployment, again string) error {
 	before := d.Gate()
@@ -76,7 +76,7 @@ func reasonsUnder(policies []*Policy, d *Deployment, afterRollback bool) []strin
 }
 
 // regate asks again for approvals of waiting deployments, if the policy in
-// force has changed or now sees another reason.
+// effect has changed or now sees another reason.
 func (c *change) regate(env *Environment) {
 	policy := policyInForce(c.meta.Settings, env, env.Name)
 	for known := range c.waiting(env) {

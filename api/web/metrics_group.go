@@ -26,7 +26,7 @@ type Group struct {
 	LastContact time.Duration
 	// PeerContact is how long ago each follower answered this leader; empty elsewhere.
 	PeerContact map[string]time.Duration
-	// FastFailovers are the elections that this node started because the leader's process had exited.
+	// FastFailovers counts the elections that this node started because the leader's process had exited.
 	FastFailovers uint64
 	// LeaderChanges counts the changes of leader that this node has seen.
 	LeaderChanges map[leaderchange.Cause]uint64

@@ -1,7 +1,7 @@
 // Package logtext has the log messages whose absence or number a test checks.
 //
 // Such a check would pass for ever once its message was reworded. This package's test therefore fails unless the product
-// still logs each constant. A test that requires a message to appear needs no constant, because it fails by itself.
+// still logs each constant. A test that requires a message to appear needs no constant, because a changed message fails it.
 package logtext
 
 // Messages, in full.

@@ -17,7 +17,7 @@ import (
 
 type peerStates = map[string]*pb.GetPeerStateResponse
 
-// secondStart returns the Guard of the second process on a data directory. Its Raft has not started.
+// secondStart returns the Guard of a node that was restarted once, and has not started Raft yet.
 func secondStart(t *testing.T) *Guard {
 	t.Helper()
 	stored, err := identity.Open(t.TempDir(), false)

@@ -12,8 +12,8 @@ import (
 	"time"
 )
 
-// Authority signs certificates for tests.
-type Authority struct {
+// CA signs certificates for tests.
+type CA struct {
 	t    testing.TB
 	cert *x509.Certificate
 	key  *ecdsa.PrivateKey
@@ -21,8 +21,8 @@ type Authority struct {
 }
 
 // NewCA generates a CA.
-func NewCA(t testing.TB) *Authority {
-	a := &Authority{t: t, Pool: x509.NewCertPool()}
+func NewCA(t testing.TB) *CA {
+	a := &CA{t: t, Pool: x509.NewCertPool()}
 	a.key, a.cert = a.issue(&x509.Certificate{
 		Subject: pkix.Name{CommonName: "test"}, IsCA: true, BasicConstraintsValid: true, KeyUsage: x509.KeyUsageCertSign,
 	}, nil, nil)
@@ -30,7 +30,7 @@ func NewCA(t testing.TB) *Authority {
 	return a
 }
 
-func (a *Authority) issue(c, parent *x509.Certificate, signer *ecdsa.PrivateKey) (*ecdsa.PrivateKey, *x509.Certificate) {
+func (a *CA) issue(c, parent *x509.Certificate, signer *ecdsa.PrivateKey) (*ecdsa.PrivateKey, *x509.Certificate) {
 	a.t.Helper()
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
@@ -52,7 +52,7 @@ func (a *Authority) issue(c, parent *x509.Certificate, signer *ecdsa.PrivateKey)
 }
 
 // IdentityOf returns the TLS settings of a node with a certificate for a name.
-func (a *Authority) IdentityOf(name string) TLS {
+func (a *CA) IdentityOf(name string) TLS {
 	key, cert := a.issue(&x509.Certificate{
 		Subject: pkix.Name{CommonName: name}, DNSNames: []string{name}, KeyUsage: x509.KeyUsageDigitalSignature,
 		ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth},

@@ -69,7 +69,7 @@ func (v voterReport) betterThan(other voterReport) bool {
 	return v.cost() < other.cost()
 }
 
-// cost orders voters by their disks. One that is in doubt comes after the fast ones, and before the slow ones.
+// cost ranks voters by write latency. A voter that is unmeasured or in its hold-down period ranks behind all fast ones.
 func (v voterReport) cost() time.Duration {
 	if !v.measured || v.heldDown {
 		return max(v.write, storage.SlowWrite)

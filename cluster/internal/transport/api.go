@@ -29,8 +29,9 @@ type Config struct {
 	Bind, Advertise string
 	// DialTimeout replaces Raft's, which would keep waiting for lost packets after a partition has healed.
 	DialTimeout time.Duration
-	// TLS is nil for plaintext. Role is the name in every node's certificate.
-	TLS        peerconn.TLS
+	// TLS is nil for plaintext.
+	TLS peerconn.TLS
+	// Role is the name that every node's certificate must contain.
 	Role       string
 	Logger     *slog.Logger
 	RaftLogger hclog.Logger
