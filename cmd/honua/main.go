@@ -11,6 +11,8 @@ import (
 	"os/signal"
 	"syscall"
 
+	"github.com/spf13/cobra"
+
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/cli"
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/command/node"
 )
@@ -29,6 +31,7 @@ func mainWithSignals() int {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
 	context.AfterFunc(ctx, stop)
+	cobra.EnableCommandSorting = false // the help lists commands as they are declared, the most used first
 	return run(ctx, cli.NewSession(os.Stdin, os.Stdout, os.Stderr, os.Getenv), os.Args[1:])
 }
 

@@ -3,6 +3,7 @@ package cli
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -55,6 +56,7 @@ func wrongArguments(cmd *cobra.Command, args []string) error {
 			names = cmd.SuggestionsFor(args[0])
 		}
 		if len(names) > 0 {
+			slices.Sort(names)
 			meant = "; did you mean " + strings.Join(names, " or ") + "?"
 		}
 		return fmt.Errorf("unknown command %q for %q%s", args[0], cmd.CommandPath(), meant)
