@@ -39,6 +39,9 @@ func openParts(cfg Config, stored *identity.Identity, disk *storage.Disk, state 
 		return nil, err
 	}
 	n.assemble()
+	if observer, ok := cfg.LeaderTask.(replicationObserver); ok {
+		observer.ObserveReplication(n.replication)
+	}
 	return n, nil
 }
 

@@ -8,6 +8,7 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 	"google.golang.org/protobuf/types/known/timestamppb"
 
+	"github.com/honua-io/honua-gitops/internal/stopcheck"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -29,6 +30,8 @@ func (s *clusters) GetStatus(ctx context.Context, r *pb.GetStatusRequest) (*pb.G
 		}
 		state = fresh
 	}
+	replication := make(chan []stopcheck.Member, 1)
+	go func() { replication <- s.replication(ctx, r.GetConsistency()) }()
 	status := s.Membership.Status()
 	meta := state.Meta()
 	servers, members := s.servers(ctx, state, status)
@@ -38,6 +41,7 @@ func (s *clusters) GetStatus(ctx context.Context, r *pb.GetStatusRequest) (*pb.G
 		NodeId: status.NodeID, HasQuorum: status.HasQuorum, Format: meta.Format, WaitsFor: status.WaitsFor,
 		Servers: servers, ConsoleUrl: s.ConsoleURL,
 	}
+	addReplication(answer, <-replication)
 	if meta.Settings != nil {
 		answer.SettingsDigest = meta.Settings.FileDigest
 	}

@@ -82,7 +82,7 @@ func TestAChangeThroughAnImplicitContextAsksWhileDevRuns(t *testing.T) {
 // A new command has to be classified, or it would change a cluster without asking.
 func TestEveryOperatingCommandIsClassified(t *testing.T) {
 	harmless := []string{
-		"list", "show", "status", "history", "plan", "watch", "wait", "drift", "members", "inspect", "save", "export", "verify", "bundle", "ui", "whoami",
+		"list", "show", "status", "history", "plan", "watch", "wait", "drift", "members", "ok-to-stop", "inspect", "save", "export", "verify", "bundle", "ui", "whoami",
 		"login", "logout", "recover", "rejoin", "init", "add-node", // these change local files only
 	}
 	var check func(*cobra.Command)

@@ -57,7 +57,7 @@ func TestRollingRestartUnderLoad(t *testing.T) {
 	c.CheckJournals("development")
 }
 
-// A rolling restart does not begin while a node is down, and stops at a node that is not restarted in time.
+// A rolling restart stops no node that the quorum needs, and ends at a node that is not restarted in time.
 func TestRollingRestartEndsInTime(t *testing.T) {
 	t.Parallel()
 	c := harness.Start(t, harness.Options{PollSeconds: 3600})
@@ -75,8 +75,8 @@ func TestRollingRestartEndsInTime(t *testing.T) {
 	down := c.Others(c.Leader())[0]
 	down.Kill()
 	marker := filepath.Join(c.Dir, "marker")
-	r := c.CLI("cluster", "rolling-restart", "--command", "touch "+marker).Expect(t, 1)
-	if !contains(r.Err, "nothing was restarted: "+down.ID) {
+	r := c.CLI("cluster", "rolling-restart", c.Leader().ID, "--within", "4s", "--command", "touch "+marker).Expect(t, 1)
+	if !contains(r.Err, "nothing was restarted", "is needed for the quorum: "+down.ID) {
 		t.Errorf("with a node down it says %q", r.Err)
 	}
 	if _, err := os.Stat(marker); !errors.Is(err, fs.ErrNotExist) {

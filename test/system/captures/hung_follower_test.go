@@ -229,10 +229,12 @@ func (r *tour) membership(hung *harness.Node) {
 	}
 	r.ok("cluster join", r.Nodes[1].Gossip)
 
+	r.ok("cluster ok-to-stop", hung.ID, "--wait", "30s")
+
 	// These need every node.
 	r.ran = append(r.ran, "cluster rolling-restart")
-	// It refuses at once, or runs out of time if the node's condition changes after the first check.
-	if restart := r.CLI("cluster", "rolling-restart", "--command", "false", "--within", "10s"); restart.Code < 1 || !strings.Contains(restart.Err, hung.ID) {
+	// It refuses to stop a node that the quorum needs.
+	if restart := r.CLI("cluster", "rolling-restart", r.Leader().ID, "--command", "false", "--within", "10s"); restart.Code < 1 || !strings.Contains(restart.Err, hung.ID) {
 		r.T.Errorf("cluster rolling-restart: %+v", restart)
 	}
 	r.fails(hung.ID, "cluster gossip-key remove", gossipKey('a'))

@@ -13,6 +13,9 @@ func (srv *Server) measure() error {
 	if err := srv.metrics.Register(web.NewGroupCollector(srv.groupNumbers)); err != nil {
 		return err
 	}
+	if err := srv.metrics.Register(srv.failureToleranceMetric()); err != nil {
+		return err
+	}
 	syncs := prometheus.CounterOpts{
 		Name: "honua_disk_file_syncs_total",
 		Help: "Fsyncs of this node's journal, versions and data files. The Raft log is not included.",

@@ -375,7 +375,9 @@ type Server struct {
 	// What is wrong with it, and what to do, and takes nothing from what it serves.
 	Warnings []string `protobuf:"bytes,19,rep,name=warnings,proto3" json:"warnings,omitempty"`
 	// current, catching_up, short_of_disk, short_of_memory, cut_off or removed. Nodes before 0.6.0 leave it empty.
-	Condition     string `protobuf:"bytes,20,opt,name=condition,proto3" json:"condition,omitempty"`
+	Condition string `protobuf:"bytes,20,opt,name=condition,proto3" json:"condition,omitempty"`
+	// How the node follows the Raft log, according to the leader: current, behind or silent. Empty if that is unknown.
+	Replication   string `protobuf:"bytes,21,opt,name=replication,proto3" json:"replication,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -550,6 +552,13 @@ func (x *Server) GetCondition() string {
 	return ""
 }
 
+func (x *Server) GetReplication() string {
+	if x != nil {
+		return x.Replication
+	}
+	return ""
+}
+
 type GetStatusRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Consistency   Consistency            `protobuf:"varint,1,opt,name=consistency,proto3,enum=honua.gitops.v1.Consistency" json:"consistency,omitempty"`
@@ -618,8 +627,10 @@ type GetStatusResponse struct {
 	Attention *Attention `protobuf:"bytes,21,opt,name=attention,proto3" json:"attention,omitempty"`
 	// The last 20 changes of leader that the answering node has seen since it started, the newest first.
 	LeaderChanges []*LeaderChange `protobuf:"bytes,22,rep,name=leader_changes,json=leaderChanges,proto3" json:"leader_changes,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	// How many more voters may fail before the quorum is lost. Absent unless a leader of 0.11.0 or later has confirmed it.
+	FailureTolerance *uint32 `protobuf:"varint,23,opt,name=failure_tolerance,json=failureTolerance,proto3,oneof" json:"failure_tolerance,omitempty"`
+	unknownFields    protoimpl.UnknownFields
+	sizeCache        protoimpl.SizeCache
 }
 
 func (x *GetStatusResponse) Reset() {
@@ -755,6 +766,13 @@ func (x *GetStatusResponse) GetLeaderChanges() []*LeaderChange {
 		return x.LeaderChanges
 	}
 	return nil
+}
+
+func (x *GetStatusResponse) GetFailureTolerance() uint32 {
+	if x != nil && x.FailureTolerance != nil {
+		return *x.FailureTolerance
+	}
+	return 0
 }
 
 // LeaderChange is one change of leader, as one node saw it. The old and the new leader can be the same node.
@@ -1981,7 +1999,7 @@ const file_honua_gitops_v1_cluster_service_proto_rawDesc = "" +
 	"\x05error\x18\x04 \x01(\tR\x05error\"\x17\n" +
 	"\x15ListGossipKeysRequest\"O\n" +
 	"\x16ListGossipKeysResponse\x125\n" +
-	"\x05nodes\x18\x01 \x03(\v2\x1f.honua.gitops.v1.NodeGossipKeysR\x05nodes\"\x8c\x05\n" +
+	"\x05nodes\x18\x01 \x03(\v2\x1f.honua.gitops.v1.NodeGossipKeysR\x05nodes\"\xae\x05\n" +
 	"\x06Server\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12!\n" +
 	"\fraft_address\x18\x02 \x01(\tR\vraftAddress\x12!\n" +
@@ -2005,9 +2023,10 @@ const file_honua_gitops_v1_cluster_service_proto_rawDesc = "" +
 	"started_ms\x18\x11 \x01(\x03R\tstartedMs\x12%\n" +
 	"\x0eoverruled_keys\x18\x12 \x03(\tR\roverruledKeys\x12\x1a\n" +
 	"\bwarnings\x18\x13 \x03(\tR\bwarnings\x12\x1c\n" +
-	"\tcondition\x18\x14 \x01(\tR\tcondition\"R\n" +
+	"\tcondition\x18\x14 \x01(\tR\tcondition\x12 \n" +
+	"\vreplication\x18\x15 \x01(\tR\vreplication\"R\n" +
 	"\x10GetStatusRequest\x12>\n" +
-	"\vconsistency\x18\x01 \x01(\x0e2\x1c.honua.gitops.v1.ConsistencyR\vconsistency\"\xa0\x04\n" +
+	"\vconsistency\x18\x01 \x01(\x0e2\x1c.honua.gitops.v1.ConsistencyR\vconsistency\"\xe8\x04\n" +
 	"\x11GetStatusResponse\x12\x1b\n" +
 	"\tleader_id\x18\x01 \x01(\tR\bleaderId\x12\x12\n" +
 	"\x04term\x18\x02 \x01(\x04R\x04term\x12\x16\n" +
@@ -2027,7 +2046,9 @@ const file_honua_gitops_v1_cluster_service_proto_rawDesc = "" +
 	"\vconsole_url\x18\x14 \x01(\tR\n" +
 	"consoleUrl\x128\n" +
 	"\tattention\x18\x15 \x01(\v2\x1a.honua.gitops.v1.AttentionR\tattention\x12D\n" +
-	"\x0eleader_changes\x18\x16 \x03(\v2\x1d.honua.gitops.v1.LeaderChangeR\rleaderChanges\"\x8d\x02\n" +
+	"\x0eleader_changes\x18\x16 \x03(\v2\x1d.honua.gitops.v1.LeaderChangeR\rleaderChanges\x120\n" +
+	"\x11failure_tolerance\x18\x17 \x01(\rH\x00R\x10failureTolerance\x88\x01\x01B\x14\n" +
+	"\x12_failure_tolerance\"\x8d\x02\n" +
 	"\fLeaderChange\x12.\n" +
 	"\x04time\x18\x01 \x01(\v2\x1a.google.protobuf.TimestampR\x04time\x12\x12\n" +
 	"\x04term\x18\x02 \x01(\x04R\x04term\x12\"\n" +
@@ -2231,6 +2252,7 @@ func file_honua_gitops_v1_cluster_service_proto_init() {
 		return
 	}
 	file_honua_gitops_v1_types_proto_init()
+	file_honua_gitops_v1_cluster_service_proto_msgTypes[7].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{

@@ -1093,7 +1093,9 @@ func (x *ProposeResponse) GetIndex() uint64 {
 type GetReadIndexRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The index that the caller has applied.
-	Applied       uint64 `protobuf:"varint,1,opt,name=applied,proto3" json:"applied,omitempty"`
+	Applied uint64 `protobuf:"varint,1,opt,name=applied,proto3" json:"applied,omitempty"`
+	// Also report which members have the log up to the read index. Leaders before 0.11.0 ignore it.
+	WithMembers   bool `protobuf:"varint,2,opt,name=with_members,json=withMembers,proto3" json:"with_members,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1135,9 +1137,17 @@ func (x *GetReadIndexRequest) GetApplied() uint64 {
 	return 0
 }
 
+func (x *GetReadIndexRequest) GetWithMembers() bool {
+	if x != nil {
+		return x.WithMembers
+	}
+	return false
+}
+
 type GetReadIndexResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Index         uint64                 `protobuf:"varint,1,opt,name=index,proto3" json:"index,omitempty"`
+	Members       []*MemberReplication   `protobuf:"bytes,2,rep,name=members,proto3" json:"members,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1179,6 +1189,75 @@ func (x *GetReadIndexResponse) GetIndex() uint64 {
 	return 0
 }
 
+func (x *GetReadIndexResponse) GetMembers() []*MemberReplication {
+	if x != nil {
+		return x.Members
+	}
+	return nil
+}
+
+// MemberReplication is the leader's view of one member.
+type MemberReplication struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Id    string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
+	Voter bool                   `protobuf:"varint,2,opt,name=voter,proto3" json:"voter,omitempty"`
+	// As in Server.replication.
+	Replication   string `protobuf:"bytes,3,opt,name=replication,proto3" json:"replication,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *MemberReplication) Reset() {
+	*x = MemberReplication{}
+	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[15]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *MemberReplication) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*MemberReplication) ProtoMessage() {}
+
+func (x *MemberReplication) ProtoReflect() protoreflect.Message {
+	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[15]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use MemberReplication.ProtoReflect.Descriptor instead.
+func (*MemberReplication) Descriptor() ([]byte, []int) {
+	return file_honua_gitops_v1_node_service_proto_rawDescGZIP(), []int{15}
+}
+
+func (x *MemberReplication) GetId() string {
+	if x != nil {
+		return x.Id
+	}
+	return ""
+}
+
+func (x *MemberReplication) GetVoter() bool {
+	if x != nil {
+		return x.Voter
+	}
+	return false
+}
+
+func (x *MemberReplication) GetReplication() string {
+	if x != nil {
+		return x.Replication
+	}
+	return ""
+}
+
 type RemoveRequest struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	NodeId string                 `protobuf:"bytes,1,opt,name=node_id,json=nodeId,proto3" json:"node_id,omitempty"`
@@ -1190,7 +1269,7 @@ type RemoveRequest struct {
 
 func (x *RemoveRequest) Reset() {
 	*x = RemoveRequest{}
-	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[15]
+	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1202,7 +1281,7 @@ func (x *RemoveRequest) String() string {
 func (*RemoveRequest) ProtoMessage() {}
 
 func (x *RemoveRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[15]
+	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1215,7 +1294,7 @@ func (x *RemoveRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveRequest.ProtoReflect.Descriptor instead.
 func (*RemoveRequest) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_node_service_proto_rawDescGZIP(), []int{15}
+	return file_honua_gitops_v1_node_service_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *RemoveRequest) GetNodeId() string {
@@ -1241,7 +1320,7 @@ type RemoveResponse struct {
 
 func (x *RemoveResponse) Reset() {
 	*x = RemoveResponse{}
-	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[16]
+	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1253,7 +1332,7 @@ func (x *RemoveResponse) String() string {
 func (*RemoveResponse) ProtoMessage() {}
 
 func (x *RemoveResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[16]
+	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1266,7 +1345,7 @@ func (x *RemoveResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveResponse.ProtoReflect.Descriptor instead.
 func (*RemoveResponse) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_node_service_proto_rawDescGZIP(), []int{16}
+	return file_honua_gitops_v1_node_service_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *RemoveResponse) GetIndex() uint64 {
@@ -1286,7 +1365,7 @@ type TransferRequest struct {
 
 func (x *TransferRequest) Reset() {
 	*x = TransferRequest{}
-	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[17]
+	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1298,7 +1377,7 @@ func (x *TransferRequest) String() string {
 func (*TransferRequest) ProtoMessage() {}
 
 func (x *TransferRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[17]
+	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1311,7 +1390,7 @@ func (x *TransferRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransferRequest.ProtoReflect.Descriptor instead.
 func (*TransferRequest) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_node_service_proto_rawDescGZIP(), []int{17}
+	return file_honua_gitops_v1_node_service_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *TransferRequest) GetNodeId() string {
@@ -1336,7 +1415,7 @@ type TransferResponse struct {
 
 func (x *TransferResponse) Reset() {
 	*x = TransferResponse{}
-	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[18]
+	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1348,7 +1427,7 @@ func (x *TransferResponse) String() string {
 func (*TransferResponse) ProtoMessage() {}
 
 func (x *TransferResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[18]
+	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1361,7 +1440,7 @@ func (x *TransferResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransferResponse.ProtoReflect.Descriptor instead.
 func (*TransferResponse) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_node_service_proto_rawDescGZIP(), []int{18}
+	return file_honua_gitops_v1_node_service_proto_rawDescGZIP(), []int{19}
 }
 
 type StageRequest struct {
@@ -1379,7 +1458,7 @@ type StageRequest struct {
 
 func (x *StageRequest) Reset() {
 	*x = StageRequest{}
-	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[19]
+	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1391,7 +1470,7 @@ func (x *StageRequest) String() string {
 func (*StageRequest) ProtoMessage() {}
 
 func (x *StageRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[19]
+	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1404,7 +1483,7 @@ func (x *StageRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StageRequest.ProtoReflect.Descriptor instead.
 func (*StageRequest) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_node_service_proto_rawDescGZIP(), []int{19}
+	return file_honua_gitops_v1_node_service_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *StageRequest) GetEnvironment() string {
@@ -1459,7 +1538,7 @@ type StageResponse struct {
 
 func (x *StageResponse) Reset() {
 	*x = StageResponse{}
-	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[20]
+	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1471,7 +1550,7 @@ func (x *StageResponse) String() string {
 func (*StageResponse) ProtoMessage() {}
 
 func (x *StageResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[20]
+	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1484,7 +1563,7 @@ func (x *StageResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StageResponse.ProtoReflect.Descriptor instead.
 func (*StageResponse) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_node_service_proto_rawDescGZIP(), []int{20}
+	return file_honua_gitops_v1_node_service_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *StageResponse) GetNodeId() string {
@@ -1548,7 +1627,7 @@ type VerifyRequest struct {
 
 func (x *VerifyRequest) Reset() {
 	*x = VerifyRequest{}
-	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[21]
+	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1560,7 +1639,7 @@ func (x *VerifyRequest) String() string {
 func (*VerifyRequest) ProtoMessage() {}
 
 func (x *VerifyRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[21]
+	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1573,7 +1652,7 @@ func (x *VerifyRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use VerifyRequest.ProtoReflect.Descriptor instead.
 func (*VerifyRequest) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_node_service_proto_rawDescGZIP(), []int{21}
+	return file_honua_gitops_v1_node_service_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *VerifyRequest) GetEnvironment() string {
@@ -1620,7 +1699,7 @@ type VerifyResponse struct {
 
 func (x *VerifyResponse) Reset() {
 	*x = VerifyResponse{}
-	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[22]
+	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1632,7 +1711,7 @@ func (x *VerifyResponse) String() string {
 func (*VerifyResponse) ProtoMessage() {}
 
 func (x *VerifyResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[22]
+	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1645,7 +1724,7 @@ func (x *VerifyResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use VerifyResponse.ProtoReflect.Descriptor instead.
 func (*VerifyResponse) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_node_service_proto_rawDescGZIP(), []int{22}
+	return file_honua_gitops_v1_node_service_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *VerifyResponse) GetNodeId() string {
@@ -1694,7 +1773,7 @@ type GetNodeStatusRequest struct {
 
 func (x *GetNodeStatusRequest) Reset() {
 	*x = GetNodeStatusRequest{}
-	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[23]
+	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1706,7 +1785,7 @@ func (x *GetNodeStatusRequest) String() string {
 func (*GetNodeStatusRequest) ProtoMessage() {}
 
 func (x *GetNodeStatusRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[23]
+	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1719,7 +1798,7 @@ func (x *GetNodeStatusRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetNodeStatusRequest.ProtoReflect.Descriptor instead.
 func (*GetNodeStatusRequest) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_node_service_proto_rawDescGZIP(), []int{23}
+	return file_honua_gitops_v1_node_service_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *GetNodeStatusRequest) GetSettingsDigest() string {
@@ -1756,7 +1835,7 @@ type ServedContent struct {
 
 func (x *ServedContent) Reset() {
 	*x = ServedContent{}
-	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[24]
+	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1768,7 +1847,7 @@ func (x *ServedContent) String() string {
 func (*ServedContent) ProtoMessage() {}
 
 func (x *ServedContent) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[24]
+	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1781,7 +1860,7 @@ func (x *ServedContent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ServedContent.ProtoReflect.Descriptor instead.
 func (*ServedContent) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_node_service_proto_rawDescGZIP(), []int{24}
+	return file_honua_gitops_v1_node_service_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *ServedContent) GetEnvironment() string {
@@ -1894,7 +1973,7 @@ type GetNodeStatusResponse struct {
 
 func (x *GetNodeStatusResponse) Reset() {
 	*x = GetNodeStatusResponse{}
-	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[25]
+	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1906,7 +1985,7 @@ func (x *GetNodeStatusResponse) String() string {
 func (*GetNodeStatusResponse) ProtoMessage() {}
 
 func (x *GetNodeStatusResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[25]
+	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1919,7 +1998,7 @@ func (x *GetNodeStatusResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetNodeStatusResponse.ProtoReflect.Descriptor instead.
 func (*GetNodeStatusResponse) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_node_service_proto_rawDescGZIP(), []int{25}
+	return file_honua_gitops_v1_node_service_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *GetNodeStatusResponse) GetNodeId() string {
@@ -2146,7 +2225,7 @@ type ServedCapture struct {
 
 func (x *ServedCapture) Reset() {
 	*x = ServedCapture{}
-	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[26]
+	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2158,7 +2237,7 @@ func (x *ServedCapture) String() string {
 func (*ServedCapture) ProtoMessage() {}
 
 func (x *ServedCapture) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[26]
+	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2171,7 +2250,7 @@ func (x *ServedCapture) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ServedCapture.ProtoReflect.Descriptor instead.
 func (*ServedCapture) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_node_service_proto_rawDescGZIP(), []int{26}
+	return file_honua_gitops_v1_node_service_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *ServedCapture) GetEnvironment() string {
@@ -2215,7 +2294,7 @@ type ChangeKeyringRequest struct {
 
 func (x *ChangeKeyringRequest) Reset() {
 	*x = ChangeKeyringRequest{}
-	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[27]
+	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2227,7 +2306,7 @@ func (x *ChangeKeyringRequest) String() string {
 func (*ChangeKeyringRequest) ProtoMessage() {}
 
 func (x *ChangeKeyringRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[27]
+	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2240,7 +2319,7 @@ func (x *ChangeKeyringRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeKeyringRequest.ProtoReflect.Descriptor instead.
 func (*ChangeKeyringRequest) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_node_service_proto_rawDescGZIP(), []int{27}
+	return file_honua_gitops_v1_node_service_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *ChangeKeyringRequest) GetOperation() string {
@@ -2274,7 +2353,7 @@ type ChangeKeyringResponse struct {
 
 func (x *ChangeKeyringResponse) Reset() {
 	*x = ChangeKeyringResponse{}
-	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[28]
+	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2286,7 +2365,7 @@ func (x *ChangeKeyringResponse) String() string {
 func (*ChangeKeyringResponse) ProtoMessage() {}
 
 func (x *ChangeKeyringResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[28]
+	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2299,7 +2378,7 @@ func (x *ChangeKeyringResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeKeyringResponse.ProtoReflect.Descriptor instead.
 func (*ChangeKeyringResponse) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_node_service_proto_rawDescGZIP(), []int{28}
+	return file_honua_gitops_v1_node_service_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *ChangeKeyringResponse) GetPrimary() string {
@@ -2325,7 +2404,7 @@ type InspectDriftRequest struct {
 
 func (x *InspectDriftRequest) Reset() {
 	*x = InspectDriftRequest{}
-	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[29]
+	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2337,7 +2416,7 @@ func (x *InspectDriftRequest) String() string {
 func (*InspectDriftRequest) ProtoMessage() {}
 
 func (x *InspectDriftRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[29]
+	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2350,7 +2429,7 @@ func (x *InspectDriftRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InspectDriftRequest.ProtoReflect.Descriptor instead.
 func (*InspectDriftRequest) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_node_service_proto_rawDescGZIP(), []int{29}
+	return file_honua_gitops_v1_node_service_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *InspectDriftRequest) GetEnvironment() string {
@@ -2377,7 +2456,7 @@ type InspectDriftResponse struct {
 
 func (x *InspectDriftResponse) Reset() {
 	*x = InspectDriftResponse{}
-	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[30]
+	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2389,7 +2468,7 @@ func (x *InspectDriftResponse) String() string {
 func (*InspectDriftResponse) ProtoMessage() {}
 
 func (x *InspectDriftResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[30]
+	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2402,7 +2481,7 @@ func (x *InspectDriftResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InspectDriftResponse.ProtoReflect.Descriptor instead.
 func (*InspectDriftResponse) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_node_service_proto_rawDescGZIP(), []int{30}
+	return file_honua_gitops_v1_node_service_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *InspectDriftResponse) GetNodeId() string {
@@ -2463,7 +2542,7 @@ type GetStateHashRequest struct {
 
 func (x *GetStateHashRequest) Reset() {
 	*x = GetStateHashRequest{}
-	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[31]
+	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2475,7 +2554,7 @@ func (x *GetStateHashRequest) String() string {
 func (*GetStateHashRequest) ProtoMessage() {}
 
 func (x *GetStateHashRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[31]
+	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2488,7 +2567,7 @@ func (x *GetStateHashRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetStateHashRequest.ProtoReflect.Descriptor instead.
 func (*GetStateHashRequest) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_node_service_proto_rawDescGZIP(), []int{31}
+	return file_honua_gitops_v1_node_service_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *GetStateHashRequest) GetIndex() uint64 {
@@ -2536,7 +2615,7 @@ type GetStateHashResponse struct {
 
 func (x *GetStateHashResponse) Reset() {
 	*x = GetStateHashResponse{}
-	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[32]
+	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2548,7 +2627,7 @@ func (x *GetStateHashResponse) String() string {
 func (*GetStateHashResponse) ProtoMessage() {}
 
 func (x *GetStateHashResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[32]
+	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2561,7 +2640,7 @@ func (x *GetStateHashResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetStateHashResponse.ProtoReflect.Descriptor instead.
 func (*GetStateHashResponse) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_node_service_proto_rawDescGZIP(), []int{32}
+	return file_honua_gitops_v1_node_service_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *GetStateHashResponse) GetHash() []byte {
@@ -2670,11 +2749,17 @@ const file_honua_gitops_v1_node_service_proto_rawDesc = "" +
 	"\benvelope\x18\x01 \x01(\fR\benvelope\"?\n" +
 	"\x0fProposeResponse\x12\x16\n" +
 	"\x06result\x18\x01 \x01(\fR\x06result\x12\x14\n" +
-	"\x05index\x18\x02 \x01(\x04R\x05index\"/\n" +
+	"\x05index\x18\x02 \x01(\x04R\x05index\"R\n" +
 	"\x13GetReadIndexRequest\x12\x18\n" +
-	"\aapplied\x18\x01 \x01(\x04R\aapplied\",\n" +
+	"\aapplied\x18\x01 \x01(\x04R\aapplied\x12!\n" +
+	"\fwith_members\x18\x02 \x01(\bR\vwithMembers\"j\n" +
 	"\x14GetReadIndexResponse\x12\x14\n" +
-	"\x05index\x18\x01 \x01(\x04R\x05index\"Y\n" +
+	"\x05index\x18\x01 \x01(\x04R\x05index\x12<\n" +
+	"\amembers\x18\x02 \x03(\v2\".honua.gitops.v1.MemberReplicationR\amembers\"[\n" +
+	"\x11MemberReplication\x12\x0e\n" +
+	"\x02id\x18\x01 \x01(\tR\x02id\x12\x14\n" +
+	"\x05voter\x18\x02 \x01(\bR\x05voter\x12 \n" +
+	"\vreplication\x18\x03 \x01(\tR\vreplication\"Y\n" +
 	"\rRemoveRequest\x12\x17\n" +
 	"\anode_id\x18\x01 \x01(\tR\x06nodeId\x12/\n" +
 	"\x06caller\x18\x02 \x01(\v2\x17.honua.gitops.v1.CallerR\x06caller\"&\n" +
@@ -2832,7 +2917,7 @@ func file_honua_gitops_v1_node_service_proto_rawDescGZIP() []byte {
 	return file_honua_gitops_v1_node_service_proto_rawDescData
 }
 
-var file_honua_gitops_v1_node_service_proto_msgTypes = make([]protoimpl.MessageInfo, 37)
+var file_honua_gitops_v1_node_service_proto_msgTypes = make([]protoimpl.MessageInfo, 38)
 var file_honua_gitops_v1_node_service_proto_goTypes = []any{
 	(*JoinRequest)(nil),           // 0: honua.gitops.v1.JoinRequest
 	(*JoinResponse)(nil),          // 1: honua.gitops.v1.JoinResponse
@@ -2849,33 +2934,34 @@ var file_honua_gitops_v1_node_service_proto_goTypes = []any{
 	(*ProposeResponse)(nil),       // 12: honua.gitops.v1.ProposeResponse
 	(*GetReadIndexRequest)(nil),   // 13: honua.gitops.v1.GetReadIndexRequest
 	(*GetReadIndexResponse)(nil),  // 14: honua.gitops.v1.GetReadIndexResponse
-	(*RemoveRequest)(nil),         // 15: honua.gitops.v1.RemoveRequest
-	(*RemoveResponse)(nil),        // 16: honua.gitops.v1.RemoveResponse
-	(*TransferRequest)(nil),       // 17: honua.gitops.v1.TransferRequest
-	(*TransferResponse)(nil),      // 18: honua.gitops.v1.TransferResponse
-	(*StageRequest)(nil),          // 19: honua.gitops.v1.StageRequest
-	(*StageResponse)(nil),         // 20: honua.gitops.v1.StageResponse
-	(*VerifyRequest)(nil),         // 21: honua.gitops.v1.VerifyRequest
-	(*VerifyResponse)(nil),        // 22: honua.gitops.v1.VerifyResponse
-	(*GetNodeStatusRequest)(nil),  // 23: honua.gitops.v1.GetNodeStatusRequest
-	(*ServedContent)(nil),         // 24: honua.gitops.v1.ServedContent
-	(*GetNodeStatusResponse)(nil), // 25: honua.gitops.v1.GetNodeStatusResponse
-	(*ServedCapture)(nil),         // 26: honua.gitops.v1.ServedCapture
-	(*ChangeKeyringRequest)(nil),  // 27: honua.gitops.v1.ChangeKeyringRequest
-	(*ChangeKeyringResponse)(nil), // 28: honua.gitops.v1.ChangeKeyringResponse
-	(*InspectDriftRequest)(nil),   // 29: honua.gitops.v1.InspectDriftRequest
-	(*InspectDriftResponse)(nil),  // 30: honua.gitops.v1.InspectDriftResponse
-	(*GetStateHashRequest)(nil),   // 31: honua.gitops.v1.GetStateHashRequest
-	(*GetStateHashResponse)(nil),  // 32: honua.gitops.v1.GetStateHashResponse
-	nil,                           // 33: honua.gitops.v1.GetNodeStatusResponse.OwnSettingsEntry
-	nil,                           // 34: honua.gitops.v1.GetNodeStatusResponse.LayerFilesEntry
-	nil,                           // 35: honua.gitops.v1.GetNodeStatusResponse.ShortagesEntry
-	nil,                           // 36: honua.gitops.v1.InspectDriftResponse.DataFilesEntry
-	(*Caller)(nil),                // 37: honua.gitops.v1.Caller
-	(*ServingFaultValue)(nil),     // 38: honua.gitops.v1.ServingFaultValue
-	(*BackupStatus)(nil),          // 39: honua.gitops.v1.BackupStatus
-	(*DriftFinding)(nil),          // 40: honua.gitops.v1.DriftFinding
-	(*RowReport)(nil),             // 41: honua.gitops.v1.RowReport
+	(*MemberReplication)(nil),     // 15: honua.gitops.v1.MemberReplication
+	(*RemoveRequest)(nil),         // 16: honua.gitops.v1.RemoveRequest
+	(*RemoveResponse)(nil),        // 17: honua.gitops.v1.RemoveResponse
+	(*TransferRequest)(nil),       // 18: honua.gitops.v1.TransferRequest
+	(*TransferResponse)(nil),      // 19: honua.gitops.v1.TransferResponse
+	(*StageRequest)(nil),          // 20: honua.gitops.v1.StageRequest
+	(*StageResponse)(nil),         // 21: honua.gitops.v1.StageResponse
+	(*VerifyRequest)(nil),         // 22: honua.gitops.v1.VerifyRequest
+	(*VerifyResponse)(nil),        // 23: honua.gitops.v1.VerifyResponse
+	(*GetNodeStatusRequest)(nil),  // 24: honua.gitops.v1.GetNodeStatusRequest
+	(*ServedContent)(nil),         // 25: honua.gitops.v1.ServedContent
+	(*GetNodeStatusResponse)(nil), // 26: honua.gitops.v1.GetNodeStatusResponse
+	(*ServedCapture)(nil),         // 27: honua.gitops.v1.ServedCapture
+	(*ChangeKeyringRequest)(nil),  // 28: honua.gitops.v1.ChangeKeyringRequest
+	(*ChangeKeyringResponse)(nil), // 29: honua.gitops.v1.ChangeKeyringResponse
+	(*InspectDriftRequest)(nil),   // 30: honua.gitops.v1.InspectDriftRequest
+	(*InspectDriftResponse)(nil),  // 31: honua.gitops.v1.InspectDriftResponse
+	(*GetStateHashRequest)(nil),   // 32: honua.gitops.v1.GetStateHashRequest
+	(*GetStateHashResponse)(nil),  // 33: honua.gitops.v1.GetStateHashResponse
+	nil,                           // 34: honua.gitops.v1.GetNodeStatusResponse.OwnSettingsEntry
+	nil,                           // 35: honua.gitops.v1.GetNodeStatusResponse.LayerFilesEntry
+	nil,                           // 36: honua.gitops.v1.GetNodeStatusResponse.ShortagesEntry
+	nil,                           // 37: honua.gitops.v1.InspectDriftResponse.DataFilesEntry
+	(*Caller)(nil),                // 38: honua.gitops.v1.Caller
+	(*ServingFaultValue)(nil),     // 39: honua.gitops.v1.ServingFaultValue
+	(*BackupStatus)(nil),          // 40: honua.gitops.v1.BackupStatus
+	(*DriftFinding)(nil),          // 41: honua.gitops.v1.DriftFinding
+	(*RowReport)(nil),             // 42: honua.gitops.v1.RowReport
 }
 var file_honua_gitops_v1_node_service_proto_depIdxs = []int32{
 	5,  // 0: honua.gitops.v1.GetPeerStateRequest.caller:type_name -> honua.gitops.v1.PeerIdentity
@@ -2886,50 +2972,51 @@ var file_honua_gitops_v1_node_service_proto_depIdxs = []int32{
 	5,  // 5: honua.gitops.v1.GetPeerStateResponse.identity:type_name -> honua.gitops.v1.PeerIdentity
 	5,  // 6: honua.gitops.v1.GetPeerStateResponse.rival:type_name -> honua.gitops.v1.PeerIdentity
 	4,  // 7: honua.gitops.v1.GetPeerStateResponse.disk:type_name -> honua.gitops.v1.DiskReport
-	37, // 8: honua.gitops.v1.RaiseFormatRequest.caller:type_name -> honua.gitops.v1.Caller
-	37, // 9: honua.gitops.v1.RemoveRequest.caller:type_name -> honua.gitops.v1.Caller
-	37, // 10: honua.gitops.v1.TransferRequest.caller:type_name -> honua.gitops.v1.Caller
-	38, // 11: honua.gitops.v1.ServedContent.faults:type_name -> honua.gitops.v1.ServingFaultValue
-	24, // 12: honua.gitops.v1.GetNodeStatusResponse.serves:type_name -> honua.gitops.v1.ServedContent
-	39, // 13: honua.gitops.v1.GetNodeStatusResponse.backup:type_name -> honua.gitops.v1.BackupStatus
-	33, // 14: honua.gitops.v1.GetNodeStatusResponse.own_settings:type_name -> honua.gitops.v1.GetNodeStatusResponse.OwnSettingsEntry
-	34, // 15: honua.gitops.v1.GetNodeStatusResponse.layer_files:type_name -> honua.gitops.v1.GetNodeStatusResponse.LayerFilesEntry
-	35, // 16: honua.gitops.v1.GetNodeStatusResponse.shortages:type_name -> honua.gitops.v1.GetNodeStatusResponse.ShortagesEntry
-	26, // 17: honua.gitops.v1.GetNodeStatusResponse.captures:type_name -> honua.gitops.v1.ServedCapture
-	40, // 18: honua.gitops.v1.InspectDriftResponse.findings:type_name -> honua.gitops.v1.DriftFinding
-	36, // 19: honua.gitops.v1.InspectDriftResponse.data_files:type_name -> honua.gitops.v1.InspectDriftResponse.DataFilesEntry
-	41, // 20: honua.gitops.v1.InspectDriftResponse.rows:type_name -> honua.gitops.v1.RowReport
-	0,  // 21: honua.gitops.v1.PeerService.Join:input_type -> honua.gitops.v1.JoinRequest
-	2,  // 22: honua.gitops.v1.PeerService.GetPeerState:input_type -> honua.gitops.v1.GetPeerStateRequest
-	11, // 23: honua.gitops.v1.PeerService.Propose:input_type -> honua.gitops.v1.ProposeRequest
-	13, // 24: honua.gitops.v1.PeerService.GetReadIndex:input_type -> honua.gitops.v1.GetReadIndexRequest
-	15, // 25: honua.gitops.v1.PeerService.Remove:input_type -> honua.gitops.v1.RemoveRequest
-	17, // 26: honua.gitops.v1.PeerService.Transfer:input_type -> honua.gitops.v1.TransferRequest
-	9,  // 27: honua.gitops.v1.PeerService.RaiseFormat:input_type -> honua.gitops.v1.RaiseFormatRequest
-	27, // 28: honua.gitops.v1.PeerService.ChangeKeyring:input_type -> honua.gitops.v1.ChangeKeyringRequest
-	31, // 29: honua.gitops.v1.PeerService.GetStateHash:input_type -> honua.gitops.v1.GetStateHashRequest
-	19, // 30: honua.gitops.v1.NodeService.Stage:input_type -> honua.gitops.v1.StageRequest
-	21, // 31: honua.gitops.v1.NodeService.Verify:input_type -> honua.gitops.v1.VerifyRequest
-	23, // 32: honua.gitops.v1.NodeService.GetNodeStatus:input_type -> honua.gitops.v1.GetNodeStatusRequest
-	29, // 33: honua.gitops.v1.NodeService.InspectDrift:input_type -> honua.gitops.v1.InspectDriftRequest
-	1,  // 34: honua.gitops.v1.PeerService.Join:output_type -> honua.gitops.v1.JoinResponse
-	8,  // 35: honua.gitops.v1.PeerService.GetPeerState:output_type -> honua.gitops.v1.GetPeerStateResponse
-	12, // 36: honua.gitops.v1.PeerService.Propose:output_type -> honua.gitops.v1.ProposeResponse
-	14, // 37: honua.gitops.v1.PeerService.GetReadIndex:output_type -> honua.gitops.v1.GetReadIndexResponse
-	16, // 38: honua.gitops.v1.PeerService.Remove:output_type -> honua.gitops.v1.RemoveResponse
-	18, // 39: honua.gitops.v1.PeerService.Transfer:output_type -> honua.gitops.v1.TransferResponse
-	10, // 40: honua.gitops.v1.PeerService.RaiseFormat:output_type -> honua.gitops.v1.RaiseFormatResponse
-	28, // 41: honua.gitops.v1.PeerService.ChangeKeyring:output_type -> honua.gitops.v1.ChangeKeyringResponse
-	32, // 42: honua.gitops.v1.PeerService.GetStateHash:output_type -> honua.gitops.v1.GetStateHashResponse
-	20, // 43: honua.gitops.v1.NodeService.Stage:output_type -> honua.gitops.v1.StageResponse
-	22, // 44: honua.gitops.v1.NodeService.Verify:output_type -> honua.gitops.v1.VerifyResponse
-	25, // 45: honua.gitops.v1.NodeService.GetNodeStatus:output_type -> honua.gitops.v1.GetNodeStatusResponse
-	30, // 46: honua.gitops.v1.NodeService.InspectDrift:output_type -> honua.gitops.v1.InspectDriftResponse
-	34, // [34:47] is the sub-list for method output_type
-	21, // [21:34] is the sub-list for method input_type
-	21, // [21:21] is the sub-list for extension type_name
-	21, // [21:21] is the sub-list for extension extendee
-	0,  // [0:21] is the sub-list for field type_name
+	38, // 8: honua.gitops.v1.RaiseFormatRequest.caller:type_name -> honua.gitops.v1.Caller
+	15, // 9: honua.gitops.v1.GetReadIndexResponse.members:type_name -> honua.gitops.v1.MemberReplication
+	38, // 10: honua.gitops.v1.RemoveRequest.caller:type_name -> honua.gitops.v1.Caller
+	38, // 11: honua.gitops.v1.TransferRequest.caller:type_name -> honua.gitops.v1.Caller
+	39, // 12: honua.gitops.v1.ServedContent.faults:type_name -> honua.gitops.v1.ServingFaultValue
+	25, // 13: honua.gitops.v1.GetNodeStatusResponse.serves:type_name -> honua.gitops.v1.ServedContent
+	40, // 14: honua.gitops.v1.GetNodeStatusResponse.backup:type_name -> honua.gitops.v1.BackupStatus
+	34, // 15: honua.gitops.v1.GetNodeStatusResponse.own_settings:type_name -> honua.gitops.v1.GetNodeStatusResponse.OwnSettingsEntry
+	35, // 16: honua.gitops.v1.GetNodeStatusResponse.layer_files:type_name -> honua.gitops.v1.GetNodeStatusResponse.LayerFilesEntry
+	36, // 17: honua.gitops.v1.GetNodeStatusResponse.shortages:type_name -> honua.gitops.v1.GetNodeStatusResponse.ShortagesEntry
+	27, // 18: honua.gitops.v1.GetNodeStatusResponse.captures:type_name -> honua.gitops.v1.ServedCapture
+	41, // 19: honua.gitops.v1.InspectDriftResponse.findings:type_name -> honua.gitops.v1.DriftFinding
+	37, // 20: honua.gitops.v1.InspectDriftResponse.data_files:type_name -> honua.gitops.v1.InspectDriftResponse.DataFilesEntry
+	42, // 21: honua.gitops.v1.InspectDriftResponse.rows:type_name -> honua.gitops.v1.RowReport
+	0,  // 22: honua.gitops.v1.PeerService.Join:input_type -> honua.gitops.v1.JoinRequest
+	2,  // 23: honua.gitops.v1.PeerService.GetPeerState:input_type -> honua.gitops.v1.GetPeerStateRequest
+	11, // 24: honua.gitops.v1.PeerService.Propose:input_type -> honua.gitops.v1.ProposeRequest
+	13, // 25: honua.gitops.v1.PeerService.GetReadIndex:input_type -> honua.gitops.v1.GetReadIndexRequest
+	16, // 26: honua.gitops.v1.PeerService.Remove:input_type -> honua.gitops.v1.RemoveRequest
+	18, // 27: honua.gitops.v1.PeerService.Transfer:input_type -> honua.gitops.v1.TransferRequest
+	9,  // 28: honua.gitops.v1.PeerService.RaiseFormat:input_type -> honua.gitops.v1.RaiseFormatRequest
+	28, // 29: honua.gitops.v1.PeerService.ChangeKeyring:input_type -> honua.gitops.v1.ChangeKeyringRequest
+	32, // 30: honua.gitops.v1.PeerService.GetStateHash:input_type -> honua.gitops.v1.GetStateHashRequest
+	20, // 31: honua.gitops.v1.NodeService.Stage:input_type -> honua.gitops.v1.StageRequest
+	22, // 32: honua.gitops.v1.NodeService.Verify:input_type -> honua.gitops.v1.VerifyRequest
+	24, // 33: honua.gitops.v1.NodeService.GetNodeStatus:input_type -> honua.gitops.v1.GetNodeStatusRequest
+	30, // 34: honua.gitops.v1.NodeService.InspectDrift:input_type -> honua.gitops.v1.InspectDriftRequest
+	1,  // 35: honua.gitops.v1.PeerService.Join:output_type -> honua.gitops.v1.JoinResponse
+	8,  // 36: honua.gitops.v1.PeerService.GetPeerState:output_type -> honua.gitops.v1.GetPeerStateResponse
+	12, // 37: honua.gitops.v1.PeerService.Propose:output_type -> honua.gitops.v1.ProposeResponse
+	14, // 38: honua.gitops.v1.PeerService.GetReadIndex:output_type -> honua.gitops.v1.GetReadIndexResponse
+	17, // 39: honua.gitops.v1.PeerService.Remove:output_type -> honua.gitops.v1.RemoveResponse
+	19, // 40: honua.gitops.v1.PeerService.Transfer:output_type -> honua.gitops.v1.TransferResponse
+	10, // 41: honua.gitops.v1.PeerService.RaiseFormat:output_type -> honua.gitops.v1.RaiseFormatResponse
+	29, // 42: honua.gitops.v1.PeerService.ChangeKeyring:output_type -> honua.gitops.v1.ChangeKeyringResponse
+	33, // 43: honua.gitops.v1.PeerService.GetStateHash:output_type -> honua.gitops.v1.GetStateHashResponse
+	21, // 44: honua.gitops.v1.NodeService.Stage:output_type -> honua.gitops.v1.StageResponse
+	23, // 45: honua.gitops.v1.NodeService.Verify:output_type -> honua.gitops.v1.VerifyResponse
+	26, // 46: honua.gitops.v1.NodeService.GetNodeStatus:output_type -> honua.gitops.v1.GetNodeStatusResponse
+	31, // 47: honua.gitops.v1.NodeService.InspectDrift:output_type -> honua.gitops.v1.InspectDriftResponse
+	35, // [35:48] is the sub-list for method output_type
+	22, // [22:35] is the sub-list for method input_type
+	22, // [22:22] is the sub-list for extension type_name
+	22, // [22:22] is the sub-list for extension extendee
+	0,  // [0:22] is the sub-list for field type_name
 }
 
 func init() { file_honua_gitops_v1_node_service_proto_init() }
@@ -2945,7 +3032,7 @@ func file_honua_gitops_v1_node_service_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_honua_gitops_v1_node_service_proto_rawDesc), len(file_honua_gitops_v1_node_service_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   37,
+			NumMessages:   38,
 			NumExtensions: 0,
 			NumServices:   2,
 		},

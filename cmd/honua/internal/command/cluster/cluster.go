@@ -24,6 +24,7 @@ func NewClusterCommand(s *cli.Session) *cobra.Command {
 		newClusterJoinCommand(s),
 		newClusterRemoveCommand(s),
 		newClusterTransferCommand(s),
+		newOKToStopCommand(s),
 		newRollingRestartCommand(s),
 		newFinishUpgradeCommand(s),
 		newGossipKeyCommand(s),
@@ -31,6 +32,13 @@ func NewClusterCommand(s *cli.Session) *cobra.Command {
 		cli.Offline(newClusterRecoverCommand(s)),
 		cli.Offline(newClusterRejoinCommand(s)),
 	)
+}
+
+// statusView is the output of `cluster status`.
+type statusView struct {
+	statusWithChanges
+	// FailureTolerance is how many more voters may fail. It is nil unless a leader of 0.11.0 or later has confirmed it.
+	FailureTolerance *uint32 `json:"failureTolerance,omitempty"`
 }
 
 func newClusterStatusCommand(s *cli.Session) *cobra.Command {
@@ -53,11 +61,14 @@ func newClusterStatusCommand(s *cli.Session) *cobra.Command {
 				return err
 			}
 			addEarlierLeaderChanges(cmd.Context(), s, answer)
-			status := newStatusWithChanges(answer)
+			status := statusView{newStatusWithChanges(answer), answer.FailureTolerance}
 			return s.Print(status, func(w io.Writer) error {
 				cli.PrintLeaderLine(w, status.ClusterStatus)
 				if err := serverTable(s, w, status.Servers); err != nil {
 					return err
+				}
+				if tolerance := status.FailureTolerance; tolerance != nil {
+					fmt.Fprintf(w, "\nFailure tolerance: %s\n", cli.Count(int(*tolerance), "voter"))
 				}
 				entries, err := cli.AttentionEntries(cmd.Context(), s, answer)
 				cli.PrintLines(w, "", "! ", cli.AttentionLines(entries, false))

@@ -13,25 +13,24 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/honua-io/honua-gitops/api/admin"
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/cli"
 	"github.com/honua-io/honua-gitops/cmd/honua/view"
 	"github.com/honua-io/honua-gitops/internal/nodecondition"
 	"github.com/honua-io/honua-gitops/internal/platform/clock"
+	"github.com/honua-io/honua-gitops/internal/stopcheck"
 )
 
-// rollingPoll is the time between two looks at the cluster.
-const rollingPoll = 250 * time.Millisecond
+// quietWait is how long a rolling restart waits before it says what for.
+const quietWait = 15 * time.Second
 
 const rollingLong = `Restart the nodes one at a time, the leader last. --command runs in a shell once for each node, with the node's id in
 HONUA_NODE and its host in HONUA_HOST. It must return once the node's process has been restarted.
 
-All nodes must be healthy before each restart. Afterwards, within the time of --within, the node must be running as a
-new process, be healthy and have caught up, and the cluster must have a quorum. Otherwise the command stops, and
-reports the node, the reason and the remaining steps.
+Before each restart, the command waits until honua cluster ok-to-stop allows it. With one or two voters it warns, and
+proceeds once the others have caught up. Afterwards the node must run as a new process, have its vote, have caught up,
+and serve each layer that it served before. Otherwise the command stops after --within, and says how to go back.
 
-An unresponsive read replica blocks nothing, and is restarted only if you name it. A node that lags, for example for
-lack of memory, is restarted first, although it is not healthy.`
+Nodes that are down or lag are restarted first. An unresponsive read replica is restarted only if you name it.`
 
 // rolling is one rolling restart.
 type rolling struct {
@@ -39,6 +38,8 @@ type rolling struct {
 	command string
 	within  time.Duration
 	nodes   []string
+	// touched has the nodes for which the command was run.
+	touched []string
 }
 
 func newRollingRestartCommand(s *cli.Session) *cobra.Command {
@@ -54,7 +55,7 @@ func newRollingRestartCommand(s *cli.Session) *cobra.Command {
 		},
 	}
 	command.Flags().StringVar(&r.command, "command", "", "command for sh that restarts a node; HONUA_NODE and HONUA_HOST name the node")
-	command.Flags().DurationVar(&r.within, "within", 2*time.Minute, "timeout for a restarted node to become healthy")
+	command.Flags().DurationVar(&r.within, "within", 2*time.Minute, "timeout for a node to become safe to stop, and again for it to return")
 	_ = command.MarkFlagRequired("command") // the flag was defined two lines before
 	return command
 }
@@ -66,175 +67,169 @@ var errRolling = errors.New("the rolling restart was aborted")
 var errReplicaGone = errors.New("this read replica has left or does not respond")
 
 func (r *rolling) run(ctx context.Context) error {
-	status, err := r.status(ctx)
+	start, err := observe(ctx, r.session)
 	if err != nil {
 		return err
 	}
-	order, err := planRestart(status, r.nodes)
+	order, err := restartOrder(start, r.nodes)
 	if err != nil {
 		return err
 	}
 	fmt.Fprintf(r.session.Out, "Restarting %s, one after another\n", strings.Join(order, ", "))
 	for i, node := range order {
 		begun := time.Now()
-		err := r.restart(ctx, node, serverOf(status, node).Voter)
+		member, _ := start.Member(node)
+		server, baseline, err := r.prepare(ctx, member)
 		if errors.Is(err, errReplicaGone) {
 			fmt.Fprintf(r.session.Out, "%s is skipped: %v\n", node, err)
 			continue
 		}
-		if err != nil {
-			return fmt.Errorf("%w at %s: %w; not begun: %s. Once `honua cluster status` shows all nodes healthy, run it again for those that are left",
-				errRolling, node, err, cmp.Or(strings.Join(order[i+1:], ", "), "none"))
+		if err == nil {
+			err = r.restart(ctx, server, baseline)
 		}
-		fmt.Fprintf(r.session.Out, "%s was restarted and is healthy, after %.1f s\n", node, time.Since(begun).Seconds())
+		if err != nil {
+			return r.abort(order[i:], err)
+		}
+		fmt.Fprintf(r.session.Out, "%s was restarted and has caught up, after %.1f s\n", node, time.Since(begun).Seconds())
 	}
 	return nil
 }
 
-// planRestart returns the order of the restarts, or why the first one may not begin.
-func planRestart(status view.ClusterStatus, wanted []string) ([]string, error) {
-	order, err := restartOrder(status, wanted)
-	if err != nil {
-		return nil, err
+// abort returns the error for a failure at the first of the remaining nodes.
+func (r *rolling) abort(remaining []string, cause error) error {
+	if len(r.touched) == 0 { // a refusal exits with 1, so it does not wrap the timeout
+		return fmt.Errorf("%w: nothing was restarted: %s", errRolling, cause.Error())
 	}
-	repairs := len(order) > 0 && lags(serverOf(status, order[0]))
-	if problem := unwell(status, repairs); problem != "" {
-		return nil, fmt.Errorf("%w: nothing was restarted: %s", errRolling, problem)
-	}
-	return order, nil
+	back := slices.Clone(r.touched)
+	slices.Reverse(back)
+	return fmt.Errorf("%w at %s: %w; not begun: %s\n"+
+		"To go back, restore the previous binary or settings, and run: honua cluster rolling-restart %s --command COMMAND\n"+
+		"To continue, fix the cause, and run: honua cluster rolling-restart %s --command COMMAND",
+		errRolling, remaining[0], cause, cmp.Or(strings.Join(remaining[1:], ", "), "none"),
+		strings.Join(back, " "), strings.Join(remaining, " "))
 }
 
-// restart restarts one node of a healthy cluster, and waits until the cluster is healthy again.
-func (r *rolling) restart(ctx context.Context, node string, voter bool) error {
+// prepare waits until a node may be stopped, and returns what its restart is compared with.
+func (r *rolling) prepare(ctx context.Context, node stopcheck.Member) (server *view.Server, baseline layerBaseline, err error) {
 	ctx, cancel := context.WithTimeout(ctx, r.within)
 	defer cancel()
-	before, err := r.until(ctx, func(now view.ClusterStatus) string { return unwell(now, lags(serverOf(now, node))) })
-	if err != nil {
+	optional := !node.Voter && !node.AwaitsVote && len(r.nodes) == 0
+	var verdict stopcheck.Verdict
+	mayStop := func(now observation) error {
+		server = serverOf(now.status, node.ID)
+		verdict = now.Check(node.ID)
+		if optional && (server == nil || server.Started == nil) {
+			return errReplicaGone
+		}
+		if !verdict.OK() && verdict.Reason != stopcheck.TooFewVoters {
+			return errors.New(explainVerdict(node.ID, verdict))
+		}
+		return nil
+	}
+	err = r.until(ctx, func(now observation) (err error) {
+		if err = mayStop(now); err == nil {
+			baseline, err = r.probeBaseline(ctx, server)
+		}
 		return err
+	})
+	if err == nil {
+		err = r.until(ctx, mayStop) // probes can take seconds, in which another node may have failed
 	}
-	server := serverOf(before, node)
-	gone := server == nil || silentReplica(*server)
-	if gone && !voter && len(r.nodes) == 0 {
-		return errReplicaGone
+	if err == nil && !verdict.OK() {
+		fmt.Fprintf(r.session.Err, "warning: %s. No changes are possible while it restarts\n", explainVerdict(node.ID, verdict))
 	}
-	if server == nil {
-		return errors.New("it is not in the cluster any more")
-	}
+	return server, baseline, err
+}
+
+// restart runs the operator's command for a node, and waits until the node is back.
+func (r *rolling) restart(ctx context.Context, server *view.Server, baseline layerBaseline) error {
+	ctx, cancel := context.WithTimeout(ctx, r.within)
+	defer cancel()
 	host, _, err := net.SplitHostPort(server.GRPCAddress)
 	if err != nil {
-		return fmt.Errorf("its gRPC address: %w", err)
+		return fmt.Errorf("the gRPC address of %s: %w", server.ID, err)
 	}
+	r.touched = append(r.touched, server.ID)
 	command := cli.ShellCommand(ctx, r.command)
-	command.Env = append(os.Environ(), "HONUA_NODE="+node, "HONUA_HOST="+host)
+	command.Env = append(os.Environ(), "HONUA_NODE="+server.ID, "HONUA_HOST="+host)
 	command.Stdout, command.Stderr = r.session.Out, r.session.Err
 	if err := command.Run(); err != nil {
 		return fmt.Errorf("the command that restarts it: %w", err)
 	}
-	mark := before.AppliedIndex
-	_, err = r.until(ctx, func(now view.ClusterStatus) string {
-		after := serverOf(now, node)
-		switch {
-		case after == nil:
-			return "it is not in the cluster any more"
-		case silentReplica(*after):
-			return "it does not respond"
-		case sameProcess(server, after):
-			return "it was not restarted: its process is the one from before"
-		case after.AppliedIndex < mark:
-			return fmt.Sprintf("it is behind: it has applied %d of %d", after.AppliedIndex, mark)
+	return r.until(ctx, func(now observation) error {
+		if err := checkRejoined(server, now); err != nil {
+			return err
 		}
-		return unwell(now, lags(server) && !lags(after))
+		return r.checkLayers(ctx, server.ID, baseline)
 	})
-	return err
 }
 
-func sameProcess(before, after *view.Server) bool {
-	return before.Started != nil && (after.Started == nil || after.Started.Equal(before.Started.Time))
-}
-
-// until asks for the cluster's status until problem returns "". If the time is over first, the error has the last
-// problem.
-func (r *rolling) until(ctx context.Context, problem func(view.ClusterStatus) string) (view.ClusterStatus, error) {
-	found := "the cluster did not answer"
-	for {
-		status, err := r.status(ctx)
-		if err == nil {
-			found = problem(status)
-			if found == "" {
-				return status, nil
-			}
-		} else if ctx.Err() == nil {
-			found = err.Error()
-		}
-		if !clock.Sleep(ctx, rollingPoll) {
-			return status, fmt.Errorf("%w after %s: %s", cli.ErrTimeout, r.within, found)
-		}
-	}
-}
-
-func (r *rolling) status(ctx context.Context) (view.ClusterStatus, error) {
-	return clusterStatus(ctx, r.session, cli.ReadFlags{Stale: true})
-}
-
-// unwell returns the reason why no node may be restarted now, or "". With repairs, the node to restart lags itself, so
-// lagging nodes are no reason: they count for the quorum, and no node that is current is stopped.
-func unwell(status view.ClusterStatus, repairs bool) string {
+// checkRejoined returns an error unless a node runs as a new process, and takes its full part in Raft.
+func checkRejoined(before *view.Server, now observation) error {
+	after := serverOf(now.status, before.ID)
+	member, _ := now.Member(before.ID)
 	switch {
-	case !status.Founded():
-		return fmt.Sprintf("there is no cluster yet: %s belongs to none", status.NodeID)
-	case !status.Led():
-		return fmt.Sprintf("there is no leader: %d voters have to reach each other", status.Quorum)
-	}
-	for _, server := range status.Servers {
-		if silentReplica(server) || (repairs && lags(&server)) {
-			continue
-		}
-		// People restart nodes to put new settings in force. On the way there, the files differ.
-		notices := slices.DeleteFunc(slices.Clone(server.Notices), func(n string) bool { return strings.HasPrefix(n, admin.SettingsNotice) })
-		if !server.Healthy && (len(notices) > 0 || len(server.Notices) == 0) {
-			return server.ID + ": " + cmp.Or(strings.Join(notices, "; "), "not healthy")
-		}
-	}
-	return ""
-}
-
-func lags(server *view.Server) bool {
-	return server != nil && nodecondition.Condition(server.Condition).Lags()
-}
-
-// silentReplica reports whether a node has no vote and does not respond. The quorum does not depend on it.
-func silentReplica(server view.Server) bool { return !server.Voter && server.Started == nil }
-
-func serverOf(status view.ClusterStatus, id string) *view.Server {
-	for i := range status.Servers {
-		if status.Servers[i].ID == id {
-			return &status.Servers[i]
-		}
+	case after == nil:
+		return errors.New("it is not in the cluster any more")
+	case after.Started == nil:
+		return errors.New("it does not respond")
+	case before.Started != nil && after.Started.Equal(before.Started.Time):
+		return errors.New("it was not restarted: its process is the one from before")
+	case !now.HasLeader:
+		return errors.New("the cluster has no leader")
+	case member.AwaitsVote || member.Replication != stopcheck.Current:
+		return errors.New("it " + shortcoming(member))
 	}
 	return nil
 }
 
-// restartOrder returns the nodes in the order in which they are restarted: first those that lag, then those without a
-// vote, then the followers, and last the leader.
-func restartOrder(status view.ClusterStatus, wanted []string) ([]string, error) {
+// until observes the cluster until a check passes, or returns errReplicaGone. A timeout has the last problem.
+func (r *rolling) until(ctx context.Context, check func(observation) error) error {
+	problem := "the cluster did not respond"
+	report := time.Now().Add(quietWait)
+	for {
+		now, err := observe(ctx, r.session)
+		if err == nil {
+			err = check(now)
+		}
+		if err == nil || errors.Is(err, errReplicaGone) {
+			return err
+		}
+		if !clock.Sleep(ctx, pollInterval) { // the last error may only be an effect of the deadline
+			return fmt.Errorf("%w after %s: %s", cli.ErrTimeout, r.within, problem)
+		}
+		problem = err.Error()
+		if time.Now().After(report) {
+			fmt.Fprintf(r.session.Err, "still waiting: %s\n", problem)
+			report = time.Now().Add(quietWait)
+		}
+	}
+}
+
+// restartOrder returns the wanted nodes, or all. Impaired nodes come first, because the others may have to wait for them.
+// Then come those without a vote, the followers, and the leader.
+func restartOrder(start observation, wanted []string) ([]string, error) {
+	if !start.status.Founded() {
+		return nil, fmt.Errorf("%w: there is no cluster yet: %s belongs to none", errRolling, start.status.NodeID)
+	}
 	for _, id := range wanted {
-		if serverOf(status, id) == nil {
-			return nil, fmt.Errorf("there is no node %q in the cluster", id)
+		if verdict := start.Check(id); verdict.Reason == stopcheck.UnknownNode {
+			return nil, errors.New(explainVerdict(id, verdict))
 		}
 	}
-	weight := func(s view.Server) int {
-		switch {
-		case lags(&s):
-			return -1
-		case s.Leader:
-			return 2
-		case s.Voter:
-			return 1
-		}
-		return 0
+	rank := func(s view.Server) int {
+		member, _ := start.Member(s.ID)
+		return slices.Index([]bool{
+			s.Started == nil,
+			member.Replication != stopcheck.Current,
+			nodecondition.Condition(s.Condition).Lags() && !s.Leader,
+			!s.Voter,
+			!s.Leader,
+			s.Leader,
+		}, true)
 	}
-	servers := slices.Clone(status.Servers)
-	slices.SortStableFunc(servers, func(a, b view.Server) int { return weight(a) - weight(b) })
+	servers := slices.Clone(start.status.Servers)
+	slices.SortStableFunc(servers, func(a, b view.Server) int { return rank(a) - rank(b) })
 	var order []string
 	for _, s := range servers {
 		if len(wanted) == 0 || slices.Contains(wanted, s.ID) {

@@ -1,33 +1,78 @@
 package cluster
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 
-	"github.com/honua-io/honua-gitops/api/admin"
 	"github.com/honua-io/honua-gitops/cmd/honua/view"
+	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
-// A rolling restart goes on while the settings files of the nodes differ, because it is how people put new ones in force. Any
-// other problem of a node stops it.
-func TestWhatStopsARollingRestart(t *testing.T) {
-	settings := admin.SettingsNotice + " in GitOps.DryRun: make the files equal and restart it"
-	for _, tt := range []struct {
-		name   string
-		server view.Server
-		reason string
+// observed returns three voters that n1 leads at index 9, after a change to n3. Without reported, they run 0.10.0.
+func observed(reported bool, change func(*pb.Server)) observation {
+	status := &pb.GetStatusResponse{LeaderId: "n1", HasQuorum: true}
+	if reported {
+		status.FailureTolerance = new(uint32)
+	}
+	for _, id := range []string{"n1", "n2", "n3"} {
+		status.Servers = append(status.Servers, &pb.Server{
+			Id: id, Leader: id == "n1", Voter: true, StartedMs: 2, AppliedIndex: 9, Replication: "current",
+		})
+	}
+	change(status.GetServers()[2])
+	return newObservation(status, 9, []view.Member{{ID: "n3", Voter: true}})
+}
+
+func TestRollingRestartDecidesByVotesAndLog(t *testing.T) {
+	before := serverOf(observed(true, func(s *pb.Server) { s.StartedMs = 1 }).status, "n3")
+	for name, test := range map[string]struct {
+		reported bool
+		change   func(*pb.Server)
+		problem  string // why n3 is not back
+		blocks   bool   // n2 has to wait, and n3 comes first
 	}{
-		{"healthy", view.Server{Voter: true, Healthy: true}, ""},
-		{"other settings", view.Server{Voter: true, Notices: []string{settings}}, ""},
-		{"other settings, and a fault", view.Server{Voter: true, Notices: []string{settings, "unavailable"}}, "node1: unavailable"},
-		{"a fault without words", view.Server{Voter: true}, "node1: not healthy"},
-		{"a silent replica", view.Server{Notices: []string{"did not answer"}}, ""},
-		{"a replica with a fault", view.Server{Started: &view.Time{}, Notices: []string{"halted"}}, "node1: halted"},
+		"notices":         {true, func(s *pb.Server) { s.Notices = []string{"differs"} }, "<nil>", false},
+		"same process":    {true, func(s *pb.Server) { s.StartedMs = 1 }, "not restarted", false},
+		"behind":          {true, func(s *pb.Server) { s.Replication = "behind" }, "caught up", true},
+		"cannot rejoin":   {true, func(s *pb.Server) { s.Replication = "silent" }, "respond to the leader", true},
+		"empty disk":      {true, func(s *pb.Server) { s.Voter = false }, "no vote", true},
+		"0.10.0":          {false, func(s *pb.Server) { s.Replication = "" }, "<nil>", false},
+		"0.10.0, dead":    {false, func(s *pb.Server) { s.StartedMs = 0 }, "does not respond", true},
+		"0.10.0, behind":  {false, func(s *pb.Server) { s.AppliedIndex = 8 }, "caught up", true},
+		"0.10.0, cut off": {false, func(s *pb.Server) { s.Condition = "cut_off" }, "caught up", true},
 	} {
-		tt.server.ID = "node1"
-		status := view.ClusterStatus{ClusterID: "c", NodeID: "node1", LeaderID: "node1", HasQuorum: true, Quorum: 1, Servers: []view.Server{tt.server}}
-		if reason := unwell(status, false); reason != tt.reason || strings.Contains(reason, "settings") {
-			t.Errorf("%s: %q", tt.name, reason)
+		now := observed(test.reported, test.change)
+		if got := fmt.Sprint(checkRejoined(before, now)); !strings.Contains(got, test.problem) {
+			t.Errorf("%s: the problem is %q, want %q", name, got, test.problem)
+		}
+		if verdict := now.Check("n2"); (len(verdict.WaitsFor) > 0) != test.blocks || !now.Check("n3").OK() {
+			t.Errorf("%s: n2 gets %+v, and n3 %+v", name, verdict, now.Check("n3"))
+		}
+		if order, err := restartOrder(now, nil); err != nil || (order[0] == "n3") != test.blocks || order[2] != "n1" {
+			t.Errorf("%s: the order is %v, %v", name, order, err)
+		}
+	}
+}
+
+func TestOnlyLayersThatTheRestartBrokeCount(t *testing.T) {
+	probe := func(kind, object string) *pb.NodeDrift {
+		return &pb.NodeDrift{ActivationIndex: 2, Findings: []*pb.DriftFinding{{Kind: kind, Object: object}}}
+	}
+	for _, test := range []struct {
+		after *pb.NodeDrift
+		want  string
+	}{
+		{&pb.NodeDrift{ActivationIndex: 3}, "<nil>"},
+		{probe("source", "roads"), "<nil>"},
+		{probe("file", "production.json"), "<nil>"},
+		{probe("source", "rivers"), "no longer serves rivers"},
+		{probe("catalog", "production"), "no longer serves production"},
+		{&pb.NodeDrift{Error: "timeout"}, "cannot be probed"},
+		{&pb.NodeDrift{ActivationIndex: 1}, "older version"},
+	} {
+		if got := fmt.Sprint(compareProbes(probe("source", "roads"), test.after)); !strings.Contains(got, test.want) {
+			t.Errorf("%v: got %q, want %q", test.after, got, test.want)
 		}
 	}
 }

@@ -17,6 +17,7 @@ import (
 	"github.com/honua-io/honua-gitops/api/web"
 	"github.com/honua-io/honua-gitops/cmd/honua/view"
 	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/internal/stopcheck"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 	"github.com/honua-io/honua-gitops/reconciler/leader"
 	"github.com/honua-io/honua-gitops/test/wait"
@@ -38,10 +39,10 @@ type consequences struct {
 func TestEveryConsumerAgreesOnEveryNodeCondition(t *testing.T) {
 	for condition, want := range map[string]consequences{
 		"current":         {voterReady: true, replicaReady: true, restartable: true, delaysStaging: true},
-		"catching_up":     {voterReady: true, status: "node_behind", awaited: true, restartable: true, blocksOthers: true},
-		"short_of_disk":   {voterReady: true, status: "node_disk", awaited: true, restartable: true, blocksOthers: true},
-		"short_of_memory": {voterReady: true, status: "node_memory", awaited: true, restartable: true, blocksOthers: true},
-		"cut_off":         {voterReady: true, replicaReady: true, status: "node_down", blocksOthers: true},
+		"catching_up":     {voterReady: true, status: "node_behind", awaited: true, restartable: true},
+		"short_of_disk":   {voterReady: true, status: "node_disk", awaited: true, restartable: true},
+		"short_of_memory": {voterReady: true, status: "node_memory", awaited: true, restartable: true},
+		"cut_off":         {voterReady: true, replicaReady: true, status: "node_down", restartable: true, blocksOthers: true},
 		"removed":         {},
 	} {
 		t.Run(condition, func(t *testing.T) {
@@ -65,8 +66,8 @@ func TestEveryConsumerAgreesOnEveryNodeCondition(t *testing.T) {
 				voterReady:    c.ready(nil),
 				replicaReady:  c.ready(&web.Replica{DefaultEnvironment: development, LayersChecked: true}),
 				awaited:       slices.Contains(waiting.GetVotersBehind(), "n3"),
-				restartable:   mayRestart(shown, "n3"),
-				blocksOthers:  !mayRestart(shown, "n2"),
+				restartable:   mayRestart(status, "n3"),
+				blocksOthers:  !mayRestart(status, "n2"),
 				delaysStaging: c.delaysStaging(),
 			}
 			for _, entry := range status.GetAttention().GetEntries() {
@@ -77,16 +78,13 @@ func TestEveryConsumerAgreesOnEveryNodeCondition(t *testing.T) {
 			if got != want {
 				t.Errorf("\ngot  %+v\nwant %+v", got, want)
 			}
-			if all := mayRestart(shown); all != (condition != "cut_off") {
-				t.Errorf("a restart of all nodes begins: %t", all)
-			}
 		})
 	}
 }
 
-func mayRestart(status view.ClusterStatus, nodes ...string) bool {
-	_, err := planRestart(status, nodes)
-	return err == nil
+func mayRestart(status *pb.GetStatusResponse, node string) bool {
+	verdict := newObservation(status, 0, nil).Check(node)
+	return verdict.OK() || verdict.Reason == stopcheck.TooFewVoters
 }
 
 const development = "development"
@@ -195,7 +193,7 @@ func (c *conditionCluster) Status() admin.Status {
 
 // NodeStatus implements admin.Inspector.
 func (c *conditionCluster) NodeStatus(_ context.Context, id string) (*pb.GetNodeStatusResponse, error) {
-	status := &pb.GetNodeStatusResponse{NodeId: id, Incarnation: "i1", NowMs: admintest.Epoch.UnixMilli()}
+	status := &pb.GetNodeStatusResponse{NodeId: id, Incarnation: "i1", StartedMs: 1, NowMs: admintest.Epoch.UnixMilli()}
 	switch {
 	case id != "n3":
 	case c.condition == "cut_off":

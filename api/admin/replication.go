@@ -1,0 +1,52 @@
+package admin
+
+import (
+	"context"
+	"time"
+
+	"github.com/honua-io/honua-gitops/internal/stopcheck"
+	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
+)
+
+// replicationTimeout is how long a linearizable GetStatus waits for the leader's report.
+const replicationTimeout = 2 * time.Second
+
+// replicationReporter is a Membership that implements stopcheck.Source.
+type replicationReporter interface {
+	Replication(context.Context) ([]stopcheck.Member, error)
+}
+
+// replication returns the leader's report on the members, or nil if there is none.
+func (s *clusters) replication(ctx context.Context, consistency pb.Consistency) []stopcheck.Member {
+	reporter, ok := s.Membership.(replicationReporter)
+	if !ok {
+		return nil
+	}
+	timeout := inspectionTime // a frozen leader must not delay a stale status more than any other node does
+	if consistency == pb.Consistency_CONSISTENCY_LINEARIZABLE {
+		timeout = replicationTimeout
+	}
+	ctx, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
+	members, err := reporter.Replication(ctx)
+	if err != nil {
+		s.Logger.Debug("the leader did not report on its followers", "error", err)
+		return nil
+	}
+	return members
+}
+
+// addReplication adds the leader's report to a status.
+func addReplication(status *pb.GetStatusResponse, members []stopcheck.Member) {
+	if len(members) == 0 {
+		return
+	}
+	facts := stopcheck.Cluster{HasLeader: true, Members: members}
+	status.FailureTolerance = new(uint32(facts.FailureTolerance()))
+	for _, server := range status.GetServers() {
+		// If this node has missed a change of the member's vote, the member must not count.
+		if m, ok := facts.Member(server.GetId()); ok && m.Voter == server.GetVoter() {
+			server.Replication = string(m.Replication)
+		}
+	}
+}

@@ -1,0 +1,45 @@
+package raftgroup
+
+import (
+	"context"
+	"time"
+
+	"github.com/hashicorp/raft"
+
+	"github.com/honua-io/honua-gitops/internal/platform/clock"
+	"github.com/honua-io/honua-gitops/internal/stopcheck"
+)
+
+const (
+	// stragglerTimeout is how much longer than the majority a follower may take to show that it is current.
+	stragglerTimeout = 250 * time.Millisecond
+	stragglerPoll    = 5 * time.Millisecond
+)
+
+// Replication reports, on the leader, which members have the log up to an index. Only responses after since count,
+// because a follower that was stopped a moment ago is still in contact.
+func (g *Group) Replication(ctx context.Context, index uint64, since time.Time) []stopcheck.Member {
+	ctx, cancel := context.WithTimeout(ctx, stragglerTimeout)
+	defer cancel()
+	var members []stopcheck.Member
+	for _, s := range g.Servers() {
+		replication := g.replicationOf(s.ID, index, since)
+		for replication == stopcheck.Behind && clock.Sleep(ctx, stragglerPoll) {
+			replication = g.replicationOf(s.ID, index, since)
+		}
+		members = append(members, stopcheck.Member{ID: string(s.ID), Voter: s.Suffrage == raft.Voter, Replication: replication})
+	}
+	return members
+}
+
+func (g *Group) replicationOf(id raft.ServerID, index uint64, since time.Time) stopcheck.Replication {
+	switch {
+	case string(id) == g.cfg.Self:
+		return stopcheck.Current
+	case !g.InContact(string(id)):
+		return stopcheck.Silent
+	case g.LastContact(string(id)).Before(since), !g.HasEntry(id, index):
+		return stopcheck.Behind
+	}
+	return stopcheck.Current
+}

@@ -1,0 +1,104 @@
+package cluster
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	"github.com/honua-io/honua-gitops/api/client"
+	"github.com/honua-io/honua-gitops/cmd/honua/internal/cli"
+	"github.com/honua-io/honua-gitops/cmd/honua/view"
+	"github.com/honua-io/honua-gitops/internal/nodecondition"
+	"github.com/honua-io/honua-gitops/internal/platform/clock"
+	"github.com/honua-io/honua-gitops/internal/stopcheck"
+	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
+)
+
+// pollInterval is the time between two observations. It exceeds the time in which followers learn of a commit.
+const pollInterval = 250 * time.Millisecond
+
+// observation is a status, and what it says about the quorum.
+type observation struct {
+	stopcheck.Cluster
+	status view.ClusterStatus
+}
+
+// observe collects the facts for package stopcheck.
+func observe(ctx context.Context, s *cli.Session) (observation, error) {
+	stale, err := clusterStatus(ctx, s, cli.ReadFlags{Stale: true})
+	if err != nil {
+		return observation{}, err
+	}
+	if !stale.Led() {
+		return observeWithoutLeader(ctx, s, stale)
+	}
+	status, err := cli.GetStatus(ctx, s, cli.ReadFlags{})
+	committed := status.GetAppliedIndex()
+	if err == nil && status.FailureTolerance == nil {
+		// Nodes before 0.11.0 only report what they have applied, which on a busy cluster always trails the leader.
+		clock.Sleep(ctx, pollInterval)
+		status, err = cli.GetStatus(ctx, s, cli.ReadFlags{})
+	}
+	if errors.Is(err, client.ErrNoLeader) {
+		return observeWithoutLeader(ctx, s, stale)
+	}
+	if err != nil {
+		return observation{}, err
+	}
+	gossip, err := listMembers(ctx, s)
+	return newObservation(status, committed, gossip.Members), err
+}
+
+// newObservation interprets a linearizable status. Only gossip tells a node that awaits its vote from a read replica.
+func newObservation(status *pb.GetStatusResponse, committed uint64, gossip []view.Member) observation {
+	o := observation{status: view.NewClusterStatus(status)}
+	o.HasLeader = o.status.Led()
+	for _, server := range status.GetServers() {
+		shouldVote := slices.ContainsFunc(gossip, func(m view.Member) bool { return m.ID == server.GetId() && m.Voter })
+		member := stopcheck.Member{
+			ID: server.GetId(), Voter: server.GetVoter(), AwaitsVote: shouldVote && !server.GetVoter(),
+			Replication: stopcheck.Replication(server.GetReplication()),
+		}
+		if status.FailureTolerance == nil {
+			member.Replication = inferReplication(server, committed)
+		}
+		o.Members = append(o.Members, member)
+	}
+	return o
+}
+
+// inferReplication stands in for the leader's report. It never returns Silent, because a node that does not respond to
+// gRPC calls may still be needed in Raft.
+func inferReplication(server *pb.Server, committed uint64) stopcheck.Replication {
+	connected := server.GetStartedMs() != 0 && nodecondition.Condition(server.GetCondition()) != nodecondition.CutOff
+	if connected && server.GetAppliedIndex() >= committed {
+		return stopcheck.Current
+	}
+	return stopcheck.Behind
+}
+
+// observeWithoutLeader calls each voter that seems silent, because the status may come from a node that is itself cut off.
+func observeWithoutLeader(ctx context.Context, s *cli.Session, status view.ClusterStatus) (observation, error) {
+	o := observation{status: status}
+	for _, server := range status.Servers {
+		member := stopcheck.Member{ID: server.ID, Voter: server.Voter, Replication: stopcheck.Behind}
+		if server.Voter && server.Started == nil && server.GRPCAddress != "" {
+			_, err := cli.StatusOf(ctx, s, server.GRPCAddress)
+			if errors.Is(err, client.ErrUnreachable) || errors.Is(err, client.ErrTimeout) {
+				member.Replication = stopcheck.Silent
+			}
+		}
+		o.Members = append(o.Members, member)
+	}
+	return o, ctx.Err() // a cancelled call proves nothing
+}
+
+func serverOf(status view.ClusterStatus, id string) *view.Server {
+	for i := range status.Servers {
+		if status.Servers[i].ID == id {
+			return &status.Servers[i]
+		}
+	}
+	return nil
+}

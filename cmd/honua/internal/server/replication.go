@@ -1,0 +1,41 @@
+package server
+
+import (
+	"context"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/honua-io/honua-gitops/internal/stopcheck"
+)
+
+// ObserveReplication receives the cluster's report on its members.
+func (t *leaderTask) ObserveReplication(source stopcheck.Source) { t.server.replication = source }
+
+// reportingMembership passes that report to the admin API.
+type reportingMembership struct {
+	*membership
+	source stopcheck.Source
+}
+
+// Replication implements stopcheck.Source.
+func (m reportingMembership) Replication(ctx context.Context) ([]stopcheck.Member, error) {
+	return m.source(ctx)
+}
+
+// failureToleranceMetric returns a gauge that only the leader has, so that no scrape waits for a frozen one.
+func (srv *Server) failureToleranceMetric() prometheus.Collector {
+	desc := prometheus.NewDesc("honua_raft_failure_tolerance",
+		"Number of voters that may still fail before the quorum is lost. Only the leader reports it.", nil, nil)
+	return prometheus.CollectorFunc(func(out chan<- prometheus.Metric) {
+		if !srv.cluster.Stats().Leader {
+			return
+		}
+		ctx, cancel := context.WithTimeout(context.Background(), time.Second) //nolint:forbidigo // collectors get no context
+		defer cancel()
+		if members, err := srv.replication(ctx); err == nil {
+			facts := stopcheck.Cluster{HasLeader: true, Members: members}
+			out <- prometheus.MustNewConstMetric(desc, prometheus.GaugeValue, float64(facts.FailureTolerance()))
+		}
+	})
+}

@@ -1,0 +1,135 @@
+// Package stopcheck decides whether a node may be stopped without costing the cluster its quorum. `honua cluster
+// ok-to-stop`, rolling restarts and the failure tolerance all use this rule.
+//
+// Only votes and the Raft log count. Broken layers or differing settings do not, because a restart is often their repair.
+package stopcheck
+
+import (
+	"context"
+	"slices"
+)
+
+// Replication says how a member follows the leader's log. The values are part of the API.
+type Replication string
+
+const (
+	// Current means that the member has just responded, and has every committed entry.
+	Current Replication = "current"
+	// Behind means that the member may be running, but has not shown that it is current.
+	Behind Replication = "behind"
+	// Silent means that the member does not respond.
+	Silent Replication = "silent"
+)
+
+// Member is a node in the Raft configuration.
+type Member struct {
+	ID string
+	// Voter means that the node has its vote. AwaitsVote means that it is configured to vote, and has none yet.
+	Voter, AwaitsVote bool
+	Replication       Replication
+}
+
+// Source returns the members as the leader sees them, after it has confirmed its quorum. A leader before 0.11.0 reports
+// none.
+type Source func(context.Context) ([]Member, error)
+
+// Cluster has the facts on which a check is based.
+type Cluster struct {
+	// HasLeader means that a leader has just confirmed its quorum.
+	HasLeader bool
+	Members   []Member
+}
+
+// Reason is the code of a verdict. The values are part of the CLI's JSON.
+type Reason string
+
+// The reasons why a node may be stopped.
+const (
+	NotVoter      Reason = "not_voter"
+	AlreadySilent Reason = "already_silent"
+	QuorumRemains Reason = "quorum_remains"
+)
+
+// The reasons why it may not.
+const (
+	UnknownNode Reason = "unknown_node"
+	NoLeader    Reason = "no_leader"
+	// QuorumAtRisk means that other voters have to return, catch up or get their vote first.
+	QuorumAtRisk Reason = "quorum_at_risk"
+	// TooFewVoters means that waiting does not help: the others are current, but one or two voters cannot spare any.
+	TooFewVoters Reason = "too_few_voters"
+)
+
+// Verdict is the result of Check.
+type Verdict struct {
+	Reason Reason
+	// WaitsFor has the members that should count for the quorum and do not, if the reason is QuorumAtRisk.
+	WaitsFor []Member
+}
+
+// OK reports whether the node may be stopped.
+func (v Verdict) OK() bool {
+	return v.Reason == NotVoter || v.Reason == AlreadySilent || v.Reason == QuorumRemains
+}
+
+// Check decides whether a node may be stopped now.
+func (c Cluster) Check(id string) Verdict {
+	target, known := c.Member(id)
+	switch {
+	case len(c.Members) == 0: // the facts are from a node that has not joined yet
+		return Verdict{Reason: NoLeader}
+	case !known:
+		return Verdict{Reason: UnknownNode}
+	case !target.Voter:
+		return Verdict{Reason: NotVoter}
+	case target.Replication == Silent:
+		return Verdict{Reason: AlreadySilent}
+	case !c.HasLeader:
+		return Verdict{Reason: NoLeader}
+	case c.spareVoters(id) >= 0:
+		return Verdict{Reason: QuorumRemains}
+	}
+	var missing []Member
+	for _, m := range c.Members {
+		if m.ID != id && (m.Voter || m.AwaitsVote) && !m.counts() {
+			missing = append(missing, m)
+		}
+	}
+	if len(missing) == 0 {
+		return Verdict{Reason: TooFewVoters}
+	}
+	return Verdict{Reason: QuorumAtRisk, WaitsFor: missing}
+}
+
+// FailureTolerance returns how many more voters may fail before the quorum is lost.
+func (c Cluster) FailureTolerance() int {
+	if !c.HasLeader {
+		return 0
+	}
+	return max(0, c.spareVoters(""))
+}
+
+// Member returns the member with an id.
+func (c Cluster) Member(id string) (Member, bool) {
+	i := slices.IndexFunc(c.Members, func(m Member) bool { return m.ID == id })
+	if i < 0 {
+		return Member{}, false
+	}
+	return c.Members[i], true
+}
+
+// spareVoters returns by how many the current voters exceed the quorum once a node is stopped.
+func (c Cluster) spareVoters(stopped string) int {
+	var voters, current int
+	for _, m := range c.Members {
+		if m.Voter {
+			voters++
+		}
+		if m.counts() && m.ID != stopped {
+			current++
+		}
+	}
+	return current - (voters/2 + 1)
+}
+
+func (m Member) counts() bool { return m.Voter && m.Replication == Current }
