@@ -38,12 +38,17 @@ func (c *cors) allowAuthorization() {
 // exposeEdition lets a cross-origin page read the Honua-Edition header of a response. If `file` is true, the response
 // is a GeoPackage or GeoParquet file, and the page may also read the headers that describe that file.
 func (c *cors) exposeEdition(header http.Header, file bool) {
-	if !c.settings.Enabled || header.Get("Access-Control-Allow-Origin") == "" {
-		return
-	}
 	names := editionHeader
 	if file {
 		names += ", Accept-Ranges, Content-Location, Content-Range, ETag, Repr-Digest"
+	}
+	c.expose(header, names)
+}
+
+// expose lets a cross-origin page read the named headers of a response, besides those in the settings.
+func (c *cors) expose(header http.Header, names string) {
+	if !c.settings.Enabled || header.Get("Access-Control-Allow-Origin") == "" {
+		return
 	}
 	header.Set("Access-Control-Expose-Headers", strings.TrimPrefix(c.exposed+", "+names, ", "))
 }

@@ -85,7 +85,7 @@ func (h *Handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if admission.Client(r.Context()) == "" {
 		r = r.WithContext(admission.WithClient(r.Context(), r.RemoteAddr))
 	}
-	if h.wantsPage(r) {
+	if h.wantsPage(r) && !admission.IsShed(r.Context()) {
 		h.servePage(w, r)
 		return
 	}
@@ -190,6 +190,10 @@ func (x *exchange) answerFrom(ctx context.Context, catalog *registry.Catalog, ha
 		return
 	}
 	header["Vary"] = x.documents.vary
+	if admission.IsShed(ctx) {
+		x.busy()
+		return
+	}
 	x.base = x.h.originOf(x.r).URL() + x.h.config.Mount + x.at.prefix
 	params, err := parseParams(joinAppendedQuery(x.r.URL.RawQuery))
 	if err != nil {

@@ -60,6 +60,9 @@ func (x *exchange) outdatedCursor(layer *model.Layer) {
 // unavailable answers 503 and says after what time the client may try again.
 func (x *exchange) unavailable(detail string) {
 	x.w.Header().Set("Retry-After", x.h.retry)
+	if x.documents != nil {
+		x.documents.cors.expose(x.w.Header(), "Retry-After")
+	}
 	x.problem(http.StatusServiceUnavailable, detail)
 }
 

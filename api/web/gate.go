@@ -8,32 +8,45 @@ import (
 	"strings"
 
 	"github.com/honua-io/honua-gitops/internal/network/admission"
+	"github.com/honua-io/honua-gitops/internal/network/connlimit"
 )
 
-// gated makes the requests of readers take turns, so that control work never queues behind them (I33).
-func gated(gate *admission.Gate, next http.Handler) http.Handler {
+// gated makes the requests of readers take turns, so that control work never queues behind them (I33). busy responds
+// to those that get no turn.
+func gated(gate *admission.Gate, next, busy http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if isControlPath(r.URL.Path) {
 			next.ServeHTTP(w, r)
 			return
 		}
-		if isCrowded(r) {
+		if connlimit.Crowded(r.Context()) {
 			w.Header().Set("Connection", "close")
 		}
 		ctx, err := gate.Enter(admission.WithClient(r.Context(), r.RemoteAddr), resourceOf(r.URL.Path))
 		defer gate.Leave(ctx)
+		r = r.WithContext(ctx)
 		if err != nil {
-			if ctx.Err() == nil {
-				admission.Refused(ctx)
-			}
-			w.Header().Set("Retry-After", "2")
-			refuse(w, http.StatusServiceUnavailable, "The server is busy. Try again in a moment.")
+			busy.ServeHTTP(w, r)
 			return
 		}
 		defer admission.EndTurn(ctx)
-		r = r.WithContext(ctx)
 		next.ServeHTTP(&pacedWriter{ResponseWriter: w, request: r}, r)
 	})
+}
+
+// busyRoutes returns the handler for requests that got no turn. Features refuses its own, because a web map can only read
+// a response that has the environment's CORS headers.
+func (c Config) busyRoutes() http.Handler {
+	mux := http.NewServeMux()
+	c.features(mux)
+	mux.HandleFunc("/", func(w http.ResponseWriter, r *http.Request) {
+		if r.Context().Err() == nil {
+			admission.Refused(r.Context())
+		}
+		w.Header().Set("Retry-After", "2")
+		refuse(w, http.StatusServiceUnavailable, "The server is busy. Try again in a moment.")
+	})
+	return guarded(c.Logger, mux)
 }
 
 // isControlPath reports whether a path is for health checks, metrics, webhooks or the console.

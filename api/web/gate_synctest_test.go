@@ -16,7 +16,7 @@ import (
 func TestOverloadedNodeRefusesOnlyReaders(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var stats admission.Stats
-		handler := gated(admission.NewGate(0, 0, &stats), http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))
+		handler := gated(admission.NewGate(0, 0, &stats), http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}), Config{}.busyRoutes())
 		get := func(path string) *httptest.ResponseRecorder {
 			response := httptest.NewRecorder()
 			handler.ServeHTTP(response, httptest.NewRequestWithContext(t.Context(), http.MethodGet, path, nil))
@@ -60,13 +60,25 @@ func TestFinishedRequestsDoNotMakeATableBusy(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var stats admission.Stats
 		readRows := http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) { admission.PaceLong(r.Context()) })
-		handler := gated(admission.NewGate(1, 0, &stats), readRows)
+		handler := gated(admission.NewGate(1, 0, &stats), readRows, Config{}.busyRoutes())
 		for i := range 3 {
 			response := httptest.NewRecorder()
 			handler.ServeHTTP(response, httptest.NewRequestWithContext(t.Context(), http.MethodGet, "/ogc/collections/roads/items", nil))
 			if waited := stats.WaitedMicroseconds.Load(); response.Code != http.StatusOK || waited > 0 {
 				t.Fatalf("request %d: status %d after %d µs in a queue", i, response.Code, waited)
 			}
+		}
+	})
+}
+
+func TestFeaturesRefusesItsOwnRequestsUnderOverload(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		shed := false
+		c := Config{Features: http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) { shed = admission.IsShed(r.Context()) })}
+		handler := gated(admission.NewGate(0, 0, &admission.Stats{}), http.NotFoundHandler(), c.busyRoutes())
+		handler.ServeHTTP(httptest.NewRecorder(), httptest.NewRequestWithContext(t.Context(), http.MethodGet, "/ogc/collections", nil))
+		if !shed {
+			t.Error("Features was not told to refuse the request")
 		}
 	})
 }

@@ -12,6 +12,8 @@ import (
 	"time"
 
 	"google.golang.org/grpc/test/bufconn"
+
+	"github.com/honua-io/honua-gitops/internal/network/connlimit"
 )
 
 // I33. The second request is the harder case, because its connection has been idle before.
@@ -25,7 +27,7 @@ func TestFullListenerClosesAConnectionOnlyBetweenResponses(t *testing.T) {
 			t.Fatal(err)
 		}
 		// This bypasses the gate, which would end the connection after its first response.
-		server.main.Handler = http.HandlerFunc(func(http.ResponseWriter, *http.Request) { time.Sleep(4 * evictAfter) })
+		server.main.Handler = http.HandlerFunc(func(http.ResponseWriter, *http.Request) { time.Sleep(4 * connlimit.EvictAfter) })
 		listener := bufconn.Listen(4096)
 		served := make(chan error, 1)
 		go func() { served <- server.Serve(listener) }()
@@ -39,15 +41,20 @@ func TestFullListenerClosesAConnectionOnlyBetweenResponses(t *testing.T) {
 			t.Fatal(err)
 		}
 		defer conn.Close()
+		waiting, err := listener.Dial()
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer waiting.Close()
 		responses := bufio.NewReader(conn)
 		for _, request := range []string{"first", "second"} {
 			fmt.Fprint(conn, "GET /ogc HTTP/1.1\r\nHost: node\r\n\r\n")
 			if _, err := http.ReadResponse(responses, nil); err != nil {
 				t.Fatalf("the %s response: %v", request, err)
 			}
-			time.Sleep(evictAfter / 2)
+			time.Sleep(connlimit.EvictAfter / 2)
 		}
-		if err := conn.SetReadDeadline(time.Now().Add(evictAfter)); err != nil {
+		if err := conn.SetReadDeadline(time.Now().Add(connlimit.EvictAfter)); err != nil {
 			t.Fatal(err)
 		}
 		if _, err := responses.ReadByte(); !errors.Is(err, io.EOF) {

@@ -86,33 +86,6 @@ func TestFileReachesTheConnectionWithoutBeingCopied(t *testing.T) {
 	}
 }
 
-// acceptAll is a listener that always has a connection ready.
-type acceptAll struct{ net.Listener }
-
-func (acceptAll) Accept() (net.Conn, error) {
-	conn, peer := net.Pipe()
-	return conn, peer.Close()
-}
-
-func (acceptAll) Close() error { return nil }
-
-func TestListenerWaitsAtItsLimitUntilAConnectionOrItselfIsClosed(t *testing.T) {
-	l := newLimitListener(acceptAll{}, 1)
-	wait.Done(t, func() {
-		first, err := l.Accept()
-		if err := errors.Join(err, first.Close(), first.Close()); err != nil {
-			t.Error(err)
-		}
-		_, err = l.Accept() // it has the slot of the first
-		if err := errors.Join(err, l.Close()); err != nil {
-			t.Error(err)
-		}
-		if _, err := l.Accept(); !errors.Is(err, net.ErrClosed) {
-			t.Errorf("at the limit, Accept returns %v", err)
-		}
-	})
-}
-
 // I33. Each client keeps its connection if it may.
 func TestKeptConnectionsGiveWayToNewOnes(t *testing.T) {
 	node, _ := serving(t)

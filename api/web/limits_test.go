@@ -71,7 +71,7 @@ func TestLimits(t *testing.T) {
 	node, _ := serving(t)
 	server, _ := newTestServer(t, node, after(0))
 	got := fmt.Sprint(server.main.ReadHeaderTimeout, server.main.ReadTimeout, server.main.WriteTimeout, server.main.IdleTimeout, server.main.MaxHeaderBytes, server.limit)
-	if want := "10s 30s 5m0s 2m0s 98304 4096"; got != want {
+	if want := "10s 30s 5m0s 15m0s 98304 4096"; got != want {
 		t.Errorf("limits are %s, want %s", got, want)
 	}
 }

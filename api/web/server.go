@@ -7,12 +7,14 @@ import (
 	"fmt"
 	"log"
 	"log/slog"
+	"math"
 	"net"
 	"net/http"
 	"strings"
 	"time"
 
 	"github.com/honua-io/honua-gitops/internal/network/admission"
+	"github.com/honua-io/honua-gitops/internal/network/connlimit"
 	"github.com/honua-io/honua-gitops/internal/network/origin"
 	"github.com/honua-io/honua-gitops/internal/platform/cpubudget"
 )
@@ -43,7 +45,7 @@ type Config struct {
 	TLS *tls.Config
 	// SeparateMetrics means that only ServeMetrics answers /metrics.
 	SeparateMetrics bool
-	// MaxConnections bounds the connections of each listener. Default 4096.
+	// MaxConnections bounds the connections of each listener that has no limits of its own. Default 4096.
 	MaxConnections int
 	// WriteTimeout bounds the time from a request's header to the end of its
 	// answer. Default 5 minutes: features are streamed to slow clients too.
@@ -69,8 +71,10 @@ func (c Config) Validate() error {
 const (
 	headerTimeout  = 10 * time.Second
 	readTimeout    = 30 * time.Second
-	idleTimeout    = 2 * time.Minute
 	maxHeaderBytes = 96 << 10 // a filter of 64 KiB in the address, and the cookies of a session
+	// idleTimeout outlasts that of load balancers, which respond with 502 if the node closes a connection that they are
+	// about to reuse. Google's is ten minutes, and the manual advises eleven for others.
+	idleTimeout = 15 * time.Minute
 )
 
 // Server is a node's HTTP server.
@@ -79,6 +83,7 @@ type Server struct {
 	metrics *http.Server
 	console *http.Server
 	limit   int
+	logger  *slog.Logger
 	drainer *drainer
 }
 
@@ -97,17 +102,18 @@ func New(cfg Config) (*Server, error) {
 	gate := admission.NewGate(budget.Readers, min(budget.CPUs, budget.Readers), &cfg.Metrics.queues)
 	cfg.TLS = gatedTLS(gate, cfg.TLS)
 	s := &Server{
-		main:    cfg.server(cfg.Origin.Handler(gated(gate, cfg.routes()))),
+		main:    cfg.server(cfg.Origin.Handler(gated(gate, cfg.routes(), cfg.busyRoutes()))),
 		metrics: cfg.server(cfg.metricsRoutes()),
-		console: cfg.server(cfg.ConsoleOrigin.Handler(gated(gate, cfg.consoleRoutes()))),
+		console: cfg.server(cfg.ConsoleOrigin.Handler(gated(gate, cfg.consoleRoutes(), cfg.busyRoutes()))),
 		limit:   cfg.MaxConnections,
+		logger:  cfg.Logger,
 		drainer: newDrainer(),
 	}
 	for _, server := range []*http.Server{s.main, s.metrics, s.console} {
-		server.ConnContext = withListener
+		server.ConnContext = connlimit.ConnContext
 		server.ConnState = func(conn net.Conn, state http.ConnState) {
 			s.drainer.track(conn, state)
-			trackIdle(conn, state)
+			connlimit.ConnState(conn, state)
 		}
 	}
 	return s, nil
@@ -154,7 +160,9 @@ func (s *Server) ServeMetrics(l net.Listener) error { return s.serve(s.metrics, 
 func (s *Server) ServeConsole(l net.Listener) error { return s.serve(s.console, l) }
 
 func (s *Server) serve(server *http.Server, l net.Listener) error {
-	l = newLimitListener(l, s.limit)
+	if _, limited := l.(*connlimit.Listener); !limited {
+		l = connlimit.New(l, connlimit.Limits{Total: s.limit, PerHost: math.MaxInt}, connlimit.Options{Queue: true, Logger: s.logger})
+	}
 	serve := server.Serve
 	if server.TLSConfig != nil {
 		serve = func(l net.Listener) error { return server.ServeTLS(l, "", "") }

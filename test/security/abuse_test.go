@@ -147,7 +147,20 @@ func leadership(t *testing.T, c *harness.Cluster) (string, uint64) {
 // another host can still connect.
 func TestConnectionsOfOneHost(t *testing.T) {
 	t.Parallel()
-	n := harness.Start(t, harness.Options{Nodes: 1}).Nodes[0]
+	n := harness.Start(t, harness.Options{Nodes: 1, Adjust: func(_ *harness.Node, settings harness.Section) {
+		settings["Api"].(harness.Section)["TrustedProxies"] = []string{"127.0.0.9"}
+	}}).Nodes[0]
+	proxy := net.Dialer{LocalAddr: &net.TCPAddr{IP: net.IPv4(127, 0, 0, 9)}}
+	for i := range 1025 {
+		conn, err := proxy.DialContext(t.Context(), "tcp", n.HTTP)
+		if err != nil {
+			t.Fatal(err)
+		}
+		t.Cleanup(func() { conn.Close() })
+		if i == 1024 && !stays(t, conn) {
+			t.Error("a trusted proxy is limited like one client (I33)")
+		}
+	}
 	for address, limit := range map[string]int{n.GRPC: 512, n.HTTP: 1024} {
 		host := net.Dialer{LocalAddr: &net.TCPAddr{IP: net.IPv4(127, 0, 0, 8)}}
 		for i := range limit {

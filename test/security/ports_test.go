@@ -243,10 +243,17 @@ func TestCertificatesThatAreRefused(t *testing.T) {
 	}
 	old := c.TLS(harness.Credentials{})
 	old.MinVersion, old.MaxVersion = tls.VersionTLS12, tls.VersionTLS12
-	for _, address := range []string{node.HTTP, node.GRPC, node.Raft} {
+	for _, address := range []string{node.GRPC, node.Raft} {
 		if err := dial(t.Context(), address, old); err == nil || !strings.Contains(err.Error(), "protocol version") {
 			t.Errorf("TLS 1.2 at %s: %v", address, err)
 		}
+	}
+	if err := dial(t.Context(), node.HTTP, old); err != nil {
+		t.Errorf("TLS 1.2 for readers: %v", err)
+	}
+	old.CipherSuites = []uint16{tls.TLS_ECDHE_ECDSA_WITH_AES_128_CBC_SHA, tls.TLS_ECDHE_RSA_WITH_AES_128_CBC_SHA}
+	if err := dial(t.Context(), node.HTTP, old); err == nil {
+		t.Error("readers can use a CBC cipher")
 	}
 }
 

@@ -47,6 +47,7 @@ func newTurns(shared, reserved int, length time.Duration) *Limiter {
 type visit struct {
 	gate     *Gate
 	resource string
+	shed     bool
 	turn     atomic.Pointer[ticket]
 }
 
@@ -73,7 +74,14 @@ func (g *Gate) Enter(ctx context.Context, resource string) (context.Context, err
 	g.demand.add(resource, 1)
 	turn, err := g.turns.acquire(ctx, flowKey{client: Client(ctx), resource: resource})
 	v.turn.Store(turn)
+	v.shed = err != nil
 	return ctx, err
+}
+
+// IsShed reports whether Enter has failed for a request. Its handler must refuse it without further work.
+func IsShed(ctx context.Context) bool {
+	v := visitOf(ctx)
+	return v != nil && v.shed
 }
 
 // Leave stops counting a request towards its resource. Call it once, with the context that Enter returned.

@@ -30,6 +30,12 @@ func (c Config) trusts(address netip.Addr) (trusted, named bool) {
 	return false, false
 }
 
+// IsProxy reports whether the remote host:port of a connection is that of a trusted proxy.
+func (c Config) IsProxy(address string) bool {
+	trusted, _ := c.trusts(addressOf(address))
+	return trusted
+}
+
 // Handler lets next answer each request as if there were no proxy: the path has no prefix, and RemoteAddr is the address
 // of the client. Origin.Of gives next the address at which the client reached the node, and redirects to a path of the
 // node lead there.

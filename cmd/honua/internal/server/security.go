@@ -183,5 +183,5 @@ func (srv *Server) httpTLS() (*tls.Config, error) {
 	if !srv.config.API.TLS.Enabled() {
 		return nil, nil
 	}
-	return srv.clientFiles.ServerConfig(tlsfiles.NoClientCerts, "", "h2", "http/1.1")
+	return srv.clientFiles.HTTPSConfig()
 }

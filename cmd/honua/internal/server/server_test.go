@@ -16,8 +16,8 @@ import (
 
 	"github.com/honua-io/honua-gitops/api/admin"
 	"github.com/honua-io/honua-gitops/cluster"
-	"github.com/honua-io/honua-gitops/cmd/honua/internal/server/listen"
 	"github.com/honua-io/honua-gitops/internal/config"
+	"github.com/honua-io/honua-gitops/internal/network/connlimit"
 	"github.com/honua-io/honua-gitops/internal/platform/logging"
 	"github.com/honua-io/honua-gitops/internal/scaffold"
 	"github.com/honua-io/honua-gitops/test/harness"
@@ -128,8 +128,8 @@ func TestClassesOfErrors(t *testing.T) {
 // The ports together accept no more connections than the limit for open files leaves room for, and a usual limit changes
 // nothing.
 func TestConnectionsWithinTheFileLimit(t *testing.T) {
-	limits := listen.Config{Total: 4096, PerHost: 1024}
-	for files, want := range map[uint64]listen.Config{
+	limits := connlimit.Limits{Total: 4096, PerHost: 1024}
+	for files, want := range map[uint64]connlimit.Limits{
 		0: limits, 65536: limits, 1 << 40: limits,
 		1024: {Total: 288, PerHost: 144}, 256: {Total: 16, PerHost: 8}, 10: {Total: 16, PerHost: 8},
 	} {

@@ -1,3 +1,4 @@
+// Package listen keeps a port open while one server takes over from another.
 package listen
 
 import (

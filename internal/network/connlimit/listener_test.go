@@ -1,4 +1,4 @@
-package listen
+package connlimit
 
 import (
 	"bytes"
@@ -54,6 +54,8 @@ type hostConn struct {
 
 func (c hostConn) RemoteAddr() net.Addr { return c.remote }
 
+const proxy = "127.0.0.9"
+
 // rig is a listener with limits on loopback. accepted has the connections that
 // it accepted.
 type rig struct {
@@ -64,18 +66,17 @@ type rig struct {
 	log      *lockedBuffer
 }
 
-func newRig(t *testing.T, c Config) *rig {
+func newRig(t *testing.T, limits Limits) *rig {
 	t.Helper()
 	r := &rig{t: t, hosts: make(chan string, 100), accepted: make(chan net.Conn, 100), log: &lockedBuffer{}}
 	inner, err := new(net.ListenConfig).Listen(t.Context(), "tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
 	}
-	c.Logger = slog.New(slog.NewTextHandler(r.log, nil))
-	bounded, err := New(hostListener{inner, r.hosts}, c)
-	if err != nil {
-		t.Fatal(err)
-	}
+	bounded := New(hostListener{inner, r.hosts}, limits, Options{
+		IsProxy: func(address string) bool { return strings.HasPrefix(address, proxy+":") },
+		Logger:  slog.New(slog.NewTextHandler(r.log, nil)),
+	})
 	r.address = inner.Addr().String()
 	done := make(chan struct{})
 	go func() {
@@ -116,7 +117,7 @@ func (r *rig) refused(conn net.Conn) {
 // One host can have only its share of the connections. When it closes one, it
 // may open another.
 func TestOneHostCannotTakeAll(t *testing.T) {
-	r := newRig(t, Config{Total: 10, PerHost: 2})
+	r := newRig(t, Limits{Total: 10, PerHost: 2})
 	r.dial("127.0.0.1")
 	first := wait.Receive(t, r.accepted)
 	r.dial("127.0.0.1")
@@ -136,7 +137,7 @@ func TestOneHostCannotTakeAll(t *testing.T) {
 }
 
 func TestAllHostsTogether(t *testing.T) {
-	r := newRig(t, Config{Total: 3, PerHost: 2})
+	r := newRig(t, Limits{Total: 3, PerHost: 2})
 	for _, host := range []string{"127.0.0.1", "127.0.0.1", "127.0.0.2"} {
 		r.dial(host)
 		wait.Receive(t, r.accepted)
@@ -144,12 +145,14 @@ func TestAllHostsTogether(t *testing.T) {
 	r.refused(r.dial("127.0.0.3"))
 }
 
-func TestBoundsArePositive(t *testing.T) {
-	for _, c := range []Config{{}, {Total: 1}, {PerHost: 1}} {
-		if _, err := New(nil, c); !errors.Is(err, ErrConfig) {
-			t.Errorf("%+v: %v", c, err)
-		}
+// I33
+func TestOnlyTheTotalLimitsAProxy(t *testing.T) {
+	r := newRig(t, Limits{Total: 3, PerHost: 1})
+	for range 3 {
+		r.dial(proxy)
+		wait.Receive(t, r.accepted)
 	}
+	r.refused(r.dial(proxy))
 }
 
 // arrivals is a listener whose connections come from these addresses, one after the other.
@@ -180,10 +183,7 @@ func (a *arrivals) Accept() (net.Conn, error) {
 // One machine can use every address of its /64.
 func TestIPv6NetworkCountsAsOneHost(t *testing.T) {
 	inner := &arrivals{addresses: []string{"[2001:db8::1]:1", "[2001:db8::2]:1", "[2001:db8:0:1::1]:1"}}
-	bounded, err := New(inner, Config{Total: 10, PerHost: 1, Logger: slog.New(slog.DiscardHandler)})
-	if err != nil {
-		t.Fatal(err)
-	}
+	bounded := New(inner, Limits{Total: 10, PerHost: 1}, Options{Logger: slog.New(slog.DiscardHandler)})
 	for _, want := range []string{"[2001:db8::1]:1", "[2001:db8:0:1::1]:1"} {
 		conn, err := bounded.Accept()
 		if err != nil {

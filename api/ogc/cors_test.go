@@ -1,0 +1,47 @@
+package ogc
+
+import (
+	"context"
+	"net/http"
+	"net/http/httptest"
+	"testing"
+
+	"github.com/honua-io/honua-gitops/internal/network/admission"
+)
+
+// I33. Without these headers, a browser reports a network error, and hides the status and Retry-After.
+func TestShedRequestGetsTheCORSHeadersOfItsEnvironment(t *testing.T) {
+	const allowed = "https://maps.example.org"
+	b := townBench(t, nil)
+	model := townModel()
+	model.Settings.Cors.Enabled = true
+	model.Settings.Cors.AllowedOrigins = []string{allowed}
+	b.activate("digest-2", model)
+	expired, cancel := context.WithCancel(t.Context())
+	cancel()
+	shed, _ := admission.NewGate(0, 0, &admission.Stats{}).Enter(expired, "towns")
+
+	type response struct {
+		status          int
+		origin, exposed string
+		retry           bool
+	}
+	for _, test := range []struct {
+		method, origin string
+		want           response
+	}{
+		{http.MethodGet, allowed, response{503, allowed, "Retry-After", true}},
+		{http.MethodGet, "https://other.example.org", response{503, "", "", true}},
+		{http.MethodOptions, allowed, response{204, allowed, "", false}},
+	} {
+		r := httptest.NewRequestWithContext(context.WithoutCancel(shed), test.method, "/ogc/collections/towns/items", nil)
+		r.Header.Set("Origin", test.origin)
+		w := httptest.NewRecorder()
+		b.handler.ServeHTTP(w, r)
+		header := w.Header().Get
+		got := response{w.Code, header("Access-Control-Allow-Origin"), header("Access-Control-Expose-Headers"), header("Retry-After") != ""}
+		if got != test.want {
+			t.Errorf("%s from %s: %+v, want %+v", test.method, test.origin, got, test.want)
+		}
+	}
+}
