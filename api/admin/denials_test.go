@@ -3,8 +3,11 @@ package admin
 import (
 	"context"
 	"errors"
+	"fmt"
 	"log/slog"
+	"maps"
 	"slices"
+	"strconv"
 	"strings"
 	"sync"
 	"testing"
@@ -19,7 +22,6 @@ import (
 type recorded struct {
 	mu      sync.Mutex
 	fail    int
-	at      []time.Time
 	ids     []string
 	denials []*pb.DenialValue
 }
@@ -32,53 +34,110 @@ func (r *recorded) Propose(_ context.Context, id string, _ int64, _ *pb.Caller, 
 		r.fail--
 		return fsm.Result{}, errors.New("no leader")
 	}
-	r.at = append(r.at, time.Now())
 	r.denials = append(r.denials, p.GetRecordDenials().GetDenials()...)
 	return fsm.Result{}, nil
 }
 
 func denialsFor(t *testing.T, r *recorded) (*denials, func()) {
 	t.Helper()
-	d := &denials{
-		proposer: r, nodeID: func() string { return "n1" }, now: time.Now, logger: slog.New(slog.DiscardHandler),
-		counts: map[denial]uint32{}, news: make(chan struct{}, 1),
-	}
+	d := newDenials(Config{Proposer: r, Membership: newOneNode(t), Now: time.Now, Logger: slog.New(slog.DiscardHandler)})
 	ctx, stop := context.WithCancel(t.Context())
 	done := make(chan struct{})
 	go func() { defer close(done); d.run(ctx) }()
 	return d, func() { stop(); <-done }
 }
 
-// However often callers are denied, a node writes at most one record a second,
-// and no attempt is lost.
-func TestDenialsAreAggregated(t *testing.T) {
+func TestFirstDenialOfAKindIsRecordedAndRepeatsAreCounted(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		log := &recorded{}
 		d, stop := denialsFor(t, log)
 		eve := Identity{Name: "eve", Authentication: "token", Source: "10.0.0.9:4711"}
-		for range 1000 {
+		for range 30 {
 			d.count(eve, "/Approve", "no")
 			d.count(eve, "/Rollback", "no")
-			time.Sleep(5 * time.Millisecond)
+			time.Sleep(time.Second)
 		}
-		time.Sleep(5 * time.Second)
+		time.Sleep(25 * time.Hour) // after a day, it is a first attempt again
+		d.count(eve, "/Approve", "no")
+		synctest.Wait()
 		stop()
-		total := map[string]uint32{}
-		for _, value := range log.denials {
-			if value.GetIdentity() != "eve" || value.GetSource() != "10.0.0.9" {
-				t.Errorf("%v", value)
-			}
-			total[value.GetMethod()] += value.GetCount()
+		var got []string
+		for _, v := range log.denials {
+			got = append(got, fmt.Sprintf("%s %s %s %d", v.GetIdentity(), v.GetSource(), v.GetMethod(), v.GetCount()))
 		}
-		if total["/Approve"] != 1000 || total["/Rollback"] != 1000 {
-			t.Errorf("recorded %v of 1000 each", total)
-		}
-		for i := 1; i < len(log.at); i++ {
-			if gap := log.at[i].Sub(log.at[i-1]); gap < time.Second {
-				t.Errorf("records %d and %d are %s apart", i-1, i, gap)
-			}
+		want := []string{"eve 10.0.0.9 /Approve 1", "eve 10.0.0.9 /Rollback 1", "eve 10.0.0.9 various 58", "eve 10.0.0.9 /Approve 1"}
+		if !slices.Equal(got, want) {
+			t.Errorf("recorded %q, want %q", got, want)
 		}
 	})
+}
+
+func denialPayload(value *pb.DenialValue) *pb.Payload {
+	return &pb.Payload{Command: &pb.Payload_RecordDenials{RecordDenials: &pb.RecordDenials{NodeId: "n1", Denials: []*pb.DenialValue{value}}}}
+}
+
+// I16. A load balancer spreads one denial a second over three nodes, which write what is due once a minute.
+func TestApprovalOutlastsAWeekOfDenials(t *testing.T) {
+	names := slices.Sorted(maps.Keys(methods))
+	for _, test := range []struct {
+		callers    int
+		maxRecords uint64
+	}{{1, 600}, {1000, 2400}} {
+		node := newOneNode(t)
+		node.Call(&pb.Payload{Command: &pb.Payload_Approve{Approve: &pb.ApproveCommand{DeploymentId: node.Create("production", "roads")}}})
+		now := epoch
+		config := Config{Now: func() time.Time { return now }}
+		nodes := []*denials{newDenials(config), newDenials(config), newDenials(config)}
+		for second := range 7 * 24 * 3600 {
+			now = now.Add(time.Second)
+			d := nodes[second%3]
+			d.count(Identity{Name: strconv.Itoa(second % test.callers)}, names[second%len(names)], strconv.Itoa(second))
+			if second%60 < 3 {
+				for value := d.next(); value != nil; value = d.next() {
+					node.Call(denialPayload(value))
+				}
+			}
+		}
+		state := node.Store().State()
+		approved := slices.ContainsFunc(slices.Collect(state.Audit(0)), func(r *fsm.AuditRecord) bool { return r.Action == "deployment.approve" })
+		if records := state.Meta().AuditSequence; !approved || records > test.maxRecords {
+			t.Errorf("%d callers: %d records; the approval is retained: %t", test.callers, records, approved)
+		}
+		if d := nodes[0]; len(d.callers) > maxDeniedCallers+1 || len(d.firsts) > maxDeniedCallers {
+			t.Errorf("%d callers and %d first attempts are in memory", len(d.callers), len(d.firsts))
+		}
+	}
+}
+
+func TestStatusNamesACallerThatKeepsBeingDenied(t *testing.T) {
+	for _, test := range []struct {
+		scope string
+		later time.Duration
+		want  string
+	}{
+		{AllEnvironments, time.Hour, "access was denied repeatedly to script (60 calls)"},
+		{AllEnvironments, 2 * time.Hour, ""},
+		{"production", 0, ""},
+	} {
+		viewer := as(Identity{Name: "ada", Authentication: "token", Roles: map[string]Role{test.scope: Viewer}})
+		a := serve(t, viewer, func(c *Config) { c.Now = func() time.Time { return epoch.Add(test.later) } })
+		for _, value := range []*pb.DenialValue{{Identity: "script", Count: 1}, {Identity: "bob", Count: 3}, {Identity: "script", Count: 59}} {
+			a.node.Call(denialPayload(value))
+		}
+		status, err := a.clusters.GetStatus(t.Context(), &pb.GetStatusRequest{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		got := ""
+		for _, entry := range status.GetAttention().GetEntries() {
+			if entry.GetCode() == "caller_denied" {
+				got = entry.GetMessage()
+			}
+		}
+		if got != test.want {
+			t.Errorf("%+v: %q", test, got)
+		}
+	}
 }
 
 // A record whose outcome is unknown is repeated with the same request id (I3).
@@ -93,16 +152,6 @@ func TestDenialsOutliveALeader(t *testing.T) {
 			t.Errorf("records %v, request ids %v", log.denials, log.ids)
 		}
 	})
-}
-
-func TestKindsOfDenialsAreBounded(t *testing.T) {
-	d := &denials{counts: map[denial]uint32{}, news: make(chan struct{}, 1)}
-	for i := range 10 * maxDenialKinds {
-		d.count(Identity{Name: "eve", Authentication: "token"}, "/Approve", time.Duration(i).String())
-	}
-	if len(d.order) != maxDenialKinds+1 {
-		t.Errorf("%d kinds", len(d.order))
-	}
 }
 
 // Denied attempts of known callers are recorded in the audit. Those of unknown callers are only counted and logged.
@@ -143,9 +192,11 @@ func TestDenialsAreOnRecord(t *testing.T) {
 func TestDenialsAtTheEnd(t *testing.T) {
 	over, cancel := context.WithCancel(t.Context())
 	cancel()
-	d := &denials{proposer: &recorded{fail: 1000}, nodeID: func() string { return "n1" }, now: time.Now, logger: slog.New(slog.DiscardHandler)}
-	if d.record(over, &pb.DenialValue{}) {
-		t.Error("it is on record, although there was no leader")
+	log := &recorded{fail: 1000}
+	d := &denials{proposer: log, nodeID: func() string { return "n1" }, now: time.Now, logger: slog.New(slog.DiscardHandler)}
+	d.record(over, &pb.DenialValue{})
+	if len(log.ids) != 1 {
+		t.Errorf("%d proposals", len(log.ids))
 	}
 }
 

@@ -30,6 +30,8 @@ type Cluster struct {
 	Notifications []*pb.Notification
 	// ShortTerms is the number of leaders in a row that lasted less than five minutes.
 	ShortTerms int
+	// Denials counts the recently denied calls of each identity.
+	Denials map[string]int
 }
 
 func newEntry(f health.Finding, subject string) *pb.AttentionEntry {
@@ -52,6 +54,7 @@ func Entries(c Cluster) []*pb.AttentionEntry {
 		environmentEntries(c),
 		retiredEntries(c),
 		notificationEntries(c),
+		deniedCallers(c),
 		twoVoters(c),
 	))
 }
