@@ -48,7 +48,7 @@ func transferMessage(state *fsm.State, environment string) *pb.DataTransfer {
 // because a client that resumes needs only the newest.
 func (w *deploymentWatch) sendProgress(state *fsm.State) error {
 	for env := range state.Environments() {
-		if w.environment != "" && env.Name != w.environment {
+		if !w.covers(env.Name) {
 			continue
 		}
 		var d *fsm.Deployment

@@ -85,7 +85,7 @@ func TestWatchOfOneDeploymentShowsOnlyItsProgress(t *testing.T) {
 	staging := "development " + admintest.Commit("roads")
 	for watched, want := range map[string][]string{"": {staging, "production commit"}, id: {staging}, "another": nil} {
 		var got []string
-		w := &deploymentWatch{id: watched, progress: map[string]*pb.DataTransfer{}, send: func(m *pb.WatchDeploymentsResponse) error {
+		w := &deploymentWatch{id: watched, covers: func(string) bool { return true }, progress: map[string]*pb.DataTransfer{}, send: func(m *pb.WatchDeploymentsResponse) error {
 			got = append(got, m.GetTransfer().GetEnvironment()+" "+m.GetTransfer().GetCommit())
 			return nil
 		}}

@@ -16,10 +16,11 @@ import (
 // index, so that no event is lost or repeated. Unless the loop is left, it ends with an error: that of the context, or an
 // *Error, which wraps ErrGap if the cluster no longer has the next events.
 func (c *Client) WatchDeployments(ctx context.Context, request *pb.WatchDeploymentsRequest) iter.Seq2[*pb.WatchDeploymentsResponse, error] {
-	messages := follow(ctx, c, request.GetAfterIndex(), func(ctx context.Context, after uint64) (receiver[*pb.WatchDeploymentsResponse], error) {
+	from := cursor{request.GetAfterIndex(), request.GetResumeToken()}
+	messages := follow(ctx, c, from, func(ctx context.Context, after cursor) (receiver[*pb.WatchDeploymentsResponse], error) {
 		return c.Deployments().WatchDeployments(ctx, &pb.WatchDeploymentsRequest{
-			Id: request.GetId(), Environment: request.GetEnvironment(), AfterIndex: after, Progress: request.GetProgress(),
-			Heartbeats: request.GetHeartbeats(),
+			Id: request.GetId(), Environment: request.GetEnvironment(), AfterIndex: after.index, Progress: request.GetProgress(),
+			Heartbeats: request.GetHeartbeats(), ResumeToken: after.token,
 		})
 	})
 	return withoutRepeats(messages)
@@ -46,22 +47,32 @@ func withoutRepeats(messages iter.Seq2[*pb.WatchDeploymentsResponse, error]) ite
 
 // WatchEnvironments does the same as WatchDeployments for environments.
 func (c *Client) WatchEnvironments(ctx context.Context, request *pb.WatchEnvironmentsRequest) iter.Seq2[*pb.WatchEnvironmentsResponse, error] {
-	return follow(ctx, c, request.GetAfterIndex(), func(ctx context.Context, after uint64) (receiver[*pb.WatchEnvironmentsResponse], error) {
+	from := cursor{request.GetAfterIndex(), request.GetResumeToken()}
+	return follow(ctx, c, from, func(ctx context.Context, after cursor) (receiver[*pb.WatchEnvironmentsResponse], error) {
 		return c.Environments().WatchEnvironments(ctx, &pb.WatchEnvironmentsRequest{
-			Name: request.GetName(), AfterIndex: after, Heartbeats: request.GetHeartbeats(),
+			Name: request.GetName(), AfterIndex: after.index, Heartbeats: request.GetHeartbeats(), ResumeToken: after.token,
 		})
 	})
 }
 
 // indexed is a message with the index after which a watch can resume.
-type indexed interface{ GetIndex() uint64 }
+type indexed interface {
+	GetIndex() uint64
+	GetResumeToken() string
+}
+
+// cursor is where a watch resumes. Nodes before 0.11.0 send no token.
+type cursor struct {
+	index uint64
+	token string
+}
 
 type receiver[M indexed] interface{ Recv() (M, error) }
 
 // opener opens a watch after an index.
-type opener[M indexed] func(context.Context, uint64) (receiver[M], error)
+type opener[M indexed] func(context.Context, cursor) (receiver[M], error)
 
-func follow[M indexed](ctx context.Context, c *Client, after uint64, open opener[M]) iter.Seq2[M, error] {
+func follow[M indexed](ctx context.Context, c *Client, after cursor, open opener[M]) iter.Seq2[M, error] {
 	return func(yield func(M, error) bool) {
 		if err := resume(ctx, c, after, open, func(m M) bool { return yield(m, nil) }); err != nil {
 			var none M
@@ -71,12 +82,15 @@ func follow[M indexed](ctx context.Context, c *Client, after uint64, open opener
 }
 
 // resume keeps a watch open. It returns nil when yield wants no more.
-func resume[M indexed](ctx context.Context, c *Client, after uint64, open opener[M], yield func(M) bool) error {
+func resume[M indexed](ctx context.Context, c *Client, after cursor, open opener[M], yield func(M) bool) error {
 	heard, broken := false, time.Time{}
 	for {
 		began, opened, received := after, time.Now(), false
 		err := receive(ctx, after, open, func(m M) bool {
-			heard, received, after = true, true, max(after, m.GetIndex())
+			heard, received = true, true
+			if m.GetIndex() > 0 {
+				after = cursor{max(after.index, m.GetIndex()), m.GetResumeToken()}
+			}
 			return yield(m)
 		})
 		switch {
@@ -98,13 +112,13 @@ func resume[M indexed](ctx context.Context, c *Client, after uint64, open opener
 		if after != began || broken.IsZero() {
 			broken = time.Now()
 		}
-		c.config.Logger.Debug("watch interrupted", "after_index", after, "error", err)
+		c.config.Logger.Debug("watch interrupted", "after_index", after.index, "error", err)
 		pause(ctx, time.Since(broken))
 	}
 }
 
 // receive opens the watch once, and passes on its messages until it breaks or yield wants no more.
-func receive[M indexed](ctx context.Context, after uint64, open opener[M], yield func(M) bool) error {
+func receive[M indexed](ctx context.Context, after cursor, open opener[M], yield func(M) bool) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	stream, err := open(ctx, after)

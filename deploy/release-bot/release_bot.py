@@ -30,7 +30,8 @@ from honua.gitops.v1.rollback_service_pb2_grpc import RollbackServiceStub
 
 T = TypeVar("T")
 Code = grpc.StatusCode
-RETRYABLE = {Code.UNAVAILABLE, Code.UNKNOWN, Code.DEADLINE_EXCEEDED, Code.CANCELLED, Code.RESOURCE_EXHAUSTED}
+# nginx reports a lost node as INTERNAL.
+RETRYABLE = {Code.UNAVAILABLE, Code.UNKNOWN, Code.DEADLINE_EXCEEDED, Code.CANCELLED, Code.RESOURCE_EXHAUSTED, Code.INTERNAL}
 STOPPED = {types.DEPLOYMENT_STATE_FAILED, types.DEPLOYMENT_STATE_ROLLED_BACK, types.DEPLOYMENT_STATE_SUPERSEDED}
 CALL_SECONDS = 10  # also for watches, so that a frozen node cannot hold the bot
 STEP_SECONDS = 30 * 60

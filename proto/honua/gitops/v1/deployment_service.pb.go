@@ -268,7 +268,9 @@ type WatchDeploymentsRequest struct {
 	// Also send messages without an event when nodes get on with data files.
 	Progress bool `protobuf:"varint,4,opt,name=progress,proto3" json:"progress,omitempty"`
 	// Send a heartbeat every two seconds, and end the watch with UNAVAILABLE if the node has no quorum.
-	Heartbeats    bool `protobuf:"varint,5,opt,name=heartbeats,proto3" json:"heartbeats,omitempty"`
+	Heartbeats bool `protobuf:"varint,5,opt,name=heartbeats,proto3" json:"heartbeats,omitempty"`
+	// The token that came with after_index. If the cluster has another history now, the watch fails with OUT_OF_RANGE.
+	ResumeToken   string `protobuf:"bytes,6,opt,name=resume_token,json=resumeToken,proto3" json:"resume_token,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -338,17 +340,27 @@ func (x *WatchDeploymentsRequest) GetHeartbeats() bool {
 	return false
 }
 
+func (x *WatchDeploymentsRequest) GetResumeToken() string {
+	if x != nil {
+		return x.ResumeToken
+	}
+	return ""
+}
+
 type WatchDeploymentsResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Resume with this index.
-	Index      uint64      `protobuf:"varint,1,opt,name=index,proto3" json:"index,omitempty"`
+	Index uint64 `protobuf:"varint,1,opt,name=index,proto3" json:"index,omitempty"`
+	// As it is now, which may be later than the event. Absent if the cluster no longer retains it.
 	Deployment *Deployment `protobuf:"bytes,2,opt,name=deployment,proto3" json:"deployment,omitempty"`
 	// What happened; absent in the first message, which gives the present state.
 	Event *AuditRecord `protobuf:"bytes,3,opt,name=event,proto3" json:"event,omitempty"`
 	// Set in the messages that `progress` asks for. They have a deployment once it exists.
 	Transfer *DataTransfer `protobuf:"bytes,4,opt,name=transfer,proto3" json:"transfer,omitempty"`
-	// The node has a quorum, and has sent every change up to index. No other field is set.
-	Heartbeat     bool `protobuf:"varint,5,opt,name=heartbeat,proto3" json:"heartbeat,omitempty"`
+	// The node has a quorum, and has sent every change up to index. Only resume_token is set as well.
+	Heartbeat bool `protobuf:"varint,5,opt,name=heartbeat,proto3" json:"heartbeat,omitempty"`
+	// Set whenever index is. Unlike an index, it also identifies the history of the cluster.
+	ResumeToken   string `protobuf:"bytes,6,opt,name=resume_token,json=resumeToken,proto3" json:"resume_token,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -416,6 +428,13 @@ func (x *WatchDeploymentsResponse) GetHeartbeat() bool {
 		return x.Heartbeat
 	}
 	return false
+}
+
+func (x *WatchDeploymentsResponse) GetResumeToken() string {
+	if x != nil {
+		return x.ResumeToken
+	}
+	return ""
 }
 
 type PlanDeploymentRequest struct {
@@ -1685,7 +1704,7 @@ const file_honua_gitops_v1_deployment_service_proto_rawDesc = "" +
 	"\n" +
 	"deployment\x18\x01 \x01(\v2\x1b.honua.gitops.v1.DeploymentR\n" +
 	"deployment\x12#\n" +
-	"\rapplied_index\x18\x02 \x01(\x04R\fappliedIndex\"\xa8\x01\n" +
+	"\rapplied_index\x18\x02 \x01(\x04R\fappliedIndex\"\xcb\x01\n" +
 	"\x17WatchDeploymentsRequest\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12 \n" +
 	"\venvironment\x18\x02 \x01(\tR\venvironment\x12\x1f\n" +
@@ -1694,7 +1713,8 @@ const file_honua_gitops_v1_deployment_service_proto_rawDesc = "" +
 	"\bprogress\x18\x04 \x01(\bR\bprogress\x12\x1e\n" +
 	"\n" +
 	"heartbeats\x18\x05 \x01(\bR\n" +
-	"heartbeats\"\xfa\x01\n" +
+	"heartbeats\x12!\n" +
+	"\fresume_token\x18\x06 \x01(\tR\vresumeToken\"\x9d\x02\n" +
 	"\x18WatchDeploymentsResponse\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\x12;\n" +
 	"\n" +
@@ -1702,7 +1722,8 @@ const file_honua_gitops_v1_deployment_service_proto_rawDesc = "" +
 	"deployment\x122\n" +
 	"\x05event\x18\x03 \x01(\v2\x1c.honua.gitops.v1.AuditRecordR\x05event\x129\n" +
 	"\btransfer\x18\x04 \x01(\v2\x1d.honua.gitops.v1.DataTransferR\btransfer\x12\x1c\n" +
-	"\theartbeat\x18\x05 \x01(\bR\theartbeat\"\x8f\x02\n" +
+	"\theartbeat\x18\x05 \x01(\bR\theartbeat\x12!\n" +
+	"\fresume_token\x18\x06 \x01(\tR\vresumeToken\"\x8f\x02\n" +
 	"\x15PlanDeploymentRequest\x12 \n" +
 	"\venvironment\x18\x01 \x01(\tR\venvironment\x12\x0e\n" +
 	"\x02id\x18\x02 \x01(\tR\x02id\x12>\n" +

@@ -1405,7 +1405,9 @@ type WatchEnvironmentsRequest struct {
 	// Environments changed after this index; 0 sends all of them first.
 	AfterIndex uint64 `protobuf:"varint,2,opt,name=after_index,json=afterIndex,proto3" json:"after_index,omitempty"`
 	// Send a heartbeat every two seconds, and end the watch with UNAVAILABLE if the node has no quorum.
-	Heartbeats    bool `protobuf:"varint,3,opt,name=heartbeats,proto3" json:"heartbeats,omitempty"`
+	Heartbeats bool `protobuf:"varint,3,opt,name=heartbeats,proto3" json:"heartbeats,omitempty"`
+	// The token that came with after_index. If the cluster has another history now, the watch fails with OUT_OF_RANGE.
+	ResumeToken   string `protobuf:"bytes,4,opt,name=resume_token,json=resumeToken,proto3" json:"resume_token,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1461,14 +1463,23 @@ func (x *WatchEnvironmentsRequest) GetHeartbeats() bool {
 	return false
 }
 
+func (x *WatchEnvironmentsRequest) GetResumeToken() string {
+	if x != nil {
+		return x.ResumeToken
+	}
+	return ""
+}
+
 type WatchEnvironmentsResponse struct {
 	state       protoimpl.MessageState `protogen:"open.v1"`
 	Index       uint64                 `protobuf:"varint,1,opt,name=index,proto3" json:"index,omitempty"`
 	Environment *Environment           `protobuf:"bytes,2,opt,name=environment,proto3" json:"environment,omitempty"`
 	// The newest poll that was done for it; see SyncEnvironmentResponse.
 	PollGeneration uint64 `protobuf:"varint,3,opt,name=poll_generation,json=pollGeneration,proto3" json:"poll_generation,omitempty"`
-	// The node has a quorum, and has sent every change up to index. No other field is set.
-	Heartbeat     bool `protobuf:"varint,4,opt,name=heartbeat,proto3" json:"heartbeat,omitempty"`
+	// The node has a quorum, and has sent every change up to index. Only resume_token is set as well.
+	Heartbeat bool `protobuf:"varint,4,opt,name=heartbeat,proto3" json:"heartbeat,omitempty"`
+	// Set whenever index is. Unlike an index, it also identifies the history of the cluster.
+	ResumeToken   string `protobuf:"bytes,5,opt,name=resume_token,json=resumeToken,proto3" json:"resume_token,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1529,6 +1540,13 @@ func (x *WatchEnvironmentsResponse) GetHeartbeat() bool {
 		return x.Heartbeat
 	}
 	return false
+}
+
+func (x *WatchEnvironmentsResponse) GetResumeToken() string {
+	if x != nil {
+		return x.ResumeToken
+	}
+	return ""
 }
 
 var File_honua_gitops_v1_environment_service_proto protoreflect.FileDescriptor
@@ -1642,19 +1660,21 @@ const file_honua_gitops_v1_environment_service_proto_rawDesc = "" +
 	"\x19ImportEnvironmentResponse\x12\x1a\n" +
 	"\bimported\x18\x01 \x01(\rR\bimported\x12>\n" +
 	"\venvironment\x18\x02 \x01(\v2\x1c.honua.gitops.v1.EnvironmentR\venvironment\x12#\n" +
-	"\rapplied_index\x18\x03 \x01(\x04R\fappliedIndex\"o\n" +
+	"\rapplied_index\x18\x03 \x01(\x04R\fappliedIndex\"\x92\x01\n" +
 	"\x18WatchEnvironmentsRequest\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x1f\n" +
 	"\vafter_index\x18\x02 \x01(\x04R\n" +
 	"afterIndex\x12\x1e\n" +
 	"\n" +
 	"heartbeats\x18\x03 \x01(\bR\n" +
-	"heartbeats\"\xb8\x01\n" +
+	"heartbeats\x12!\n" +
+	"\fresume_token\x18\x04 \x01(\tR\vresumeToken\"\xdb\x01\n" +
 	"\x19WatchEnvironmentsResponse\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\x12>\n" +
 	"\venvironment\x18\x02 \x01(\v2\x1c.honua.gitops.v1.EnvironmentR\venvironment\x12'\n" +
 	"\x0fpoll_generation\x18\x03 \x01(\x04R\x0epollGeneration\x12\x1c\n" +
-	"\theartbeat\x18\x04 \x01(\bR\theartbeat2\xb2\a\n" +
+	"\theartbeat\x18\x04 \x01(\bR\theartbeat\x12!\n" +
+	"\fresume_token\x18\x05 \x01(\tR\vresumeToken2\xb2\a\n" +
 	"\x12EnvironmentService\x12g\n" +
 	"\x10ListEnvironments\x12(.honua.gitops.v1.ListEnvironmentsRequest\x1a).honua.gitops.v1.ListEnvironmentsResponse\x12a\n" +
 	"\x0eGetEnvironment\x12&.honua.gitops.v1.GetEnvironmentRequest\x1a'.honua.gitops.v1.GetEnvironmentResponse\x12d\n" +

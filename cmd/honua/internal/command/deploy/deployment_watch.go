@@ -1,6 +1,7 @@
 package deploy
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -17,7 +18,7 @@ import (
 )
 
 func newDeploymentWatchCommand(s *cli.Session) *cobra.Command {
-	var environment string
+	var environment, token string
 	var after uint64
 	command := &cobra.Command{
 		Use:   "watch [ID]",
@@ -30,7 +31,7 @@ If the node stops, the command continues at another one, without a gap. With -o 
 			if err := s.CheckFormat(); err != nil {
 				return err
 			}
-			request := &pb.WatchDeploymentsRequest{Environment: environment, AfterIndex: after, Progress: !s.Structured()}
+			request := &pb.WatchDeploymentsRequest{Environment: environment, AfterIndex: after, ResumeToken: token, Progress: !s.Structured()}
 			if len(args) == 1 {
 				request.Id = args[0]
 				return watchOne(cmd.Context(), s, request)
@@ -40,6 +41,7 @@ If the node stops, the command continues at another one, without a gap. With -o 
 	}
 	command.Flags().StringVarP(&environment, "environment", "e", "", "only this environment's")
 	command.Flags().Uint64Var(&after, "after", 0, "resume after this index, such as that of the last event that you saw")
+	command.Flags().StringVar(&token, "resume-token", "", "resume after the event with this resumeToken; unlike --after, this notices a rebuilt cluster")
 	return command
 }
 
@@ -96,14 +98,17 @@ func watchEvents(ctx context.Context, s *cli.Session, request *pb.WatchDeploymen
 		}
 		fmt.Fprintf(s.Err, "Some events are not kept any more (%s); going on with the present.\n", client.Message(err))
 		request.AfterIndex = 0
+		request.ResumeToken = ""
 	}
 }
 
 // eventView is one line of `deployment watch -o json`.
 type eventView struct {
-	Index      uint64            `json:"index"`
-	Event      *view.AuditRecord `json:"event"`
-	Deployment view.Deployment   `json:"deployment"`
+	Index uint64            `json:"index"`
+	Event *view.AuditRecord `json:"event"`
+	// Deployment is nil if the cluster no longer retains it.
+	Deployment  *view.Deployment `json:"deployment"`
+	ResumeToken string           `json:"resumeToken,omitempty"`
 }
 
 func printEvent(s *cli.Session, m *pb.WatchDeploymentsResponse) error {
@@ -115,14 +120,15 @@ func printEvent(s *cli.Session, m *pb.WatchDeploymentsResponse) error {
 		_, err := fmt.Fprintf(s.Err, "%s  %s  %s\n", terminal.Sanitize(t.GetEnvironment()), view.Short(t.GetCommit()), strings.Join(nodes, "; "))
 		return err
 	}
-	if m.GetDeployment() == nil {
+	if m.GetDeployment() == nil && m.GetEvent() == nil {
 		return nil
 	}
-	d := view.NewDeployment(m.GetDeployment())
-	shown := eventView{Index: m.GetIndex(), Deployment: d}
+	shown := eventView{Index: m.GetIndex(), ResumeToken: m.GetResumeToken()}
+	if m.GetDeployment() != nil {
+		shown.Deployment = new(view.NewDeployment(m.GetDeployment()))
+	}
 	if m.GetEvent() != nil {
-		event := view.NewAuditRecord(m.GetEvent())
-		shown.Event = &event
+		shown.Event = new(view.NewAuditRecord(m.GetEvent()))
 	}
 	switch s.Flags.Output {
 	case cli.FormatJSON:
@@ -131,10 +137,17 @@ func printEvent(s *cli.Session, m *pb.WatchDeploymentsResponse) error {
 		fmt.Fprintln(s.Out, "---")
 		return cli.WriteYAML(s.Out, shown)
 	}
-	what := ""
-	if shown.Event != nil {
-		what = shown.Event.Action
-	}
-	_, err := fmt.Fprintf(s.Out, "%s  %s  %s  %s  %s%s\n", cli.UTC(d.UpdatedAt), d.ID, s.Paint(d.StateLabel()), view.Short(d.Commit), terminal.Sanitize(what), because(d))
+	_, err := fmt.Fprintln(s.Out, shown.line(s))
 	return err
+}
+
+// line has the time of the event, but the present state of its deployment.
+func (v eventView) line(s *cli.Session) string {
+	d := v.Deployment
+	if d == nil {
+		return terminal.Sanitize(fmt.Sprintf("%s  %s  -  -  %s", cli.UTC(v.Event.At), v.Event.Object, v.Event.Action))
+	}
+	event := cmp.Or(v.Event, &view.AuditRecord{At: d.UpdatedAt})
+	return fmt.Sprintf("%s  %s  %s  %s  %s%s",
+		cli.UTC(event.At), d.ID, s.Paint(d.StateLabel()), view.Short(d.Commit), terminal.Sanitize(event.Action), because(*d))
 }
