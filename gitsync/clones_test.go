@@ -2,8 +2,10 @@ package gitsync
 
 import (
 	"errors"
+	"fmt"
 	"io"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -158,17 +160,67 @@ func TestUnreadableClonesNameARemedy(t *testing.T) {
 	}
 }
 
-// A folder named reftable imitates the format, because git can create a real one only from version 2.45 on.
-func TestReftableIsReadThroughGitButNotPolled(t *testing.T) {
-	origin := newOrigin(t)
-	want := readLocally(t, origin, "HEAD~1")
-	must(t, os.Mkdir(filepath.Join(origin, ".git", "reftable"), 0o755))
-	if diff := cmp.Diff(want, readLocally(t, origin, "HEAD~1")); diff != "" {
+// useReftable converts a clone. Git before 2.46 cannot, so there a wrapper gives git refs that the clone's files lack.
+func useReftable(t *testing.T, dir string) {
+	t.Helper()
+	must(t, os.RemoveAll(filepath.Join(dir, ".git", "logs"))) // the first versions cannot migrate these
+	if _, err := localGit(dir).run(t.Context(), "", "refs", "migrate", "--ref-format=reftable"); err == nil {
+		return
+	}
+	git, err := exec.LookPath("git")
+	must(t, err)
+	hidden := t.TempDir()
+	own := filepath.Join(dir, ".git")
+	must(t, os.CopyFS(hidden, os.DirFS(own)))
+	must(t, os.Rename(filepath.Join(own, "refs"), filepath.Join(own, "reftable")))
+	must(t, os.WriteFile(filepath.Join(own, "HEAD"), []byte("ref: refs/heads/.invalid\n"), 0o600))
+	must(t, os.WriteFile(filepath.Join(hidden, "git"), fmt.Appendf(nil, "#!/bin/sh\nexec %q --git-dir=%q \"$@\"\n", git, hidden), 0o700))
+	t.Setenv("PATH", hidden)
+}
+
+func TestReftableIsReadThroughGit(t *testing.T) {
+	const url = "https://git.example.org/config.git"
+	dir := newOrigin(t)
+	gitserver.Git(t, dir, "remote", "add", "origin", url)
+	gitserver.Git(t, dir, "checkout", "-q", "-b", "topic")
+	gitserver.Git(t, dir, "tag", "v7")
+	commit := strings.TrimSpace(gitserver.Git(t, dir, "rev-parse", "HEAD"))
+	want := readLocally(t, dir, "HEAD~1")
+	useReftable(t, dir)
+
+	if diff := cmp.Diff(want, readLocally(t, dir, "HEAD~1")); diff != "" {
 		t.Errorf("(-files +reftable):\n%s", diff)
 	}
-	_, err := localHead{dir: origin}.Head(t.Context(), "main", protocol.Login{})
+	if branch, _ := CheckedOutBranch(dir); branch != "topic" {
+		t.Errorf("%q is checked out", branch)
+	}
+	poller := localHead{dir: dir}
+	if head, err := poller.Head(t.Context(), "topic", protocol.Login{}); head != commit {
+		t.Errorf("the head is %q: %v", head, err)
+	}
+	if tags, err := poller.Tags(t.Context(), protocol.Login{}); tags["v7"] != commit {
+		t.Errorf("the tags are %v: %v", tags, err)
+	}
+	if _, err := poller.Head(t.Context(), "gone", protocol.Login{}); !errors.Is(err, ErrBranchNotFound) {
+		t.Errorf("a missing branch: %v", err)
+	}
+
+	t.Setenv("PATH", "")
+	if _, origin, err := Place(dir, t.TempDir()); origin != url {
+		t.Errorf("without git, the origin is %q: %v", origin, err)
+	}
+	_, err := poller.Head(t.Context(), "topic", protocol.Login{})
 	if !errors.Is(err, ErrUnsupported) || !strings.Contains(err.Error(), "git refs migrate --ref-format=files") {
-		t.Errorf("the poll does not name the remedy: %v", err)
+		t.Errorf("without git, the poll does not name the remedy: %v", err)
+	}
+}
+
+func TestPollOfASHA256RepositoryNamesTheRemedy(t *testing.T) {
+	dir := t.TempDir()
+	gitserver.Git(t, dir, "init", "-q", "--object-format=sha256")
+	_, err := localHead{dir: dir}.Head(t.Context(), "main", protocol.Login{})
+	if !errors.Is(err, ErrUnsupported) || !strings.Contains(err.Error(), "--object-format=sha1") {
+		t.Error(err)
 	}
 }
 

@@ -20,7 +20,7 @@ import (
 )
 
 // localGit runs the user's git in a folder of their clone. Only git knows every way in which a clone can be configured.
-// Nodes never run it.
+// Nodes run it only to read the reftable of a file:// repository.
 type localGit string
 
 // gitError is a git command that failed.
@@ -62,6 +62,9 @@ func selectsRepository(variable string) bool {
 
 // resolve returns the commit that a revision names.
 func (g localGit) resolve(ctx context.Context, revision string) (string, error) {
+	if _, err := repository.Find(string(g)); errors.Is(err, ErrUnsupported) {
+		return "", err
+	}
 	out, err := g.run(ctx, "", "rev-parse", "--verify", "--quiet", "--end-of-options", revision+"^{commit}")
 	commit := strings.TrimSpace(out)
 	exit, exited := errors.AsType[*exec.ExitError](err)
@@ -72,13 +75,28 @@ func (g localGit) resolve(ctx context.Context, revision string) (string, error) 
 		return "", g.unknownRevision(revision, plumbing.ErrReferenceNotFound)
 	case err != nil:
 		return g.resolveWithoutGit(revision, err)
-	case len(commit) == 64:
-		return "", fmt.Errorf("%w: it uses SHA-256 object names; create a repository with `git init --object-format=sha1`, "+
-			"and copy the history with `git fast-export --all` and `git fast-import`", ErrUnsupported)
 	case !untrusted.IsObjectName(commit): // a negation, such as ^main
 		return "", g.unknownRevision(revision, plumbing.ErrReferenceNotFound)
 	}
 	return commit, nil
+}
+
+// refs returns the targets of the refs below a prefix, by their names without it.
+func (g localGit) refs(ctx context.Context, prefix string) (map[string]string, error) {
+	out, err := g.run(ctx, "", "for-each-ref", "--format=%(objectname) %(refname)", prefix)
+	if ctx.Err() != nil {
+		return nil, ctx.Err()
+	}
+	if err != nil {
+		return nil, fmt.Errorf("%w: reading its reftable needs git 2.45 or later (%w); "+
+			"or run `git refs migrate --ref-format=files` in it", ErrUnsupported, err)
+	}
+	refs := map[string]string{}
+	for line := range strings.Lines(out) {
+		target, name, _ := strings.Cut(strings.TrimSpace(line), " "+prefix)
+		refs[name] = target
+	}
+	return refs, nil
 }
 
 // resolveWithoutGit handles ordinary clones if git is not installed, or refuses a clone that another user owns.

@@ -9,19 +9,26 @@ import (
 	"github.com/honua-io/honua-gitops/gitsync/internal/repository"
 )
 
-// localHead reads a branch of a local repository from its files: two or three system calls.
+// localHead reads a branch of a local repository from its files, or through git if it has a reftable.
 type localHead struct{ dir string }
 
 // Close implements headReader.
 func (l localHead) Close() {}
 
 // Head implements headReader.
-func (l localHead) Head(_ context.Context, branch string, _ protocol.Login) (string, error) {
+func (l localHead) Head(ctx context.Context, branch string, _ protocol.Login) (string, error) {
 	found, err := repository.Find(l.dir)
 	if err != nil {
 		return "", err
 	}
-	return found.Branch(branch)
+	if !found.HasReftable() {
+		return found.Branch(branch)
+	}
+	branches, err := localGit(l.dir).refs(ctx, "refs/heads/")
+	if err == nil && branches[branch] == "" {
+		err = repository.MissingBranch(branches)
+	}
+	return branches[branch], err
 }
 
 // CheckedOutBranch returns the branch that is checked out in the working tree at root, which may be a linked one or a
@@ -32,7 +39,11 @@ func CheckedOutBranch(root string) (string, bool) {
 		return "", false
 	}
 	head, err := repository.ReadSmall(filepath.Join(layout.Own, "HEAD"))
-	if branch, found := strings.CutPrefix(strings.TrimSpace(head), "ref: refs/heads/"); found && err == nil {
+	if layout.HasReftable() { // the file is only a placeholder
+		head, err = localGit(root).run(context.Background(), "", "symbolic-ref", "--quiet", "HEAD") //nolint:forbidigo // it only reads a file
+	}
+	ref := strings.TrimPrefix(strings.TrimSpace(head), "ref: ")
+	if branch, found := strings.CutPrefix(ref, "refs/heads/"); found && err == nil {
 		return branch, true
 	}
 	return "", false

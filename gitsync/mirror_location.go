@@ -1,10 +1,8 @@
 package gitsync
 
 import (
-	"bufio"
 	"errors"
 	"fmt"
-	"io/fs"
 	"os"
 	"path/filepath"
 	"strings"
@@ -37,15 +35,11 @@ func Place(dir, fallback string) (mirrorDir, origin string, err error) {
 // with ErrUnavailable if dir holds no repository, and with ErrConfig if that has no origin.
 // The URL may hold a password: show it through Redact.
 func OriginOf(dir string) (url string, err error) {
-	found, err := repository.Find(dir)
+	found, err := repository.FindObjects(dir)
 	if err != nil {
 		return "", err
 	}
-	text, err := repository.ReadSmall(filepath.Join(found.Common, "config"))
-	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return "", fmt.Errorf("%w: %w", ErrUnavailable, err)
-	}
-	url = originIn(text)
+	url = found.Config(`remote "origin"`, "url")
 	if url == "" {
 		return "", fmt.Errorf("%w: the repository in %s has no remote named origin; set GitOps.RepositoryUrl", ErrConfig, dir)
 	}
@@ -56,24 +50,6 @@ func OriginOf(dir string) (url string, err error) {
 		return "file://" + filepath.ToSlash(url), nil
 	}
 	return url, nil
-}
-
-// originIn finds the url of [remote "origin"] in a Git configuration file.
-func originIn(text string) string {
-	inside := false
-	lines := bufio.NewScanner(strings.NewReader(text))
-	for lines.Scan() {
-		line := strings.TrimSpace(lines.Text())
-		if strings.HasPrefix(line, "[") {
-			inside = strings.EqualFold(strings.Join(strings.Fields(line), " "), `[remote "origin"]`)
-			continue
-		}
-		key, value, ok := strings.Cut(line, "=")
-		if inside && ok && strings.EqualFold(strings.TrimSpace(key), "url") {
-			return strings.Trim(strings.TrimSpace(value), `"`)
-		}
-	}
-	return ""
 }
 
 // exists reports whether a path exists, without following a final link.

@@ -71,10 +71,13 @@ func (m *Mirror) peeled(target string) (string, error) {
 }
 
 // Tags implements headReader. Annotated tags are not peeled.
-func (l localHead) Tags(context.Context, protocol.Login) (map[string]string, error) {
+func (l localHead) Tags(ctx context.Context, _ protocol.Login) (map[string]string, error) {
 	found, err := repository.Find(l.dir)
 	if err != nil {
 		return nil, err
+	}
+	if found.HasReftable() {
+		return localGit(l.dir).refs(ctx, "refs/tags/")
 	}
 	return found.Tags()
 }

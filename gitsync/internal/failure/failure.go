@@ -125,3 +125,7 @@ func NoBranch(names []string, count int) error {
 	}
 	return fmt.Errorf("%w; the repository has %s", ErrBranchNotFound, list)
 }
+
+// ErrSHA256 is the ErrUnsupported of a repository with SHA-256 object names.
+var ErrSHA256 = fmt.Errorf("%w: it uses SHA-256 object names; create a repository with `git init --object-format=sha1`, "+
+	"and copy the history with `git fast-export --all` and `git fast-import`", ErrUnsupported)

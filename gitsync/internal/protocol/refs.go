@@ -35,7 +35,7 @@ const maxNamed = 5
 func (s *refScan) add(sha, name string) error {
 	if !untrusted.IsObjectName(sha) {
 		if len(sha) == 64 && strings.Trim(sha, "0123456789abcdef") == "" {
-			return fmt.Errorf("%w: it uses SHA-256 object names", failure.ErrUnsupported)
+			return failure.ErrSHA256
 		}
 		return fmt.Errorf("%w: %q is not an object name", failure.ErrGarbage, sha)
 	}
@@ -98,7 +98,11 @@ func (a *advertisement) common(w *pktWriter) {
 
 // check refuses a server whose objects have other names than SHA-1, or that lacks a necessary command.
 func (a *advertisement) check() error {
-	if format := a.capabilities["object-format"]; format != "" && format != "sha1" {
+	switch format := a.capabilities["object-format"]; format {
+	case "", "sha1":
+	case "sha256":
+		return failure.ErrSHA256
+	default:
 		return fmt.Errorf("%w: it uses %s object names", failure.ErrUnsupported, untrusted.Printable(format))
 	}
 	if a.version == 2 {

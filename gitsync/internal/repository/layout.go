@@ -25,13 +25,37 @@ type Layout struct {
 // ErrUnsupported if its format is not the one that is read here.
 func Find(dir string) (Layout, error) {
 	found, err := FindObjects(dir)
-	if err == nil && IsDir(filepath.Join(found.Common, "reftable")) {
-		return Layout{}, fmt.Errorf("%w: it stores refs as a reftable; run `git refs migrate --ref-format=files` in it", failure.ErrUnsupported)
+	if err != nil {
+		return Layout{}, err
 	}
-	return found, err
+	if strings.EqualFold(found.Config("extensions", "objectformat"), "sha256") {
+		return Layout{}, failure.ErrSHA256
+	}
+	return found, nil
 }
 
-// FindObjects is like Find, for callers that do not read refs.
+// HasReftable reports whether the refs are in a reftable, which Layout cannot read.
+func (l Layout) HasReftable() bool { return IsDir(filepath.Join(l.Common, "reftable")) }
+
+// Config returns a value from the repository's own configuration file, or "". section is the text between the brackets.
+func (l Layout) Config(section, key string) string {
+	text, _ := ReadSmall(filepath.Join(l.Common, "config")) // the file is optional
+	inside := false
+	for line := range strings.Lines(text) {
+		line = strings.TrimSpace(line)
+		if strings.HasPrefix(line, "[") {
+			inside = strings.EqualFold(strings.Join(strings.Fields(line), " "), "["+section+"]")
+			continue
+		}
+		name, value, ok := strings.Cut(line, "=")
+		if inside && ok && strings.EqualFold(strings.TrimSpace(name), key) {
+			return strings.Trim(strings.TrimSpace(value), `"`)
+		}
+	}
+	return ""
+}
+
+// FindObjects is like Find, but accepts any format.
 func FindObjects(dir string) (Layout, error) {
 	own, err := gitFolder(dir)
 	if err != nil {

@@ -28,11 +28,16 @@ func (l Layout) Branch(branch string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	others := slices.Sorted(maps.Keys(found))
+	return "", MissingBranch(found)
+}
+
+// MissingBranch returns the error for a branch that is not among those of a repository.
+func MissingBranch(branches map[string]string) error {
+	others := slices.Sorted(maps.Keys(branches))
 	if len(others) == 0 {
-		return "", failure.ErrEmptyRepository
+		return failure.ErrEmptyRepository
 	}
-	return "", failure.NoBranch(others[:min(len(others), maxNamed)], len(others))
+	return failure.NoBranch(others[:min(len(others), maxNamed)], len(others))
 }
 
 // maxNamed is how many branches an error names.

@@ -122,6 +122,9 @@ func (c *Cluster) checkCommitted(ctx context.Context) error {
 	const remedy = "nodes deploy only commits: run `git add -A` and `git commit` first"
 	l := c.layout
 	committed, err := gitsync.LocalEnvironments(ctx, filepath.Join(l.repo, l.directory), "refs/heads/"+l.branch)
+	if errors.Is(err, gitsync.ErrUnsupported) {
+		return fmt.Errorf("--repo %s: %w", l.repo, err)
+	}
 	if errors.Is(err, gitsync.ErrConfig) {
 		return fmt.Errorf("the branch %s in %s has no commit yet, and %s", l.branch, l.repo, remedy)
 	}

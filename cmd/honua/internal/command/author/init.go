@@ -2,6 +2,8 @@ package author
 
 import (
 	"cmp"
+	"context"
+	"errors"
 	"fmt"
 	"io"
 	"os"
@@ -43,7 +45,7 @@ a new repository with an example layer, a README and a first commit on main. GIT
 the author.`,
 		Example: "  honua init .\n  honua init my-config --private staging\n  honua dev --repo my-config -e production",
 		Args:    cobra.ExactArgs(1),
-		RunE: func(_ *cobra.Command, args []string) error {
+		RunE: func(cmd *cobra.Command, args []string) error {
 			if err := s.CheckFormat(); err != nil {
 				return err
 			}
@@ -52,7 +54,7 @@ the author.`,
 				return err
 			}
 			if entries, _ := os.ReadDir(args[0]); len(entries) > 0 {
-				return initExisting(s, args[0], files, private)
+				return initExisting(cmd.Context(), s, args[0], files, private)
 			}
 			commit, err := scaffold.CreateRepository(args[0], scaffold.Author{
 				Name:  cmp.Or(s.Env("GIT_AUTHOR_NAME"), "honua"),
@@ -70,13 +72,16 @@ the author.`,
 }
 
 // initExisting adds a configuration to a folder that has files.
-func initExisting(s *cli.Session, dir string, files []scaffold.File, private []string) error {
+func initExisting(ctx context.Context, s *cli.Session, dir string, files []scaffold.File, private []string) error {
 	root, _, err := gitsync.Locate(dir)
 	if err == nil {
 		_, err = os.Stat(filepath.Join(root, ".git")) // a bare repository has no working tree
 	}
 	if err != nil {
 		return fmt.Errorf("%s is not empty: name a new folder, or run `git init` there first", dir)
+	}
+	if _, err := gitsync.LocalEnvironments(ctx, dir, "HEAD"); errors.Is(err, gitsync.ErrUnsupported) {
+		return fmt.Errorf("no node could deploy from %s: %w", dir, err)
 	}
 	made := initView{Directory: dir, Environments: scaffold.Environments()}
 	made.Branch, _ = gitsync.CheckedOutBranch(root)
