@@ -18,6 +18,7 @@ type deploymentCollector struct {
 	pending, awaiting, oldestApproval, expired *prometheus.Desc
 	rollbacks, holds, paused                   *prometheus.Desc
 	lastPoll, outOfSync, health, rowFindings   *prometheus.Desc
+	pollFailing                                *prometheus.Desc
 }
 
 func newDeploymentCollector(node Node, now func() time.Time) *deploymentCollector {
@@ -38,6 +39,7 @@ func newDeploymentCollector(node Node, now func() time.Time) *deploymentCollecto
 		holds:          d("holds", "Versions that are on hold."),
 		paused:         d("paused", "1 while the environment is paused, or all of them are."),
 		lastPoll:       d("last_poll_timestamp_seconds", "Unix time of the last successful poll; 0 if there was none."),
+		pollFailing:    d("poll_failing", "1 while the latest poll or fetch has failed, with its error code; absent otherwise.", "branch", "code"),
 		outOfSync:      d("out_of_sync", "1 while the deployed version is not the head of the branch."),
 		health:         d("environment_health", "1 for the environment's current health status, 0 for the others.", "health"),
 		rowFindings:    d("row_findings", "Findings about the live rows of database layers, seen in two runs in a row.", "code"),
@@ -48,7 +50,7 @@ func newDeploymentCollector(node Node, now func() time.Time) *deploymentCollecto
 func (c *deploymentCollector) Describe(out chan<- *prometheus.Desc) {
 	for _, d := range []*prometheus.Desc{
 		c.total, c.success, c.failure, c.duration, c.pending, c.awaiting, c.oldestApproval, c.expired,
-		c.rollbacks, c.holds, c.paused, c.lastPoll, c.outOfSync, c.health, c.rowFindings,
+		c.rollbacks, c.holds, c.paused, c.lastPoll, c.pollFailing, c.outOfSync, c.health, c.rowFindings,
 	} {
 		out <- d
 	}
@@ -88,6 +90,9 @@ func (c *deploymentCollector) gauges(out chan<- prometheus.Metric, state *fsm.St
 	gauge(out, c.holds, float64(holds), e.Name)
 	gauge(out, c.paused, truth(e.Pause != nil || state.Meta().Freeze != nil), e.Name)
 	gauge(out, c.lastPoll, float64(e.LastPoll)/1000, e.Name)
+	if e.PollErrorCode != "" {
+		gauge(out, c.pollFailing, 1, e.Name, e.Branch, e.PollErrorCode)
+	}
 	gauge(out, c.outOfSync, truth(fsm.SyncOf(e) == fsm.OutOfSync), e.Name)
 	for h := fsm.HealthUnknown; h <= fsm.Unhealthy; h++ {
 		gauge(out, c.health, truth(e.Health == h), e.Name, h.String())

@@ -22,7 +22,9 @@ import (
 // observed returns a node's server and metrics after one observation of each kind.
 func observed(t *testing.T) (*Server, *Metrics) {
 	t.Helper()
-	node, _ := serving(t)
+	node, cluster := serving(t)
+	poll(cluster, "no route to host")
+	node.state = cluster.Store().State()
 	server, metrics := newTestServer(t, node, after(time.Minute))
 	metrics.ObserveRequest(Request{Route: "items", Environment: "development", Collection: "roads", Method: "GET", Status: 200, Duration: 3 * time.Millisecond})
 	metrics.ObserveRequest(Request{Route: "items", Environment: "development", Collection: "roads", Method: "GET", Status: 200, Aborted: true})
@@ -113,6 +115,19 @@ func TestCaptureMetrics(t *testing.T) {
 
 func testBackups() *Backups {
 	return &Backups{Interval: time.Hour, LastSuccess: time.Unix(1_700_000_000, 0), Saved: 3, Failed: 1, Size: 4096}
+}
+
+func TestPollFailingLastsUntilAPollSucceeds(t *testing.T) {
+	node, cluster := serving(t)
+	server, _ := newTestServer(t, node, after(time.Hour))
+	const series = `honua_gitops_poll_failing{branch="main",code="repository_unavailable",environment="development"} 1`
+	for _, failure := range []string{"no route to host", ""} {
+		poll(cluster, failure)
+		node.state = cluster.Store().State()
+		if failing := strings.Contains(request(server, http.MethodGet, "/metrics").Body.String(), series); failing != (failure != "") {
+			t.Errorf("after a poll with the error %q, failing is %t", failure, failing)
+		}
+	}
 }
 
 // Backups are counted by result, and there is a metric with the time of the newest one.

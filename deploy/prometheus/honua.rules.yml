@@ -117,14 +117,18 @@ groups:
           remedy: "honua cluster status --stale on that node; check ports 7701 and 7702 to the others"
 
       - alert: HonuaLeaderFlapping
-        expr: max by (job) (changes(honua_raft_term[15m])) > 3
+        # Planned handovers do not count. Neither does "unknown", which is all that a restarted node may know of one.
+        expr: |
+          round(max by (job) (sum by (job, instance) (
+            increase(honua_raft_leader_changes_total{cause!~"shutdown|transfer|unknown"}[15m])
+          ))) > 3
         for: 5m
         labels:
           severity: warning
         annotations:
           summary: "The cluster {{ $labels.job }} has frequent leader elections"
-          description: "{{ $value }} terms in 15 minutes"
-          remedy: "slow disks (honua_raft_log_write_duration_seconds) or a slow network; Cluster.RaftMultiplier"
+          description: "{{ $value }} unplanned changes of leader in 15 minutes"
+          remedy: "honua cluster status lists the cause of each change"
 
       - alert: HonuaNodeHalted
         expr: honua_raft_halted == 1
@@ -227,13 +231,13 @@ groups:
           remedy: "honua status names the reason; commit a correction"
 
       - alert: HonuaGitErrors
-        expr: sum by (job, branch, code) (increase(honua_git_errors_total[15m])) > 3
+        expr: max by (job, branch, code) (honua_gitops_poll_failing{code!="format_needed"}) == 1
         for: 5m
         labels:
           severity: warning
         annotations:
           summary: "Reading branch {{ $labels.branch }} fails: {{ $labels.code }}"
-          description: "{{ $value }} failures in 15 minutes; the nodes serve what they have"
+          description: "No new commit can be deployed; the nodes serve what they have"
           remedy: "docs/reference/codes.md has an entry for {{ $labels.code }}"
 
   - name: honua-machine

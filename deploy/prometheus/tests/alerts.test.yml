@@ -286,9 +286,9 @@ tests:
   - name: HonuaLeaderFlapping fires
     interval: 1m
     input_series:
-      - {series: 'honua_raft_term{job="honua",instance="node1:5000"}', values: '3+1x40'}
-      - {series: 'honua_raft_term{job="honua",instance="node2:5000"}', values: '3+1x40'}
-      - {series: 'honua_raft_term{job="honua",instance="node3:5000"}', values: '3+1x40'}
+      - {series: 'honua_raft_leader_changes_total{job="honua",instance="node1:5000",cause="silent"}', values: '3+1x40'}
+      - {series: 'honua_raft_leader_changes_total{job="honua",instance="node2:5000",cause="silent"}', values: '3+1x40'}
+      - {series: 'honua_raft_leader_changes_total{job="honua",instance="node3:5000",cause="silent"}', values: '3+1x40'}
     alert_rule_test:
       - alertname: HonuaLeaderFlapping
         eval_time: 20m
@@ -296,15 +296,17 @@ tests:
           - exp_labels: {severity: 'warning', job: 'honua'}
             exp_annotations:
               summary: 'The cluster honua has frequent leader elections'
-              description: '15 terms in 15 minutes'
-              remedy: 'slow disks (honua_raft_log_write_duration_seconds) or a slow network; Cluster.RaftMultiplier'
+              description: '15 unplanned changes of leader in 15 minutes'
+              remedy: 'honua cluster status lists the cause of each change'
 
-  - name: HonuaLeaderFlapping does not fire, a rolling restart
+  - name: HonuaLeaderFlapping does not fire, rolling restarts and one crash
     interval: 1m
     input_series:
-      - {series: 'honua_raft_term{job="honua",instance="node1:5000"}', values: '3x10 4x10 5x20'}
-      - {series: 'honua_raft_term{job="honua",instance="node2:5000"}', values: '3x10 4x10 5x20'}
-      - {series: 'honua_raft_term{job="honua",instance="node3:5000"}', values: '3x10 4x10 5x20'}
+      - {series: 'honua_raft_term{job="honua",instance="node1:5000"}', values: '3+3x40'}
+      - {series: 'honua_raft_leader_changes_total{job="honua",instance="node1:5000",cause="shutdown"}', values: '0+1x40'}
+      - {series: 'honua_raft_leader_changes_total{job="honua",instance="node1:5000",cause="transfer"}', values: '0+1x40'}
+      - {series: 'honua_raft_leader_changes_total{job="honua",instance="node1:5000",cause="unknown"}', values: '0+1x40'}
+      - {series: 'honua_raft_leader_changes_total{job="honua",instance="node1:5000",cause="exited"}', values: '0x10 1x30'}
     alert_rule_test:
       - alertname: HonuaLeaderFlapping
         eval_time: 20m
@@ -566,7 +568,9 @@ tests:
   - name: HonuaGitErrors fires
     interval: 1m
     input_series:
-      - {series: 'honua_git_errors_total{job="honua",instance="node1:5000",branch="main",code="git_auth",operation="poll"}', values: '0+1x40'}
+      # Polls back off, so the failures become rare while the fault lasts.
+      - {series: 'honua_git_errors_total{job="honua",instance="node1:5000",branch="main",code="git_auth",operation="poll"}', values: '1 2 3x3 4x5 5x5 6x5 7x5'}
+      - {series: 'honua_gitops_poll_failing{job="honua",instance="node1:5000",environment="production",branch="main",code="git_auth"}', values: '1x40'}
     alert_rule_test:
       - alertname: HonuaGitErrors
         eval_time: 25m
@@ -574,13 +578,13 @@ tests:
           - exp_labels: {severity: 'warning', job: 'honua', branch: 'main', code: 'git_auth'}
             exp_annotations:
               summary: 'Reading branch main fails: git_auth'
-              description: '15 failures in 15 minutes; the nodes serve what they have'
+              description: 'No new commit can be deployed; the nodes serve what they have'
               remedy: 'docs/reference/codes.md has an entry for git_auth'
 
-  - name: HonuaGitErrors does not fire, two failures that pass
+  - name: HonuaGitErrors does not fire, the fault has ended
     interval: 1m
     input_series:
-      - {series: 'honua_git_errors_total{job="honua",instance="node1:5000",branch="main",code="git_auth",operation="poll"}', values: '0x5 1x5 2x40'}
+      - {series: 'honua_gitops_poll_failing{job="honua",instance="node1:5000",environment="production",branch="main",code="git_auth"}', values: '1x23 stale'}
     alert_rule_test:
       - alertname: HonuaGitErrors
         eval_time: 25m

@@ -81,8 +81,8 @@ func (c *Cluster) approvalAdvice(ctx context.Context, cluster *client.Client, d 
 	if !awaitsApproval(d) {
 		return ""
 	}
-	return fmt.Sprintf("\n%s  or, in another terminal: honua deployment approve -e %s %s",
-		listReasons(ctx, cluster, d), d.GetEnvironment(), c.addressFlag())
+	return fmt.Sprintf("\n%s  or, in another terminal: %s deployment approve -e %s %s",
+		listReasons(ctx, cluster, d), c.program(), d.GetEnvironment(), c.addressFlag())
 }
 
 func listReasons(ctx context.Context, cluster *client.Client, d *pb.Deployment) string {

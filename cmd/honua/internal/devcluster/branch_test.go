@@ -77,7 +77,7 @@ func TestSuggestedCommandsNameAllNodes(t *testing.T) {
 		t.Fatal(err)
 	}
 	var out strings.Builder
-	New(layout, Config{}).next(&out)
+	New(layout, Config{Executable: "honua"}).next(&out)
 	commands := strings.Count(out.String(), "  honua ")
 	if commands == 0 || strings.Count(out.String(), " --address 127.0.0.1:7700,127.0.0.1:7710,127.0.0.1:7720\n") != commands {
 		t.Error(out.String())

@@ -29,7 +29,7 @@ func (c *Cluster) captureInvitation(ctx context.Context) string {
 	}
 	return fmt.Sprintf(`The table is captured. Spoil it, and see the change held back in the web console:
   psql %s -c '%s'
-  honua capture take -e %s %s
+  %s capture take -e %s %s
 
-`, c.config.SampleDatabase, spoilCities, environment, c.addressFlag())
+`, c.config.SampleDatabase, spoilCities, c.program(), environment, c.addressFlag())
 }

@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -14,6 +15,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/internal/network/connection"
 	"github.com/honua-io/honua-gitops/internal/syntax/quantity"
+	"github.com/honua-io/honua-gitops/internal/syntax/shell"
 )
 
 // lockedWriter keeps the lines of several goroutines from mixing.
@@ -102,15 +104,27 @@ func (c *Cluster) next(w io.Writer) {
 	}
 	fmt.Fprintf(w, `
 Try, in another terminal:
-  honua status %[1]s
+  %[6]s status %[1]s
   curl http://%[2]s/ogc/collections%[5]s
-  edit %[3]s/environments/%[4]s/metadata.json, git commit -a, then:
-  honua environment sync %[4]s %[1]s
-  honua deployment list %[1]s
-  kill -9 one of the processes above (if it was node1, give curl another node's port), then:
-  honua cluster status %[1]s
+Edit %[3]s/environments/%[4]s/metadata.json, commit it, and then:
+  %[6]s environment sync %[4]s %[1]s
+  %[6]s deployment list %[1]s
+Kill one of the processes above with kill -9 (if it was node1, give curl another node's port), and then:
+  %[6]s cluster status %[1]s
 
-`, c.addressFlag(), first.http, filepath.Join(c.layout.repo, c.layout.directory), c.layout.environments[0], requests)
+`, c.addressFlag(), first.http, filepath.Join(c.layout.repo, c.layout.directory), c.layout.environments[0], requests, c.program())
+}
+
+// program returns how a suggested command has to name this binary, which need not be on the PATH.
+func (c *Cluster) program() string {
+	found, err := exec.LookPath("honua")
+	if err == nil {
+		found, err = filepath.EvalSymlinks(found)
+	}
+	if err == nil && found == c.config.Executable {
+		return "honua"
+	}
+	return shell.QuoteIfNeeded(c.config.Executable)
 }
 
 // addressFlag names all nodes, so that a suggested command reaches this cluster whatever context is current, and

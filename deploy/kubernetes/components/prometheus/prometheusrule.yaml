@@ -123,11 +123,13 @@ spec:
         severity: warning
     - alert: HonuaLeaderFlapping
       annotations:
-        description: '{{ $value }} terms in 15 minutes'
-        remedy: slow disks (honua_raft_log_write_duration_seconds) or a slow network;
-          Cluster.RaftMultiplier
+        description: '{{ $value }} unplanned changes of leader in 15 minutes'
+        remedy: honua cluster status lists the cause of each change
         summary: The cluster {{ $labels.job }} has frequent leader elections
-      expr: max by (job) (changes(honua_raft_term[15m])) > 3
+      expr: |
+        round(max by (job) (sum by (job, instance) (
+          increase(honua_raft_leader_changes_total{cause!~"shutdown|transfer|unknown"}[15m])
+        ))) > 3
       for: 5m
       labels:
         severity: warning
@@ -242,11 +244,11 @@ spec:
         severity: warning
     - alert: HonuaGitErrors
       annotations:
-        description: '{{ $value }} failures in 15 minutes; the nodes serve what they
-          have'
+        description: No new commit can be deployed; the nodes serve what they have
         remedy: docs/reference/codes.md has an entry for {{ $labels.code }}
         summary: 'Reading branch {{ $labels.branch }} fails: {{ $labels.code }}'
-      expr: sum by (job, branch, code) (increase(honua_git_errors_total[15m])) > 3
+      expr: max by (job, branch, code) (honua_gitops_poll_failing{code!="format_needed"})
+        == 1
       for: 5m
       labels:
         severity: warning
