@@ -83,7 +83,7 @@ func (n *Node) assemble() {
 	})
 	n.membership = membership.New(membership.Config{
 		Group: n.group, Store: n.store, Logger: n.log, Gossip: n.gossip.Get,
-		Established: n.established, Propose: n.proposeInTerm,
+		Established: n.established, Propose: n.proposeInTerm, ProposeRequest: n.proposeRequest,
 		HandOver: func(ctx context.Context) error {
 			return n.handovers.HandOver(ctx, handover.Request{Trigger: handover.Planned, Cause: leaderchange.Transfer})
 		},

@@ -8,7 +8,9 @@ import (
 	"google.golang.org/grpc/metadata"
 
 	"github.com/honua-io/honua-gitops/cluster/internal/peerconn"
+	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/internal/platform/clock"
+	"github.com/honua-io/honua-gitops/internal/requestid"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -19,15 +21,26 @@ func (n *Node) Remove(ctx context.Context, caller *pb.Caller, nodeID string) (in
 }
 
 func (n *Node) remove(ctx context.Context, caller *pb.Caller, nodeID string, keepData bool) (index uint64, err error) {
+	request := requestid.From(ctx)
 	err = n.onLeader(ctx, func(ctx context.Context) error {
-		index, err = n.membership.Remove(ctx, nodeID, keepData)
+		index, err = n.membership.Remove(ctx, request, nodeID, keepData)
 		return err
 	}, func(ctx context.Context, client pb.PeerServiceClient) error {
-		response, err := client.Remove(ctx, &pb.RemoveRequest{NodeId: nodeID, Caller: caller})
+		response, err := client.Remove(ctx, &pb.RemoveRequest{NodeId: nodeID, Caller: caller, RequestId: request.ID, IssuedAtMs: request.IssuedAt})
+		if err != nil {
+			return err
+		}
 		index = response.GetIndex()
-		return err
+		result, err := fsm.DecodeResult(response.GetRefusal())
+		return errors.Join(err, result.Err())
 	})
 	return index, err
+}
+
+// proposeRequest is like proposeInTerm, for a command whose result the state remembers under a request id.
+func (n *Node) proposeRequest(ctx context.Context, term uint64, r requestid.Request, payload *pb.Payload) error {
+	result, err := n.Propose(ctx, Command{RequestID: r.ID, IssuedAt: r.IssuedAt, Term: term, Payload: payload})
+	return errors.Join(err, result.Err())
 }
 
 // keepDataKey in a removal's gRPC metadata makes the leader refuse to remove the last holder of a data file.

@@ -13,6 +13,7 @@ import (
 	"github.com/honua-io/honua-gitops/cluster/internal/transport"
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/fsm/bundle"
+	"github.com/honua-io/honua-gitops/internal/requestid"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -59,6 +60,39 @@ func TestRemove(t *testing.T) {
 		if got := now.suffrage(gone); got != "nonvoter" {
 			t.Errorf("the removed node came back as %q", got)
 		}
+	})
+}
+
+// I3
+func TestRemovalWithARequestIDIsExecutedOnce(t *testing.T) {
+	bubble(t, func(l *lab) {
+		l.three()
+		leader, gone, follower := l.awaitLeader(), l.followers()[0], l.followers()[1]
+		ctx := requestid.With(l.t.Context(), requestid.Request{ID: "r1", IssuedAt: time.Now().UnixMilli()})
+		removeEverywhere := func(wantMember bool) {
+			for _, m := range []*machine{follower, leader} {
+				_, err := m.node.Remove(ctx, nil, gone.cfg.NodeID)
+				if member := leader.suffrage(gone.cfg.NodeID) != ""; err != nil || member != wantMember {
+					t.Errorf("through %s: member is %t, want %t: %v", m.cfg.NodeID, member, wantMember, err)
+				}
+				_, err = m.node.Remove(ctx, nil, follower.cfg.NodeID)
+				if refusal := fsm.AsRefusal(err); refusal == nil || refusal.Reason != "request_id_reused" {
+					t.Errorf("through %s, the same id for another node: %v", m.cfg.NodeID, err)
+				}
+			}
+		}
+		// An earlier attempt was interrupted after its first step.
+		record := &pb.Payload{Command: &pb.Payload_RecordRemoval{RecordRemoval: &pb.RecordRemoval{NodeId: gone.cfg.NodeID}}}
+		if err := leader.node.proposeRequest(ctx, leader.node.Status().Term, requestid.From(ctx), record); err != nil {
+			l.t.Fatal(err)
+		}
+		removeEverywhere(false)
+
+		l.eventually(30*time.Second, "the removed node knows", func() bool { return gone.node.Status().State == StateRemoved })
+		_ = gone.stop()
+		gone.start()
+		l.settle(gone)
+		removeEverywhere(true)
 	})
 }
 

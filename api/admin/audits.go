@@ -20,6 +20,7 @@ type audits struct {
 func (s *audits) ListAuditRecords(ctx context.Context, r *pb.ListAuditRecordsRequest) (*pb.ListAuditRecordsResponse, error) {
 	var c check
 	c.optionalName("environment", r.GetEnvironment())
+	c.requestID(r.GetRequestId())
 	if r.GetAfterSequence() != 0 && !r.GetAscending() {
 		c.add("after_sequence", "needs ascending")
 	}
@@ -43,7 +44,7 @@ func (s *audits) ListAuditRecords(ctx context.Context, r *pb.ListAuditRecordsReq
 	if err != nil {
 		return nil, err
 	}
-	messages, last, more := page(visibleOnly(auditOf(records, r.GetEnvironment()), func(r *fsm.AuditRecord) string { return r.Environment }, visible), pageSize(r.GetPageSize()), auditMessage)
+	messages, last, more := page(visibleOnly(auditOf(records, r), func(r *fsm.AuditRecord) string { return r.Environment }, visible), pageSize(r.GetPageSize()), auditMessage)
 	answer := &pb.ListAuditRecordsResponse{Records: messages, AppliedIndex: state.Index()}
 	if r.GetAscending() && len(messages) > 0 {
 		answer.PreviousHash = hashBefore(state, messages[0].GetSequence())
@@ -90,13 +91,11 @@ func hashBefore(state *fsm.State, sequence uint64) string {
 	return hash(state.Meta().AuditAnchor)
 }
 
-func auditOf(records iter.Seq[*fsm.AuditRecord], environment string) iter.Seq[*fsm.AuditRecord] {
-	if environment == "" {
-		return records
-	}
+func auditOf(records iter.Seq[*fsm.AuditRecord], query *pb.ListAuditRecordsRequest) iter.Seq[*fsm.AuditRecord] {
+	matches := func(wanted, value string) bool { return wanted == "" || wanted == value }
 	return func(yield func(*fsm.AuditRecord) bool) {
 		for r := range records {
-			if r.Environment == environment && !yield(r) {
+			if matches(query.GetEnvironment(), r.Environment) && matches(query.GetRequestId(), r.RequestID) && !yield(r) {
 				return
 			}
 		}

@@ -117,7 +117,7 @@ func TestVerificationNamesTheAlteredRecord(t *testing.T) {
 
 func TestAuditOfAnEnvironmentEndsWithThePage(t *testing.T) {
 	records := []*fsm.AuditRecord{{Sequence: 1, Environment: "a"}, {Sequence: 2, Environment: "b"}, {Sequence: 3, Environment: "b"}}
-	for first := range auditOf(slices.Values(records), "b") {
+	for first := range auditOf(slices.Values(records), &pb.ListAuditRecordsRequest{Environment: "b"}) {
 		if first.Sequence == 2 {
 			return
 		}

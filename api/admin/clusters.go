@@ -8,6 +8,7 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 	"google.golang.org/protobuf/types/known/timestamppb"
 
+	"github.com/honua-io/honua-gitops/internal/requestid"
 	"github.com/honua-io/honua-gitops/internal/stopcheck"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
@@ -115,7 +116,8 @@ func (s *clusters) RemoveServer(ctx context.Context, r *pb.RemoveServerRequest) 
 	if err := s.permit(ctx, "", Admin); err != nil {
 		return nil, err
 	}
-	id, _ := s.requestID(ctx, r.GetRequestId())
+	id, issued := s.requestID(ctx, r.GetRequestId())
+	ctx = requestid.With(ctx, requestid.Request{ID: id, IssuedAt: issued})
 	remove := s.Membership.Remove
 	if !r.GetForce() {
 		if err := s.checkLastHolder(ctx, r.GetId()); err != nil {

@@ -21,6 +21,7 @@ import (
 	"github.com/honua-io/honua-gitops/cluster/internal/gossip"
 	"github.com/honua-io/honua-gitops/cluster/internal/raftgroup"
 	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/internal/requestid"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -35,6 +36,8 @@ type Config struct {
 	Established func() (*raftgroup.Term, error)
 	// Propose replicates a command in the given term. A refusal is an error too.
 	Propose func(ctx context.Context, term uint64, payload *pb.Payload) error
+	// ProposeRequest is like Propose, and executes the command at most once for a request id.
+	ProposeRequest func(ctx context.Context, term uint64, request requestid.Request, payload *pb.Payload) error
 	// HandOver transfers the leadership, because this node is to be removed.
 	HandOver func(context.Context) error
 	// The following fields are those of cluster.Config.

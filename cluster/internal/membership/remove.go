@@ -13,12 +13,13 @@ import (
 	"github.com/honua-io/honua-gitops/cluster/internal/raftgroup"
 	"github.com/honua-io/honua-gitops/internal/format"
 	"github.com/honua-io/honua-gitops/internal/platform/clock"
+	"github.com/honua-io/honua-gitops/internal/requestid"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
 // Remove removes a member for an operator, and returns the index of the change. With keepData, it refuses to remove the
 // last holder of a data file.
-func (m *Manager) Remove(ctx context.Context, id string, keepData bool) (uint64, error) {
+func (m *Manager) Remove(ctx context.Context, request requestid.Request, id string, keepData bool) (uint64, error) {
 	if err := m.Lock(ctx); err != nil {
 		return 0, err
 	}
@@ -28,6 +29,12 @@ func (m *Manager) Remove(ctx context.Context, id string, keepData bool) (uint64,
 		return 0, err
 	}
 	server, ok := m.cfg.Group.Server(id)
+	// A retry finishes an interrupted removal, but must not remove a node that has joined again (I3).
+	state := m.cfg.Store.State()
+	interrupted := ok && state.NodeRemoved(id)
+	if state.Request(request.ID) != nil && !interrupted {
+		return state.Index(), m.recordRemoval(ctx, lead.Number, request, id) // this only checks that it is the same request
+	}
 	if !ok {
 		return 0, fmt.Errorf("%w: %s", failure.ErrUnknownNode, id)
 	}
@@ -44,7 +51,7 @@ func (m *Manager) Remove(ctx context.Context, id string, keepData bool) (uint64,
 		err := m.cfg.HandOver(ctx)
 		return 0, fmt.Errorf("%w: the next leader removes %s (%w)", failure.ErrNotLeader, id, err)
 	}
-	if err := m.recordRemoval(ctx, lead.Number, id); err != nil {
+	if err := m.recordRemoval(ctx, lead.Number, request, id); err != nil {
 		return 0, err
 	}
 	index, err := m.removeServer(ctx, lead, server.ID)
@@ -136,11 +143,11 @@ func (m *Manager) checkLastHolder(id string) error {
 }
 
 // recordRemoval is called on the leader before a node leaves the configuration, so that it is never taken for expired.
-func (m *Manager) recordRemoval(ctx context.Context, term uint64, id string) error {
+func (m *Manager) recordRemoval(ctx context.Context, term uint64, request requestid.Request, id string) error {
 	if !m.cfg.Store.State().FormatEnabled(format.RecordedRemovals) {
 		return nil
 	}
-	return m.cfg.Propose(ctx, term, &pb.Payload{
+	return m.cfg.ProposeRequest(ctx, term, request, &pb.Payload{
 		Command: &pb.Payload_RecordRemoval{RecordRemoval: &pb.RecordRemoval{NodeId: id}},
 	})
 }

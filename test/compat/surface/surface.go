@@ -235,3 +235,11 @@ func nameOf(element any, place int) string {
 	}
 	return fmt.Sprint(place)
 }
+
+// Commands walks the command tree of this build, and returns the flags of each command.
+func Commands(t testing.TB) map[string]map[string]string {
+	t.Helper()
+	s := Surface{Commands: map[string]map[string]string{}}
+	s.command(t, "")
+	return s.Commands
+}

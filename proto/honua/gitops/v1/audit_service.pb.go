@@ -32,6 +32,8 @@ type ListAuditRecordsRequest struct {
 	// With ascending: only the records after this one. The call fails with OUT_OF_RANGE if the next record is no longer
 	// retained, or if the log ends before this one. Nodes before 0.9.0 ignore it.
 	AfterSequence uint64 `protobuf:"varint,6,opt,name=after_sequence,json=afterSequence,proto3" json:"after_sequence,omitempty"`
+	// Only the records of this request. Nodes before 0.11.0 ignore it.
+	RequestId     string `protobuf:"bytes,7,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -106,6 +108,13 @@ func (x *ListAuditRecordsRequest) GetAfterSequence() uint64 {
 		return x.AfterSequence
 	}
 	return 0
+}
+
+func (x *ListAuditRecordsRequest) GetRequestId() string {
+	if x != nil {
+		return x.RequestId
+	}
+	return ""
 }
 
 type ListAuditRecordsResponse struct {
@@ -303,7 +312,7 @@ var File_honua_gitops_v1_audit_service_proto protoreflect.FileDescriptor
 
 const file_honua_gitops_v1_audit_service_proto_rawDesc = "" +
 	"\n" +
-	"#honua/gitops/v1/audit_service.proto\x12\x0fhonua.gitops.v1\x1a\x1bhonua/gitops/v1/types.proto\"\xfc\x01\n" +
+	"#honua/gitops/v1/audit_service.proto\x12\x0fhonua.gitops.v1\x1a\x1bhonua/gitops/v1/types.proto\"\x9b\x02\n" +
 	"\x17ListAuditRecordsRequest\x12 \n" +
 	"\venvironment\x18\x01 \x01(\tR\venvironment\x12\x1b\n" +
 	"\tpage_size\x18\x02 \x01(\rR\bpageSize\x12\x1d\n" +
@@ -311,7 +320,9 @@ const file_honua_gitops_v1_audit_service_proto_rawDesc = "" +
 	"page_token\x18\x03 \x01(\tR\tpageToken\x12>\n" +
 	"\vconsistency\x18\x04 \x01(\x0e2\x1c.honua.gitops.v1.ConsistencyR\vconsistency\x12\x1c\n" +
 	"\tascending\x18\x05 \x01(\bR\tascending\x12%\n" +
-	"\x0eafter_sequence\x18\x06 \x01(\x04R\rafterSequence\"\xc4\x01\n" +
+	"\x0eafter_sequence\x18\x06 \x01(\x04R\rafterSequence\x12\x1d\n" +
+	"\n" +
+	"request_id\x18\a \x01(\tR\trequestId\"\xc4\x01\n" +
 	"\x18ListAuditRecordsResponse\x126\n" +
 	"\arecords\x18\x01 \x03(\v2\x1c.honua.gitops.v1.AuditRecordR\arecords\x12&\n" +
 	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\x12#\n" +

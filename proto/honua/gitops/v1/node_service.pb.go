@@ -1262,7 +1262,10 @@ type RemoveRequest struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	NodeId string                 `protobuf:"bytes,1,opt,name=node_id,json=nodeId,proto3" json:"node_id,omitempty"`
 	// Who asked for it, for the leader to check again.
-	Caller        *Caller `protobuf:"bytes,2,opt,name=caller,proto3" json:"caller,omitempty"`
+	Caller *Caller `protobuf:"bytes,2,opt,name=caller,proto3" json:"caller,omitempty"`
+	// As in Envelope. A leader before 0.11.0 ignores them.
+	RequestId     string `protobuf:"bytes,3,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
+	IssuedAtMs    int64  `protobuf:"varint,4,opt,name=issued_at_ms,json=issuedAtMs,proto3" json:"issued_at_ms,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1311,9 +1314,25 @@ func (x *RemoveRequest) GetCaller() *Caller {
 	return nil
 }
 
+func (x *RemoveRequest) GetRequestId() string {
+	if x != nil {
+		return x.RequestId
+	}
+	return ""
+}
+
+func (x *RemoveRequest) GetIssuedAtMs() int64 {
+	if x != nil {
+		return x.IssuedAtMs
+	}
+	return 0
+}
+
 type RemoveResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Index         uint64                 `protobuf:"varint,1,opt,name=index,proto3" json:"index,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Index uint64                 `protobuf:"varint,1,opt,name=index,proto3" json:"index,omitempty"`
+	// An encoded CommandResult, if the state machine refused the request id.
+	Refusal       []byte `protobuf:"bytes,2,opt,name=refusal,proto3" json:"refusal,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1353,6 +1372,13 @@ func (x *RemoveResponse) GetIndex() uint64 {
 		return x.Index
 	}
 	return 0
+}
+
+func (x *RemoveResponse) GetRefusal() []byte {
+	if x != nil {
+		return x.Refusal
+	}
+	return nil
 }
 
 type TransferRequest struct {
@@ -2759,12 +2785,17 @@ const file_honua_gitops_v1_node_service_proto_rawDesc = "" +
 	"\x11MemberReplication\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x14\n" +
 	"\x05voter\x18\x02 \x01(\bR\x05voter\x12 \n" +
-	"\vreplication\x18\x03 \x01(\tR\vreplication\"Y\n" +
+	"\vreplication\x18\x03 \x01(\tR\vreplication\"\x9a\x01\n" +
 	"\rRemoveRequest\x12\x17\n" +
 	"\anode_id\x18\x01 \x01(\tR\x06nodeId\x12/\n" +
-	"\x06caller\x18\x02 \x01(\v2\x17.honua.gitops.v1.CallerR\x06caller\"&\n" +
+	"\x06caller\x18\x02 \x01(\v2\x17.honua.gitops.v1.CallerR\x06caller\x12\x1d\n" +
+	"\n" +
+	"request_id\x18\x03 \x01(\tR\trequestId\x12 \n" +
+	"\fissued_at_ms\x18\x04 \x01(\x03R\n" +
+	"issuedAtMs\"@\n" +
 	"\x0eRemoveResponse\x12\x14\n" +
-	"\x05index\x18\x01 \x01(\x04R\x05index\"[\n" +
+	"\x05index\x18\x01 \x01(\x04R\x05index\x12\x18\n" +
+	"\arefusal\x18\x02 \x01(\fR\arefusal\"[\n" +
 	"\x0fTransferRequest\x12\x17\n" +
 	"\anode_id\x18\x01 \x01(\tR\x06nodeId\x12/\n" +
 	"\x06caller\x18\x02 \x01(\v2\x17.honua.gitops.v1.CallerR\x06caller\"\x12\n" +

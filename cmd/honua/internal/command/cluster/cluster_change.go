@@ -55,7 +55,7 @@ Removing a voter changes how many failures the cluster tolerates, so the command
 		Args:    cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if !yes {
-				if err := confirmRemoval(cmd.Context(), s, args[0]); err != nil {
+				if err := confirmRemoval(cmd.Context(), s, args[0], write.ID() != ""); err != nil {
 					return err
 				}
 			}
@@ -74,13 +74,14 @@ Removing a voter changes how many failures the cluster tolerates, so the command
 
 // confirmRemoval asks before a voter is removed. Other nodes are removed
 // without a question.
-func confirmRemoval(ctx context.Context, s *cli.Session, id string) error {
+func confirmRemoval(ctx context.Context, s *cli.Session, id string, retry bool) error {
 	status, err := clusterStatus(ctx, s, cli.ReadFlags{})
 	if err != nil {
 		return err
 	}
 	i := slices.IndexFunc(status.Servers, func(server view.Server) bool { return server.ID == id })
-	if i >= 0 && !status.Servers[i].Voter {
+	removedBefore := i < 0 && retry
+	if removedBefore || (i >= 0 && !status.Servers[i].Voter) {
 		return nil
 	}
 	voters := 0

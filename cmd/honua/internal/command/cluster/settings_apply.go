@@ -122,6 +122,10 @@ func settingsMessage(v *pb.SettingsValue) *pb.Settings {
 }
 
 func applySettings(ctx context.Context, s *cli.Session, request *pb.ApplySettingsRequest, flags applyFlags) error {
+	first, err := s.FirstAttempt(ctx, request.GetRequestId(), "settings.set")
+	if err != nil {
+		return err
+	}
 	inForce, err := settingsInForce(ctx, s, pb.Consistency_CONSISTENCY_LINEARIZABLE)
 	if err != nil {
 		return err
@@ -135,8 +139,13 @@ func applySettings(ctx context.Context, s *cli.Session, request *pb.ApplySetting
 	if err != nil {
 		return err
 	}
-	if !flags.dryRun && len(shown.Changes) > 0 {
-		if s.Interactive && !flags.yes {
+	changes := len(shown.Changes) > 0
+	if first != nil && !flags.dryRun { // a retry gets its first result, and leaves later changes alone
+		changes = true
+		shown.Changes = shown.Changes[:0]
+	}
+	if !flags.dryRun && changes {
+		if s.Interactive && !flags.yes && first == nil {
 			if err := confirmSettings(s, shown.Changes, losses(inForce.GitOps, wanted.GitOps, time.Now())); err != nil {
 				return err
 			}
@@ -153,7 +162,7 @@ func applySettings(ctx context.Context, s *cli.Session, request *pb.ApplySetting
 	if err := s.Print(shown, func(w io.Writer) error { return settingsText(w, shown) }); err != nil {
 		return err
 	}
-	if flags.exitCode && len(shown.Changes) > 0 {
+	if flags.exitCode && changes {
 		return cli.ErrPending
 	}
 	return nil
@@ -161,7 +170,11 @@ func applySettings(ctx context.Context, s *cli.Session, request *pb.ApplySetting
 
 func settingsText(w io.Writer, shown settingsApplied) error {
 	if len(shown.Changes) == 0 {
-		_, err := fmt.Fprintln(w, "nothing changes: these settings are in effect")
+		verdict := "nothing changes: these settings are in effect"
+		if shown.Applied {
+			verdict = "an earlier attempt of this request has applied the settings"
+		}
+		_, err := fmt.Fprintln(w, verdict)
 		return err
 	}
 	if err := changeTable(w, shown.Changes); err != nil {

@@ -36,6 +36,7 @@ script cannot approve a commit that arrived a second ago.`,
 				Override: write.Override, Reason: write.Reason, Approver: write.Approver,
 			}
 			choice.undecided = !write.Override
+			choice.requestID = write.ID()
 			if len(args) > 0 {
 				request.Id = args[0]
 			} else if err := chooseApproval(cmd.Context(), s, choice, request); err != nil {
@@ -59,6 +60,17 @@ script cannot approve a commit that arrived a second ago.`,
 func chooseApproval(ctx context.Context, s *cli.Session, choice deploymentChoice, request *pb.ApproveDeploymentRequest) error {
 	if choice.commit != "" && len(choice.commit) < 7 {
 		return errors.New("--commit needs at least 7 digits")
+	}
+	first, err := decidedBefore(ctx, s, choice)
+	if err != nil {
+		return err
+	}
+	if first != nil {
+		request.Id, request.ExpectedCommit = first.GetId(), first.GetCommit()
+		if choice.commit == "" && choice.plan == "" { // the plan was confirmed at a terminal
+			request.ExpectedPlanId = first.GetPlanId()
+		}
+		return nil
 	}
 	d, e, err := waitingDeployment(ctx, s, choice, cli.ReadFlags{})
 	if err != nil {

@@ -23,6 +23,8 @@ type deploymentChoice struct {
 	commit, plan string
 	// undecided prefers those that await approval to those that wait for something else.
 	undecided bool
+	// requestID makes a retry choose the deployment of its first attempt, which no longer waits.
+	requestID string
 }
 
 // register adds -e to a command, as the alternative to its argument.
@@ -47,8 +49,27 @@ func chosenID(ctx context.Context, s *cli.Session, c deploymentChoice, args []st
 	if len(args) > 0 {
 		return args[0], nil
 	}
-	d, _, err := waitingDeployment(ctx, s, c, read)
+	d, err := decidedBefore(ctx, s, c)
+	if d == nil && err == nil {
+		d, _, err = waitingDeployment(ctx, s, c, read)
+	}
 	return d.GetId(), err
+}
+
+// decidedBefore returns the deployment that the first attempt of a request chose, or nil.
+func decidedBefore(ctx context.Context, s *cli.Session, c deploymentChoice) (*pb.Deployment, error) {
+	first, err := s.FirstAttempt(ctx, c.requestID, "deployment.approve", "deployment.override", "deployment.reject")
+	if first == nil {
+		return nil, err
+	}
+	d, err := getDeployment(ctx, s, first.GetObject(), pb.Consistency_CONSISTENCY_LINEARIZABLE)
+	if err != nil {
+		return nil, err
+	}
+	if d.GetEnvironment() != c.environment || !strings.HasPrefix(d.GetCommit(), strings.ToLower(c.commit)) {
+		return nil, fmt.Errorf("request id %s was used for %s: use a new id", c.requestID, d.GetId())
+	}
+	return d, nil
 }
 
 // waitingDeployment returns the one deployment that fits a choice, with its environment. Otherwise its error lists those that wait.

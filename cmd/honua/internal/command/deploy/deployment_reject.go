@@ -18,6 +18,7 @@ func newDeploymentRejectCommand(s *cli.Session) *cobra.Command {
 		Short:   "Reject a deployment that awaits approval; its files are then on hold",
 		Example: `  honua deployment reject production-20261121-143022 --reason "wrong table"`,
 		RunE: func(cmd *cobra.Command, args []string) error {
+			choice.requestID = write.ID()
 			id, err := chosenID(cmd.Context(), s, choice, args, cli.ReadFlags{})
 			if err != nil {
 				return err

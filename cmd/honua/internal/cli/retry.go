@@ -1,0 +1,36 @@
+package cli
+
+import (
+	"context"
+	"errors"
+	"slices"
+
+	"github.com/honua-io/honua-gitops/api/client"
+	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
+)
+
+// FirstAttempt returns the audit record with one of the actions that a request has left, or nil. A command that builds
+// its request from the cluster's state needs it for a retry, because the first attempt has changed that state (I3).
+func (s *Session) FirstAttempt(ctx context.Context, requestID string, actions ...string) (found *pb.AuditRecord, err error) {
+	if requestID == "" {
+		return nil, nil
+	}
+	query := &pb.ListAuditRecordsRequest{RequestId: requestID, PageSize: 500}
+	for more := true; more && found == nil && err == nil; more = query.GetPageToken() != "" {
+		err = s.Call(ctx, func(ctx context.Context, c *client.Client) error {
+			page, err := c.Audit().ListAuditRecords(ctx, query)
+			for _, r := range page.GetRecords() { // nodes before 0.11.0 send the records of all requests
+				if r.GetRequestId() == requestID && slices.Contains(actions, r.GetAction()) {
+					found = r
+				}
+			}
+			query.PageToken = page.GetNextPageToken()
+			return err
+		})
+	}
+	if failure, ok := errors.AsType[*client.Error](err); ok && !errors.Is(err, client.ErrRefused) {
+		failure.Outcome = client.Unknown // the first attempt may have been executed
+		failure.RequestID = requestID
+	}
+	return found, err
+}
