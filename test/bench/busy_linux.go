@@ -63,8 +63,8 @@ func (b *bench) withLiveTable(ctx context.Context, measure func(t testing.TB, da
 }
 
 // eachLoad calls measure for the selected loads with each number of connections, after it has warmed the leaders' caches.
-func (b *bench) eachLoad(sites []*busySite, measure func(name string, load readLoad, connections int)) {
-	for _, load := range readLoads() {
+func (b *bench) eachLoad(sites []*busySite, loads []readLoad, measure func(name string, load readLoad, connections int)) {
+	for _, load := range loads {
 		if !b.loads.MatchString(load.name) {
 			continue
 		}
@@ -93,7 +93,8 @@ func busyRates(ctx context.Context, b *bench) error {
 			startBusySite(t, database, harness.Options{Nodes: 1}),
 			startBusySite(t, database, harness.Options{Nodes: 1, Program: earlier.program}),
 		}
-		b.eachLoad(sites, func(name string, load readLoad, connections int) {
+		list := readLoad{name: "collections", cheap: true}
+		b.eachLoad(sites, append(readLoads(), list), func(name string, load readLoad, connections int) {
 			var rates [2][]float64
 			unit := "per-s"
 			for range b.rounds {
@@ -107,7 +108,11 @@ func busyRates(ctx context.Context, b *bench) error {
 					clock.Sleep(ctx, busyRound/8) // the node drops the abandoned requests
 				}
 			}
-			b.addRatio("busy-rates/"+name, unit, [2]string{thisBuild, lastRelease}, rates, atLeast(0.9))
+			target := atLeast(0.9)
+			if load == list {
+				target = atLeast(1.15) // 0.10.0 was slower than 0.9.0
+			}
+			b.addRatio("busy-rates/"+name, unit, [2]string{thisBuild, lastRelease}, rates, target)
 		})
 	})
 }
@@ -137,7 +142,7 @@ func (b *bench) loadLeader(ctx context.Context, prefix string) error {
 		length := time.Duration(b.rounds) * busyRound
 		idle := s.operate(ctx, length, s.Leader()).rollbacks
 		b.add(prefix+"/idle/rollback", "ms", goal{}, idle...)
-		b.eachLoad([]*busySite{s}, func(name string, load readLoad, connections int) {
+		b.eachLoad([]*busySite{s}, readLoads(), func(name string, load readLoad, connections int) {
 			b.operateUnderLoad(ctx, s, prefix+"/"+name, load, connections, median(idle))
 		})
 	})

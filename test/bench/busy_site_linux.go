@@ -42,7 +42,7 @@ services:
 // readLoad is one kind of request.
 type readLoad struct {
 	name string
-	// path is a Lua expression for the path below /ogc/collections/. r(n) is a random integer from 1 to n.
+	// path is a Lua expression for the path below /ogc/collections/, or empty for the list. r(n) is a random integer from 1 to n.
 	path string
 	// cheap means that a node answers thousands of these a second.
 	cheap bool
@@ -95,7 +95,10 @@ func startBusySite(t testing.TB, database string, options harness.Options) *busy
 	launch := options.Launch
 	options.Idle = true
 	options.PollSeconds = neverSeconds
-	options.Adjust = func(_ *harness.Node, settings harness.Section) { delete(settings, "Serilog") }
+	options.Adjust = func(_ *harness.Node, settings harness.Section) {
+		delete(settings, "Serilog")
+		settings["Ui"] = harness.Section{"Enabled": true} // also through a proxy
+	}
 	options.Launch = func(n *harness.Node, command *exec.Cmd) *exec.Cmd {
 		if launch != nil {
 			command = launch(n, command)
@@ -159,17 +162,21 @@ func timeGet(ctx context.Context, n *harness.Node, path string) (float64, bool) 
 // loadResult is what the readers got, per second.
 type loadResult struct{ served, refused, megabytes float64 }
 
-// wrkScript counts in the last line of its output. Its argument is readLoad.path.
+// wrkScript counts in the last line of its output. Its argument is a Lua expression for the path.
 const wrkScript = `r = math.random
 math.randomseed(os.time())
-request = function() return wrk.format("GET", "/ogc/collections/" .. %s, {["Accept-Encoding"] = "gzip"}) end
+request = function() return wrk.format("GET", %s, {["Accept-Encoding"] = "gzip"}) end
 done = function(s) print("totals", s.duration, s.requests, s.errors.status, s.bytes) end
 `
 
 // read keeps connections to a node busy with wrk, which takes less CPU time than a client in Go. The result waits for the end.
 func (s *busySite) read(n *harness.Node, load readLoad, connections int, length time.Duration) (wait func() loadResult) {
 	script := filepath.Join(s.t.TempDir(), "load.lua")
-	if err := os.WriteFile(script, fmt.Appendf(nil, wrkScript, load.path), 0o600); err != nil {
+	path := `"/ogc/collections"`
+	if load.path != "" {
+		path = `"/ogc/collections/" .. ` + load.path
+	}
+	if err := os.WriteFile(script, fmt.Appendf(nil, wrkScript, path), 0o600); err != nil {
 		s.t.Fatal(err)
 	}
 	command := exec.CommandContext(s.t.Context(), "wrk", "-t1", "-c", strconv.Itoa(connections),

@@ -54,3 +54,6 @@ func busyTable(ctx context.Context, b *bench) error { return postgis(ctx, b) }
 
 // busyLiveLayers fails for the same reason.
 func busyLiveLayers(ctx context.Context, b *bench) error { return postgis(ctx, b) }
+
+// busyProxies fails for the same reason.
+func busyProxies(ctx context.Context, b *bench) error { return postgis(ctx, b) }
