@@ -2,6 +2,7 @@ package web
 
 import (
 	"context"
+	"maps"
 	"net"
 	"net/http"
 	"sync"
@@ -17,11 +18,11 @@ type drainer struct {
 	mu        sync.Mutex
 	stopping  bool
 	listeners map[net.Listener]bool
-	fresh     map[net.Conn]bool // connections without an answer so far
+	fresh     map[net.Conn]http.ConnState // connections without an answer so far
 }
 
 func newDrainer() *drainer {
-	return &drainer{listeners: make(map[net.Listener]bool), fresh: make(map[net.Conn]bool)}
+	return &drainer{listeners: make(map[net.Listener]bool), fresh: make(map[net.Conn]http.ConnState)}
 }
 
 // serve calls accept with a listener. It returns http.ErrServerClosed after drain.
@@ -41,13 +42,11 @@ func (d *drainer) serve(l net.Listener, accept func(net.Listener) error) error {
 
 // track is the hook http.Server.ConnState.
 func (d *drainer) track(conn net.Conn, state http.ConnState) {
-	if state == http.StateActive {
-		return
-	}
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if state == http.StateNew {
-		d.fresh[conn] = true
+	_, fresh := d.fresh[conn]
+	if state == http.StateNew || (fresh && state == http.StateActive) {
+		d.fresh[conn] = state
 	} else {
 		delete(d.fresh, conn)
 	}
@@ -66,6 +65,7 @@ func (d *drainer) drain(ctx context.Context) {
 	for !d.drained() {
 		select {
 		case <-ctx.Done():
+			d.closeUnused()
 			return
 		case <-time.After(time.Millisecond):
 		}
@@ -76,4 +76,16 @@ func (d *drainer) drained() bool {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	return len(d.listeners)+len(d.fresh) == 0
+}
+
+// closeUnused closes the connections without a request, such as a browser's spare ones. Shutdown would wait for them.
+func (d *drainer) closeUnused() {
+	d.mu.Lock()
+	fresh := maps.Clone(d.fresh)
+	d.mu.Unlock()
+	for conn, state := range fresh {
+		if state == http.StateNew {
+			_ = conn.Close()
+		}
+	}
 }

@@ -2,12 +2,14 @@ package web
 
 import (
 	"bufio"
+	"context"
 	"errors"
 	"fmt"
 	"log/slog"
 	"net/http"
 	"testing"
 	"testing/synctest"
+	"time"
 
 	"google.golang.org/grpc/test/bufconn"
 )
@@ -34,6 +36,27 @@ func TestAcceptedConnectionsAreAnswered(t *testing.T) {
 		fmt.Fprint(conn, "GET /ogc HTTP/1.1\r\nHost: node\r\n\r\n")
 		_, err = http.ReadResponse(bufio.NewReader(conn), nil)
 		if err = errors.Join(err, <-ended, <-ended); err != nil {
+			t.Error(err)
+		}
+	})
+}
+
+func TestUnusedConnectionDoesNotDelayAStop(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		server, err := New(Config{Health: &Health{}, Metrics: &Metrics{}, Logger: slog.New(slog.DiscardHandler), Features: http.NotFoundHandler()})
+		if err != nil {
+			t.Fatal(err)
+		}
+		listener, ended := bufconn.Listen(4096), make(chan error)
+		go func() { ended <- server.Serve(listener) }()
+		conn, err := listener.Dial()
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer conn.Close()
+		ctx, cancel := context.WithTimeout(t.Context(), 2*time.Second)
+		defer cancel()
+		if err = errors.Join(server.Shutdown(ctx), <-ended); err != nil {
 			t.Error(err)
 		}
 	})

@@ -243,7 +243,10 @@ groups:
   - name: honua-machine
     rules:
       - alert: HonuaCertificateExpiresSoon
-        expr: min by (job, instance, file) (honua_tls_certificate_expiry_timestamp_seconds) - time() < 14 * 86400
+        expr: |
+          min by (job, instance, file) (honua_tls_certificate_expiry_timestamp_seconds) - time() < 14 * 86400
+          unless on (job, instance, file)
+          honua_tls_certificate_expiry_timestamp_seconds - time() > honua_tls_certificate_lifetime_seconds / 4
         for: 10m
         labels:
           severity: warning
@@ -253,7 +256,10 @@ groups:
           remedy: "replace the file; the node reloads it automatically"
 
       - alert: HonuaCertificateExpiry
-        expr: min by (job, instance, file) (honua_tls_certificate_expiry_timestamp_seconds) - time() < 2 * 86400
+        expr: |
+          min by (job, instance, file) (honua_tls_certificate_expiry_timestamp_seconds) - time() < 2 * 86400
+          unless on (job, instance, file)
+          honua_tls_certificate_expiry_timestamp_seconds - time() > honua_tls_certificate_lifetime_seconds / 10
         for: 0m
         labels:
           severity: critical

@@ -113,7 +113,8 @@ func TestDoctor(t *testing.T) {
 		"wrong role":        {func(p *patient) { p.replace("node.pem", "other.pem"); p.replace("node.key", "other.key") }, "lacks the DNS name server.gis.honua; issue one with: honua tls server", ""},
 		"another authority": {func(p *patient) { p.authority("ca2", 365*day); p.replace("%DIR%/ca.pem", "%DIR%/ca2.pem") }, "unknown authority", ""},
 		"authority expires": {func(p *patient) {
-			p.authority("ca3", 20*day)
+			p.authority("ca3", 120*day)
+			p.now = p.now.Add(100 * day)
 			p.replace("%DIR%/ca.pem", "%DIR%/both.pem")
 			p.join("both.pem", "ca.pem", "ca3.pem")
 		}, "", "add the new CA to"},
@@ -142,6 +143,7 @@ func TestDoctor(t *testing.T) {
 		}, "", "AutoRollback: is false"},
 		"two voters":         {func(p *patient) { p.replace(`"BootstrapExpect": 3`, `"BootstrapExpect": 2`) }, "", "use 3"},
 		"expires soon":       {func(p *patient) { p.now = p.now.Add(340 * day) }, "", "expires in 2"},
+		"a month left":       {func(p *patient) { p.now = p.now.Add(334 * day) }, "", ""},
 		"expired":            {func(p *patient) { p.now = p.now.Add(366 * day) }, "certificate is not valid now", ""},
 		"gossip key for all": {func(p *patient) { p.chmod("gossip.key", 0o640) }, "which others may read (mode 0640); run: chmod 600", ""},
 		"gossip key missing": {func(p *patient) { p.remove("gossip.key") }, "Cluster.GossipKey: cannot be expanded", ""},

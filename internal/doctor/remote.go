@@ -18,9 +18,6 @@ import (
 
 const day = 24 * time.Hour
 
-// expiresSoon is the remaining lifetime at which a certificate gets a warning.
-const expiresSoon = tlsfiles.EndsSoon
-
 func (d *doctor) checkCertificates() {
 	role := tlsfiles.ServerRole(d.config.Cluster.Name)
 	d.checkCertificate("Cluster.Tls", d.config.Cluster.TLS, role)
@@ -39,11 +36,11 @@ func (d *doctor) checkCertificate(key string, files config.TLS, role string) {
 		d.wrong(key, "cannot be used: %v", err)
 		return
 	}
-	if left := source.NotAfter().Sub(d.now); left < expiresSoon {
+	if left := source.NotAfter().Sub(d.now); tlsfiles.ExpiresSoon(source.Leaf(), d.now) {
 		d.weak(key+".CertFile", "%s expires in %d days; renew it with: honua tls renew", files.CertFile, int(left/day))
 	}
 	for _, ca := range certificatesIn(files.CAFile) {
-		if left := ca.NotAfter.Sub(d.now); left < expiresSoon {
+		if left := ca.NotAfter.Sub(d.now); tlsfiles.ExpiresSoon(ca, d.now) {
 			d.weak(key+".CaFile", "the CA %q expires in %d days; add the new CA to %s before you use certificates that it issued", ca.Subject.CommonName, int(left/day), files.CAFile)
 		}
 	}

@@ -20,7 +20,7 @@ spec:
     spec:
       serviceAccountName: honua
       automountServiceAccountToken: false
-      # After the wait of preStop, a node needs up to ten seconds to stop.
+      # After the wait of preStop, a node needs up to 15 seconds to stop.
       terminationGracePeriodSeconds: 30
       securityContext:
         runAsNonRoot: true

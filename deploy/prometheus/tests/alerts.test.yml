@@ -636,6 +636,16 @@ tests:
         eval_time: 20m
         exp_alerts: []
 
+  - name: the alerts for a certificate of one day wait for its last quarter and its last tenth
+    interval: 1m
+    input_series:
+      - {series: 'honua_tls_certificate_expiry_timestamp_seconds{job="honua",instance="node1:5000",file="/etc/honua/node.pem"}', values: '86400x1400'}
+      - {series: 'honua_tls_certificate_lifetime_seconds{job="honua",instance="node1:5000",file="/etc/honua/node.pem"}', values: '86400x1400'}
+    promql_expr_test:
+      - {expr: 'count(ALERTS{alertname=~"HonuaCertificate.*"})', eval_time: 17h, exp_samples: []}
+      - {expr: 'count(ALERTS{alertname=~"HonuaCertificate.*"})', eval_time: 21h, exp_samples: [{labels: '{}', value: 1}]}
+      - {expr: 'count(ALERTS{alertname=~"HonuaCertificate.*"})', eval_time: 22h, exp_samples: [{labels: '{}', value: 2}]}
+
   - name: HonuaDiskFilling fires
     interval: 1m
     input_series:

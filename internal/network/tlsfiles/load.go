@@ -109,6 +109,9 @@ func (m *material) checkRole(role string, now time.Time, file string) error {
 	if err := verifyChain(chain, m.pool, now, x509.ExtKeyUsageServerAuth); err != nil {
 		return fmt.Errorf("%w: %s: %w", ErrFile, file, err)
 	}
+	if err := verifyChain(chain, m.pool, now, x509.ExtKeyUsageClientAuth); err != nil {
+		return fmt.Errorf("%w: %s needs the key usage clientAuth too, because nodes call each other: %w", ErrFile, file, err)
+	}
 	return nil
 }
 

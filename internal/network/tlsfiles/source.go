@@ -85,8 +85,11 @@ func Open(c Config) (*Source, error) {
 	return s, nil
 }
 
-// EndsSoon is the remaining lifetime at which people are told of the end of a certificate.
-const EndsSoon = 30 * 24 * time.Hour
+// ExpiresSoon reports whether a certificate has less than 30 days and less than a quarter of its lifetime left. Automatic
+// renewal usually happens when a third is left.
+func ExpiresSoon(cert *x509.Certificate, now time.Time) bool {
+	return cert.NotAfter.Sub(now) < min(30*24*time.Hour, cert.NotAfter.Sub(cert.NotBefore)/4)
+}
 
 // Notice says that the certificate in use is not valid now, or ends soon, with its file and date. It is empty if neither
 // is so.
@@ -107,12 +110,12 @@ func NoticeOf(file string, leaf *x509.Certificate, now time.Time) string {
 		return fmt.Sprintf("the certificate %s expired at %s: connections with it are refused", file, date(leaf.NotAfter))
 	case now.Before(leaf.NotBefore):
 		return fmt.Sprintf("the certificate %s is not valid before %s, or this machine's clock is wrong: connections with it are refused", file, date(leaf.NotBefore))
+	case !ExpiresSoon(leaf, now):
+		return ""
 	case left < 24*time.Hour:
 		return fmt.Sprintf("the certificate %s expires at %s", file, date(leaf.NotAfter))
-	case left < EndsSoon:
-		return fmt.Sprintf("the certificate %s expires at %s, in %d days", file, date(leaf.NotAfter), int(left/(24*time.Hour)))
 	}
-	return ""
+	return fmt.Sprintf("the certificate %s expires at %s, in %d days", file, date(leaf.NotAfter), int(left/(24*time.Hour)))
 }
 
 // Unusable says why the files on disk were rejected, so that a restart would lose the ones in use. It is empty if the
@@ -131,6 +134,14 @@ func (s *Source) Unusable() string {
 func (s *Source) Valid() bool {
 	m := s.material()
 	return m.cert == nil || s.config.Files.validAt(m.cert.Leaf, s.config.Now()) == nil
+}
+
+// Leaf returns the certificate in use, or nil.
+func (s *Source) Leaf() *x509.Certificate {
+	if m := s.material(); m.cert != nil {
+		return m.cert.Leaf
+	}
+	return nil
 }
 
 // NotAfter returns the time at which the certificate in use expires, or the
@@ -156,6 +167,10 @@ func (s *Source) material() *material {
 	if since < 0 || since >= s.config.CheckInterval {
 		s.checks.Run(func() { s.check(now) })
 	}
+	return s.loaded()
+}
+
+func (s *Source) loaded() *material {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.current

@@ -3,28 +3,30 @@ package server
 import (
 	"errors"
 	"io"
-	"log/slog"
 	"net"
 
 	"google.golang.org/grpc/credentials"
 )
 
-// loggedHandshakes logs why a connection to the gRPC port was refused.
-type loggedHandshakes struct {
+// grpcHandshakes logs why a connection to the gRPC port was refused, and ties a node's connection to its CA.
+type grpcHandshakes struct {
 	credentials.TransportCredentials
-	log *slog.Logger
+	server *Server
 }
 
 // ServerHandshake does the handshake. grpc-go limits its time.
-func (l *loggedHandshakes) ServerHandshake(conn net.Conn) (net.Conn, credentials.AuthInfo, error) {
-	secured, info, err := l.TransportCredentials.ServerHandshake(conn)
+func (h *grpcHandshakes) ServerHandshake(conn net.Conn) (net.Conn, credentials.AuthInfo, error) {
+	secured, info, err := h.TransportCredentials.ServerHandshake(conn)
 	if err != nil && !errors.Is(err, io.EOF) { // a port check connects and hangs up, which is no fault
-		l.log.Warn("gRPC connection refused", "remote", conn.RemoteAddr().String(), "error", err)
+		h.server.component("admin").Warn("gRPC connection refused", "remote", conn.RemoteAddr().String(), "error", err)
+	}
+	if verified, ok := info.(credentials.TLSInfo); ok && h.server.isNode(verified.State) {
+		secured = h.server.nodeFiles.WhileTrusted(secured, verified.State)
 	}
 	return secured, info, err
 }
 
-// Clone returns a copy with the same log.
-func (l *loggedHandshakes) Clone() credentials.TransportCredentials {
-	return &loggedHandshakes{TransportCredentials: l.TransportCredentials.Clone(), log: l.log}
+// Clone returns a copy for the same server.
+func (h *grpcHandshakes) Clone() credentials.TransportCredentials {
+	return &grpcHandshakes{TransportCredentials: h.TransportCredentials.Clone(), server: h.server}
 }

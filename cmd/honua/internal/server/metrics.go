@@ -16,6 +16,9 @@ func (srv *Server) measure() error {
 	if err := srv.metrics.Register(srv.failureToleranceMetric()); err != nil {
 		return err
 	}
+	if err := srv.metrics.Register(srv.certificateLifetimeMetric()); err != nil {
+		return err
+	}
 	syncs := prometheus.CounterOpts{
 		Name: "honua_disk_file_syncs_total",
 		Help: "Fsyncs of this node's journal, versions and data files. The Raft log is not included.",
@@ -66,4 +69,20 @@ func (srv *Server) expiries() map[string]time.Time {
 		}
 	}
 	return found
+}
+
+// certificateLifetimeMetric lets the alerts about expiry allow for short-lived certificates.
+func (srv *Server) certificateLifetimeMetric() prometheus.Collector {
+	desc := prometheus.NewDesc("honua_tls_certificate_lifetime_seconds",
+		"Total validity period of a certificate in use.", []string{"file"}, nil)
+	return prometheus.CollectorFunc(func(out chan<- prometheus.Metric) {
+		seen := map[string]bool{} // Api.Tls may name the files of Cluster.Tls
+		for _, opened := range srv.tls {
+			if leaf := opened.source.Leaf(); leaf != nil && !seen[opened.file] {
+				seen[opened.file] = true
+				lifetime := leaf.NotAfter.Sub(leaf.NotBefore)
+				out <- prometheus.MustNewConstMetric(desc, prometheus.GaugeValue, lifetime.Seconds(), opened.file)
+			}
+		}
+	})
 }

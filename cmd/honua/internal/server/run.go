@@ -10,15 +10,18 @@ import (
 	"github.com/honua-io/honua-gitops/internal/platform/durable"
 )
 
-// Time limits for the steps of a stop. Together they are less than ten seconds.
+// Time limits for the steps of a stop.
 const (
 	drainTimeout = 3 * time.Second
-	closeTimeout = 2 * time.Second
+	// requestTimeout counts from the signal. With closeTimeout, it fits into the 15 seconds of the systemd unit and the
+	// Compose file. Raising those would not help, because an upgrade of the binary keeps the installed unit.
+	requestTimeout = 12 * time.Second
+	closeTimeout   = 2 * time.Second
 )
 
 // Run takes part in the cluster until the context ends. Then it stops in order:
 // first it hands over the leadership, leaves gossip and ends watches, while
-// requests are still answered. HTTP stops last.
+// requests are still answered. HTTP stops last, once running downloads have finished.
 func (srv *Server) Run(ctx context.Context) error {
 	var servers sync.WaitGroup
 	failed := make(chan error, 1)
@@ -59,6 +62,9 @@ func (srv *Server) Run(ctx context.Context) error {
 		srv.recordFileFormat(nodeCtx)
 		return nil
 	})
+	if srv.nodeFiles != nil {
+		serve(func() error { return srv.nodeFiles.Run(nodeCtx) })
+	}
 	if srv.replica != nil {
 		serve(func() error { return srv.replica.Run(nodeCtx) })
 	}
@@ -83,7 +89,10 @@ func (srv *Server) Run(ctx context.Context) error {
 			err = nil
 		}
 	}
-	if !errors.Is(context.Cause(ctx), errReplaced) { // else the next server answers already
+	requests, cutOff := context.WithTimeout(context.WithoutCancel(ctx), requestTimeout)
+	defer cutOff()
+	replaced := errors.Is(context.Cause(ctx), errReplaced)
+	if !replaced { // else the next server answers already
 		srv.health.Drain()
 	}
 	stopCluster()
@@ -93,6 +102,9 @@ func (srv *Server) Run(ctx context.Context) error {
 	go func() { srv.admin.Drain(stop); close(drained) }()
 	err = errors.Join(err, receive(clusterDone))
 	<-drained
+	if ctx.Err() != nil && !replaced { // a node that failed should restart soon
+		srv.finishRequests(requests)
+	}
 	stopNode()
 	err = errors.Join(err, receive(nodeDone))
 	err = errors.Join(err, srv.close(context.WithoutCancel(ctx)))
@@ -125,12 +137,17 @@ func (srv *Server) await(ctx context.Context, failed, nodeDone, clusterDone chan
 // the result before, because the channel is closed then.
 func receive(done chan error) error { return <-done }
 
-func (srv *Server) close(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, closeTimeout)
-	defer cancel()
+// finishRequests closes the HTTP ports, and waits for running requests until the context ends. It may be repeated.
+func (srv *Server) finishRequests(ctx context.Context) {
 	if err := srv.web.Shutdown(ctx); err != nil {
 		srv.logger.WarnContext(ctx, "requests were cut off", "error", err)
 	}
+}
+
+func (srv *Server) close(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, closeTimeout)
+	defer cancel()
+	srv.finishRequests(ctx)
 	if srv.console != nil {
 		srv.console.Close()
 	}

@@ -5,6 +5,7 @@ import (
 	"context"
 	"crypto/tls"
 	"errors"
+	"net"
 	"slices"
 	"time"
 
@@ -128,12 +129,20 @@ func (srv *Server) nodeTLS() (cluster.TLS, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &clusterTLS{server: server, client: client}, nil
+	return &clusterTLS{files: srv.nodeFiles, server: server, client: client}, nil
 }
 
 // clusterTLS hands the configurations to package cluster. Peers are verified by
 // their role, whatever address they have.
-type clusterTLS struct{ server, client *tls.Config }
+type clusterTLS struct {
+	files          *tlsfiles.Source
+	server, client *tls.Config
+}
+
+// WhileTrusted closes a peer's connection once its CA is withdrawn.
+func (t *clusterTLS) WhileTrusted(conn net.Conn, state tls.ConnectionState) net.Conn {
+	return t.files.WhileTrusted(conn, state)
+}
 
 func (t *clusterTLS) ServerConfig() *tls.Config       { return t.server.Clone() }
 func (t *clusterTLS) ClientConfig(string) *tls.Config { return t.client.Clone() }
@@ -169,7 +178,7 @@ func (srv *Server) grpcCredentials() (credentials.TransportCredentials, error) {
 		}
 		server = tlsfiles.Route(srv.role(), nodes, server)
 	}
-	return &loggedHandshakes{TransportCredentials: credentials.NewTLS(server), log: srv.component("admin")}, nil
+	return &grpcHandshakes{TransportCredentials: credentials.NewTLS(server), server: srv}, nil
 }
 
 // isNode reports whether a connection comes from a node. Only nodes ask for the role's name, and they have to show a

@@ -260,8 +260,10 @@ spec:
         remedy: replace the file; the node reloads it automatically
         summary: Certificate {{ $labels.file }} of {{ $labels.instance }} expires
           in less than 14 days
-      expr: min by (job, instance, file) (honua_tls_certificate_expiry_timestamp_seconds)
-        - time() < 14 * 86400
+      expr: |
+        min by (job, instance, file) (honua_tls_certificate_expiry_timestamp_seconds) - time() < 14 * 86400
+        unless on (job, instance, file)
+        honua_tls_certificate_expiry_timestamp_seconds - time() > honua_tls_certificate_lifetime_seconds / 4
       for: 10m
       labels:
         severity: warning
@@ -272,8 +274,10 @@ spec:
         remedy: replace the file now; the node reloads it automatically
         summary: Certificate {{ $labels.file }} of {{ $labels.instance }} has expired,
           or expires in less than two days
-      expr: min by (job, instance, file) (honua_tls_certificate_expiry_timestamp_seconds)
-        - time() < 2 * 86400
+      expr: |
+        min by (job, instance, file) (honua_tls_certificate_expiry_timestamp_seconds) - time() < 2 * 86400
+        unless on (job, instance, file)
+        honua_tls_certificate_expiry_timestamp_seconds - time() > honua_tls_certificate_lifetime_seconds / 10
       for: 0m
       labels:
         severity: critical
