@@ -272,3 +272,48 @@ func TestI15CloneIsDetectedWithoutALeader(t *testing.T) {
 		}
 	})
 }
+
+func TestRetiredIncarnationNeverDisplacesItsSuccessor(t *testing.T) {
+	t.Run("which runs", func(t *testing.T) { testRetiredIncarnation(t, true) })
+	t.Run("which is down", func(t *testing.T) { testRetiredIncarnation(t, false) })
+}
+
+func testRetiredIncarnation(t *testing.T, successorRuns bool) {
+	bubble(t, func(l *lab) {
+		l.three()
+		leader, old := l.awaitLeader(), l.followers()[0]
+		id := old.cfg.NodeID
+		old.kill()
+		time.Sleep(time.Minute)
+		successor := l.machine("successor", joiner, func(c *Config) { c.NodeID = id }).start()
+		inPlace := func() bool {
+			record := leader.node.store.State().Node(id)
+			return record.Incarnation == successor.node.Incarnation() && leader.suffrage(id) == "voter"
+		}
+		l.eventually(time.Minute, "the successor votes", inPlace)
+		refused := func(incarnation string, wasMember bool, want error) {
+			l.t.Helper()
+			request := old.node.joinRequest()
+			request.Incarnation = incarnation
+			request.WasMember = wasMember
+			if err := leader.node.handleJoin(l.t.Context(), request); !errors.Is(err, want) {
+				l.t.Errorf("%s: got %v, want %v", incarnation, err, want)
+			}
+		}
+		refused("an empty disk", false, ErrDenied)
+		if !successorRuns {
+			successor.kill()
+		}
+		refused(old.node.Incarnation(), false, ErrCopy) // as an older build joins
+		refused("retired before this leader joined", true, ErrCopy)
+
+		old.start()
+		time.Sleep(time.Minute)
+		if err := old.stop(); !errors.Is(err, ErrCopy) || !inPlace() {
+			l.t.Errorf("the old machine ended with %v; the successor has its place: %t", err, inPlace())
+		}
+		if accepted := leader.node.starts.Of(id); accepted.Incarnation != successor.node.Incarnation() {
+			l.t.Errorf("the leader has accepted the process %+v", accepted)
+		}
+	})
+}

@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"time"
 
@@ -26,6 +27,9 @@ func (n *Node) registerSelf(ctx context.Context) error {
 		err := n.tryRegisterSelf(ctx)
 		if err == nil {
 			return n.watchRemoval(ctx)
+		}
+		if errors.Is(peerError(err, true), ErrCopy) { // it would serve outdated layers, and compete for its name in gossip
+			return n.clones.Retire("the cluster has replaced it with another data directory")
 		}
 		if ctx.Err() == nil {
 			n.log.Debug("not registered yet", "error", err)
@@ -133,7 +137,7 @@ func (n *Node) joinRequest() *pb.JoinRequest {
 		NodeId: n.cfg.NodeID, Incarnation: n.Incarnation(), RaftAddress: n.cfg.RaftAdvertise,
 		GrpcAddress: n.cfg.GRPCAdvertise, HttpAddress: n.cfg.HTTPAdvertise, GossipAddress: n.cfg.GossipAdvertise,
 		Voter: n.cfg.Voter, Version: n.cfg.Version, ClusterName: n.cfg.ClusterName, ClusterId: n.clusterID(),
-		Format: fsm.FormatVersion, OldestFormat: fsm.OldestFormat, RecoveryId: n.Recovery(),
+		Format: fsm.FormatVersion, OldestFormat: fsm.OldestFormat, RecoveryId: n.Recovery(), WasMember: n.wasMember,
 	}
 }
 

@@ -12,6 +12,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/honua-io/honua-gitops/cluster/internal/gossip"
+	"github.com/honua-io/honua-gitops/internal/platform/clock"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -46,6 +47,9 @@ func KeyFingerprint(key []byte) string { return gossip.KeyFingerprint(key) }
 
 // keyringTimeout bounds what one node may take to change its keys.
 const keyringTimeout = 5 * time.Second
+
+const absentNodeRemedy = "if a node is down, start it, or run honua cluster remove NODE and repeat this step. " +
+	"A removed node rejoins when it starts with the new key in Cluster.GossipKey, which honua node install updates"
 
 // NodeKeys are one node's gossip keys, or why it did not respond.
 type NodeKeys struct {
@@ -94,8 +98,10 @@ func checkKeyChange(c KeyChange, nodes []NodeKeys) error {
 		}
 	}
 	switch {
-	case c.Operation == UseKey && len(without)+len(silent) > 0:
-		return fmt.Errorf("%w: install %s first: %s without it, %s not reachable", ErrUnknownKey, c.Fingerprint, joinOrNone(without), joinOrNone(silent))
+	case c.Operation == UseKey && len(silent) > 0:
+		return fmt.Errorf("%w: %s may lack %s; %s", ErrUnknownKey, strings.Join(silent, ", "), c.Fingerprint, absentNodeRemedy)
+	case c.Operation == UseKey && len(without) > 0:
+		return fmt.Errorf("%w: install %s first: it is missing on %s", ErrUnknownKey, c.Fingerprint, strings.Join(without, ", "))
 	case c.Operation == RemoveKey && len(using) > 0:
 		return fmt.Errorf("%w: %s by %s: use another one first", ErrKeyInUse, c.Fingerprint, strings.Join(using, ", "))
 	case c.Operation == RemoveKey && len(without) == len(nodes):
@@ -135,6 +141,9 @@ func (n *Node) changeKeyringOf(ctx context.Context, id string, c KeyChange) Node
 	}, grpc.WaitForReady(true)) // it may have been away a moment ago
 	if err != nil {
 		result.Err = fmt.Errorf("%s", status.Convert(err).Message())
+		if errorInfo(err) == nil && c.Operation != ListKeys {
+			result.Err = fmt.Errorf("%w; %s", result.Err, absentNodeRemedy)
+		}
 		return result
 	}
 	result.Keys = Keys{Primary: response.GetPrimary(), All: response.GetFingerprints()}
@@ -161,4 +170,32 @@ func (s *peerService) ChangeKeyring(ctx context.Context, r *pb.ChangeKeyringRequ
 		return nil, s.n.rpcError(err)
 	}
 	return &pb.ChangeKeyringResponse{Primary: keys.Primary, Fingerprints: keys.All}, nil
+}
+
+// catchUpWithRotation switches to the configured gossip key if this node has missed the rotation to it. A configured key
+// that the keyring lacks may also be a retired one, so a majority of the voters has to confirm over gRPC that they use it.
+func (n *Node) catchUpWithRotation(ctx context.Context) error {
+	configured := KeyFingerprint(n.cfg.GossipKey)
+	for len(n.cfg.GossipKey) > 0 && clock.Sleep(ctx, gossip.RejoinInterval) {
+		own, err := n.changeKeyring(KeyChange{Operation: ListKeys})
+		if err != nil || own.Primary == configured {
+			return err
+		}
+		if len(n.gossip.KeyMismatches()) == 0 || !usedByMajority(configured, n.GossipKeys(ctx), n.group.Voters()) {
+			continue
+		}
+		n.log.Info("switching to Cluster.GossipKey after a missed rotation", "fingerprint", configured)
+		return n.gossip.ResetKeys(n.cfg.GossipKey)
+	}
+	return nil
+}
+
+func usedByMajority(fingerprint string, nodes []NodeKeys, voters []string) bool {
+	users := 0
+	for _, node := range nodes {
+		if node.Primary == fingerprint && slices.Contains(voters, node.NodeID) {
+			users++
+		}
+	}
+	return users > len(voters)/2
 }

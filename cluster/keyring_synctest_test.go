@@ -5,6 +5,7 @@ import (
 	"errors"
 	"strings"
 	"testing"
+	"time"
 )
 
 // A key can be used only when all nodes have it, and removed only when no node uses it.
@@ -83,6 +84,38 @@ func TestWholeRotation(t *testing.T) {
 					l.t.Errorf("%s: %+v", step.change.Operation, node)
 				}
 			}
+		}
+	})
+}
+
+func TestConfiguredKeyReplacesTheKeyringOnlyIfTheOthersUseIt(t *testing.T) {
+	bubble(t, func(l *lab) {
+		key := func(b byte) []byte { return bytes.Repeat([]byte{b}, 32) }
+		var ms [3]*machine
+		for i, id := range []string{"a", "b", "c"} {
+			ms[i] = l.machine(id, func(c *Config) { c.GossipKey = key(0) }).start()
+		}
+		l.settle(ms[:]...)
+		rotate := func(to byte, nodes []*machine) {
+			for _, m := range nodes {
+				if err := m.node.gossip.ResetKeys(key(to)); err != nil {
+					l.t.Fatal(err)
+				}
+			}
+		}
+		rotate(1, ms[:])
+		absent := ms[2]
+		absent.kill()
+		rotate(2, ms[:2])
+		for _, step := range []struct{ configured, want byte }{{0, 1}, {2, 2}, {0, 2}} {
+			absent.cfg.GossipKey = key(step.configured)
+			absent.start()
+			time.Sleep(time.Minute)
+			got, err := absent.node.changeKeyring(KeyChange{})
+			if err != nil || got.Primary != KeyFingerprint(key(step.want)) || len(got.All) != 1 {
+				l.t.Errorf("%+v: the node has %+v, %v", step, got, err)
+			}
+			absent.kill()
 		}
 	})
 }

@@ -18,13 +18,14 @@ import (
 	"github.com/honua-io/honua-gitops/cluster/internal/termend"
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/internal/leaderchange"
+	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
 // openParts returns a node with all its parts. It only reads the data directory.
 func openParts(cfg Config, stored *identity.Identity, disk *storage.Disk, state *fsm.State) (n *Node, err error) {
 	n = &Node{
 		cfg: cfg, log: cfg.Logger.With("component", "cluster", "node_id", cfg.NodeID),
-		identity: stored, disk: disk, store: fsm.NewStore(state),
+		identity: stored, disk: disk, store: fsm.NewStore(state), wasMember: stored.Directory().ClusterID != "",
 	}
 	n.progress, err = identity.OpenProgress(cfg.DataDirectory, n.log)
 	if err != nil {
@@ -84,6 +85,7 @@ func (n *Node) assemble() {
 	n.membership = membership.New(membership.Config{
 		Group: n.group, Store: n.store, Logger: n.log, Gossip: n.gossip.Get,
 		Established: n.established, Propose: n.proposeInTerm, ProposeRequest: n.proposeRequest,
+		CheckJoin: func(ctx context.Context, r *pb.JoinRequest) error { return n.clones.CheckJoin(ctx, r) },
 		HandOver: func(ctx context.Context) error {
 			return n.handovers.HandOver(ctx, handover.Request{Trigger: handover.Planned, Cause: leaderchange.Transfer})
 		},

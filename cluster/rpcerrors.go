@@ -47,6 +47,7 @@ var refusals = [...]struct {
 	{ErrFormat, "FORMAT", codes.FailedPrecondition, fsm.ClassPrecondition},
 	{ErrRemoved, "REMOVED", codes.Unavailable, "no_quorum"},
 	{ErrOtherHistory, "OTHER_HISTORY", codes.FailedPrecondition, "membership_refused"},
+	{ErrCopy, "REPLACED", codes.FailedPrecondition, "membership_refused"},
 	{ErrYielded, "YIELDED", codes.Unavailable, "no_quorum"},
 	{ErrHalted, "HALTED", codes.Unavailable, "halted"},
 	{ErrDenied, "DENIED", codes.PermissionDenied, fsm.ClassDenied},

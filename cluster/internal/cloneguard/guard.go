@@ -101,10 +101,7 @@ func (g *Guard) CheckSelf(replies map[string]*pb.GetPeerStateResponse) (map[stri
 		}
 		return nil, nil
 	}
-	if err := g.cfg.Identity.UpdateLineage(func(l *identity.Lineage) { l.CopyOf = reason }); err != nil {
-		return nil, err
-	}
-	return nil, fmt.Errorf("%w: %s", failure.ErrCopy, reason)
+	return nil, g.Retire(reason)
 }
 
 // contestedFor returns how long this process has known of another one that may be its copy.

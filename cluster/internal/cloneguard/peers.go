@@ -41,6 +41,9 @@ func (g *Guard) Register(ctx context.Context, caller peerconn.Identity, grpc str
 		}
 		return nil, nil
 	}
+	if g.cfg.Starts.Replaced(caller.Node, caller.Incarnation) {
+		return nil, nil // accepting it would make its successor look like the clone; Authorize keeps it out of Raft
+	}
 	for {
 		known := g.cfg.Starts.Of(caller.Node)
 		if known.StartID != caller.StartID && known.StartID != "" {

@@ -189,6 +189,21 @@ func (k *keyring) list() Keys {
 	return found
 }
 
+// ResetKeys makes a key the only one. Gossip must be encrypted.
+func (g *Members) ResetKeys(key []byte) error {
+	k := g.keys
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	if err := k.write([][]byte{key}); err != nil {
+		return err
+	}
+	problems := []error{k.ring.AddKey(key), k.ring.UseKey(key)}
+	for _, old := range k.after(RemoveKey, key) {
+		problems = append(problems, k.ring.RemoveKey(old))
+	}
+	return errors.Join(problems...)
+}
+
 // KeyMismatches returns the seeds that respond, but with a gossip key that this node lacks, or without one.
 func (g *Members) KeyMismatches() []string {
 	missing := g.missing()

@@ -22,6 +22,9 @@ func (m *Manager) Join(ctx context.Context, r *pb.JoinRequest) error {
 	if err != nil {
 		return err
 	}
+	if err := m.cfg.CheckJoin(ctx, r); err != nil {
+		return err
+	}
 	if err := m.freeAddress(ctx, lead, raft.ServerID(r.GetNodeId()), raft.ServerAddress(r.GetRaftAddress())); err != nil {
 		return err
 	}

@@ -38,6 +38,8 @@ type Config struct {
 	Propose func(ctx context.Context, term uint64, payload *pb.Payload) error
 	// ProposeRequest is like Propose, and executes the command at most once for a request id.
 	ProposeRequest func(ctx context.Context, term uint64, request requestid.Request, payload *pb.Payload) error
+	// CheckJoin returns an error if a data directory may not take the place of the one on record.
+	CheckJoin func(context.Context, *pb.JoinRequest) error
 	// HandOver transfers the leadership, because this node is to be removed.
 	HandOver func(context.Context) error
 	// The following fields are those of cluster.Config.

@@ -30,7 +30,8 @@ func leaderOfThree(t *testing.T) (*Manager, *raftgroup.Term) {
 	group.SetRaft(r)
 	store := clustertest.NewStore(t)
 	m := New(Config{
-		Group: group, Store: store, Logger: slog.New(slog.DiscardHandler),
+		CheckJoin: func(context.Context, *pb.JoinRequest) error { return nil },
+		Group:     group, Store: store, Logger: slog.New(slog.DiscardHandler),
 		RaftAdvertise: "a", PromotionDelay: 10 * time.Second, NonvoterExpiry: 10 * time.Minute,
 		Gossip:      func(string) (gossip.Member, bool) { return gossip.Member{}, false },
 		Established: func() (*raftgroup.Term, error) { return lead, nil },

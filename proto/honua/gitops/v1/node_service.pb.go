@@ -42,7 +42,9 @@ type JoinRequest struct {
 	Format       uint32 `protobuf:"varint,11,opt,name=format,proto3" json:"format,omitempty"`
 	OldestFormat uint32 `protobuf:"varint,12,opt,name=oldest_format,json=oldestFormat,proto3" json:"oldest_format,omitempty"`
 	// The last recovery that the history of the data directory has behind it; empty if there was none, and from builds that write none down.
-	RecoveryId    string `protobuf:"bytes,13,opt,name=recovery_id,json=recoveryId,proto3" json:"recovery_id,omitempty"`
+	RecoveryId string `protobuf:"bytes,13,opt,name=recovery_id,json=recoveryId,proto3" json:"recovery_id,omitempty"`
+	// This incarnation belonged to the cluster before its process started. Builds before 0.11.0 never set it.
+	WasMember     bool `protobuf:"varint,14,opt,name=was_member,json=wasMember,proto3" json:"was_member,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -166,6 +168,13 @@ func (x *JoinRequest) GetRecoveryId() string {
 		return x.RecoveryId
 	}
 	return ""
+}
+
+func (x *JoinRequest) GetWasMember() bool {
+	if x != nil {
+		return x.WasMember
+	}
+	return false
 }
 
 type JoinResponse struct {
@@ -2680,7 +2689,7 @@ var File_honua_gitops_v1_node_service_proto protoreflect.FileDescriptor
 
 const file_honua_gitops_v1_node_service_proto_rawDesc = "" +
 	"\n" +
-	"\"honua/gitops/v1/node_service.proto\x12\x0fhonua.gitops.v1\x1a\x1dhonua/gitops/v1/command.proto\x1a\x1bhonua/gitops/v1/types.proto\"\xa8\x03\n" +
+	"\"honua/gitops/v1/node_service.proto\x12\x0fhonua.gitops.v1\x1a\x1dhonua/gitops/v1/command.proto\x1a\x1bhonua/gitops/v1/types.proto\"\xc7\x03\n" +
 	"\vJoinRequest\x12\x17\n" +
 	"\anode_id\x18\x01 \x01(\tR\x06nodeId\x12 \n" +
 	"\vincarnation\x18\x02 \x01(\tR\vincarnation\x12!\n" +
@@ -2697,7 +2706,9 @@ const file_honua_gitops_v1_node_service_proto_rawDesc = "" +
 	"\x06format\x18\v \x01(\rR\x06format\x12#\n" +
 	"\roldest_format\x18\f \x01(\rR\foldestFormat\x12\x1f\n" +
 	"\vrecovery_id\x18\r \x01(\tR\n" +
-	"recoveryId\"J\n" +
+	"recoveryId\x12\x1d\n" +
+	"\n" +
+	"was_member\x18\x0e \x01(\bR\twasMember\"J\n" +
 	"\fJoinResponse\x12\x1d\n" +
 	"\n" +
 	"cluster_id\x18\x01 \x01(\tR\tclusterId\x12\x1b\n" +
