@@ -32,6 +32,8 @@ type Cluster struct {
 	ShortTerms int
 	// Denials counts the recently denied calls of each identity.
 	Denials map[string]int
+	// RepositoryConflict is nil unless a restore has left one.
+	RepositoryConflict *RepositoryConflict
 }
 
 func newEntry(f health.Finding, subject string) *pb.AttentionEntry {
@@ -47,6 +49,7 @@ func Entries(c Cluster) []*pb.AttentionEntry {
 	return nameLeader(c, slices.Concat(
 		leadership(c),
 		unstableLeadership(c),
+		conflictingRepositories(c),
 		nodeEntries(c),
 		faultEntries(c),
 		unfinishedUpgrade(c),

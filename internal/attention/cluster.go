@@ -65,6 +65,16 @@ func unstableLeadership(c Cluster) []*pb.AttentionEntry {
 	return clusterEntry(health.LeaderUnstable.With(c.ShortTerms))
 }
 
+// RepositoryConflict has the URL that a restored cluster follows, and the other one in its backup.
+type RepositoryConflict struct{ Followed, InBackup string }
+
+func conflictingRepositories(c Cluster) []*pb.AttentionEntry {
+	if c.RepositoryConflict == nil {
+		return nil
+	}
+	return clusterEntry(health.RepositoryDiffers.With(c.RepositoryConflict.Followed, c.RepositoryConflict.InBackup))
+}
+
 func twoVoters(c Cluster) []*pb.AttentionEntry {
 	voters := 0
 	for _, n := range c.Nodes {

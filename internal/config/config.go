@@ -55,6 +55,15 @@ const MaxFileBytes = 1 << 20
 // problems at once, and wraps ErrInvalid. If the file cannot be read, the error
 // wraps an *fs.PathError.
 func Load(path string, environ []string) (*Config, error) {
+	return loadChecked(path, environ, (*Config).check)
+}
+
+// LoadShared is like Load, but requires only the shared settings, and not the paths, ports and keys of a node.
+func LoadShared(path string, environ []string) (*Config, error) {
+	return loadChecked(path, environ, (*Config).checkShared)
+}
+
+func loadChecked(path string, environ []string, check func(*Config) Problems) (*Config, error) {
 	file, err := os.Open(path)
 	if err != nil {
 		return nil, fmt.Errorf("configuration: %w", err)
@@ -67,7 +76,7 @@ func Load(path string, environ []string) (*Config, error) {
 	if len(data) > MaxFileBytes {
 		return nil, Problems{{Source: path, Message: fmt.Sprintf("has more than %d bytes", MaxFileBytes)}}
 	}
-	c, err := Parse(path, data, environ)
+	c, err := parseChecked(path, data, environ, check)
 	if err != nil {
 		return nil, err
 	}
@@ -77,6 +86,10 @@ func Load(path string, environ []string) (*Config, error) {
 
 // Parse does the same as Load for a file that was already read. Messages use name as the file's name.
 func Parse(name string, data []byte, environ []string) (*Config, error) {
+	return parseChecked(name, data, environ, (*Config).check)
+}
+
+func parseChecked(name string, data []byte, environ []string, check func(*Config) Problems) (*Config, error) {
 	root, problems := readTree(name, data)
 	overlay(root, environ, sections)
 	c := &Config{file: name}
@@ -87,7 +100,7 @@ func Parse(name string, data []byte, environ []string) (*Config, error) {
 	problems = append(problems, misplacedAccess(root, environ)...)
 	problems = append(problems, c.derive()...)
 	// Report missing keys only if the file could be read, and only keys without another problem.
-	for _, found := range c.check() {
+	for _, found := range check(c) {
 		if !mentions(problems, found.Key) {
 			problems = append(problems, found)
 		}

@@ -14,18 +14,16 @@ import (
 
 // check finds settings that are valid by themselves but contradict each other.
 func (c *Config) check() Problems {
-	var problems Problems
-	problems = append(problems, c.checkRepository()...)
-	problems = append(problems, c.checkEnvironments()...)
-	problems = append(problems, c.checkTags()...)
-	problems = append(problems, c.checkPolicies()...)
-	problems = append(problems, c.checkVerification()...)
-	problems = append(problems, c.checkCluster()...)
-	problems = append(problems, c.checkTLS()...)
-	problems = append(problems, c.checkAuth()...)
-	problems = append(problems, c.checkUI()...)
-	problems = append(problems, c.checkNotifications()...)
-	return append(problems, c.checkEncryption()...)
+	problems := c.checkShared()
+	if c.GitOps.StateDirectory == "" {
+		problems = append(problems, c.problem("GitOps.StateDirectory", `is required; for example "/var/honua/deployments"`))
+	}
+	return slices.Concat(problems, c.checkCluster(), c.checkTLS(), c.checkAuth(), c.checkUI(), c.checkEncryption())
+}
+
+func (c *Config) checkShared() Problems {
+	return slices.Concat(c.checkRepository(), c.checkEnvironments(), c.checkTags(), c.checkPolicies(),
+		c.checkVerification(), c.checkNotifications())
 }
 
 func (c *Config) checkRepository() (problems Problems) {
@@ -39,9 +37,6 @@ func (c *Config) checkRepository() (problems Problems) {
 	}
 	if dir := c.GitOps.Directory; dir != "" && (!fs.ValidPath(dir) || strings.Contains(dir, `\`)) {
 		problems = append(problems, c.problem("GitOps.Directory", `must be a folder within the repository, with forward slashes; for example "gis/config"`))
-	}
-	if c.GitOps.StateDirectory == "" {
-		problems = append(problems, c.problem("GitOps.StateDirectory", `is required; for example "/var/honua/deployments"`))
 	}
 	return problems
 }

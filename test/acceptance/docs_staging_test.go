@@ -18,11 +18,9 @@ import (
 func TestDocumentedStaging(t *testing.T) {
 	t.Parallel()
 	origin, clone := t.TempDir(), t.TempDir()
-	var settings harness.Section
 	c := harness.Start(t, harness.Options{
 		Nodes: 1, Environments: []string{production}, Secure: true, Idle: true,
 		RepositoryOf: func(string) string { return "file://" + origin },
-		Adjust:       func(_ *harness.Node, s harness.Section) { settings = s },
 	})
 	node := c.Nodes[0]
 	shell := pages.Shell{Dir: clone, Env: append(typist(harness.Programs(t)), "ORIGIN="+origin,
@@ -40,8 +38,11 @@ func TestDocumentedStaging(t *testing.T) {
 		t.Logf("$ %s\n%s", command, out)
 		return strings.TrimSpace(out)
 	}
-	run(`honua init . --private staging && mkdir -p prod .git/info && echo /prod >> .git/info/exclude && git init -q --bare "$ORIGIN" && git remote add origin "$ORIGIN" && git push -u origin main`)
+	run(`honua init . --private staging && git init -q --bare "$ORIGIN" && git remote add origin "$ORIGIN" && git push -u origin main`)
 	run(`mkdir data && printf 'name,lon,lat\nHarbour,8.5,47.5\nPier,9,48\n' > data/stations.csv`)
+	run(`HONUA_CONTEXTS_FILE=.git/contexts.json honua cluster init --dir prod --repository "file://$ORIGIN" node1=127.0.0.1`)
+	var settings harness.Section
+	check(json.Unmarshal([]byte(run("cat prod/settings.json")), &settings))
 	node.Start()
 	c.Leader()
 	run("honua deployment approve " + awaitState(t, c, production, run("git rev-parse HEAD"), "AwaitingApproval").ID)

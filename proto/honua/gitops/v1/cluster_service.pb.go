@@ -1874,6 +1874,9 @@ type RestoreSnapshotResponse struct {
 	RestoredSettings []string `protobuf:"bytes,8,rep,name=restored_settings,json=restoredSettings,proto3" json:"restored_settings,omitempty"`
 	// The deployments that are back with all the approvals that they need, and start without anybody's decision.
 	ApprovedDeployments []*Deployment `protobuf:"bytes,9,rep,name=approved_deployments,json=approvedDeployments,proto3" json:"approved_deployments,omitempty"`
+	// The repository that the cluster follows, and that of the backup. Both are empty unless they differ.
+	RepositoryUrl       string `protobuf:"bytes,10,opt,name=repository_url,json=repositoryUrl,proto3" json:"repository_url,omitempty"`
+	BackupRepositoryUrl string `protobuf:"bytes,11,opt,name=backup_repository_url,json=backupRepositoryUrl,proto3" json:"backup_repository_url,omitempty"`
 	// One line for each captured table, with the age of the capture that is served.
 	Captures      []string `protobuf:"bytes,30,rep,name=captures,proto3" json:"captures,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -1971,6 +1974,20 @@ func (x *RestoreSnapshotResponse) GetApprovedDeployments() []*Deployment {
 		return x.ApprovedDeployments
 	}
 	return nil
+}
+
+func (x *RestoreSnapshotResponse) GetRepositoryUrl() string {
+	if x != nil {
+		return x.RepositoryUrl
+	}
+	return ""
+}
+
+func (x *RestoreSnapshotResponse) GetBackupRepositoryUrl() string {
+	if x != nil {
+		return x.BackupRepositoryUrl
+	}
+	return ""
 }
 
 func (x *RestoreSnapshotResponse) GetCaptures() []string {
@@ -2123,7 +2140,7 @@ const file_honua_gitops_v1_cluster_service_proto_rawDesc = "" +
 	"\x05force\x18\x04 \x01(\bR\x05force\x12\x16\n" +
 	"\x06reason\x18\x05 \x01(\tR\x06reason\x12\x14\n" +
 	"\x05actor\x18\x06 \x01(\tR\x05actor\x12)\n" +
-	"\x10without_captures\x18\a \x01(\bR\x0fwithoutCaptures\"\xb5\x03\n" +
+	"\x10without_captures\x18\a \x01(\bR\x0fwithoutCaptures\"\x90\x04\n" +
 	"\x17RestoreSnapshotResponse\x12#\n" +
 	"\rapplied_index\x18\x01 \x01(\x04R\fappliedIndex\x12\x14\n" +
 	"\x05epoch\x18\x02 \x01(\x04R\x05epoch\x12\"\n" +
@@ -2133,7 +2150,10 @@ const file_honua_gitops_v1_cluster_service_proto_rawDesc = "" +
 	"\x11weakened_policies\x18\x06 \x03(\tR\x10weakenedPolicies\x12-\n" +
 	"\x12differing_settings\x18\a \x03(\tR\x11differingSettings\x12+\n" +
 	"\x11restored_settings\x18\b \x03(\tR\x10restoredSettings\x12N\n" +
-	"\x14approved_deployments\x18\t \x03(\v2\x1b.honua.gitops.v1.DeploymentR\x13approvedDeployments\x12\x1a\n" +
+	"\x14approved_deployments\x18\t \x03(\v2\x1b.honua.gitops.v1.DeploymentR\x13approvedDeployments\x12%\n" +
+	"\x0erepository_url\x18\n" +
+	" \x01(\tR\rrepositoryUrl\x122\n" +
+	"\x15backup_repository_url\x18\v \x01(\tR\x13backupRepositoryUrl\x12\x1a\n" +
 	"\bcaptures\x18\x1e \x03(\tR\bcaptures*\x9b\x01\n" +
 	"\x12GossipKeyOperation\x12$\n" +
 	" GOSSIP_KEY_OPERATION_UNSPECIFIED\x10\x00\x12 \n" +

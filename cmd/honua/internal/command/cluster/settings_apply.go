@@ -6,6 +6,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -19,6 +20,7 @@ import (
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/gitsync"
 	"github.com/honua-io/honua-gitops/internal/config"
+	"github.com/honua-io/honua-gitops/internal/health"
 	"github.com/honua-io/honua-gitops/internal/syntax/tagrange"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
@@ -29,6 +31,8 @@ type settingsApplied struct {
 	Changes []view.SettingChange `json:"changes"`
 	// AppliedIndex is 0 if nothing was applied.
 	AppliedIndex uint64 `json:"appliedIndex"`
+
+	confirmsRepository bool
 }
 
 type applyFlags struct{ dryRun, exitCode, yes bool }
@@ -69,9 +73,9 @@ The change lasts: the nodes' own files need no update.`,
 	return command
 }
 
-// settingsFromFile reads the shared settings from a node's file.
+// settingsFromFile reads the shared settings from a cluster directory's file, or from a node's.
 func settingsFromFile(path string) (*pb.Settings, error) {
-	loaded, err := config.Load(path, os.Environ())
+	loaded, err := config.LoadShared(path, os.Environ())
 	if err != nil {
 		return nil, err
 	}
@@ -144,7 +148,8 @@ func applySettings(ctx context.Context, s *cli.Session, request *pb.ApplySetting
 		changes = true
 		shown.Changes = shown.Changes[:0]
 	}
-	if !flags.dryRun && changes {
+	shown.confirmsRepository = !changes && !flags.dryRun && repositoryUnconfirmed(ctx, s)
+	if shown.confirmsRepository || (changes && !flags.dryRun) {
 		if s.Interactive && !flags.yes && first == nil {
 			if err := confirmSettings(s, shown.Changes, losses(inForce.GitOps, wanted.GitOps, time.Now())); err != nil {
 				return err
@@ -168,10 +173,21 @@ func applySettings(ctx context.Context, s *cli.Session, request *pb.ApplySetting
 	return nil
 }
 
+// repositoryUnconfirmed reports whether a restored cluster waits for the choice of a repository. Applying unchanged
+// settings chooses the one in effect.
+func repositoryUnconfirmed(ctx context.Context, s *cli.Session) bool {
+	status, _ := cli.GetStatus(ctx, s, cli.ReadFlags{}) // after an error, the entry stays in the status
+	return slices.ContainsFunc(status.GetAttention().GetEntries(), func(e *pb.AttentionEntry) bool {
+		return e.GetCode() == health.RepositoryDiffers.Code
+	})
+}
+
 func settingsText(w io.Writer, shown settingsApplied) error {
 	if len(shown.Changes) == 0 {
 		verdict := "nothing changes: these settings are in effect"
-		if shown.Applied {
+		if shown.confirmsRepository {
+			verdict += ", and their repository is now confirmed"
+		} else if shown.Applied {
 			verdict = "an earlier attempt of this request has applied the settings"
 		}
 		_, err := fmt.Fprintln(w, verdict)
