@@ -12,10 +12,10 @@ func TestMistypedAddNodeCanBeUndone(t *testing.T) {
 	w.run(installNode(1))
 	for _, host := range []string{"127.0.0.8", "127.0.0.9"} {
 		w.run("honua cluster add-node --dir prod node1="+host, "node1 already exists", "replaces it")
-		w.fails(installNode(1), "another node")
 	}
 	w.run("honua cluster add-node --dir prod" + w.specs(1))
 	w.run("honua tls renew --dir prod --valid 9000h")
+	w.run("cmp prod/node1.key host1/etc/honua/tls/node.key")
 	w.run(installNode(1), "Renewed the certificate")
 	w.run(`test -z "$(find prod -perm /077 ! -name '*.pem')"`)
 }
@@ -24,7 +24,7 @@ func TestWrongBranchNamesARemedyThatWorks(t *testing.T) {
 	t.Parallel()
 	w := newWorkstation(t)
 	w.run("git -C config branch -m master; " + initProd + w.specs(1))
-	w.fails(installNode(1), "master", "settings.json in the cluster directory", "honua tls renew")
+	w.fails(installNode(1)+" --new-cluster", "master", "settings.json in the cluster directory", "honua tls renew")
 	w.fails(initProd+" --branch master"+w.specs(1), "edit its settings.json")
 	w.run(`sed -i.bak 's/"main"/"master"/' prod/settings.json; honua tls renew --dir prod`)
 	w.run(installNode(1), "branch master is at")

@@ -42,8 +42,7 @@ func TestOneNodeGrowsToThreeAfterAGossipKeyRotation(t *testing.T) {
 			t.Errorf("the console of node%d answers a proxy with %d, want %d", node, got, want)
 		}
 	}
-	w.run(installNode(2), "the archive has another gossip key")
-	w.run("cp prod/gossip.key host2/etc/honua/tls/gossip.key")
+	w.run(installNode(2), "Replacing", "gossip.key")
 	w.nodes[2].Kill()
 	w.start(2)
 
@@ -153,7 +152,7 @@ func TestClusterInitPinsTheGitHostKey(t *testing.T) {
 	t.Parallel()
 	w := newWorkstation(t)
 	server := gitserver.NewSSH(t)
-	command := fmt.Sprintf("%s --repository ssh://git@%s$PWD/config%s", initProd, server.Address, w.specs(1))
+	command := fmt.Sprintf("%s --repository ssh://git@%s$PWD/config%s", initProd, server.Address, w.specs(1, 2, 3))
 	w.fails(command+" <<<no", "SHA256:", "not confirmed")
 	w.run(command + " <<<yes; cmp prod/known_hosts " + server.KnownHosts)
 	w.fails(installNode(1), "read-only deploy key", w.run("cat prod/deploy.key.pub"))

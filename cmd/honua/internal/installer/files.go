@@ -46,21 +46,28 @@ func (in *installer) createDirectories() error {
 
 func (in *installer) writeKeys() error {
 	for name, content := range in.archive.Files {
-		mode := privateFile
-		switch name {
-		case nodearchive.SharedSettings:
+		if name == nodearchive.SharedSettings {
 			continue
-		case nodearchive.CA, nodearchive.Certificate, nodearchive.KnownHosts, nodearchive.GitCA:
-			mode = publicFile
 		}
-		if err := in.writeFile(in.layout.File(name), content, mode); err != nil {
+		if err := in.writeFile(in.layout.File(name), content, modeOf(name)); err != nil {
 			return err
 		}
+	}
+	if err := in.writeFile(in.layout.Etc(receivedSettings), in.shared, groupFile); err != nil {
+		return err
 	}
 	if path := in.layout.Etc(environmentFile); !exists(path) {
 		return durable.WriteFile(path, nil) // only systemd reads it, as root
 	}
 	return nil
+}
+
+func modeOf(name string) fs.FileMode {
+	switch name {
+	case nodearchive.CA, nodearchive.Certificate, nodearchive.KnownHosts, nodearchive.GitCA:
+		return publicFile
+	}
+	return privateFile
 }
 
 func (in *installer) packaged() bool {

@@ -1,4 +1,4 @@
-// Package installer installs a node from its archive on a Linux machine, or renews the certificate of an installed one.
+// Package installer installs a node from its archive on a Linux machine, or updates an installed one.
 //
 // A node counts as installed once it has a settings file. That file appears last, after all checks have passed, so a
 // failed or interrupted installation can be repeated, also with a corrected archive.
@@ -46,20 +46,22 @@ type installer struct {
 	Options
 	archive *nodearchive.Archive
 	layout  nodearchive.Layout
+	// shared is the archive's settings.json, without the effect of Paused.
+	shared []byte
 	// account is the user that runs the node, or nil below Root.
 	account *account
 	// environ has the variables that the unit passes to the node.
 	environ []string
 }
 
-// Install installs and starts a node. On an installed node, it replaces only the certificate.
+// Install installs and starts a node. On an installed node, it updates the keys and settings, and restarts nothing.
 func Install(ctx context.Context, archive *nodearchive.Archive, options Options) (Result, error) {
 	in, err := newInstaller(archive, options)
 	if err != nil {
 		return Result{}, err
 	}
 	if exists(in.layout.Settings()) {
-		err = in.update()
+		err = in.update(ctx)
 	} else {
 		err = in.install(ctx)
 	}
@@ -89,6 +91,7 @@ func newInstaller(archive *nodearchive.Archive, options Options) (*installer, er
 		return nil, err
 	}
 	in := &installer{Options: options, archive: archive, layout: nodearchive.Layout{Root: options.Root}}
+	in.shared = archive.Files[nodearchive.SharedSettings]
 	in.environ, err = readEnvironmentFile(in.layout.Etc(environmentFile))
 	return in, err
 }

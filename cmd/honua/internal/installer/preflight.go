@@ -27,7 +27,7 @@ func (in *installer) preflight(ctx context.Context, settings []byte) error {
 	}
 	// A node may have run here with a settings file of another name.
 	if exists(in.layout.Var("cluster/raft.db")) && exists(parsed.Cluster.TLS.KeyFile) {
-		if err := in.checkSameNode(certificate, parsed.Cluster.TLS); err != nil {
+		if err := in.checkSameNode(certificate, parsed.Cluster.TLS, false); err != nil {
 			return err
 		}
 	}

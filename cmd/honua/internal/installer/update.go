@@ -1,10 +1,9 @@
 package installer
 
 import (
-	"bytes"
+	"context"
 	"crypto/tls"
 	"crypto/x509"
-	"encoding/base64"
 	"errors"
 	"fmt"
 	"os"
@@ -15,8 +14,8 @@ import (
 	"github.com/honua-io/honua-gitops/internal/network/tlsfiles"
 )
 
-// update replaces the certificate of an installed node with a newer one. The key stays, so one rename is enough.
-func (in *installer) update() error {
+// update applies an archive to an installed node. It can be repeated after an interruption.
+func (in *installer) update(ctx context.Context) error {
 	settings, err := config.Load(in.layout.Settings(), in.environ)
 	if err != nil {
 		return fmt.Errorf("%w\nCorrect the installed settings, or delete them if the node has never run", err)
@@ -33,36 +32,54 @@ func (in *installer) update() error {
 	if err != nil {
 		return err
 	}
-	if err := in.checkSameNode(offered, files); err != nil {
+	// A new host or CA comes with a new key, so a full archive is recognized by the node's name.
+	named := !in.archive.CertificatesOnly() && in.archive.Node.Name == settings.Cluster.NodeID
+	if err := in.checkSameNode(offered, files, named); err != nil {
 		return err
 	}
-	in.say("%s is already installed: its binary, settings and keys are unchanged.", settings.Cluster.NodeID)
-	in.compareGossipKeys(settings)
+	in.say("%s is already installed: its binary is unchanged.", settings.Cluster.NodeID)
 
 	// A certificate with which the node could not restart is replaced whatever its age.
 	installed, err := tls.LoadX509KeyPair(files.CertFile, files.KeyFile)
-	if err == nil && !newer(offered, installed.Leaf) {
-		in.say("Kept the certificate, which is valid until %s: the archive has no newer one.", date(installed.Leaf.NotAfter))
+	if err == nil && newer(installed.Leaf, offered) { // an old archive must not undo a repair
+		in.say("Kept the certificate, the keys and the settings: the archive is older. Rebuild it with honua tls renew.")
 		return nil
 	}
 	if err := checkValidity(offered); err != nil {
 		return err
 	}
-	if err := in.writeFile(files.CertFile, in.archive.Files[nodearchive.Certificate], publicFile); err != nil {
-		return err
+	if named {
+		if err := in.updateFiles(ctx, settings); err != nil {
+			return err
+		}
 	}
-	in.say("Renewed the certificate, which is now valid until %s.", date(offered.NotAfter))
-	return nil
+	if offered.Equal(installed.Leaf) {
+		in.say("Kept the certificate, which is valid until %s: the archive has no newer one.", date(offered.NotAfter))
+	} else {
+		if err := in.writeFile(files.CertFile, in.archive.Files[nodearchive.Certificate], publicFile); err != nil {
+			return err
+		}
+		in.say("Renewed the certificate, which is now valid until %s.", date(offered.NotAfter))
+	}
+	if !named {
+		return nil
+	}
+	return in.updateGitFiles(ctx)
 }
 
 func (in *installer) certificate() (*x509.Certificate, error) {
 	return tlsfiles.Pair{Cert: in.archive.Files[nodearchive.Certificate]}.Leaf()
 }
 
-// checkSameNode checks that the archive's certificate is from the installed CA, and for the installed key.
-func (in *installer) checkSameNode(offered *x509.Certificate, installed config.TLS) error {
+// checkSameNode checks that the archive's certificate is from an installed CA. It must also match the installed
+// key, or with newKey the archive's own.
+func (in *installer) checkSameNode(offered *x509.Certificate, installed config.TLS, newKey bool) error {
 	ca, caErr := os.ReadFile(installed.CAFile)
-	key, keyErr := os.ReadFile(installed.KeyFile)
+	key := in.archive.Files[nodearchive.Key]
+	var keyErr error
+	if !newKey {
+		key, keyErr = os.ReadFile(installed.KeyFile)
+	}
 	if err := errors.Join(caErr, keyErr); err != nil {
 		return fmt.Errorf("%w\nRestore the file, or move %s away to install the node again", err, in.layout.Etc(""))
 	}
@@ -78,17 +95,6 @@ func (in *installer) checkSameNode(offered *x509.Certificate, installed config.T
 			in.archive.Node.Name, installed.KeyFile, startOver)
 	}
 	return nil
-}
-
-func (in *installer) compareGossipKeys(settings *config.Config) {
-	offered, err := base64.StdEncoding.DecodeString(string(in.archive.Files[nodearchive.GossipKey]))
-	if err != nil || len(offered) == 0 {
-		return
-	}
-	if installed, err := settings.Cluster.DecodeGossipKey(); err == nil && !bytes.Equal(installed, offered) {
-		in.say("Warning: the archive has another gossip key. If the key was rotated, copy gossip.key from the cluster directory to %s.",
-			in.layout.File(nodearchive.GossipKey))
-	}
 }
 
 // newer compares the times of issue, because a renewal may shorten the lifetime.

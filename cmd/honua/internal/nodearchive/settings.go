@@ -47,8 +47,13 @@ func (a *Archive) Settings(layout Layout) ([]byte, error) {
 	settings := a.defaults(layout)
 	merge(settings, shared)
 	merge(settings, a.identity(layout))
+	return a.encode(settings)
+}
+
+// encode completes and validates a settings file.
+func (a *Archive) encode(settings Section) ([]byte, error) {
 	if _, configured := settings[spelling(settings, "Ui")]; !configured {
-		settings["Ui"] = Section{"Address": a.Node.listen("127.0.0.1", a.Node.Ports().Console)}
+		settings["Ui"] = a.Node.defaultConsole()
 	}
 	content, err := json.MarshalIndent(settings, "", "  ")
 	if err != nil {
@@ -87,23 +92,33 @@ func (a *Archive) defaults(layout Layout) Section {
 }
 
 func (a *Archive) identity(layout Layout) Section {
-	node := a.Node
-	ports := node.Ports()
+	identity := a.Node.addresses()
+	merge(identity, Section{"Cluster": Section{
+		"NodeId":          a.Node.Name,
+		"Voter":           !a.Node.Replica,
+		"DataDirectory":   layout.Var("cluster"),
+		"BootstrapExpect": a.Node.BootstrapExpect,
+		"Join":            a.Join,
+		"GossipKey":       "${file:" + layout.File(GossipKey) + "}",
+		"Tls":             Section{"CaFile": layout.File(CA), "CertFile": layout.File(Certificate), "KeyFile": layout.File(Key)},
+	}})
+	return identity
+}
+
+func (n Node) addresses() Section {
+	ports := n.Ports()
 	return Section{
-		"Api": Section{"GrpcAddress": node.listen("", ports.GRPC), "HttpAddress": node.listen("", ports.HTTP)},
+		"Api": Section{"GrpcAddress": n.listen("", ports.GRPC), "HttpAddress": n.listen("", ports.HTTP)},
 		"Cluster": Section{
-			"NodeId":          node.Name,
-			"Voter":           !node.Replica,
-			"DataDirectory":   layout.Var("cluster"),
-			"AdvertiseHost":   node.Host,
-			"RaftAddress":     node.listen("", ports.Raft),
-			"GossipAddress":   node.listen("", ports.Gossip),
-			"BootstrapExpect": node.BootstrapExpect,
-			"Join":            a.Join,
-			"GossipKey":       "${file:" + layout.File(GossipKey) + "}",
-			"Tls":             Section{"CaFile": layout.File(CA), "CertFile": layout.File(Certificate), "KeyFile": layout.File(Key)},
+			"AdvertiseHost": n.Host,
+			"RaftAddress":   n.listen("", ports.Raft),
+			"GossipAddress": n.listen("", ports.Gossip),
 		},
 	}
+}
+
+func (n Node) defaultConsole() Section {
+	return Section{"Address": n.listen("127.0.0.1", n.Ports().Console)}
 }
 
 // StartPaused makes a new cluster deploy nothing until it is restored or resumed.

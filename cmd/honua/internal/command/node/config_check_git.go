@@ -47,7 +47,7 @@ func checkGit(ctx context.Context, c *config.Config) (findings []string, err err
 		case known:
 			findings = append(findings, fmt.Sprintf("%s cannot be read; this node has state and serves without it: %v", followed, err))
 		case errors.Is(err, gitsync.ErrAuth):
-			return findings, fmt.Errorf("%s cannot be read: %w\n%s", followed, err, accessRemedy(c.GitOps.Credentials.SSHKeyFile))
+			return findings, fmt.Errorf("%s cannot be read: %w\n%s", followed, err, accessRemedy(c))
 		default:
 			return findings, fmt.Errorf("%s cannot be read: %w", followed, err)
 		}
@@ -56,13 +56,19 @@ func checkGit(ctx context.Context, c *config.Config) (findings []string, err err
 }
 
 // accessRemedy says what to do when the Git host refuses the node.
-func accessRemedy(keyFile string) string {
-	private, _ := os.ReadFile(keyFile) // without a readable key, the general remedy applies
+func accessRemedy(c *config.Config) string {
+	private, _ := os.ReadFile(c.GitOps.Credentials.SSHKeyFile) // without a readable key, the general remedy applies
 	public, err := sshkeys.PublicKey(private)
 	if err != nil {
 		return "Give the credentials in GitOps.Credentials read access to the repository"
 	}
-	return "Add this key to the repository as a read-only deploy key:\n" + public
+	const rotated = "If this deploy key was revoked, put the current one into the cluster directory as deploy.key, " +
+		"run honua tls renew, and install the new archive"
+	joinsOnly := c.Cluster.BootstrapExpect <= 1 && len(c.Cluster.Join) > 1
+	if joinsOnly || c.GitOps.StartPaused { // the key is from an earlier installation, and may have leaked
+		return rotated
+	}
+	return rotated + "\nIs it new? Add this key to the repository as a read-only deploy key:\n" + public
 }
 
 func headOf(ctx context.Context, c *config.Config, url, branch string) (string, error) {

@@ -22,13 +22,14 @@ func newInstallCommand(s *cli.Session) *cobra.Command {
 	options := installer.Options{Progress: s.Err}
 	command := &cobra.Command{
 		Use:   "install ARCHIVE",
-		Short: "Install and start a node, or renew its certificate",
+		Short: "Install and start a node, or update its keys and settings",
 		Long: `Install a node from the archive that honua cluster init or add-node wrote: this binary (unless a package installed
 one), the user honua, the directories, the systemd unit, the settings and the keys. The command checks the settings
 and the access to Git, starts the service, and says what the node waits for.
 
-It is safe to repeat. On an installed node it replaces only the certificate, only with a newer one, and without a
-restart. It refuses the archive of another node or another CA.`,
+It is safe to repeat. On an installed node it updates the certificate, the keys, the host and the settings from the
+cluster directory, and restarts nothing. Settings that only this machine has stay. It ignores an archive with an older
+certificate, and refuses that of another node or another CA.`,
 		Example: "  sudo ./honua node install node1.tar.gz\n  sudo ./honua node install node1.tar.gz --new-cluster",
 		Args:    cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
