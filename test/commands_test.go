@@ -42,6 +42,8 @@ func typists() map[string]typist {
 		"token":       {"test/security/docs_test.go", "TestDocumentedCluster"},
 		"admin-token": {"test/security/docs_test.go", "TestDocumentedCluster"},
 
+		"undo-upgrade": {"test/recovery/repair_restarts_test.go", "TestFailedUpgradeIsUndone"},
+
 		"release": {"test/supply/release_test.go", "TestDocumentedTags"},
 
 		"kubernetes secrets": {"deploy/kubernetes/checks/docs_test.go", "TestDocumentedSecrets"},

@@ -315,12 +315,24 @@ docker network connect --ip "${ip[$old]}" --alias "$old" "$network" "$project-$o
 docker start "$project-$old" >/dev/null
 eventually "$old is back" well
 
+say 'the repository moves'
+as git git "mv ~/$repository ~/your-org/maps.git"
+repository=your-org/maps.git
+run operator 'systemd move'
+eventually 'the cluster reads the new repository' operator 'honua environment sync production'
+renew prod
+
 say 'the cluster directory is lost, and the nodes move to a new CA'
 founded=$(cluster_id)
 start_readers
 operator 'rm -r prod'
 run operator 'systemd new-directory'
+as git git 'sed -i 1!d ~/.ssh/authorized_keys' # only the operator's own key stays
+add_deploy_key
+run operator 'systemd lost-settings'
+renew prod
 run operator 'systemd new-ca'
+eventually 'the new deploy key is in use' operator 'honua environment sync production'
 stop_readers
 eventually 'nothing needs attention' operator 'honua status --exit-code'
 [[ $(cluster_id) == "$founded" ]] || fail 'this is another cluster'
@@ -371,13 +383,6 @@ for name in "${nodes[@]}"; do
     jq -se 'map(select(.phase == "Active").digest) | length > 0 and length == (unique | length)' >/dev/null || fail "$name activated a version twice"
 done
 ok "no node activated one of the $(wc -l <"$work/commits") commits twice"
-
-say 'the repository moves'
-as git git "mv ~/$repository ~/your-org/maps.git"
-repository=your-org/maps.git
-run operator 'systemd move'
-eventually 'the cluster reads the new repository' operator 'honua environment sync production'
-eventually 'nothing was deployed again' deployed_once
 
 say 'more commits'
 for name in "${nodes[@]}"; do root "$name" 'echo GitOps__Watcher__PollIntervalSeconds=2 >>/etc/honua/honua.env; systemctl restart honua'; done

@@ -40,7 +40,7 @@ func TestDocumentedStaging(t *testing.T) {
 	}
 	run(`honua init . --private staging && git init -q --bare "$ORIGIN" && git remote add origin "$ORIGIN" && git push -u origin main`)
 	run(`mkdir data && printf 'name,lon,lat\nHarbour,8.5,47.5\nPier,9,48\n' > data/stations.csv`)
-	run(`HONUA_CONTEXTS_FILE=.git/contexts.json honua cluster init --dir prod --repository "file://$ORIGIN" node1=127.0.0.1`)
+	run(`env HONUA_CONTEXTS_FILE=.git/contexts.json honua cluster init --dir prod --repository "file://$ORIGIN" node1=127.0.0.1`)
 	var settings harness.Section
 	check(json.Unmarshal([]byte(run("cat prod/settings.json")), &settings))
 	node.Start()
