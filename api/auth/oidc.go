@@ -3,7 +3,6 @@ package auth
 import (
 	"context"
 	"crypto/sha256"
-	"crypto/tls"
 	"crypto/x509"
 	"encoding/json"
 	"errors"
@@ -20,6 +19,7 @@ import (
 	"golang.org/x/oauth2"
 	"golang.org/x/sync/singleflight"
 
+	"github.com/honua-io/honua-gitops/internal/network/httpclient"
 	"github.com/honua-io/honua-gitops/internal/network/login"
 	"github.com/honua-io/honua-gitops/internal/platform/lru"
 )
@@ -112,10 +112,7 @@ func NewOIDC(c OIDCConfig) (*OIDC, error) {
 	if c.Logger == nil {
 		c.Logger = slog.New(slog.DiscardHandler)
 	}
-	transport := &http.Transport{
-		Proxy: http.ProxyFromEnvironment, TLSHandshakeTimeout: issuerTimeout, IdleConnTimeout: time.Minute,
-		TLSClientConfig: &tls.Config{MinVersion: tls.VersionTLS12, RootCAs: c.Authorities},
-	}
+	transport := httpclient.NewTransport(c.Authorities, time.Minute)
 	o := &OIDC{
 		config: c, client: &http.Client{Transport: transport, Timeout: issuerTimeout},
 		userInfo: lru.New[[sha256.Size]byte, cachedUserInfo](userInfoEntries, userInfoBytes),

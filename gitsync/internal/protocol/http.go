@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"cmp"
 	"context"
-	"crypto/tls"
 	"crypto/x509"
 	"errors"
 	"fmt"
@@ -18,6 +17,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/gitsync/internal/failure"
 	"github.com/honua-io/honua-gitops/internal/gitpause"
+	"github.com/honua-io/honua-gitops/internal/network/httpclient"
 )
 
 const (
@@ -56,21 +56,9 @@ func NewHTTPRemote(r Remote, maxResponse int64) *HTTPRemote {
 	return &HTTPRemote{origin: r.base, maxResponse: maxResponse, client: newClient(nil)}
 }
 
-// newClient returns a client that trusts these CAs, or those of the system for nil. It uses the proxy that HTTPS_PROXY,
-// HTTP_PROXY and NO_PROXY name.
+// newClient returns a client that trusts these CAs, or those of the system for nil.
 func newClient(rootCAs *x509.CertPool) *http.Client {
-	return &http.Client{
-		CheckRedirect: checkRedirect,
-		Transport: &http.Transport{
-			Proxy:                  http.ProxyFromEnvironment,
-			TLSClientConfig:        &tls.Config{MinVersion: tls.VersionTLS12, RootCAs: rootCAs},
-			ForceAttemptHTTP2:      true,
-			MaxIdleConns:           2,
-			IdleConnTimeout:        15 * time.Minute,
-			TLSHandshakeTimeout:    10 * time.Second,
-			MaxResponseHeaderBytes: 64 << 10,
-		},
-	}
+	return &http.Client{CheckRedirect: checkRedirect, Transport: httpclient.NewTransport(rootCAs, 15*time.Minute)}
 }
 
 // clientFor returns a client that trusts the CAs that are currently in the login's file.
