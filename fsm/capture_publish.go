@@ -58,8 +58,15 @@ func (c *change) missesGuard(t *CapturedTable, capture *Capture) bool {
 	return slices.ContainsFunc(c.captureApprovalReasons(t, capture), isNew)
 }
 
+// rollbackImportMs is how long the rollback of a capture waits for a minority of the voters (I34).
+const rollbackImportMs = 1500
+
 // ImportDeadline returns the time from which a capture is published without the voters that have not imported it.
 func (s *State) ImportDeadline(capture *Capture) int64 {
+	isUrgent := capture.RollbackTo != "" && s.FormatEnabled(format.SkipSickVoters)
+	if isUrgent && 2*len(capture.Imports) > newChange(s, Entry{}, nil).voters() {
+		return capture.Created + rollbackImportMs
+	}
 	return capture.Created + PolicyInForce(s, capture.Environment).stagingTimeout()
 }
 

@@ -69,7 +69,7 @@ type Participant struct {
 	Problems    []string
 	// Abstained means that it has no room for the data files, or that its imports are killed.
 	Abstained bool
-	// Lagging means that it was skipped, because it was still transferring or importing at the deadline, or lagged already.
+	// Lagging means that the operation went on without it, so its answers do not count.
 	Lagging bool
 }
 

@@ -121,8 +121,8 @@ func (c *change) operation(name string, sequence, id uint64, phases ...Phase) (*
 }
 
 // recordStaging records all answers that a leader collected. The deployment
-// fails if an available participant rejected the content or did not answer
-// before the deadline.
+// fails if an available participant that is not skipped rejected the content,
+// or did not answer before the deadline.
 func (c *change) recordStaging(command *pb.RecordStaging) (Result, error) {
 	env, op, err := c.operation(command.GetEnvironment(), command.GetExpectedSequence(), command.GetOperation(), Staging, Activating)
 	if err != nil {
@@ -136,11 +136,7 @@ func (c *change) recordStaging(command *pb.RecordStaging) (Result, error) {
 	if command.GetServices() > 0 {
 		op.Services = command.GetServices()
 	}
-	c.skipAgain(env, op, command.GetLagging())
-	late := command.GetDeadline() && c.now() >= op.Deadline
-	if late && c.skipLagging(env, op) {
-		late = false
-	}
+	late := c.skipInStaging(env, op, command)
 	code, problems := c.stagingFault(op, late)
 	if failed := command.GetFailedChecks(); len(failed) > 0 && c.meta.Format >= format.DatabaseRows && op.Kind == Deploy {
 		code, problems = ReasonCheckFailed, failed

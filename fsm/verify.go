@@ -3,6 +3,7 @@ package fsm
 import (
 	"strings"
 
+	"github.com/honua-io/honua-gitops/internal/format"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -16,6 +17,9 @@ func (c *change) finish(command *pb.FinishDeployment) (Result, error) {
 		return Result{}, err
 	}
 	op.answer(command.GetAnswers(), func(p *Participant) *Answer { return &p.Verified })
+	if c.meta.Format >= format.SkipSickVoters && op.Kind == Rollback {
+		op.skip(command.GetLagging(), func(p *Participant) Answer { return p.Verified })
+	}
 	for _, p := range op.Participants {
 		if p.Verified == AnswerYes {
 			c.noteServed(&p, env.Active, env.Name)
@@ -76,7 +80,7 @@ func (c *change) complete(env *Environment, op *Operation, degraded string) erro
 	}
 	c.deployments.put(&d)
 	env.CurrentID = d.ID
-	c.close(env, op, true, degraded)
+	c.close(env, op, true, orText(degraded, strings.Join(c.overruledProblems(op), "; ")))
 	if degraded != "" {
 		env.Health, env.HealthMessage = Degraded, degraded
 	}

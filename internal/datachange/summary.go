@@ -93,3 +93,16 @@ func (c Summary) kept() int {
 
 // mostly reports whether a number is more than half of the features that stay.
 func (c Summary) mostly(count int) bool { return count > 0 && 2*count > c.kept() }
+
+// LosesRows reports whether features were removed. The summary may be nil.
+func (s *Summary) LosesRows() bool {
+	if s == nil {
+		return false
+	}
+	return s.Removed > 0 || (s.Before != nil && s.After != nil && *s.After < *s.Before)
+}
+
+// LosesColumns reports whether columns were removed or emptied. The summary may be nil.
+func (s *Summary) LosesColumns() bool {
+	return s != nil && s.Columns != nil && len(s.Columns.Removed)+len(s.Columns.Emptied) > 0
+}

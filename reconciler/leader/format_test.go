@@ -3,6 +3,7 @@ package leader
 import (
 	"testing"
 
+	"github.com/honua-io/honua-gitops/internal/participation"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -38,7 +39,7 @@ func TestPlanRaisesTheFormat(t *testing.T) {
 	r.says("b", 2)
 	r.apply(observe(&pb.ObserveNode{NodeId: "c", Incarnation: "c1"}))
 	delete(r.in.Peers, "c")
-	r.in.Peers["c"] = Peer{SilentMs: unavailableAfterMs}
+	r.in.Peers["c"] = Peer{SilentMs: participation.MaxSilence.Milliseconds()}
 	r.decides("propose format RaiseFormat", "wake 2000") // c is away: it knew the format when it was here
 	r.in.Format = 1
 	r.decides("wake 2000")

@@ -53,16 +53,16 @@ func (l *controlLoop) handOverIfUnable(ctx context.Context) {
 }
 
 // successors returns the voters that may take over when the leader cannot store a commit. A voter qualifies if it
-// responds, and has more free disk space than the leader or more than ampleRoom bytes. The voter with the most free space
+// is available, and has more free disk space than the leader or more than ampleRoom bytes. The voter with the most free space
 // comes first.
 func successors(self string, voters []string, peers map[string]Peer) (found []string) {
 	if peers[self].Status == nil {
 		return nil
 	}
 	free := func(id string) int64 { return peers[id].Status.GetFreeBytes() }
+	unavailable := unavailableMembers(voters, peers)
 	for _, id := range voters {
-		responses := peers[id].SilentMs < statusInterval.Milliseconds()
-		if id != self && responses && free(id) > min(free(self), ampleRoom) {
+		if id != self && unavailable[id] == "" && free(id) > min(free(self), ampleRoom) {
 			found = append(found, id)
 		}
 	}

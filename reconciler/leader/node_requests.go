@@ -151,12 +151,14 @@ func (l *controlLoop) pollStatuses(ctx context.Context, members []string) {
 func (l *controlLoop) pollStatus(ctx context.Context, id string) {
 	var git recheck
 	for {
-		if status, err := l.status(ctx, id); err == nil {
-			l.post(ctx, func() { l.planner.Heard(id, status, l.Now().UnixMilli()) })
+		next := time.Now().Add(clock.UntilTick(statusInterval)) // so that a call that times out is repeated at once
+		status, err := l.status(ctx, id)
+		l.post(ctx, func() { l.planner.Heard(id, status, l.Now().UnixMilli()) })
+		if err == nil {
 			l.shareRetryAfter(ctx, id)
 			l.recheckGit(ctx, id, status, &git)
 		}
-		if !clock.Tick(ctx, statusInterval) {
+		if !clock.Sleep(ctx, time.Until(next)) {
 			return
 		}
 	}

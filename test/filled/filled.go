@@ -58,6 +58,8 @@ func (f *filler) value(field protoreflect.FieldDescriptor, empty func() protoref
 		return protoreflect.ValueOfString(fmt.Sprintf("%s %d", field.Name(), n))
 	case protoreflect.BytesKind:
 		return protoreflect.ValueOfBytes(fmt.Appendf(nil, "%s %d", field.Name(), n))
+	case protoreflect.Int32Kind:
+		return protoreflect.ValueOfInt32(int32(n))
 	case protoreflect.Int64Kind:
 		return protoreflect.ValueOfInt64(int64(n))
 	case protoreflect.Uint64Kind:

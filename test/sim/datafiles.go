@@ -128,7 +128,7 @@ type dataLink struct{ n *node }
 // Download sends a file in pieces, between which the connection may break or either side may die.
 func (l dataLink) Download(_ context.Context, to io.Writer, id, hash string, offset int64) error {
 	w, from := l.n.w, l.n.w.node(id)
-	if from.half == nil || !w.connected(l.n, from) {
+	if from.half == nil || !w.calls(l.n, from) {
 		return errNotExecuted
 	}
 	if offset > 0 {
@@ -141,7 +141,7 @@ func (l dataLink) Download(_ context.Context, to io.Writer, id, hash string, off
 	}
 	for piece := range slices.Chunk(sent.Bytes(), dataBytes/2) {
 		w.sleep(w.between(1, 40))
-		if !w.connected(l.n, from) || w.harm(0.05, "download cut") {
+		if !w.calls(l.n, from) || w.harm(0.05, "download cut") {
 			return errUnknown
 		}
 		if _, err := to.Write(piece); err != nil {

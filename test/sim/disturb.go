@@ -27,6 +27,10 @@ func (w *world) disturb() {
 		return
 	}
 	n := pick(w, w.nodes)
+	if w.harm(0.1, "gRPC port closed") {
+		w.closePort(n)
+		return
+	}
 	switch w.random.IntN(21) {
 	case 20:
 		w.breakData()

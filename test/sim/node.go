@@ -69,6 +69,7 @@ type node struct {
 	fullUntil int64
 	// throttled is its newest slow import.
 	throttled throttledImport
+	closed    closedPort
 }
 
 // waiter is something that waits until the node is ready for it.

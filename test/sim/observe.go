@@ -39,6 +39,7 @@ func (b *book) observe(index uint64, entry *logEntry, prev, next *fsm.State, res
 	}
 	t.b.w.count(kindOf(p.payload))
 	t.told()
+	t.noVeto()
 	if p.payload.GetRestoreBackup() != nil {
 		t.restored()
 		return

@@ -212,6 +212,8 @@ func (t *transition) everyoneStaged(op *fsm.Operation) {
 			t.b.w.count("lagging nodes skipped")
 		case p.Lagging && slices.Contains(t.prev.Environment(t.payload.GetActivate().GetEnvironment()).Skipped, p.NodeID):
 			t.b.w.count("lagging nodes skipped again")
+		case p.Lagging && t.mayBeSkipped(op, p):
+			t.b.w.count("sick nodes skipped")
 		case n != nil && n.Available && n.Incarnation == p.Incarnation && slices.Contains(voters, p.NodeID):
 			t.broken("staging", "%s is available and has not staged it", p.NodeID)
 		}

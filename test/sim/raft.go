@@ -83,7 +83,7 @@ func (w *world) propose(from *node, h fsm.Header, payload *pb.Payload, at *attem
 // accept appends a command to the leader's log, if there is a leader to reach.
 func (w *world) accept(from *node, p *proposal) {
 	leader := w.raft.leader
-	if leader == nil || !w.connected(from, leader) {
+	if leader == nil || !w.calls(from, leader) {
 		w.after(1, func() { p.settle(fsm.Result{}, errNotExecuted) })
 		return
 	}

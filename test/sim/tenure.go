@@ -277,6 +277,11 @@ func (t *tenure) propose(payload *pb.Payload, answer func(fsm.Result, error)) {
 // news.
 func (t *tenure) hear(n *node) {
 	w := t.n.w
+	if w.blocked(t.n, n) {
+		t.planner.Heard(n.id, nil, t.n.clock())
+		delete(t.heard, n.id)
+		return
+	}
 	now := hearsay{incarnation: n.incarnation, news: n.news, mine: t.n.news}
 	// Without news, the status would be the same as before.
 	if n.half == nil || t.heard[n.id] == now || !w.connected(t.n, n) || w.harm(0.1, "status lost") {
@@ -336,7 +341,7 @@ func (t *tenure) ask(q leader.Question, done finish) {
 	w := t.n.w
 	question, ok := q.Ask(t.n.state)
 	n := w.node(q.Node)
-	if !ok || n == nil || !w.connected(t.n, n) {
+	if !ok || n == nil || !w.calls(t.n, n) {
 		t.after(1, func() { done(false, nil) })
 		return
 	}

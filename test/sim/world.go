@@ -45,6 +45,8 @@ type world struct {
 	backups []*backup
 	inbox   inbox
 	serial  int
+	// stagingBegan has the time at which each operation began staging.
+	stagingBegan map[uint64]int64
 }
 
 // nature tells how the nodes react to a content that passes the leader's
@@ -57,7 +59,8 @@ type nature struct {
 
 func newWorld(ctx context.Context, library *Library, config Config) *world {
 	w := &world{
-		ctx: ctx, config: config, library: library, chances: newChances(config.Seed),
+		stagingBegan: map[uint64]int64{},
+		ctx:          ctx, config: config, library: library, chances: newChances(config.Seed),
 		counts: map[string]int{}, began: epochMs, now: epochMs,
 		git: newGit(), natures: map[string]nature{}, inbox: newInbox(),
 	}

@@ -4453,7 +4453,7 @@ type RecordStaging struct {
 	// The checks of database layers that fail, and with them the deployment. From format 6 on.
 	FailedChecks []string `protobuf:"bytes,7,rep,name=failed_checks,json=failedChecks,proto3" json:"failed_checks,omitempty"`
 	// Participants that the last activation skipped, and that have not caught up. They are skipped again once a majority
-	// has staged. From format 6 on.
+	// has staged. From format 6 on. From format 11 on: all participants that the leader has decided to skip.
 	Lagging       []string `protobuf:"bytes,8,rep,name=lagging,proto3" json:"lagging,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -5016,8 +5016,10 @@ type FinishDeployment struct {
 	ExpectedSequence uint64                 `protobuf:"varint,2,opt,name=expected_sequence,json=expectedSequence,proto3" json:"expected_sequence,omitempty"`
 	Operation        uint64                 `protobuf:"varint,3,opt,name=operation,proto3" json:"operation,omitempty"`
 	// Accepted means: serves it and nothing that passed at staging fails.
-	Answers       []*AnswerValue `protobuf:"bytes,4,rep,name=answers,proto3" json:"answers,omitempty"`
-	Deadline      bool           `protobuf:"varint,5,opt,name=deadline,proto3" json:"deadline,omitempty"`
+	Answers  []*AnswerValue `protobuf:"bytes,4,rep,name=answers,proto3" json:"answers,omitempty"`
+	Deadline bool           `protobuf:"varint,5,opt,name=deadline,proto3" json:"deadline,omitempty"`
+	// The participants that a rollback skips, because a majority has verified it. From format 11 on.
+	Lagging       []string `protobuf:"bytes,6,rep,name=lagging,proto3" json:"lagging,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -5085,6 +5087,13 @@ func (x *FinishDeployment) GetDeadline() bool {
 		return x.Deadline
 	}
 	return false
+}
+
+func (x *FinishDeployment) GetLagging() []string {
+	if x != nil {
+		return x.Lagging
+	}
+	return nil
 }
 
 type ExpireApproval struct {
@@ -8642,13 +8651,14 @@ const file_honua_gitops_v1_command_proto_rawDesc = "" +
 	"\vfingerprint\x18\x01 \x01(\x06R\vfingerprint\x12\x1e\n" +
 	"\n" +
 	"equivalent\x18\x02 \x01(\x06R\n" +
-	"equivalent\"\xd3\x01\n" +
+	"equivalent\"\xed\x01\n" +
 	"\x10FinishDeployment\x12 \n" +
 	"\venvironment\x18\x01 \x01(\tR\venvironment\x12+\n" +
 	"\x11expected_sequence\x18\x02 \x01(\x04R\x10expectedSequence\x12\x1c\n" +
 	"\toperation\x18\x03 \x01(\x04R\toperation\x126\n" +
 	"\aanswers\x18\x04 \x03(\v2\x1c.honua.gitops.v1.AnswerValueR\aanswers\x12\x1a\n" +
-	"\bdeadline\x18\x05 \x01(\bR\bdeadline\"\x84\x01\n" +
+	"\bdeadline\x18\x05 \x01(\bR\bdeadline\x12\x18\n" +
+	"\alagging\x18\x06 \x03(\tR\alagging\"\x84\x01\n" +
 	"\x0eExpireApproval\x12 \n" +
 	"\venvironment\x18\x01 \x01(\tR\venvironment\x12+\n" +
 	"\x11expected_sequence\x18\x02 \x01(\x04R\x10expectedSequence\x12#\n" +

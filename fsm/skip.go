@@ -1,0 +1,106 @@
+package fsm
+
+import (
+	"slices"
+
+	"github.com/honua-io/honua-gitops/internal/format"
+	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
+)
+
+// skipInStaging marks the participants for which an operation no longer waits. It reports whether the deadline has passed.
+//
+// The leader chooses them (I34). That is safe, because the activation still needs a majority of the voters.
+func (c *change) skipInStaging(env *Environment, op *Operation, command *pb.RecordStaging) (late bool) {
+	late = command.GetDeadline() && c.now() >= op.Deadline
+	if c.meta.Format < format.SkipSickVoters {
+		c.skipAgain(env, op, command.GetLagging())
+		return late && !c.skipLagging(env, op)
+	}
+	skipped := op.skip(command.GetLagging(), func(p *Participant) Answer { return p.Staged })
+	if late && skipped {
+		op.Deadline = c.now() + c.policyOf(env, c.deployments.get(op.TargetID)).stagingTimeout() // for the activation
+		return false
+	}
+	return late
+}
+
+// skip marks the named participants, and reports whether there were any. Only a rollback can skip one that rejected it.
+func (op *Operation) skip(ids []string, answer func(*Participant) Answer) (skipped bool) {
+	for i := range op.Participants {
+		p := &op.Participants[i]
+		skippable := answer(p) == AnswerNone || (answer(p) == AnswerNo && op.Kind == Rollback)
+		if skippable && !p.Lagging && slices.Contains(ids, p.NodeID) {
+			p.Lagging = true
+			skipped = true
+		}
+	}
+	return skipped
+}
+
+// overruledProblems returns the problems of the participants that rejected a rollback, and were skipped.
+func (c *change) overruledProblems(op *Operation) (problems []string) {
+	if c.meta.Format < format.SkipSickVoters {
+		return nil
+	}
+	for _, p := range op.Participants {
+		rejected := p.Staged == AnswerNo || p.Verified == AnswerNo
+		if p.Lagging && rejected && len(p.Problems) > 0 {
+			problems = append(problems, p.NodeID+": "+p.Problems[0])
+		}
+	}
+	return problems
+}
+
+// skipLagging is the rule before format 11 for the deadline. If a majority has staged, it skips the participants that are still
+// making progress, so that a slow node is no worse than a dead one. It reports whether that lets the operation go on.
+func (c *change) skipLagging(env *Environment, op *Operation) bool {
+	if c.meta.Format < format.SkipSlowVoters || 2*countStaged(op) <= c.voters() {
+		return false
+	}
+	timeout := c.policyOf(env, c.deployments.get(op.TargetID)).stagingTimeout()
+	var silent []*Participant
+	for i := range op.Participants {
+		if p := &op.Participants[i]; p.Staged == AnswerNone && c.rules().counts(p) {
+			silent = append(silent, p)
+		}
+	}
+	for _, p := range silent {
+		advances := func(report Progress) bool { return report.NodeID == p.NodeID && c.now()-report.Updated < timeout }
+		p.Lagging = slices.ContainsFunc(op.Progress, advances)
+	}
+	if len(silent) == 0 || slices.ContainsFunc(silent, func(p *Participant) bool { return !p.Lagging }) {
+		return false
+	}
+	op.Deadline = c.now() + timeout // for the activation
+	return true
+}
+
+// skipAgain skips the voters that the last activation left behind and that still lag, as soon as a majority has staged.
+// From format 11 on, the leader does that.
+func (c *change) skipAgain(env *Environment, op *Operation, lagging []string) {
+	if 2*countStaged(op) <= c.voters() {
+		return
+	}
+	for i := range op.Participants {
+		p := &op.Participants[i]
+		if p.Staged == AnswerNone && slices.Contains(lagging, p.NodeID) && slices.Contains(env.Skipped, p.NodeID) {
+			p.Lagging = true
+		}
+	}
+}
+
+// skippedBy returns the voters that an operation leaves behind. One that took no part stays as it was.
+func skippedBy(op *Operation, env *Environment, voters []string) (skipped []string) {
+	for _, id := range voters {
+		behind := slices.Contains(env.Skipped, id)
+		for _, p := range op.Participants {
+			if p.NodeID == id {
+				behind = p.Staged != AnswerYes && (behind || p.Lagging || p.Abstained)
+			}
+		}
+		if behind {
+			skipped = append(skipped, id)
+		}
+	}
+	return skipped
+}
