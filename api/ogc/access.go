@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 )
 
@@ -38,12 +39,18 @@ type privacy struct {
 	// private has the service whose readers may read a layer, and services all of these, sorted.
 	private  map[*registry.Layer]string
 	services []string
+	// outdated has the layers of which a later version shows less. Nobody may read them on this node.
+	outdated map[*registry.Layer]bool
 }
 
 func newPrivacy(c *registry.Catalog, restrictions []string) privacy {
-	p := privacy{restrictions: restrictions, private: map[*registry.Layer]string{}}
+	p := privacy{restrictions: restrictions, private: map[*registry.Layer]string{}, outdated: map[*registry.Layer]bool{}}
 	kept := c.Model().KeptPrivate(restrictions)
+	sorted := slices.Sorted(slices.Values(restrictions))
 	for _, layer := range c.Layers() {
+		if _, found := slices.BinarySearch(sorted, model.Withheld(layer.Definition().ID)); found {
+			p.outdated[layer] = true
+		}
 		if d := layer.Definition(); d.Private {
 			p.private[layer] = d.Service
 		} else if service, found := kept[d.ID]; found {
@@ -111,6 +118,9 @@ func (x *exchange) authorize() bool {
 		return false
 	case withheld && named:
 		x.problem(http.StatusNotFound, "There is no such collection.")
+		return false
+	case x.documents.outdated[v.layer]:
+		x.unavailable("This node cannot serve the current version of this collection yet.")
 		return false
 	}
 	return true

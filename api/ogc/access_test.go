@@ -114,6 +114,11 @@ func TestRestrictionsHoldAtOnce(t *testing.T) {
 	expect("", 401)
 	expect("gis-service", 404)
 	expect("water", 200)
+	restrictions = []string{"layer towns water", model.Withheld("Towns")}
+	expect("", 401)
+	expect("water", 503)
+	restrictions = []string{model.Withheld("another")}
+	expect("", 200)
 	restrictions, known = nil, false
 	expect("", 503)
 }

@@ -35,6 +35,9 @@ const (
 // PrivateEnvironment is the restriction that keeps every layer of an environment private.
 const PrivateEnvironment = keyEnvironment + " "
 
+// Withheld returns the restriction with which a lagging node serves a layer to nobody. It is never stored.
+func Withheld(layerID string) string { return "withheld " + fold(layerID) + " " }
+
 // Restrictions is RestrictionsIn for format.DialectPrivateLayers.
 func (m *Model) Restrictions() []string { return m.RestrictionsIn(format.DialectPrivateLayers) }
 
