@@ -211,7 +211,7 @@ func (c Config) withDefaults() Config {
 	c.PromotionDelay = cmp.Or(c.PromotionDelay, 10*time.Second)
 	c.NonvoterExpiry = cmp.Or(c.NonvoterExpiry, 10*time.Minute)
 	if c.Network == nil {
-		c.Network = tcpNetwork{}
+		c.Network = newTCPNetwork()
 	}
 	return c
 }

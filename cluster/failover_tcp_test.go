@@ -36,7 +36,7 @@ func (w *wire) Dial(ctx context.Context, address string) (net.Conn, error) {
 	if w.rejected[address] {
 		return nil, &net.OpError{Op: "dial", Net: "tcp", Err: syscall.ECONNREFUSED}
 	}
-	conn, err := w.tcpNetwork.Dial(ctx, address)
+	conn, err := newTCPNetwork().Dial(ctx, address)
 	if tcp, ok := conn.(*net.TCPConn); ok {
 		w.dialed[tcp] = address
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/honua-io/honua-gitops/cluster/internal/gossip"
 	"github.com/honua-io/honua-gitops/cluster/internal/handover"
 	"github.com/honua-io/honua-gitops/cluster/internal/identity"
+	"github.com/honua-io/honua-gitops/cluster/internal/linkmon"
 	"github.com/honua-io/honua-gitops/cluster/internal/membership"
 	"github.com/honua-io/honua-gitops/cluster/internal/raftgroup"
 	"github.com/honua-io/honua-gitops/cluster/internal/readindex"
@@ -70,9 +71,15 @@ func (n *Node) assemble() {
 	n.diskMonitor = diskmon.New(diskmon.Config{
 		Group: n.group, Disk: n.disk, Tasks: &n.tasks, DataDirectory: n.cfg.DataDirectory, Logger: n.log,
 	})
+	n.reports = n.cfg.peerReports()
+	n.links = linkmon.New(linkmon.Config{
+		Self: n.cfg.NodeID, Peers: linkPeers{n}, Reports: n.reports, Timeout: n.cfg.timeouts().Contact(), Logger: n.log,
+		Timeline: func() string { return n.self().RecoveryID },
+	})
+	holdDown := &handover.HoldDown{}
 	n.failover = failover.New(failover.Config{
 		Self: n.cfg.NodeID, Group: failoverGroup{n}, Timeout: n.cfg.timeouts().Base(), Silence: n.cfg.timeouts().Silence(),
-		Paused: n.pauses.Since, Logger: n.log,
+		Paused: n.pauses.Since, Unreachable: n.links.LeaderUnreachable, HoldDown: holdDown, Logger: n.log,
 	})
 	n.termEnds = termend.New(termend.Config{
 		Group: n.group, Disk: n.disk, Failover: n.failover, Pauses: &n.pauses, Dial: n.dial, Logger: n.log,
@@ -80,7 +87,7 @@ func (n *Node) assemble() {
 	n.handovers = handover.New(handover.Config{
 		Group: n.group, Disk: n.disk, DiskMonitor: n.diskMonitor, Tasks: &n.tasks, Logger: n.log,
 		Self: n.self, Leading: n.leading.Load, SurveyPeer: n.surveyPeer, TermEnded: n.termEnds.Explain,
-		Impaired: n.cfg.Impaired,
+		Impaired: n.cfg.Impaired, HoldDown: holdDown,
 	})
 	n.membership = membership.New(membership.Config{
 		Group: n.group, Store: n.store, Logger: n.log, Gossip: n.gossip.Get,

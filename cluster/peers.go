@@ -13,6 +13,8 @@ import (
 
 	"github.com/honua-io/honua-gitops/cluster/internal/peerconn"
 	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/internal/health"
+	"github.com/honua-io/honua-gitops/internal/peerreport"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -26,6 +28,11 @@ func (n *Node) DataConn(nodeID string) (grpc.ClientConnInterface, error) {
 	address := n.grpcAddress(nodeID)
 	if address == "" {
 		return nil, fmt.Errorf("%w: %s", ErrUnknownNode, nodeID)
+	}
+	// Fail at once, so that a download moves on to the next holder instead of waiting for a timeout.
+	if link := n.reports.Fresh().Link(n.cfg.NodeID, nodeID); link.GetPort() == peerreport.PortGRPC {
+		cause, _ := health.DescribeLink(link.GetStep(), link.GetError())
+		return nil, fmt.Errorf("%s: %s", address, cause)
 	}
 	return n.peers.ConnFor("data/"+nodeID, nodeID, address)
 }

@@ -55,10 +55,10 @@ func AsideReason(err error) string {
 	return reason
 }
 
-// runServeOnly waits until the context ends. The server reopens the node once its disk is writable.
+// runServeOnly only probes the peers, until the context ends. The server reopens the node once its disk is writable.
 func (n *Node) runServeOnly(ctx context.Context) error {
-	<-ctx.Done()
-	return n.Close()
+	err := n.links.Run(ctx)
+	return errors.Join(err, n.Close())
 }
 
 // diskFailureHandler returns the callback for a failed write or a corrupt file.

@@ -65,6 +65,9 @@ func TestCutOffLeaderCorrectsTheCauseWhenItReturns(t *testing.T) {
 		l.wantCause(old, leaderchange.Silent, others...)
 		for _, m := range others {
 			change := m.node.Status().LeaderChanges.Changes()[0]
+			if change.NewLeader != m.cfg.NodeID { // only the winner measures the time
+				continue
+			}
 			if lastContact := change.Time.Add(-change.Leaderless); cut.Sub(lastContact).Abs() > raftgroup.MaxMessageGap {
 				l.t.Errorf("%s has %+v for a leader that was cut off at %v", m.cfg.NodeID, change, cut)
 			}

@@ -145,7 +145,7 @@ func (n *Node) explainNoLeader(replies peerStates) string {
 		}
 		switch {
 		case s.Suffrage != raft.Voter:
-		case has:
+		case has, reply == nil && n.reports.Fresh().Unreachable(id): // the status then names the failing link
 			holders = append(holders, id)
 		case reply == nil:
 			silent = append(silent, id)

@@ -110,6 +110,7 @@ var methods = map[string]access{
 	pb.PeerService_RaiseFormat_FullMethodName:   {node: true},
 	pb.PeerService_ChangeKeyring_FullMethodName: {node: true},
 
+	pb.LinkService_Probe_FullMethodName:                 {node: true},
 	pb.LeadershipService_ReportTermEnd_FullMethodName:   {node: true},
 	pb.FailoverService_ConfirmLeaderLoss_FullMethodName: {node: true},
 	pb.FailoverService_EndorseCandidate_FullMethodName:  {node: true},

@@ -17,6 +17,7 @@ import (
 // nodeServices registers the services that other packages add to the server.
 func nodeServices(r grpc.ServiceRegistrar) {
 	pb.RegisterPeerServiceServer(r, &pb.UnimplementedPeerServiceServer{})
+	pb.RegisterLinkServiceServer(r, &pb.UnimplementedLinkServiceServer{})
 	pb.RegisterLeadershipServiceServer(r, &pb.UnimplementedLeadershipServiceServer{})
 	pb.RegisterFailoverServiceServer(r, &pb.UnimplementedFailoverServiceServer{})
 	pb.RegisterRepositoryServiceServer(r, &pb.UnimplementedRepositoryServiceServer{})

@@ -20,6 +20,7 @@ func TestThePageOfTheAPIIsComplete(t *testing.T) {
 	page := string(content)
 	between := map[string]bool{
 		pb.PeerService_ServiceDesc.ServiceName: true, pb.NodeService_ServiceDesc.ServiceName: true, pb.SessionService_ServiceDesc.ServiceName: true,
+		pb.LinkService_ServiceDesc.ServiceName:       true,
 		pb.LeadershipService_ServiceDesc.ServiceName: true,
 		pb.BlobService_ServiceDesc.ServiceName:       true, pb.FailoverService_ServiceDesc.ServiceName: true, pb.ReplicaService_ServiceDesc.ServiceName: true,
 		pb.RepositoryService_ServiceDesc.ServiceName: true,

@@ -6,10 +6,11 @@ import "context"
 // Cause is the code for why a leader's term ended.
 type Cause string
 
-// The causes. The other voters observe Exited and Silent. Only the old leader can know the rest.
+// The causes. The other voters observe Exited, Silent and Network. Only the old leader can know the rest.
 const (
 	Exited     Cause = "exited"
 	Silent     Cause = "silent"
+	Network    Cause = "network"
 	Paused     Cause = "paused"
 	LostQuorum Cause = "lost_quorum"
 	Shutdown   Cause = "shutdown"
@@ -36,6 +37,7 @@ var causes = map[Cause]struct {
 }{
 	Exited:     {observedByOthers, "the leader's process exited"},
 	Silent:     {observedByOthers, "a majority heard nothing from the leader"},
+	Network:    {observedByOthers, "a majority could not exchange calls, files or entries with the leader"},
 	Paused:     {observedByLeader, "the leader's process or machine was paused"},
 	LostQuorum: {observedByLeader, "the leader got no response from a majority"},
 	Shutdown:   {decidedByLeader, "the leader was shut down"},

@@ -17,7 +17,8 @@ type Change struct {
 	Time                 time.Time
 	OldTerm, Term        uint64
 	OldLeader, NewLeader string
-	// Leaderless is the time from this node's last contact with the old leader until Time.
+	// Leaderless is the time from this node's last contact with the old leader until Time. It is 0 unless
+	// this node is the new leader.
 	Leaderless time.Duration
 	Cause      Cause
 }
@@ -101,8 +102,14 @@ func (h *History) write(message string, change Change) {
 	if cause == Shutdown || cause == Transfer {
 		log = h.log.Info
 	}
-	log(message, "term", change.Term, "old_leader", change.OldLeader, "new_leader", change.NewLeader,
-		"cause", string(cause), "reason", cause.Description(), "leaderless", change.Leaderless.Round(time.Millisecond))
+	attributes := []any{
+		"term", change.Term, "old_leader", change.OldLeader, "new_leader", change.NewLeader,
+		"cause", string(cause), "reason", cause.Description(),
+	}
+	if change.Leaderless > 0 {
+		attributes = append(attributes, "leaderless", change.Leaderless.Round(time.Millisecond))
+	}
+	log(message, attributes...)
 }
 
 func (h *History) causeOf(change Change) Cause {

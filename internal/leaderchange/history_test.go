@@ -45,7 +45,7 @@ func TestEachChangeIsLoggedAndCountedOnce(t *testing.T) {
 	if changes := h.Changes(); len(changes) != 20 || changes[0].Term != 30 || changes[1].Cause != Paused {
 		t.Errorf("the changes are %+v", changes)
 	}
-	if counts := h.Counts(); counts[Silent] != 29 || counts[Paused] != 1 || len(counts) != 10 {
+	if counts := h.Counts(); counts[Silent] != 29 || counts[Paused] != 1 || len(counts) != 11 {
 		t.Errorf("the counts are %v", counts)
 	}
 	if strings.Count(log.String(), "the leader changed") != 30 || strings.Count(log.String(), "is known now") != 1 {

@@ -31,7 +31,10 @@ type Config struct {
 	Silence time.Duration
 	// Paused returns for how long this process has not run since a time.
 	Paused func(since time.Time) time.Duration
-	Logger *slog.Logger
+	// Unreachable reports whether this node cannot exchange calls or entries with the leader of a term.
+	Unreachable func(term uint64) bool
+	HoldDown    HoldDown
+	Logger      *slog.Logger
 }
 
 // Coordinator runs fast failover on one node. It is safe for concurrent use.
@@ -42,6 +45,8 @@ type Coordinator struct {
 
 	elections atomic.Uint64
 	replaced  atomic.Pointer[Leader]
+	// deposed is the term of the last unreachable leader against which this node started an election.
+	deposed atomic.Uint64
 
 	mu sync.Mutex
 	// endorsed is the candidate that this node endorsed to replace the leader of endorsedTerm. It need not survive a
@@ -71,7 +76,9 @@ func (c *Coordinator) LastHeard(term uint64) time.Time { return c.silence.lastHe
 // Observed reports whether this node's own observations support a loss.
 func (c *Coordinator) Observed(loss Loss) bool {
 	exited, _ := c.detector.isLost(loss.Leader)
-	return exited || (loss.Silent && c.untilSilent(loss.Leader) <= 0)
+	silent := loss.Silent && c.untilSilent(loss.Leader) <= 0
+	unreachable := loss.Unreachable && c.cfg.Unreachable(loss.Term)
+	return exited || silent || unreachable
 }
 
 // untilSilent returns the time after which a leader is silent, unless it sends a message.
@@ -97,11 +104,17 @@ func (c *Coordinator) Replaced() Leader {
 	return Leader{}
 }
 
-// Run reacts to closed connections and to silence until the context ends.
+// Deposed reports whether this node started an election because the leader of a term was unreachable.
+func (c *Coordinator) Deposed(term uint64) bool { return c.deposed.Load() == term }
+
+// Run reacts to closed connections, silence and failing links until the context ends.
 func (c *Coordinator) Run(ctx context.Context) error {
 	for {
 		wait := c.cfg.Silence
 		if view, ok := c.cfg.Group.View(); ok {
+			if c.cfg.Unreachable(view.Leader.Term) && !c.cfg.HoldDown.Active(time.Now()) {
+				c.attempt(ctx, Loss{Leader: view.Leader, Unreachable: true})
+			}
 			wait = c.untilSilent(view.Leader)
 			if wait <= 0 {
 				c.attempt(ctx, Loss{Leader: view.Leader, Silent: true})
@@ -233,13 +246,20 @@ func (c *Coordinator) gatherEndorsements(ctx context.Context, requests *sync.Wai
 func (c *Coordinator) campaign(ctx context.Context, loss Loss) {
 	started := c.cfg.Group.Campaign(ctx, func() bool {
 		_, unchanged := c.viewAfterLoss(loss)
-		if unchanged && !loss.Silent {
-			c.replaced.Store(&loss.Leader) // before the election, whose winner reads it
+		switch { // before the election, whose winner reads these
+		case !unchanged, loss.Silent:
+		case loss.Unreachable:
+			c.deposed.Store(loss.Term)
+		default:
+			c.replaced.Store(&loss.Leader)
 		}
 		return unchanged
 	})
 	switch {
 	case !started:
+	case loss.Unreachable:
+		c.cfg.HoldDown.Begin(time.Now())
+		c.cfg.Logger.Warn("a majority cannot exchange calls or entries with the leader: starting an election", "leader", loss.ID, "term", loss.Term)
 	case loss.Silent:
 		c.cfg.Logger.Info("a majority has heard nothing from the leader: starting an election", "leader", loss.ID, "term", loss.Term)
 	default:
@@ -256,6 +276,9 @@ func (c *Coordinator) Confirm(ctx context.Context, loss Loss) (Position, bool) {
 	for c.follows(loss.Leader) {
 		_, exited := c.detector.isLost(loss.Leader)
 		if view, ok := c.viewAfterLoss(loss); ok {
+			if loss.Unreachable && c.cfg.HoldDown.Active(time.Now()) {
+				return Position{}, true // this node will not campaign, so it must outrank nobody
+			}
 			return view.Log, true
 		}
 		var silent <-chan time.Time

@@ -4,6 +4,7 @@ import (
 	"context"
 	"log/slog"
 	"slices"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -45,6 +46,9 @@ type fakeNode struct {
 	frozen bool
 	// paused is for how many nanoseconds the node has not run.
 	paused atomic.Int64
+	// unreachable means that calls between this node and the leader fail.
+	unreachable atomic.Bool
+	holdDown    endlessHoldDown
 	// beforeCampaign runs just before the election would start.
 	beforeCampaign func()
 }
@@ -61,7 +65,8 @@ func inGroup(t *testing.T, followers []string, test func(t *testing.T, g *fakeGr
 			n := &fakeNode{group: g, id: id, leader: testLeader(), log: Position{Term: 4, Index: 10}, probes: []Liveness{Exited}}
 			n.Coordinator = New(Config{
 				Self: id, Group: fakePort{n}, Timeout: testTimeout, Silence: testSilence, Logger: slog.New(slog.DiscardHandler),
-				Paused: func(time.Time) time.Duration { return time.Duration(n.paused.Load()) },
+				Paused:      func(time.Time) time.Duration { return time.Duration(n.paused.Load()) },
+				Unreachable: func(uint64) bool { return n.unreachable.Load() }, HoldDown: &n.holdDown,
 			})
 			n.disconnect = n.Connected(n.leader.Process)
 			g.nodes[id] = n
@@ -252,4 +257,30 @@ func TestEndorse(t *testing.T) {
 			}
 		}
 	})
+}
+
+type endlessHoldDown struct{ atomic.Bool }
+
+func (h *endlessHoldDown) Begin(time.Time)       { h.Store(true) }
+func (h *endlessHoldDown) Active(time.Time) bool { return h.Load() }
+
+func TestUnreachableLeaderIsReplacedByAVoterThatIsNotHeldDown(t *testing.T) {
+	for name, test := range map[string]struct{ unreachable, heldDown, want string }{
+		"one link fails":         {"a", "", ""},
+		"both links fail":        {"a b", "", "a b"}, // the fake leader stays, so each tries once
+		"the first is held down": {"a b", "a", "b"},
+		"both are held down":     {"a b", "a b", ""},
+	} {
+		t.Run(name, func(t *testing.T) {
+			inGroup(t, []string{"a", "b"}, func(t *testing.T, g *fakeGroup) {
+				for id, n := range g.nodes {
+					n.unreachable.Store(strings.Contains(test.unreachable, id))
+					n.holdDown.Store(strings.Contains(test.heldDown, id))
+				}
+				if got := strings.Join(g.campaignsAfter(time.Minute), " "); got != test.want {
+					t.Errorf("%q campaigned, want %q", got, test.want)
+				}
+			})
+		})
+	}
 }

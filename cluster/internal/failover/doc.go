@@ -1,12 +1,14 @@
 // Package failover starts an election as soon as a majority of the voters has lost the leader. Raft alone would take
 // about two heartbeat timeouts, because each follower times out at a random moment.
 //
-// A voter considers the leader lost in two cases:
+// A voter considers the leader lost in three cases:
 //
 //   - The leader has exited. Its kernel has then closed all its connections, and its port refuses new ones, or another
 //     process responds there.
 //   - The leader is silent: it has sent nothing for Config.Silence, not counting the voter's own pauses. A silent leader
 //     may be alive, so any message from it revokes the verdict, up to the last step.
+//   - The leader is unreachable: its heartbeats arrive, but calls or entries fail in either direction (I34). The voters
+//     decide this, because such a leader may be unable to find out who could succeed it.
 //
 // The voter then takes these steps:
 //

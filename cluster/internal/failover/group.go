@@ -3,6 +3,7 @@ package failover
 import (
 	"cmp"
 	"context"
+	"time"
 )
 
 // Leader identifies the process that leads a term.
@@ -12,10 +13,19 @@ type Leader struct {
 	Process string
 }
 
-// Loss is the claim that a leader has exited, or else that it is silent. Silence does not confirm an exit.
+// Loss is the claim that a leader has exited, unless one of its flags is set. Neither of these confirms an exit.
 type Loss struct {
 	Leader
 	Silent bool
+	// Unreachable means that heartbeats arrive, but calls or entries do not.
+	Unreachable bool
+}
+
+// HoldDown keeps a node from taking over again soon. Without it, a fault that affects whichever node leads, such as
+// overload, would pass the leadership around for ever.
+type HoldDown interface {
+	Begin(now time.Time)
+	Active(now time.Time) bool
 }
 
 // Position is the last entry of a log.

@@ -28,6 +28,7 @@ type Config struct {
 	Group       *raftgroup.Group
 	Disk        *storage.Disk
 	DiskMonitor *diskmon.Monitor
+	HoldDown    *HoldDown
 	Tasks       *task.Group
 	Logger      *slog.Logger
 	// Self returns the identity of this process.
@@ -47,7 +48,6 @@ type Manager struct {
 	cfg Config
 	// attempt is this node's newest attempt to hand over, or nil.
 	attempt   atomic.Pointer[attempt]
-	holdDown  holdDown
 	taskStuck atomic.Bool
 }
 
@@ -108,7 +108,7 @@ func (m *Manager) HandOver(ctx context.Context, r Request) error {
 		// The successor needs votes from slow disks, so have it lengthen its election timeout.
 		m.surveyVoter(ctx, successor.server, &pb.DiskSurvey{VoterWriteUs: write.Microseconds()})
 	}
-	m.holdDown.begin(time.Now())
+	m.cfg.HoldDown.Begin(time.Now())
 	return m.transfer(ctx, r.Cause, &successor.server, survey.isQuorum(len(survey.responses)))
 }
 
@@ -146,15 +146,16 @@ const (
 	maxHoldDown = 30 * time.Minute
 )
 
-// holdDown tracks the period after a node has given up the leadership, during which other leaders do not choose that
-// node as their successor.
-type holdDown struct {
+// HoldDown tracks the period after a node has given up the leadership, during which other leaders do not choose that
+// node as their successor. It also begins when a node replaces an unreachable leader; see package failover.
+type HoldDown struct {
 	mu     sync.Mutex
 	length time.Duration
 	until  time.Time
 }
 
-func (h *holdDown) begin(now time.Time) {
+// Begin starts the period, or renews it.
+func (h *HoldDown) Begin(now time.Time) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	switch {
@@ -166,7 +167,8 @@ func (h *holdDown) begin(now time.Time) {
 	h.until = now.Add(h.length)
 }
 
-func (h *holdDown) active(now time.Time) bool {
+// Active reports whether the period is running.
+func (h *HoldDown) Active(now time.Time) bool {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	return now.Before(h.until)

@@ -6,13 +6,13 @@ import (
 )
 
 func TestHoldDownDoublesAndIsForgotten(t *testing.T) {
-	var h holdDown
+	var h HoldDown
 	now := time.Now()
 	yields := func(want time.Duration) {
 		t.Helper()
-		h.begin(now)
-		h.begin(now) // a second attempt is no second turn
-		if !h.active(now.Add(want-time.Second)) || h.active(now.Add(want)) {
+		h.Begin(now)
+		h.Begin(now) // a second attempt is no second turn
+		if !h.Active(now.Add(want-time.Second)) || h.Active(now.Add(want)) {
 			t.Errorf("held down for %s, want %s", h.until.Sub(now), want)
 		}
 		now = now.Add(want + time.Second)

@@ -33,7 +33,7 @@ type voterReport struct {
 	measured bool
 	// upToDate means that it has every entry that was committed when the survey began.
 	upToDate bool
-	// heldDown means that the voter recently yielded the leadership; see holdDown.
+	// heldDown means that the voter recently yielded the leadership; see HoldDown.
 	heldDown bool
 	// impaired means that the voter would be unable to deploy if it led, for example because it cannot read the repository.
 	impaired bool
@@ -121,7 +121,7 @@ func (m *Manager) Report(ctx context.Context, survey *pb.DiskSurvey) (*pb.DiskRe
 	if err != nil {
 		return nil, err
 	}
-	heldDown := m.holdDown.active(time.Now()) || m.taskStuck.Load() // a node whose task is stuck cannot begin a term
+	heldDown := m.cfg.HoldDown.Active(time.Now()) || m.taskStuck.Load() // a node whose task is stuck cannot begin a term
 	return &pb.DiskReport{WriteUs: write.Microseconds(), RecentlyYielded: heldDown, Impaired: m.impaired()}, nil
 }
 

@@ -114,6 +114,18 @@ func (g *Group) OthersFormQuorum() bool {
 	return others > len(voters)/2
 }
 
+// AwaitsNetwork reports whether this leader cannot commit, because its entries have not reached a majority.
+func (g *Group) AwaitsNetwork() bool {
+	voters := g.Voters()
+	reached := 0
+	for _, id := range voters {
+		if g.InContact(id) && g.contacts.Get(raft.ServerID(id)).UnansweredSince.IsZero() {
+			reached++
+		}
+	}
+	return reached <= len(voters)/2
+}
+
 // LastQuorumContact returns the newest time since which a majority of the voters has responded to this leader.
 func (g *Group) LastQuorumContact() time.Time {
 	var times []time.Time

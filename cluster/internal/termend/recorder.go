@@ -43,10 +43,12 @@ type Recorder struct {
 	// unsent has the causes that are yet to be sent to the other nodes.
 	unsent chan *pb.ReportTermEndRequest
 
-	// last is the newest leader that this node has known. Only Observe uses it, and ledUntil.
+	// last is the newest leader that this node has known. Only Observe uses it, and the fields below.
 	last failover.Leader
 	// ledUntil is the last contact with a majority in a term that this node has led. It is zero while that term lasts.
 	ledUntil time.Time
+	// lostAt is the last message before this node gave up on that leader, or zero. regainedAt is when it came back.
+	lostAt, regainedAt time.Time
 }
 
 // New returns a Recorder with an empty history.
@@ -64,8 +66,12 @@ func (r *Recorder) History() *leaderchange.History { return r.history }
 // Observe records the end of this node's term, and a new leader. Only one goroutine may call it.
 func (r *Recorder) Observe(current failover.Leader) {
 	if current == r.last {
+		if r.regainedAt.IsZero() {
+			r.regainedAt = time.Now()
+		}
 		return
 	}
+	r.noteLoss()
 	led := r.last.ID == r.cfg.Group.Self()
 	if led && r.ledUntil.IsZero() {
 		r.ledUntil = r.cfg.Group.LastQuorumContact()
@@ -75,7 +81,7 @@ func (r *Recorder) Observe(current failover.Leader) {
 		return
 	}
 	if r.last.ID != "" {
-		lastContact := r.cfg.Failover.LastHeard(r.last.Term)
+		lastContact := r.lostAt
 		if led {
 			lastContact = r.ledUntil
 		}
@@ -83,17 +89,31 @@ func (r *Recorder) Observe(current failover.Leader) {
 	}
 	r.last = current
 	r.ledUntil = time.Time{}
+	r.lostAt = time.Time{}
+}
+
+// noteLoss records since when this node has been without its last leader. Heartbeats that a partition has delayed make
+// that leader appear again for a moment. They do not end the outage: only a contact that outlasts a lease does.
+func (r *Recorder) noteLoss() {
+	heard := r.cfg.Failover.LastHeard(r.last.Term)
+	recovered := !r.regainedAt.IsZero() && heard.Sub(r.regainedAt) > r.cfg.Group.Timeouts().Lease()
+	if r.lostAt.IsZero() || recovered {
+		r.lostAt = heard
+	}
+	r.regainedAt = time.Time{}
 }
 
 func (r *Recorder) record(current failover.Leader, lastContact time.Time) {
 	change := leaderchange.Change{
 		Time: time.Now(), OldTerm: r.last.Term, Term: current.Term, OldLeader: r.last.ID, NewLeader: current.ID,
 	}
-	if !lastContact.IsZero() {
+	if current.ID == r.cfg.Group.Self() && !lastContact.IsZero() { // any other node may have been away itself
 		change.Leaderless = change.Time.Sub(lastContact)
 	}
 	r.history.Add(change)
 	switch {
+	case r.cfg.Failover.Deposed(r.last.Term):
+		r.Explain(r.last.Term, leaderchange.Network)
 	case r.cfg.Failover.Observed(failover.Loss{Leader: r.last}):
 		r.Explain(r.last.Term, leaderchange.Exited)
 	case current.ID == r.cfg.Group.Self() && r.cfg.Failover.Observed(failover.Loss{Leader: r.last, Silent: true}):

@@ -36,13 +36,39 @@ func TestOnlyTheNewLeaderReportsSilence(t *testing.T) {
 				r.Observe(failover.Leader{Term: 2, ID: test.winner})
 
 				changes := r.History().Changes()
-				if len(changes) != 1 || changes[0].Cause != test.want || changes[0].Leaderless != test.silence {
+				leaderless := map[string]time.Duration{"self": test.silence}[test.winner]
+				if len(changes) != 1 || changes[0].Cause != test.want || changes[0].Leaderless != leaderless {
 					t.Errorf("recorded %+v, want one change with the cause %s", changes, test.want)
 				}
 				if len(r.unsent) != test.reports {
 					t.Errorf("%d reports are queued, want %d", len(r.unsent), test.reports)
 				}
 			})
+		})
+	}
+}
+
+func TestDelayedHeartbeatsDoNotShortenTheLeaderlessTime(t *testing.T) {
+	for contact, want := range map[time.Duration]time.Duration{0: 15 * time.Second, time.Minute: time.Second} {
+		synctest.Test(t, func(t *testing.T) {
+			coordinator := failover.New(failover.Config{Silence: time.Second, Paused: func(time.Time) time.Duration { return 0 }})
+			r := New(Config{
+				Group: raftgroup.New(raftgroup.Config{Self: "self"}), Failover: coordinator, Logger: slog.New(slog.DiscardHandler),
+			})
+			old := failover.Leader{Term: 1, ID: "old"}
+			r.Observe(old)
+			coordinator.Heard(1)
+			time.Sleep(14 * time.Second)
+			r.Observe(failover.Leader{Term: 1})
+			r.Observe(old)
+			time.Sleep(contact)
+			coordinator.Heard(1)
+			time.Sleep(time.Second)
+			r.Observe(failover.Leader{Term: 2})
+			r.Observe(failover.Leader{Term: 2, ID: "self"})
+			if got := r.History().Changes()[0].Leaderless; got != want {
+				t.Errorf("the old leader was back for %s: leaderless for %s, want %s", contact, got, want)
+			}
 		})
 	}
 }

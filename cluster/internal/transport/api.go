@@ -27,7 +27,7 @@ type Network interface {
 type Config struct {
 	Network         Network
 	Bind, Advertise string
-	// DialTimeout replaces Raft's, which would keep waiting for lost packets after a partition has healed.
+	// DialTimeout limits the TCP connect. Raft's own timeout would keep waiting for lost packets after a partition has healed.
 	DialTimeout time.Duration
 	// TLS is nil for plaintext.
 	TLS peerconn.TLS

@@ -623,9 +623,11 @@ type GetStatusResponse struct {
 	WaitsFor string `protobuf:"bytes,12,opt,name=waits_for,json=waitsFor,proto3" json:"waits_for,omitempty"`
 	// Where people find the console of the node that answered; empty where it is off.
 	ConsoleUrl string `protobuf:"bytes,20,opt,name=console_url,json=consoleUrl,proto3" json:"console_url,omitempty"`
+	// The links that fail between running nodes.
+	FailingLinks []*FailingLink `protobuf:"bytes,40,rep,name=failing_links,json=failingLinks,proto3" json:"failing_links,omitempty"`
 	// What the caller should know. Absent, as opposed to empty, in the answers of releases before 0.5.0.
 	Attention *Attention `protobuf:"bytes,21,opt,name=attention,proto3" json:"attention,omitempty"`
-	// The last 20 changes of leader that the answering node has seen since it started, the newest first.
+	// The last 20 changes of leader that any responding node remembers, the newest first.
 	LeaderChanges []*LeaderChange `protobuf:"bytes,22,rep,name=leader_changes,json=leaderChanges,proto3" json:"leader_changes,omitempty"`
 	// How many more voters may fail before the quorum is lost. Absent unless a leader of 0.11.0 or later has confirmed it.
 	FailureTolerance *uint32 `protobuf:"varint,23,opt,name=failure_tolerance,json=failureTolerance,proto3,oneof" json:"failure_tolerance,omitempty"`
@@ -754,6 +756,13 @@ func (x *GetStatusResponse) GetConsoleUrl() string {
 	return ""
 }
 
+func (x *GetStatusResponse) GetFailingLinks() []*FailingLink {
+	if x != nil {
+		return x.FailingLinks
+	}
+	return nil
+}
+
 func (x *GetStatusResponse) GetAttention() *Attention {
 	if x != nil {
 		return x.Attention
@@ -784,9 +793,9 @@ type LeaderChange struct {
 	Term        uint64 `protobuf:"varint,2,opt,name=term,proto3" json:"term,omitempty"`
 	OldLeaderId string `protobuf:"bytes,3,opt,name=old_leader_id,json=oldLeaderId,proto3" json:"old_leader_id,omitempty"`
 	NewLeaderId string `protobuf:"bytes,4,opt,name=new_leader_id,json=newLeaderId,proto3" json:"new_leader_id,omitempty"`
-	// The time from the node's last contact with the old leader until it knew the new one.
+	// The time from the new leader's last contact with the old one until its election. Absent if it cannot report that.
 	Leaderless *durationpb.Duration `protobuf:"bytes,5,opt,name=leaderless,proto3" json:"leaderless,omitempty"`
-	// `exited`, `silent`, `paused`, `lost_quorum`, `shutdown`, `transfer`, `disk`, `git`, `stuck` or `unknown`.
+	// `exited`, `silent`, `paused`, `lost_quorum`, `shutdown`, `transfer`, `disk`, `git`, `network`, `stuck` or `unknown`.
 	Cause string `protobuf:"bytes,6,opt,name=cause,proto3" json:"cause,omitempty"`
 	// The cause in words.
 	Description   string `protobuf:"bytes,7,opt,name=description,proto3" json:"description,omitempty"`
@@ -2001,7 +2010,7 @@ var File_honua_gitops_v1_cluster_service_proto protoreflect.FileDescriptor
 
 const file_honua_gitops_v1_cluster_service_proto_rawDesc = "" +
 	"\n" +
-	"%honua/gitops/v1/cluster_service.proto\x12\x0fhonua.gitops.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x1bhonua/gitops/v1/types.proto\"\x8f\x01\n" +
+	"%honua/gitops/v1/cluster_service.proto\x12\x0fhonua.gitops.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\"honua/gitops/v1/link_service.proto\x1a\x1bhonua/gitops/v1/types.proto\"\x8f\x01\n" +
 	"\x16ChangeGossipKeyRequest\x12A\n" +
 	"\toperation\x18\x01 \x01(\x0e2#.honua.gitops.v1.GossipKeyOperationR\toperation\x12\x10\n" +
 	"\x03key\x18\x02 \x01(\fR\x03key\x12 \n" +
@@ -2043,7 +2052,7 @@ const file_honua_gitops_v1_cluster_service_proto_rawDesc = "" +
 	"\tcondition\x18\x14 \x01(\tR\tcondition\x12 \n" +
 	"\vreplication\x18\x15 \x01(\tR\vreplication\"R\n" +
 	"\x10GetStatusRequest\x12>\n" +
-	"\vconsistency\x18\x01 \x01(\x0e2\x1c.honua.gitops.v1.ConsistencyR\vconsistency\"\xe8\x04\n" +
+	"\vconsistency\x18\x01 \x01(\x0e2\x1c.honua.gitops.v1.ConsistencyR\vconsistency\"\xab\x05\n" +
 	"\x11GetStatusResponse\x12\x1b\n" +
 	"\tleader_id\x18\x01 \x01(\tR\bleaderId\x12\x12\n" +
 	"\x04term\x18\x02 \x01(\x04R\x04term\x12\x16\n" +
@@ -2061,7 +2070,8 @@ const file_honua_gitops_v1_cluster_service_proto_rawDesc = "" +
 	"\x06format\x18\v \x01(\rR\x06format\x12\x1b\n" +
 	"\twaits_for\x18\f \x01(\tR\bwaitsFor\x12\x1f\n" +
 	"\vconsole_url\x18\x14 \x01(\tR\n" +
-	"consoleUrl\x128\n" +
+	"consoleUrl\x12A\n" +
+	"\rfailing_links\x18( \x03(\v2\x1c.honua.gitops.v1.FailingLinkR\ffailingLinks\x128\n" +
 	"\tattention\x18\x15 \x01(\v2\x1a.honua.gitops.v1.AttentionR\tattention\x12D\n" +
 	"\x0eleader_changes\x18\x16 \x03(\v2\x1d.honua.gitops.v1.LeaderChangeR\rleaderChanges\x120\n" +
 	"\x11failure_tolerance\x18\x17 \x01(\rH\x00R\x10failureTolerance\x88\x01\x01B\x14\n" +
@@ -2218,9 +2228,10 @@ var file_honua_gitops_v1_cluster_service_proto_goTypes = []any{
 	(*ServedBy)(nil),                   // 28: honua.gitops.v1.ServedBy
 	(*BackupStatus)(nil),               // 29: honua.gitops.v1.BackupStatus
 	(Consistency)(0),                   // 30: honua.gitops.v1.Consistency
-	(*timestamppb.Timestamp)(nil),      // 31: google.protobuf.Timestamp
-	(*durationpb.Duration)(nil),        // 32: google.protobuf.Duration
-	(*Deployment)(nil),                 // 33: honua.gitops.v1.Deployment
+	(*FailingLink)(nil),                // 31: honua.gitops.v1.FailingLink
+	(*timestamppb.Timestamp)(nil),      // 32: google.protobuf.Timestamp
+	(*durationpb.Duration)(nil),        // 33: google.protobuf.Duration
+	(*Deployment)(nil),                 // 34: honua.gitops.v1.Deployment
 }
 var file_honua_gitops_v1_cluster_service_proto_depIdxs = []int32{
 	0,  // 0: honua.gitops.v1.ChangeGossipKeyRequest.operation:type_name -> honua.gitops.v1.GossipKeyOperation
@@ -2230,40 +2241,41 @@ var file_honua_gitops_v1_cluster_service_proto_depIdxs = []int32{
 	29, // 4: honua.gitops.v1.Server.backup:type_name -> honua.gitops.v1.BackupStatus
 	30, // 5: honua.gitops.v1.GetStatusRequest.consistency:type_name -> honua.gitops.v1.Consistency
 	6,  // 6: honua.gitops.v1.GetStatusResponse.servers:type_name -> honua.gitops.v1.Server
-	10, // 7: honua.gitops.v1.GetStatusResponse.attention:type_name -> honua.gitops.v1.Attention
-	9,  // 8: honua.gitops.v1.GetStatusResponse.leader_changes:type_name -> honua.gitops.v1.LeaderChange
-	31, // 9: honua.gitops.v1.LeaderChange.time:type_name -> google.protobuf.Timestamp
-	32, // 10: honua.gitops.v1.LeaderChange.leaderless:type_name -> google.protobuf.Duration
-	11, // 11: honua.gitops.v1.Attention.entries:type_name -> honua.gitops.v1.AttentionEntry
-	13, // 12: honua.gitops.v1.ListMembersResponse.members:type_name -> honua.gitops.v1.Member
-	30, // 13: honua.gitops.v1.SaveSnapshotRequest.consistency:type_name -> honua.gitops.v1.Consistency
-	26, // 14: honua.gitops.v1.RestoreSnapshotRequest.header:type_name -> honua.gitops.v1.RestoreSnapshotHeader
-	33, // 15: honua.gitops.v1.RestoreSnapshotResponse.approved_deployments:type_name -> honua.gitops.v1.Deployment
-	7,  // 16: honua.gitops.v1.ClusterService.GetStatus:input_type -> honua.gitops.v1.GetStatusRequest
-	12, // 17: honua.gitops.v1.ClusterService.ListMembers:input_type -> honua.gitops.v1.ListMembersRequest
-	15, // 18: honua.gitops.v1.ClusterService.AddServer:input_type -> honua.gitops.v1.AddServerRequest
-	17, // 19: honua.gitops.v1.ClusterService.RemoveServer:input_type -> honua.gitops.v1.RemoveServerRequest
-	19, // 20: honua.gitops.v1.ClusterService.TransferLeadership:input_type -> honua.gitops.v1.TransferLeadershipRequest
-	21, // 21: honua.gitops.v1.ClusterService.FinishUpgrade:input_type -> honua.gitops.v1.FinishUpgradeRequest
-	1,  // 22: honua.gitops.v1.ClusterService.ChangeGossipKey:input_type -> honua.gitops.v1.ChangeGossipKeyRequest
-	4,  // 23: honua.gitops.v1.ClusterService.ListGossipKeys:input_type -> honua.gitops.v1.ListGossipKeysRequest
-	23, // 24: honua.gitops.v1.ClusterService.SaveSnapshot:input_type -> honua.gitops.v1.SaveSnapshotRequest
-	25, // 25: honua.gitops.v1.ClusterService.RestoreSnapshot:input_type -> honua.gitops.v1.RestoreSnapshotRequest
-	8,  // 26: honua.gitops.v1.ClusterService.GetStatus:output_type -> honua.gitops.v1.GetStatusResponse
-	14, // 27: honua.gitops.v1.ClusterService.ListMembers:output_type -> honua.gitops.v1.ListMembersResponse
-	16, // 28: honua.gitops.v1.ClusterService.AddServer:output_type -> honua.gitops.v1.AddServerResponse
-	18, // 29: honua.gitops.v1.ClusterService.RemoveServer:output_type -> honua.gitops.v1.RemoveServerResponse
-	20, // 30: honua.gitops.v1.ClusterService.TransferLeadership:output_type -> honua.gitops.v1.TransferLeadershipResponse
-	22, // 31: honua.gitops.v1.ClusterService.FinishUpgrade:output_type -> honua.gitops.v1.FinishUpgradeResponse
-	2,  // 32: honua.gitops.v1.ClusterService.ChangeGossipKey:output_type -> honua.gitops.v1.ChangeGossipKeyResponse
-	5,  // 33: honua.gitops.v1.ClusterService.ListGossipKeys:output_type -> honua.gitops.v1.ListGossipKeysResponse
-	24, // 34: honua.gitops.v1.ClusterService.SaveSnapshot:output_type -> honua.gitops.v1.SaveSnapshotResponse
-	27, // 35: honua.gitops.v1.ClusterService.RestoreSnapshot:output_type -> honua.gitops.v1.RestoreSnapshotResponse
-	26, // [26:36] is the sub-list for method output_type
-	16, // [16:26] is the sub-list for method input_type
-	16, // [16:16] is the sub-list for extension type_name
-	16, // [16:16] is the sub-list for extension extendee
-	0,  // [0:16] is the sub-list for field type_name
+	31, // 7: honua.gitops.v1.GetStatusResponse.failing_links:type_name -> honua.gitops.v1.FailingLink
+	10, // 8: honua.gitops.v1.GetStatusResponse.attention:type_name -> honua.gitops.v1.Attention
+	9,  // 9: honua.gitops.v1.GetStatusResponse.leader_changes:type_name -> honua.gitops.v1.LeaderChange
+	32, // 10: honua.gitops.v1.LeaderChange.time:type_name -> google.protobuf.Timestamp
+	33, // 11: honua.gitops.v1.LeaderChange.leaderless:type_name -> google.protobuf.Duration
+	11, // 12: honua.gitops.v1.Attention.entries:type_name -> honua.gitops.v1.AttentionEntry
+	13, // 13: honua.gitops.v1.ListMembersResponse.members:type_name -> honua.gitops.v1.Member
+	30, // 14: honua.gitops.v1.SaveSnapshotRequest.consistency:type_name -> honua.gitops.v1.Consistency
+	26, // 15: honua.gitops.v1.RestoreSnapshotRequest.header:type_name -> honua.gitops.v1.RestoreSnapshotHeader
+	34, // 16: honua.gitops.v1.RestoreSnapshotResponse.approved_deployments:type_name -> honua.gitops.v1.Deployment
+	7,  // 17: honua.gitops.v1.ClusterService.GetStatus:input_type -> honua.gitops.v1.GetStatusRequest
+	12, // 18: honua.gitops.v1.ClusterService.ListMembers:input_type -> honua.gitops.v1.ListMembersRequest
+	15, // 19: honua.gitops.v1.ClusterService.AddServer:input_type -> honua.gitops.v1.AddServerRequest
+	17, // 20: honua.gitops.v1.ClusterService.RemoveServer:input_type -> honua.gitops.v1.RemoveServerRequest
+	19, // 21: honua.gitops.v1.ClusterService.TransferLeadership:input_type -> honua.gitops.v1.TransferLeadershipRequest
+	21, // 22: honua.gitops.v1.ClusterService.FinishUpgrade:input_type -> honua.gitops.v1.FinishUpgradeRequest
+	1,  // 23: honua.gitops.v1.ClusterService.ChangeGossipKey:input_type -> honua.gitops.v1.ChangeGossipKeyRequest
+	4,  // 24: honua.gitops.v1.ClusterService.ListGossipKeys:input_type -> honua.gitops.v1.ListGossipKeysRequest
+	23, // 25: honua.gitops.v1.ClusterService.SaveSnapshot:input_type -> honua.gitops.v1.SaveSnapshotRequest
+	25, // 26: honua.gitops.v1.ClusterService.RestoreSnapshot:input_type -> honua.gitops.v1.RestoreSnapshotRequest
+	8,  // 27: honua.gitops.v1.ClusterService.GetStatus:output_type -> honua.gitops.v1.GetStatusResponse
+	14, // 28: honua.gitops.v1.ClusterService.ListMembers:output_type -> honua.gitops.v1.ListMembersResponse
+	16, // 29: honua.gitops.v1.ClusterService.AddServer:output_type -> honua.gitops.v1.AddServerResponse
+	18, // 30: honua.gitops.v1.ClusterService.RemoveServer:output_type -> honua.gitops.v1.RemoveServerResponse
+	20, // 31: honua.gitops.v1.ClusterService.TransferLeadership:output_type -> honua.gitops.v1.TransferLeadershipResponse
+	22, // 32: honua.gitops.v1.ClusterService.FinishUpgrade:output_type -> honua.gitops.v1.FinishUpgradeResponse
+	2,  // 33: honua.gitops.v1.ClusterService.ChangeGossipKey:output_type -> honua.gitops.v1.ChangeGossipKeyResponse
+	5,  // 34: honua.gitops.v1.ClusterService.ListGossipKeys:output_type -> honua.gitops.v1.ListGossipKeysResponse
+	24, // 35: honua.gitops.v1.ClusterService.SaveSnapshot:output_type -> honua.gitops.v1.SaveSnapshotResponse
+	27, // 36: honua.gitops.v1.ClusterService.RestoreSnapshot:output_type -> honua.gitops.v1.RestoreSnapshotResponse
+	27, // [27:37] is the sub-list for method output_type
+	17, // [17:27] is the sub-list for method input_type
+	17, // [17:17] is the sub-list for extension type_name
+	17, // [17:17] is the sub-list for extension extendee
+	0,  // [0:17] is the sub-list for field type_name
 }
 
 func init() { file_honua_gitops_v1_cluster_service_proto_init() }
@@ -2271,6 +2283,7 @@ func file_honua_gitops_v1_cluster_service_proto_init() {
 	if File_honua_gitops_v1_cluster_service_proto != nil {
 		return
 	}
+	file_honua_gitops_v1_link_service_proto_init()
 	file_honua_gitops_v1_types_proto_init()
 	file_honua_gitops_v1_cluster_service_proto_msgTypes[7].OneofWrappers = []any{}
 	type x struct{}

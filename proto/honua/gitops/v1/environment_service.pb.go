@@ -226,9 +226,11 @@ type GetEnvironmentResponse struct {
 	// Node ids, sorted. Empty unless replicas_behind_activation is set.
 	ReplicasBehind []string `protobuf:"bytes,6,rep,name=replicas_behind,json=replicasBehind,proto3" json:"replicas_behind,omitempty"`
 	// The same for voters. Nodes before 0.6.0 leave it empty.
-	VotersBehind  []string `protobuf:"bytes,7,rep,name=voters_behind,json=votersBehind,proto3" json:"voters_behind,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	VotersBehind []string `protobuf:"bytes,7,rep,name=voters_behind,json=votersBehind,proto3" json:"voters_behind,omitempty"`
+	// All members that may still serve an earlier activation, including those that are unavailable or not ready.
+	NodesUnconfirmed []string `protobuf:"bytes,8,rep,name=nodes_unconfirmed,json=nodesUnconfirmed,proto3" json:"nodes_unconfirmed,omitempty"`
+	unknownFields    protoimpl.UnknownFields
+	sizeCache        protoimpl.SizeCache
 }
 
 func (x *GetEnvironmentResponse) Reset() {
@@ -306,6 +308,13 @@ func (x *GetEnvironmentResponse) GetReplicasBehind() []string {
 func (x *GetEnvironmentResponse) GetVotersBehind() []string {
 	if x != nil {
 		return x.VotersBehind
+	}
+	return nil
+}
+
+func (x *GetEnvironmentResponse) GetNodesUnconfirmed() []string {
+	if x != nil {
+		return x.NodesUnconfirmed
 	}
 	return nil
 }
@@ -1566,7 +1575,7 @@ const file_honua_gitops_v1_environment_service_proto_rawDesc = "" +
 	"\vconsistency\x18\x02 \x01(\x0e2\x1c.honua.gitops.v1.ConsistencyR\vconsistency\x123\n" +
 	"\x15include_configuration\x18\x03 \x01(\bR\x14includeConfiguration\x12\x16\n" +
 	"\x06commit\x18\x04 \x01(\tR\x06commit\x12<\n" +
-	"\x1areplicas_behind_activation\x18\x05 \x01(\x04R\x18replicasBehindActivation\"\xfd\x02\n" +
+	"\x1areplicas_behind_activation\x18\x05 \x01(\x04R\x18replicasBehindActivation\"\xaa\x03\n" +
 	"\x16GetEnvironmentResponse\x12>\n" +
 	"\venvironment\x18\x01 \x01(\v2\x1c.honua.gitops.v1.EnvironmentR\venvironment\x12#\n" +
 	"\rapplied_index\x18\x02 \x01(\x04R\fappliedIndex\x12.\n" +
@@ -1575,7 +1584,8 @@ const file_honua_gitops_v1_environment_service_proto_rawDesc = "" +
 	"\n" +
 	"brought_by\x18\x05 \x01(\v2\x1b.honua.gitops.v1.DeploymentR\tbroughtBy\x12'\n" +
 	"\x0freplicas_behind\x18\x06 \x03(\tR\x0ereplicasBehind\x12#\n" +
-	"\rvoters_behind\x18\a \x03(\tR\fvotersBehind\"\xb7\x01\n" +
+	"\rvoters_behind\x18\a \x03(\tR\fvotersBehind\x12+\n" +
+	"\x11nodes_unconfirmed\x18\b \x03(\tR\x10nodesUnconfirmed\"\xb7\x01\n" +
 	"\rConfiguration\x12\x16\n" +
 	"\x06digest\x18\x01 \x01(\tR\x06digest\x12A\n" +
 	"\bsettings\x18\x02 \x03(\v2%.honua.gitops.v1.ConfigurationSettingR\bsettings\x12K\n" +

@@ -147,7 +147,9 @@ type LostLeader struct {
 	// The name under which the process campaigned.
 	Process string `protobuf:"bytes,3,opt,name=process,proto3" json:"process,omitempty"`
 	// The caller has only heard nothing from the process, and has not seen it exit.
-	Silent        bool `protobuf:"varint,4,opt,name=silent,proto3" json:"silent,omitempty"`
+	Silent bool `protobuf:"varint,4,opt,name=silent,proto3" json:"silent,omitempty"`
+	// The caller still gets heartbeats, but cannot exchange calls or entries with the process.
+	Unreachable   bool `protobuf:"varint,5,opt,name=unreachable,proto3" json:"unreachable,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -206,6 +208,13 @@ func (x *LostLeader) GetProcess() string {
 func (x *LostLeader) GetSilent() bool {
 	if x != nil {
 		return x.Silent
+	}
+	return false
+}
+
+func (x *LostLeader) GetUnreachable() bool {
+	if x != nil {
+		return x.Unreachable
 	}
 	return false
 }
@@ -651,13 +660,14 @@ const file_honua_gitops_v1_group_service_proto_rawDesc = "" +
 	"\bpause_ms\x18\x03 \x01(\x03R\apauseMs\x12!\n" +
 	"\fpause_reason\x18\x04 \x01(\tR\vpauseReason\"/\n" +
 	"\x17CheckRepositoryResponse\x12\x14\n" +
-	"\x05error\x18\x01 \x01(\tR\x05error\"k\n" +
+	"\x05error\x18\x01 \x01(\tR\x05error\"\x8d\x01\n" +
 	"\n" +
 	"LostLeader\x12\x12\n" +
 	"\x04term\x18\x01 \x01(\x04R\x04term\x12\x17\n" +
 	"\anode_id\x18\x02 \x01(\tR\x06nodeId\x12\x18\n" +
 	"\aprocess\x18\x03 \x01(\tR\aprocess\x12\x16\n" +
-	"\x06silent\x18\x04 \x01(\bR\x06silent\"@\n" +
+	"\x06silent\x18\x04 \x01(\bR\x06silent\x12 \n" +
+	"\vunreachable\x18\x05 \x01(\bR\vunreachable\"@\n" +
 	"\x14ReportTermEndRequest\x12\x12\n" +
 	"\x04term\x18\x01 \x01(\x04R\x04term\x12\x14\n" +
 	"\x05cause\x18\x02 \x01(\tR\x05cause\"\x17\n" +

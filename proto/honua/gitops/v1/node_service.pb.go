@@ -1800,10 +1800,11 @@ func (x *VerifyResponse) GetProblems() []string {
 type GetNodeStatusRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// What the leader knows already, so that settings travel only when they differ.
-	SettingsDigest    string `protobuf:"bytes,1,opt,name=settings_digest,json=settingsDigest,proto3" json:"settings_digest,omitempty"`
-	IncludeLayerFiles bool   `protobuf:"varint,10,opt,name=include_layer_files,json=includeLayerFiles,proto3" json:"include_layer_files,omitempty"`
-	unknownFields     protoimpl.UnknownFields
-	sizeCache         protoimpl.SizeCache
+	SettingsDigest       string `protobuf:"bytes,1,opt,name=settings_digest,json=settingsDigest,proto3" json:"settings_digest,omitempty"`
+	IncludeLayerFiles    bool   `protobuf:"varint,10,opt,name=include_layer_files,json=includeLayerFiles,proto3" json:"include_layer_files,omitempty"`
+	IncludeLeaderChanges bool   `protobuf:"varint,40,opt,name=include_leader_changes,json=includeLeaderChanges,proto3" json:"include_leader_changes,omitempty"`
+	unknownFields        protoimpl.UnknownFields
+	sizeCache            protoimpl.SizeCache
 }
 
 func (x *GetNodeStatusRequest) Reset() {
@@ -1846,6 +1847,13 @@ func (x *GetNodeStatusRequest) GetSettingsDigest() string {
 func (x *GetNodeStatusRequest) GetIncludeLayerFiles() bool {
 	if x != nil {
 		return x.IncludeLayerFiles
+	}
+	return false
+}
+
+func (x *GetNodeStatusRequest) GetIncludeLeaderChanges() bool {
+	if x != nil {
+		return x.IncludeLeaderChanges
 	}
 	return false
 }
@@ -2002,8 +2010,10 @@ type GetNodeStatusResponse struct {
 	Captures      []*ServedCapture `protobuf:"bytes,60,rep,name=captures,proto3" json:"captures,omitempty"`
 	// Why the node's last attempt to read the repository failed; empty if it succeeded, or if there was none.
 	RepositoryError string `protobuf:"bytes,80,opt,name=repository_error,json=repositoryError,proto3" json:"repository_error,omitempty"`
-	unknownFields   protoimpl.UnknownFields
-	sizeCache       protoimpl.SizeCache
+	// On request: the changes of leader that the node has seen, the newest first.
+	LeaderChanges []*LeaderChange `protobuf:"bytes,90,rep,name=leader_changes,json=leaderChanges,proto3" json:"leader_changes,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *GetNodeStatusResponse) Reset() {
@@ -2244,6 +2254,13 @@ func (x *GetNodeStatusResponse) GetRepositoryError() string {
 		return x.RepositoryError
 	}
 	return ""
+}
+
+func (x *GetNodeStatusResponse) GetLeaderChanges() []*LeaderChange {
+	if x != nil {
+		return x.LeaderChanges
+	}
+	return nil
 }
 
 // ServedCapture is what a node knows of one captured table.
@@ -2689,7 +2706,7 @@ var File_honua_gitops_v1_node_service_proto protoreflect.FileDescriptor
 
 const file_honua_gitops_v1_node_service_proto_rawDesc = "" +
 	"\n" +
-	"\"honua/gitops/v1/node_service.proto\x12\x0fhonua.gitops.v1\x1a\x1dhonua/gitops/v1/command.proto\x1a\x1bhonua/gitops/v1/types.proto\"\xc7\x03\n" +
+	"\"honua/gitops/v1/node_service.proto\x12\x0fhonua.gitops.v1\x1a%honua/gitops/v1/cluster_service.proto\x1a\x1dhonua/gitops/v1/command.proto\x1a\x1bhonua/gitops/v1/types.proto\"\xc7\x03\n" +
 	"\vJoinRequest\x12\x17\n" +
 	"\anode_id\x18\x01 \x01(\tR\x06nodeId\x12 \n" +
 	"\vincarnation\x18\x02 \x01(\tR\vincarnation\x12!\n" +
@@ -2836,11 +2853,12 @@ const file_honua_gitops_v1_node_service_proto_rawDesc = "" +
 	"\vincarnation\x18\x02 \x01(\tR\vincarnation\x12\x16\n" +
 	"\x06served\x18\x03 \x01(\bR\x06served\x12\x16\n" +
 	"\x06failed\x18\x04 \x01(\bR\x06failed\x12\x1a\n" +
-	"\bproblems\x18\x05 \x03(\tR\bproblems\"o\n" +
+	"\bproblems\x18\x05 \x03(\tR\bproblems\"\xa5\x01\n" +
 	"\x14GetNodeStatusRequest\x12'\n" +
 	"\x0fsettings_digest\x18\x01 \x01(\tR\x0esettingsDigest\x12.\n" +
 	"\x13include_layer_files\x18\n" +
-	" \x01(\bR\x11includeLayerFiles\"\x9f\x02\n" +
+	" \x01(\bR\x11includeLayerFiles\x124\n" +
+	"\x16include_leader_changes\x18( \x01(\bR\x14includeLeaderChanges\"\x9f\x02\n" +
 	"\rServedContent\x12 \n" +
 	"\venvironment\x18\x01 \x01(\tR\venvironment\x12\x14\n" +
 	"\x05epoch\x18\x02 \x01(\x04R\x05epoch\x12)\n" +
@@ -2849,7 +2867,7 @@ const file_honua_gitops_v1_node_service_proto_rawDesc = "" +
 	"\ahealthy\x18\x05 \x01(\bR\ahealthy\x12\x18\n" +
 	"\amessage\x18\x06 \x01(\tR\amessage\x12#\n" +
 	"\rbroken_layers\x18\a \x03(\tR\fbrokenLayers\x12:\n" +
-	"\x06faults\x18\b \x03(\v2\".honua.gitops.v1.ServingFaultValueR\x06faults\"\xa6\v\n" +
+	"\x06faults\x18\b \x03(\v2\".honua.gitops.v1.ServingFaultValueR\x06faults\"\xec\v\n" +
 	"\x15GetNodeStatusResponse\x12\x17\n" +
 	"\anode_id\x18\x01 \x01(\tR\x06nodeId\x12 \n" +
 	"\vincarnation\x18\x02 \x01(\tR\vincarnation\x12\x18\n" +
@@ -2885,7 +2903,8 @@ const file_honua_gitops_v1_node_service_proto_rawDesc = "" +
 	"\tshortages\x18* \x03(\v25.honua.gitops.v1.GetNodeStatusResponse.ShortagesEntryR\tshortages\x12%\n" +
 	"\x0eenabled_format\x18\x17 \x01(\rR\renabledFormat\x12:\n" +
 	"\bcaptures\x18< \x03(\v2\x1e.honua.gitops.v1.ServedCaptureR\bcaptures\x12)\n" +
-	"\x10repository_error\x18P \x01(\tR\x0frepositoryError\x1a>\n" +
+	"\x10repository_error\x18P \x01(\tR\x0frepositoryError\x12D\n" +
+	"\x0eleader_changes\x18Z \x03(\v2\x1d.honua.gitops.v1.LeaderChangeR\rleaderChanges\x1a>\n" +
 	"\x10OwnSettingsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\x1a=\n" +
@@ -3002,8 +3021,9 @@ var file_honua_gitops_v1_node_service_proto_goTypes = []any{
 	(*Caller)(nil),                // 38: honua.gitops.v1.Caller
 	(*ServingFaultValue)(nil),     // 39: honua.gitops.v1.ServingFaultValue
 	(*BackupStatus)(nil),          // 40: honua.gitops.v1.BackupStatus
-	(*DriftFinding)(nil),          // 41: honua.gitops.v1.DriftFinding
-	(*RowReport)(nil),             // 42: honua.gitops.v1.RowReport
+	(*LeaderChange)(nil),          // 41: honua.gitops.v1.LeaderChange
+	(*DriftFinding)(nil),          // 42: honua.gitops.v1.DriftFinding
+	(*RowReport)(nil),             // 43: honua.gitops.v1.RowReport
 }
 var file_honua_gitops_v1_node_service_proto_depIdxs = []int32{
 	5,  // 0: honua.gitops.v1.GetPeerStateRequest.caller:type_name -> honua.gitops.v1.PeerIdentity
@@ -3025,40 +3045,41 @@ var file_honua_gitops_v1_node_service_proto_depIdxs = []int32{
 	35, // 16: honua.gitops.v1.GetNodeStatusResponse.layer_files:type_name -> honua.gitops.v1.GetNodeStatusResponse.LayerFilesEntry
 	36, // 17: honua.gitops.v1.GetNodeStatusResponse.shortages:type_name -> honua.gitops.v1.GetNodeStatusResponse.ShortagesEntry
 	27, // 18: honua.gitops.v1.GetNodeStatusResponse.captures:type_name -> honua.gitops.v1.ServedCapture
-	41, // 19: honua.gitops.v1.InspectDriftResponse.findings:type_name -> honua.gitops.v1.DriftFinding
-	37, // 20: honua.gitops.v1.InspectDriftResponse.data_files:type_name -> honua.gitops.v1.InspectDriftResponse.DataFilesEntry
-	42, // 21: honua.gitops.v1.InspectDriftResponse.rows:type_name -> honua.gitops.v1.RowReport
-	0,  // 22: honua.gitops.v1.PeerService.Join:input_type -> honua.gitops.v1.JoinRequest
-	2,  // 23: honua.gitops.v1.PeerService.GetPeerState:input_type -> honua.gitops.v1.GetPeerStateRequest
-	11, // 24: honua.gitops.v1.PeerService.Propose:input_type -> honua.gitops.v1.ProposeRequest
-	13, // 25: honua.gitops.v1.PeerService.GetReadIndex:input_type -> honua.gitops.v1.GetReadIndexRequest
-	16, // 26: honua.gitops.v1.PeerService.Remove:input_type -> honua.gitops.v1.RemoveRequest
-	18, // 27: honua.gitops.v1.PeerService.Transfer:input_type -> honua.gitops.v1.TransferRequest
-	9,  // 28: honua.gitops.v1.PeerService.RaiseFormat:input_type -> honua.gitops.v1.RaiseFormatRequest
-	28, // 29: honua.gitops.v1.PeerService.ChangeKeyring:input_type -> honua.gitops.v1.ChangeKeyringRequest
-	32, // 30: honua.gitops.v1.PeerService.GetStateHash:input_type -> honua.gitops.v1.GetStateHashRequest
-	20, // 31: honua.gitops.v1.NodeService.Stage:input_type -> honua.gitops.v1.StageRequest
-	22, // 32: honua.gitops.v1.NodeService.Verify:input_type -> honua.gitops.v1.VerifyRequest
-	24, // 33: honua.gitops.v1.NodeService.GetNodeStatus:input_type -> honua.gitops.v1.GetNodeStatusRequest
-	30, // 34: honua.gitops.v1.NodeService.InspectDrift:input_type -> honua.gitops.v1.InspectDriftRequest
-	1,  // 35: honua.gitops.v1.PeerService.Join:output_type -> honua.gitops.v1.JoinResponse
-	8,  // 36: honua.gitops.v1.PeerService.GetPeerState:output_type -> honua.gitops.v1.GetPeerStateResponse
-	12, // 37: honua.gitops.v1.PeerService.Propose:output_type -> honua.gitops.v1.ProposeResponse
-	14, // 38: honua.gitops.v1.PeerService.GetReadIndex:output_type -> honua.gitops.v1.GetReadIndexResponse
-	17, // 39: honua.gitops.v1.PeerService.Remove:output_type -> honua.gitops.v1.RemoveResponse
-	19, // 40: honua.gitops.v1.PeerService.Transfer:output_type -> honua.gitops.v1.TransferResponse
-	10, // 41: honua.gitops.v1.PeerService.RaiseFormat:output_type -> honua.gitops.v1.RaiseFormatResponse
-	29, // 42: honua.gitops.v1.PeerService.ChangeKeyring:output_type -> honua.gitops.v1.ChangeKeyringResponse
-	33, // 43: honua.gitops.v1.PeerService.GetStateHash:output_type -> honua.gitops.v1.GetStateHashResponse
-	21, // 44: honua.gitops.v1.NodeService.Stage:output_type -> honua.gitops.v1.StageResponse
-	23, // 45: honua.gitops.v1.NodeService.Verify:output_type -> honua.gitops.v1.VerifyResponse
-	26, // 46: honua.gitops.v1.NodeService.GetNodeStatus:output_type -> honua.gitops.v1.GetNodeStatusResponse
-	31, // 47: honua.gitops.v1.NodeService.InspectDrift:output_type -> honua.gitops.v1.InspectDriftResponse
-	35, // [35:48] is the sub-list for method output_type
-	22, // [22:35] is the sub-list for method input_type
-	22, // [22:22] is the sub-list for extension type_name
-	22, // [22:22] is the sub-list for extension extendee
-	0,  // [0:22] is the sub-list for field type_name
+	41, // 19: honua.gitops.v1.GetNodeStatusResponse.leader_changes:type_name -> honua.gitops.v1.LeaderChange
+	42, // 20: honua.gitops.v1.InspectDriftResponse.findings:type_name -> honua.gitops.v1.DriftFinding
+	37, // 21: honua.gitops.v1.InspectDriftResponse.data_files:type_name -> honua.gitops.v1.InspectDriftResponse.DataFilesEntry
+	43, // 22: honua.gitops.v1.InspectDriftResponse.rows:type_name -> honua.gitops.v1.RowReport
+	0,  // 23: honua.gitops.v1.PeerService.Join:input_type -> honua.gitops.v1.JoinRequest
+	2,  // 24: honua.gitops.v1.PeerService.GetPeerState:input_type -> honua.gitops.v1.GetPeerStateRequest
+	11, // 25: honua.gitops.v1.PeerService.Propose:input_type -> honua.gitops.v1.ProposeRequest
+	13, // 26: honua.gitops.v1.PeerService.GetReadIndex:input_type -> honua.gitops.v1.GetReadIndexRequest
+	16, // 27: honua.gitops.v1.PeerService.Remove:input_type -> honua.gitops.v1.RemoveRequest
+	18, // 28: honua.gitops.v1.PeerService.Transfer:input_type -> honua.gitops.v1.TransferRequest
+	9,  // 29: honua.gitops.v1.PeerService.RaiseFormat:input_type -> honua.gitops.v1.RaiseFormatRequest
+	28, // 30: honua.gitops.v1.PeerService.ChangeKeyring:input_type -> honua.gitops.v1.ChangeKeyringRequest
+	32, // 31: honua.gitops.v1.PeerService.GetStateHash:input_type -> honua.gitops.v1.GetStateHashRequest
+	20, // 32: honua.gitops.v1.NodeService.Stage:input_type -> honua.gitops.v1.StageRequest
+	22, // 33: honua.gitops.v1.NodeService.Verify:input_type -> honua.gitops.v1.VerifyRequest
+	24, // 34: honua.gitops.v1.NodeService.GetNodeStatus:input_type -> honua.gitops.v1.GetNodeStatusRequest
+	30, // 35: honua.gitops.v1.NodeService.InspectDrift:input_type -> honua.gitops.v1.InspectDriftRequest
+	1,  // 36: honua.gitops.v1.PeerService.Join:output_type -> honua.gitops.v1.JoinResponse
+	8,  // 37: honua.gitops.v1.PeerService.GetPeerState:output_type -> honua.gitops.v1.GetPeerStateResponse
+	12, // 38: honua.gitops.v1.PeerService.Propose:output_type -> honua.gitops.v1.ProposeResponse
+	14, // 39: honua.gitops.v1.PeerService.GetReadIndex:output_type -> honua.gitops.v1.GetReadIndexResponse
+	17, // 40: honua.gitops.v1.PeerService.Remove:output_type -> honua.gitops.v1.RemoveResponse
+	19, // 41: honua.gitops.v1.PeerService.Transfer:output_type -> honua.gitops.v1.TransferResponse
+	10, // 42: honua.gitops.v1.PeerService.RaiseFormat:output_type -> honua.gitops.v1.RaiseFormatResponse
+	29, // 43: honua.gitops.v1.PeerService.ChangeKeyring:output_type -> honua.gitops.v1.ChangeKeyringResponse
+	33, // 44: honua.gitops.v1.PeerService.GetStateHash:output_type -> honua.gitops.v1.GetStateHashResponse
+	21, // 45: honua.gitops.v1.NodeService.Stage:output_type -> honua.gitops.v1.StageResponse
+	23, // 46: honua.gitops.v1.NodeService.Verify:output_type -> honua.gitops.v1.VerifyResponse
+	26, // 47: honua.gitops.v1.NodeService.GetNodeStatus:output_type -> honua.gitops.v1.GetNodeStatusResponse
+	31, // 48: honua.gitops.v1.NodeService.InspectDrift:output_type -> honua.gitops.v1.InspectDriftResponse
+	36, // [36:49] is the sub-list for method output_type
+	23, // [23:36] is the sub-list for method input_type
+	23, // [23:23] is the sub-list for extension type_name
+	23, // [23:23] is the sub-list for extension extendee
+	0,  // [0:23] is the sub-list for field type_name
 }
 
 func init() { file_honua_gitops_v1_node_service_proto_init() }
@@ -3066,6 +3087,7 @@ func file_honua_gitops_v1_node_service_proto_init() {
 	if File_honua_gitops_v1_node_service_proto != nil {
 		return
 	}
+	file_honua_gitops_v1_cluster_service_proto_init()
 	file_honua_gitops_v1_command_proto_init()
 	file_honua_gitops_v1_types_proto_init()
 	type x struct{}
