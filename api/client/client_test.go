@@ -336,7 +336,7 @@ func TestWhyACallEnded(t *testing.T) {
 		}
 	}
 	// The answer of a node whose caller gave up says nothing about the node.
-	node, _ := c.pool.pick(time.Now())
+	node := c.pool.endpoints[0]
 	done, err := attempt(c, attempts{call: call{effect: once}}).failed(canceled, node, false, status.Error(codes.Canceled, "context canceled"))
 	if !done || !errors.Is(err, ErrCanceled) {
 		t.Errorf("%v", err)

@@ -33,9 +33,6 @@ func (e *endpoint) connect(ctx context.Context) (*grpc.ClientConn, error) {
 	if err != nil {
 		return nil, err
 	}
-	if conn.GetState() == connectivity.Ready {
-		return conn, nil
-	}
 	bounded, cancel := context.WithTimeout(ctx, e.timeout)
 	defer cancel()
 	if ready(bounded, conn) {
@@ -82,6 +79,17 @@ func (e *endpoint) acquire() (*grpc.ClientConn, error) {
 	}
 	e.calls[e.current]++
 	return e.current, nil
+}
+
+// acquireIfReady is like acquire, but returns nil unless the connection is established.
+func (e *endpoint) acquireIfReady() *grpc.ClientConn {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	if e.current == nil || e.current.GetState() != connectivity.Ready {
+		return nil
+	}
+	e.calls[e.current]++
+	return e.current
 }
 
 // retire makes later calls dial again. Running calls keep the connection, so the caller must not have released it yet.

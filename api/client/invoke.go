@@ -58,6 +58,8 @@ type attempts struct {
 	call    call
 	options []grpc.CallOption
 	started time.Time
+	// made counts the attempts that reached a node.
+	made int
 	// silence is how long the next node may take to answer.
 	silence time.Duration
 	// unknown is set once an attempt may have been executed.
@@ -79,10 +81,10 @@ func (a *attempts) next(ctx context.Context, reply any) (done bool, err error) {
 	if a.tooLate(ctx) {
 		return true, a.failure(ErrNoLeader)
 	}
-	node, fresh := a.client.pool.pick(time.Now())
-	conn, err := node.connect(ctx)
+	nodes, fresh := a.client.pool.candidates(time.Now())
+	node, conn, err := a.client.connect(ctx, nodes)
 	if err != nil {
-		return a.unreachable(ctx, node, fresh, err)
+		return a.unreachable(ctx, fresh, err)
 	}
 	defer node.release(conn)
 	a.lost = time.Time{}
@@ -90,6 +92,10 @@ func (a *attempts) next(ctx context.Context, reply any) (done bool, err error) {
 	if err != nil {
 		a.last = err
 		return true, a.failure(ErrRefused)
+	}
+	a.made++
+	if a.made < len(a.client.config.Addresses) {
+		authorized = metadata.AppendToOutgoingContext(authorized, connection.FailFastHeader, "true")
 	}
 	attempt, cancel := a.limit(authorized)
 	var trailer metadata.MD
@@ -129,14 +135,12 @@ func (a *attempts) tooLate(ctx context.Context) bool {
 	return a.answered && !a.unknown && a.call.effect != reads && time.Until(deadline) < min(lastAttempt, budget/4)
 }
 
-// unreachable continues with the next node, after a pause if all of them were tried.
-func (a *attempts) unreachable(ctx context.Context, node *endpoint, fresh bool, err error) (bool, error) {
+// unreachable decides whether another attempt follows one that could not connect. It pauses if all nodes are avoided.
+func (a *attempts) unreachable(ctx context.Context, fresh bool, err error) (bool, error) {
 	if errors.Is(err, ErrClosed) {
 		return true, a.failure(ErrClosed)
 	}
 	now := time.Now()
-	a.client.pool.avoid(node, now.Add(avoidUnreachable))
-	a.client.config.Logger.Debug("node unreachable", "address", node.address, "error", err)
 	if ctx.Err() != nil {
 		return true, a.ended(ctx)
 	}
@@ -167,6 +171,9 @@ func (a *attempts) failed(ctx context.Context, node *endpoint, silent bool, err 
 		a.unknown = a.unknown && opinion != decided
 		return true, a.failure(ErrRefused)
 	case ctx.Err() != nil:
+		if errors.Is(ctx.Err(), context.DeadlineExceeded) { // the next call should not hang on the same node
+			a.client.moveOn(node, false, err)
+		}
 		return true, a.ended(ctx)
 	case opinion == broken, opinion == unclear && a.call.effect == once:
 		return true, a.failure(ErrFailed)

@@ -1,6 +1,7 @@
 package client
 
 import (
+	"slices"
 	"sync"
 	"time"
 )
@@ -28,29 +29,33 @@ func newPool(addresses []string, open func(string) *endpoint) *pool {
 	return p
 }
 
-// pick returns the current endpoint, or the next one that is not avoided. If all are avoided, it returns the one whose
-// time ends first, and fresh is false.
-func (p *pool) pick(now time.Time) (chosen *endpoint, fresh bool) {
+// candidates returns the endpoints that are not avoided, from the current one on. If all are avoided, it returns the one
+// whose time ends first, and fresh is false.
+func (p *pool) candidates(now time.Time) (nodes []*endpoint, fresh bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	best := p.endpoints[p.current]
 	for i := range p.endpoints {
 		candidate := p.endpoints[(p.current+i)%len(p.endpoints)]
 		if !p.avoided[candidate].After(now) {
-			return candidate, true
+			nodes = append(nodes, candidate)
 		}
 		if p.avoided[candidate].Before(p.avoided[best]) {
 			best = candidate
 		}
 	}
-	return best, false
+	if len(nodes) == 0 {
+		return []*endpoint{best}, false
+	}
+	return nodes, true
 }
 
-// avoid keeps an endpoint from being chosen until a time.
+// avoid keeps an endpoint from being chosen until a time. After that, the others still have their turn first.
 func (p *pool) avoid(e *endpoint, until time.Time) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.avoided[e] = until
+	p.current = (slices.Index(p.endpoints, e) + 1) % len(p.endpoints)
 }
 
 // prefer makes an endpoint that answered the current one.

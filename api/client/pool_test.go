@@ -12,7 +12,8 @@ func namedPool(addresses ...string) *pool {
 
 func (p *pool) picks(t *testing.T, at time.Time, address string, fresh bool) *endpoint {
 	t.Helper()
-	node, isFresh := p.pick(at)
+	nodes, isFresh := p.candidates(at)
+	node := nodes[0]
 	if node.address != address || isFresh != fresh {
 		t.Errorf("it picks %s, fresh %v; not %s, %v", node.address, isFresh, address, fresh)
 	}
@@ -61,4 +62,14 @@ func TestPoolFollowsHints(t *testing.T) {
 	}
 	p.hint("one more", now)
 	p.picks(t, now, fmt.Sprint("new", maxHinted-1), true)
+}
+
+// The pause between two attempts can outlast the time for which a node is avoided.
+func TestPoolMovesOnAfterARefusal(t *testing.T) {
+	p := newPool([]string{"a", "b", "c"}, func(address string) *endpoint { return &endpoint{address: address} })
+	now := time.Now()
+	for _, address := range []string{"a", "b", "c", "a"} {
+		p.avoid(p.picks(t, now, address, true), now.Add(avoidUnhelpful))
+		now = now.Add(time.Second)
+	}
 }

@@ -47,13 +47,13 @@ func (c *Client) reach(ctx context.Context, method string) (*grpc.ClientConn, *e
 		if ctx.Err() != nil {
 			return nil, nil, a.ended(ctx)
 		}
-		node, fresh := c.pool.pick(time.Now())
-		conn, err := node.connect(ctx)
+		nodes, fresh := c.pool.candidates(time.Now())
+		node, conn, err := c.connect(ctx, nodes)
 		if err == nil {
 			c.pool.prefer(node)
 			return conn, node, nil
 		}
-		if done, err := a.unreachable(ctx, node, fresh, err); done {
+		if done, err := a.unreachable(ctx, fresh, err); done {
 			return nil, nil, err
 		}
 	}

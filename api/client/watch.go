@@ -7,8 +7,10 @@ import (
 	"time"
 
 	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/metadata"
 	"google.golang.org/grpc/status"
 
+	"github.com/honua-io/honua-gitops/internal/network/connection"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -83,6 +85,9 @@ func follow[M indexed](ctx context.Context, c *Client, after cursor, open opener
 
 // resume keeps a watch open. It returns nil when yield wants no more.
 func resume[M indexed](ctx context.Context, c *Client, after cursor, open opener[M], yield func(M) bool) error {
+	if len(c.config.Addresses) > 1 { // a node that is cut off would never send another event
+		ctx = metadata.AppendToOutgoingContext(ctx, connection.FailFastHeader, "true")
+	}
 	heard, broken := false, time.Time{}
 	for {
 		began, opened, received := after, time.Now(), false
