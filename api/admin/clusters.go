@@ -5,9 +5,7 @@ import (
 	"context"
 	"time"
 
-	"google.golang.org/protobuf/types/known/durationpb"
-	"google.golang.org/protobuf/types/known/timestamppb"
-
+	"github.com/honua-io/honua-gitops/internal/leaderchange"
 	"github.com/honua-io/honua-gitops/internal/requestid"
 	"github.com/honua-io/honua-gitops/internal/stopcheck"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
@@ -46,12 +44,12 @@ func (s *clusters) GetStatus(ctx context.Context, r *pb.GetStatusRequest) (*pb.G
 	if meta.Settings != nil {
 		answer.SettingsDigest = meta.Settings.FileDigest
 	}
-	for _, change := range status.LeaderChanges {
-		answer.LeaderChanges = append(answer.LeaderChanges, &pb.LeaderChange{
-			Time: timestamppb.New(change.Time), Term: change.Term, OldLeaderId: change.OldLeader, NewLeaderId: change.NewLeader,
-			Leaderless: durationpb.New(change.Leaderless), Cause: string(change.Cause), Description: change.Cause.Description(),
-		})
+	histories := [][]*pb.LeaderChange{leaderchange.Messages(status.LeaderChanges)}
+	for _, member := range members {
+		histories = append(histories, member.answer.GetLeaderChanges())
 	}
+	answer.LeaderChanges = leaderchange.Merge(histories...)
+	answer.FailingLinks = failingLinks(s.peerReports().Fresh(), members)
 	answer.Attention = s.attention(ctx, state, answer, members)
 	return answer, nil
 }

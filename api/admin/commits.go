@@ -135,7 +135,9 @@ func (s *commits) commitAnswer(ctx context.Context, state *fsm.State, env *fsm.E
 	if answer.GetState() != pb.CommitState_COMMIT_STATE_SERVED {
 		return answer, nil
 	}
-	answer.VotersBehind, answer.ReplicasBehind = s.nodesBehind(ctx, state, env, env.Active.Index)
+	lagging := s.nodesBehind(ctx, state, env, env.Active.Index)
+	answer.VotersBehind = lagging.voters
+	answer.ReplicasBehind = lagging.replicas
 	if behind := slices.Concat(answer.GetVotersBehind(), answer.GetReplicasBehind()); len(behind) > 0 {
 		answer.State = pb.CommitState_COMMIT_STATE_WAITING
 		answer.Reasons = commitReason("nodes_behind", "", "these nodes do not serve it yet: %s", strings.Join(behind, ", "))

@@ -58,16 +58,16 @@ func (c *core) diskRefusal(err error) error {
 	return c.hint(&problem{failure: NoQuorum, reason: "disk_hangs", message: err.Error() + "; ask another node"})
 }
 
-// linearize returns a current state (I8). It gives up as soon as this node's disk hangs.
+// linearize returns a current state (I8). It gives up once another node would serve the caller better.
 func (c *core) linearize(ctx context.Context) (*fsm.State, error) {
-	if err := c.checkDisk(); err != nil {
+	if err := c.checkUsable(ctx); err != nil {
 		return nil, err
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	refusal := make(chan error, 1)
 	watcher := time.AfterFunc(diskCheckInterval, func() { // most reads end before they need a goroutine
-		refusal <- c.awaitHungDisk(ctx)
+		refusal <- c.awaitUnusable(ctx)
 		cancel()
 	})
 	state, err := c.Reader.Linearize(ctx)
@@ -75,20 +75,24 @@ func (c *core) linearize(ctx context.Context) (*fsm.State, error) {
 	if watcher.Stop() {
 		return state, err
 	}
-	if hung := <-refusal; hung != nil && err != nil {
-		return nil, hung
+	if refused := <-refusal; refused != nil && err != nil {
+		return nil, refused
 	}
 	return state, err
 }
 
-// awaitHungDisk returns a refusal once this node's disk hangs, or nil when the context ends.
-func (c *core) awaitHungDisk(ctx context.Context) error {
+// awaitUnusable returns a refusal once a waiting read is better served by another node, or nil when the context ends.
+func (c *core) awaitUnusable(ctx context.Context) error {
 	for {
-		if err := c.checkDisk(); err != nil {
+		if err := c.checkUsable(ctx); err != nil {
 			return err
 		}
 		if !clock.Sleep(ctx, diskCheckInterval) {
 			return nil
+		}
+		// The read has taken half a second. A link that loses packets, or has just failed, is not reported as failing.
+		if status := c.Membership.Status(); failsFast(ctx) && status.LeaderID != status.NodeID {
+			return c.cutOffRefusal()
 		}
 	}
 }

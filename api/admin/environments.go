@@ -55,7 +55,10 @@ func (s *environments) GetEnvironment(ctx context.Context, r *pb.GetEnvironmentR
 		Environment: environmentStatus(state, e), AppliedIndex: state.Index(), Freeze: pauseMessage(state.Meta().Freeze),
 	}
 	answer.BroughtBy = deploymentMessage(state, broughtBy(state, e, r.GetCommit()))
-	answer.VotersBehind, answer.ReplicasBehind = s.nodesBehind(ctx, state, e, r.GetReplicasBehindActivation())
+	behind := s.nodesBehind(ctx, state, e, r.GetReplicasBehindActivation())
+	answer.VotersBehind = behind.voters
+	answer.ReplicasBehind = behind.replicas
+	answer.NodesUnconfirmed = behind.all
 	if r.GetIncludeConfiguration() {
 		answer.Configuration = s.configuration(state, e)
 	}

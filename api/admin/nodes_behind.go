@@ -10,11 +10,18 @@ import (
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
-// nodesBehind returns the nodes that may still get requests and do not serve an activation yet, sorted. It asks those that
-// have not reported the activation. One that does not respond counts until the leader marks it unavailable.
-func (c *core) nodesBehind(ctx context.Context, state *fsm.State, e *fsm.Environment, activation uint64) (voters, replicas []string) {
+// laggards are the members that may still serve an earlier activation. All lists are sorted.
+type laggards struct {
+	all []string
+	// voters and replicas are those worth waiting for: they are available, and may be ready.
+	voters, replicas []string
+}
+
+// nodesBehind returns the members that are not known to serve an activation. It calls the available ones that have not
+// reported it.
+func (c *core) nodesBehind(ctx context.Context, state *fsm.State, e *fsm.Environment, activation uint64) (behind laggards) {
 	if c.Nodes == nil || e.Active == nil || activation == 0 {
-		return nil, nil
+		return behind
 	}
 	target := &fsm.Active{Epoch: e.Active.Epoch, Index: activation}
 	reached := func(s *pb.ServedContent) bool {
@@ -27,25 +34,32 @@ func (c *core) nodesBehind(ctx context.Context, state *fsm.State, e *fsm.Environ
 		asking sync.WaitGroup
 	)
 	for n := range state.Nodes() {
-		if !nodecondition.Recorded(n, e.Name, target).Condition().Lags() {
+		if !nodecondition.Recorded(n, e.Name, target).Behind {
 			continue
 		}
 		asking.Go(func() {
-			status, _ := c.Nodes.NodeStatus(ctx, n.ID) // nil serves nothing, and is ready
-			if status.GetNotReady() || slices.ContainsFunc(status.GetServes(), reached) {
+			var status *pb.GetNodeStatusResponse // nil serves nothing, and is ready
+			if n.Available {
+				status, _ = c.Nodes.NodeStatus(ctx, n.ID)
+			}
+			if slices.ContainsFunc(status.GetServes(), reached) {
 				return
 			}
 			mu.Lock()
 			defer mu.Unlock()
-			if n.Voter {
-				voters = append(voters, n.ID)
-			} else {
-				replicas = append(replicas, n.ID)
+			behind.all = append(behind.all, n.ID)
+			switch {
+			case !n.Available, status.GetNotReady():
+			case n.Voter:
+				behind.voters = append(behind.voters, n.ID)
+			default:
+				behind.replicas = append(behind.replicas, n.ID)
 			}
 		})
 	}
 	asking.Wait()
-	slices.Sort(voters)
-	slices.Sort(replicas)
-	return voters, replicas
+	slices.Sort(behind.all)
+	slices.Sort(behind.voters)
+	slices.Sort(behind.replicas)
+	return behind
 }

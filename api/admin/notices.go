@@ -49,10 +49,7 @@ func (v serverView) problems() (found []health.Finding, reachable bool) {
 	}
 	switch {
 	case v.asked && v.answer == nil:
-		report(health.Finding{
-			Code: health.NodeDown.Code, Message: fmt.Sprintf("did not answer %s within %s", v.status.NodeID, inspectionTime),
-			Remedy: fmt.Sprintf("start it, or look at its log messages; %s has to be reachable", v.node.GRPCAddress),
-		})
+		report(v.silence())
 	case v.disk().Hangs():
 		found = append(found, v.disk().Findings()...)
 	case !v.node.Available:
@@ -100,12 +97,7 @@ func (v serverView) absence() (health.Finding, bool) {
 			Remedy: "it has nothing of the cluster until a leader admits it again",
 		}, true
 	case v.asked && v.answer == nil && !v.node.Available:
-		remedy := "start it, or look at its log messages"
-		if v.status.HasQuorum { // without a quorum no node can be removed
-			remedy += "; if it never comes back: honua cluster remove " + v.member.ID
-		}
-		message := fmt.Sprintf("did not answer %s, and has been unavailable since %s", v.status.NodeID, v.since())
-		return health.Finding{Code: health.NodeDown.Code, Message: message, Remedy: remedy}, true
+		return v.silence(), true
 	}
 	return health.Finding{}, false
 }

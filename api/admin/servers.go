@@ -11,6 +11,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/internal/nodecondition"
+	"github.com/honua-io/honua-gitops/internal/peerreport"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -22,6 +23,7 @@ const inspectionTime = 500 * time.Millisecond
 func (s *clusters) servers(ctx context.Context, state *fsm.State, status Status) ([]*pb.Server, []serverView) {
 	answers, aside := s.inspect(ctx, status)
 	compared := s.comparison(answers, status)
+	reports := s.peerReports().Fresh()
 	hidden := map[string]bool{}
 	for e := range state.Environments() {
 		hidden[e.Name] = identityOf(ctx).RoleIn(e.Name) < Viewer
@@ -32,6 +34,7 @@ func (s *clusters) servers(ctx context.Context, state *fsm.State, status Status)
 		v := serverView{member: member, node: state.Node(member.ID), state: state, status: status, differs: compared.of(member.ID), aside: aside[member.ID]}
 		v.asked, v.answer = s.Nodes != nil && member.ID != status.NodeID, answers[member.ID]
 		v.hidden = hidden
+		v.reports = reports
 		messages[i], views[i] = v.message(), v
 		if messages[i].GetLeader() { // one line is enough for the whole cluster
 			if line := compared.replicatedTime(state); line != "" {
@@ -94,7 +97,8 @@ type serverView struct {
 	// differs names the differences between its settings and clock and those of the others.
 	differs []string
 	// hidden has the environments in which the caller has no role.
-	hidden map[string]bool
+	hidden  map[string]bool
+	reports peerreport.Reports
 }
 
 // learning reports whether the member will vote and does not yet. Until then the cluster can lose fewer nodes.

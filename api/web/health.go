@@ -28,7 +28,8 @@ type Health struct {
 	now  func() time.Time
 	last atomic.Pointer[staleCache]
 	// started is when the process began.
-	started time.Time
+	started   time.Time
+	overtaken lagTimer
 	// stopping means that the process is being stopped.
 	stopping atomic.Bool
 	// terse leaves out the reasons that only people with a role in an environment may read.

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/honua-io/honua-gitops/internal/health"
+	"github.com/honua-io/honua-gitops/internal/readiness"
 )
 
 // readyDocument is the answer of /health/ready. It says what is wrong and what to do.
@@ -36,24 +37,13 @@ type readyEnvironment struct {
 
 // ready answers 200 while the node serves an activated content of every
 // environment that has one, and has not halted. If that may be out of date, the
-// body and StaleHeader say so. A read replica also has to keep up (I23).
-//
-// With ?for=rollout, it also wants contact with a leader during the first minute after a start. Whoever replaces one node
-// after the other can then wait until the others reach the new one. A cluster without a leader still gets its requests.
+// body and StaleHeader say so. It also has to keep up with its peers (I23).
 func (h *Health) ready(w http.ResponseWriter, r *http.Request) {
 	v := look(h.node)
 	if h.terse {
 		v.hideReasons()
 	}
-	document, stale := readiness(v, h.now())
-	if r.URL.Query().Get("for") == "rollout" && !v.connected() && !v.contact.CaughtUp && h.now().Sub(h.started) < rolloutPatience {
-		document.Ready, document.Status = false, unhealthy
-		document.Reasons = append(document.Reasons, noticeOf(health.NoLeaderYet.With()))
-	}
-	if h.stopping.Load() {
-		document.Ready, document.Status = false, unhealthy
-		document.Reasons = append(document.Reasons, noticeOf(health.Stopping.With()))
-	}
+	document, stale := h.check(v, readiness.Purpose(r.URL.Query().Get("for")))
 	if stale != "" {
 		w.Header().Set(StaleHeader, stale)
 	}
@@ -62,15 +52,29 @@ func (h *Health) ready(w http.ResponseWriter, r *http.Request) {
 
 // Ready reports whether /health/ready answers 200.
 func (h *Health) Ready() bool {
-	document, _ := readiness(look(h.node), h.now())
-	return document.Ready && !h.stopping.Load()
+	document, _ := h.check(look(h.node), readiness.Ordinary)
+	return document.Ready
 }
 
-// rolloutPatience is how long after a start a rollout waits for a leader.
-const rolloutPatience = time.Minute
+// check is like readyDocumentOf, and adds the reasons that depend on the peers and on the process.
+func (h *Health) check(v view, purpose readiness.Purpose) (document readyDocument, stale string) {
+	now := h.now()
+	document, stale = readyDocumentOf(v, now)
+	for _, reason := range readiness.Check(h.readinessFacts(v, now), purpose) {
+		document.Reasons = append(document.Reasons, noticeOf(readinessConditions[reason].With()))
+	}
+	if h.stopping.Load() {
+		document.Reasons = append(document.Reasons, noticeOf(health.Stopping.With()))
+	}
+	if len(document.Reasons) > 0 {
+		document.Ready = false
+		document.Status = unhealthy
+	}
+	return document, stale
+}
 
-// readiness judges a view; it also returns the value of StaleHeader.
-func readiness(v view, now time.Time) (document readyDocument, stale string) {
+// readyDocumentOf judges a view; it also returns the value of StaleHeader.
+func readyDocumentOf(v view, now time.Time) (document readyDocument, stale string) {
 	document = readyDocument{
 		NodeID: v.contact.NodeID, LeaderID: v.contact.LeaderID, AppliedIndex: v.contact.AppliedIndex,
 		Reasons: append(v.notReady(), v.replicaNotReady(now)...), Warnings: v.warnings(now), Environments: []readyEnvironment{},

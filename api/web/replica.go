@@ -5,10 +5,8 @@ import (
 
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/internal/health"
+	"github.com/honua-io/honua-gitops/internal/readiness"
 )
-
-// maxReplicaLag is how long a read replica may be behind in its default environment and still be ready.
-const maxReplicaLag = 5 * time.Second
 
 // Replica is what readiness needs to know about a read replica.
 type Replica struct {
@@ -32,7 +30,7 @@ func (v view) replicaNotReady(now time.Time) []notice {
 		if e.name != replica.DefaultEnvironment || !e.serves() {
 			continue
 		}
-		if !v.condition(e).Ready(true) && v.lag(e, now) >= maxReplicaLag {
+		if !v.condition(e).Ready(true) && v.lag(e, now) >= readiness.MaxLag {
 			reasons = append(reasons, e.notice(health.ReplicaBehind.With(e.served.Index, e.active.Index)))
 		}
 		switch {

@@ -36,7 +36,7 @@ func leadership(c Cluster) []*pb.AttentionEntry {
 	return nil
 }
 
-// noLeader blames the disks if enough voters run, and some of their disks are slow or hang.
+// noLeader blames slow or hung disks, or else failing links, if enough voters run.
 func noLeader(c Cluster) health.Finding {
 	running := 0
 	var impaired []string
@@ -51,6 +51,9 @@ func noLeader(c Cluster) health.Finding {
 	}
 	if len(impaired) > 0 && running >= int(c.Status.GetQuorum()) {
 		return health.NoLeaderForDisks.With(enumerate(impaired, "nodes"))
+	}
+	if len(c.Status.GetFailingLinks()) > 0 && running >= int(c.Status.GetQuorum()) {
+		return health.NoLeaderForLinks.With(c.Status.GetNodeId())
 	}
 	return health.NoLeader.With(c.Status.GetQuorum())
 }

@@ -196,7 +196,29 @@ func failedDeployment(e Environment) []health.Finding {
 		f.Message = fmt.Sprintf("the newest commit %s failed: %s", short(d.GetCommit()), d.GetErrorMessage())
 		f.Remedy = fmt.Sprintf("fix it with a new commit, or try it again: honua environment sync %s --lift-hold; %s", e.GetName(), f.Remedy)
 	}
+	if node := loneRejection(d); node != "" {
+		f.Remedy = fmt.Sprintf("only %[1]s rejected it: repair or stop %[1]s, then run honua deployment retry %[2]s; "+
+			"details: honua deployment show %[2]s", node, d.GetId())
+	}
 	return []health.Finding{f}
+}
+
+// loneRejection returns the only node that rejected a deployment which several others staged, or "".
+func loneRejection(d *pb.Deployment) string {
+	var rejecting []string
+	staged := 0
+	for _, n := range d.GetNodes() {
+		if n.GetRejected() {
+			rejecting = append(rejecting, n.GetNodeId())
+		}
+		if n.GetStaged() {
+			staged++
+		}
+	}
+	if len(rejecting) != 1 || staged < 2 {
+		return ""
+	}
+	return rejecting[0]
 }
 
 func closedGates(e Environment) []health.Finding {

@@ -7,6 +7,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/internal/health"
 	"github.com/honua-io/honua-gitops/internal/nodecondition"
+	"github.com/honua-io/honua-gitops/internal/peerreport"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -28,7 +29,7 @@ type nodeRule func(Cluster, Node) []health.Finding
 
 // nodeRules returns the rules for nodes, the most urgent first.
 func nodeRules() []nodeRule {
-	return []nodeRule{down, disk, ownProblems, behind, gitAccess, warnings, backup, overruledSettings}
+	return []nodeRule{down, failingLinks, disk, ownProblems, behind, gitAccess, warnings, backup, overruledSettings}
 }
 
 // nodeEntries applies nodeRules. Nodes with the same finding share an entry.
@@ -66,6 +67,30 @@ func down(_ Cluster, n Node) []health.Finding {
 		}}
 	}
 	return slices.DeleteFunc(slices.Clone(n.Problems), func(f health.Finding) bool { return f.Code != health.NodeDown.Code })
+}
+
+// failingLinks reports the ports of a node that its peers cannot use. Peers that fail at the same step share a finding.
+func failingLinks(c Cluster, n Node) (findings []health.Finding) {
+	type failure struct{ port, step string }
+	var firsts []*pb.FailingLink
+	sources := map[failure][]string{}
+	for _, link := range c.Status.GetFailingLinks() {
+		if link.GetToId() != n.GetId() {
+			continue
+		}
+		key := failure{link.GetPort(), link.GetStep()}
+		if sources[key] == nil {
+			firsts = append(firsts, link)
+		}
+		sources[key] = append(sources[key], link.GetFromId())
+	}
+	portNames := map[string]string{peerreport.PortRaft: "Raft", peerreport.PortGRPC: "gRPC"}
+	for _, link := range firsts {
+		from := enumerate(sources[failure{link.GetPort(), link.GetStep()}], "nodes")
+		cause, remedy := health.DescribeLink(link.GetStep(), link.GetError())
+		findings = append(findings, health.LinkFailed.With(from, portNames[link.GetPort()], link.GetAddress(), cause, remedy))
+	}
+	return findings
 }
 
 // disk also reports a slow disk, which is none of the node's Problems: those block a rolling restart.

@@ -12,7 +12,7 @@ const DIRECTION_OVERRIDES = /[\u202a-\u202e\u2066-\u2069]/g;
 // false, null and undefined leave an attribute or a child out. Links and images have paths as the node knows them.
 export function h(name, ...rest) {
   const [tag, ...classes] = name.split('.');
-  const element = tag === 'svg' || tag === 'path' || tag === 'circle' ? document.createElementNS(SVG, tag) : document.createElement(tag || 'div');
+  const element = tag === 'svg' || tag === 'path' || tag === 'circle' || tag === 'text' ? document.createElementNS(SVG, tag) : document.createElement(tag || 'div');
   if (classes.length) element.setAttribute('class', classes.join(' '));
   for (const part of rest) {
     if (part && typeof part === 'object' && !(part instanceof Node) && !Array.isArray(part)) set(element, part);

@@ -167,6 +167,7 @@ export function stateOfNode(node) {
 
 // served describes what a node serves.
 export function served(node) {
+  if (live.status?.servers?.find((s) => s.id === node)?.condition === 'cut_off') return '–';
   const behind = [];
   let all = 0;
   let only;

@@ -12,6 +12,7 @@ import (
 	"github.com/honua-io/honua-gitops/api/admin"
 	"github.com/honua-io/honua-gitops/cluster"
 	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/internal/peerreport"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 	"github.com/honua-io/honua-gitops/reconciler/leader"
 	"github.com/honua-io/honua-gitops/reconciler/node"
@@ -135,7 +136,7 @@ func (n *nodes) NodeStatus(ctx context.Context, id string) (*pb.GetNodeStatusRes
 	if err != nil {
 		return nil, err
 	}
-	answer, err := client.GetNodeStatus(ctx, &pb.GetNodeStatusRequest{})
+	answer, err := client.GetNodeStatus(ctx, &pb.GetNodeStatusRequest{IncludeLeaderChanges: true})
 	if reason := cluster.AsideReason(err); reason != "" {
 		return nil, admin.AsideError(reason)
 	}
@@ -171,7 +172,13 @@ func (l localNode) InspectDrift(ctx context.Context, in *pb.InspectDriftRequest,
 }
 
 // membership lets the admin API change the members of the cluster.
-type membership struct{ *cluster.Node }
+type membership struct {
+	*cluster.Node
+	reports *peerreport.Table
+}
+
+// PeerReports returns what this node knows about the links between the members.
+func (m *membership) PeerReports() *peerreport.Table { return m.reports }
 
 // Status returns the cluster as this node sees it, in the types of the admin API.
 func (m *membership) Status() admin.Status {

@@ -60,7 +60,6 @@ func newClusterStatusCommand(s *cli.Session) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			addEarlierLeaderChanges(cmd.Context(), s, answer)
 			status := statusView{newStatusWithChanges(answer), answer.FailureTolerance}
 			return s.Print(status, func(w io.Writer) error {
 				cli.PrintLeaderLine(w, status.ClusterStatus)
@@ -94,8 +93,12 @@ func serverTable(s *cli.Session, w io.Writer, servers []view.Server) error {
 	t := cli.NewTable(w, s.Columns(narrow, "NODE", "ROLE", s.Paint("HEALTHY"), "GRPC", "HTTP", "APPLIED", "VERSION", "FORMAT",
 		"RAFT", "GOSSIP", "INCARNATION", "STATE HASH")...)
 	for _, server := range servers {
+		applied := "-"
+		if server.AppliedIndex > 0 { // unknown for a node that does not respond
+			applied = cli.Number(server.AppliedIndex)
+		}
 		t.Row(s.Columns(narrow, server.ID, cli.Role(server), s.Paint(cli.YesNo(server.Healthy)), server.GRPCAddress, server.HTTPAddress,
-			cli.Number(server.AppliedIndex), server.Version, cli.Number(uint64(server.Format)),
+			applied, server.Version, cli.Number(uint64(server.Format)),
 			server.RaftAddress, server.GossipAddress, server.Incarnation, view.Short(server.StateHash))...)
 	}
 	return t.Flush()

@@ -1,10 +1,8 @@
 package cluster
 
 import (
-	"context"
 	"fmt"
 	"io"
-	"slices"
 
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/cli"
 	"github.com/honua-io/honua-gitops/cmd/honua/view"
@@ -24,7 +22,7 @@ type leaderChange struct {
 	Term              uint64    `json:"term"`
 	OldLeaderID       string    `json:"oldLeaderId"`
 	NewLeaderID       string    `json:"newLeaderId"`
-	LeaderlessSeconds float64   `json:"leaderlessSeconds"`
+	LeaderlessSeconds float64   `json:"leaderlessSeconds,omitempty"`
 	Cause             string    `json:"cause"`
 	Description       string    `json:"description"`
 }
@@ -42,35 +40,6 @@ func newStatusWithChanges(answer *pb.GetStatusResponse) statusWithChanges {
 	return statusWithChanges{ClusterStatus: view.NewClusterStatus(answer), LeaderChanges: changes}
 }
 
-// addEarlierLeaderChanges extends the history in a status with that of the longest-running node of --address. A
-// restarted node has forgotten the earlier changes, including the one that its own exit caused.
-func addEarlierLeaderChanges(ctx context.Context, s *cli.Session, status *pb.GetStatusResponse) {
-	target, err := s.Target()
-	if err != nil {
-		return
-	}
-	var oldest *pb.Server
-	for _, server := range status.GetServers() {
-		reachable := server.GetStartedMs() != 0 && slices.Contains(target.Addresses, server.GetGrpcAddress())
-		if reachable && (oldest == nil || server.GetStartedMs() < oldest.GetStartedMs()) {
-			oldest = server
-		}
-	}
-	if oldest == nil || oldest.GetId() == status.GetNodeId() {
-		return
-	}
-	other, err := cli.StatusOf(ctx, s, oldest.GetGrpcAddress())
-	if err != nil {
-		return // the status is useful without them
-	}
-	for _, change := range other.GetLeaderChanges() {
-		known := status.GetLeaderChanges()
-		if len(known) == 0 || change.GetTerm() < known[len(known)-1].GetTerm() {
-			status.LeaderChanges = append(status.LeaderChanges, change)
-		}
-	}
-}
-
 func printLeaderChanges(w io.Writer, changes []leaderChange) error {
 	if len(changes) == 0 {
 		return nil
@@ -78,7 +47,10 @@ func printLeaderChanges(w io.Writer, changes []leaderChange) error {
 	fmt.Fprintln(w)
 	t := cli.NewTable(w, "LEADER CHANGED", "TERM", "FROM", "TO", "LEADERLESS", "CAUSE")
 	for _, c := range changes {
-		leaderless := fmt.Sprintf("%.3fs", c.LeaderlessSeconds)
+		leaderless := "-"
+		if c.LeaderlessSeconds > 0 {
+			leaderless = fmt.Sprintf("%.3fs", c.LeaderlessSeconds)
+		}
 		t.Row(cli.UTC(&c.Time), cli.Number(c.Term), c.OldLeaderID, c.NewLeaderID, leaderless, c.Cause+": "+c.Description)
 	}
 	return t.Flush()

@@ -216,10 +216,11 @@ func untilRolledBack(ctx context.Context, s *cli.Session, environment string, an
 	bounded, cancel := context.WithTimeout(ctx, s.Flags.ForOutcome())
 	defer cancel()
 	display := s.NewProgress()
-	defer display.Close()
+	var last *pb.Environment
 	target, state := answer.GetTargetId(), ""
 	err := watchEnvironment(bounded, s, environment, func(m *pb.WatchEnvironmentsResponse) error {
 		e := m.GetEnvironment()
+		last = e
 		state = fmt.Sprintf("rolling back %s to %s", environment, target)
 		display.Show(rollbackLines(state, e, answer.GetOperationId()))
 		state += reasonsOf(e.GetCurrentDeployment())
@@ -236,7 +237,15 @@ func untilRolledBack(ctx context.Context, s *cli.Session, environment string, an
 		}
 		return err
 	})
-	return cli.WatchError(ctx, s, err, state)
+	display.Close()
+	if err := cli.WatchError(ctx, s, err, state); err != nil {
+		return err
+	}
+	if outcome := last.GetLastOutcome(); outcome.GetOperationId() == answer.GetOperationId() && outcome.GetMessage() != "" {
+		fmt.Fprintf(s.Err, "Warning: %s\n", terminal.Sanitize(outcome.GetMessage()))
+	}
+	warnUnconfirmed(ctx, s, last)
+	return nil
 }
 
 // rollbackOutcome looks up a finished rollback. It returns nil if the cluster does not retain it, as before format 6.

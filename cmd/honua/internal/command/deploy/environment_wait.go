@@ -97,6 +97,7 @@ func waitFor(ctx context.Context, s *cli.Session, name, commit string) error {
 		return err
 	}
 	warnUnreviewed(ctx, s, last)
+	warnUnconfirmed(ctx, s, last)
 	commit = strings.ToLower(commit)
 	if !strings.HasPrefix(last.GetDeployedCommit(), commit) && !strings.HasPrefix(last.GetSyncedCommit(), commit) {
 		state += ", which includes " + view.Short(commit)

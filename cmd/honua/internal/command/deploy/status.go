@@ -17,6 +17,7 @@ import (
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/terminal"
 	"github.com/honua-io/honua-gitops/cmd/honua/view"
 	"github.com/honua-io/honua-gitops/internal/health"
+	"github.com/honua-io/honua-gitops/internal/nodecondition"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -267,6 +268,7 @@ func serves(server view.Server, environments []view.Environment) string {
 		for _, served := range e.ServedBy {
 			switch {
 			case served.NodeID != server.ID || served.Digest == "":
+			case server.Condition == string(nodecondition.CutOff): // its last report may be outdated
 			case served.Digest == e.ActiveDigest:
 				byEnvironment[e.Name] = e.Name + "@" + view.Short(e.DeployedCommit)
 			case served.Commit == "":

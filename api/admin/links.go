@@ -1,0 +1,85 @@
+package admin
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"google.golang.org/grpc/metadata"
+
+	"github.com/honua-io/honua-gitops/internal/health"
+	"github.com/honua-io/honua-gitops/internal/network/connection"
+	"github.com/honua-io/honua-gitops/internal/peerreport"
+	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
+)
+
+// linkObserver is a Membership that knows which links between the nodes fail.
+type linkObserver interface {
+	PeerReports() *peerreport.Table
+}
+
+func (c *core) peerReports() *peerreport.Table {
+	if observer, ok := c.Membership.(linkObserver); ok {
+		return observer.PeerReports()
+	}
+	return &peerreport.Table{}
+}
+
+// checkUsable returns a refusal if a call that needs the leader would hang on this node.
+func (c *core) checkUsable(ctx context.Context) error {
+	if err := c.checkDisk(); err != nil {
+		return err
+	}
+	if c.peerReports().Contact().CutOff && failsFast(ctx) {
+		return c.cutOffRefusal()
+	}
+	return nil
+}
+
+// failsFast reports whether the client would rather try another node than wait for this one.
+func failsFast(ctx context.Context) bool {
+	return len(metadata.ValueFromIncomingContext(ctx, connection.FailFastHeader)) > 0
+}
+
+func (c *core) cutOffRefusal() error {
+	return c.hint(&problem{failure: NoQuorum, message: "this node gets no timely response from a leader; use another node"})
+}
+
+// failingLinks returns the links that fail between running members. It leaves out those to a node whose disk has taken
+// it out of Raft, because the network is not the cause.
+func failingLinks(reports peerreport.Reports, members []serverView) []*pb.FailingLink {
+	takesPart := map[string]bool{}
+	for _, v := range members {
+		takesPart[v.member.ID] = v.aside == "" && !v.disk().Hangs()
+	}
+	return slices.DeleteFunc(reports.FailingLinks(), func(link *pb.FailingLink) bool {
+		return !takesPart[link.GetFromId()] || !takesPart[link.GetToId()]
+	})
+}
+
+// silence describes a member that has not responded to this node.
+func (v serverView) silence() health.Finding {
+	self := v.status.NodeID
+	f := health.Finding{
+		Code: health.NodeDown.Code, Message: fmt.Sprintf("did not answer %s within %s", self, inspectionTime),
+		Remedy: fmt.Sprintf("start it, or look at its log messages; %s has to be reachable", v.node.GRPCAddress),
+	}
+	if !v.node.Available {
+		f.Message = fmt.Sprintf("did not answer %s, and has been unavailable since %s", self, v.since())
+		f.Remedy = "start it, or look at its log messages"
+		if v.status.HasQuorum { // without a quorum no node can be removed
+			f.Remedy += "; if it never comes back: honua cluster remove " + v.member.ID
+		}
+	}
+	link := v.reports.Link(self, v.member.ID)
+	switch {
+	case v.reports.Unreachable(v.member.ID):
+		f.Code = health.NodeProblem.Code
+		f.Remedy = "it is running, but a link to it fails"
+	case link.GetStep() == peerreport.StepLookup, link.GetStep() == peerreport.StepTLS: // it may be running too
+		cause, remedy := health.DescribeLink(link.GetStep(), link.GetError())
+		f.Message += fmt.Sprintf("; at %s, %s", link.GetAddress(), cause)
+		f.Remedy = "if it is running, " + remedy + "; otherwise " + f.Remedy
+	}
+	return f
+}

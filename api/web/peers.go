@@ -1,0 +1,97 @@
+package web
+
+import (
+	"sync"
+	"time"
+
+	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/internal/health"
+	"github.com/honua-io/honua-gitops/internal/peerreport"
+	"github.com/honua-io/honua-gitops/internal/readiness"
+	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
+)
+
+// clusterMember is a Node that gets reports from its peers. Any other Node is judged by its own state alone.
+type clusterMember interface {
+	PeerReports() *peerreport.Table
+	DefaultEnvironment() string
+	// AwaitsVote reports whether the node is configured to vote, and has not been promoted.
+	AwaitsVote() bool
+}
+
+var readinessConditions = map[readiness.Reason]health.Condition{
+	readiness.Starting:    health.Starting,
+	readiness.Outdated:    health.Outdated,
+	readiness.NoLeader:    health.MayBeOutdated,
+	readiness.NoLeaderYet: health.NoLeaderYet,
+	readiness.NoVoteYet:   health.NoVoteYet,
+}
+
+// readinessFacts describes the node for package readiness.
+func (h *Health) readinessFacts(v view, now time.Time) readiness.Facts {
+	uptime := now.Sub(h.started)
+	facts := readiness.Facts{Uptime: uptime, Probed: true, HasLeader: v.connected(), Leaderless: uptime, CaughtUp: v.contact.CaughtUp}
+	member, ok := h.node.(clusterMember)
+	if !ok {
+		return facts
+	}
+	contact := member.PeerReports().Contact()
+	facts.Probed = contact.Probed
+	facts.Leaderless = min(uptime, now.Sub(contact.LastLeader))
+	facts.AwaitsVote = member.AwaitsVote()
+	name := member.DefaultEnvironment()
+	for _, e := range v.environments {
+		if e.name != name || !e.serves() {
+			continue
+		}
+		own := &pb.PeerReport{Environment: name, Epoch: e.served.Epoch, ActivationIndex: e.served.Index}
+		evidence := member.PeerReports().Fresh()
+		if v.connected() && e.behind() {
+			evidence = append(evidence, recordedReports(h.node.State(), name)...)
+		}
+		facts.MajorityAhead = readiness.MajorityAhead(own, contact.Voters, evidence)
+		if facts.MajorityAhead {
+			facts.Lag = h.overtaken.duration(e.served, now)
+		}
+		if e.behind() {
+			facts.Lag = max(facts.Lag, v.lag(e, now))
+		}
+	}
+	return facts
+}
+
+// recordedReports stands in for the reports that a node with a blocked gRPC port does not get. The leader keeps these
+// records up to date, so they are only fresh while the node has a leader.
+func recordedReports(state *fsm.State, environment string) (reports peerreport.Reports) {
+	for n := range state.Nodes() {
+		ready := n.Available
+		for e := range state.Environments() {
+			_, serves := n.Serving(e.Name)
+			ready = ready && (serves || e.Active == nil || e.Retired)
+		}
+		served, _ := n.Serving(environment)
+		reports = append(reports, &pb.PeerReport{
+			NodeId: n.ID, Environment: environment, Epoch: served.Epoch, ActivationIndex: served.Index, Ready: ready,
+		})
+	}
+	return reports
+}
+
+// lagTimer measures the lag of a node that Raft does not reach, from the first evidence that its version is outdated.
+type lagTimer struct {
+	mu           sync.Mutex
+	epoch, index uint64
+	since        time.Time
+}
+
+// duration returns the time since the first call for the served activation.
+func (t *lagTimer) duration(served Served, now time.Time) time.Duration {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if t.epoch != served.Epoch || t.index != served.Index {
+		t.epoch = served.Epoch
+		t.index = served.Index
+		t.since = now
+	}
+	return now.Sub(t.since)
+}

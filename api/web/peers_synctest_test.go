@@ -1,0 +1,58 @@
+package web
+
+import (
+	"net/http"
+	"net/http/httptest"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/honua-io/honua-gitops/internal/peerreport"
+	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
+)
+
+type memberNode struct {
+	Node
+	reports    peerreport.Table
+	awaitsVote bool
+}
+
+func (n *memberNode) PeerReports() *peerreport.Table { return &n.reports }
+func (n *memberNode) DefaultEnvironment() string     { return n.Serving()[0].Environment }
+func (n *memberNode) AwaitsVote() bool               { return n.awaitsVote }
+
+func TestCutOffVoterIsUnreadyOnlyWhileItHasEvidence(t *testing.T) {
+	base, _ := serving(t)
+	synctest.Test(t, func(t *testing.T) {
+		node := &memberNode{Node: base, awaitsVote: true}
+		h := NewHealth(node, time.Now)
+		expect := func(when, query string, want int) {
+			t.Helper()
+			response := httptest.NewRecorder()
+			h.ready(response, httptest.NewRequest(http.MethodGet, "/health/ready"+query, nil))
+			if response.Code != want {
+				t.Errorf("%s: %d, want %d: %s", when, response.Code, want, response.Body)
+			}
+		}
+		expect("before its first probes", "", 503)
+		time.Sleep(time.Hour)
+		expect("without its vote", "?for=rollout", 503)
+
+		base.contact.HasQuorum = false
+		node.reports.SetContact(peerreport.Contact{Voters: []string{"a", "b", "self"}, Probed: true, LastLeader: time.Now()})
+		own := node.Serving()[0]
+		for range 5 {
+			for _, id := range []string{"a", "b"} {
+				node.reports.Add(id, &pb.PeerReport{
+					NodeId: id, Ready: true, Environment: own.Environment, Epoch: own.Epoch, ActivationIndex: own.Index + 1,
+				})
+			}
+			expect("within five seconds", "?for=current", 200)
+			time.Sleep(time.Second)
+		}
+		expect("after five seconds", "", 503)
+		time.Sleep(5 * time.Second)
+		expect("after its peers have died", "", 200)
+		expect("after ten seconds without a leader", "?for=current", 503)
+	})
+}

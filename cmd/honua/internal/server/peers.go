@@ -1,0 +1,58 @@
+package server
+
+import (
+	"context"
+
+	"github.com/honua-io/honua-gitops/cluster"
+	"github.com/honua-io/honua-gitops/internal/leaderchange"
+	"github.com/honua-io/honua-gitops/internal/nodecondition"
+	"github.com/honua-io/honua-gitops/internal/peerreport"
+	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
+	"github.com/honua-io/honua-gitops/reconciler/node"
+)
+
+// PeerReports returns the table that the cluster fills.
+func (t *leaderTask) PeerReports() *peerreport.Table { return &t.server.peerReports }
+
+// localReport describes this node to its peers.
+type localReport struct{ server *Server }
+
+// Serving returns the activation of the default environment, and whether this node is ready.
+func (r localReport) Serving() *pb.PeerReport {
+	report := r.served()
+	report.Ready = r.server.ready()
+	return report
+}
+
+// Behind reports whether the replicated state has a later activation of the default environment.
+func (r localReport) Behind() bool {
+	served := r.served()
+	env := r.server.cluster.Store().State().Environment(served.GetEnvironment())
+	return env != nil && nodecondition.Behind(served.GetEpoch(), served.GetActivationIndex(), env.Active)
+}
+
+func (r localReport) served() *pb.PeerReport {
+	report := &pb.PeerReport{Environment: r.server.defaultEnvironment()}
+	for _, s := range r.server.node.Serves() {
+		if s.Environment == report.GetEnvironment() {
+			report.Epoch = s.Epoch
+			report.ActivationIndex = s.ActivationIndex
+		}
+	}
+	return report
+}
+
+// nodeService adds the cluster's history to the status of the node's control loop.
+type nodeService struct {
+	*node.Node
+	cluster *cluster.Node
+}
+
+// GetNodeStatus returns this node's status to a peer.
+func (s nodeService) GetNodeStatus(ctx context.Context, r *pb.GetNodeStatusRequest) (*pb.GetNodeStatusResponse, error) {
+	response, err := s.Node.GetNodeStatus(ctx, r)
+	if err == nil && r.GetIncludeLeaderChanges() {
+		response.LeaderChanges = leaderchange.Messages(s.cluster.Status().LeaderChanges.Changes())
+	}
+	return response, err
+}
