@@ -315,5 +315,10 @@ func testRetiredIncarnation(t *testing.T, successorRuns bool) {
 		if accepted := leader.node.starts.Of(id); accepted.Incarnation != successor.node.Incarnation() {
 			l.t.Errorf("the leader has accepted the process %+v", accepted)
 		}
+
+		for _, m := range l.followers() {
+			m.kill()
+		}
+		refused("known only to a later leader", true, ErrNotLeader)
 	})
 }

@@ -149,6 +149,19 @@ func (n *Node) handleJoin(ctx context.Context, r *pb.JoinRequest) error {
 	return n.membership.Join(ctx, r)
 }
 
+// checkIncarnation refuses a data directory that may not replace the one on record. The refusal can be final, so it must
+// not come from a deposed leader, whose record may be outdated.
+func (n *Node) checkIncarnation(ctx context.Context, r *pb.JoinRequest) error {
+	refusal := n.clones.CheckJoin(ctx, r)
+	if refusal == nil {
+		return nil
+	}
+	if _, err := n.reads.LeaderIndex(ctx); err != nil {
+		return err
+	}
+	return refusal
+}
+
 func (n *Node) checkJoin(r *pb.JoinRequest) error {
 	if r.GetClusterName() != n.cfg.ClusterName {
 		return fmt.Errorf("%w: %s belongs to cluster %q, this is %q", ErrForeignCluster, r.GetNodeId(), r.GetClusterName(), n.cfg.ClusterName)

@@ -19,7 +19,6 @@ import (
 	"github.com/honua-io/honua-gitops/cluster/internal/termend"
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/internal/leaderchange"
-	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
 // openParts returns a node with all its parts. It only reads the data directory.
@@ -92,7 +91,7 @@ func (n *Node) assemble() {
 	n.membership = membership.New(membership.Config{
 		Group: n.group, Store: n.store, Logger: n.log, Gossip: n.gossip.Get,
 		Established: n.established, Propose: n.proposeInTerm, ProposeRequest: n.proposeRequest,
-		CheckJoin: func(ctx context.Context, r *pb.JoinRequest) error { return n.clones.CheckJoin(ctx, r) },
+		CheckJoin: n.checkIncarnation,
 		HandOver: func(ctx context.Context) error {
 			return n.handovers.HandOver(ctx, handover.Request{Trigger: handover.Planned, Cause: leaderchange.Transfer})
 		},

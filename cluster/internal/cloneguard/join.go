@@ -10,7 +10,7 @@ import (
 )
 
 // CheckJoin decides whether a data directory may take the place of the one on record. A retired one never may, and a new
-// one only while the recorded one does not respond. The caller is the established leader, so its record is current.
+// one only while the recorded one does not respond. Only the leader calls it.
 func (g *Guard) CheckJoin(ctx context.Context, r *pb.JoinRequest) error {
 	id := r.GetNodeId()
 	record := g.cfg.Store.State().Node(id)

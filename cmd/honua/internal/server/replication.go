@@ -31,7 +31,7 @@ func (srv *Server) failureToleranceMetric() prometheus.Collector {
 		if !srv.cluster.Stats().Leader {
 			return
 		}
-		ctx, cancel := context.WithTimeout(context.Background(), time.Second) //nolint:forbidigo // collectors get no context
+		ctx, cancel := context.WithTimeout(context.Background(), time.Second) // collectors get no context
 		defer cancel()
 		if members, err := srv.replication(ctx); err == nil {
 			facts := stopcheck.Cluster{HasLeader: true, Members: members}

@@ -55,6 +55,15 @@ func TestRollingRestartDecidesByVotesAndLog(t *testing.T) {
 	}
 }
 
+func TestRunningNonvoterAwaitsItsVoteUnlessGossipListsAReplica(t *testing.T) {
+	status := &pb.GetStatusResponse{Servers: []*pb.Server{{Id: "replica", StartedMs: 1}, {Id: "new", StartedMs: 1}, {Id: "gone"}}}
+	for _, m := range newObservation(status, 0, []view.Member{{ID: "replica"}}).Members {
+		if m.AwaitsVote != (m.ID == "new") {
+			t.Errorf("got %+v", m)
+		}
+	}
+}
+
 func TestOnlyLayersThatTheRestartBrokeCount(t *testing.T) {
 	probe := func(kind, object string) *pb.NodeDrift {
 		return &pb.NodeDrift{ActivationIndex: 2, Findings: []*pb.DriftFinding{{Kind: kind, Object: object}}}

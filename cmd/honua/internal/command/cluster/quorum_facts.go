@@ -55,7 +55,10 @@ func newObservation(status *pb.GetStatusResponse, committed uint64, gossip []vie
 	o := observation{status: view.NewClusterStatus(status)}
 	o.HasLeader = o.status.Led()
 	for _, server := range status.GetServers() {
-		shouldVote := slices.ContainsFunc(gossip, func(m view.Member) bool { return m.ID == server.GetId() && m.Voter })
+		shouldVote := server.GetStartedMs() != 0 // a running node that gossip does not list yet may be a voter
+		if i := slices.IndexFunc(gossip, func(m view.Member) bool { return m.ID == server.GetId() }); i >= 0 {
+			shouldVote = gossip[i].Voter
+		}
 		member := stopcheck.Member{
 			ID: server.GetId(), Voter: server.GetVoter(), AwaitsVote: shouldVote && !server.GetVoter(),
 			Replication: stopcheck.Replication(server.GetReplication()),

@@ -48,7 +48,7 @@ except paths and credentials. As on a node, this shell's environment variables o
 each key that changes. In a terminal, it asks before it weakens a control or retires an environment. A retired
 environment gets no more deployments, and is served until you run honua environment remove.
 
-The change lasts: the nodes' own files need no update.`,
+The change lasts without an update of the nodes' own files. Only a new cluster takes its repository URL from them.`,
 		Example: "  honua settings apply prod/settings.json --dry-run --exit-code\n" +
 			"  honua settings apply prod/settings.json --reason 'poll every minute'",
 		Args: cobra.ExactArgs(1),
