@@ -51,6 +51,8 @@ type Config struct {
 const (
 	webhookSecret = "a secret for chaos"
 	development   = "development"
+	// mtu is large, so that there are few packets.
+	mtu = 9000
 )
 
 // environments are the environments of every round: one deploys everything, one needs an approval after a rollback,
@@ -131,7 +133,7 @@ func (r *round) open() error {
 // start starts the network, the repository and the cluster. It approves the deployments that wait until every node
 // serves.
 func (r *round) start(ctx context.Context) (err error) {
-	r.network, err = cell.NewNetwork(ctx, r.Nodes+faults.ReplicaHosts, r.Seed)
+	r.network, err = cell.NewNetwork(ctx, r.Nodes+faults.ReplicaHosts, mtu, r.Seed)
 	if err != nil {
 		return err
 	}

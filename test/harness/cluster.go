@@ -6,7 +6,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net"
 	"net/url"
 	"os/exec"
 	"path/filepath"
@@ -162,8 +161,10 @@ func (c *Cluster) nodeAt(i int, id string) *Node {
 	}
 	if c.options.Host != nil {
 		host := c.options.Host(i)
-		n.HTTP, n.GRPC = net.JoinHostPort(host, "5000"), net.JoinHostPort(host, "7700")
-		n.Raft, n.Gossip = net.JoinHostPort(host, "7701"), net.JoinHostPort(host, "7702")
+		n.HTTP = hostPort(host, HTTPPort)
+		n.GRPC = hostPort(host, GRPCPort)
+		n.Raft = hostPort(host, RaftPort)
+		n.Gossip = hostPort(host, GossipPort)
 	}
 	return n
 }

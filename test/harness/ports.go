@@ -15,6 +15,14 @@ const (
 	httpOffset   = maxNodes * portsPerNode
 )
 
+// The ports of a node that has its own host.
+const (
+	HTTPPort   = 5000
+	GRPCPort   = 7700
+	RaftPort   = 7701
+	GossipPort = 7702
+)
+
 // Ports is a block of ports that belongs to one cluster.
 type Ports struct{ base int }
 
@@ -31,4 +39,6 @@ func TakePorts(t testing.TB) Ports {
 	return Ports{base: testports.ForTest(t).Port(0)}
 }
 
-func loopback(port int) string { return net.JoinHostPort("127.0.0.1", strconv.Itoa(port)) }
+func loopback(port int) string { return hostPort("127.0.0.1", port) }
+
+func hostPort(host string, port int) string { return net.JoinHostPort(host, strconv.Itoa(port)) }

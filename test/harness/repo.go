@@ -16,6 +16,8 @@ import (
 // Layer is one layer of a test configuration.
 type Layer struct {
 	ID, Title, Source string
+	// Description is optional.
+	Description string
 }
 
 // Repo is an ordinary Git working tree with a configuration, changed with the git program. Its methods may be used by
@@ -111,6 +113,14 @@ func (r *Repo) SetTitle(environment, title string) string {
 	return r.Commit("Call it " + title)
 }
 
+// SetDescription commits another description of the first layer.
+func (r *Repo) SetDescription(environment, description string) string {
+	r.t.Helper()
+	r.layers[environment][0].Description = description
+	r.WriteMetadata(environment)
+	return r.Commit("Change the description")
+}
+
 // Layers returns the ids of an environment's layers.
 func (r *Repo) Layers(environment string) []string {
 	var ids []string
@@ -125,11 +135,15 @@ func (r *Repo) WriteMetadata(environment string, more ...Layer) {
 	r.t.Helper()
 	layers := []map[string]any{}
 	for _, layer := range slices.Concat(r.layers[environment], more) {
-		layers = append(layers, map[string]any{
+		definition := map[string]any{
 			"id": layer.ID, "title": layer.Title, "datasource": layer.Source, "table": "cities",
 			"geometryColumn": "geometry", "geometryType": "Point", "srid": 4326,
 			"properties": []map[string]string{{"name": "name", "type": "string"}, {"name": "population", "type": "integer"}},
-		})
+		}
+		if layer.Description != "" {
+			definition["description"] = layer.Description
+		}
+		layers = append(layers, definition)
 	}
 	if t, has := r.tables[environment]; has {
 		layers = append(layers, t.layer)

@@ -7,6 +7,7 @@ import (
 	"crypto/tls"
 	"encoding/base64"
 	"net/http"
+	"net/netip"
 	"os"
 	"path/filepath"
 	"strings"
@@ -58,7 +59,11 @@ func (c *Cluster) secure() {
 
 func (c *Cluster) issueServer(node *Node) {
 	c.t.Helper()
-	CLI(c.t, nil, "tls", "server", "--dir", c.pki(), "--cluster", ClusterName, "--name", node.ID).Expect(c.t, 0)
+	args := []string{"tls", "server", "--dir", c.pki(), "--cluster", ClusterName, "--name", node.ID}
+	if c.options.Host != nil {
+		args = append(args, "--ip", netip.MustParseAddrPort(node.GRPC).Addr().String())
+	}
+	CLI(c.t, nil, args...).Expect(c.t, 0)
 }
 
 // NodeFiles returns a node's own certificate and key.

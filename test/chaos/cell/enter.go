@@ -12,6 +12,7 @@ import (
 	"os/exec"
 	"os/signal"
 	"runtime"
+	"strings"
 	"syscall"
 	"time"
 
@@ -62,6 +63,13 @@ func Init() {
 		code = 1
 	}
 	os.Exit(code)
+}
+
+// Inside reports whether this process runs in a cell.
+func Inside() bool {
+	cmdline, err := os.ReadFile("/proc/1/cmdline")
+	args := strings.Split(string(cmdline), "\x00")
+	return err == nil && len(args) > 1 && args[1] == initCommand
 }
 
 // first prepares the cell, starts the program, and collects every process that ends in the cell until the program has

@@ -7,10 +7,11 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"maps"
+	"net"
 	"os"
 	"os/exec"
 	"runtime"
+	"strconv"
 	"strings"
 	"sync"
 
@@ -25,25 +26,23 @@ const Hub = -1
 // device is the name of the one network device that each host has.
 const device = "eth0"
 
-// mtu is large, so that there are few packets.
-const mtu = "9000"
-
 // Network is one host for each node and one for the program, each in a network namespace of its own, with a relay
-// between them. Packets are dropped by nft where they leave a host, and held back by the relay.
+// between them. Packets are dropped by nft where they arrive, and held back by the relay.
 type Network struct {
 	nodes int
+	mtu   int
 	relay *relay.Relay
 	done  chan struct{}
 	stop  context.CancelFunc
 
 	mu sync.Mutex
-	// loss is how many of a hundred packets from one host to another are dropped.
-	loss map[Way]int
+	// filters has the nft rules that are in effect on each host.
+	filters map[int]string
 }
 
 // NewNetwork makes the hosts. It may be called once in a cell.
-func NewNetwork(ctx context.Context, nodes int, seed uint64) (*Network, error) {
-	n := &Network{nodes: nodes, done: make(chan struct{}), loss: map[Way]int{}}
+func NewNetwork(ctx context.Context, nodes, mtu int, seed uint64) (*Network, error) {
+	n := &Network{nodes: nodes, mtu: mtu, done: make(chan struct{}), filters: map[int]string{}}
 	devices := map[[4]byte]io.ReadWriteCloser{}
 	for _, i := range n.hosts() {
 		file, err := n.host(ctx, i)
@@ -105,12 +104,14 @@ func (n *Network) host(ctx context.Context, i int) (*os.File, error) {
 			return nil, err
 		}
 	}
-	file, err := openDevice(i)
+	file, err := openOn(i, openDevice)
 	if err != nil {
 		return nil, err
 	}
 	for _, args := range [][]string{
-		{"addr", "add", Host(i) + "/24", "dev", device}, {"link", "set", device, "mtu", mtu, "up"}, {"link", "set", "lo", "up"},
+		{"addr", "add", Host(i) + "/24", "dev", device},
+		{"link", "set", device, "mtu", strconv.Itoa(n.mtu), "up"},
+		{"link", "set", "lo", "up"},
 	} {
 		if i != Hub {
 			args = append([]string{"-n", name(i)}, args...)
@@ -122,34 +123,37 @@ func (n *Network) host(ctx context.Context, i int) (*os.File, error) {
 	return file, nil
 }
 
-// openDevice makes a host's device. The file returns the packets that the host sends, and takes those that it is to
-// receive.
-func openDevice(i int) (*os.File, error) {
-	type opened struct {
-		file *os.File
-		err  error
-	}
-	result := make(chan opened)
+// openOn opens a device or a socket in a host's namespace.
+func openOn[T any](i int, open func() (T, error)) (T, error) {
+	var opened T
+	var err error
+	done := make(chan struct{})
 	go func() {
+		defer close(done)
 		runtime.LockOSThread() // never unlocked: the thread entered the host's namespace, so it has to end with the goroutine
-		file, err := openHere(i)
-		result <- opened{file, err}
+		if err = enterHost(i); err == nil {
+			opened, err = open()
+		}
 	}()
-	r := <-result
-	return r.file, r.err
+	<-done
+	return opened, err
 }
 
-func openHere(i int) (*os.File, error) {
-	if i != Hub {
-		namespace, err := os.Open("/run/netns/" + name(i))
-		if err != nil {
-			return nil, err
-		}
-		defer namespace.Close()
-		if err := unix.Setns(int(namespace.Fd()), unix.CLONE_NEWNET); err != nil {
-			return nil, fmt.Errorf("entering it: %w", err)
-		}
+func enterHost(i int) error {
+	if i == Hub {
+		return nil
 	}
+	namespace, err := os.Open("/run/netns/" + name(i))
+	if err != nil {
+		return err
+	}
+	defer namespace.Close()
+	return os.NewSyscallError("setns", unix.Setns(int(namespace.Fd()), unix.CLONE_NEWNET))
+}
+
+// openDevice makes a host's device. The file returns the packets that the host sends, and takes those that it is to
+// receive.
+func openDevice() (*os.File, error) {
 	fd, err := unix.Open("/dev/net/tun", unix.O_RDWR|unix.O_NONBLOCK|unix.O_CLOEXEC, 0)
 	if err != nil {
 		return nil, fmt.Errorf("/dev/net/tun: %w", err)
@@ -175,46 +179,14 @@ func (n *Network) Command(i int, command *exec.Cmd) *exec.Cmd {
 // Hold sets the latency of a host.
 func (n *Network) Hold(i int, latency relay.Latency) { n.relay.Hold(address(i), latency) }
 
-// Way is the way from one host to another.
-type Way struct{ From, To int }
+// ExemptHub keeps the latencies of the hosts from delaying their packets to and from the hub.
+func (n *Network) ExemptHub() { n.relay.Exempt(address(Hub)) }
 
-// Drop sets how many of a hundred packets are lost on each way; 100 cuts it. Ways that are not named lose nothing.
-func (n *Network) Drop(ctx context.Context, loss map[Way]int) error {
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	before := n.loss
-	n.loss = maps.Clone(loss)
-	var errs []error
-	for _, from := range n.hosts() {
-		for _, to := range n.hosts() {
-			if before[Way{from, to}] != n.loss[Way{from, to}] {
-				errs = append(errs, n.apply(ctx, from))
-				break
-			}
-		}
-	}
-	return errors.Join(errs...)
-}
-
-// apply replaces a host's rules, all at once.
-func (n *Network) apply(ctx context.Context, from int) error {
-	var rules strings.Builder
-	rules.WriteString("add table inet chaos\ndelete table inet chaos\n" +
-		"table inet chaos {\n chain out {\n  type filter hook output priority 0; policy accept;\n")
-	for _, to := range n.hosts() {
-		percent := n.loss[Way{from, to}]
-		switch {
-		case percent >= 100:
-			fmt.Fprintf(&rules, "  ip daddr %s drop\n", Host(to))
-		case percent > 0:
-			fmt.Fprintf(&rules, "  ip daddr %s numgen random mod 100 < %d drop\n", Host(to), percent)
-		}
-	}
-	rules.WriteString(" }\n}\n")
-	if from == Hub {
-		return run(ctx, rules.String(), "nft", "-f", "-")
-	}
-	return run(ctx, rules.String(), "ip", "netns", "exec", name(from), "nft", "-f", "-")
+// ListenUDP opens a UDP port on a host.
+func (n *Network) ListenUDP(i, port int) (*net.UDPConn, error) {
+	return openOn(i, func() (*net.UDPConn, error) {
+		return net.ListenUDP("udp4", &net.UDPAddr{IP: net.ParseIP(Host(i)), Port: port})
+	})
 }
 
 func run(ctx context.Context, input, program string, args ...string) error {

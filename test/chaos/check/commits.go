@@ -29,9 +29,10 @@ func (v *Verdict) goodCommit(e *Evidence, d *fsm.Deployment, index uint64) {
 	byClient := slices.Contains([]string{"rejected", "cancelled", "rolled_back", reasonRollbackFailed}, d.ReasonCode) && len(d.Problems) == 0
 	broken, ok := e.Round.Broken[d.Commit]
 	invalid := ok && broken == d.Environment
+	f := failure{code: d.ReasonCode, message: d.Error, index: index}
 	switch {
 	case d.ReasonCode == "", byClient, invalid:
-	case e.excuses(failure{code: d.ReasonCode, message: d.Error, index: index}):
+	case e.excuses(f), e.excusesRejection(f):
 		v.ExcusedCommits++
 	default:
 		v.fail("good commit", "%s of the valid commit %.8s failed with %s: %s", d.ID, d.Commit, d.ReasonCode, d.Error)

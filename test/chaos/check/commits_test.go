@@ -8,7 +8,7 @@ import (
 )
 
 func TestWhatMayFailAValidCommit(t *testing.T) {
-	e := roundWith(fault(plan.Pause, 29, 32, "node1"))
+	e := roundWith(fault(plan.Pause, 29, 32, "node1"), fault(plan.Disk, 29, 32, "node1"))
 	e.Round.Broken = map[string]string{"broken": "staging"}
 	problems := []string{"node1: verification failed"}
 	for name, test := range map[string]struct {
@@ -23,7 +23,8 @@ func TestWhatMayFailAValidCommit(t *testing.T) {
 		"an automatic rollback failed": {fsm.Deployment{ReasonCode: "rollback_failed", Error: node1Silent, Problems: problems}, 1, 0},
 		"invalid":                      {fsm.Deployment{ReasonCode: "validation_failed", Commit: "broken", Environment: "staging"}, 0, 0},
 		"invalid elsewhere":            {fsm.Deployment{ReasonCode: "validation_failed", Commit: "broken", Environment: "production"}, 1, 0},
-		"the frozen node is silent":    {fsm.Deployment{ReasonCode: "staging_timeout", Error: node1Silent}, 0, 1},
+		"the frozen node is silent":    {fsm.Deployment{ReasonCode: "staging_timeout", Error: node1Silent}, 1, 0},
+		"the broken disk rejects it":   {fsm.Deployment{ReasonCode: "staging_rejected", Error: "node1: input/output error"}, 0, 1},
 		"another node is silent":       {fsm.Deployment{ReasonCode: "staging_timeout", Error: "no answer at the deadline from node2"}, 1, 0},
 	} {
 		v := &Verdict{}

@@ -19,12 +19,18 @@ type failure struct {
 	index         uint64
 }
 
-// excuses reports whether faults explain a failure. They must have hit every voter that it names, or a majority.
+// excuses reports whether faults explain a failure. They must have hit a majority of the voters (I34).
 func (e *Evidence) excuses(f failure) bool {
-	hit := e.hitBefore(f.index, causesOf(f.code))
-	if 2*len(hit) > len(e.Nodes) {
-		return true
+	return 2*len(e.hitBefore(f.index, causesOf(f.code))) > len(e.Nodes)
+}
+
+// excusesRejection reports whether a failure is a rejection, and faults hit every voter that it names. That is the only
+// way in which a minority may fail a deployment. It may never fail a rollback.
+func (e *Evidence) excusesRejection(f failure) bool {
+	if f.code != fsm.ReasonNoRoom && f.code != "staging_rejected" {
+		return false
 	}
+	hit := e.hitBefore(f.index, causesOf(f.code))
 	named := e.votersNamedIn(f.message)
 	spared := func(id string) bool { return !hit[id] }
 	return len(named) > 0 && !slices.ContainsFunc(named, spared)
@@ -37,7 +43,7 @@ func causesOf(code string) []plan.Kind {
 	case "staging_timeout", "no_majority": // voters were silent, or their clocks jumped past the deadline
 		return []plan.Kind{
 			plan.Kill, plan.Leader, plan.Pause, plan.Restart, plan.Partition, plan.Loss, plan.Delay, plan.Disk, plan.Power,
-			plan.Clock, plan.Window, plan.Transfer,
+			plan.Firewall, plan.Clock, plan.Window, plan.Transfer,
 		}
 	case "approval_timeout":
 		return []plan.Kind{plan.Clock}
@@ -48,7 +54,7 @@ func causesOf(code string) []plan.Kind {
 	}
 }
 
-// votersNamedIn reads a message, because the state keeps no participants of a rollback.
+// votersNamedIn returns the voters that a message mentions.
 func (e *Evidence) votersNamedIn(message string) []string {
 	words := regexp.MustCompile(`\w+`).FindAllString(message, -1)
 	return slices.DeleteFunc(words, func(word string) bool { return e.node(word) == nil })

@@ -31,13 +31,13 @@ func roundWith(faults ...history.Applied) *Evidence {
 	}
 }
 
-func TestOnlyFaultsOfNamedVotersOrAMajorityExcuse(t *testing.T) {
+func TestFaultsOfAMinorityExcuseOnlyItsRejections(t *testing.T) {
 	timeout := failure{"staging_timeout", node1Silent, failureIndex}
 	twoSilent := failure{"staging_timeout", node1Silent + ", node2", failureIndex}
 	noMajority := failure{"no_majority", "no majority of the voters staged it before the deadline", failureIndex}
 	rejection := failure{"staging_rejected", "node1: input/output error", failureIndex}
 	killed := func(ids ...string) history.Applied { return fault(plan.Kill, 29, 32, ids...) }
-	missed := killed("node1")
+	missed := killed("node1", "node2")
 	missed.Done = false
 	for name, test := range map[string]struct {
 		failure failure
@@ -45,7 +45,7 @@ func TestOnlyFaultsOfNamedVotersOrAMajorityExcuse(t *testing.T) {
 		want    bool
 	}{
 		"no fault":                      {timeout, roundWith(), false},
-		"the named node":                {timeout, roundWith(killed("node1")), true},
+		"the named node":                {timeout, roundWith(killed("node1")), false},
 		"another node":                  {timeout, roundWith(killed("node2")), false},
 		"another node twice":            {timeout, roundWith(killed("node2"), killed("node2")), false},
 		"both other nodes":              {timeout, roundWith(killed("node2"), killed("node3")), true},
@@ -53,16 +53,17 @@ func TestOnlyFaultsOfNamedVotersOrAMajorityExcuse(t *testing.T) {
 		"no name, and a minority":       {noMajority, roundWith(killed("node1")), false},
 		"no name, and a majority":       {noMajority, roundWith(killed("node1", "node2")), true},
 		"a fault that missed":           {timeout, roundWith(missed), false},
-		"shortly before":                {timeout, roundWith(fault(plan.Pause, 25, 29, "node1")), true},
-		"long before":                   {timeout, roundWith(fault(plan.Pause, 10, 14, "node1")), false},
-		"afterwards":                    {timeout, roundWith(fault(plan.Pause, 34, 36, "node1")), false},
-		"a throttled node":              {timeout, roundWith(fault(plan.Throttle, 25, 35, "node1")), false},
+		"shortly before":                {timeout, roundWith(fault(plan.Pause, 25, 29, "node1", "node2")), true},
+		"long before":                   {timeout, roundWith(fault(plan.Pause, 10, 14, "node1", "node2")), false},
+		"afterwards":                    {timeout, roundWith(fault(plan.Pause, 34, 36, "node1", "node2")), false},
+		"throttled nodes":               {timeout, roundWith(fault(plan.Throttle, 25, 35, "node1", "node2")), false},
 		"a killed child":                {rejection, roundWith(fault(plan.Child, 30, 31, "node1")), false},
 		"a frozen node does not reject": {rejection, roundWith(fault(plan.Pause, 25, 35, "node1")), false},
 		"a broken disk":                 {rejection, roundWith(fault(plan.Disk, 29, 32, "node1")), true},
 		"another node's broken disk":    {rejection, roundWith(fault(plan.Disk, 29, 32, "node2")), false},
 	} {
-		if got := test.round.excuses(test.failure); got != test.want {
+		got := test.round.excuses(test.failure) || test.round.excusesRejection(test.failure)
+		if got != test.want {
 			t.Errorf("%s: excused is %t, want %t", name, got, test.want)
 		}
 	}

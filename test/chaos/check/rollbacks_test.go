@@ -24,7 +24,7 @@ func TestAcceptedRollbackCompletesOrIsExcused(t *testing.T) {
 	invalidCommit := record("deployment.failed", "next", "validation_failed", "")
 	completed := &fsm.Outcome{OK: true}
 	failed := &fsm.Outcome{}
-	e := roundWith(fault(plan.Restart, 29, 32, "node1"))
+	e := roundWith(fault(plan.Restart, 29, 32, "node1", "node2"), fault(plan.Disk, 29, 32, "node1"))
 	for name, test := range map[string]struct {
 		later             audit
 		outcome           *fsm.Outcome
@@ -38,8 +38,8 @@ func TestAcceptedRollbackCompletesOrIsExcused(t *testing.T) {
 		"replaced by a deployment":        {audit{record("environment.activate", "good", fsm.Deploy.String(), "")}, completed, 1, 0},
 		"never verified":                  {audit{activation}, nil, 1, 0},
 		"failed its verification":         {audit{activation}, failed, 1, 0},
-		"the restarted node is silent":    {timeout(node1Silent), failed, 0, 1},
-		"another node is silent":          {timeout("no answer at the deadline from node2"), failed, 1, 0},
+		"a majority was restarted":        {timeout(node1Silent), failed, 0, 1},
+		"one broken disk rejects it":      {audit{record("deployment.rollback_failed", "bad", "staging_rejected", "node1: no")}, failed, 1, 0},
 		"a timeout during verification":   {whileVerifying(node1Silent), failed, 0, 1},
 		"a rejection during verification": {whileVerifying("node1: no"), failed, 1, 0},
 	} {

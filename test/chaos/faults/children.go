@@ -67,14 +67,6 @@ func (d *Doer) killChildOf(n *harness.Node, command string) bool {
 	return false
 }
 
-// A throttled process runs for throttledRun, and then stands still, as under a CPU quota. The pause of a node is shorter than
-// Raft's lease, so that it stays a member that answers, slowly.
-const (
-	throttledRun   = 10 * time.Millisecond
-	nodePause      = 90 * time.Millisecond
-	childOnlyPause = 1500 * time.Millisecond
-)
-
 // throttle commits a data file, and slows down a node with its children, or only the children. The fault counts as done only
 // if a process was stopped.
 func (d *Doer) throttle(ctx context.Context, a *history.Applied) error {
@@ -87,43 +79,10 @@ func (d *Doer) throttle(ctx context.Context, a *history.Applied) error {
 	d.Repository.CommitData()
 	ctx, cancel := context.WithTimeout(ctx, a.For)
 	defer cancel()
-	a.Done = a.Variant == "node"
-	for harness.Pause(ctx, throttledRun) {
-		if a.Variant == "node" {
-			if err := stallNode(ctx, n); err != nil {
-				return err
-			}
-		} else if stallChildren(ctx, n) {
-			a.Done = true
-		}
+	if a.Variant == "node" {
+		a.Done = true
+		return n.Throttle(ctx)
 	}
+	a.Done = n.ThrottleChildren(ctx)
 	return nil
-}
-
-// stallNode stops a node and its children for a moment.
-func stallNode(ctx context.Context, n *harness.Node) error {
-	if err := n.Signal(syscall.SIGSTOP); err != nil {
-		return err
-	}
-	stall(ctx, n.Children(), nodePause)
-	return n.Signal(syscall.SIGCONT)
-}
-
-// stallChildren stops the children of a node for a moment, and reports whether there were any.
-func stallChildren(ctx context.Context, n *harness.Node) bool {
-	children := n.Children()
-	if len(children) > 0 {
-		stall(ctx, children, childOnlyPause)
-	}
-	return len(children) > 0
-}
-
-func stall(ctx context.Context, children []harness.Child, pause time.Duration) {
-	for _, child := range children {
-		child.Signal(syscall.SIGSTOP)
-	}
-	harness.Pause(ctx, pause)
-	for _, child := range children {
-		child.Signal(syscall.SIGCONT)
-	}
 }

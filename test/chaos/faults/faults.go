@@ -123,7 +123,7 @@ func (d *Doer) do(ctx context.Context, a *history.Applied) error {
 		return d.pause(ctx, a)
 	case plan.Restart:
 		return d.restart(ctx, a)
-	case plan.Partition, plan.Loss, plan.Delay:
+	case plan.Partition, plan.Firewall, plan.Loss, plan.Delay:
 		return d.disturb(ctx, a)
 	case plan.Window:
 		return d.endInWindow(ctx, a, a.Variant)

@@ -119,7 +119,7 @@ func (d *Doer) slowDownFollower(ctx context.Context, i int) {
 			harness.Pause(ctx, harness.ScanInterval)
 			continue
 		}
-		stall(ctx, children, importPause)
+		harness.Stall(ctx, children, importPause)
 	}
 }
 

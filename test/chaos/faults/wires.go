@@ -4,8 +4,11 @@ package faults
 
 import (
 	"context"
+	"maps"
 	"math/rand/v2"
+	"slices"
 	"strconv"
+	"strings"
 	"sync"
 	"time"
 
@@ -13,6 +16,7 @@ import (
 	"github.com/honua-io/honua-gitops/test/chaos/history"
 	"github.com/honua-io/honua-gitops/test/chaos/plan"
 	"github.com/honua-io/honua-gitops/test/chaos/relay"
+	"github.com/honua-io/honua-gitops/test/harness"
 )
 
 // wires combines what several faults do to the network at the same time.
@@ -20,27 +24,24 @@ type wires struct {
 	network *cell.Network
 
 	mu     sync.Mutex
-	losses map[int]map[cell.Way]int
+	losses map[int][]cell.Rule
 	delays map[int]map[int]relay.Latency
 }
 
 func newWires(n *cell.Network) *wires {
-	return &wires{network: n, losses: map[int]map[cell.Way]int{}, delays: map[int]map[int]relay.Latency{}}
+	return &wires{network: n, losses: map[int][]cell.Rule{}, delays: map[int]map[int]relay.Latency{}}
 }
 
-// lose sets how many packets a fault drops on each way; nil ends it. If two faults hit the same
-// way, the higher loss counts.
-func (w *wires) lose(ctx context.Context, number int, loss map[cell.Way]int) error {
+// lose sets which packets a fault drops; nil ends it. The rules of several faults add up.
+func (w *wires) lose(ctx context.Context, number int, rules []cell.Rule) error {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	w.losses[number] = loss
-	sum := map[cell.Way]int{}
-	for _, one := range w.losses {
-		for way, percent := range one {
-			sum[way] = max(sum[way], percent)
-		}
+	w.losses[number] = rules
+	var all []cell.Rule
+	for _, fault := range slices.Sorted(maps.Keys(w.losses)) {
+		all = append(all, w.losses[fault]...)
 	}
-	return w.network.Drop(context.WithoutCancel(ctx), sum)
+	return w.network.Drop(context.WithoutCancel(ctx), all)
 }
 
 // hold sets how long a fault delays the packets of hosts; nil ends it. The delays of several faults
@@ -91,54 +92,47 @@ func latency(variant string) relay.Latency {
 	return relay.Latency{Base: 5 * time.Millisecond, Jitter: 300 * time.Millisecond}
 }
 
-// lost returns how many packets a partition or a loss drops on each way.
-func (d *Doer) lost(a *history.Applied, target int) map[cell.Way]int {
-	count := len(d.Cluster.Nodes)
-	loss := map[cell.Way]int{}
-	both := func(i, j, percent int) {
-		loss[cell.Way{From: i, To: j}], loss[cell.Way{From: j, To: i}] = percent, percent
+// lost returns which packets a fault drops.
+func (d *Doer) lost(a *history.Applied, target int) []cell.Rule {
+	others := rand.New(rand.NewPCG(a.Seed, 0)).Perm(len(d.Cluster.Nodes))
+	others = slices.DeleteFunc(others, func(i int) bool { return i == target })
+	var all cell.Packets
+	if percent, err := strconv.Atoi(a.Variant); err == nil {
+		return cell.Packets{Percent: percent}.Between(target, others...)
 	}
-	percent, err := strconv.Atoi(a.Variant)
-	if err != nil {
-		percent = 100
+	if name, ok := strings.CutSuffix(a.Variant, " in"); ok {
+		return toPort[name].Into(target, others...)
+	}
+	if name, ok := strings.CutSuffix(a.Variant, " out"); ok {
+		return toPort[name].OutOf(target, others...)
 	}
 	switch a.Variant {
 	case "halves": // the target with as many others as leave a majority on the other side
-		side := map[int]bool{target: true}
-		for _, i := range rand.New(rand.NewPCG(a.Seed, 0)).Perm(count) {
-			if len(side) < (count-1)/2 && i != target {
-				side[i] = true
-			}
+		majority := others[:min(len(d.Cluster.Nodes)/2+1, len(others))]
+		minority := append([]int{target}, others[len(majority):]...)
+		a.Hit = ids(d.Cluster, minority)
+		var rules []cell.Rule
+		for _, i := range minority {
+			rules = append(rules, all.Between(i, majority...)...)
 		}
-		var cut []int
-		for i := range count {
-			if !side[i] {
-				continue
-			}
-			cut = append(cut, i)
-			for j := range count {
-				if !side[j] {
-					both(i, j, percent)
-				}
-			}
-		}
-		a.Hit = ids(d.Cluster, cut)
+		return rules
 	case "from git": // and from the clients
-		both(target, cell.Hub, percent)
+		return all.Between(target, cell.Hub)
 	case "deaf":
-		for j := range count {
-			loss[cell.Way{From: j, To: target}] = percent
-		}
+		return all.Into(target, others...)
 	case "mute":
-		for j := range count {
-			loss[cell.Way{From: target, To: j}] = percent
-		}
+		return all.OutOf(target, others...)
+	case "one link":
+		return all.Between(target, others[:min(1, len(others))]...)
+	case "large packets":
+		return cell.Packets{LargerThan: 1400}.Between(target, others...)
 	default:
-		for j := range count {
-			if j != target {
-				both(target, j, percent)
-			}
-		}
+		return all.Between(target, others...)
 	}
-	return loss
+}
+
+var toPort = map[string]cell.Packets{
+	"raft":   {Port: harness.RaftPort},
+	"grpc":   {Port: harness.GRPCPort},
+	"gossip": {Port: harness.GossipPort},
 }

@@ -25,6 +25,8 @@ const (
 	Restart Kind = "restart"
 	// Partition cuts nodes off from each other, or one direction between them.
 	Partition Kind = "partition"
+	// Firewall blocks one port of a node in one direction, its link to one peer, or its large packets.
+	Firewall Kind = "firewall"
 	// Loss drops a part of a node's packets.
 	Loss Kind = "loss"
 	// Delay holds a node's packets back.
@@ -82,7 +84,7 @@ func (k Kind) ChecksProgress() bool {
 // Kinds are all kinds, in the order in which they are shown.
 func Kinds() []Kind {
 	return []Kind{
-		Kill, Leader, Pause, Partition, Loss, Delay, Disk, Power, Clock, Git, Restart, Webhook, Window, Transfer, Replica, Child,
+		Kill, Leader, Pause, Partition, Firewall, Loss, Delay, Disk, Power, Clock, Git, Restart, Webhook, Window, Transfer, Replica, Child,
 		Throttle, Readers, Steady, Lag, Remove, BlockedLog, ClosedLog, HungDisk, NoGit, SlowDisks, Degrade, Outage,
 	}
 }
@@ -244,6 +246,8 @@ func lasts(kind Kind) (least, limit time.Duration) {
 		return 100 * time.Millisecond, 500 * time.Millisecond
 	case Throttle: // the longer ones outlast the shortest stagingTimeout of a round
 		return 4 * time.Second, 9 * time.Second
+	case Firewall: // the nodes take several seconds to notice it
+		return 3 * time.Second, 12 * time.Second
 	default:
 		return 300 * time.Millisecond, 4 * time.Second
 	}
@@ -268,6 +272,8 @@ func variants(kind Kind) []string {
 		return []string{"one", "rolling"}
 	case Partition:
 		return []string{"isolate", "isolate", "halves", "deaf", "mute", "from git"}
+	case Firewall:
+		return []string{"raft in", "raft out", "grpc in", "grpc out", "gossip in", "gossip out", "one link", "large packets"}
 	case Loss:
 		return []string{"5", "20", "50"}
 	case Delay:

@@ -32,6 +32,7 @@ type Relay struct {
 
 	mu      sync.Mutex
 	latency map[[4]byte]Latency
+	exempt  [4]byte
 	random  *rand.Rand
 }
 
@@ -58,6 +59,13 @@ func (r *Relay) Hold(host [4]byte, latency Latency) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.latency[host] = latency
+}
+
+// Exempt names the one host whose packets are never held back, whatever the latency of the other end.
+func (r *Relay) Exempt(host [4]byte) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.exempt = host
 }
 
 // Run carries packets until the context ends.
@@ -98,16 +106,22 @@ func (r *Relay) read(from [4]byte, device io.Reader) {
 			continue
 		}
 		select {
-		case queue <- packet{append([]byte(nil), buffer[:n]...), time.Now().Add(r.draw(from) + r.draw(to))}:
+		case queue <- packet{append([]byte(nil), buffer[:n]...), time.Now().Add(r.delay(from, to))}:
 		default: // a full queue drops packets, as routers do
 		}
 	}
 }
 
-func (r *Relay) draw(host [4]byte) time.Duration {
+func (r *Relay) delay(from, to [4]byte) time.Duration {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	latency := r.latency[host]
+	if from == r.exempt || to == r.exempt {
+		return 0
+	}
+	return r.draw(r.latency[from]) + r.draw(r.latency[to])
+}
+
+func (r *Relay) draw(latency Latency) time.Duration {
 	if latency.Jitter > 0 {
 		return latency.Base + time.Duration(r.random.Int64N(int64(latency.Jitter)))
 	}

@@ -71,6 +71,12 @@ func TestRelayHoldsBackInOrder(t *testing.T) {
 		if got, took := <-left.in, time.Since(begun); got[headerSize] != 5 || took < time.Millisecond || took >= 2*time.Millisecond {
 			t.Errorf("%v after %s", got, took)
 		}
+		r.Exempt(b)
+		begun = time.Now()
+		right.out <- toward(a, 6)
+		if got := <-left.in; got[headerSize] != 6 || time.Since(begun) != 0 {
+			t.Errorf("%v from an exempt host after %s", got, time.Since(begun))
+		}
 		cancel()
 		<-ended
 		if len(left.in) != 0 || len(right.in) != 0 {
