@@ -30,6 +30,7 @@ func measurements() []measurement {
 		{"leaderloss", "killed leaders, in turns with 0.6.0 and etcd, if that is on the PATH", 50, leaderLoss},
 		{"gooddisks", "writes, killed and frozen leaders, and idle CPU, in turns with the last release and etcd; etcd needed", 30, goodDisks},
 		{"partition", "a leader whose packets are all dropped, in turns with etcd; etcd, nft and root needed", 30, partition},
+		{"sick", "a rollback and a commit under each fault of one node, beside a write to etcd; etcd, root and Debian packages needed", 1, sickNodes},
 		{"pauses", "elections after pauses of 0.7 s of the leader, both followers and all nodes, beside the last release", 20, shortPauses},
 		{"mixed", "elections in a cluster of the last release and this build, under either leader; a round is a minute", 3, mixedReleases},
 		{"slowleader", "steady writes 15 s after the leader's disk became slow, in turns with 0.7.0 and etcd; etcd and strace needed", 3, slowLeader},
@@ -111,6 +112,8 @@ type bench struct {
 	rows int
 	// loads selects the kinds of read load.
 	loads *regexp.Regexp
+	// faults selects the cases with sick nodes.
+	faults *regexp.Regexp
 	// ungroupedDatabase leaves the database of those loads in the cgroup of the nodes.
 	ungroupedDatabase bool
 	// dedicatedDatabase gives that database one CPU, and leaves the others to the nodes and their clients.
@@ -121,7 +124,10 @@ type bench struct {
 	scratch string
 }
 
-func main() { os.Exit(run()) }
+func main() {
+	initCell()
+	os.Exit(run())
+}
 
 func run() int {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
@@ -163,6 +169,8 @@ func measure(ctx context.Context, args []string) error {
 	rows := flags.Int("rows", 1_000_000, "attributes, capture-projected, captures, diff, editions, tables: how many rows; at least 20,000")
 	loads := new(regexp.Regexp)
 	flags.TextVar(loads, "loads", regexp.MustCompile("."), "busy-leader, busy-rates: the kinds of request, as a regular expression")
+	faults := new(regexp.Regexp)
+	flags.TextVar(faults, "faults", regexp.MustCompile("."), "sick: the cases, such as grpc-in-on-leader, as a regular expression")
 	ungrouped := flags.Bool("ungrouped-database", false, "busy-leader, busy-rates: do not give the database a cgroup of its own")
 	keep := flags.Bool("keep", false, "keep the folder in which everything ran, and name it")
 	list := flags.Bool("list", false, "list what can be measured")
@@ -209,6 +217,7 @@ func measure(ctx context.Context, args []string) error {
 		b.versions = *versions
 		b.rows = *rows
 		b.loads = loads
+		b.faults = faults
 		b.ungroupedDatabase = *ungrouped
 		if *rounds > 0 {
 			b.rounds = *rounds
