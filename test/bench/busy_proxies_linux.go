@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"os"
 	"strings"
 	"sync"
 	"testing"
@@ -79,7 +80,7 @@ func (b *bench) operateThrough(ctx context.Context, s *busySite, proxy *harness.
 	for clock.Sleep(probing, probeInterval) {
 		took, err := s.rollBackFromConsole(ctx, proxy)
 		if err != nil {
-			s.t.Log(err)
+			fmt.Fprintln(os.Stderr, err)
 			failedRollbacks++
 		}
 		rollbacks = append(rollbacks, took)
@@ -115,8 +116,12 @@ func (s *busySite) rollBackFromConsole(ctx context.Context, proxy *harness.Node)
 		body, _ := io.ReadAll(response.Body)
 		return 0, fmt.Errorf("the console responds with %s: %s", response.Status, body)
 	}
-	if served := s.AwaitSettled(busyEnvironment).GetDeployedCommit(); served != before {
-		return 0, fmt.Errorf("after the rollback, %s is served instead of %s", served, before)
-	}
-	return milliseconds(time.Since(start)), nil
+	err = harness.Await(ctx, harness.DeployWithin, func() error {
+		e, err := s.Environment(busyEnvironment)
+		if err == nil && (e.GetOperation() != nil || e.GetDeployedCommit() != before) {
+			err = fmt.Errorf("%s is served instead of %s, with the operation %v", e.GetDeployedCommit(), before, e.GetOperation())
+		}
+		return err
+	})
+	return milliseconds(time.Since(start)), err
 }
