@@ -17,10 +17,10 @@ type watchPosition struct {
 	hash string
 }
 
-const resumeTokenFormat = "%d-%d-%s"
+const positionFormat = "%d-%d-%s"
 
 func (p watchPosition) token() string {
-	return fmt.Sprintf(resumeTokenFormat, p.index, p.sequence, p.hash)
+	return fmt.Sprintf(positionFormat, p.index, p.sequence, p.hash)
 }
 
 func newestPosition(state *fsm.State) watchPosition {
@@ -55,7 +55,7 @@ type watchRequest interface {
 func (c *core) resume(ctx context.Context, r watchRequest) (watchPosition, error) {
 	p := watchPosition{index: r.GetAfterIndex()}
 	if token := r.GetResumeToken(); token != "" {
-		if _, err := fmt.Sscanf(token, resumeTokenFormat, &p.index, &p.sequence, &p.hash); err != nil {
+		if _, err := fmt.Sscanf(token, positionFormat, &p.index, &p.sequence, &p.hash); err != nil {
 			var invalid check
 			invalid.add("resume_token", "is not the token of a watch")
 			return p, invalid.err()

@@ -1,6 +1,7 @@
 package admin
 
 import (
+	"bytes"
 	"slices"
 	"strings"
 	"testing"
@@ -8,6 +9,8 @@ import (
 	"google.golang.org/grpc/codes"
 
 	"github.com/honua-io/honua-gitops/api/admin/admintest"
+	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/fsm/bundle"
 	"github.com/honua-io/honua-gitops/internal/sharedsettings"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
@@ -50,14 +53,25 @@ func TestWatchRefusesTheTokenOfAnotherHistory(t *testing.T) {
 	}
 }
 
-// A restore into a new cluster replaces the audit log under an open watch.
-func TestOpenWatchFailsIfTheAuditLogIsReplaced(t *testing.T) {
-	before := admintest.New(t)
-	before.Create("production", "rivers")
-	after := admintest.New(t)
-	after.Deploy("roads")
-	w := &deploymentWatch{at: newestPosition(before.Store().State())}
-	wantCode(t, w.advance(after.Store().State()), codes.OutOfRange, "HISTORY_CHANGED")
+// Such a restore replaces the audit log with the backup's, whose indexes are those of another cluster.
+func TestWatchFailsAcrossARestoreIntoANewCluster(t *testing.T) {
+	old := admintest.New(t)
+	old.Deploy("roads")
+	old.Deploy("hills")
+	var backup bytes.Buffer
+	if err := fsm.WriteSnapshot(&backup, old.Store().State()); err != nil {
+		t.Fatal(err)
+	}
+	node := admintest.New(t)
+	node.Create("production", "rivers")
+	before := newestPosition(node.Store().State())
+	digest := bundle.Digest(backup.Bytes())
+	node.Call(&pb.Payload{Command: &pb.Payload_StoreBackup{StoreBackup: &pb.StoreBackup{UploadId: "u", Digest: digest, Total: 1, Data: backup.Bytes()}}})
+	node.Call(&pb.Payload{Command: &pb.Payload_RestoreBackup{RestoreBackup: &pb.RestoreBackup{UploadId: "u", Digest: digest, Reason: "lost"}}})
+
+	w := &deploymentWatch{at: before}
+	wantCode(t, w.advance(node.Store().State()), codes.OutOfRange, "HISTORY_CHANGED")
+	wantCode(t, w.begin(node.Store().State(), before.index), codes.OutOfRange, "TOKEN_TOO_OLD")
 }
 
 func TestWatchReplaysTheEventsOfDeletedDeployments(t *testing.T) {

@@ -3,6 +3,7 @@ package client
 import (
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 	"sync/atomic"
 	"testing"
@@ -23,9 +24,11 @@ func TestWatchResumesWithoutAGap(t *testing.T) {
 	const events = 20
 	var starts atomic.Int32
 	serve := func(request *pb.WatchDeploymentsRequest, stream pb.DeploymentService_WatchDeploymentsServer) error {
-		starts.Add(1)
+		if starts.Add(1) > 1 && request.GetResumeToken() != fmt.Sprint("token", request.GetAfterIndex()) {
+			t.Errorf("the watch resumes without the token of its index: %v", request)
+		}
 		for i := request.GetAfterIndex() + 1; i <= events; i++ {
-			if err := stream.Send(&pb.WatchDeploymentsResponse{Index: i}); err != nil {
+			if err := stream.Send(&pb.WatchDeploymentsResponse{Index: i, ResumeToken: fmt.Sprint("token", i)}); err != nil {
 				return err
 			}
 			if i%5 == 0 {

@@ -98,7 +98,8 @@ func (a *advertisement) common(w *pktWriter) {
 
 // check refuses a server whose objects have other names than SHA-1, or that lacks a necessary command.
 func (a *advertisement) check() error {
-	switch format := a.capabilities["object-format"]; format {
+	format := a.capabilities["object-format"]
+	switch format {
 	case "", "sha1":
 	case "sha256":
 		return failure.ErrSHA256
