@@ -2,7 +2,7 @@ package client
 
 import (
 	"context"
-	"net"
+	"net/http/httptest"
 	"testing"
 	"time"
 
@@ -13,14 +13,11 @@ import (
 )
 
 func TestFrozenFirstAddressDoesNotUseUpItsConnectTimeout(t *testing.T) {
-	frozen, err := new(net.ListenConfig).Listen(t.Context(), "tcp", "127.0.0.1:0") // the kernel accepts, and nobody reads
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { _ = frozen.Close() })
+	frozen := httptest.NewUnstartedServer(nil) // the kernel accepts connections, and nobody reads them
+	defer frozen.Close()
 	sound := startNode(t, &fakeNode{})
-	c := newTestClient(t, Config{Addresses: []string{frozen.Addr().String(), sound.address}, ConnectTimeout: time.Hour})
-	_, err = c.Deployments().ListDeployments(t.Context(), &pb.ListDeploymentsRequest{})
+	c := newTestClient(t, Config{Addresses: []string{frozen.Listener.Addr().String(), sound.address}, ConnectTimeout: time.Hour})
+	_, err := c.Deployments().ListDeployments(t.Context(), &pb.ListDeploymentsRequest{})
 	if calls, _ := sound.seen(); err != nil || calls != 1 {
 		t.Errorf("the second node got %d calls: %v", calls, err)
 	}
