@@ -70,7 +70,8 @@ func populate(v reflect.Value, s source) {
 		v.SetInt(int64(s.number(1<<64 - 2)))
 	case reflect.Struct:
 		for i := range v.NumField() {
-			populate(v.Field(i), s)
+			field := v.Field(i)
+			populate(reflect.NewAt(field.Type(), field.Addr().UnsafePointer()).Elem(), s) // also if it is unexported
 		}
 	case reflect.Array:
 		for i := range v.Len() {

@@ -95,7 +95,7 @@ func checkSurvives[T any](t *rapid.T, c codec[T], schema proto.Message) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if diff := cmp.Diff(record, got, cmpopts.EquateEmpty()); diff != "" {
+	if diff := cmp.Diff(record, got, cmpopts.EquateEmpty(), allFields); diff != "" {
 		t.Fatal(diff)
 	}
 	if !bytes.Equal(c.encode(got), encoded) {
@@ -351,3 +351,6 @@ func BenchmarkEncodeEnvironment(b *testing.B) {
 		environmentCodec.encode(e)
 	}
 }
+
+// allFields makes a comparison of records include their unexported fields.
+var allFields = cmp.AllowUnexported(Pause{}, Activation{})

@@ -20,7 +20,7 @@ func (c *change) pause(command *pb.PauseCommand) (Result, error) {
 	if command.GetAll() {
 		c.audit("cluster.freeze", "", "", reason, "")
 		c.tellPause("", c.meta.Freeze, pause)
-		c.meta.Freeze = pause
+		c.meta.Freeze = c.addPause(c.meta.Freeze, pause)
 		return Result{}, nil
 	}
 	env, err := c.environment(command.GetEnvironment())
@@ -29,7 +29,7 @@ func (c *change) pause(command *pb.PauseCommand) (Result, error) {
 	}
 	c.audit("environment.pause", env.Name, env.Name, reason, c.trial())
 	c.tellPause(env.Name, env.Pause, pause)
-	env.Pause = pause
+	env.Pause = c.addPause(env.Pause, pause)
 	c.decide(env)
 	return result(env, ""), nil
 }
@@ -53,9 +53,8 @@ func (c *change) tellPause(environment string, before, pause *Pause) {
 func (c *change) resume(command *pb.ResumeCommand) (Result, error) {
 	if command.GetAll() {
 		if c.meta.Freeze != nil {
-			c.meta.Freeze = nil
-			c.audit("cluster.unfreeze", "", "", command.GetReason(), "")
-			c.emit(Event{Kind: EventResumed, Reason: command.GetReason()})
+			c.meta.Freeze = c.afterResume(c.meta.Freeze)
+			c.recordResume("cluster.unfreeze", "", command.GetReason(), c.meta.Freeze)
 		}
 		return Result{}, nil
 	}
@@ -64,12 +63,21 @@ func (c *change) resume(command *pb.ResumeCommand) (Result, error) {
 		return Result{}, err
 	}
 	if env.Pause != nil {
-		env.Pause = nil
-		c.audit("environment.resume", env.Name, env.Name, command.GetReason(), "")
-		c.emit(Event{Kind: EventResumed, Environment: env.Name, Reason: command.GetReason()})
+		env.Pause = c.afterResume(env.Pause)
+		c.recordResume("environment.resume", env.Name, command.GetReason(), env.Pause)
 		c.decide(env)
 	}
 	return result(env, ""), nil
+}
+
+// recordResume writes the audit record of a resume. It notifies people only if no pause remains.
+func (c *change) recordResume(action, environment, reason string, remaining *Pause) {
+	if remaining != nil {
+		c.audit(action, environment, environment, reason, "the pause of "+remaining.Actor+" stays")
+		return
+	}
+	c.audit(action, environment, environment, reason, "")
+	c.emit(Event{Kind: EventResumed, Environment: environment, Reason: reason})
 }
 
 // expirePause ends a pause whose time is over, by the replicated clock.

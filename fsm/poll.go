@@ -63,39 +63,16 @@ func (c *change) pollEnvironment(env *Environment, command *pb.ObservePoll, find
 	env.LastPoll = c.now()
 	env.Counters.Total++
 	env.Counters.Success++
+	c.releaseServed(env) // 0.10.0 may have left a hold
 	if finding == nil {
 		return nil
 	}
 	moved := env.LatestCommit != finding.GetCommit()
 	env.LatestCommit, env.LatestDigest = finding.GetCommit(), finding.GetDigest()
-	if env.Active == nil || env.Active.Digest != env.LatestDigest {
-		return c.returnTo(env)
+	if env.servesHead() {
+		env.SyncedCommit = env.LatestCommit
 	}
-	env.SyncedCommit = env.LatestCommit
-	if moved && env.Operation == nil {
-		return c.wentBack(env)
-	}
-	return nil
-}
-
-// wentBack supersedes all waiting deployments, approved ones too, because the branch has the active bundle again.
-// Otherwise they would be activated later, against what the branch says.
-func (c *change) wentBack(env *Environment) error {
-	env.CurrentID = env.Active.DeploymentID
-	before := len(env.Waiting)
-	for known := range c.waiting(env) {
-		d := *known
-		if err := c.move(&d, Superseded, "the branch went back to the active content with commit "+short(env.LatestCommit)); err != nil {
-			return err
-		}
-		c.unwait(env, d.ID)
-		c.deployments.put(&d)
-	}
-	if before > 0 {
-		env.Sequence++
-		c.retain(env)
-	}
-	return nil
+	return c.followHead(env, moved)
 }
 
 // requestPoll asks the leader to poll now, for a webhook or for `environment sync`.
@@ -106,7 +83,7 @@ func (c *change) requestPoll(command *pb.RequestPoll) (Result, error) {
 		if err != nil {
 			return Result{}, err
 		}
-		c.hint(env, command.GetLiftHold())
+		c.hint(env, command)
 		r := result(env, "")
 		r.Value = c.meta.PollGeneration
 		return r, nil
@@ -120,7 +97,7 @@ func (c *change) requestPoll(command *pb.RequestPoll) (Result, error) {
 		if err != nil {
 			return Result{}, err
 		}
-		c.hint(env, command.GetLiftHold())
+		c.hint(env, command)
 		matched = true
 	}
 	if !matched {
@@ -129,10 +106,12 @@ func (c *change) requestPoll(command *pb.RequestPoll) (Result, error) {
 	return Result{Value: c.meta.PollGeneration}, nil
 }
 
-func (c *change) hint(env *Environment, liftHold bool) {
+func (c *change) hint(env *Environment, command *pb.RequestPoll) {
 	env.PollRequested = c.meta.PollGeneration
-	if !liftHold {
-		c.audit("environment.sync", env.Name, env.Name, "", "")
+	if !command.GetLiftHold() {
+		if !command.GetAutomatic() || c.meta.Format < format.AutomaticPolls { // waiting jobs would push decisions out of the audit log
+			c.audit("environment.sync", env.Name, env.Name, "", "")
+		}
 		c.touch(env)
 		return
 	}

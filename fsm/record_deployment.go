@@ -226,6 +226,8 @@ type Activation struct {
 	Actor        string
 	// RaftIndex is the log entry that decided it.
 	RaftIndex uint64
+	// failed means that its verification failed.
+	failed bool
 }
 
 var activationCodec = codec[Activation]{
@@ -240,6 +242,7 @@ var activationCodec = codec[Activation]{
 	textField(9, func(a *Activation) *string { return &a.Reason }),
 	textField(10, func(a *Activation) *string { return &a.Actor }),
 	numberField(11, func(a *Activation) *uint64 { return &a.RaftIndex }),
+	flagField(12, func(a *Activation) *bool { return &a.failed }),
 }
 
 // Hold keeps a bundle from being deployed.

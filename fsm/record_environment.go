@@ -223,6 +223,8 @@ type Pause struct {
 	Actor  string
 	Since  int64
 	Until  int64
+	// all is nil unless several people have paused. The other fields are then those of the longest pause.
+	all *pauseList
 }
 
 var pauseCodec = codec[Pause]{
@@ -230,4 +232,25 @@ var pauseCodec = codec[Pause]{
 	textField(2, func(p *Pause) *string { return &p.Actor }),
 	numberField(3, func(p *Pause) *int64 { return &p.Since }),
 	numberField(4, func(p *Pause) *int64 { return &p.Until }),
+	optionalField(5, pauseListCodec, func(p *Pause) **pauseList { return &p.all }),
+}
+
+// pauseList has one pause for each person, in the order in which they began.
+type pauseList struct{ Pauses []ownPause }
+
+var pauseListCodec = codec[pauseList]{
+	listField(1, ownPauseCodec, func(l *pauseList) *[]ownPause { return &l.Pauses }),
+}
+
+// ownPause is the pause of one person.
+type ownPause struct {
+	Reason, Actor string
+	Since, Until  int64
+}
+
+var ownPauseCodec = codec[ownPause]{
+	textField(1, func(p *ownPause) *string { return &p.Reason }),
+	textField(2, func(p *ownPause) *string { return &p.Actor }),
+	numberField(3, func(p *ownPause) *int64 { return &p.Since }),
+	numberField(4, func(p *ownPause) *int64 { return &p.Until }),
 }

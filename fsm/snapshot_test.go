@@ -103,7 +103,7 @@ func checkSameState(t *testing.T, want, got *State) {
 	if got.Hash() != want.Hash() {
 		t.Error("the hashes differ")
 	}
-	if diff := cmp.Diff(want.meta, got.meta); diff != "" {
+	if diff := cmp.Diff(want.meta, got.meta, allFields); diff != "" {
 		t.Error(diff)
 	}
 	checkSameTable(t, tablesOf(want).environments.view, tablesOf(got).environments.view)
@@ -129,7 +129,7 @@ func checkSameState(t *testing.T, want, got *State) {
 
 func checkSameTable[T any](t *testing.T, want, got view[T]) {
 	t.Helper()
-	if diff := cmp.Diff(records(want), records(got), cmpopts.EquateEmpty()); diff != "" {
+	if diff := cmp.Diff(records(want), records(got), cmpopts.EquateEmpty(), allFields); diff != "" {
 		t.Error(diff)
 	}
 }
@@ -207,7 +207,7 @@ var goldenHashes = map[string]string{
 	"v8.snap":  "ad05575ad03bd5d43c9f4e8c37050006f828b8d598613c79f2f61cee0e740f9b",
 	"v9.snap":  "150b6866d1bc0f37d646fa2b44359842dcc3dcf32e501a92c56efa8d595faa5e",
 	"v10.snap": "2c80e07b54fc599840dff4f3adfe07ac2e206886822cb678b04a4b8b1c2d8af7",
-	"v11.snap": "b569a540291c1136c9cadbbd9c64a5836492a0fe3b59619d4c2ad9fbe99fe7e8",
+	"v11.snap": "57217f10e3e5dfff062fd3b095bb99bc6749e81e317da021e282c4cd4d76059e",
 }
 
 func TestSnapshotInfo(t *testing.T) {

@@ -310,6 +310,7 @@ func (c *change) close(env *Environment, op *Operation, ok bool, message string)
 	}
 	c.assess(env)
 	c.keepParticipants(op)
+	c.releaseServed(env)
 }
 
 func (c *change) outcomeOf(op *Operation, ok bool, message string) *Outcome {

@@ -88,6 +88,7 @@ func (c *change) fail(env *Environment, d *Deployment, code, message string) err
 	env.Counters.Failure++
 	env.Counters.Failed.Observe(c.now() - orDefault(d.Started, d.Created))
 	c.deployments.put(d)
+	c.releaseServed(env)
 	return nil
 }
 

@@ -102,6 +102,7 @@ func (c *change) verificationFailed(env *Environment, op *Operation, problems []
 	d := *c.deployments.get(op.DeploymentID)
 	message := strings.Join(problems, "; ")
 	env.HealthySince = 0
+	c.markActivationFailed(env)
 	if op.Kind != Deploy {
 		if op.Kind == Rollback {
 			if err := c.completeRollback(env, op, &d); err != nil {
@@ -115,7 +116,7 @@ func (c *change) verificationFailed(env *Environment, op *Operation, problems []
 	}
 	d.Problems, d.Error, d.ReasonCode = problems, problems[0], "verification_failed"
 	c.hold(env, &d, d.ReasonCode)
-	target := c.rollbackTarget(env, d.Digest)
+	target := c.previousVersion(env)
 	if d.Policy.AutoRollback && target != nil {
 		c.enter(&d, RollingBack, "verification failed, rolling back to "+target.ID)
 		c.deployments.put(&d)

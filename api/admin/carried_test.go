@@ -51,7 +51,7 @@ func TestCommandsAreWhole(t *testing.T) {
 		pb.DeploymentService_RollbackDeployment_FullMethodName: {&pb.RollbackDeploymentRequest{}, func(m proto.Message) {
 			m.(*pb.RollbackDeploymentRequest).ToId = id
 		}, filled.Names{"to_deployment_id": "ToId"}},
-		pb.EnvironmentService_SyncEnvironment_FullMethodName: {&pb.SyncEnvironmentRequest{}, nil, filled.Names{"branch": other}},
+		pb.EnvironmentService_SyncEnvironment_FullMethodName: {&pb.SyncEnvironmentRequest{}, nil, filled.Names{"branch": other, "automatic": other}},
 		pb.EnvironmentService_PauseEnvironment_FullMethodName: {&pb.PauseEnvironmentRequest{}, func(m proto.Message) {
 			m.(*pb.PauseEnvironmentRequest).All, m.(*pb.PauseEnvironmentRequest).Until = false, timestamppb.New(epoch.AddDate(0, 0, 1))
 		}, filled.Names{"until_ms": other}},
@@ -124,7 +124,7 @@ func TestMessagesAreWhole(t *testing.T) {
 			"health": other, "sync_status": other, "holds": other, "reconciliations": other, "reconciliation_failures": other, "served_by": other,
 			"policy_digest": other, "kind": other, "waiting": other, "kept_private": other, "feeds_notice": other, "transfer": other, "data_warnings": other,
 			"done_bytes": "Done", "total_bytes": "Total", "description": other, "policy": other, "reexposed": other,
-			"faults": other, "row_findings": other, "newer_head": other, "captured_tables": other, "held_tables": other,
+			"faults": other, "row_findings": other, "newer_head": other, "captured_tables": other, "held_tables": other, "poll_pending": other,
 		}},
 		"audit record": {auditMessage(audited), audited, filled.Names{"hash": other}},
 		"activation":   {activationMessage(activation), activation, filled.Names{"kind": other}},

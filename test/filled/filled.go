@@ -93,7 +93,9 @@ func (f *filler) record(v reflect.Value, name string) {
 		v.SetInt(int64(f.next()))
 	case reflect.Struct:
 		for i := range v.NumField() {
-			f.record(v.Field(i), v.Type().Field(i).Name)
+			if field := v.Type().Field(i); field.IsExported() || field.Anonymous {
+				f.record(v.Field(i), field.Name)
+			}
 		}
 	case reflect.Array:
 		for i := range v.Len() {

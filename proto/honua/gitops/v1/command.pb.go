@@ -5578,7 +5578,9 @@ type RequestPoll struct {
 	// Forget every hold first, and count the caller as an approver of a rewritten branch.
 	LiftHold bool `protobuf:"varint,2,opt,name=lift_hold,json=liftHold,proto3" json:"lift_hold,omitempty"`
 	// Every environment of the branch, when environment is empty.
-	Branch        string `protobuf:"bytes,3,opt,name=branch,proto3" json:"branch,omitempty"`
+	Branch string `protobuf:"bytes,3,opt,name=branch,proto3" json:"branch,omitempty"`
+	// A node requests the poll for a waiting client, so there is no audit record. From format 11 on.
+	Automatic     bool `protobuf:"varint,4,opt,name=automatic,proto3" json:"automatic,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -5632,6 +5634,13 @@ func (x *RequestPoll) GetBranch() string {
 		return x.Branch
 	}
 	return ""
+}
+
+func (x *RequestPoll) GetAutomatic() bool {
+	if x != nil {
+		return x.Automatic
+	}
+	return false
 }
 
 type ApproveCommand struct {
@@ -8698,11 +8707,12 @@ const file_honua_gitops_v1_command_proto_rawDesc = "" +
 	"\n" +
 	"ForgetNode\x12\x17\n" +
 	"\anode_id\x18\x01 \x01(\tR\x06nodeId\x12\x16\n" +
-	"\x06reason\x18\x02 \x01(\tR\x06reason\"d\n" +
+	"\x06reason\x18\x02 \x01(\tR\x06reason\"\x82\x01\n" +
 	"\vRequestPoll\x12 \n" +
 	"\venvironment\x18\x01 \x01(\tR\venvironment\x12\x1b\n" +
 	"\tlift_hold\x18\x02 \x01(\bR\bliftHold\x12\x16\n" +
-	"\x06branch\x18\x03 \x01(\tR\x06branch\"\xb5\x02\n" +
+	"\x06branch\x18\x03 \x01(\tR\x06branch\x12\x1c\n" +
+	"\tautomatic\x18\x04 \x01(\bR\tautomatic\"\xb5\x02\n" +
 	"\x0eApproveCommand\x12#\n" +
 	"\rdeployment_id\x18\x01 \x01(\tR\fdeploymentId\x12\x18\n" +
 	"\acomment\x18\x02 \x01(\tR\acomment\x12'\n" +

@@ -90,10 +90,15 @@ type WaitForCommitRequest struct {
 	Timeout *durationpb.Duration `protobuf:"bytes,3,opt,name=timeout,proto3" json:"timeout,omitempty"`
 	// If set, the call also returns as soon as the environment has changed after this index. To follow the progress, pass
 	// the applied_index of the previous response.
-	AfterIndex    uint64      `protobuf:"varint,4,opt,name=after_index,json=afterIndex,proto3" json:"after_index,omitempty"`
-	Consistency   Consistency `protobuf:"varint,5,opt,name=consistency,proto3,enum=honua.gitops.v1.Consistency" json:"consistency,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	AfterIndex  uint64      `protobuf:"varint,4,opt,name=after_index,json=afterIndex,proto3" json:"after_index,omitempty"`
+	Consistency Consistency `protobuf:"varint,5,opt,name=consistency,proto3,enum=honua.gitops.v1.Consistency" json:"consistency,omitempty"`
+	// If a reset of the branch could have changed the result, have the leader poll first. Until that poll has ended, the
+	// state is WAITING with the reason `polling`. If it fails, the result rests on the last successful poll.
+	ConfirmHead bool `protobuf:"varint,6,opt,name=confirm_head,json=confirmHead,proto3" json:"confirm_head,omitempty"`
+	// The poll_generation of the previous response, so that a series of calls causes one poll.
+	PollGeneration uint64 `protobuf:"varint,7,opt,name=poll_generation,json=pollGeneration,proto3" json:"poll_generation,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *WaitForCommitRequest) Reset() {
@@ -159,6 +164,20 @@ func (x *WaitForCommitRequest) GetConsistency() Consistency {
 		return x.Consistency
 	}
 	return Consistency_CONSISTENCY_UNSPECIFIED
+}
+
+func (x *WaitForCommitRequest) GetConfirmHead() bool {
+	if x != nil {
+		return x.ConfirmHead
+	}
+	return false
+}
+
+func (x *WaitForCommitRequest) GetPollGeneration() uint64 {
+	if x != nil {
+		return x.PollGeneration
+	}
+	return 0
 }
 
 // CommitReason is one reason why a commit is not served.
@@ -236,6 +255,8 @@ type WaitForCommitResponse struct {
 	// The ready nodes that do not serve the commit yet, if the reason is nodes_behind.
 	VotersBehind   []string `protobuf:"bytes,6,rep,name=voters_behind,json=votersBehind,proto3" json:"voters_behind,omitempty"`
 	ReplicasBehind []string `protobuf:"bytes,7,rep,name=replicas_behind,json=replicasBehind,proto3" json:"replicas_behind,omitempty"`
+	// Identifies the poll that confirm_head has requested, or 0.
+	PollGeneration uint64 `protobuf:"varint,8,opt,name=poll_generation,json=pollGeneration,proto3" json:"poll_generation,omitempty"`
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -319,22 +340,31 @@ func (x *WaitForCommitResponse) GetReplicasBehind() []string {
 	return nil
 }
 
+func (x *WaitForCommitResponse) GetPollGeneration() uint64 {
+	if x != nil {
+		return x.PollGeneration
+	}
+	return 0
+}
+
 var File_honua_gitops_v1_commit_service_proto protoreflect.FileDescriptor
 
 const file_honua_gitops_v1_commit_service_proto_rawDesc = "" +
 	"\n" +
-	"$honua/gitops/v1/commit_service.proto\x12\x0fhonua.gitops.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1bhonua/gitops/v1/types.proto\"\xe6\x01\n" +
+	"$honua/gitops/v1/commit_service.proto\x12\x0fhonua.gitops.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1bhonua/gitops/v1/types.proto\"\xb2\x02\n" +
 	"\x14WaitForCommitRequest\x12 \n" +
 	"\venvironment\x18\x01 \x01(\tR\venvironment\x12\x16\n" +
 	"\x06commit\x18\x02 \x01(\tR\x06commit\x123\n" +
 	"\atimeout\x18\x03 \x01(\v2\x19.google.protobuf.DurationR\atimeout\x12\x1f\n" +
 	"\vafter_index\x18\x04 \x01(\x04R\n" +
 	"afterIndex\x12>\n" +
-	"\vconsistency\x18\x05 \x01(\x0e2\x1c.honua.gitops.v1.ConsistencyR\vconsistency\"a\n" +
+	"\vconsistency\x18\x05 \x01(\x0e2\x1c.honua.gitops.v1.ConsistencyR\vconsistency\x12!\n" +
+	"\fconfirm_head\x18\x06 \x01(\bR\vconfirmHead\x12'\n" +
+	"\x0fpoll_generation\x18\a \x01(\x04R\x0epollGeneration\"a\n" +
 	"\fCommitReason\x12\x12\n" +
 	"\x04code\x18\x01 \x01(\tR\x04code\x12\x18\n" +
 	"\amessage\x18\x02 \x01(\tR\amessage\x12#\n" +
-	"\rdeployment_id\x18\x03 \x01(\tR\fdeploymentId\"\xcf\x02\n" +
+	"\rdeployment_id\x18\x03 \x01(\tR\fdeploymentId\"\xf8\x02\n" +
 	"\x15WaitForCommitResponse\x122\n" +
 	"\x05state\x18\x01 \x01(\x0e2\x1c.honua.gitops.v1.CommitStateR\x05state\x12\x16\n" +
 	"\x06commit\x18\x02 \x01(\tR\x06commit\x127\n" +
@@ -342,7 +372,8 @@ const file_honua_gitops_v1_commit_service_proto_rawDesc = "" +
 	"\venvironment\x18\x04 \x01(\v2\x1c.honua.gitops.v1.EnvironmentR\venvironment\x12#\n" +
 	"\rapplied_index\x18\x05 \x01(\x04R\fappliedIndex\x12#\n" +
 	"\rvoters_behind\x18\x06 \x03(\tR\fvotersBehind\x12'\n" +
-	"\x0freplicas_behind\x18\a \x03(\tR\x0ereplicasBehind*\x91\x01\n" +
+	"\x0freplicas_behind\x18\a \x03(\tR\x0ereplicasBehind\x12'\n" +
+	"\x0fpoll_generation\x18\b \x01(\x04R\x0epollGeneration*\x91\x01\n" +
 	"\vCommitState\x12\x1c\n" +
 	"\x18COMMIT_STATE_UNSPECIFIED\x10\x00\x12\x17\n" +
 	"\x13COMMIT_STATE_SERVED\x10\x01\x12\x18\n" +

@@ -549,9 +549,11 @@ type PlanDeploymentResponse struct {
 	// The commits that the deployment brings, newest first and at most 50.
 	Commits []*PlannedCommit `protobuf:"bytes,7,rep,name=commits,proto3" json:"commits,omitempty"`
 	// The plan is that of a rollback, and deployment is its target.
-	Rollback      bool `protobuf:"varint,8,opt,name=rollback,proto3" json:"rollback,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Rollback bool `protobuf:"varint,8,opt,name=rollback,proto3" json:"rollback,omitempty"`
+	// For a rollback: the newest commit, if that failed before it went live. The rollback undoes an earlier one.
+	NeverLiveCommit string `protobuf:"bytes,40,opt,name=never_live_commit,json=neverLiveCommit,proto3" json:"never_live_commit,omitempty"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *PlanDeploymentResponse) Reset() {
@@ -638,6 +640,13 @@ func (x *PlanDeploymentResponse) GetRollback() bool {
 		return x.Rollback
 	}
 	return false
+}
+
+func (x *PlanDeploymentResponse) GetNeverLiveCommit() string {
+	if x != nil {
+		return x.NeverLiveCommit
+	}
+	return ""
 }
 
 // ChangedValue is a value of one line of a plan. Secrets are replaced by ***.
@@ -1731,7 +1740,7 @@ const file_honua_gitops_v1_deployment_service_proto_rawDesc = "" +
 	"\rinclude_files\x18\x04 \x01(\bR\fincludeFiles\x12\x18\n" +
 	"\aagainst\x18\x05 \x01(\tR\aagainst\x12)\n" +
 	"\x10configuration_of\x18\x06 \x01(\tR\x0fconfigurationOf\x12\x1a\n" +
-	"\brollback\x18\a \x01(\bR\brollback\"\xa2\x03\n" +
+	"\brollback\x18\a \x01(\bR\brollback\"\xce\x03\n" +
 	"\x16PlanDeploymentResponse\x12)\n" +
 	"\x04plan\x18\x01 \x01(\v2\x15.honua.gitops.v1.PlanR\x04plan\x12;\n" +
 	"\n" +
@@ -1742,7 +1751,8 @@ const file_honua_gitops_v1_deployment_service_proto_rawDesc = "" +
 	"\breplaces\x18\x05 \x01(\v2\x1b.honua.gitops.v1.ActivationR\breplaces\x125\n" +
 	"\x06values\x18\x06 \x03(\v2\x1d.honua.gitops.v1.ChangedValueR\x06values\x128\n" +
 	"\acommits\x18\a \x03(\v2\x1e.honua.gitops.v1.PlannedCommitR\acommits\x12\x1a\n" +
-	"\brollback\x18\b \x01(\bR\brollback\"\x8e\x01\n" +
+	"\brollback\x18\b \x01(\bR\brollback\x12*\n" +
+	"\x11never_live_commit\x18( \x01(\tR\x0fneverLiveCommit\"\x8e\x01\n" +
 	"\fChangedValue\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x0e\n" +
 	"\x02id\x18\x02 \x01(\tR\x02id\x12\x14\n" +

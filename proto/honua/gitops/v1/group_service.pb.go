@@ -31,7 +31,9 @@ type CheckRepositoryRequest struct {
 	// the pause if it becomes the leader.
 	PauseMs int64 `protobuf:"varint,3,opt,name=pause_ms,json=pauseMs,proto3" json:"pause_ms,omitempty"`
 	// The Git server's response that asked for the pause.
-	PauseReason   string `protobuf:"bytes,4,opt,name=pause_reason,json=pauseReason,proto3" json:"pause_reason,omitempty"`
+	PauseReason string `protobuf:"bytes,4,opt,name=pause_reason,json=pauseReason,proto3" json:"pause_reason,omitempty"`
+	// The Git server works again, so its pause is over. The node makes no attempt.
+	EndPause      bool `protobuf:"varint,5,opt,name=end_pause,json=endPause,proto3" json:"end_pause,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -92,6 +94,13 @@ func (x *CheckRepositoryRequest) GetPauseReason() string {
 		return x.PauseReason
 	}
 	return ""
+}
+
+func (x *CheckRepositoryRequest) GetEndPause() bool {
+	if x != nil {
+		return x.EndPause
+	}
+	return false
 }
 
 type CheckRepositoryResponse struct {
@@ -653,12 +662,13 @@ var File_honua_gitops_v1_group_service_proto protoreflect.FileDescriptor
 
 const file_honua_gitops_v1_group_service_proto_rawDesc = "" +
 	"\n" +
-	"#honua/gitops/v1/group_service.proto\x12\x0fhonua.gitops.v1\"\x84\x01\n" +
+	"#honua/gitops/v1/group_service.proto\x12\x0fhonua.gitops.v1\"\xa1\x01\n" +
 	"\x16CheckRepositoryRequest\x12\x16\n" +
 	"\x06branch\x18\x01 \x01(\tR\x06branch\x12\x14\n" +
 	"\x05fetch\x18\x02 \x01(\bR\x05fetch\x12\x19\n" +
 	"\bpause_ms\x18\x03 \x01(\x03R\apauseMs\x12!\n" +
-	"\fpause_reason\x18\x04 \x01(\tR\vpauseReason\"/\n" +
+	"\fpause_reason\x18\x04 \x01(\tR\vpauseReason\x12\x1b\n" +
+	"\tend_pause\x18\x05 \x01(\bR\bendPause\"/\n" +
 	"\x17CheckRepositoryResponse\x12\x14\n" +
 	"\x05error\x18\x01 \x01(\tR\x05error\"\x8d\x01\n" +
 	"\n" +

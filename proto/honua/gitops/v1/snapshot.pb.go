@@ -2724,11 +2724,13 @@ func (x *PreviousPolicyRecord) GetCommit() string {
 }
 
 type PauseRecord struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Reason        string                 `protobuf:"bytes,1,opt,name=reason,proto3" json:"reason,omitempty"`
-	Actor         string                 `protobuf:"bytes,2,opt,name=actor,proto3" json:"actor,omitempty"`
-	Since         int64                  `protobuf:"varint,3,opt,name=since,proto3" json:"since,omitempty"`
-	Until         int64                  `protobuf:"varint,4,opt,name=until,proto3" json:"until,omitempty"`
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	Reason string                 `protobuf:"bytes,1,opt,name=reason,proto3" json:"reason,omitempty"`
+	Actor  string                 `protobuf:"bytes,2,opt,name=actor,proto3" json:"actor,omitempty"`
+	Since  int64                  `protobuf:"varint,3,opt,name=since,proto3" json:"since,omitempty"`
+	Until  int64                  `protobuf:"varint,4,opt,name=until,proto3" json:"until,omitempty"`
+	// Set if several people have paused. The fields above are then those of the longest pause. From format 11 on.
+	All           *PauseListRecord `protobuf:"bytes,5,opt,name=all,proto3" json:"all,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2791,6 +2793,126 @@ func (x *PauseRecord) GetUntil() int64 {
 	return 0
 }
 
+func (x *PauseRecord) GetAll() *PauseListRecord {
+	if x != nil {
+		return x.All
+	}
+	return nil
+}
+
+// PauseListRecord has one pause for each person, in the order in which they began.
+type PauseListRecord struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Pauses        []*OwnPauseRecord      `protobuf:"bytes,1,rep,name=pauses,proto3" json:"pauses,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PauseListRecord) Reset() {
+	*x = PauseListRecord{}
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[19]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PauseListRecord) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PauseListRecord) ProtoMessage() {}
+
+func (x *PauseListRecord) ProtoReflect() protoreflect.Message {
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[19]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PauseListRecord.ProtoReflect.Descriptor instead.
+func (*PauseListRecord) Descriptor() ([]byte, []int) {
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{19}
+}
+
+func (x *PauseListRecord) GetPauses() []*OwnPauseRecord {
+	if x != nil {
+		return x.Pauses
+	}
+	return nil
+}
+
+type OwnPauseRecord struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Reason        string                 `protobuf:"bytes,1,opt,name=reason,proto3" json:"reason,omitempty"`
+	Actor         string                 `protobuf:"bytes,2,opt,name=actor,proto3" json:"actor,omitempty"`
+	Since         int64                  `protobuf:"varint,3,opt,name=since,proto3" json:"since,omitempty"`
+	Until         int64                  `protobuf:"varint,4,opt,name=until,proto3" json:"until,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *OwnPauseRecord) Reset() {
+	*x = OwnPauseRecord{}
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[20]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *OwnPauseRecord) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*OwnPauseRecord) ProtoMessage() {}
+
+func (x *OwnPauseRecord) ProtoReflect() protoreflect.Message {
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[20]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use OwnPauseRecord.ProtoReflect.Descriptor instead.
+func (*OwnPauseRecord) Descriptor() ([]byte, []int) {
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{20}
+}
+
+func (x *OwnPauseRecord) GetReason() string {
+	if x != nil {
+		return x.Reason
+	}
+	return ""
+}
+
+func (x *OwnPauseRecord) GetActor() string {
+	if x != nil {
+		return x.Actor
+	}
+	return ""
+}
+
+func (x *OwnPauseRecord) GetSince() int64 {
+	if x != nil {
+		return x.Since
+	}
+	return 0
+}
+
+func (x *OwnPauseRecord) GetUntil() int64 {
+	if x != nil {
+		return x.Until
+	}
+	return 0
+}
+
 type OperationRecord struct {
 	state           protoimpl.MessageState `protogen:"open.v1"`
 	Id              uint64                 `protobuf:"varint,1,opt,name=id,proto3" json:"id,omitempty"`
@@ -2817,7 +2939,7 @@ type OperationRecord struct {
 
 func (x *OperationRecord) Reset() {
 	*x = OperationRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[19]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2829,7 +2951,7 @@ func (x *OperationRecord) String() string {
 func (*OperationRecord) ProtoMessage() {}
 
 func (x *OperationRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[19]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2842,7 +2964,7 @@ func (x *OperationRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OperationRecord.ProtoReflect.Descriptor instead.
 func (*OperationRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{19}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *OperationRecord) GetId() uint64 {
@@ -2986,7 +3108,7 @@ type ParticipantRecord struct {
 
 func (x *ParticipantRecord) Reset() {
 	*x = ParticipantRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[20]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2998,7 +3120,7 @@ func (x *ParticipantRecord) String() string {
 func (*ParticipantRecord) ProtoMessage() {}
 
 func (x *ParticipantRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[20]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3011,7 +3133,7 @@ func (x *ParticipantRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ParticipantRecord.ProtoReflect.Descriptor instead.
 func (*ParticipantRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{20}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *ParticipantRecord) GetNodeId() string {
@@ -3078,7 +3200,7 @@ type OutcomeRecord struct {
 
 func (x *OutcomeRecord) Reset() {
 	*x = OutcomeRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[21]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3090,7 +3212,7 @@ func (x *OutcomeRecord) String() string {
 func (*OutcomeRecord) ProtoMessage() {}
 
 func (x *OutcomeRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[21]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3103,7 +3225,7 @@ func (x *OutcomeRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OutcomeRecord.ProtoReflect.Descriptor instead.
 func (*OutcomeRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{21}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *OutcomeRecord) GetOperation() uint64 {
@@ -3166,7 +3288,7 @@ type RollbackRecord struct {
 
 func (x *RollbackRecord) Reset() {
 	*x = RollbackRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[22]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3178,7 +3300,7 @@ func (x *RollbackRecord) String() string {
 func (*RollbackRecord) ProtoMessage() {}
 
 func (x *RollbackRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[22]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3191,7 +3313,7 @@ func (x *RollbackRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RollbackRecord.ProtoReflect.Descriptor instead.
 func (*RollbackRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{22}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *RollbackRecord) GetEnvironment() string {
@@ -3280,7 +3402,7 @@ type DeploymentRecord struct {
 
 func (x *DeploymentRecord) Reset() {
 	*x = DeploymentRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[23]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3292,7 +3414,7 @@ func (x *DeploymentRecord) String() string {
 func (*DeploymentRecord) ProtoMessage() {}
 
 func (x *DeploymentRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[23]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3305,7 +3427,7 @@ func (x *DeploymentRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeploymentRecord.ProtoReflect.Descriptor instead.
 func (*DeploymentRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{23}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *DeploymentRecord) GetId() string {
@@ -3769,7 +3891,7 @@ type SignatureRecord struct {
 
 func (x *SignatureRecord) Reset() {
 	*x = SignatureRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[24]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3781,7 +3903,7 @@ func (x *SignatureRecord) String() string {
 func (*SignatureRecord) ProtoMessage() {}
 
 func (x *SignatureRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[24]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3794,7 +3916,7 @@ func (x *SignatureRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SignatureRecord.ProtoReflect.Descriptor instead.
 func (*SignatureRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{24}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *SignatureRecord) GetStatus() string {
@@ -3843,7 +3965,7 @@ type CrossingRecord struct {
 
 func (x *CrossingRecord) Reset() {
 	*x = CrossingRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[25]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3855,7 +3977,7 @@ func (x *CrossingRecord) String() string {
 func (*CrossingRecord) ProtoMessage() {}
 
 func (x *CrossingRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[25]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3868,7 +3990,7 @@ func (x *CrossingRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CrossingRecord.ProtoReflect.Descriptor instead.
 func (*CrossingRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{25}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *CrossingRecord) GetDigest() string {
@@ -3902,7 +4024,7 @@ type BaseRecord struct {
 
 func (x *BaseRecord) Reset() {
 	*x = BaseRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[26]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3914,7 +4036,7 @@ func (x *BaseRecord) String() string {
 func (*BaseRecord) ProtoMessage() {}
 
 func (x *BaseRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[26]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3927,7 +4049,7 @@ func (x *BaseRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BaseRecord.ProtoReflect.Descriptor instead.
 func (*BaseRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{26}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *BaseRecord) GetActivation() uint64 {
@@ -3957,7 +4079,7 @@ type ManifestRecord struct {
 
 func (x *ManifestRecord) Reset() {
 	*x = ManifestRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[27]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3969,7 +4091,7 @@ func (x *ManifestRecord) String() string {
 func (*ManifestRecord) ProtoMessage() {}
 
 func (x *ManifestRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[27]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3982,7 +4104,7 @@ func (x *ManifestRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ManifestRecord.ProtoReflect.Descriptor instead.
 func (*ManifestRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{27}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *ManifestRecord) GetEnvironment() string {
@@ -4031,7 +4153,7 @@ type ComponentRecord struct {
 
 func (x *ComponentRecord) Reset() {
 	*x = ComponentRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[28]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4043,7 +4165,7 @@ func (x *ComponentRecord) String() string {
 func (*ComponentRecord) ProtoMessage() {}
 
 func (x *ComponentRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[28]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4056,7 +4178,7 @@ func (x *ComponentRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ComponentRecord.ProtoReflect.Descriptor instead.
 func (*ComponentRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{28}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *ComponentRecord) GetName() string {
@@ -4092,7 +4214,7 @@ type TrialRecord struct {
 
 func (x *TrialRecord) Reset() {
 	*x = TrialRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[29]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4104,7 +4226,7 @@ func (x *TrialRecord) String() string {
 func (*TrialRecord) ProtoMessage() {}
 
 func (x *TrialRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[29]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4117,7 +4239,7 @@ func (x *TrialRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TrialRecord.ProtoReflect.Descriptor instead.
 func (*TrialRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{29}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *TrialRecord) GetEnvironment() string {
@@ -4162,7 +4284,7 @@ type PeriodRecord struct {
 
 func (x *PeriodRecord) Reset() {
 	*x = PeriodRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[30]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4174,7 +4296,7 @@ func (x *PeriodRecord) String() string {
 func (*PeriodRecord) ProtoMessage() {}
 
 func (x *PeriodRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[30]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4187,7 +4309,7 @@ func (x *PeriodRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PeriodRecord.ProtoReflect.Descriptor instead.
 func (*PeriodRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{30}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *PeriodRecord) GetDefinition() string {
@@ -4247,7 +4369,7 @@ type EvidenceRecord struct {
 
 func (x *EvidenceRecord) Reset() {
 	*x = EvidenceRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[31]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4259,7 +4381,7 @@ func (x *EvidenceRecord) String() string {
 func (*EvidenceRecord) ProtoMessage() {}
 
 func (x *EvidenceRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[31]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4272,7 +4394,7 @@ func (x *EvidenceRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EvidenceRecord.ProtoReflect.Descriptor instead.
 func (*EvidenceRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{31}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *EvidenceRecord) GetSince() int64 {
@@ -4334,7 +4456,7 @@ type ReplacementRecord struct {
 
 func (x *ReplacementRecord) Reset() {
 	*x = ReplacementRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[32]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4346,7 +4468,7 @@ func (x *ReplacementRecord) String() string {
 func (*ReplacementRecord) ProtoMessage() {}
 
 func (x *ReplacementRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[32]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4359,7 +4481,7 @@ func (x *ReplacementRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplacementRecord.ProtoReflect.Descriptor instead.
 func (*ReplacementRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{32}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *ReplacementRecord) GetName() string {
@@ -4388,7 +4510,7 @@ type ContributorRecord struct {
 
 func (x *ContributorRecord) Reset() {
 	*x = ContributorRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[33]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4400,7 +4522,7 @@ func (x *ContributorRecord) String() string {
 func (*ContributorRecord) ProtoMessage() {}
 
 func (x *ContributorRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[33]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4413,7 +4535,7 @@ func (x *ContributorRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ContributorRecord.ProtoReflect.Descriptor instead.
 func (*ContributorRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{33}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *ContributorRecord) GetName() string {
@@ -4457,7 +4579,7 @@ type TransitionRecord struct {
 
 func (x *TransitionRecord) Reset() {
 	*x = TransitionRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[34]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4469,7 +4591,7 @@ func (x *TransitionRecord) String() string {
 func (*TransitionRecord) ProtoMessage() {}
 
 func (x *TransitionRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[34]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4482,7 +4604,7 @@ func (x *TransitionRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransitionRecord.ProtoReflect.Descriptor instead.
 func (*TransitionRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{34}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *TransitionRecord) GetFrom() RecordedState {
@@ -4531,7 +4653,7 @@ type ApprovalRecord struct {
 
 func (x *ApprovalRecord) Reset() {
 	*x = ApprovalRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[35]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4543,7 +4665,7 @@ func (x *ApprovalRecord) String() string {
 func (*ApprovalRecord) ProtoMessage() {}
 
 func (x *ApprovalRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[35]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4556,7 +4678,7 @@ func (x *ApprovalRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ApprovalRecord.ProtoReflect.Descriptor instead.
 func (*ApprovalRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{35}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *ApprovalRecord) GetApprover() string {
@@ -4581,25 +4703,27 @@ func (x *ApprovalRecord) GetComment() string {
 }
 
 type ActivationRecord struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Environment   string                 `protobuf:"bytes,1,opt,name=environment,proto3" json:"environment,omitempty"`
-	Index         uint64                 `protobuf:"varint,2,opt,name=index,proto3" json:"index,omitempty"`
-	Epoch         uint64                 `protobuf:"varint,3,opt,name=epoch,proto3" json:"epoch,omitempty"`
-	Kind          RecordedKind           `protobuf:"varint,4,opt,name=kind,proto3,enum=honua.gitops.v1.RecordedKind" json:"kind,omitempty"`
-	DeploymentId  string                 `protobuf:"bytes,5,opt,name=deployment_id,json=deploymentId,proto3" json:"deployment_id,omitempty"`
-	Commit        string                 `protobuf:"bytes,6,opt,name=commit,proto3" json:"commit,omitempty"`
-	Digest        string                 `protobuf:"bytes,7,opt,name=digest,proto3" json:"digest,omitempty"`
-	At            int64                  `protobuf:"varint,8,opt,name=at,proto3" json:"at,omitempty"`
-	Reason        string                 `protobuf:"bytes,9,opt,name=reason,proto3" json:"reason,omitempty"`
-	Actor         string                 `protobuf:"bytes,10,opt,name=actor,proto3" json:"actor,omitempty"`
-	RaftIndex     uint64                 `protobuf:"varint,11,opt,name=raft_index,json=raftIndex,proto3" json:"raft_index,omitempty"`
+	state        protoimpl.MessageState `protogen:"open.v1"`
+	Environment  string                 `protobuf:"bytes,1,opt,name=environment,proto3" json:"environment,omitempty"`
+	Index        uint64                 `protobuf:"varint,2,opt,name=index,proto3" json:"index,omitempty"`
+	Epoch        uint64                 `protobuf:"varint,3,opt,name=epoch,proto3" json:"epoch,omitempty"`
+	Kind         RecordedKind           `protobuf:"varint,4,opt,name=kind,proto3,enum=honua.gitops.v1.RecordedKind" json:"kind,omitempty"`
+	DeploymentId string                 `protobuf:"bytes,5,opt,name=deployment_id,json=deploymentId,proto3" json:"deployment_id,omitempty"`
+	Commit       string                 `protobuf:"bytes,6,opt,name=commit,proto3" json:"commit,omitempty"`
+	Digest       string                 `protobuf:"bytes,7,opt,name=digest,proto3" json:"digest,omitempty"`
+	At           int64                  `protobuf:"varint,8,opt,name=at,proto3" json:"at,omitempty"`
+	Reason       string                 `protobuf:"bytes,9,opt,name=reason,proto3" json:"reason,omitempty"`
+	Actor        string                 `protobuf:"bytes,10,opt,name=actor,proto3" json:"actor,omitempty"`
+	RaftIndex    uint64                 `protobuf:"varint,11,opt,name=raft_index,json=raftIndex,proto3" json:"raft_index,omitempty"`
+	// Its verification failed. From format 11 on.
+	Failed        bool `protobuf:"varint,12,opt,name=failed,proto3" json:"failed,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ActivationRecord) Reset() {
 	*x = ActivationRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[36]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4611,7 +4735,7 @@ func (x *ActivationRecord) String() string {
 func (*ActivationRecord) ProtoMessage() {}
 
 func (x *ActivationRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[36]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4624,7 +4748,7 @@ func (x *ActivationRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ActivationRecord.ProtoReflect.Descriptor instead.
 func (*ActivationRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{36}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *ActivationRecord) GetEnvironment() string {
@@ -4704,6 +4828,13 @@ func (x *ActivationRecord) GetRaftIndex() uint64 {
 	return 0
 }
 
+func (x *ActivationRecord) GetFailed() bool {
+	if x != nil {
+		return x.Failed
+	}
+	return false
+}
+
 type BundleRecord struct {
 	state      protoimpl.MessageState `protogen:"open.v1"`
 	Digest     string                 `protobuf:"bytes,1,opt,name=digest,proto3" json:"digest,omitempty"`
@@ -4722,7 +4853,7 @@ type BundleRecord struct {
 
 func (x *BundleRecord) Reset() {
 	*x = BundleRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[37]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4734,7 +4865,7 @@ func (x *BundleRecord) String() string {
 func (*BundleRecord) ProtoMessage() {}
 
 func (x *BundleRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[37]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4747,7 +4878,7 @@ func (x *BundleRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BundleRecord.ProtoReflect.Descriptor instead.
 func (*BundleRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{37}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *BundleRecord) GetDigest() string {
@@ -4840,7 +4971,7 @@ type DataFileRecord struct {
 
 func (x *DataFileRecord) Reset() {
 	*x = DataFileRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[38]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4852,7 +4983,7 @@ func (x *DataFileRecord) String() string {
 func (*DataFileRecord) ProtoMessage() {}
 
 func (x *DataFileRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[38]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4865,7 +4996,7 @@ func (x *DataFileRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DataFileRecord.ProtoReflect.Descriptor instead.
 func (*DataFileRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{38}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *DataFileRecord) GetSha256() string {
@@ -5017,7 +5148,7 @@ type BundleKey struct {
 
 func (x *BundleKey) Reset() {
 	*x = BundleKey{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[39]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5029,7 +5160,7 @@ func (x *BundleKey) String() string {
 func (*BundleKey) ProtoMessage() {}
 
 func (x *BundleKey) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[39]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5042,7 +5173,7 @@ func (x *BundleKey) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BundleKey.ProtoReflect.Descriptor instead.
 func (*BundleKey) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{39}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *BundleKey) GetDigest() string {
@@ -5101,7 +5232,7 @@ type UploadRecord struct {
 
 func (x *UploadRecord) Reset() {
 	*x = UploadRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[40]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5113,7 +5244,7 @@ func (x *UploadRecord) String() string {
 func (*UploadRecord) ProtoMessage() {}
 
 func (x *UploadRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[40]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5126,7 +5257,7 @@ func (x *UploadRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UploadRecord.ProtoReflect.Descriptor instead.
 func (*UploadRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{40}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *UploadRecord) GetId() string {
@@ -5186,7 +5317,7 @@ type UploadKey struct {
 
 func (x *UploadKey) Reset() {
 	*x = UploadKey{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[41]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5198,7 +5329,7 @@ func (x *UploadKey) String() string {
 func (*UploadKey) ProtoMessage() {}
 
 func (x *UploadKey) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[41]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5211,7 +5342,7 @@ func (x *UploadKey) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UploadKey.ProtoReflect.Descriptor instead.
 func (*UploadKey) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{41}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *UploadKey) GetId() string {
@@ -5278,7 +5409,7 @@ type NodeRecord struct {
 
 func (x *NodeRecord) Reset() {
 	*x = NodeRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[42]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5290,7 +5421,7 @@ func (x *NodeRecord) String() string {
 func (*NodeRecord) ProtoMessage() {}
 
 func (x *NodeRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[42]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5303,7 +5434,7 @@ func (x *NodeRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeRecord.ProtoReflect.Descriptor instead.
 func (*NodeRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{42}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *NodeRecord) GetId() string {
@@ -5416,7 +5547,7 @@ type SettingsFileRecord struct {
 
 func (x *SettingsFileRecord) Reset() {
 	*x = SettingsFileRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[43]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5428,7 +5559,7 @@ func (x *SettingsFileRecord) String() string {
 func (*SettingsFileRecord) ProtoMessage() {}
 
 func (x *SettingsFileRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[43]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5441,7 +5572,7 @@ func (x *SettingsFileRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SettingsFileRecord.ProtoReflect.Descriptor instead.
 func (*SettingsFileRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{43}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *SettingsFileRecord) GetNodeId() string {
@@ -5486,7 +5617,7 @@ type ServedRecord struct {
 
 func (x *ServedRecord) Reset() {
 	*x = ServedRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[44]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5498,7 +5629,7 @@ func (x *ServedRecord) String() string {
 func (*ServedRecord) ProtoMessage() {}
 
 func (x *ServedRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[44]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5511,7 +5642,7 @@ func (x *ServedRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ServedRecord.ProtoReflect.Descriptor instead.
 func (*ServedRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{44}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *ServedRecord) GetEnvironment() string {
@@ -5570,7 +5701,7 @@ type HoldRecord struct {
 
 func (x *HoldRecord) Reset() {
 	*x = HoldRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[45]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5582,7 +5713,7 @@ func (x *HoldRecord) String() string {
 func (*HoldRecord) ProtoMessage() {}
 
 func (x *HoldRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[45]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5595,7 +5726,7 @@ func (x *HoldRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HoldRecord.ProtoReflect.Descriptor instead.
 func (*HoldRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{45}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *HoldRecord) GetEnvironment() string {
@@ -5655,7 +5786,7 @@ type RequestRecord struct {
 
 func (x *RequestRecord) Reset() {
 	*x = RequestRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[46]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5667,7 +5798,7 @@ func (x *RequestRecord) String() string {
 func (*RequestRecord) ProtoMessage() {}
 
 func (x *RequestRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[46]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5680,7 +5811,7 @@ func (x *RequestRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RequestRecord.ProtoReflect.Descriptor instead.
 func (*RequestRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{46}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *RequestRecord) GetId() string {
@@ -5748,7 +5879,7 @@ type ResultRecord struct {
 
 func (x *ResultRecord) Reset() {
 	*x = ResultRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[47]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5760,7 +5891,7 @@ func (x *ResultRecord) String() string {
 func (*ResultRecord) ProtoMessage() {}
 
 func (x *ResultRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[47]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5773,7 +5904,7 @@ func (x *ResultRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResultRecord.ProtoReflect.Descriptor instead.
 func (*ResultRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{47}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *ResultRecord) GetIndex() uint64 {
@@ -5843,7 +5974,7 @@ type RefusalRecord struct {
 
 func (x *RefusalRecord) Reset() {
 	*x = RefusalRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[48]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5855,7 +5986,7 @@ func (x *RefusalRecord) String() string {
 func (*RefusalRecord) ProtoMessage() {}
 
 func (x *RefusalRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[48]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5868,7 +5999,7 @@ func (x *RefusalRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RefusalRecord.ProtoReflect.Descriptor instead.
 func (*RefusalRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{48}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *RefusalRecord) GetClass() string {
@@ -5913,7 +6044,7 @@ type AuditEntryRecord struct {
 
 func (x *AuditEntryRecord) Reset() {
 	*x = AuditEntryRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[49]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5925,7 +6056,7 @@ func (x *AuditEntryRecord) String() string {
 func (*AuditEntryRecord) ProtoMessage() {}
 
 func (x *AuditEntryRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[49]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5938,7 +6069,7 @@ func (x *AuditEntryRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AuditEntryRecord.ProtoReflect.Descriptor instead.
 func (*AuditEntryRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{49}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *AuditEntryRecord) GetSequence() uint64 {
@@ -6065,7 +6196,7 @@ type EventRecord struct {
 
 func (x *EventRecord) Reset() {
 	*x = EventRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[50]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6077,7 +6208,7 @@ func (x *EventRecord) String() string {
 func (*EventRecord) ProtoMessage() {}
 
 func (x *EventRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[50]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6090,7 +6221,7 @@ func (x *EventRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EventRecord.ProtoReflect.Descriptor instead.
 func (*EventRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{50}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *EventRecord) GetNumber() uint64 {
@@ -6303,7 +6434,7 @@ type CapturedTableRecord struct {
 
 func (x *CapturedTableRecord) Reset() {
 	*x = CapturedTableRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[51]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6315,7 +6446,7 @@ func (x *CapturedTableRecord) String() string {
 func (*CapturedTableRecord) ProtoMessage() {}
 
 func (x *CapturedTableRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[51]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6328,7 +6459,7 @@ func (x *CapturedTableRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CapturedTableRecord.ProtoReflect.Descriptor instead.
 func (*CapturedTableRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{51}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *CapturedTableRecord) GetEnvironment() string {
@@ -6576,7 +6707,7 @@ type ErasureRecord struct {
 
 func (x *ErasureRecord) Reset() {
 	*x = ErasureRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[52]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6588,7 +6719,7 @@ func (x *ErasureRecord) String() string {
 func (*ErasureRecord) ProtoMessage() {}
 
 func (x *ErasureRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[52]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6601,7 +6732,7 @@ func (x *ErasureRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ErasureRecord.ProtoReflect.Descriptor instead.
 func (*ErasureRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{52}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *ErasureRecord) GetOrigin() string {
@@ -6651,7 +6782,7 @@ type TableUseRecord struct {
 
 func (x *TableUseRecord) Reset() {
 	*x = TableUseRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[53]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6663,7 +6794,7 @@ func (x *TableUseRecord) String() string {
 func (*TableUseRecord) ProtoMessage() {}
 
 func (x *TableUseRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[53]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6676,7 +6807,7 @@ func (x *TableUseRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TableUseRecord.ProtoReflect.Descriptor instead.
 func (*TableUseRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{53}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *TableUseRecord) GetCaptureId() string {
@@ -6742,7 +6873,7 @@ type CaptureRecord struct {
 
 func (x *CaptureRecord) Reset() {
 	*x = CaptureRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[54]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6754,7 +6885,7 @@ func (x *CaptureRecord) String() string {
 func (*CaptureRecord) ProtoMessage() {}
 
 func (x *CaptureRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[54]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6767,7 +6898,7 @@ func (x *CaptureRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CaptureRecord.ProtoReflect.Descriptor instead.
 func (*CaptureRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{54}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *CaptureRecord) GetId() string {
@@ -7026,7 +7157,7 @@ type CaptureComparisonRecord struct {
 
 func (x *CaptureComparisonRecord) Reset() {
 	*x = CaptureComparisonRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[55]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7038,7 +7169,7 @@ func (x *CaptureComparisonRecord) String() string {
 func (*CaptureComparisonRecord) ProtoMessage() {}
 
 func (x *CaptureComparisonRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[55]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7051,7 +7182,7 @@ func (x *CaptureComparisonRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CaptureComparisonRecord.ProtoReflect.Descriptor instead.
 func (*CaptureComparisonRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{55}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *CaptureComparisonRecord) GetRisk() RecordedRisk {
@@ -7180,7 +7311,7 @@ type OutageRecord struct {
 
 func (x *OutageRecord) Reset() {
 	*x = OutageRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[56]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7192,7 +7323,7 @@ func (x *OutageRecord) String() string {
 func (*OutageRecord) ProtoMessage() {}
 
 func (x *OutageRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[56]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7205,7 +7336,7 @@ func (x *OutageRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OutageRecord.ProtoReflect.Descriptor instead.
 func (*OutageRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{56}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *OutageRecord) GetSubject() string {
@@ -7261,7 +7392,7 @@ type DeliveryRecord struct {
 
 func (x *DeliveryRecord) Reset() {
 	*x = DeliveryRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[57]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7273,7 +7404,7 @@ func (x *DeliveryRecord) String() string {
 func (*DeliveryRecord) ProtoMessage() {}
 
 func (x *DeliveryRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[57]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7286,7 +7417,7 @@ func (x *DeliveryRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeliveryRecord.ProtoReflect.Descriptor instead.
 func (*DeliveryRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{57}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *DeliveryRecord) GetTarget() string {
@@ -7411,7 +7542,7 @@ type ClaimRecord struct {
 
 func (x *ClaimRecord) Reset() {
 	*x = ClaimRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[58]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7423,7 +7554,7 @@ func (x *ClaimRecord) String() string {
 func (*ClaimRecord) ProtoMessage() {}
 
 func (x *ClaimRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[58]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7436,7 +7567,7 @@ func (x *ClaimRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClaimRecord.ProtoReflect.Descriptor instead.
 func (*ClaimRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{58}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *ClaimRecord) GetFirst() uint64 {
@@ -7463,7 +7594,7 @@ type SetAsideRecord struct {
 
 func (x *SetAsideRecord) Reset() {
 	*x = SetAsideRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[59]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7475,7 +7606,7 @@ func (x *SetAsideRecord) String() string {
 func (*SetAsideRecord) ProtoMessage() {}
 
 func (x *SetAsideRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[59]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7488,7 +7619,7 @@ func (x *SetAsideRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetAsideRecord.ProtoReflect.Descriptor instead.
 func (*SetAsideRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{59}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *SetAsideRecord) GetEvent() *EventRecord {
@@ -7515,7 +7646,7 @@ type PostedRecord struct {
 
 func (x *PostedRecord) Reset() {
 	*x = PostedRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[60]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7527,7 +7658,7 @@ func (x *PostedRecord) String() string {
 func (*PostedRecord) ProtoMessage() {}
 
 func (x *PostedRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[60]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7540,7 +7671,7 @@ func (x *PostedRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PostedRecord.ProtoReflect.Descriptor instead.
 func (*PostedRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{60}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *PostedRecord) GetDeploymentId() string {
@@ -7569,7 +7700,7 @@ type SessionRecord struct {
 
 func (x *SessionRecord) Reset() {
 	*x = SessionRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[61]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7581,7 +7712,7 @@ func (x *SessionRecord) String() string {
 func (*SessionRecord) ProtoMessage() {}
 
 func (x *SessionRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[61]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7594,7 +7725,7 @@ func (x *SessionRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SessionRecord.ProtoReflect.Descriptor instead.
 func (*SessionRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{61}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *SessionRecord) GetId() string {
@@ -7635,7 +7766,7 @@ type TokenRecord struct {
 
 func (x *TokenRecord) Reset() {
 	*x = TokenRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[62]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7647,7 +7778,7 @@ func (x *TokenRecord) String() string {
 func (*TokenRecord) ProtoMessage() {}
 
 func (x *TokenRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[62]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7660,7 +7791,7 @@ func (x *TokenRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TokenRecord.ProtoReflect.Descriptor instead.
 func (*TokenRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{62}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *TokenRecord) GetId() string {
@@ -7736,7 +7867,7 @@ type GrantRecord struct {
 
 func (x *GrantRecord) Reset() {
 	*x = GrantRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[63]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7748,7 +7879,7 @@ func (x *GrantRecord) String() string {
 func (*GrantRecord) ProtoMessage() {}
 
 func (x *GrantRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[63]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7761,7 +7892,7 @@ func (x *GrantRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GrantRecord.ProtoReflect.Descriptor instead.
 func (*GrantRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{63}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *GrantRecord) GetEnvironment() string {
@@ -7789,7 +7920,7 @@ type RestrictionsRecord struct {
 
 func (x *RestrictionsRecord) Reset() {
 	*x = RestrictionsRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[64]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7801,7 +7932,7 @@ func (x *RestrictionsRecord) String() string {
 func (*RestrictionsRecord) ProtoMessage() {}
 
 func (x *RestrictionsRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[64]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7814,7 +7945,7 @@ func (x *RestrictionsRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RestrictionsRecord.ProtoReflect.Descriptor instead.
 func (*RestrictionsRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{64}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *RestrictionsRecord) GetEnvironment() string {
@@ -7842,7 +7973,7 @@ type LayerTimesRecord struct {
 
 func (x *LayerTimesRecord) Reset() {
 	*x = LayerTimesRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[65]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7854,7 +7985,7 @@ func (x *LayerTimesRecord) String() string {
 func (*LayerTimesRecord) ProtoMessage() {}
 
 func (x *LayerTimesRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[65]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7867,7 +7998,7 @@ func (x *LayerTimesRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LayerTimesRecord.ProtoReflect.Descriptor instead.
 func (*LayerTimesRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{65}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *LayerTimesRecord) GetEnvironment() string {
@@ -7894,7 +8025,7 @@ type LayerTimeRecord struct {
 
 func (x *LayerTimeRecord) Reset() {
 	*x = LayerTimeRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[66]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7906,7 +8037,7 @@ func (x *LayerTimeRecord) String() string {
 func (*LayerTimeRecord) ProtoMessage() {}
 
 func (x *LayerTimeRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[66]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7919,7 +8050,7 @@ func (x *LayerTimeRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LayerTimeRecord.ProtoReflect.Descriptor instead.
 func (*LayerTimeRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{66}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *LayerTimeRecord) GetFingerprint() uint64 {
@@ -7948,7 +8079,7 @@ type DataCopyRecord struct {
 
 func (x *DataCopyRecord) Reset() {
 	*x = DataCopyRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[67]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7960,7 +8091,7 @@ func (x *DataCopyRecord) String() string {
 func (*DataCopyRecord) ProtoMessage() {}
 
 func (x *DataCopyRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[67]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7973,7 +8104,7 @@ func (x *DataCopyRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DataCopyRecord.ProtoReflect.Descriptor instead.
 func (*DataCopyRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{67}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *DataCopyRecord) GetNodeId() string {
@@ -8013,7 +8144,7 @@ type ReservationRecord struct {
 
 func (x *ReservationRecord) Reset() {
 	*x = ReservationRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[68]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8025,7 +8156,7 @@ func (x *ReservationRecord) String() string {
 func (*ReservationRecord) ProtoMessage() {}
 
 func (x *ReservationRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[68]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8038,7 +8169,7 @@ func (x *ReservationRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReservationRecord.ProtoReflect.Descriptor instead.
 func (*ReservationRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{68}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *ReservationRecord) GetEnvironment() string {
@@ -8102,7 +8233,7 @@ type DataReferenceRecord struct {
 
 func (x *DataReferenceRecord) Reset() {
 	*x = DataReferenceRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[69]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8114,7 +8245,7 @@ func (x *DataReferenceRecord) String() string {
 func (*DataReferenceRecord) ProtoMessage() {}
 
 func (x *DataReferenceRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[69]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8127,7 +8258,7 @@ func (x *DataReferenceRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DataReferenceRecord.ProtoReflect.Descriptor instead.
 func (*DataReferenceRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{69}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *DataReferenceRecord) GetSha256() string {
@@ -8166,7 +8297,7 @@ type ProgressRecord struct {
 
 func (x *ProgressRecord) Reset() {
 	*x = ProgressRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[70]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8178,7 +8309,7 @@ func (x *ProgressRecord) String() string {
 func (*ProgressRecord) ProtoMessage() {}
 
 func (x *ProgressRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[70]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8191,7 +8322,7 @@ func (x *ProgressRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProgressRecord.ProtoReflect.Descriptor instead.
 func (*ProgressRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{70}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *ProgressRecord) GetNodeId() string {
@@ -8250,7 +8381,7 @@ type BackupDataPart struct {
 
 func (x *BackupDataPart) Reset() {
 	*x = BackupDataPart{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[71]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8262,7 +8393,7 @@ func (x *BackupDataPart) String() string {
 func (*BackupDataPart) ProtoMessage() {}
 
 func (x *BackupDataPart) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[71]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8275,7 +8406,7 @@ func (x *BackupDataPart) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupDataPart.ProtoReflect.Descriptor instead.
 func (*BackupDataPart) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{71}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *BackupDataPart) GetSha256() string {
@@ -8314,7 +8445,7 @@ type ServingFaultRecord struct {
 
 func (x *ServingFaultRecord) Reset() {
 	*x = ServingFaultRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[72]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8326,7 +8457,7 @@ func (x *ServingFaultRecord) String() string {
 func (*ServingFaultRecord) ProtoMessage() {}
 
 func (x *ServingFaultRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[72]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8339,7 +8470,7 @@ func (x *ServingFaultRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ServingFaultRecord.ProtoReflect.Descriptor instead.
 func (*ServingFaultRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{72}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *ServingFaultRecord) GetEnvironment() string {
@@ -8399,7 +8530,7 @@ type LayerOutageRecord struct {
 
 func (x *LayerOutageRecord) Reset() {
 	*x = LayerOutageRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[73]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8411,7 +8542,7 @@ func (x *LayerOutageRecord) String() string {
 func (*LayerOutageRecord) ProtoMessage() {}
 
 func (x *LayerOutageRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[73]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8424,7 +8555,7 @@ func (x *LayerOutageRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LayerOutageRecord.ProtoReflect.Descriptor instead.
 func (*LayerOutageRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{73}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{75}
 }
 
 func (x *LayerOutageRecord) GetLayer() string {
@@ -8489,7 +8620,7 @@ type LayerRowsRecord struct {
 
 func (x *LayerRowsRecord) Reset() {
 	*x = LayerRowsRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[74]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8501,7 +8632,7 @@ func (x *LayerRowsRecord) String() string {
 func (*LayerRowsRecord) ProtoMessage() {}
 
 func (x *LayerRowsRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[74]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8514,7 +8645,7 @@ func (x *LayerRowsRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LayerRowsRecord.ProtoReflect.Descriptor instead.
 func (*LayerRowsRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{74}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *LayerRowsRecord) GetEnvironment() string {
@@ -8606,7 +8737,7 @@ type RowFindingRecord struct {
 
 func (x *RowFindingRecord) Reset() {
 	*x = RowFindingRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[75]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8618,7 +8749,7 @@ func (x *RowFindingRecord) String() string {
 func (*RowFindingRecord) ProtoMessage() {}
 
 func (x *RowFindingRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[75]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8631,7 +8762,7 @@ func (x *RowFindingRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RowFindingRecord.ProtoReflect.Descriptor instead.
 func (*RowFindingRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{75}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{77}
 }
 
 func (x *RowFindingRecord) GetCode() string {
@@ -8666,7 +8797,7 @@ type RemovedNodeRecord struct {
 
 func (x *RemovedNodeRecord) Reset() {
 	*x = RemovedNodeRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[76]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8678,7 +8809,7 @@ func (x *RemovedNodeRecord) String() string {
 func (*RemovedNodeRecord) ProtoMessage() {}
 
 func (x *RemovedNodeRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[76]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8691,7 +8822,7 @@ func (x *RemovedNodeRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemovedNodeRecord.ProtoReflect.Descriptor instead.
 func (*RemovedNodeRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{76}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{78}
 }
 
 func (x *RemovedNodeRecord) GetId() string {
@@ -8922,8 +9053,16 @@ const file_honua_gitops_v1_snapshot_proto_rawDesc = "" +
 	"\x16previous_change_limits\x18\x0e \x01(\tR\x14previousChangeLimits\"e\n" +
 	"\x14PreviousPolicyRecord\x125\n" +
 	"\x06policy\x18\x01 \x01(\v2\x1d.honua.gitops.v1.PolicyRecordR\x06policy\x12\x16\n" +
-	"\x06commit\x18\x02 \x01(\tR\x06commit\"g\n" +
+	"\x06commit\x18\x02 \x01(\tR\x06commit\"\x9b\x01\n" +
 	"\vPauseRecord\x12\x16\n" +
+	"\x06reason\x18\x01 \x01(\tR\x06reason\x12\x14\n" +
+	"\x05actor\x18\x02 \x01(\tR\x05actor\x12\x14\n" +
+	"\x05since\x18\x03 \x01(\x03R\x05since\x12\x14\n" +
+	"\x05until\x18\x04 \x01(\x03R\x05until\x122\n" +
+	"\x03all\x18\x05 \x01(\v2 .honua.gitops.v1.PauseListRecordR\x03all\"J\n" +
+	"\x0fPauseListRecord\x127\n" +
+	"\x06pauses\x18\x01 \x03(\v2\x1f.honua.gitops.v1.OwnPauseRecordR\x06pauses\"j\n" +
+	"\x0eOwnPauseRecord\x12\x16\n" +
 	"\x06reason\x18\x01 \x01(\tR\x06reason\x12\x14\n" +
 	"\x05actor\x18\x02 \x01(\tR\x05actor\x12\x14\n" +
 	"\x05since\x18\x03 \x01(\x03R\x05since\x12\x14\n" +
@@ -9114,7 +9253,7 @@ const file_honua_gitops_v1_snapshot_proto_rawDesc = "" +
 	"\x0eApprovalRecord\x12\x1a\n" +
 	"\bapprover\x18\x01 \x01(\tR\bapprover\x12\x0e\n" +
 	"\x02at\x18\x02 \x01(\x03R\x02at\x12\x18\n" +
-	"\acomment\x18\x03 \x01(\tR\acomment\"\xc5\x02\n" +
+	"\acomment\x18\x03 \x01(\tR\acomment\"\xdd\x02\n" +
 	"\x10ActivationRecord\x12 \n" +
 	"\venvironment\x18\x01 \x01(\tR\venvironment\x12\x14\n" +
 	"\x05index\x18\x02 \x01(\x04R\x05index\x12\x14\n" +
@@ -9128,7 +9267,8 @@ const file_honua_gitops_v1_snapshot_proto_rawDesc = "" +
 	"\x05actor\x18\n" +
 	" \x01(\tR\x05actor\x12\x1d\n" +
 	"\n" +
-	"raft_index\x18\v \x01(\x04R\traftIndex\"\xde\x01\n" +
+	"raft_index\x18\v \x01(\x04R\traftIndex\x12\x16\n" +
+	"\x06failed\x18\f \x01(\bR\x06failed\"\xde\x01\n" +
 	"\fBundleRecord\x12\x16\n" +
 	"\x06digest\x18\x01 \x01(\tR\x06digest\x12\x1e\n" +
 	"\n" +
@@ -9655,7 +9795,7 @@ func file_honua_gitops_v1_snapshot_proto_rawDescGZIP() []byte {
 }
 
 var file_honua_gitops_v1_snapshot_proto_enumTypes = make([]protoimpl.EnumInfo, 10)
-var file_honua_gitops_v1_snapshot_proto_msgTypes = make([]protoimpl.MessageInfo, 79)
+var file_honua_gitops_v1_snapshot_proto_msgTypes = make([]protoimpl.MessageInfo, 81)
 var file_honua_gitops_v1_snapshot_proto_goTypes = []any{
 	(SnapshotKind)(0),                 // 0: honua.gitops.v1.SnapshotKind
 	(RecordedState)(0),                // 1: honua.gitops.v1.RecordedState
@@ -9686,72 +9826,74 @@ var file_honua_gitops_v1_snapshot_proto_goTypes = []any{
 	(*ActiveRecord)(nil),              // 26: honua.gitops.v1.ActiveRecord
 	(*PreviousPolicyRecord)(nil),      // 27: honua.gitops.v1.PreviousPolicyRecord
 	(*PauseRecord)(nil),               // 28: honua.gitops.v1.PauseRecord
-	(*OperationRecord)(nil),           // 29: honua.gitops.v1.OperationRecord
-	(*ParticipantRecord)(nil),         // 30: honua.gitops.v1.ParticipantRecord
-	(*OutcomeRecord)(nil),             // 31: honua.gitops.v1.OutcomeRecord
-	(*RollbackRecord)(nil),            // 32: honua.gitops.v1.RollbackRecord
-	(*DeploymentRecord)(nil),          // 33: honua.gitops.v1.DeploymentRecord
-	(*SignatureRecord)(nil),           // 34: honua.gitops.v1.SignatureRecord
-	(*CrossingRecord)(nil),            // 35: honua.gitops.v1.CrossingRecord
-	(*BaseRecord)(nil),                // 36: honua.gitops.v1.BaseRecord
-	(*ManifestRecord)(nil),            // 37: honua.gitops.v1.ManifestRecord
-	(*ComponentRecord)(nil),           // 38: honua.gitops.v1.ComponentRecord
-	(*TrialRecord)(nil),               // 39: honua.gitops.v1.TrialRecord
-	(*PeriodRecord)(nil),              // 40: honua.gitops.v1.PeriodRecord
-	(*EvidenceRecord)(nil),            // 41: honua.gitops.v1.EvidenceRecord
-	(*ReplacementRecord)(nil),         // 42: honua.gitops.v1.ReplacementRecord
-	(*ContributorRecord)(nil),         // 43: honua.gitops.v1.ContributorRecord
-	(*TransitionRecord)(nil),          // 44: honua.gitops.v1.TransitionRecord
-	(*ApprovalRecord)(nil),            // 45: honua.gitops.v1.ApprovalRecord
-	(*ActivationRecord)(nil),          // 46: honua.gitops.v1.ActivationRecord
-	(*BundleRecord)(nil),              // 47: honua.gitops.v1.BundleRecord
-	(*DataFileRecord)(nil),            // 48: honua.gitops.v1.DataFileRecord
-	(*BundleKey)(nil),                 // 49: honua.gitops.v1.BundleKey
-	(*UploadRecord)(nil),              // 50: honua.gitops.v1.UploadRecord
-	(*UploadKey)(nil),                 // 51: honua.gitops.v1.UploadKey
-	(*NodeRecord)(nil),                // 52: honua.gitops.v1.NodeRecord
-	(*SettingsFileRecord)(nil),        // 53: honua.gitops.v1.SettingsFileRecord
-	(*ServedRecord)(nil),              // 54: honua.gitops.v1.ServedRecord
-	(*HoldRecord)(nil),                // 55: honua.gitops.v1.HoldRecord
-	(*RequestRecord)(nil),             // 56: honua.gitops.v1.RequestRecord
-	(*ResultRecord)(nil),              // 57: honua.gitops.v1.ResultRecord
-	(*RefusalRecord)(nil),             // 58: honua.gitops.v1.RefusalRecord
-	(*AuditEntryRecord)(nil),          // 59: honua.gitops.v1.AuditEntryRecord
-	(*EventRecord)(nil),               // 60: honua.gitops.v1.EventRecord
-	(*CapturedTableRecord)(nil),       // 61: honua.gitops.v1.CapturedTableRecord
-	(*ErasureRecord)(nil),             // 62: honua.gitops.v1.ErasureRecord
-	(*TableUseRecord)(nil),            // 63: honua.gitops.v1.TableUseRecord
-	(*CaptureRecord)(nil),             // 64: honua.gitops.v1.CaptureRecord
-	(*CaptureComparisonRecord)(nil),   // 65: honua.gitops.v1.CaptureComparisonRecord
-	(*OutageRecord)(nil),              // 66: honua.gitops.v1.OutageRecord
-	(*DeliveryRecord)(nil),            // 67: honua.gitops.v1.DeliveryRecord
-	(*ClaimRecord)(nil),               // 68: honua.gitops.v1.ClaimRecord
-	(*SetAsideRecord)(nil),            // 69: honua.gitops.v1.SetAsideRecord
-	(*PostedRecord)(nil),              // 70: honua.gitops.v1.PostedRecord
-	(*SessionRecord)(nil),             // 71: honua.gitops.v1.SessionRecord
-	(*TokenRecord)(nil),               // 72: honua.gitops.v1.TokenRecord
-	(*GrantRecord)(nil),               // 73: honua.gitops.v1.GrantRecord
-	(*RestrictionsRecord)(nil),        // 74: honua.gitops.v1.RestrictionsRecord
-	(*LayerTimesRecord)(nil),          // 75: honua.gitops.v1.LayerTimesRecord
-	(*LayerTimeRecord)(nil),           // 76: honua.gitops.v1.LayerTimeRecord
-	(*DataCopyRecord)(nil),            // 77: honua.gitops.v1.DataCopyRecord
-	(*ReservationRecord)(nil),         // 78: honua.gitops.v1.ReservationRecord
-	(*DataReferenceRecord)(nil),       // 79: honua.gitops.v1.DataReferenceRecord
-	(*ProgressRecord)(nil),            // 80: honua.gitops.v1.ProgressRecord
-	(*BackupDataPart)(nil),            // 81: honua.gitops.v1.BackupDataPart
-	(*ServingFaultRecord)(nil),        // 82: honua.gitops.v1.ServingFaultRecord
-	(*LayerOutageRecord)(nil),         // 83: honua.gitops.v1.LayerOutageRecord
-	(*LayerRowsRecord)(nil),           // 84: honua.gitops.v1.LayerRowsRecord
-	(*RowFindingRecord)(nil),          // 85: honua.gitops.v1.RowFindingRecord
-	(*RemovedNodeRecord)(nil),         // 86: honua.gitops.v1.RemovedNodeRecord
-	nil,                               // 87: honua.gitops.v1.SettingsRecord.IdentitiesEntry
-	nil,                               // 88: honua.gitops.v1.SettingsFileRecord.ChangesEntry
+	(*PauseListRecord)(nil),           // 29: honua.gitops.v1.PauseListRecord
+	(*OwnPauseRecord)(nil),            // 30: honua.gitops.v1.OwnPauseRecord
+	(*OperationRecord)(nil),           // 31: honua.gitops.v1.OperationRecord
+	(*ParticipantRecord)(nil),         // 32: honua.gitops.v1.ParticipantRecord
+	(*OutcomeRecord)(nil),             // 33: honua.gitops.v1.OutcomeRecord
+	(*RollbackRecord)(nil),            // 34: honua.gitops.v1.RollbackRecord
+	(*DeploymentRecord)(nil),          // 35: honua.gitops.v1.DeploymentRecord
+	(*SignatureRecord)(nil),           // 36: honua.gitops.v1.SignatureRecord
+	(*CrossingRecord)(nil),            // 37: honua.gitops.v1.CrossingRecord
+	(*BaseRecord)(nil),                // 38: honua.gitops.v1.BaseRecord
+	(*ManifestRecord)(nil),            // 39: honua.gitops.v1.ManifestRecord
+	(*ComponentRecord)(nil),           // 40: honua.gitops.v1.ComponentRecord
+	(*TrialRecord)(nil),               // 41: honua.gitops.v1.TrialRecord
+	(*PeriodRecord)(nil),              // 42: honua.gitops.v1.PeriodRecord
+	(*EvidenceRecord)(nil),            // 43: honua.gitops.v1.EvidenceRecord
+	(*ReplacementRecord)(nil),         // 44: honua.gitops.v1.ReplacementRecord
+	(*ContributorRecord)(nil),         // 45: honua.gitops.v1.ContributorRecord
+	(*TransitionRecord)(nil),          // 46: honua.gitops.v1.TransitionRecord
+	(*ApprovalRecord)(nil),            // 47: honua.gitops.v1.ApprovalRecord
+	(*ActivationRecord)(nil),          // 48: honua.gitops.v1.ActivationRecord
+	(*BundleRecord)(nil),              // 49: honua.gitops.v1.BundleRecord
+	(*DataFileRecord)(nil),            // 50: honua.gitops.v1.DataFileRecord
+	(*BundleKey)(nil),                 // 51: honua.gitops.v1.BundleKey
+	(*UploadRecord)(nil),              // 52: honua.gitops.v1.UploadRecord
+	(*UploadKey)(nil),                 // 53: honua.gitops.v1.UploadKey
+	(*NodeRecord)(nil),                // 54: honua.gitops.v1.NodeRecord
+	(*SettingsFileRecord)(nil),        // 55: honua.gitops.v1.SettingsFileRecord
+	(*ServedRecord)(nil),              // 56: honua.gitops.v1.ServedRecord
+	(*HoldRecord)(nil),                // 57: honua.gitops.v1.HoldRecord
+	(*RequestRecord)(nil),             // 58: honua.gitops.v1.RequestRecord
+	(*ResultRecord)(nil),              // 59: honua.gitops.v1.ResultRecord
+	(*RefusalRecord)(nil),             // 60: honua.gitops.v1.RefusalRecord
+	(*AuditEntryRecord)(nil),          // 61: honua.gitops.v1.AuditEntryRecord
+	(*EventRecord)(nil),               // 62: honua.gitops.v1.EventRecord
+	(*CapturedTableRecord)(nil),       // 63: honua.gitops.v1.CapturedTableRecord
+	(*ErasureRecord)(nil),             // 64: honua.gitops.v1.ErasureRecord
+	(*TableUseRecord)(nil),            // 65: honua.gitops.v1.TableUseRecord
+	(*CaptureRecord)(nil),             // 66: honua.gitops.v1.CaptureRecord
+	(*CaptureComparisonRecord)(nil),   // 67: honua.gitops.v1.CaptureComparisonRecord
+	(*OutageRecord)(nil),              // 68: honua.gitops.v1.OutageRecord
+	(*DeliveryRecord)(nil),            // 69: honua.gitops.v1.DeliveryRecord
+	(*ClaimRecord)(nil),               // 70: honua.gitops.v1.ClaimRecord
+	(*SetAsideRecord)(nil),            // 71: honua.gitops.v1.SetAsideRecord
+	(*PostedRecord)(nil),              // 72: honua.gitops.v1.PostedRecord
+	(*SessionRecord)(nil),             // 73: honua.gitops.v1.SessionRecord
+	(*TokenRecord)(nil),               // 74: honua.gitops.v1.TokenRecord
+	(*GrantRecord)(nil),               // 75: honua.gitops.v1.GrantRecord
+	(*RestrictionsRecord)(nil),        // 76: honua.gitops.v1.RestrictionsRecord
+	(*LayerTimesRecord)(nil),          // 77: honua.gitops.v1.LayerTimesRecord
+	(*LayerTimeRecord)(nil),           // 78: honua.gitops.v1.LayerTimeRecord
+	(*DataCopyRecord)(nil),            // 79: honua.gitops.v1.DataCopyRecord
+	(*ReservationRecord)(nil),         // 80: honua.gitops.v1.ReservationRecord
+	(*DataReferenceRecord)(nil),       // 81: honua.gitops.v1.DataReferenceRecord
+	(*ProgressRecord)(nil),            // 82: honua.gitops.v1.ProgressRecord
+	(*BackupDataPart)(nil),            // 83: honua.gitops.v1.BackupDataPart
+	(*ServingFaultRecord)(nil),        // 84: honua.gitops.v1.ServingFaultRecord
+	(*LayerOutageRecord)(nil),         // 85: honua.gitops.v1.LayerOutageRecord
+	(*LayerRowsRecord)(nil),           // 86: honua.gitops.v1.LayerRowsRecord
+	(*RowFindingRecord)(nil),          // 87: honua.gitops.v1.RowFindingRecord
+	(*RemovedNodeRecord)(nil),         // 88: honua.gitops.v1.RemovedNodeRecord
+	nil,                               // 89: honua.gitops.v1.SettingsRecord.IdentitiesEntry
+	nil,                               // 90: honua.gitops.v1.SettingsFileRecord.ChangesEntry
 }
 var file_honua_gitops_v1_snapshot_proto_depIdxs = []int32{
 	13, // 0: honua.gitops.v1.MetaRecord.settings:type_name -> honua.gitops.v1.SettingsRecord
 	28, // 1: honua.gitops.v1.MetaRecord.freeze:type_name -> honua.gitops.v1.PauseRecord
 	15, // 2: honua.gitops.v1.SettingsRecord.environments:type_name -> honua.gitops.v1.EnvironmentSettingsRecord
-	87, // 3: honua.gitops.v1.SettingsRecord.identities:type_name -> honua.gitops.v1.SettingsRecord.IdentitiesEntry
+	89, // 3: honua.gitops.v1.SettingsRecord.identities:type_name -> honua.gitops.v1.SettingsRecord.IdentitiesEntry
 	14, // 4: honua.gitops.v1.SettingsRecord.notifications:type_name -> honua.gitops.v1.NotificationRecord
 	17, // 5: honua.gitops.v1.EnvironmentSettingsRecord.policy:type_name -> honua.gitops.v1.PolicyRecord
 	16, // 6: honua.gitops.v1.EnvironmentSettingsRecord.verification:type_name -> honua.gitops.v1.VerificationRecord
@@ -9759,13 +9901,13 @@ var file_honua_gitops_v1_snapshot_proto_depIdxs = []int32{
 	18, // 8: honua.gitops.v1.PolicyRecord.after:type_name -> honua.gitops.v1.GateRecord
 	26, // 9: honua.gitops.v1.EnvironmentRecord.active:type_name -> honua.gitops.v1.ActiveRecord
 	28, // 10: honua.gitops.v1.EnvironmentRecord.pause:type_name -> honua.gitops.v1.PauseRecord
-	29, // 11: honua.gitops.v1.EnvironmentRecord.operation:type_name -> honua.gitops.v1.OperationRecord
-	31, // 12: honua.gitops.v1.EnvironmentRecord.last_outcome:type_name -> honua.gitops.v1.OutcomeRecord
+	31, // 11: honua.gitops.v1.EnvironmentRecord.operation:type_name -> honua.gitops.v1.OperationRecord
+	33, // 12: honua.gitops.v1.EnvironmentRecord.last_outcome:type_name -> honua.gitops.v1.OutcomeRecord
 	3,  // 13: honua.gitops.v1.EnvironmentRecord.health:type_name -> honua.gitops.v1.RecordedHealth
 	24, // 14: honua.gitops.v1.EnvironmentRecord.counters:type_name -> honua.gitops.v1.CountersRecord
 	23, // 15: honua.gitops.v1.EnvironmentRecord.faults:type_name -> honua.gitops.v1.FaultRecord
 	22, // 16: honua.gitops.v1.EnvironmentRecord.planning:type_name -> honua.gitops.v1.PlanningRecord
-	83, // 17: honua.gitops.v1.EnvironmentRecord.layer_outages:type_name -> honua.gitops.v1.LayerOutageRecord
+	85, // 17: honua.gitops.v1.EnvironmentRecord.layer_outages:type_name -> honua.gitops.v1.LayerOutageRecord
 	21, // 18: honua.gitops.v1.CommitGraphRecord.branch:type_name -> honua.gitops.v1.CommitRecord
 	21, // 19: honua.gitops.v1.CommitGraphRecord.detached:type_name -> honua.gitops.v1.CommitRecord
 	25, // 20: honua.gitops.v1.CountersRecord.succeeded:type_name -> honua.gitops.v1.HistogramRecord
@@ -9774,67 +9916,69 @@ var file_honua_gitops_v1_snapshot_proto_depIdxs = []int32{
 	17, // 23: honua.gitops.v1.ActiveRecord.policy:type_name -> honua.gitops.v1.PolicyRecord
 	27, // 24: honua.gitops.v1.ActiveRecord.previous_policy:type_name -> honua.gitops.v1.PreviousPolicyRecord
 	17, // 25: honua.gitops.v1.PreviousPolicyRecord.policy:type_name -> honua.gitops.v1.PolicyRecord
-	5,  // 26: honua.gitops.v1.OperationRecord.kind:type_name -> honua.gitops.v1.RecordedKind
-	2,  // 27: honua.gitops.v1.OperationRecord.phase:type_name -> honua.gitops.v1.RecordedPhase
-	45, // 28: honua.gitops.v1.OperationRecord.approvals:type_name -> honua.gitops.v1.ApprovalRecord
-	30, // 29: honua.gitops.v1.OperationRecord.participants:type_name -> honua.gitops.v1.ParticipantRecord
-	80, // 30: honua.gitops.v1.OperationRecord.progress:type_name -> honua.gitops.v1.ProgressRecord
-	6,  // 31: honua.gitops.v1.ParticipantRecord.staged:type_name -> honua.gitops.v1.RecordedAnswer
-	6,  // 32: honua.gitops.v1.ParticipantRecord.verified:type_name -> honua.gitops.v1.RecordedAnswer
-	5,  // 33: honua.gitops.v1.OutcomeRecord.kind:type_name -> honua.gitops.v1.RecordedKind
-	31, // 34: honua.gitops.v1.RollbackRecord.outcome:type_name -> honua.gitops.v1.OutcomeRecord
-	43, // 35: honua.gitops.v1.DeploymentRecord.contributors:type_name -> honua.gitops.v1.ContributorRecord
-	4,  // 36: honua.gitops.v1.DeploymentRecord.risk:type_name -> honua.gitops.v1.RecordedRisk
-	1,  // 37: honua.gitops.v1.DeploymentRecord.state:type_name -> honua.gitops.v1.RecordedState
-	2,  // 38: honua.gitops.v1.DeploymentRecord.phase:type_name -> honua.gitops.v1.RecordedPhase
-	3,  // 39: honua.gitops.v1.DeploymentRecord.health:type_name -> honua.gitops.v1.RecordedHealth
-	44, // 40: honua.gitops.v1.DeploymentRecord.history:type_name -> honua.gitops.v1.TransitionRecord
-	17, // 41: honua.gitops.v1.DeploymentRecord.policy:type_name -> honua.gitops.v1.PolicyRecord
-	17, // 42: honua.gitops.v1.DeploymentRecord.next_policy:type_name -> honua.gitops.v1.PolicyRecord
-	45, // 43: honua.gitops.v1.DeploymentRecord.approvals:type_name -> honua.gitops.v1.ApprovalRecord
-	34, // 44: honua.gitops.v1.DeploymentRecord.signature:type_name -> honua.gitops.v1.SignatureRecord
-	30, // 45: honua.gitops.v1.DeploymentRecord.participants:type_name -> honua.gitops.v1.ParticipantRecord
-	35, // 46: honua.gitops.v1.DeploymentRecord.crossing:type_name -> honua.gitops.v1.CrossingRecord
-	36, // 47: honua.gitops.v1.DeploymentRecord.base:type_name -> honua.gitops.v1.BaseRecord
-	41, // 48: honua.gitops.v1.DeploymentRecord.evidence:type_name -> honua.gitops.v1.EvidenceRecord
-	4,  // 49: honua.gitops.v1.DeploymentRecord.decided_risk:type_name -> honua.gitops.v1.RecordedRisk
-	38, // 50: honua.gitops.v1.ManifestRecord.components:type_name -> honua.gitops.v1.ComponentRecord
-	40, // 51: honua.gitops.v1.TrialRecord.periods:type_name -> honua.gitops.v1.PeriodRecord
-	42, // 52: honua.gitops.v1.EvidenceRecord.replaced:type_name -> honua.gitops.v1.ReplacementRecord
-	1,  // 53: honua.gitops.v1.TransitionRecord.from:type_name -> honua.gitops.v1.RecordedState
-	1,  // 54: honua.gitops.v1.TransitionRecord.to:type_name -> honua.gitops.v1.RecordedState
-	2,  // 55: honua.gitops.v1.TransitionRecord.phase:type_name -> honua.gitops.v1.RecordedPhase
-	5,  // 56: honua.gitops.v1.ActivationRecord.kind:type_name -> honua.gitops.v1.RecordedKind
-	77, // 57: honua.gitops.v1.DataFileRecord.copies:type_name -> honua.gitops.v1.DataCopyRecord
-	54, // 58: honua.gitops.v1.NodeRecord.serves:type_name -> honua.gitops.v1.ServedRecord
-	82, // 59: honua.gitops.v1.NodeRecord.faults:type_name -> honua.gitops.v1.ServingFaultRecord
-	88, // 60: honua.gitops.v1.SettingsFileRecord.changes:type_name -> honua.gitops.v1.SettingsFileRecord.ChangesEntry
-	57, // 61: honua.gitops.v1.RequestRecord.result:type_name -> honua.gitops.v1.ResultRecord
-	58, // 62: honua.gitops.v1.ResultRecord.refusal:type_name -> honua.gitops.v1.RefusalRecord
-	7,  // 63: honua.gitops.v1.EventRecord.kind:type_name -> honua.gitops.v1.RecordedEvent
-	4,  // 64: honua.gitops.v1.EventRecord.risk:type_name -> honua.gitops.v1.RecordedRisk
-	63, // 65: honua.gitops.v1.CapturedTableRecord.use:type_name -> honua.gitops.v1.TableUseRecord
-	63, // 66: honua.gitops.v1.CapturedTableRecord.previous:type_name -> honua.gitops.v1.TableUseRecord
-	8,  // 67: honua.gitops.v1.CaptureRecord.state:type_name -> honua.gitops.v1.RecordedCaptureState
-	65, // 68: honua.gitops.v1.CaptureRecord.comparison:type_name -> honua.gitops.v1.CaptureComparisonRecord
-	45, // 69: honua.gitops.v1.CaptureRecord.approvals:type_name -> honua.gitops.v1.ApprovalRecord
-	4,  // 70: honua.gitops.v1.CaptureComparisonRecord.risk:type_name -> honua.gitops.v1.RecordedRisk
-	68, // 71: honua.gitops.v1.DeliveryRecord.claim:type_name -> honua.gitops.v1.ClaimRecord
-	60, // 72: honua.gitops.v1.DeliveryRecord.again:type_name -> honua.gitops.v1.EventRecord
-	69, // 73: honua.gitops.v1.DeliveryRecord.set_aside:type_name -> honua.gitops.v1.SetAsideRecord
-	70, // 74: honua.gitops.v1.DeliveryRecord.posted:type_name -> honua.gitops.v1.PostedRecord
-	60, // 75: honua.gitops.v1.SetAsideRecord.event:type_name -> honua.gitops.v1.EventRecord
-	73, // 76: honua.gitops.v1.TokenRecord.grants:type_name -> honua.gitops.v1.GrantRecord
-	9,  // 77: honua.gitops.v1.GrantRecord.role:type_name -> honua.gitops.v1.RecordedRole
-	76, // 78: honua.gitops.v1.LayerTimesRecord.layers:type_name -> honua.gitops.v1.LayerTimeRecord
-	79, // 79: honua.gitops.v1.ReservationRecord.files:type_name -> honua.gitops.v1.DataReferenceRecord
-	80, // 80: honua.gitops.v1.ReservationRecord.progress:type_name -> honua.gitops.v1.ProgressRecord
-	85, // 81: honua.gitops.v1.LayerRowsRecord.findings:type_name -> honua.gitops.v1.RowFindingRecord
-	82, // [82:82] is the sub-list for method output_type
-	82, // [82:82] is the sub-list for method input_type
-	82, // [82:82] is the sub-list for extension type_name
-	82, // [82:82] is the sub-list for extension extendee
-	0,  // [0:82] is the sub-list for field type_name
+	29, // 26: honua.gitops.v1.PauseRecord.all:type_name -> honua.gitops.v1.PauseListRecord
+	30, // 27: honua.gitops.v1.PauseListRecord.pauses:type_name -> honua.gitops.v1.OwnPauseRecord
+	5,  // 28: honua.gitops.v1.OperationRecord.kind:type_name -> honua.gitops.v1.RecordedKind
+	2,  // 29: honua.gitops.v1.OperationRecord.phase:type_name -> honua.gitops.v1.RecordedPhase
+	47, // 30: honua.gitops.v1.OperationRecord.approvals:type_name -> honua.gitops.v1.ApprovalRecord
+	32, // 31: honua.gitops.v1.OperationRecord.participants:type_name -> honua.gitops.v1.ParticipantRecord
+	82, // 32: honua.gitops.v1.OperationRecord.progress:type_name -> honua.gitops.v1.ProgressRecord
+	6,  // 33: honua.gitops.v1.ParticipantRecord.staged:type_name -> honua.gitops.v1.RecordedAnswer
+	6,  // 34: honua.gitops.v1.ParticipantRecord.verified:type_name -> honua.gitops.v1.RecordedAnswer
+	5,  // 35: honua.gitops.v1.OutcomeRecord.kind:type_name -> honua.gitops.v1.RecordedKind
+	33, // 36: honua.gitops.v1.RollbackRecord.outcome:type_name -> honua.gitops.v1.OutcomeRecord
+	45, // 37: honua.gitops.v1.DeploymentRecord.contributors:type_name -> honua.gitops.v1.ContributorRecord
+	4,  // 38: honua.gitops.v1.DeploymentRecord.risk:type_name -> honua.gitops.v1.RecordedRisk
+	1,  // 39: honua.gitops.v1.DeploymentRecord.state:type_name -> honua.gitops.v1.RecordedState
+	2,  // 40: honua.gitops.v1.DeploymentRecord.phase:type_name -> honua.gitops.v1.RecordedPhase
+	3,  // 41: honua.gitops.v1.DeploymentRecord.health:type_name -> honua.gitops.v1.RecordedHealth
+	46, // 42: honua.gitops.v1.DeploymentRecord.history:type_name -> honua.gitops.v1.TransitionRecord
+	17, // 43: honua.gitops.v1.DeploymentRecord.policy:type_name -> honua.gitops.v1.PolicyRecord
+	17, // 44: honua.gitops.v1.DeploymentRecord.next_policy:type_name -> honua.gitops.v1.PolicyRecord
+	47, // 45: honua.gitops.v1.DeploymentRecord.approvals:type_name -> honua.gitops.v1.ApprovalRecord
+	36, // 46: honua.gitops.v1.DeploymentRecord.signature:type_name -> honua.gitops.v1.SignatureRecord
+	32, // 47: honua.gitops.v1.DeploymentRecord.participants:type_name -> honua.gitops.v1.ParticipantRecord
+	37, // 48: honua.gitops.v1.DeploymentRecord.crossing:type_name -> honua.gitops.v1.CrossingRecord
+	38, // 49: honua.gitops.v1.DeploymentRecord.base:type_name -> honua.gitops.v1.BaseRecord
+	43, // 50: honua.gitops.v1.DeploymentRecord.evidence:type_name -> honua.gitops.v1.EvidenceRecord
+	4,  // 51: honua.gitops.v1.DeploymentRecord.decided_risk:type_name -> honua.gitops.v1.RecordedRisk
+	40, // 52: honua.gitops.v1.ManifestRecord.components:type_name -> honua.gitops.v1.ComponentRecord
+	42, // 53: honua.gitops.v1.TrialRecord.periods:type_name -> honua.gitops.v1.PeriodRecord
+	44, // 54: honua.gitops.v1.EvidenceRecord.replaced:type_name -> honua.gitops.v1.ReplacementRecord
+	1,  // 55: honua.gitops.v1.TransitionRecord.from:type_name -> honua.gitops.v1.RecordedState
+	1,  // 56: honua.gitops.v1.TransitionRecord.to:type_name -> honua.gitops.v1.RecordedState
+	2,  // 57: honua.gitops.v1.TransitionRecord.phase:type_name -> honua.gitops.v1.RecordedPhase
+	5,  // 58: honua.gitops.v1.ActivationRecord.kind:type_name -> honua.gitops.v1.RecordedKind
+	79, // 59: honua.gitops.v1.DataFileRecord.copies:type_name -> honua.gitops.v1.DataCopyRecord
+	56, // 60: honua.gitops.v1.NodeRecord.serves:type_name -> honua.gitops.v1.ServedRecord
+	84, // 61: honua.gitops.v1.NodeRecord.faults:type_name -> honua.gitops.v1.ServingFaultRecord
+	90, // 62: honua.gitops.v1.SettingsFileRecord.changes:type_name -> honua.gitops.v1.SettingsFileRecord.ChangesEntry
+	59, // 63: honua.gitops.v1.RequestRecord.result:type_name -> honua.gitops.v1.ResultRecord
+	60, // 64: honua.gitops.v1.ResultRecord.refusal:type_name -> honua.gitops.v1.RefusalRecord
+	7,  // 65: honua.gitops.v1.EventRecord.kind:type_name -> honua.gitops.v1.RecordedEvent
+	4,  // 66: honua.gitops.v1.EventRecord.risk:type_name -> honua.gitops.v1.RecordedRisk
+	65, // 67: honua.gitops.v1.CapturedTableRecord.use:type_name -> honua.gitops.v1.TableUseRecord
+	65, // 68: honua.gitops.v1.CapturedTableRecord.previous:type_name -> honua.gitops.v1.TableUseRecord
+	8,  // 69: honua.gitops.v1.CaptureRecord.state:type_name -> honua.gitops.v1.RecordedCaptureState
+	67, // 70: honua.gitops.v1.CaptureRecord.comparison:type_name -> honua.gitops.v1.CaptureComparisonRecord
+	47, // 71: honua.gitops.v1.CaptureRecord.approvals:type_name -> honua.gitops.v1.ApprovalRecord
+	4,  // 72: honua.gitops.v1.CaptureComparisonRecord.risk:type_name -> honua.gitops.v1.RecordedRisk
+	70, // 73: honua.gitops.v1.DeliveryRecord.claim:type_name -> honua.gitops.v1.ClaimRecord
+	62, // 74: honua.gitops.v1.DeliveryRecord.again:type_name -> honua.gitops.v1.EventRecord
+	71, // 75: honua.gitops.v1.DeliveryRecord.set_aside:type_name -> honua.gitops.v1.SetAsideRecord
+	72, // 76: honua.gitops.v1.DeliveryRecord.posted:type_name -> honua.gitops.v1.PostedRecord
+	62, // 77: honua.gitops.v1.SetAsideRecord.event:type_name -> honua.gitops.v1.EventRecord
+	75, // 78: honua.gitops.v1.TokenRecord.grants:type_name -> honua.gitops.v1.GrantRecord
+	9,  // 79: honua.gitops.v1.GrantRecord.role:type_name -> honua.gitops.v1.RecordedRole
+	78, // 80: honua.gitops.v1.LayerTimesRecord.layers:type_name -> honua.gitops.v1.LayerTimeRecord
+	81, // 81: honua.gitops.v1.ReservationRecord.files:type_name -> honua.gitops.v1.DataReferenceRecord
+	82, // 82: honua.gitops.v1.ReservationRecord.progress:type_name -> honua.gitops.v1.ProgressRecord
+	87, // 83: honua.gitops.v1.LayerRowsRecord.findings:type_name -> honua.gitops.v1.RowFindingRecord
+	84, // [84:84] is the sub-list for method output_type
+	84, // [84:84] is the sub-list for method input_type
+	84, // [84:84] is the sub-list for extension type_name
+	84, // [84:84] is the sub-list for extension extendee
+	0,  // [0:84] is the sub-list for field type_name
 }
 
 func init() { file_honua_gitops_v1_snapshot_proto_init() }
@@ -9848,7 +9992,7 @@ func file_honua_gitops_v1_snapshot_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_honua_gitops_v1_snapshot_proto_rawDesc), len(file_honua_gitops_v1_snapshot_proto_rawDesc)),
 			NumEnums:      10,
-			NumMessages:   79,
+			NumMessages:   81,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -1719,6 +1719,8 @@ type Environment struct {
 	ServedBy                   []*ServedBy            `protobuf:"bytes,20,rep,name=served_by,json=servedBy,proto3" json:"served_by,omitempty"`
 	PolicyDigest               string                 `protobuf:"bytes,21,opt,name=policy_digest,json=policyDigest,proto3" json:"policy_digest,omitempty"`
 	PollError                  string                 `protobuf:"bytes,22,opt,name=poll_error,json=pollError,proto3" json:"poll_error,omitempty"`
+	// A requested poll has not ended yet.
+	PollPending bool `protobuf:"varint,90,opt,name=poll_pending,json=pollPending,proto3" json:"poll_pending,omitempty"`
 	// What is on its way onto the nodes; absent if nothing is.
 	Operation *Operation `protobuf:"bytes,23,opt,name=operation,proto3" json:"operation,omitempty"`
 	// How the operation before ended.
@@ -1935,6 +1937,13 @@ func (x *Environment) GetPollError() string {
 		return x.PollError
 	}
 	return ""
+}
+
+func (x *Environment) GetPollPending() bool {
+	if x != nil {
+		return x.PollPending
+	}
+	return false
 }
 
 func (x *Environment) GetOperation() *Operation {
@@ -5339,7 +5348,7 @@ const file_honua_gitops_v1_types_proto_rawDesc = "" +
 	"\x06reason\x18\x01 \x01(\tR\x06reason\x12\x14\n" +
 	"\x05actor\x18\x02 \x01(\tR\x05actor\x120\n" +
 	"\x05since\x18\x03 \x01(\v2\x1a.google.protobuf.TimestampR\x05since\x120\n" +
-	"\x05until\x18\x04 \x01(\v2\x1a.google.protobuf.TimestampR\x05until\"\xd1\r\n" +
+	"\x05until\x18\x04 \x01(\v2\x1a.google.protobuf.TimestampR\x05until\"\xf4\r\n" +
 	"\vEnvironment\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x16\n" +
 	"\x06branch\x18\x02 \x01(\tR\x06branch\x12'\n" +
@@ -5365,7 +5374,8 @@ const file_honua_gitops_v1_types_proto_rawDesc = "" +
 	"\tserved_by\x18\x14 \x03(\v2\x19.honua.gitops.v1.ServedByR\bservedBy\x12#\n" +
 	"\rpolicy_digest\x18\x15 \x01(\tR\fpolicyDigest\x12\x1d\n" +
 	"\n" +
-	"poll_error\x18\x16 \x01(\tR\tpollError\x128\n" +
+	"poll_error\x18\x16 \x01(\tR\tpollError\x12!\n" +
+	"\fpoll_pending\x18Z \x01(\bR\vpollPending\x128\n" +
 	"\toperation\x18\x17 \x01(\v2\x1a.honua.gitops.v1.OperationR\toperation\x12;\n" +
 	"\flast_outcome\x18\x18 \x01(\v2\x18.honua.gitops.v1.OutcomeR\vlastOutcome\x12#\n" +
 	"\rlatest_digest\x18\x19 \x01(\tR\flatestDigest\x125\n" +

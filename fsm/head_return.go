@@ -1,0 +1,128 @@
+package fsm
+
+import "github.com/honua-io/honua-gitops/internal/format"
+
+func (e *Environment) servesHead() bool { return e.Active != nil && e.Active.Digest == e.LatestDigest }
+
+// followHead applies one rule: when the head returns to earlier files, the deployments that wait in between are superseded,
+// approved ones too. Otherwise they would go live after Git has taken them back (I21).
+func (c *change) followHead(env *Environment, moved bool) error {
+	if c.meta.Format < format.HeadReturns {
+		return c.followHeadBeforeFormat11(env, moved)
+	}
+	if !moved {
+		return nil
+	}
+	if since, returned := c.headLastSeen(env); returned {
+		why := "the branch went back to earlier files with commit " + short(env.LatestCommit)
+		c.supersedeWaiting(env, why, func(d *Deployment) bool {
+			return d.Ordinal > since && d.Digest != env.LatestDigest && d.Commit != env.KnownHead()
+		})
+	}
+	defer c.retain(env)
+	if env.servesHead() && env.Operation == nil {
+		env.CurrentID = env.Active.DeploymentID
+	}
+	for known := range c.waiting(env) {
+		if known.Digest == env.LatestDigest {
+			env.CurrentID = known.ID
+			return c.uncorrect(env, *known)
+		}
+	}
+	return nil
+}
+
+// headLastSeen returns the ordinal of the newest deployment of another commit that has the head's files. It is 0 if these
+// precede every waiting deployment.
+func (c *change) headLastSeen(env *Environment) (ordinal uint64, found bool) {
+	if env.LatestDigest == "" || len(env.Waiting) == 0 {
+		return 0, false
+	}
+	if env.servesHead() {
+		return 0, true
+	}
+	for d := range c.deployments.by(byAge).back(env.Name+"\x00", join(env.Name, number(^uint64(0)))) {
+		if d.Digest == env.LatestDigest && d.Commit != env.LatestCommit {
+			return d.Ordinal, true
+		}
+	}
+	hold := c.holds.get(join(env.Name, env.LatestDigest)) // a hold outlives the record of its deployment
+	return 0, hold != nil && hold.Commit != env.LatestCommit
+}
+
+// supersedeWaiting ends the selected deployments that wait.
+func (c *change) supersedeWaiting(env *Environment, why string, selected func(*Deployment) bool) {
+	for known := range c.waiting(env) {
+		if selected(known) {
+			_ = c.supersedeWithdrawn(env, new(*known), why) // every waiting state can become Superseded
+		}
+	}
+}
+
+// releaseServed clears what attempts that never went live have left on the served version: their hold, and a revert that
+// has nothing left to revert. It does nothing during an operation, which may replace that version.
+func (c *change) releaseServed(env *Environment) {
+	if c.meta.Format < format.ServedTargets || env.Active == nil || env.Operation != nil {
+		return
+	}
+	key := join(env.Name, env.Active.Digest)
+	if hold := c.holds.get(key); hold != nil && !hold.condemnsVersion() {
+		c.holds.drop(key)
+	}
+	c.supersedeWaiting(env, "its files are served already", func(d *Deployment) bool {
+		return d.Digest == env.Active.Digest && d.InitiatedBy == Watcher // a person may retry an unhealthy version
+	})
+}
+
+// followHeadBeforeFormat11 knows only of active and of waiting files.
+func (c *change) followHeadBeforeFormat11(env *Environment, moved bool) error {
+	switch {
+	case !env.servesHead():
+		return c.returnTo(env)
+	case moved && env.Operation == nil:
+		return c.wentBack(env)
+	}
+	return nil
+}
+
+// wentBack supersedes all waiting deployments, approved ones too, because the branch has the active bundle again.
+// Otherwise they would be activated later, against what the branch says.
+func (c *change) wentBack(env *Environment) error {
+	env.CurrentID = env.Active.DeploymentID
+	before := len(env.Waiting)
+	for known := range c.waiting(env) {
+		d := *known
+		if err := c.move(&d, Superseded, "the branch went back to the active content with commit "+short(env.LatestCommit)); err != nil {
+			return err
+		}
+		c.unwait(env, d.ID)
+		c.deployments.put(&d)
+	}
+	if before > 0 {
+		env.Sequence++
+		c.retain(env)
+	}
+	return nil
+}
+
+// returnTo ends the deployments that are newer than one that waits, if the branch has the content of that one again.
+func (c *change) returnTo(env *Environment) error {
+	if c.meta.Format < format.Gates {
+		return nil
+	}
+	for known := range c.waiting(env) {
+		if known.Digest == env.LatestDigest {
+			before := len(env.Waiting)
+			if err := c.supersedeWhere(env, known, func(d *Deployment) bool { return d.Ordinal > known.Ordinal }); err != nil {
+				return err
+			}
+			if len(env.Waiting) != before {
+				env.CurrentID = known.ID
+				env.Sequence++
+				c.retain(env)
+			}
+			return c.uncorrect(env, *known)
+		}
+	}
+	return nil
+}
