@@ -24,6 +24,8 @@ func (p Pause) Active() bool { return time.Now().Before(p.Until) }
 type Tracker struct {
 	mu    sync.Mutex
 	pause Pause
+	// ended is the last pause that End cut short.
+	ended Pause
 }
 
 // Extend records a pause, unless the current one lasts longer.
@@ -33,6 +35,23 @@ func (t *Tracker) Extend(pause Pause) {
 	if pause.Until.After(t.pause.Until) {
 		t.pause = pause
 	}
+}
+
+// End ends the pause, because the server has turned out to work.
+func (t *Tracker) End() {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if t.pause.Active() {
+		t.ended = t.pause
+		t.pause = Pause{}
+	}
+}
+
+// EndedEarly reports whether there is no pause only because of End. Other nodes may then still obey it.
+func (t *Tracker) EndedEarly() bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return t.ended.Active() && !t.pause.Active()
 }
 
 // Current returns the recorded pause, which may have expired.

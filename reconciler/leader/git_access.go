@@ -46,6 +46,8 @@ type gitAccess struct {
 	// tracker has the Retry-After of the repository at url.
 	tracker *gitpause.Tracker
 	url     string
+	// lastAttempt is when this node last ignored that Retry-After.
+	lastAttempt time.Time
 }
 
 // retryAfter returns the Retry-After tracker that all requests of this node share. A change of the repository's URL resets
@@ -113,9 +115,13 @@ func (l *Leader) RepositoryError() string {
 }
 
 // CheckRepository makes one attempt to read the repository from this node. A leader that cannot reach Git calls it to find a
-// successor that can. If the request announces a pause, the node only records that.
+// successor that can. If the request announces a pause or its end, the node only records that.
 func (l *Leader) CheckRepository(ctx context.Context, r *pb.CheckRepositoryRequest) (*pb.CheckRepositoryResponse, error) {
 	pauses := l.access.retryAfter(l.config.Store.State().Settings())
+	if r.GetEndPause() {
+		pauses.End()
+		return &pb.CheckRepositoryResponse{}, nil
+	}
 	if left := time.Duration(r.GetPauseMs()) * time.Millisecond; left > 0 {
 		pauses.Extend(gitpause.Pause{Text: r.GetPauseReason(), Until: time.Now().Add(left)})
 		return &pb.CheckRepositoryResponse{}, nil

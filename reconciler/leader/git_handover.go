@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/honua-io/honua-gitops/gitsync"
-	"github.com/honua-io/honua-gitops/internal/gitpause"
 	"github.com/honua-io/honua-gitops/internal/leaderchange"
 	"github.com/honua-io/honua-gitops/internal/platform/clock"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
@@ -149,22 +148,4 @@ func (l *controlLoop) recheckGit(ctx context.Context, id string, status *pb.GetN
 	r.backoff = min(max(2*r.backoff, 2*firstGitBackoff), maxRecheckBackoff)
 	r.due = time.Now().Add(r.backoff)
 	l.workers.Go(func() { l.votersWithGit(ctx, []string{id}, &pb.CheckRepositoryRequest{}) })
-}
-
-// gitRetryAfter returns the Git server's last Retry-After.
-func (l *controlLoop) gitRetryAfter() gitpause.Pause {
-	return l.access.retryAfter(l.Store.State().Settings()).Current()
-}
-
-// shareRetryAfter tells a follower of an active Retry-After, so that a change of leader does not end it. It is called after
-// every status request, because a follower forgets it when it restarts.
-func (l *controlLoop) shareRetryAfter(ctx context.Context, id string) {
-	pause := l.gitRetryAfter()
-	left := time.Until(pause.Until).Milliseconds()
-	if left <= 0 || l.Repositories == nil || !slices.Contains(l.otherVoters(), id) {
-		return
-	}
-	// A node of 0.9.0 ignores the Retry-After, and would contact Git unless the request names a branch that cannot exist.
-	request := &pb.CheckRepositoryRequest{Branch: "..", PauseMs: left, PauseReason: truncate(pause.Text, maxErrorText)}
-	l.workers.Go(func() { l.votersWithGit(ctx, []string{id}, request) })
 }

@@ -371,3 +371,47 @@ func TestStuckLeaderYields(t *testing.T) {
 		})
 	}
 }
+
+func TestSyncMakesOneAttemptDespiteARetryAfter(t *testing.T) {
+	inGitLab(t, nil, func(t *testing.T, g *gitLab) {
+		attemptsAfter := func(authentication string, wait time.Duration) int {
+			before := len(g.ways["a"].tried())
+			g.requestPoll(t, authentication)
+			time.Sleep(wait)
+			return len(g.ways["a"].tried()) - before
+		}
+		g.ways["a"].onHead.Store(rateLimited())
+		g.push("c2", emptyCatalog+" ", nil)
+		time.Sleep(5 * time.Second)
+		got := []int{attemptsAfter("webhook", time.Second), attemptsAfter("token", time.Second), attemptsAfter("token", time.Minute)}
+		if !slices.Equal(got, []int{0, 1, 0}) {
+			t.Errorf("a webhook and two syncs made %v attempts", got)
+		}
+		g.ways["a"].onHead.Store(nil)
+		attemptsAfter("token", 5*time.Second)
+		g.completed(t, "c2")
+		for id, half := range g.halves {
+			if half.access.retryAfter(half.config.Store.State().Settings()).Current().Active() {
+				t.Errorf("%s still obeys the Retry-After", id)
+			}
+		}
+	})
+}
+
+// requestPoll requests a poll as a caller who authenticated in the given way.
+func (g *gitLab) requestPoll(t *testing.T, authentication string) {
+	t.Helper()
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	index := g.rig.store.State().Index() + 1
+	now := g.rig.in.Now
+	caller := &pb.Caller{Identity: "operator", Authentication: authentication}
+	header := fsm.Header{Proposer: "a", ProposedAt: now, IssuedAt: now, RequestID: fmt.Sprint(index), Caller: caller}
+	data, err := fsm.Encode(header, &pb.Payload{Command: &pb.Payload_RequestPoll{RequestPoll: &pb.RequestPoll{Environment: "prod"}}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if result, err := g.rig.store.Apply(fsm.Entry{Index: index, Term: 1, Data: data}); err != nil || result.Err() != nil {
+		t.Fatal(err, result.Err())
+	}
+}

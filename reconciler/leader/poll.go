@@ -58,6 +58,8 @@ type poller struct {
 	newGraphs []*pb.CommitGraphValue
 	// begun is when the last request for the head was sent, and responded when its response arrived.
 	begun, responded time.Time
+	// auditSeen is the sequence number of the newest audit record at the last poll.
+	auditSeen uint64
 	// logAt is when a poll is next logged at the default level.
 	logAt time.Time
 	// fault is the most recent fault that a poll found. stopSearch cancels the search for a voter that can take over as
@@ -68,6 +70,7 @@ type poller struct {
 
 func (l *controlLoop) newPoller(ctx context.Context, settings *fsm.Settings, branch string) *poller {
 	p := &poller{controlLoop: l, watcher: NewBranchWatcher(settings, branch), stopped: ctx.Done(), kicked: make(chan struct{}, 1), results: make(chan func())}
+	p.auditSeen = l.Store.State().Meta().AuditSequence
 	p.watcher.versions = l.Versions
 	p.watcher.graphSteps = map[string]graphStep{}
 	p.watcher.withoutAuth = l.WithoutAuth
@@ -99,7 +102,9 @@ func (p *poller) run(ctx context.Context) {
 	p.Logger.InfoContext(ctx, sprintf(msgStarted, p.watcher.branch, int(interval.Seconds())))
 	backoff := gitsync.Backoff{Interval: interval}
 	for requested := false; ctx.Err() == nil; {
-		poll := p.watcher.Begin(p.Store.State())
+		state := p.Store.State()
+		poll := p.watcher.Begin(state)
+		p.tryDespiteRetryAfter(ctx, state)
 		candidates, err := p.poll(ctx, &poll, requested)
 		if ctx.Err() != nil {
 			return
