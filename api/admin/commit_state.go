@@ -202,19 +202,26 @@ func (c commitCase) activeBefore() bool {
 }
 
 // mayBeUndone returns a reason to keep waiting although the active version contains the commit. Either that version is
-// still being verified and may fail, or a rollback is about to replace it with a version without the commit.
+// still being verified and may fail, or an operation is about to replace it with a version without the commit.
 func (c commitCase) mayBeUndone() []*pb.CommitReason {
 	op := c.env.Operation
 	switch {
 	case op == nil:
 	case op.Phase == fsm.Verifying && !c.activeBefore():
 		return commitReason("applying", op.TargetID, "%s is being verified", op.TargetID)
-	case op.Kind == fsm.Rollback && !op.Gated && op.Phase != fsm.Verifying:
-		if target := c.state.Deployment(op.TargetID); target == nil || !c.in(target.Commit, target.Digest) {
-			return append(commitReason("rolling_back", op.DeploymentID, "%s is being rolled back", op.DeploymentID), c.operationWaits()...)
-		}
+	case op.Gated, op.Phase == fsm.Verifying, c.survives(op):
+	case op.Kind == fsm.Rollback:
+		return append(commitReason("rolling_back", op.DeploymentID, "%s is being rolled back", op.DeploymentID), c.operationWaits()...)
+	default:
+		return commitReason("applying", op.TargetID, "%s is being applied, and lacks the commit", op.TargetID)
 	}
 	return nil
+}
+
+// survives reports whether the version to which an operation leads contains the commit.
+func (c commitCase) survives(op *fsm.Operation) bool {
+	target := c.state.Deployment(op.TargetID)
+	return target != nil && c.in(target.Commit, target.Digest)
 }
 
 // activeVersionFailed returns a reason if the deployment that introduced the commit failed, but the failed version is
@@ -228,6 +235,9 @@ func (c commitCase) activeVersionFailed() []*pb.CommitReason {
 }
 
 func failureReason(d *fsm.Deployment) []*pb.CommitReason {
+	if d.State == fsm.RolledBack && d.ReasonCode == "rolled_back" {
+		return commitReason("rolled_back", d.ID, "%s was rolled back: %s", d.ID, d.Error)
+	}
 	if d.State == fsm.RolledBack {
 		return commitReason("rolled_back", d.ID, "%s failed and was rolled back: %s", d.ID, cmp.Or(d.Error, "somebody asked for it"))
 	}

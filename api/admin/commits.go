@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/internal/format"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -30,9 +31,10 @@ const (
 type commits struct {
 	pb.UnimplementedCommitServiceServer
 	*core
+	polls pollRequests
 }
 
-// WaitForCommit returns when a commit is served or has failed, or when the request's timeout expires. It only reads the state.
+// WaitForCommit returns when a commit is served or has failed, or when the request's timeout expires.
 func (s *commits) WaitForCommit(ctx context.Context, r *pb.WaitForCommitRequest) (*pb.WaitForCommitResponse, error) {
 	if err := checkCommitRequest(r); err != nil {
 		return nil, err
@@ -41,6 +43,7 @@ func (s *commits) WaitForCommit(ctx context.Context, r *pb.WaitForCommitRequest)
 		return nil, err
 	}
 	until := time.Now().Add(commitWait(ctx, r))
+	generation := r.GetPollGeneration()
 	for {
 		// Read the state again for every answer, so that a node that lost its leader while waiting returns an error, not stale state.
 		state, err := s.read(ctx, r.GetConsistency())
@@ -55,6 +58,13 @@ func (s *commits) WaitForCommit(ctx context.Context, r *pb.WaitForCommitRequest)
 		if err != nil {
 			return nil, err
 		}
+		if r.GetConfirmHead() && state.FormatEnabled(format.AutomaticPolls) && restsOnLastPoll(state, env, answer) {
+			generation, err = s.confirmHead(ctx, env, generation, answer)
+			if err != nil {
+				return nil, err
+			}
+		}
+		answer.PollGeneration = generation
 		settled := answer.GetState() == pb.CommitState_COMMIT_STATE_SERVED || answer.GetState() == pb.CommitState_COMMIT_STATE_FAILED
 		progressed := r.GetAfterIndex() != 0 && env.Changed > r.GetAfterIndex()
 		wait := time.Until(until)

@@ -177,3 +177,14 @@ func TestUnknownCommitNamesAFailedPoll(t *testing.T) {
 		t.Errorf("got %s", got)
 	}
 }
+
+func TestCommitIsNotServedWhileAVersionWithoutItIsStaged(t *testing.T) {
+	a := serve(t)
+	a.node.Deploy("a1")
+	a.node.Deploy("b1")
+	a.recordBranch("b1", "a1")
+	a.recordBranch("c1", "a1")
+	a.node.Stage("development", a.node.Create("development", "c1"))
+	a.recordBranch("b1", "a1")
+	a.wantCommit(t, "development", "b1", "WAITING applying")
+}

@@ -16,7 +16,7 @@ func environmentMessage(state *fsm.State, e *fsm.Environment) *pb.Environment {
 		SyncStatus: syncMessage(fsm.SyncOf(e)), LastUpdated: timestamp(e.LastPoll),
 		Pause: pauseMessage(e.Pause), Sequence: e.Sequence,
 		Reconciliations: e.Counters.Total, ReconciliationFailures: e.Counters.Failure,
-		PolicyDigest: fsm.PolicyInForce(state, e.Name).Digest(), Policy: policyMessage(state, e), PollError: e.PollError,
+		PolicyDigest: fsm.PolicyInForce(state, e.Name).Digest(), Policy: policyMessage(state, e), PollError: e.PollError, PollPending: e.PollDone < e.PollRequested,
 	}
 	m.Operation, m.LastOutcome = operationMessage(e.Operation), outcomeMessage(e.LastOutcome)
 	m.Transfer, m.DataWarnings = transferMessage(state, e.Name), findingTexts(dataProblems(state, e))
