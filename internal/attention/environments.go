@@ -39,7 +39,7 @@ type environmentRule func(Environment) []health.Finding
 // environmentRules returns the rules for environments, the most urgent first.
 func environmentRules() []environmentRule {
 	return []environmentRule{
-		failedRollback, reexposedData, weakerPolicy, dataProblems, pollError, poorHealth, rowFindings, failedCaptures,
+		failedRollback, reexposedData, weakerPolicy, retainedPolicy, dataProblems, pollError, poorHealth, rowFindings, failedCaptures,
 		pendingErasures, uncapturedSources, laggingTables, keptPrivate, unlistedChanges, paused, failedDeployment,
 		closedGates, onHold, stoppedCommit, notices, planning,
 	}

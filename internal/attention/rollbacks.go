@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/honua-io/honua-gitops/internal/health"
+	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
 // FailedRollback is a rollback whose target was not activated.
@@ -47,4 +48,12 @@ func weakerPolicy(e Environment) []health.Finding {
 		return nil
 	}
 	return []health.Finding{health.PolicyDiffers.With(strings.Join(e.UnrestoredControls, ", "), e.GetName())}
+}
+
+// retainedPolicy applies when no deployment is on its way that would end the policy which a rollback has kept (I24).
+func retainedPolicy(e Environment) []health.Finding {
+	if !e.GetPolicy().GetRetained() || e.GetSyncStatus() != pb.SyncStatus_SYNC_STATUS_SYNCED {
+		return nil
+	}
+	return []health.Finding{health.PolicyRetained.With()}
 }

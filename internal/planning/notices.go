@@ -87,6 +87,9 @@ func (n *Notices) rollbackTarget(env *fsm.Environment, d *fsm.Deployment) *fsm.D
 	if env.Operation != nil || fsm.PolicyInForce(n.state, env.Name).RollbackRequiresApproval || len(LostFiles(n.state, d.Digest)) > 0 {
 		return nil
 	}
+	if n.wasRolledBack(env, d.Digest) {
+		return nil
+	}
 	for earlier := range n.state.Deployments(env.Name) {
 		if earlier.Digest != d.Digest {
 			continue
@@ -96,6 +99,18 @@ func (n *Notices) rollbackTarget(env *fsm.Environment, d *fsm.Deployment) *fsm.D
 		}
 	}
 	return nil
+}
+
+// wasRolledBack reports whether a rollback ended the last activation of a version. Lifting its hold does not change that.
+func (n *Notices) wasRolledBack(env *fsm.Environment, digest string) bool {
+	endedByRollback := false
+	for a := range n.state.ActivationsBefore(env.Name, env.LastActivation+1) {
+		if a.Digest == digest {
+			return endedByRollback
+		}
+		endedByRollback = a.Kind == fsm.Rollback
+	}
+	return true // the history no longer says
 }
 
 // alreadyPublic returns the other environments that serve some of the publications to the public, and their layers.

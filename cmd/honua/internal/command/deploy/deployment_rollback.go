@@ -25,9 +25,10 @@ func newDeploymentRollbackCommand(s *cli.Session) *cobra.Command {
 	command := &cobra.Command{
 		Use:   "rollback -e ENVIRONMENT --reason WHY",
 		Short: "Roll back to an earlier deployment, and wait until it is served",
-		Long: `Roll back to an earlier completed deployment, and wait until it is served. Without --to, the target is the newest
-earlier deployment that was not itself rolled back. The current deployment's files are then on hold: they are not
-deployed again until someone retries that deployment or syncs with --lift-hold.
+		Long: `Roll back to an earlier completed deployment, and wait until it is served. Without --to, the target is the version
+that readers had before, unless that was rolled back or failed its verification. Commits that never went live make no
+difference: even after an invalid commit, the served version is undone. Its files are then on hold: they are not deployed
+again until someone retries that deployment or syncs with --lift-hold.
 
 Use --from in scripts: if another deployment is active by then, the rollback is refused and changes nothing. At a
 terminal, --from defaults to the deployment that the displayed plan undoes. A rollback never weakens the policy.`,
@@ -102,6 +103,9 @@ func rollbackPlan(ctx context.Context, s *cli.Session, request *pb.RollbackDeplo
 		return nil, err
 	}
 	if target := answer.GetDeployment(); !s.Structured() {
+		if commit := answer.GetNeverLiveCommit(); commit != "" {
+			fmt.Fprintf(s.Err, "The newest commit, %s, never went live. This rollback undoes the version that is served.\n", view.Short(commit))
+		}
 		fmt.Fprintf(s.Err, "Undoes %s\n", active)
 		fmt.Fprintf(s.Err, "Back to %s: %s\n", target.GetId(), terminal.Sanitize(view.FirstLine(target.GetMessage())))
 	}
@@ -199,10 +203,19 @@ func rollback(ctx context.Context, s *cli.Session, write *cli.WriteFlags, reques
 	if err != nil {
 		return err
 	}
+	if write.Async && !s.Structured() { // the target's state is still that of its earlier deployment
+		_, err := fmt.Fprintf(s.Out, "the rollback to %s is requested; to follow it: honua status\n", answer.GetTargetId())
+		return err
+	}
 	if !write.Async {
-		if err := untilRolledBack(ctx, s, request.GetEnvironment(), answer); err != nil {
-			return err
-		}
+		err = untilRolledBack(ctx, s, request.GetEnvironment(), answer)
+	}
+	if errors.Is(err, errRollbackAwaitsApproval) && write.ExitCode {
+		fmt.Fprintln(s.Err, err)
+		return cli.ErrPending
+	}
+	if err != nil {
+		return err
 	}
 	target, err := getDeployment(ctx, s, answer.GetTargetId(), pb.Consistency_CONSISTENCY_UNSPECIFIED)
 	if err != nil {
@@ -210,6 +223,8 @@ func rollback(ctx context.Context, s *cli.Session, write *cli.WriteFlags, reques
 	}
 	return deploymentOutcome(ctx, s, target, write.ExitCode, true)
 }
+
+var errRollbackAwaitsApproval = errors.New("the rollback awaits approval")
 
 // untilRolledBack waits until the rollback has ended or needs an approval.
 func untilRolledBack(ctx context.Context, s *cli.Session, environment string, answer *pb.RollbackDeploymentResponse) error {
@@ -282,7 +297,7 @@ func rollbackLines(head string, e *pb.Environment, operation uint64) []string {
 func rolledBack(e *pb.Environment, answer *pb.RollbackDeploymentResponse) (done bool, err error) {
 	if op := e.GetOperation(); op.GetId() == answer.GetOperationId() {
 		if op.GetAwaitingApproval() {
-			return true, fmt.Errorf("the rollback awaits approval: honua deployment approve %s", answer.GetDeployment().GetId())
+			return true, fmt.Errorf("%w: honua deployment approve %s", errRollbackAwaitsApproval, answer.GetDeployment().GetId())
 		}
 		return false, nil
 	}

@@ -29,8 +29,7 @@ func newEnvironmentWaitCommand(s *cli.Session) *cobra.Command {
 files, or those of a later commit that is still on the branch, even if that one reverts it. A commit that changes
 none of the environment's files is served as soon as its merge is.
 
-The answer rests on the cluster's last poll. After you reset the branch or move a tag back, run
-"honua environment sync" first.
+If only a later commit vouches for it, the leader first polls Git, in case the branch was reset.
 
 The command exits with 1 if the deployment fails or is rolled back, or if the commit will not be deployed at all.
 After --timeout, it says what the commit waits for, and exits with 3.`,
@@ -83,6 +82,9 @@ func waitFor(ctx context.Context, s *cli.Session, name, commit string) error {
 		return commitFailure(last, err)
 	}
 	state := fmt.Sprintf("%s serves %s", name, orNothing(view.Short(last.GetDeployedCommit())))
+	if last == nil {
+		state = "no node has reported on " + name
+	}
 	if behind, ok := errors.AsType[*client.ReplicasBehindError](err); ok {
 		state += ", but these nodes are behind: " + strings.Join(slices.Concat(behind.Voters, behind.Replicas), ", ")
 	}
@@ -101,6 +103,9 @@ func waitFor(ctx context.Context, s *cli.Session, name, commit string) error {
 	commit = strings.ToLower(commit)
 	if !strings.HasPrefix(last.GetDeployedCommit(), commit) && !strings.HasPrefix(last.GetSyncedCommit(), commit) {
 		state += ", which includes " + view.Short(commit)
+		if last.GetPollError() != "" || last.GetPollPending() {
+			fmt.Fprintln(s.Err, "Warning: Git has not responded, so this result rests on the last successful poll")
+		}
 	}
 	return s.Print(view.NewEnvironment(last), func(w io.Writer) error {
 		_, err := fmt.Fprintln(w, state)

@@ -63,11 +63,12 @@ func NewStatusCommand(s *cli.Session) *cobra.Command {
 
 // overview is the answer of `status`.
 type overview struct {
-	Cluster                  view.ClusterStatus `json:"cluster"`
-	Environments             []view.Environment `json:"environments"`
-	Freeze                   *view.Pause        `json:"freeze"`
-	AwaitingApproval         []view.Deployment  `json:"awaitingApproval"`
-	CapturesAwaitingApproval []*view.Capture    `json:"capturesAwaitingApproval,omitempty"`
+	Cluster                   view.ClusterStatus `json:"cluster"`
+	Environments              []view.Environment `json:"environments"`
+	Freeze                    *view.Pause        `json:"freeze"`
+	AwaitingApproval          []view.Deployment  `json:"awaitingApproval"`
+	CapturesAwaitingApproval  []*view.Capture    `json:"capturesAwaitingApproval,omitempty"`
+	RollbacksAwaitingApproval []*view.Operation  `json:"rollbacksAwaitingApproval,omitempty"`
 	// BeginsByItself are the deployments that need no more decision, and wait for a time or another deployment.
 	BeginsByItself []view.Deployment `json:"beginsByItself"`
 	// Waiting are the blocked deployments that are in neither AwaitingApproval nor BeginsByItself, such as those on hold.
@@ -128,6 +129,9 @@ func getOverview(ctx context.Context, s *cli.Session, read cli.ReadFlags) (overv
 
 // addWaiting adds each waiting deployment and capture of e to the matching list of the overview.
 func (o *overview) addWaiting(e view.Environment) {
+	if op := e.Operation; op != nil && op.AwaitingApproval {
+		o.RollbacksAwaitingApproval = append(o.RollbacksAwaitingApproval, op)
+	}
 	for _, t := range e.HeldTables {
 		if t.Waiting != nil && t.Waiting.State == "AwaitingApproval" {
 			o.CapturesAwaitingApproval = append(o.CapturesAwaitingApproval, t.Waiting)
@@ -161,8 +165,11 @@ func printOverview(s *cli.Session, w io.Writer, o overview, why explanations) er
 	if err := environmentTable(s, w, o.Environments); err != nil {
 		return err
 	}
-	if len(o.AwaitingApproval) > 0 {
+	if len(o.AwaitingApproval)+len(o.RollbacksAwaitingApproval) > 0 {
 		fmt.Fprintln(w, "\nAwaiting approval:")
+	}
+	for _, op := range o.RollbacksAwaitingApproval {
+		printAwaitingRollback(w, op)
 	}
 	for _, d := range o.AwaitingApproval {
 		fmt.Fprintf(w, "  %s  %s  %s  risk %s, %d of %d approvals, expires %s\n",
@@ -188,6 +195,15 @@ func printOverview(s *cli.Session, w io.Writer, o overview, why explanations) er
 	cli.PrintLines(w, "\nInformation:\n", "  - ", cli.AttentionLines(entries, true))
 	cli.PrintLines(w, "\nNeeds attention:\n", "  ! ", o.Attention)
 	return nil
+}
+
+func printAwaitingRollback(w io.Writer, op *view.Operation) {
+	fmt.Fprintf(w, "  the rollback of %s to %s awaits approval", op.DeploymentID, op.TargetID)
+	if op.Deadline != nil {
+		fmt.Fprintf(w, ", and expires %s", cli.UTC(op.Deadline))
+	}
+	fmt.Fprintf(w, "\n    - requested by %s: %s\n", terminal.Sanitize(op.Actor), cli.Clip(op.Reason, 100))
+	fmt.Fprintf(w, "    honua deployment approve %[1]s · honua deployment cancel %[1]s --reason WHY\n", op.DeploymentID)
 }
 
 // printPending lists the deployments that begin by themselves, and apart from them those at a closed gate.
