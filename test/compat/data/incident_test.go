@@ -35,3 +35,26 @@ func TestIncidentOfTheReleasedBuildContinues(t *testing.T) {
 	c.CLI("deployment", "approve", rollback.DeploymentID, "--approver", "reviewer").Expect(t, 0)
 	c.AwaitServed("staging", c.Repo.Git("rev-list", "--max-parents=0", "HEAD")[:40])
 }
+
+// 0.10.0 has left a hold on the served version, which must not make the next rollback skip it (I35).
+func TestRollbackAfterTheUpgradeIgnoresTheHoldOfARejectedRevert(t *testing.T) {
+	t.Parallel()
+	c := data.Open(t, data.Incident)
+	c.Nodes[0].Start()
+	c.AwaitReady()
+	c.Leader()
+	good := c.ReplicatedState().Environment("production").Active
+	bad := c.Repo.AddLayer("production", "mistake")
+	c.CLI("environment", "sync", "production").Expect(t, 0)
+	c.CLI("deployment", "approve", "-e", "production", "--commit", bad, "--approver", "reviewer").Expect(t, 0)
+	c.AwaitServed("production", bad)
+	c.AwaitHealthy()
+	c.CLI("cluster", "finish-upgrade").Expect(t, 0)
+	if c.ReplicatedState().Hold("production", good.Digest) == nil {
+		t.Fatal("the hold is gone, so this test would prove nothing")
+	}
+	c.CLI("deployment", "rollback", "-e", "production", "--approver", "operator", "--reason", "a mistake").Expect(t, 0)
+	if active := c.ReplicatedState().Environment("production").Active; active.Digest != good.Digest {
+		t.Errorf("the rollback serves %s, want %s", active.DeploymentID, good.DeploymentID)
+	}
+}

@@ -1,0 +1,260 @@
+package incidents
+
+import (
+	"fmt"
+	"sync"
+	"time"
+
+	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/fsm/bundle"
+	"github.com/honua-io/honua-gitops/internal/model"
+	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
+	"github.com/honua-io/honua-gitops/reconciler/leader"
+	"github.com/honua-io/honua-gitops/reconciler/policy"
+)
+
+const (
+	production, staging = "production", "staging"
+	branch              = "main"
+	node                = "node1"
+)
+
+// setup is one kind of policy and settings.
+type setup struct {
+	name                         string
+	approvals, rollbackApprovals bool
+	// trusting needs no approval after a force push or a rollback.
+	trusting       bool
+	noAutoRollback bool
+	gated, tags    bool
+	historyLimit   uint32
+}
+
+func (s setup) environment(name string) *pb.EnvironmentValue {
+	p := policy.Default(production)
+	p.RequiresApproval = s.approvals
+	p.MinimumApprovers = 1
+	p.MinimumRiskLevelForApproval = model.RiskCritical
+	p.ApprovalTimeout = time.Hour
+	p.RollbackRequiresApproval = s.rollbackApprovals
+	p.AutoRollback = !s.noAutoRollback
+	if s.trusting {
+		p.ForcePush = policy.Allow
+		p.AfterRollback = policy.Auto
+	}
+	if s.gated {
+		p.After = policy.Gate{Environment: staging}
+	}
+	return &pb.EnvironmentValue{Name: name, Branch: branch, Policy: must(p.Value())}
+}
+
+func must[T any](value T, err error) T {
+	if err != nil {
+		panic(err)
+	}
+	return value
+}
+
+// incident is a one-node cluster with its repository and its operator.
+type incident struct {
+	operator
+	repository
+	state *fsm.State
+	now   int64
+	// stalled means that the node does not finish staging in production.
+	stalled bool
+	// planner and watcher are the leader's memory. They are nil after a failover.
+	planner *leader.Planner
+	watcher *leader.BranchWatcher
+	steps   []string
+}
+
+// newIncident returns a cluster whose readers have had v1 and v2, and now get v3.
+func newIncident(s setup, enabled uint32) *incident {
+	i := &incident{operator: operator{rules: s}, state: fsm.New(), now: 1_790_000_000_000}
+	settings := &pb.SettingsValue{
+		PollIntervalMs: 30_000, HistoryLimit: s.historyLimit, Environments: []*pb.EnvironmentValue{setup{}.environment(production)},
+	}
+	i.lead(&pb.Payload{Command: &pb.Payload_InitCluster{InitCluster: &pb.InitCluster{ClusterId: "id", Settings: settings}}})
+	i.lead(&pb.Payload{Command: &pb.Payload_RegisterNode{RegisterNode: &pb.RegisterNode{NodeId: node, Incarnation: node, Voter: true}}})
+	i.lead(&pb.Payload{Command: &pb.Payload_ObserveNode{ObserveNode: &pb.ObserveNode{NodeId: node, Incarnation: node, Available: true, Format: enabled}}})
+	i.lead(&pb.Payload{Command: &pb.Payload_RaiseFormat{RaiseFormat: &pb.RaiseFormat{Format: enabled}}})
+	settings.Environments = []*pb.EnvironmentValue{s.environment(production)}
+	if s.gated {
+		settings.Environments = append(settings.Environments, setup{trusting: true}.environment(staging))
+	}
+	i.decide(&pb.Payload{Command: &pb.Payload_SetSettings{SetSettings: &pb.SetSettings{Settings: settings, Reason: "setup"}}})
+	for range 3 {
+		i.take("commit")
+		i.take("approve")
+	}
+	expect(i.served.number == 3, "the first deployments end with %s", i.served)
+	i.steps = nil
+	return i
+}
+
+// fork returns an independent copy. It has a new leader, because a leader's memory cannot be copied.
+func (i *incident) fork() *incident {
+	other := *i
+	other.planner = nil
+	return &other
+}
+
+func (i *incident) env() *fsm.Environment { return i.state.Environment(production) }
+
+func (i *incident) lead(payload *pb.Payload) *fsm.Refusal {
+	return i.apply(fsm.Header{Term: 1}, payload).Refusal
+}
+
+func (i *incident) request(payload *pb.Payload) *fsm.Refusal {
+	return i.apply(fsm.Header{Caller: &pb.Caller{Identity: "operator", Authentication: "token"}}, payload).Refusal
+}
+
+func (i *incident) decide(payload *pb.Payload) {
+	refusal := i.request(payload)
+	expect(refusal == nil, "%v is refused: %v", payload, refusal)
+}
+
+// apply commits a command, and shows the operator what anybody can see of its effects.
+func (i *incident) apply(header fsm.Header, payload *pb.Payload) fsm.Result {
+	header.Proposer = node
+	header.ProposedAt = i.now
+	header.Format = i.state.Meta().Format
+	before := i.env()
+	next, result, err := fsm.Apply(i.state, fsm.Entry{Index: i.state.Index() + 1, Term: 1, Data: must(fsm.Encode(header, payload))})
+	expect(err == nil, "the node halts: %v", err)
+	i.state = next
+	after := i.env()
+	switch {
+	case before == nil:
+	case after.LastActivation != before.LastActivation:
+		i.seesReadersGet(i.lookup(after.Active.Commit).version)
+	case before.Operation == nil && after.Operation != nil && after.Operation.Kind == fsm.Deploy:
+		i.seesDeploymentStart(i.commitOf(after.Operation.TargetID))
+	}
+	return result
+}
+
+func (i *incident) commitOf(deployment string) *commit {
+	return i.lookup(i.state.Deployment(deployment).Commit)
+}
+
+// settle lets the leader work until a poll changes nothing.
+func (i *incident) settle() {
+	if i.planner == nil {
+		i.planner = leader.NewPlanner()
+		i.watcher = leader.NewBranchWatcher(i.state.Settings(), branch)
+		i.planner.Heard(node, &pb.GetNodeStatusResponse{NowMs: i.now}, i.now)
+	}
+	for range 10 {
+		before := i.env().Base()
+		busy := i.env().Operation != nil
+		i.poll()
+		if reread := i.work(); !reread && before == i.env().Base() && busy == (i.env().Operation != nil) {
+			return
+		}
+	}
+	expect(false, "the cluster does not come to rest")
+}
+
+func (i *incident) tag() string {
+	if !i.rules.tags {
+		return ""
+	}
+	return fmt.Sprintf("v1.0.%d", i.moves)
+}
+
+func (i *incident) poll() {
+	poll := i.watcher.Begin(i.state)
+	poll.Head = i.head.id
+	poll.Tag = i.tag()
+	sightings := map[string]leader.Sighting{}
+	var found []*leader.Candidate
+	for _, env := range i.watcher.Watched(i.state) {
+		sighting := leader.Sighting{Head: i.head.id}
+		for _, id := range env.Waiting {
+			if i.rules.tags && !i.head.contains(i.commitOf(id).id) { // a reset deletes the tags of the dropped commits
+				sighting.Untagged = append(sighting.Untagged, id)
+			}
+		}
+		sightings[env.Name] = sighting
+		if c := i.watcher.Find(i.state, env, i.head.id, i.read).Candidate; c != nil {
+			found = append(found, c)
+		}
+	}
+	i.planner.Seen(sightings)
+	i.planner.Polled(poll, found)
+}
+
+// work executes the planner's actions until there are none. It reports whether the planner wants another poll.
+func (i *incident) work() (reread bool) {
+	for range 100 {
+		actions := i.planner.Look(leader.Observation{
+			State: i.state, Now: i.now, Voters: []string{node}, Members: []string{node},
+			Silence: func(string) time.Duration { return 0 },
+		})
+		progressed := false
+		for _, action := range actions.Begin {
+			progressed = i.execute(action) || progressed
+			i.planner.Finish(action.Key, 0, true)
+		}
+		if !progressed {
+			return len(actions.Reread) > 0
+		}
+	}
+	panic(surprise("the leader repeats itself"))
+}
+
+// execute returns false if the action hangs.
+func (i *incident) execute(action leader.Action) bool {
+	switch {
+	case action.Question != nil:
+		return i.respond(*action.Question)
+	case action.Upload != nil:
+		for chunk := range leader.Chunks(action.Upload, action.Upload.Digest, compressed(action.Upload), fsm.MaxChunk) {
+			i.lead(chunk)
+		}
+	case action.Review != nil:
+		for _, command := range must(i.watcher.Review(i.state, *action.Review, i.read)) {
+			i.lead(command)
+		}
+	default:
+		if create := action.Proposal.GetCreateDeployment(); create != nil {
+			create.Tag = i.tag()
+		}
+		if i.lead(action.Proposal) == nil {
+			i.planner.Executed(action.Proposal)
+		}
+	}
+	return true
+}
+
+// respond plays the node. Flaws show only in production, so that they pass a gate.
+func (i *incident) respond(q leader.Question) bool {
+	accepted := true
+	if q.Environment == production {
+		if i.stalled {
+			return false
+		}
+		found := i.commitOf(i.env().Operation.TargetID).version.flaw
+		accepted = found != rejected && (found != failing || !q.Verify)
+	}
+	response := leader.Answer{Incarnation: node, Accepted: accepted}
+	if !accepted {
+		response.Problems = []string{"a layer fails"}
+	}
+	i.planner.Answered(q, response)
+	return true
+}
+
+// bundles caches the compressed versions by digest. All incidents use the same few.
+var bundles sync.Map
+
+func compressed(c *leader.Candidate) []byte {
+	data, ok := bundles.Load(c.Digest)
+	if !ok {
+		data = bundle.Compress(c.Encoded)
+		bundles.Store(c.Digest, data)
+	}
+	return data.([]byte)
+}
