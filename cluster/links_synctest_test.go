@@ -187,3 +187,30 @@ func TestDeadNodeIsNoFailingLink(t *testing.T) {
 		}
 	})
 }
+
+func TestBusyLeaderWithAPartialFaultIsReplacedInOneElection(t *testing.T) {
+	bubble(t, func(l *lab) {
+		wall := l.threeBehindFirewall()
+		old := l.awaitLeader()
+		others := l.followers()
+		term := old.node.Status().Term
+		fault := partialFaults(old.ip)["outgoing gRPC"]
+		wall.rule.Store(new(dropRule(func(from, to, port string, size int) bool {
+			if from != old.ip && to != old.ip {
+				time.Sleep(20 * time.Millisecond) // the logs grow while the followers compare them
+			}
+			return fault(from, to, port, size)
+		})))
+		for i := 0; i < 1000 && old.node.Status().Term == term; i++ {
+			_, _ = old.propose(10*time.Millisecond, poll(fmt.Sprint("write ", i)))
+			time.Sleep(10 * time.Millisecond)
+		}
+		if old.node.Status().Term == term {
+			l.t.Fatal("the leader stays for as long as it writes")
+		}
+		l.wantCause(old, leaderchange.Network, others...)
+		if now := others[0].node.Status(); now.Term != term+1 || now.LeaderID == old.cfg.NodeID {
+			l.t.Errorf("after term %d, %s leads in term %d", term, now.LeaderID, now.Term)
+		}
+	})
+}

@@ -42,6 +42,7 @@ type Coordinator struct {
 	cfg      Config
 	detector *detector
 	silence  silence
+	freeze   logFreeze
 
 	elections atomic.Uint64
 	replaced  atomic.Pointer[Leader]
@@ -57,7 +58,10 @@ type Coordinator struct {
 
 // New returns the coordinator of one node.
 func New(cfg Config) *Coordinator {
-	return &Coordinator{cfg: cfg, detector: newDetector(), silence: silence{paused: cfg.Paused}}
+	return &Coordinator{
+		cfg: cfg, detector: newDetector(), silence: silence{paused: cfg.Paused},
+		freeze: logFreeze{duration: 2 * cfg.Silence}, // each voter makes an attempt in that time
+	}
 }
 
 // Heard records a message from the leader of a term.
@@ -72,6 +76,9 @@ func (c *Coordinator) Heard(term uint64) {
 
 // LastHeard returns the time of the newest message from the leader of one of the last two terms, or the zero time.
 func (c *Coordinator) LastHeard(term uint64) time.Time { return c.silence.lastHeard(term) }
+
+// RefusesEntries reports whether this node must accept no entries from the leader of a term, because it is replacing it.
+func (c *Coordinator) RefusesEntries(term uint64) bool { return c.freeze.active(term) }
 
 // Observed reports whether this node's own observations support a loss.
 func (c *Coordinator) Observed(loss Loss) bool {
@@ -120,6 +127,9 @@ func (c *Coordinator) Run(ctx context.Context) error {
 				c.attempt(ctx, Loss{Leader: view.Leader, Silent: true})
 				wait = c.cfg.Timeout / stragglerShare // the other voters may notice the silence later
 			}
+			if c.freeze.active(view.Leader.Term) {
+				wait = c.cfg.Timeout / stragglerShare
+			}
 		}
 		select {
 		case <-ctx.Done():
@@ -149,6 +159,9 @@ func (c *Coordinator) attempt(ctx context.Context, loss Loss) {
 	if !isMajority(len(confirmed)+1, view) {
 		c.cfg.Logger.Debug("no majority confirms the loss of the leader", "leader", view.Leader.ID, "term", view.Leader.Term)
 		return
+	}
+	if loss.Unreachable && c.freeze.begin(loss.Term) {
+		return // the next attempt compares logs that have stopped growing
 	}
 	if slices.ContainsFunc(confirmed, func(other Candidate) bool { return outranks(other, self) }) {
 		return // that voter has made the same observation, and campaigns
@@ -276,6 +289,9 @@ func (c *Coordinator) Confirm(ctx context.Context, loss Loss) (Position, bool) {
 	for c.follows(loss.Leader) {
 		_, exited := c.detector.isLost(loss.Leader)
 		if view, ok := c.viewAfterLoss(loss); ok {
+			if loss.Unreachable {
+				c.freeze.begin(loss.Term)
+			}
 			if loss.Unreachable && c.cfg.HoldDown.Active(time.Now()) {
 				return Position{}, true // this node will not campaign, so it must outrank nobody
 			}

@@ -64,6 +64,8 @@ type Hooks struct {
 	Connected func(process string) (closed func())
 	// LeaderHeard is called for each message of a leader. It can be nil.
 	LeaderHeard func(term uint64)
+	// RefusesEntries reports whether to keep a leader's entries from Raft. It can be nil.
+	RefusesEntries func(term uint64) bool
 }
 
 // Listen opens the raft port. No traffic passes before Enable.
