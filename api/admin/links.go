@@ -4,12 +4,14 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"time"
 
 	"google.golang.org/grpc/metadata"
 
 	"github.com/honua-io/honua-gitops/internal/health"
 	"github.com/honua-io/honua-gitops/internal/network/connection"
 	"github.com/honua-io/honua-gitops/internal/peerreport"
+	"github.com/honua-io/honua-gitops/internal/platform/clock"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -34,6 +36,27 @@ func (c *core) checkUsable(ctx context.Context) error {
 		return c.cutOffRefusal()
 	}
 	return nil
+}
+
+// untilCutOff returns the context for a change. It ends if this node is cut off meanwhile, so that the client can repeat
+// the change on another node (I3).
+func (c *core) untilCutOff(ctx context.Context) (context.Context, context.CancelFunc) {
+	if !failsFast(ctx) {
+		return ctx, func() {}
+	}
+	ctx, cancel := context.WithCancel(ctx)
+	watcher := time.AfterFunc(diskCheckInterval, func() { // most changes end before they need a goroutine
+		defer cancel()
+		for !c.peerReports().Contact().CutOff {
+			if !clock.Sleep(ctx, diskCheckInterval) {
+				return
+			}
+		}
+	})
+	return ctx, func() {
+		watcher.Stop()
+		cancel()
+	}
 }
 
 // failsFast reports whether the client would rather try another node than wait for this one.

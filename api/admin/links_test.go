@@ -63,3 +63,23 @@ func TestCutOffNodeRefusesClientsThatHaveOtherNodes(t *testing.T) {
 	}
 	wantRefusal("a watch", err)
 }
+
+// Propose cuts the node off while it has a change in flight.
+func (n *cutOffNode) Propose(ctx context.Context, _ string, _ int64, _ *pb.Caller, _ *pb.Payload) (fsm.Result, error) {
+	n.reports.SetContact(peerreport.Contact{CutOff: true})
+	<-ctx.Done()
+	return fsm.Result{}, ctx.Err()
+}
+
+func TestChangeInFlightEndsWithAnUnknownOutcomeWhenItsNodeIsCutOff(t *testing.T) {
+	a := serve(t, func(c *Config) {
+		node := &cutOffNode{Membership: c.Membership}
+		c.Membership = node
+		c.Proposer = node
+	})
+	failFast := metadata.AppendToOutgoingContext(t.Context(), connection.FailFastHeader, "true")
+	_, err := a.environments.PauseEnvironment(failFast, &pb.PauseEnvironmentRequest{All: true, Reason: "incident", Actor: "operator"})
+	if got := tell(t, err); got.code != codes.Unknown || got.metadata[metaOutcome] == outcomeNotExecuted {
+		t.Errorf("got %+v", got)
+	}
+}
