@@ -29,6 +29,8 @@ type material struct {
 	authorities string
 	// outdated is an ErrExpired if the certificate is not valid at the time at which it was loaded, or nil.
 	outdated error
+	// serverOnly says why peers would refuse the calls of a node with this certificate, or is nil.
+	serverOnly error
 }
 
 // load reads and checks all files. It fails if one of them cannot be used, so that a certificate is never used with the
@@ -110,7 +112,7 @@ func (m *material) checkRole(role string, now time.Time, file string) error {
 		return fmt.Errorf("%w: %s: %w", ErrFile, file, err)
 	}
 	if err := verifyChain(chain, m.pool, now, x509.ExtKeyUsageClientAuth); err != nil {
-		return fmt.Errorf("%w: %s needs the key usage clientAuth too, because nodes call each other: %w", ErrFile, file, err)
+		m.serverOnly = fmt.Errorf("%w: %s needs the key usage clientAuth too, because nodes call each other: %w", ErrFile, file, err)
 	}
 	return nil
 }

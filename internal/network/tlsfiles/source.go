@@ -1,6 +1,7 @@
 package tlsfiles
 
 import (
+	"cmp"
 	"crypto/tls"
 	"crypto/x509"
 	"errors"
@@ -19,8 +20,8 @@ type Config struct {
 	// must then have issued the certificate, because peers would refuse it
 	// otherwise. If Role is empty, no name is required.
 	Role string
-	// EvenOutdated makes Open accept a certificate that has expired, or is not valid yet. Others refuse every connection
-	// with it, until its file is replaced. What needs no such connection goes on.
+	// EvenOutdated makes Open accept a certificate that has expired, is not valid yet, or lacks clientAuth. Others refuse
+	// connections with it, until its file is replaced. What needs no such connection goes on.
 	EvenOutdated bool
 	// CheckInterval is the shortest time between two checks of the files. Default
 	// 1 s.
@@ -76,7 +77,7 @@ func Open(c Config) (*Source, error) {
 	s := &Source{config: c, checked: c.Now(), seen: c.Files.stamps()}
 	loaded, err := s.load(s.checked)
 	if err == nil && !c.EvenOutdated {
-		err = loaded.outdated
+		err = cmp.Or(loaded.outdated, loaded.serverOnly)
 	}
 	if err != nil {
 		return nil, err
@@ -91,14 +92,17 @@ func ExpiresSoon(cert *x509.Certificate, now time.Time) bool {
 	return cert.NotAfter.Sub(now) < min(30*24*time.Hour, cert.NotAfter.Sub(cert.NotBefore)/4)
 }
 
-// Notice says that the certificate in use is not valid now, or ends soon, with its file and date. It is empty if neither
-// is so.
+// Notice says that the certificate in use is not valid now, expires soon, or lacks clientAuth. Otherwise it is empty.
 func (s *Source) Notice() string {
 	m := s.material()
 	if m.cert == nil {
 		return ""
 	}
-	return NoticeOf(s.config.Files.CertFile, m.cert.Leaf, s.config.Now())
+	notice := NoticeOf(s.config.Files.CertFile, m.cert.Leaf, s.config.Now())
+	if notice == "" && m.serverOnly != nil {
+		return m.serverOnly.Error()
+	}
+	return notice
 }
 
 // NoticeOf is like Notice, for any certificate and the file that it is in.
@@ -200,6 +204,9 @@ func (s *Source) reload(seen [3]stamp, now time.Time) {
 	loaded, err := s.load(now)
 	if err == nil {
 		err = loaded.outdated
+	}
+	if err == nil && s.loaded().serverOnly == nil { // a single node may never have needed clientAuth
+		err = loaded.serverOnly
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
