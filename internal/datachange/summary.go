@@ -95,14 +95,14 @@ func (c Summary) kept() int {
 func (c Summary) mostly(count int) bool { return count > 0 && 2*count > c.kept() }
 
 // LosesRows reports whether features were removed. The summary may be nil.
-func (s *Summary) LosesRows() bool {
-	if s == nil {
+func (c *Summary) LosesRows() bool {
+	if c == nil {
 		return false
 	}
-	return s.Removed > 0 || (s.Before != nil && s.After != nil && *s.After < *s.Before)
+	return c.Removed > 0 || (c.Before != nil && c.After != nil && *c.After < *c.Before)
 }
 
 // LosesColumns reports whether columns were removed or emptied. The summary may be nil.
-func (s *Summary) LosesColumns() bool {
-	return s != nil && s.Columns != nil && len(s.Columns.Removed)+len(s.Columns.Emptied) > 0
+func (c *Summary) LosesColumns() bool {
+	return c != nil && c.Columns != nil && len(c.Columns.Removed)+len(c.Columns.Emptied) > 0
 }

@@ -75,10 +75,10 @@ func newIncident(s setup, enabled uint32) *incident {
 	settings := &pb.SettingsValue{
 		PollIntervalMs: 30_000, HistoryLimit: s.historyLimit, Environments: []*pb.EnvironmentValue{setup{}.environment(production)},
 	}
-	i.lead(&pb.Payload{Command: &pb.Payload_InitCluster{InitCluster: &pb.InitCluster{ClusterId: "id", Settings: settings}}})
-	i.lead(&pb.Payload{Command: &pb.Payload_RegisterNode{RegisterNode: &pb.RegisterNode{NodeId: node, Incarnation: node, Voter: true}}})
-	i.lead(&pb.Payload{Command: &pb.Payload_ObserveNode{ObserveNode: &pb.ObserveNode{NodeId: node, Incarnation: node, Available: true, Format: enabled}}})
-	i.lead(&pb.Payload{Command: &pb.Payload_RaiseFormat{RaiseFormat: &pb.RaiseFormat{Format: enabled}}})
+	i.mustLead(&pb.Payload{Command: &pb.Payload_InitCluster{InitCluster: &pb.InitCluster{ClusterId: "id", Settings: settings}}})
+	i.mustLead(&pb.Payload{Command: &pb.Payload_RegisterNode{RegisterNode: &pb.RegisterNode{NodeId: node, Incarnation: node, Voter: true}}})
+	i.mustLead(&pb.Payload{Command: &pb.Payload_ObserveNode{ObserveNode: &pb.ObserveNode{NodeId: node, Incarnation: node, Available: true, Format: enabled}}})
+	i.mustLead(&pb.Payload{Command: &pb.Payload_RaiseFormat{RaiseFormat: &pb.RaiseFormat{Format: enabled}}})
 	settings.Environments = []*pb.EnvironmentValue{s.environment(production)}
 	if s.gated {
 		settings.Environments = append(settings.Environments, setup{trusting: true}.environment(staging))
@@ -104,6 +104,11 @@ func (i *incident) env() *fsm.Environment { return i.state.Environment(productio
 
 func (i *incident) lead(payload *pb.Payload) *fsm.Refusal {
 	return i.apply(fsm.Header{Term: 1}, payload).Refusal
+}
+
+func (i *incident) mustLead(payload *pb.Payload) {
+	refusal := i.lead(payload)
+	expect(refusal == nil, "%v is refused: %v", payload, refusal)
 }
 
 func (i *incident) request(payload *pb.Payload) *fsm.Refusal {
@@ -212,11 +217,11 @@ func (i *incident) execute(action leader.Action) bool {
 		return i.respond(*action.Question)
 	case action.Upload != nil:
 		for chunk := range leader.Chunks(action.Upload, action.Upload.Digest, compressed(action.Upload), fsm.MaxChunk) {
-			i.lead(chunk)
+			i.mustLead(chunk)
 		}
 	case action.Review != nil:
 		for _, command := range must(i.watcher.Review(i.state, *action.Review, i.read)) {
-			i.lead(command)
+			_ = i.lead(command) // after a refusal, the leader plans again
 		}
 	default:
 		if create := action.Proposal.GetCreateDeployment(); create != nil {
