@@ -20,7 +20,7 @@ type audits struct {
 func (s *audits) ListAuditRecords(ctx context.Context, r *pb.ListAuditRecordsRequest) (*pb.ListAuditRecordsResponse, error) {
 	var c check
 	c.optionalName("environment", r.GetEnvironment())
-	c.requestID(r.GetRequestId())
+	c.requestID(r.GetOfRequestId())
 	if r.GetAfterSequence() != 0 && !r.GetAscending() {
 		c.add("after_sequence", "needs ascending")
 	}
@@ -95,7 +95,7 @@ func auditOf(records iter.Seq[*fsm.AuditRecord], query *pb.ListAuditRecordsReque
 	matches := func(wanted, value string) bool { return wanted == "" || wanted == value }
 	return func(yield func(*fsm.AuditRecord) bool) {
 		for r := range records {
-			if matches(query.GetEnvironment(), r.Environment) && matches(query.GetRequestId(), r.RequestID) && !yield(r) {
+			if matches(query.GetEnvironment(), r.Environment) && matches(query.GetOfRequestId(), r.RequestID) && !yield(r) {
 				return
 			}
 		}

@@ -24,7 +24,7 @@ func (s *clusters) firstRestore(ctx context.Context, command *pb.RestoreBackup, 
 		return fsm.Result{}, nil, s.changeFailed(err, id)
 	}
 	first := state.Request(id)
-	for r := range auditOf(state.Audit(0), &pb.ListAuditRecordsRequest{RequestId: id}) {
+	for r := range auditOf(state.Audit(0), &pb.ListAuditRecordsRequest{OfRequestId: id}) {
 		if first != nil && r.Action == "cluster.restore" && strings.Contains(r.Detail, "hash="+hash(saved.Hash())) {
 			return first.Result, state, nil
 		}

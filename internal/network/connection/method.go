@@ -67,6 +67,8 @@ var readOnly = map[string]bool{
 	pb.FailoverService_ConfirmLeaderLoss_FullMethodName: false,
 	pb.FailoverService_EndorseCandidate_FullMethodName:  false,
 
+	pb.LinkService_Probe_FullMethodName: true,
+
 	pb.RepositoryService_CheckRepository_FullMethodName: true,
 
 	pb.ReplicaService_Leave_FullMethodName: false,

@@ -15,7 +15,7 @@ func (s *Session) FirstAttempt(ctx context.Context, requestID string, actions ..
 	if requestID == "" {
 		return nil, nil
 	}
-	query := &pb.ListAuditRecordsRequest{RequestId: requestID, PageSize: 500}
+	query := &pb.ListAuditRecordsRequest{OfRequestId: requestID, PageSize: 500}
 	for more := true; more && found == nil && err == nil; more = query.GetPageToken() != "" {
 		err = s.Call(ctx, func(ctx context.Context, c *client.Client) error {
 			page, err := c.Audit().ListAuditRecords(ctx, query)

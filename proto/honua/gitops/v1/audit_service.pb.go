@@ -33,7 +33,7 @@ type ListAuditRecordsRequest struct {
 	// retained, or if the log ends before this one. Nodes before 0.9.0 ignore it.
 	AfterSequence uint64 `protobuf:"varint,6,opt,name=after_sequence,json=afterSequence,proto3" json:"after_sequence,omitempty"`
 	// Only the records of this request. Nodes before 0.11.0 ignore it.
-	RequestId     string `protobuf:"bytes,7,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
+	OfRequestId   string `protobuf:"bytes,7,opt,name=of_request_id,json=ofRequestId,proto3" json:"of_request_id,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -110,9 +110,9 @@ func (x *ListAuditRecordsRequest) GetAfterSequence() uint64 {
 	return 0
 }
 
-func (x *ListAuditRecordsRequest) GetRequestId() string {
+func (x *ListAuditRecordsRequest) GetOfRequestId() string {
 	if x != nil {
-		return x.RequestId
+		return x.OfRequestId
 	}
 	return ""
 }
@@ -312,7 +312,7 @@ var File_honua_gitops_v1_audit_service_proto protoreflect.FileDescriptor
 
 const file_honua_gitops_v1_audit_service_proto_rawDesc = "" +
 	"\n" +
-	"#honua/gitops/v1/audit_service.proto\x12\x0fhonua.gitops.v1\x1a\x1bhonua/gitops/v1/types.proto\"\x9b\x02\n" +
+	"#honua/gitops/v1/audit_service.proto\x12\x0fhonua.gitops.v1\x1a\x1bhonua/gitops/v1/types.proto\"\xa0\x02\n" +
 	"\x17ListAuditRecordsRequest\x12 \n" +
 	"\venvironment\x18\x01 \x01(\tR\venvironment\x12\x1b\n" +
 	"\tpage_size\x18\x02 \x01(\rR\bpageSize\x12\x1d\n" +
@@ -320,9 +320,8 @@ const file_honua_gitops_v1_audit_service_proto_rawDesc = "" +
 	"page_token\x18\x03 \x01(\tR\tpageToken\x12>\n" +
 	"\vconsistency\x18\x04 \x01(\x0e2\x1c.honua.gitops.v1.ConsistencyR\vconsistency\x12\x1c\n" +
 	"\tascending\x18\x05 \x01(\bR\tascending\x12%\n" +
-	"\x0eafter_sequence\x18\x06 \x01(\x04R\rafterSequence\x12\x1d\n" +
-	"\n" +
-	"request_id\x18\a \x01(\tR\trequestId\"\xc4\x01\n" +
+	"\x0eafter_sequence\x18\x06 \x01(\x04R\rafterSequence\x12\"\n" +
+	"\rof_request_id\x18\a \x01(\tR\vofRequestId\"\xc4\x01\n" +
 	"\x18ListAuditRecordsResponse\x126\n" +
 	"\arecords\x18\x01 \x03(\v2\x1c.honua.gitops.v1.AuditRecordR\arecords\x12&\n" +
 	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\x12#\n" +
