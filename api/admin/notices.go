@@ -55,7 +55,7 @@ func (v serverView) problems() (found []health.Finding, reachable bool) {
 	case !v.node.Available:
 		report(health.Finding{
 			Code: health.NodeProblem.Code, Message: fmt.Sprintf("unavailable since %s although it answers", v.since()),
-			Remedy: "look at its log messages, and check whether the leader reaches " + v.member.RaftAddress +
+			Remedy: "look at its log messages, and check whether the leader reaches " + v.member.RaftAddress + " and " + v.node.GRPCAddress +
 				"; until then it takes no part in deployments",
 		})
 	}
