@@ -75,7 +75,8 @@ func (c *Cluster) describe(t *table) {
 	one(t, "GossipKey", secret(), &c.GossipKey, preset{},
 		"Key that encrypts gossip: 16, 24 or 32 bytes in base64. Required if other machines reach the node, unless Cluster.Insecure is true. ${NAME} and ${file:PATH} are expanded.")
 	one(t, "RaftMultiplier", count(10), &c.RaftMultiplier, defaultsTo("1"),
-		"Lengthens the timeouts, for slow networks: from 1 to 10. The election timeout is this many times 300 ms, but at least 1.1 s.")
+		"Lengthens the timeouts, for slow networks: from 1 to 10. The election timeout is this many times 300 ms, but at least 1.1 s. "+
+			"With 1, keep round trips between voters under 100 ms; longer ones delay failovers.")
 	one(t, "Voter", flag(), &c.Voter, defaultsTo("true"), "false: the node is a read replica, which serves everything and never votes.")
 	one(t, "Ephemeral", flag(), &c.Ephemeral, defaultsTo("false"),
 		"For autoscaled read replicas: the node fetches only the active, previous and staging versions, and leaves the cluster on SIGTERM. Requires Voter: false.")
