@@ -217,3 +217,30 @@ func TestNewClusterAdoptsTheCapturesOfABackup(t *testing.T) {
 		t.Errorf("the waiting capture is %s", got)
 	}
 }
+
+func TestI34CaptureRollbackWaitsOnlyBrieflyForAMinority(t *testing.T) {
+	for _, test := range []struct {
+		format    uint32
+		imports   int
+		waitMs    int64
+		published bool
+	}{
+		{format.SkipSickVoters, 2, 2000, true},
+		{format.SkipSickVoters, 2, 0, false},
+		{format.SkipSickVoters, 1, 2000, false},
+		{format.SkipSickVoters - 1, 2, 2000, false},
+	} {
+		l := newCaptureLab(t)
+		l.load("second rows")
+		l.raise(test.format)
+		id := l.ok(l.rollBackRows("")).Message
+		for _, node := range threeVoters()[:test.imports] {
+			l.ok(l.lead(&pb.RecordCaptureImports{NodeId: node, Incarnation: node + "1", CaptureIds: []string{id}}))
+		}
+		l.advance(test.waitMs)
+		result := l.lead(&pb.PublishCapture{Fence: l.tableFence(), Voters: threeVoters()})
+		if (result.Err() == nil) != test.published {
+			t.Errorf("%+v: %v", test, result.Err())
+		}
+	}
+}

@@ -62,6 +62,11 @@ func Emergency(t testing.TB, c Case, times Times) {
 	times[Rollback] = s.await("the rollback", func() error { return s.checkServed(good, s.Sound...) })
 	awaitCommand()
 	times[Command] = command.Took
+	for _, n := range s.sick {
+		if n.has(cutOff) && !strings.Contains(command.Err, n.ID) {
+			t.Errorf("the rollback does not warn that %s is unconfirmed:\n%s", n.ID, command.Err)
+		}
+	}
 
 	s.write(fixed, smallFile)
 	s.commit()

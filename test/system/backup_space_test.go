@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
+	"os"
 	"path/filepath"
 	"strings"
 	"syscall"
@@ -56,4 +57,28 @@ func TestBackupsLeaveRoomOnTheNodesDisk(t *testing.T) {
 		t.Errorf("a write found no room:\n%s", log)
 	}
 	deployExport(2)
+}
+
+func TestStatusReportsANearlyFullDisk(t *testing.T) {
+	c := harness.Start(t, harness.Options{Nodes: 1, Adjust: func(n *harness.Node, _ harness.Section) {
+		disk, err := faults.NewDisk(n.Dir, "cluster", 96)
+		must(t, err)
+		t.Cleanup(func() { must(t, disk.Close()) })
+	}})
+	awaitWarning := func(want bool) {
+		harness.Eventually(t, harness.DeployWithin, func() error {
+			if out := c.CLI("status").Out; strings.Contains(out, "is nearly full") != want {
+				return errors.New(out)
+			}
+			return nil
+		})
+	}
+	ballast := filepath.Join(c.Nodes[0].Dir, "cluster", "ballast")
+	var space syscall.Statfs_t
+	must(t, syscall.Statfs(filepath.Dir(ballast), &space))
+	allButThreePercent := int64(space.Bavail-space.Blocks*3/100) * space.Bsize
+	must(t, os.WriteFile(ballast, make([]byte, allButThreePercent), 0o600))
+	awaitWarning(true)
+	must(t, os.Remove(ballast))
+	awaitWarning(false)
 }
