@@ -75,7 +75,7 @@ const (
 		PauseEnvironment ResumeEnvironment ImportEnvironment AddServer RemoveServer RestoreSnapshot TransferLeadership FinishUpgrade ChangeGossipKey
 		RemoveDataFile CreateToken RevokeToken ApplySettings TestNotification RetryNotification SkipNotification RenewSession EndSession Join
 		GetPeerState Propose GetReadIndex Remove GetStateHash Transfer RaiseFormat ChangeKeyring Stage Verify GetNodeStatus InspectDrift FetchBlob
-		ConfirmLeaderLoss EndorseCandidate ReportTermEnd Leave CheckRepository
+		ConfirmLeaderLoss EndorseCandidate ReportTermEnd Leave CheckRepository Probe
 		TakeCaptures ApproveCapture RejectCapture RollbackCapture EraseCaptures RemoveEnvironment`
 )
 
