@@ -46,8 +46,25 @@ func (c *change) headLastSeen(env *Environment) (ordinal uint64, found bool) {
 			return d.Ordinal, true
 		}
 	}
-	hold := c.holds.get(join(env.Name, env.LatestDigest)) // a hold outlives the record of its deployment
+	// The commit graph and holds outlive the record of a deployment.
+	graph := c.base.CommitGraph(env.Name)
+	for _, commit := range graph.Branch {
+		if commit.Digest == env.LatestDigest && commit.ID != env.LatestCommit {
+			return c.newestWaitingOf(env, graph.Ancestors(commit.ID)), true
+		}
+	}
+	hold := c.holds.get(join(env.Name, env.LatestDigest))
 	return 0, hold != nil && hold.Commit != env.LatestCommit
+}
+
+// newestWaitingOf returns the ordinal of the newest waiting deployment of some commits, or 0.
+func (c *change) newestWaitingOf(env *Environment, commits map[string]bool) (ordinal uint64) {
+	for d := range c.waiting(env) {
+		if commits[d.Commit] {
+			ordinal = max(ordinal, d.Ordinal)
+		}
+	}
+	return ordinal
 }
 
 // supersedeWaiting ends the selected deployments that wait.

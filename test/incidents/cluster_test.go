@@ -185,10 +185,24 @@ func (i *incident) poll() {
 		sightings[env.Name] = sighting
 		if c := i.watcher.Find(i.state, env, i.head.id, i.read).Candidate; c != nil {
 			found = append(found, c)
+			i.recordHead(c)
 		}
 	}
 	i.planner.Seen(sightings)
 	i.planner.Polled(poll, found)
+}
+
+// recordHead adds the head to the commit graph, as the leader's poller does.
+func (i *incident) recordHead(c *leader.Candidate) {
+	if i.state.CommitGraph(c.Environment).Head() == i.head.id {
+		return
+	}
+	head := &pb.CommitValue{Id: i.head.id, Files: i.head.version.String(), Digest: c.Digest}
+	if i.head.parent != nil {
+		head.Parents = []string{i.head.parent.id}
+	}
+	graph := &pb.CommitGraphValue{Environment: c.Environment, Commits: []*pb.CommitValue{head}}
+	i.mustLead(&pb.Payload{Command: &pb.Payload_RecordCommits{RecordCommits: &pb.RecordCommits{Graphs: []*pb.CommitGraphValue{graph}}}})
 }
 
 // work executes the planner's actions until there are none. It reports whether the planner wants another poll.

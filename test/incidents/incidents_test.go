@@ -111,6 +111,7 @@ func TestModelFindsTheFaultsOfFormat10(t *testing.T) {
 		"manual revert stop failing approve rollback":         "serves v1, not v2",
 		"manual rollback pause commit approve revert":         "v4 starts after Git has taken it back",
 		"manual pause commit commit approve revert":           "v5 starts after Git has taken it back",
+		"short-history reset pause approve revert":            "v2 starts after Git has taken it back",
 		"strict rollback expire":                              "has not expired",
 		"automatic rejected rollback":                         "the rollback to v2 is refused",
 		"short-history rollback":                              "the rollback to v2 is refused",
