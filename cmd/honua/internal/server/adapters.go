@@ -13,6 +13,7 @@ import (
 	"github.com/honua-io/honua-gitops/cluster"
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/internal/peerreport"
+	"github.com/honua-io/honua-gitops/internal/stopcheck"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 	"github.com/honua-io/honua-gitops/reconciler/leader"
 	"github.com/honua-io/honua-gitops/reconciler/node"
@@ -174,7 +175,8 @@ func (l localNode) InspectDrift(ctx context.Context, in *pb.InspectDriftRequest,
 // membership lets the admin API change the members of the cluster.
 type membership struct {
 	*cluster.Node
-	reports *peerreport.Table
+	reports     *peerreport.Table
+	replication stopcheck.Source
 }
 
 // PeerReports returns what this node knows about the links between the members.

@@ -12,15 +12,9 @@ import (
 // ObserveReplication receives the cluster's report on its members.
 func (t *leaderTask) ObserveReplication(source stopcheck.Source) { t.server.replication = source }
 
-// reportingMembership passes that report to the admin API.
-type reportingMembership struct {
-	*membership
-	source stopcheck.Source
-}
-
-// Replication implements stopcheck.Source.
-func (m reportingMembership) Replication(ctx context.Context) ([]stopcheck.Member, error) {
-	return m.source(ctx)
+// Replication passes that report to the admin API.
+func (m *membership) Replication(ctx context.Context) ([]stopcheck.Member, error) {
+	return m.replication(ctx)
 }
 
 // failureToleranceMetric returns a gauge that only the leader has, so that no scrape waits for a frozen one.
