@@ -53,7 +53,7 @@ func TestWatchRefusesTheTokenOfAnotherHistory(t *testing.T) {
 	}
 }
 
-// Such a restore replaces the audit log with the backup's, whose indexes are those of another cluster.
+// A restore into a new cluster replaces its audit log. The restored records have the old cluster's Raft indexes.
 func TestWatchFailsAcrossARestoreIntoANewCluster(t *testing.T) {
 	old := admintest.New(t)
 	old.Deploy("roads")

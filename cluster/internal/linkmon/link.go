@@ -15,7 +15,7 @@ import (
 const (
 	// maxFailures is the number of failures in a row, a tick apart, from which a link counts as failing.
 	maxFailures = 3
-	// diagnosisTicks is the interval at which a failing link is diagnosed.
+	// diagnosisTicks is the interval between test connections, which show whether DNS, TCP or TLS fails on a link.
 	diagnosisTicks = 5
 )
 

@@ -203,7 +203,7 @@ func (x *ProbePayload) GetPadding() []byte {
 type PeerReport struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	NodeId string                 `protobuf:"bytes,1,opt,name=node_id,json=nodeId,proto3" json:"node_id,omitempty"`
-	// By that node's clock, in Unix nanoseconds. It only orders the reports of one node.
+	// When the node created the report, in Unix nanoseconds. Clocks differ, so compare only reports of the same node.
 	CreatedNs int64 `protobuf:"varint,2,opt,name=created_ns,json=createdNs,proto3" json:"created_ns,omitempty"`
 	// The age of the report when it was sent.
 	AgeMs    int64 `protobuf:"varint,3,opt,name=age_ms,json=ageMs,proto3" json:"age_ms,omitempty"`

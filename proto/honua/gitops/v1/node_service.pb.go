@@ -2010,7 +2010,7 @@ type GetNodeStatusResponse struct {
 	Captures      []*ServedCapture `protobuf:"bytes,60,rep,name=captures,proto3" json:"captures,omitempty"`
 	// Why the node's last attempt to read the repository failed; empty if it succeeded, or if there was none.
 	RepositoryError string `protobuf:"bytes,80,opt,name=repository_error,json=repositoryError,proto3" json:"repository_error,omitempty"`
-	// On request: the changes of leader that the node has seen, the newest first.
+	// The leader changes that the node has seen, newest first. Only set if the request has include_leader_changes.
 	LeaderChanges []*LeaderChange `protobuf:"bytes,90,rep,name=leader_changes,json=leaderChanges,proto3" json:"leader_changes,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

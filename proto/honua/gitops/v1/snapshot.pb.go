@@ -2800,7 +2800,7 @@ func (x *PauseRecord) GetAll() *PauseListRecord {
 	return nil
 }
 
-// PauseListRecord has one pause for each person, in the order in which they began.
+// PauseListRecord lists overlapping pauses, oldest first. Each person has at most one.
 type PauseListRecord struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Pauses        []*OwnPauseRecord      `protobuf:"bytes,1,rep,name=pauses,proto3" json:"pauses,omitempty"`
