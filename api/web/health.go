@@ -28,8 +28,12 @@ type Health struct {
 	now  func() time.Time
 	last atomic.Pointer[staleCache]
 	// started is when the process began.
-	started   time.Time
+	started time.Time
+	// created is when the node had loaded its state, and began to probe its peers.
+	created   time.Time
 	overtaken lagTimer
+	// wasReady is the result of the previous ordinary readiness check.
+	wasReady atomic.Bool
 	// stopping means that the process is being stopped.
 	stopping atomic.Bool
 	// terse leaves out the reasons that only people with a role in an environment may read.
@@ -45,11 +49,14 @@ func NewHealth(node Node, now func() time.Time) *Health {
 	if now == nil {
 		now = time.Now
 	}
-	return &Health{node: node, now: now, started: now()}
+	return &Health{node: node, now: now, started: now(), created: now()}
 }
 
 // Since sets when the process began, if that was earlier than the health.
 func (h *Health) Since(started time.Time) { h.started = started }
+
+// Inherit takes over the readiness of a Health that this one replaces in the same process, so that the node keeps its readers.
+func (h *Health) Inherit(previous *Health) { h.wasReady.Store(previous.Ready()) }
 
 // HideReasons keeps who paused an environment and why, and the text of a failed poll, out of the health documents, which
 // need no credentials. Call it before the first request.

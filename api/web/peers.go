@@ -15,6 +15,8 @@ import (
 type clusterMember interface {
 	PeerReports() *peerreport.Table
 	DefaultEnvironment() string
+	// ErasureIndex returns the field of that name of the node's own report.
+	ErasureIndex() uint64
 	// AwaitsVote reports whether the node is configured to vote, and has not been promoted.
 	AwaitsVote() bool
 }
@@ -36,7 +38,9 @@ func (h *Health) readinessFacts(v view, now time.Time) readiness.Facts {
 		return facts
 	}
 	contact := member.PeerReports().Contact()
+	facts.WasReady = h.wasReady.Load()
 	facts.Probed = contact.Probed
+	facts.ProbingFor = now.Sub(h.created)
 	facts.Leaderless = min(uptime, now.Sub(contact.LastLeader))
 	facts.AwaitsVote = member.AwaitsVote()
 	name := member.DefaultEnvironment()
@@ -44,14 +48,14 @@ func (h *Health) readinessFacts(v view, now time.Time) readiness.Facts {
 		if e.name != name || !e.serves() {
 			continue
 		}
-		own := &pb.PeerReport{Environment: name, Epoch: e.served.Epoch, ActivationIndex: e.served.Index}
+		own := &pb.PeerReport{Environment: name, Epoch: e.served.Epoch, ActivationIndex: e.served.Index, ErasureIndex: member.ErasureIndex()}
 		evidence := member.PeerReports().Fresh()
 		if v.connected() && e.behind() {
 			evidence = append(evidence, recordedReports(h.node.State(), name)...)
 		}
 		facts.MajorityAhead = readiness.MajorityAhead(own, contact.Voters, evidence)
 		if facts.MajorityAhead {
-			facts.Lag = h.overtaken.duration(e.served, now)
+			facts.Lag = h.overtaken.duration(own, now)
 		}
 		if e.behind() {
 			facts.Lag = max(facts.Lag, v.lag(e, now))
@@ -79,18 +83,17 @@ func recordedReports(state *fsm.State, environment string) (reports peerreport.R
 
 // lagTimer measures the lag of a node that Raft does not reach, from the first evidence that its version is outdated.
 type lagTimer struct {
-	mu           sync.Mutex
-	epoch, index uint64
-	since        time.Time
+	mu     sync.Mutex
+	served *pb.PeerReport
+	since  time.Time
 }
 
-// duration returns the time since the first call for the served activation.
-func (t *lagTimer) duration(served Served, now time.Time) time.Duration {
+// duration returns the time since the first call for the served version.
+func (t *lagTimer) duration(served *pb.PeerReport, now time.Time) time.Duration {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if t.epoch != served.Epoch || t.index != served.Index {
-		t.epoch = served.Epoch
-		t.index = served.Index
+	if readiness.CompareVersions(t.served, served) != 0 {
+		t.served = served
 		t.since = now
 	}
 	return now.Sub(t.since)

@@ -19,6 +19,7 @@ type memberNode struct {
 
 func (n *memberNode) PeerReports() *peerreport.Table { return &n.reports }
 func (n *memberNode) DefaultEnvironment() string     { return n.Serving()[0].Environment }
+func (n *memberNode) ErasureIndex() uint64           { return 0 }
 func (n *memberNode) AwaitsVote() bool               { return n.awaitsVote }
 
 func TestCutOffVoterIsUnreadyOnlyWhileItHasEvidence(t *testing.T) {
@@ -54,5 +55,23 @@ func TestCutOffVoterIsUnreadyOnlyWhileItHasEvidence(t *testing.T) {
 		time.Sleep(5 * time.Second)
 		expect("after its peers have died", "", 200)
 		expect("after ten seconds without a leader", "?for=current", 503)
+	})
+}
+
+func TestNodeAsksItsPeersOnlyBeforeItHasReaders(t *testing.T) {
+	base, _ := serving(t)
+	synctest.Test(t, func(t *testing.T) {
+		node := &memberNode{Node: base}
+		first := NewHealth(node, time.Now)
+		first.Since(time.Now().Add(-time.Minute))
+		if first.Ready() {
+			t.Error("after a slow start, the node is ready before its first probes")
+		}
+		node.reports.SetContact(peerreport.Contact{Probed: true})
+		replacement := NewHealth(&memberNode{Node: base}, time.Now)
+		replacement.Inherit(first)
+		if !replacement.Ready() {
+			t.Error("the node loses its readers when its server is replaced")
+		}
 	})
 }

@@ -60,7 +60,9 @@ func (h *Health) Ready() bool {
 func (h *Health) check(v view, purpose readiness.Purpose) (document readyDocument, stale string) {
 	now := h.now()
 	document, stale = readyDocumentOf(v, now)
-	for _, reason := range readiness.Check(h.readinessFacts(v, now), purpose) {
+	facts := h.readinessFacts(v, now)
+	h.wasReady.Store(document.Ready && len(readiness.Check(facts, readiness.Ordinary)) == 0)
+	for _, reason := range readiness.Check(facts, purpose) {
 		document.Reasons = append(document.Reasons, noticeOf(readinessConditions[reason].With()))
 	}
 	if h.stopping.Load() {

@@ -48,8 +48,11 @@ const (
 // Facts are what a node knows about itself.
 type Facts struct {
 	Uptime time.Duration
-	// Probed means that it has requested the reports of all voters since it started.
-	Probed bool
+	// WasReady means that it passed its previous ordinary check, so it may have readers.
+	WasReady bool
+	// Probed means that it has requested the reports of all voters. It began to do so ProbingFor ago.
+	Probed     bool
+	ProbingFor time.Duration
 	// MajorityAhead is the result of the function of that name.
 	MajorityAhead bool
 	// Lag is how long it has been behind, as far as it knows.
@@ -65,14 +68,14 @@ type Facts struct {
 
 // Check returns the reasons why a node fails a readiness check.
 func Check(f Facts, purpose Purpose) (reasons []Reason) {
-	// A node that has just started may have been behind all the time that it was down, and has no readers to keep.
-	lagTooLong := f.Lag >= min(MaxLag, f.Uptime-probePatience)
+	// The grace period keeps readers from moving during each deployment. A node without readers needs none.
+	inGracePeriod := f.WasReady && f.Lag < MaxLag
 	for _, rule := range []struct {
 		reason  Reason
 		applies bool
 	}{
-		{Starting, !f.Probed && f.Uptime < probePatience},
-		{Outdated, f.MajorityAhead && lagTooLong},
+		{Starting, !f.WasReady && !f.Probed && f.ProbingFor < probePatience},
+		{Outdated, f.MajorityAhead && !inGracePeriod},
 		{NoLeader, purpose == Current && !f.HasLeader && f.Leaderless >= maxLeaderless},
 		{NoLeaderYet, purpose == Rollout && !f.HasLeader && !f.CaughtUp && f.Uptime < rolloutPatience},
 		{NoVoteYet, purpose == Rollout && f.HasLeader && f.AwaitsVote},
@@ -84,15 +87,24 @@ func Check(f Facts, purpose Purpose) (reasons []Reason) {
 	return reasons
 }
 
-// MajorityAhead reports whether a majority of the voters is ready with a later activation than a node's own.
+// MajorityAhead reports whether a majority of the voters is ready with a later version than a node's own.
 func MajorityAhead(own *pb.PeerReport, voters []string, fresh peerreport.Reports) bool {
 	ahead := 0
 	for _, id := range voters {
 		r := fresh.Of(id)
-		order := cmp.Or(cmp.Compare(r.GetEpoch(), own.GetEpoch()), cmp.Compare(r.GetActivationIndex(), own.GetActivationIndex()))
-		if r.GetReady() && r.GetEnvironment() == own.GetEnvironment() && order > 0 {
+		if r.GetReady() && r.GetEnvironment() == own.GetEnvironment() && CompareVersions(r, own) > 0 {
 			ahead++
 		}
 	}
 	return 2*ahead > len(voters)
+}
+
+// CompareVersions orders what two nodes serve: by activation, and then by erasure. The order is total, so no majority
+// can be ahead of every node (I14).
+func CompareVersions(a, b *pb.PeerReport) int {
+	return cmp.Or(
+		cmp.Compare(a.GetEpoch(), b.GetEpoch()),
+		cmp.Compare(a.GetActivationIndex(), b.GetActivationIndex()),
+		cmp.Compare(a.GetErasureIndex(), b.GetErasureIndex()),
+	)
 }

@@ -9,6 +9,7 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"github.com/klauspost/compress/zstd"
@@ -100,6 +101,44 @@ func TestErasureReachesEveryEnvironmentAndDisk(t *testing.T) {
 		t.Errorf("after a restore, the name is in %q", left)
 	}
 	m.AwaitEqualStates()
+}
+
+// I23, I30: an erasure is no activation, but a node that has missed one is outdated all the same.
+func TestNodeThatMissedAnErasureGetsNoReaders(t *testing.T) {
+	t.Parallel()
+	m := newScenario(t, harness.Options{})
+	// The table is large enough for its import to be held.
+	m.SQL("CALL fill('places', 100000)")
+	m.Define("places", "gis:places", named)
+	m.Start()
+	returning := m.Others(m.Leader())[0]
+	returning.Stop()
+	m.SQL("DELETE FROM places WHERE id = 1")
+	replacement := m.take("places", "Published")
+	m.Honua(3, "", "capture", "erase", "places", "-e", production, "--reason", "a request", "--timeout", "5s")
+
+	hold := returning.HoldImports(replacement.SHA256)
+	returning.Start()
+	harness.Eventually(t, harness.DeployWithin, func() error {
+		err := returning.Ready(t.Context())
+		if err == nil {
+			t.Fatal("the node is ready before it has imported the new capture")
+		}
+		if len(hold.Held()) == 0 {
+			return err
+		}
+		return nil
+	})
+	if err := returning.Ready(t.Context()); err == nil || !strings.Contains(err.Error(), `"outdated"`) {
+		t.Errorf("with the erasure in its log, and the old capture in use: %v", err)
+	}
+	hold.Release()
+	returning.AwaitReady()
+	response, err := returning.Get(t.Context(), "/environments/production/ogc/collections/places/items/1")
+	m.Must(err)
+	if response.Code != http.StatusNotFound {
+		t.Errorf("the ready node responds with %d: %s", response.Code, response.Body)
+	}
 }
 
 // I30: the layer's former table keeps the row, and a rollback reads that table again.

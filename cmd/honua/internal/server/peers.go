@@ -24,15 +24,19 @@ func (r localReport) Serving() *pb.PeerReport {
 	return report
 }
 
-// Behind reports whether the replicated state has a later activation of the default environment.
+// Behind reports whether the replicated state has a later erasure, or a later activation of the default environment.
 func (r localReport) Behind() bool {
+	state := r.server.cluster.Store().State()
 	served := r.served()
-	env := r.server.cluster.Store().State().Environment(served.GetEnvironment())
+	if served.GetErasureIndex() < state.DataRemovedAt() {
+		return true
+	}
+	env := state.Environment(served.GetEnvironment())
 	return env != nil && nodecondition.Behind(served.GetEpoch(), served.GetActivationIndex(), env.Active)
 }
 
 func (r localReport) served() *pb.PeerReport {
-	report := &pb.PeerReport{Environment: r.server.defaultEnvironment()}
+	report := &pb.PeerReport{Environment: r.server.defaultEnvironment(), ErasureIndex: r.server.node.ErasureIndex()}
 	for _, s := range r.server.node.Serves() {
 		if s.Environment == report.GetEnvironment() {
 			report.Epoch = s.Epoch

@@ -216,7 +216,9 @@ type PeerReport struct {
 	Ready        bool           `protobuf:"varint,8,opt,name=ready,proto3" json:"ready,omitempty"`
 	FailingLinks []*FailingLink `protobuf:"bytes,9,rep,name=failing_links,json=failingLinks,proto3" json:"failing_links,omitempty"`
 	// If the node leads: the members that respond to Raft.
-	RaftContacts  []string `protobuf:"bytes,10,rep,name=raft_contacts,json=raftContacts,proto3" json:"raft_contacts,omitempty"`
+	RaftContacts []string `protobuf:"bytes,10,rep,name=raft_contacts,json=raftContacts,proto3" json:"raft_contacts,omitempty"`
+	// The log index of the latest erasure or removal of data that is in effect for the node's readers.
+	ErasureIndex  uint64 `protobuf:"varint,11,opt,name=erasure_index,json=erasureIndex,proto3" json:"erasure_index,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -319,6 +321,13 @@ func (x *PeerReport) GetRaftContacts() []string {
 		return x.RaftContacts
 	}
 	return nil
+}
+
+func (x *PeerReport) GetErasureIndex() uint64 {
+	if x != nil {
+		return x.ErasureIndex
+	}
+	return 0
 }
 
 // FailingLink is a port of one node that another node cannot use.
@@ -435,7 +444,7 @@ const file_honua_gitops_v1_link_service_proto_rawDesc = "" +
 	"\rwants_reports\x18\x03 \x01(\bR\fwantsReports\x125\n" +
 	"\areports\x18\x04 \x03(\v2\x1b.honua.gitops.v1.PeerReportR\areports\x12\x16\n" +
 	"\x06voters\x18\x05 \x03(\tR\x06voters\x12\x18\n" +
-	"\apadding\x18\x06 \x01(\fR\apadding\"\xd9\x02\n" +
+	"\apadding\x18\x06 \x01(\fR\apadding\"\xfe\x02\n" +
 	"\n" +
 	"PeerReport\x12\x17\n" +
 	"\anode_id\x18\x01 \x01(\tR\x06nodeId\x12\x1d\n" +
@@ -449,7 +458,8 @@ const file_honua_gitops_v1_link_service_proto_rawDesc = "" +
 	"\x05ready\x18\b \x01(\bR\x05ready\x12A\n" +
 	"\rfailing_links\x18\t \x03(\v2\x1c.honua.gitops.v1.FailingLinkR\ffailingLinks\x12#\n" +
 	"\rraft_contacts\x18\n" +
-	" \x03(\tR\fraftContacts\"\xb4\x01\n" +
+	" \x03(\tR\fraftContacts\x12#\n" +
+	"\rerasure_index\x18\v \x01(\x04R\ferasureIndex\"\xb4\x01\n" +
 	"\vFailingLink\x12\x17\n" +
 	"\afrom_id\x18\x01 \x01(\tR\x06fromId\x12\x13\n" +
 	"\x05to_id\x18\x02 \x01(\tR\x04toId\x12\x12\n" +
