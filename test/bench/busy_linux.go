@@ -84,6 +84,16 @@ func (b *bench) eachLoad(sites []*busySite, loads []readLoad, measure func(name 
 
 // busyRates compares what readers alone get from this build and from the last release.
 func busyRates(ctx context.Context, b *bench) error {
+	return b.compareRates(ctx, readLoads(), atLeast(0.9))
+}
+
+// busyLists is busyRates for the cheapest request. Its goal is the rate of a node without spare processors.
+func busyLists(ctx context.Context, b *bench) error {
+	target := atLeast(1.15).missedBecause("Go's scheduler wakes and parks the processors that are spare for control work")
+	return b.compareRates(ctx, []readLoad{{name: "collections", cheap: true}}, target)
+}
+
+func (b *bench) compareRates(ctx context.Context, loads []readLoad, target goal) error {
 	earlier, err := b.withRelease(released.Newest)
 	if err != nil {
 		return err
@@ -93,8 +103,7 @@ func busyRates(ctx context.Context, b *bench) error {
 			startBusySite(t, database, harness.Options{Nodes: 1}),
 			startBusySite(t, database, harness.Options{Nodes: 1, Program: earlier.program}),
 		}
-		list := readLoad{name: "collections", cheap: true}
-		b.eachLoad(sites, append(readLoads(), list), func(name string, load readLoad, connections int) {
+		b.eachLoad(sites, loads, func(name string, load readLoad, connections int) {
 			var rates [2][]float64
 			unit := "per-s"
 			for range b.rounds {
@@ -107,10 +116,6 @@ func busyRates(ctx context.Context, b *bench) error {
 					rates[side] = append(rates[side], got.served)
 					clock.Sleep(ctx, busyRound/8) // the node drops the abandoned requests
 				}
-			}
-			target := atLeast(0.9)
-			if load == list {
-				target = atLeast(1.15) // 0.10.0 was slower than 0.9.0
 			}
 			b.addRatio("busy-rates/"+name, unit, [2]string{thisBuild, lastRelease}, rates, target)
 		})

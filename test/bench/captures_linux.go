@@ -90,7 +90,7 @@ func (r *tableRun) compareWithRelease(ctx context.Context) error {
 		return milliseconds(took.cpu), err
 	})
 	if err == nil {
-		r.addRatio("captures/cpu", "ms", [2]string{thisBuild, lastRelease}, values, atMost(noWorse))
+		r.addRatio("captures/cpu", "ms", [2]string{thisBuild, lastRelease}, values, atMost(1.05))
 	}
 	return err
 }

@@ -48,7 +48,7 @@ func diffBesideRelease(ctx context.Context, b *bench, dir, extension string) err
 		}
 		ratios = append(ratios, cpu[0]/cpu[1])
 	}
-	b.add("diff/"+extension+"/beside-"+lastRelease, "times", atMost(1.1), ratios...)
+	b.add("diff/"+extension+"/beside-"+lastRelease, "times", atMost(1.05), ratios...)
 	return nil
 }
 

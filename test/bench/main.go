@@ -77,6 +77,7 @@ func measurements() []measurement {
 		{"busy-table", "rollbacks of a live layer while its own readers wait for the database; root, wrk and Debian packages needed", 5, busyTable},
 		{"busy-layers", "rollbacks while the readers are spread over four live layers; root, wrk and Debian packages needed", 5, busyLiveLayers},
 		{"busy-rates", "the rates of those readers alone, in turns with the last release; root, wrk and Debian packages needed", 5, busyRates},
+		{"busy-rates-lists", "the same for lists of collections; root, wrk and Debian packages needed", 5, busyLists},
 		{"busy-proxies", "health checks and rollbacks from the console while 2,000 connections read through nginx and HAProxy; root, wrk and Debian packages needed", 5, busyProxies},
 		{"busy-limits", "mixed load and a rolling restart on three nodes with TLS, in cgroups with a pod's limits; root, wrk and Debian packages needed", 30, busyLimits},
 		{"postgis", "the same from a PostGIS on this machine; Debian packages needed", 5, postgis},

@@ -43,6 +43,9 @@ func projectedCapture(ctx context.Context, b *bench) error { return postgis(ctx,
 // busyLeader fails for the same reason.
 func busyLeader(ctx context.Context, b *bench) error { return postgis(ctx, b) }
 
+// busyLists fails for the same reason.
+func busyLists(ctx context.Context, b *bench) error { return postgis(ctx, b) }
+
 // busyRates fails for the same reason.
 func busyRates(ctx context.Context, b *bench) error { return postgis(ctx, b) }
 
