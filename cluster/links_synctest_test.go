@@ -57,12 +57,15 @@ func (c *firewalledConn) Write(p []byte) (int, error) {
 	return c.Conn.Write(p)
 }
 
-func (l *lab) threeBehindFirewall() *firewall {
+func (l *lab) threeBehindFirewall(adjustments ...func(*machine)) *firewall {
 	wall := &firewall{}
 	var all []*machine
 	for _, id := range []string{"a", "b", "c"} {
 		m := l.machine(id)
 		m.cfg.Network = firewalledNetwork{m.cfg.Network, wall, m.ip}
+		for _, adjust := range adjustments {
+			adjust(m)
+		}
 		all = append(all, m.start())
 	}
 	l.settle(all...)

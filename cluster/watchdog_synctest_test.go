@@ -3,6 +3,7 @@ package cluster
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"sync"
 	"testing"
 	"time"
@@ -192,6 +193,81 @@ func TestWatchdogSparesALeaderWhoseFollowersAreSlow(t *testing.T) {
 		l.wantNoExit(ms)
 		if now := leader.node.Status().Term; now != term {
 			l.t.Errorf("the term changed from %d to %d", term, now)
+		}
+	})
+}
+
+// idleRequestSizes returns the sizes of the two Raft requests that an idle leader sends. The second repeats its commit index.
+func (l *lab) idleRequestSizes(wall *firewall, leader *machine) (heartbeat, commitUpdate int) {
+	l.t.Helper()
+	for i := range 130 { // until an index takes more bytes than the zeros in a heartbeat
+		leader.mustPropose(fmt.Sprint(i))
+	}
+	time.Sleep(time.Second)
+	var mu sync.Mutex
+	var sizes []int
+	wall.dropRaftRequests(leader, func(size int) bool {
+		mu.Lock()
+		defer mu.Unlock()
+		if !slices.Contains(sizes, size) {
+			sizes = append(sizes, size)
+		}
+		return false
+	})
+	time.Sleep(10 * time.Second) // many heartbeats are skipped
+	mu.Lock()
+	defer mu.Unlock()
+	if len(sizes) != 2 {
+		l.t.Fatalf("an idle leader sends requests of these sizes: %v", sizes)
+	}
+	return slices.Min(sizes), slices.Max(sizes)
+}
+
+func (f *firewall) dropRaftRequests(sender *machine, drops func(size int) bool) {
+	f.rule.Store(new(dropRule(func(from, _, port string, size int) bool {
+		return from == sender.ip && port == "7701" && drops(size)
+	})))
+}
+
+// Raft sends no entries while it awaits the response to an earlier request, although its heartbeats go on (I34).
+func TestWatchdogSparesALeaderWhoseEntriesWaitBehindALostRequest(t *testing.T) {
+	bubble(t, func(l *lab) {
+		wall := l.threeBehindFirewall()
+		leader := l.awaitLeader()
+		_, commitUpdate := l.idleRequestSizes(wall, leader)
+		wall.dropRaftRequests(leader, func(size int) bool { return size == commitUpdate })
+		time.Sleep(2 * commitTimeout)
+		wall.rule.Store(nil)
+		if _, err := leader.propose(10*time.Second, poll("delayed")); err != nil || len(l.exits) > 0 {
+			l.t.Errorf("%d nodes exited, and the write returned %v", len(l.exits), err)
+		}
+	})
+}
+
+// The disk returns, and then raft refuses writes until the lost request to the successor times out (I34).
+func TestWatchdogSparesALeaderThatRecoversDuringAFailedHandover(t *testing.T) {
+	bubble(t, func(l *lab) {
+		disks := map[*machine]*hungLog{}
+		wall := l.threeBehindFirewall(func(m *machine) {
+			disk := &hungLog{}
+			disks[m] = disk
+			m.wrapLog = func(log raft.LogStore) raft.LogStore {
+				disk.LogStore = log
+				return disk
+			}
+		})
+		leader := l.awaitLeader()
+		heartbeat, _ := l.idleRequestSizes(wall, leader)
+		// The request that starts the successor's election has only a header.
+		wall.dropRaftRequests(leader, func(size int) bool { return size > 0 && size < heartbeat })
+		disks[leader].hang()
+		leader.node.proposals.wakeWatchdog()
+		time.Sleep(leader.node.group.StallLimit() + defaultTimeouts.Base())
+		disks[leader].release()
+		time.Sleep(3 * time.Second)
+		wall.rule.Store(nil)
+		if _, err := leader.propose(10*time.Second, poll("afterwards")); err != nil || len(l.exits) > 0 {
+			l.t.Errorf("%d nodes exited, and the write returned %v", len(l.exits), err)
 		}
 	})
 }

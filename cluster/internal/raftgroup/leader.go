@@ -114,12 +114,17 @@ func (g *Group) OthersFormQuorum() bool {
 	return others > len(voters)/2
 }
 
-// AwaitsNetwork reports whether this leader cannot commit, because its entries have not reached a majority.
-func (g *Group) AwaitsNetwork() bool {
+// AwaitsFollowers reports whether this leader cannot commit until a follower responds: no majority has acknowledged its
+// last entry, or a successor has not acknowledged a transfer.
+func (g *Group) AwaitsFollowers() bool {
+	if g.Transport().AwaitsSuccessor() {
+		return true
+	}
+	last := g.raft.Load().LastIndex()
 	voters := g.Voters()
 	reached := 0
 	for _, id := range voters {
-		if g.InContact(id) && g.contacts.Get(raft.ServerID(id)).UnansweredSince.IsZero() {
+		if id == g.cfg.Self || g.HasEntry(raft.ServerID(id), last) {
 			reached++
 		}
 	}
