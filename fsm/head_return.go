@@ -57,7 +57,7 @@ func (c *change) headLastSeen(env *Environment) (ordinal uint64, found bool) {
 	return 0, hold != nil && hold.Commit != env.LatestCommit
 }
 
-// newestWaitingOf returns the ordinal of the newest waiting deployment of some commits, or 0.
+// newestWaitingOf returns the ordinal of the newest waiting deployment whose commit is in commits, or 0 if there is none.
 func (c *change) newestWaitingOf(env *Environment, commits map[string]bool) (ordinal uint64) {
 	for d := range c.waiting(env) {
 		if commits[d.Commit] {

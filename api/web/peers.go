@@ -15,7 +15,7 @@ import (
 type clusterMember interface {
 	PeerReports() *peerreport.Table
 	DefaultEnvironment() string
-	// ErasureIndex returns the field of that name of the node's own report.
+	// ErasureIndex returns the log index of the latest erasure that the node has applied.
 	ErasureIndex() uint64
 	// AwaitsVote reports whether the node is configured to vote, and has not been promoted.
 	AwaitsVote() bool

@@ -50,8 +50,9 @@ type Facts struct {
 	Uptime time.Duration
 	// WasReady means that it passed its previous ordinary check, so it may have readers.
 	WasReady bool
-	// Probed means that it has requested the reports of all voters. It began to do so ProbingFor ago.
-	Probed     bool
+	// Probed means that it has probed every voter at least once, successfully or not.
+	Probed bool
+	// ProbingFor is the time since it began to probe its peers.
 	ProbingFor time.Duration
 	// MajorityAhead is the result of the function of that name.
 	MajorityAhead bool

@@ -19,7 +19,8 @@ func (n *Node) Erase() error {
 	return errors.Join(n.eraseCaptures(), n.data.Blobs().Erase(), n.Prune())
 }
 
-// ErasureIndex returns the log index of the latest erasure or removal of data that is in effect for this node's readers.
+// ErasureIndex returns the log index of the latest `capture erase` or `data remove` that this node has applied.
+// The index does not advance while the node still serves a deleted capture.
 func (n *Node) ErasureIndex() uint64 {
 	state := n.config.Store.State()
 	latest := state.DataRemovedAt()

@@ -24,7 +24,7 @@ func (r localReport) Serving() *pb.PeerReport {
 	return report
 }
 
-// Behind reports whether the replicated state has a later erasure, or a later activation of the default environment.
+// Behind reports whether this node has yet to apply a committed erasure, or to serve the default environment's active version.
 func (r localReport) Behind() bool {
 	state := r.server.cluster.Store().State()
 	served := r.served()

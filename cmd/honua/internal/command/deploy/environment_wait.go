@@ -29,7 +29,7 @@ func newEnvironmentWaitCommand(s *cli.Session) *cobra.Command {
 files, or those of a later commit that is still on the branch, even if that one reverts it. A commit that changes
 none of the environment's files is served as soon as its merge is.
 
-If a later commit is served, the leader first polls Git, in case the branch was reset.
+Before the command accepts a later commit, the leader polls Git to confirm that it is still on the branch.
 
 The command exits with 1 if the deployment fails or is rolled back, or if the commit will not be deployed at all.
 After --timeout, it says what the commit waits for, and exits with 3.`,
