@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"google.golang.org/grpc"
+	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
 	"github.com/honua-io/honua-gitops/cluster/internal/gossip"
@@ -136,9 +137,7 @@ func (n *Node) changeKeyringOf(ctx context.Context, id string, c KeyChange) Node
 		result.Err = err
 		return result
 	}
-	response, err := pb.NewPeerServiceClient(conn).ChangeKeyring(ctx, &pb.ChangeKeyringRequest{
-		Operation: string(c.Operation), Key: c.Key, Fingerprint: c.Fingerprint,
-	}, grpc.WaitForReady(true)) // it may have been away a moment ago
+	response, err := sendKeyChange(ctx, pb.NewPeerServiceClient(conn), c)
 	if err != nil {
 		result.Err = fmt.Errorf("%s", status.Convert(err).Message())
 		if errorInfo(err) == nil && c.Operation != ListKeys {
@@ -148,6 +147,17 @@ func (n *Node) changeKeyringOf(ctx context.Context, id string, c KeyChange) Node
 	}
 	result.Keys = Keys{Primary: response.GetPrimary(), All: response.GetFingerprints()}
 	return result
+}
+
+// sendKeyChange waits for a connection to the peer, and retries if it breaks. That is safe because every change is idempotent.
+func sendKeyChange(ctx context.Context, peer pb.PeerServiceClient, c KeyChange) (*pb.ChangeKeyringResponse, error) {
+	request := &pb.ChangeKeyringRequest{Operation: string(c.Operation), Key: c.Key, Fingerprint: c.Fingerprint}
+	for {
+		response, err := peer.ChangeKeyring(ctx, request, grpc.WaitForReady(true))
+		if status.Code(err) != codes.Unavailable || !clock.Sleep(ctx, retryBackoff) {
+			return response, err
+		}
+	}
 }
 
 // changeKeyring changes this node's own keys. Removing a key that it lacks is not an error.

@@ -3,9 +3,13 @@ package cluster
 import (
 	"bytes"
 	"errors"
+	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
+
+	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
 // A key can be used only when all nodes have it, and removed only when no node uses it.
@@ -116,6 +120,36 @@ func TestConfiguredKeyReplacesTheKeyringOnlyIfTheOthersUseIt(t *testing.T) {
 				l.t.Errorf("%+v: the node has %+v, %v", step, got, err)
 			}
 			absent.kill()
+		}
+	})
+}
+
+// A rotation follows the replacement of a CA, which closes the connections between the nodes.
+func TestRotationSurvivesClosedConnections(t *testing.T) {
+	bubble(t, func(l *lab) {
+		old, fresh := make([]byte, 32), bytes.Repeat([]byte{1}, 32)
+		withOldKey := func(c *Config) { c.GossipKey = old }
+		a, b, c := l.machine("a", withOldKey), l.machine("b", withOldKey), l.machine("c", withOldKey)
+		var responses atomic.Int32
+		b.editResponse = func(response any) {
+			if _, ok := response.(*pb.ChangeKeyringResponse); ok && responses.Add(1)%2 == 1 {
+				l.net.Reset(a.ip, b.ip)
+			}
+		}
+		l.settle(a.start(), b.start(), c.start())
+		for _, change := range []KeyChange{
+			{Operation: InstallKey, Key: fresh},
+			{Operation: UseKey, Key: fresh},
+			{Operation: RemoveKey, Key: old},
+		} {
+			if _, err := a.node.ChangeGossipKey(l.t.Context(), change); err != nil {
+				l.t.Fatalf("%s: %v", change.Operation, err)
+			}
+		}
+		for _, node := range a.node.GossipKeys(l.t.Context()) {
+			if !slices.Equal(node.All, []string{KeyFingerprint(fresh)}) {
+				l.t.Errorf("got %+v, want only the new key", node)
+			}
 		}
 	})
 }

@@ -93,9 +93,20 @@ func (n *Network) Isolate(ip string, others ...string) {
 func (n *Network) Heal() {
 	n.mu.Lock()
 	clear(n.cuts)
+	n.mu.Unlock()
+	n.closeConns(func(c *conn) bool { return c.lossy })
+}
+
+// Reset closes the connections between two hosts. They can open new ones.
+func (n *Network) Reset(a, b string) {
+	n.closeConns(func(c *conn) bool { return (c.from == a && c.to == b) || (c.from == b && c.to == a) })
+}
+
+func (n *Network) closeConns(matches func(*conn) bool) {
+	n.mu.Lock()
 	var broken []*conn
 	for c := range n.conns {
-		if c.lossy {
+		if matches(c) {
 			broken = append(broken, c)
 		}
 	}
