@@ -7,7 +7,9 @@ import (
 	"time"
 
 	"github.com/honua-io/honua-gitops/gitsync"
+	"github.com/honua-io/honua-gitops/internal/format"
 	"github.com/honua-io/honua-gitops/internal/syntax/excerpt"
+	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
 func sprintf(format string, args ...any) string { return fmt.Sprintf(format, args...) }
@@ -110,6 +112,23 @@ func (p *poller) logPlan(ctx context.Context, c *Candidate) {
 	}
 }
 
+// logSkippedNodes logs the nodes that a committed command excludes from one operation, or from all (I34).
+func (l *controlLoop) logSkippedNodes(ctx context.Context, payload *pb.Payload) {
+	if node := payload.GetObserveNode(); node != nil && !node.GetAvailable() {
+		l.Logger.WarnContext(ctx, msgNodeSkipped, "node", node.GetNodeId(), "reason", "it is unavailable")
+	}
+	if !l.Store.State().FormatEnabled(format.SkipSickVoters) { // the commands only name candidates
+		return
+	}
+	staging, verification := payload.GetRecordStaging(), payload.GetFinishDeployment()
+	for _, id := range staging.GetLagging() {
+		l.Logger.WarnContext(ctx, msgNodeSkipped, "node", id, "reason", "it has not staged the version", "environment", staging.GetEnvironment())
+	}
+	for _, id := range verification.GetLagging() {
+		l.Logger.WarnContext(ctx, msgNodeSkipped, "node", id, "reason", "it has not verified the version", "environment", verification.GetEnvironment())
+	}
+}
+
 // Operators search for the capitalized messages, and for any that the manual names, so their wording must not change.
 const (
 	msgStarted         = "GitWatcher started. Watching branch '%s' every %d seconds"
@@ -132,5 +151,6 @@ const (
 	msgProposal        = "proposal failed"
 	msgClockSkew       = "this node's clock is far from the other voters': the cluster uses theirs"
 	msgNodeSilent      = "node status unavailable"
+	msgNodeSkipped     = "skipping a node"
 	msgUploadRefused   = "bundle upload rejected"
 )

@@ -9,6 +9,8 @@ import (
 	"testing"
 
 	"github.com/honua-io/honua-gitops/gitsync"
+	"github.com/honua-io/honua-gitops/internal/format"
+	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
 func loggingPoller(r *rig) (*poller, *bytes.Buffer) {
@@ -53,6 +55,29 @@ func TestFindingsAreLogged(t *testing.T) {
 		lines := slices.DeleteFunc(slices.Collect(strings.Lines(log.String())), func(line string) bool { return strings.Contains(line, "level=INFO") })
 		if got := strings.Join(lines, ""); len(lines) != min(len(test.want), 1) || !strings.Contains(got, test.want) {
 			t.Errorf("%s: %s", name, got)
+		}
+	}
+}
+
+func TestSkippedNodesAreLogged(t *testing.T) {
+	staging := &pb.Payload{Command: &pb.Payload_RecordStaging{RecordStaging: &pb.RecordStaging{Environment: "prod", Lagging: []string{"c"}}}}
+	verification := &pb.Payload{Command: &pb.Payload_FinishDeployment{FinishDeployment: &pb.FinishDeployment{Environment: "prod", Lagging: []string{"b"}}}}
+	for name, test := range map[string]struct {
+		enabled uint32
+		command *pb.Payload
+		want    string
+	}{
+		"unavailable":      {format.SkipSickVoters - 1, observe(&pb.ObserveNode{NodeId: "c"}), `node=c reason="it is unavailable"`},
+		"available":        {format.SkipSickVoters, observe(&pb.ObserveNode{NodeId: "c", Available: true}), ""},
+		"in staging":       {format.SkipSickVoters, staging, `node=c reason="it has not staged the version" environment=prod`},
+		"in verification":  {format.SkipSickVoters, verification, `node=b reason="it has not verified the version" environment=prod`},
+		"only a candidate": {format.SkipSickVoters - 1, staging, ""},
+	} {
+		p, log := loggingPoller(newStepper(t, test.enabled).rig)
+		p.logSkippedNodes(t.Context(), test.command)
+		_, got, _ := strings.Cut(log.String(), `WARN msg="skipping a node"`)
+		if strings.TrimSpace(got) != test.want {
+			t.Errorf("%s: logged %q, want %q", name, log, test.want)
 		}
 	}
 }

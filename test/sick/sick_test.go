@@ -6,10 +6,12 @@ import (
 	"fmt"
 	"net/http"
 	"os"
+	"slices"
 	"strings"
 	"testing"
 
 	"github.com/honua-io/honua-gitops/test/harness"
+	"github.com/honua-io/honua-gitops/test/logtext"
 )
 
 func TestMain(m *testing.M) {
@@ -51,6 +53,9 @@ func lostQuorum(t testing.TB, c Case, _ Times) {
 		}
 		return err
 	})
+	if !slices.ContainsFunc(s.Sound, func(n *harness.Node) bool { return strings.Contains(n.Log(), logtext.NodeSkipped) }) {
+		t.Error("the leader did not log that it skipped the node")
+	}
 
 	for _, n := range s.Sound {
 		kill(s, s.hostOf(n))

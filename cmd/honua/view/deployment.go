@@ -166,7 +166,7 @@ type Progress struct {
 	Unavailable bool     `json:"unavailable"`
 	ServedIndex uint64   `json:"servedIndex"`
 	Problems    []string `json:"problems"`
-	// Lagging means that the node was skipped, because it was still transferring or importing at the deadline.
+	// Lagging means that the node was skipped, because it was too slow or failed. It catches up.
 	Lagging bool `json:"lagging,omitempty"`
 	// Abstained means that the node has no room for the data files, or that its imports are killed.
 	Abstained bool          `json:"abstained,omitempty"`

@@ -590,7 +590,7 @@ type NodeProgress struct {
 	Data *DataProgress `protobuf:"bytes,9,opt,name=data,proto3" json:"data,omitempty"`
 	// The node has no room for the data files, or its imports are killed. It goes on serving what it has.
 	Abstained bool `protobuf:"varint,10,opt,name=abstained,proto3" json:"abstained,omitempty"`
-	// The node was skipped because it was still transferring or importing at the deadline. It catches up.
+	// The node was skipped because it was too slow or failed. It catches up.
 	Lagging       bool `protobuf:"varint,11,opt,name=lagging,proto3" json:"lagging,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
