@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"regexp"
+	"strings"
 	"sync"
 	"testing"
 	"time"
@@ -13,13 +14,12 @@ import (
 	"github.com/honua-io/honua-gitops/internal/platform/clock"
 	"github.com/honua-io/honua-gitops/test/compat/released"
 	"github.com/honua-io/honua-gitops/test/harness"
+	"github.com/honua-io/honua-gitops/test/logtext"
 )
 
 const (
 	// busyRound is the length of one round of read load.
 	busyRound = 2 * time.Second
-	// probeInterval is the time between two probes of a busy node.
-	probeInterval = 100 * time.Millisecond
 )
 
 // busyConnections returns the numbers of connections with which each load is measured.
@@ -171,18 +171,20 @@ func (b *bench) operateUnderLoad(ctx context.Context, s *busySite, name string, 
 	b.add(name+"/rollback", "times", slowdown, median(got.rollbacks)/idle)
 	b.add(name+"/small-layer", "ms", atMost(30).asPromised(), got.reads...)
 	b.add(name+"/elections", "elections", never(), got.elections)
-	b.add(name+"/failed-probes", "requests", never(), got.failedProbes)
+	b.addFalseAlarms(name, got.falseAlarms)
 }
 
 // controlResult is what an operator and a load balancer saw. Times are in milliseconds.
 type controlResult struct {
-	rollbacks, reads        []float64
-	elections, failedProbes float64
+	falseAlarms
+	rollbacks, reads []float64
+	elections        float64
 }
 
 // operate deploys and rolls back for a time. Meanwhile it probes the readiness and the small layer of some nodes.
 func (s *busySite) operate(ctx context.Context, length time.Duration, nodes ...*harness.Node) (got controlResult) {
 	term := s.Term()
+	skipped := s.skippedVoters()
 	probing, cancel := context.WithTimeout(ctx, length)
 	var probes sync.WaitGroup
 	defer probes.Wait()
@@ -193,7 +195,7 @@ func (s *busySite) operate(ctx context.Context, length time.Duration, nodes ...*
 				took, served := timeGet(ctx, n, "/ogc/collections/shelters/items")
 				got.reads = append(got.reads, took)
 				took, ready := timeGet(ctx, n, "/health/ready")
-				if !served || !ready || took > 1000 { // Kubernetes gives a probe one second by default
+				if !served || !ready || took > milliseconds(probeTimeout) {
 					got.failedProbes++
 				}
 			}
@@ -204,5 +206,13 @@ func (s *busySite) operate(ctx context.Context, length time.Duration, nodes ...*
 	}
 	probes.Wait()
 	got.elections = float64(s.Term() - term)
+	got.skippedVoters = float64(s.skippedVoters() - skipped)
 	return got
+}
+
+func (s *busySite) skippedVoters() (count int) {
+	for _, n := range s.Nodes {
+		count += strings.Count(n.Log(), logtext.NodeSkipped)
+	}
+	return count
 }

@@ -32,6 +32,7 @@ func shortPauses(ctx context.Context, b *bench) error {
 		leader, followers bool
 		goal              goal
 		elections         float64
+		alarms            falseAlarms
 	}
 	trials := []*trial{
 		{name: "leader/" + thisBuild, build: *b, leader: true, goal: never()},
@@ -47,16 +48,20 @@ func shortPauses(ctx context.Context, b *bench) error {
 			return errors.Join(err, group.Wait())
 		}
 		defer end() //nolint:revive // all clusters run until the measurement ends
-		group.Go(func() (err error) {
+		pause := func() (err error) {
 			t.elections, err = cluster.pauseRepeatedly(ctx, b.rounds, t.leader, t.followers)
 			return err
-		})
+		}
+		group.Go(func() error { return t.alarms.countDuring(ctx, cluster, pause) })
 	}
 	if err := group.Wait(); err != nil {
 		return err
 	}
 	for _, t := range trials {
 		b.add("pauses/"+t.name, "elections", t.goal, t.elections)
+		if t.build.program == b.program {
+			b.addFalseAlarms("pauses/"+t.name, t.alarms)
+		}
 	}
 	return nil
 }

@@ -112,22 +112,30 @@ func (b *bench) stableBeside(ctx context.Context, sites []*site, peer *etcdClust
 		stop()
 		_ = monitor.Wait() // it cannot fail
 	}()
-	for range b.rounds {
-		err := b.whileSlow(ctx, pids, fsync, func(ctx context.Context) error {
-			group, ctx := errgroup.WithContext(ctx)
-			for side := range names {
-				group.Go(func() error {
-					count, err := leaderChanges(ctx, leaders[side], writers[side])
-					changes[side] += float64(count)
-					return err
-				})
-			}
-			return group.Wait()
-		})
-		if err != nil {
-			return err
+	writeForAMinute := func(ctx context.Context) error {
+		group, ctx := errgroup.WithContext(ctx)
+		for side := range names {
+			group.Go(func() error {
+				count, err := leaderChanges(ctx, leaders[side], writers[side])
+				changes[side] += float64(count)
+				return err
+			})
 		}
+		return group.Wait()
 	}
+	var alarms falseAlarms
+	err := alarms.countDuring(ctx, sites[0].cluster, func() error {
+		for range b.rounds {
+			if err := b.whileSlow(ctx, pids, fsync, writeForAMinute); err != nil {
+				return err
+			}
+		}
+		return b.whileSlow(ctx, sites[0].cluster.pids(), fsync, sites[0].resumeAndOperate)
+	})
+	if err != nil {
+		return err
+	}
+	b.addFalseAlarms(fmt.Sprint("slowstable/", fsync), alarms)
 	goals := []goal{never(), {}, {}}
 	for side, name := range names {
 		b.add(fmt.Sprint("slowstable/", fsync, "/", name), "leader-changes", goals[side], changes[side])
@@ -136,6 +144,20 @@ func (b *bench) stableBeside(ctx context.Context, sites []*site, peer *etcdClust
 		return sites[0].cluster.printLeaderChanges(ctx, &own)
 	}
 	return nil
+}
+
+// resumeAndOperate ends the pause that writeOnce began. Then it deploys and rolls back, which could skip a voter.
+func (s *site) resumeAndOperate(ctx context.Context) error {
+	all, err := s.cluster.client(0)
+	if err != nil {
+		return err
+	}
+	defer all.Close()
+	if err := write(ctx, all, "development", 1); err != nil {
+		return err
+	}
+	var times slowTimes
+	return times.deployAndRollBack(ctx, s, all)
 }
 
 // leaderChanges writes about once a second for a minute, and counts how often the leader is another one afterwards.
