@@ -69,6 +69,7 @@ func newBook(w *world) *book {
 			executions: map[string]execution{}, records: map[string]string{}, votes: map[string][]vote{},
 			overrides: map[string]bool{}, completed: map[string]bool{}, begun: map[uint64]bool{}, awaiting: map[string]int64{},
 			trials: map[string]trials{}, policies: map[string]policyModel{}, gateDecided: map[string]int64{},
+			rollbackExpires: map[string]int64{},
 		},
 		activations: map[string][]activation{}, performed: map[string]activation{}, heads: map[string]bool{}, polls: map[string]int{},
 		questions: headQuestions{asked: map[branchAt]bool{}, answered: map[branchAt]bool{}},

@@ -60,6 +60,7 @@ func (b *book) observe(index uint64, entry *logEntry, prev, next *fsm.State, res
 		}
 	}
 	t.expired()
+	t.rollbackExpired()
 	t.outlastsTrial()
 	for _, name := range environmentNames {
 		if was, is := prev.Environment(name), next.Environment(name); was != is && is != nil {

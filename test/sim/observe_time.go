@@ -39,13 +39,48 @@ func (t *transition) expired() {
 		}
 	}
 	id := t.payload.GetExpireApproval().GetDeploymentId()
-	if id == "" || w.misled {
+	if id == "" || t.expiresRollback() || w.misled {
 		return
 	}
 	d := t.prev.Deployment(id)
 	if full := d.Policy.ApprovalTimeout; w.now-t.b.awaiting[id] < full-clockSlack {
 		t.broken("I5", "the approval of %s expired after %d ms of %d", id, w.now-t.b.awaiting[id], full)
 	}
+}
+
+// rollbackExpired checks the same for a rollback. Its timeout is that of the policy in effect when it was requested.
+func (t *transition) rollbackExpired() {
+	w := t.b.w
+	for _, name := range environmentNames {
+		was, is := waitingRollback(t.prev, name), waitingRollback(t.next, name)
+		if is != nil && (was == nil || was.ID != is.ID) {
+			requested := max(min(w.now, is.Begun), w.now-standstill)
+			t.b.rollbackExpires[name] = requested + fsm.PolicyInForce(t.next, name).ApprovalTimeout
+		}
+	}
+	if !t.expiresRollback() || w.misled {
+		return
+	}
+	name := t.payload.GetExpireApproval().GetEnvironment()
+	if early := t.b.rollbackExpires[name] - w.now; early > clockSlack {
+		t.broken("I5", "the approval of the rollback in %s expired %d ms early", name, early)
+	}
+}
+
+// expiresRollback reports whether the command expires a rollback, which it names by the deployment to be undone.
+func (t *transition) expiresRollback() bool {
+	command := t.payload.GetExpireApproval()
+	op := waitingRollback(t.prev, command.GetEnvironment())
+	return op != nil && op.DeploymentID == command.GetDeploymentId()
+}
+
+// waitingRollback returns the rollback that awaits approval in an environment, or nil.
+func waitingRollback(s *fsm.State, environment string) *fsm.Operation {
+	env := s.Environment(environment)
+	if env == nil || env.Operation == nil || !env.Operation.Gated {
+		return nil
+	}
+	return env.Operation
 }
 
 // outlastsTrial checks that an approval does not expire during a gate's trial, and has its full time afterwards.
@@ -58,7 +93,7 @@ func (t *transition) outlastsTrial() {
 		}
 	}
 	d := t.prev.Deployment(t.payload.GetExpireApproval().GetDeploymentId())
-	if d == nil || d.Gate() == nil || !t.prev.FormatEnabled(format.ApprovalsOutlastTrials) || t.b.w.misled {
+	if d == nil || t.expiresRollback() || d.Gate() == nil || !t.prev.FormatEnabled(format.ApprovalsOutlastTrials) || t.b.w.misled {
 		return
 	}
 	t.b.w.count("gates: approvals expired")

@@ -29,6 +29,8 @@ type memory struct {
 	begun      map[uint64]bool
 	// awaiting holds since when, on the simulation's clock, deployments await approval.
 	awaiting map[string]int64
+	// rollbackExpires holds, by environment, when the last rollback that needed approval may expire, on the same clock.
+	rollbackExpires map[string]int64
 	// trials are the tests in each environment.
 	trials map[string]trials
 	layers layerLog
@@ -43,6 +45,7 @@ func (m memory) clone() memory {
 		executions: maps.Clone(m.executions), records: maps.Clone(m.records), votes: maps.Clone(m.votes),
 		overrides: maps.Clone(m.overrides), completed: maps.Clone(m.completed), begun: maps.Clone(m.begun), awaiting: maps.Clone(m.awaiting),
 		trials: maps.Clone(m.trials), layers: m.layers, policies: maps.Clone(m.policies), gateDecided: maps.Clone(m.gateDecided),
+		rollbackExpires: maps.Clone(m.rollbackExpires),
 	}
 }
 
