@@ -124,7 +124,7 @@ func TestConfiguredKeyReplacesTheKeyringOnlyIfTheOthersUseIt(t *testing.T) {
 	})
 }
 
-// A rotation follows the replacement of a CA, which closes the connections between the nodes.
+// Operators rotate the gossip key right after replacing the CA, while the nodes are closing their old connections.
 func TestRotationSurvivesClosedConnections(t *testing.T) {
 	bubble(t, func(l *lab) {
 		old, fresh := make([]byte, 32), bytes.Repeat([]byte{1}, 32)

@@ -20,7 +20,7 @@ const Expiry = 5 * time.Second
 type Local interface {
 	// Serving returns the node's default environment, the activation that it serves there, and whether it is ready.
 	Serving() *pb.PeerReport
-	// Behind reports whether the node has yet to apply a committed erasure, or to serve that environment's active version.
+	// Behind reports whether the node serves outdated data: erased rows, or an old version of its default environment.
 	Behind() bool
 }
 

@@ -112,12 +112,12 @@ func (p *poller) logPlan(ctx context.Context, c *Candidate) {
 	}
 }
 
-// logSkippedNodes logs the nodes that a committed command excludes from one operation, or from all (I34).
+// logSkippedNodes logs each node that a committed command skips or marks as unavailable (I34).
 func (l *controlLoop) logSkippedNodes(ctx context.Context, payload *pb.Payload) {
 	if node := payload.GetObserveNode(); node != nil && !node.GetAvailable() {
 		l.Logger.WarnContext(ctx, msgNodeSkipped, "node", node.GetNodeId(), "reason", "it is unavailable")
 	}
-	if !l.Store.State().FormatEnabled(format.SkipSickVoters) { // the commands only name candidates
+	if !l.Store.State().FormatEnabled(format.SkipSickVoters) { // in earlier formats, a listed node may still take part
 		return
 	}
 	staging, verification := payload.GetRecordStaging(), payload.GetFinishDeployment()

@@ -16,7 +16,7 @@ import (
 const (
 	// probeInterval is the time between two probes of a node.
 	probeInterval = 100 * time.Millisecond
-	// probeTimeout is the default of Kubernetes.
+	// probeTimeout is Kubernetes' default timeout for a probe.
 	probeTimeout = time.Second
 )
 

@@ -48,7 +48,8 @@ func (t *transition) expired() {
 	}
 }
 
-// rollbackExpired checks the same for a rollback. Its timeout is that of the policy in effect when it was requested.
+// rollbackExpired checks that a rollback request does not expire early (I5). The timeout comes from the policy that was
+// in effect at the time of the request.
 func (t *transition) rollbackExpired() {
 	w := t.b.w
 	for _, name := range environmentNames {
@@ -67,7 +68,8 @@ func (t *transition) rollbackExpired() {
 	}
 }
 
-// expiresRollback reports whether the command expires a rollback, which it names by the deployment to be undone.
+// expiresRollback reports whether the command expires a rollback request. Such a command carries the id of the
+// deployment that the rollback would undo.
 func (t *transition) expiresRollback() bool {
 	command := t.payload.GetExpireApproval()
 	op := waitingRollback(t.prev, command.GetEnvironment())

@@ -166,7 +166,7 @@ type Progress struct {
 	Unavailable bool     `json:"unavailable"`
 	ServedIndex uint64   `json:"servedIndex"`
 	Problems    []string `json:"problems"`
-	// Lagging means that the node was skipped, because it was too slow or failed. It catches up.
+	// Lagging means that the deployment continued without this node, which was too slow or had failed. The node catches up later.
 	Lagging bool `json:"lagging,omitempty"`
 	// Abstained means that the node has no room for the data files, or that its imports are killed.
 	Abstained bool          `json:"abstained,omitempty"`

@@ -24,7 +24,7 @@ func (r localReport) Serving() *pb.PeerReport {
 	return report
 }
 
-// Behind reports whether this node has yet to apply a committed erasure, or to serve the default environment's active version.
+// Behind reports whether this node serves outdated data: erased rows, or an old version of the default environment.
 func (r localReport) Behind() bool {
 	state := r.server.cluster.Store().State()
 	served := r.served()
