@@ -2,12 +2,18 @@ package cluster
 
 import (
 	"bytes"
+	"context"
 	"errors"
 	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
+
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
 
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
@@ -152,4 +158,33 @@ func TestRotationSurvivesClosedConnections(t *testing.T) {
 			}
 		}
 	})
+}
+
+// failingPeer fails every key change with one status code.
+type failingPeer struct {
+	pb.PeerServiceClient
+	code  codes.Code
+	calls int
+}
+
+func (p *failingPeer) ChangeKeyring(ctx context.Context, _ *pb.ChangeKeyringRequest, _ ...grpc.CallOption) (*pb.ChangeKeyringResponse, error) {
+	p.calls++
+	if err := ctx.Err(); err != nil {
+		return nil, err
+	}
+	return nil, status.Error(p.code, "the peer's error")
+}
+
+func TestKeyChangeRetriesOnlyAnUnavailablePeer(t *testing.T) {
+	for code, want := range map[codes.Code]int{codes.Unavailable: 3, codes.PermissionDenied: 1} {
+		synctest.Test(t, func(t *testing.T) {
+			ctx, cancel := context.WithTimeout(t.Context(), retryBackoff*5/2)
+			defer cancel()
+			peer := &failingPeer{code: code}
+			_, err := sendKeyChange(ctx, peer, KeyChange{Operation: ListKeys})
+			if status.Code(err) != code || peer.calls != want {
+				t.Errorf("got %v after %d calls, want %s after %d", err, peer.calls, code, want)
+			}
+		})
+	}
 }
