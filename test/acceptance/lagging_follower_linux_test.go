@@ -5,6 +5,7 @@ package acceptance
 import (
 	"context"
 	"fmt"
+	"net/http"
 	"strings"
 	"sync"
 	"testing"
@@ -15,12 +16,35 @@ import (
 )
 
 // A follower that is still importing at the deadline is skipped, is named by `honua status`, and catches up. Until then
-// clients wait for it, further deployments do not, and they do not restart its import.
+// further deployments neither wait for it nor restart its import. `environment wait` waits for it as long as it is ready,
+// and only the default environment affects readiness (I23).
 func TestSlowFollowerIsSkipped(t *testing.T) {
+	t.Parallel()
+	for name, test := range map[string]slowFollowerCase{
+		"in the default environment": {defaultEnvironment: development, readiness: http.StatusServiceUnavailable, waitExitCode: 0},
+		"in another environment":     {defaultEnvironment: production, readiness: http.StatusOK, waitExitCode: 3},
+	} {
+		t.Run(name, test.run)
+	}
+}
+
+// slowFollowerCase says what clients see while a follower lags in development.
+type slowFollowerCase struct {
+	defaultEnvironment string
+	readiness          int
+	waitExitCode       int
+}
+
+func (test slowFollowerCase) run(t *testing.T) {
 	t.Parallel()
 	impatient := unattended()
 	impatient["StagingTimeout"] = "00:00:06"
-	c := startUnattended(t, harness.Options{Policies: map[string]harness.Section{development: impatient, production: unattended()}})
+	c := startUnattended(t, harness.Options{
+		Policies: map[string]harness.Section{development: impatient, production: unattended()},
+		Adjust: func(_ *harness.Node, settings harness.Section) {
+			settings["Api"].(harness.Section)["DefaultEnvironment"] = test.defaultEnvironment
+		},
+	})
 	follower := c.Others(c.Leader())[0]
 	commit, hold := commitHeld(t, c, follower, "Como")
 	nudging, stop := context.WithCancel(t.Context())
@@ -49,7 +73,16 @@ func TestSlowFollowerIsSkipped(t *testing.T) {
 			t.Fatalf("beside a follower that was skipped: %v", d)
 		}
 	}
-	if r := c.CLI("environment", "wait", development, "--commit", commit, "--timeout", "2s").Expect(t, 3); !strings.Contains(r.Err, follower.ID) {
+	harness.Eventually(t, harness.DeployWithin, func() error {
+		r, err := follower.Get(t.Context(), "/health/ready")
+		if err == nil && r.Code != test.readiness {
+			return fmt.Errorf("the follower's readiness check returns %d, want %d: %s", r.Code, test.readiness, r.Body)
+		}
+		return err
+	})
+	// The timeout exceeds the five seconds after which an outdated node becomes unready.
+	r := c.CLI("environment", "wait", development, "--commit", commit, "--timeout", "6s").Expect(t, test.waitExitCode)
+	if !strings.Contains(r.Err, follower.ID) {
 		t.Errorf("wait does not name the follower: %s", r.Err)
 	}
 	if !child.Running() {
@@ -58,6 +91,7 @@ func TestSlowFollowerIsSkipped(t *testing.T) {
 
 	hold.Release()
 	awaitCity(t, development, "Como", follower)
+	follower.AwaitReady()
 	awaitStatusLine(t, c, development, "Healthy", " Synced")
 	c.CheckJournals(development)
 }
