@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net/http"
 	"path/filepath"
+	"slices"
 	"strings"
 	"syscall"
 	"testing"
@@ -36,22 +37,33 @@ func leaves(t *testing.T, n *harness.Node, since int, says ...string) {
 	}
 }
 
-// startsAside restarts a node whose disk takes no writes, and checks that it serves its layers again and says why it does
-// nothing else.
-func startsAside(t *testing.T, n *harness.Node, says string) {
+// startUnwritable starts a node whose disk cannot be written, and checks that it logs the cause and serves its layers.
+func startUnwritable(t *testing.T, n *harness.Node, cause string) {
 	t.Helper()
-	n.Stop()
 	since := len(n.Log())
 	n.Start()
-	n.AwaitReady()
-	leaves(t, n, since, says)
-	if r, err := n.Get(t.Context(), "/health/ready"); err != nil || r.Code != http.StatusOK || !strings.Contains(string(r.Body), says) {
-		t.Errorf("the health of %s does not say %q: %+v, %v", n.ID, says, r, err)
-	}
+	leaves(t, n, since, cause)
+}
+
+// awaitReadiness waits until a node's readiness check has a status code, and contains all the texts.
+func awaitReadiness(t *testing.T, n *harness.Node, code int, texts ...string) {
+	t.Helper()
+	harness.Eventually(t, harness.StartWithin, func() error {
+		r, err := n.Get(t.Context(), "/health/ready")
+		if err != nil {
+			return err
+		}
+		missing := slices.ContainsFunc(texts, func(text string) bool { return !strings.Contains(string(r.Body), text) })
+		if r.Code != code || missing {
+			return fmt.Errorf("readiness of %s: got %d %s, want %d with %q", n.ID, r.Code, r.Body, code, texts)
+		}
+		return nil
+	})
 }
 
 // A node whose disk fails, is full or is read-only leaves the cluster, says why, and goes on serving. The other nodes
 // continue, and the node takes part again when its disk can be written: by itself, unless the file system has to be repaired.
+// It stays ready until the others serve a later version (I23).
 func TestFailingDisk(t *testing.T) {
 	c, disks := onDisks(t)
 	t.Run("fsync of the leader", func(t *testing.T) {
@@ -74,20 +86,38 @@ func TestFailingDisk(t *testing.T) {
 		n := follower(c)
 		since := len(n.Log())
 		must(t, disks[n.ID].Fill())
-		c.Repo.SetTitle(development, "a commit that has no room")
+		commit := c.Repo.SetTitle(development, "a commit that has no room")
 		leaves(t, n, since, "a write to this node's disk failed", "no space left on device")
-		startsAside(t, n, "no space left on device")
+		servedBy(t, c, commit, c.Others(n)...)
+		n.Stop()
+		startUnwritable(t, n, "no space left on device")
+		awaitReadiness(t, n, http.StatusServiceUnavailable, `"outdated"`, "no space left on device")
 		goesOn(t, c, n, func() { must(t, disks[n.ID].MakeRoom()) })
 	})
 	t.Run("read-only", func(t *testing.T) {
 		n := follower(c)
 		since := len(n.Log())
 		must(t, disks[n.ID].MakeReadOnly())
-		c.Repo.SetTitle(development, "a commit that must not be written")
+		commit := c.Repo.SetTitle(development, "a commit that must not be written")
 		leaves(t, n, since, "a write to this node's disk failed", "read-only file system")
-		startsAside(t, n, "read-only file system")
+		servedBy(t, c, commit, c.Others(n)...)
+		n.Stop()
+		startUnwritable(t, n, "read-only file system")
+		awaitReadiness(t, n, http.StatusServiceUnavailable, `"outdated"`, "read-only file system")
 		goesOn(t, c, n, func() {
 			n.Stop() // a file system in use cannot be repaired
+			must(t, disks[n.ID].Restore())
+		})
+	})
+	t.Run("read-only with the active version", func(t *testing.T) {
+		n := follower(c)
+		n.Stop()
+		must(t, disks[n.ID].MakeReadOnly())
+		startUnwritable(t, n, "read-only file system")
+		awaitReadiness(t, n, http.StatusOK, "read-only file system")
+		goesOn(t, c, n, func() {
+			awaitReadiness(t, n, http.StatusServiceUnavailable, `"outdated"`)
+			n.Stop()
 			must(t, disks[n.ID].Restore())
 		})
 	})
