@@ -176,6 +176,9 @@ func (x *exposureStory) gains(old, next version) (found []gain) {
 		audience := next.reach[id].audience
 		for c := range next.reach[id].cells {
 			known := x.standIn(c, old.town)
+			if x.onlyExtendsPattern(c, old.town, next.town) {
+				known = x.similarCell(c, old.Datasets[trails])
+			}
 			if old.find(known, public, audience) == "" {
 				g := gain{cell: c, layer: id, audience: audience}
 				g.risk, g.byData = x.leastRisk(g, known, old, next)
@@ -188,13 +191,31 @@ func (x *exposureStory) gains(old, next version) (found []gain) {
 
 // standIn returns the cell itself if a town has its row, and otherwise that of an earlier row of the same kind.
 func (x *exposureStory) standIn(c cell, t town) cell {
-	own := x.rows[c.serial]
-	d := t.Datasets[own.dataset]
+	d := t.Datasets[x.rows[c.serial].dataset]
 	if d == nil || slices.ContainsFunc(d.Rows, func(r record) bool { return r.Serial == c.serial }) {
 		return c
 	}
+	return x.similarCell(c, d)
+}
+
+// similarCell returns the same column of a dataset's first row that every filter treats like the cell's row.
+func (x *exposureStory) similarCell(c cell, d *dataset) cell {
+	own := x.rows[c.serial]
 	alike := slices.IndexFunc(d.Rows, func(r record) bool { return r.Status == own.Status && r.Zone == own.Zone })
 	return cell{d.Rows[alike].Serial, c.column}
+}
+
+// onlyExtendsPattern reports whether a cell is in a new file that layers read only through the existing pattern, and that
+// was never private in production. Adding such a file is a data update.
+func (x *exposureStory) onlyExtendsPattern(c cell, old, next town) bool {
+	name := x.rows[c.serial].dataset
+	for _, l := range next.inProduction() {
+		if l.Dataset == name {
+			return false
+		}
+	}
+	isNew := old.Datasets[trails] != nil && old.Datasets[name] == nil
+	return isNew && next.Datasets[name].Kind == inFolder && !x.remembered[c]
 }
 
 // leastRisk is the table of the design. known is the stand-in for the gained cell in the old version.
