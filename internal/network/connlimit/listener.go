@@ -99,10 +99,18 @@ func (l *Listener) makeRoomFor(host string) bool {
 	return len(l.hosts[host]) < l.limits.PerHost
 }
 
+// takeSlot takes a free slot even after Close, so that a server that stops still responds to what it has accepted (I14).
 func (l *Listener) takeSlot() bool {
-	if len(l.slots) == cap(l.slots) && !l.options.Queue {
-		return false
+	select {
+	case l.slots <- struct{}{}:
+		return true
+	default:
+		return l.options.Queue && l.awaitSlot()
 	}
+}
+
+// awaitSlot closes idle connections until it can take a slot. It gives up when the listener is closed.
+func (l *Listener) awaitSlot() bool {
 	for {
 		select {
 		case l.slots <- struct{}{}:

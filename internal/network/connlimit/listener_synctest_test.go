@@ -5,6 +5,7 @@ import (
 	"log/slog"
 	"net"
 	"net/http"
+	"slices"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -58,4 +59,19 @@ func TestQueuedConnectionWaitsUntilAnotherOrTheListenerIsClosed(t *testing.T) {
 			t.Errorf("at the limit, Accept returns %v", err)
 		}
 	})
+}
+
+// I14. The inner listener can return a connection while Close runs. The test has many, because select chooses at random.
+func TestCloseDropsNoConnectionWithinTheLimits(t *testing.T) {
+	const connections = 64
+	inner := &arrivals{addresses: slices.Repeat([]string{"192.0.2.1:1"}, connections)}
+	l := New(inner, Limits{Total: connections, PerHost: connections}, Options{Queue: true, Logger: slog.New(slog.DiscardHandler)})
+	if err := l.Close(); err != nil {
+		t.Fatal(err)
+	}
+	for accepted := range connections {
+		if _, err := l.Accept(); err != nil {
+			t.Fatalf("accepted %d of %d connections: %v", accepted, connections, err)
+		}
+	}
 }
