@@ -58,7 +58,7 @@ func (l Limits) Passes(c Change) bool {
 // multiplies reports whether the load grows the layer more than fivefold. A limit that allowed this would protect nothing.
 func (c Change) multiplies() bool {
 	const factor = 5
-	return c.After > factor*max(c.Before, mostAllowance)
+	return c.After > factor*max(c.Before, 1)
 }
 
 // boundsFor returns the bounds to suggest. If l has no bounds, boundsFor derives them from the published loads, and

@@ -58,6 +58,7 @@ func TestSuggestionFitsTheRecentLoads(t *testing.T) {
 
 		"a waiting empty table":   {Limits{}, []Change{waiting(step(300, 300, 0)), quiet}, "{}"},
 		"a waiting tenfold table": {Limits{}, []Change{waiting(step(300, 0, 2700)), quiet}, "{}"},
+		"a tiny tenfold table":    {Limits{}, []Change{waiting(step(2, 0, 18))}, "{}"},
 		"a waiting move abroad":   {Limits{}, []Change{waiting(abroad), quiet}, "{}"},
 
 		"a turnover":               {Limits{}, []Change{waiting(step(24, 6, 4))}, "{ bounds: { min: 12, max: 48, " + box + " }"},
