@@ -28,7 +28,7 @@ func TestSlowFollowerIsSkipped(t *testing.T) {
 	}
 }
 
-// slowFollowerCase says what clients see while a follower lags in development.
+// slowFollowerCase holds the cluster's default environment, and the expected HTTP status and exit code while the follower lags.
 type slowFollowerCase struct {
 	defaultEnvironment string
 	readiness          int
@@ -73,14 +73,8 @@ func (test slowFollowerCase) run(t *testing.T) {
 			t.Fatalf("beside a follower that was skipped: %v", d)
 		}
 	}
-	harness.Eventually(t, harness.DeployWithin, func() error {
-		r, err := follower.Get(t.Context(), "/health/ready")
-		if err == nil && r.Code != test.readiness {
-			return fmt.Errorf("the follower's readiness check returns %d, want %d: %s", r.Code, test.readiness, r.Body)
-		}
-		return err
-	})
-	// The timeout exceeds the five seconds after which an outdated node becomes unready.
+	follower.AwaitReadiness(t, harness.DeployWithin, test.readiness)
+	// An outdated node becomes unready after five seconds. Wait longer, to show that a ready follower stays ready.
 	r := c.CLI("environment", "wait", development, "--commit", commit, "--timeout", "6s").Expect(t, test.waitExitCode)
 	if !strings.Contains(r.Err, follower.ID) {
 		t.Errorf("wait does not name the follower: %s", r.Err)

@@ -12,6 +12,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"syscall"
@@ -216,6 +217,22 @@ func (n *Node) AwaitReady() {
 			return fmt.Errorf("%s is not running", n.ID)
 		}
 		return n.Ready(n.t.Context())
+	})
+}
+
+// AwaitReadiness polls /health/ready until the response has the given status code and its body contains every substring.
+func (n *Node) AwaitReadiness(t testing.TB, timeout time.Duration, code int, substrings ...string) {
+	t.Helper()
+	Eventually(t, timeout, func() error {
+		r, err := n.Get(t.Context(), "/health/ready")
+		if err != nil {
+			return err
+		}
+		missing := slices.ContainsFunc(substrings, func(s string) bool { return !strings.Contains(string(r.Body), s) })
+		if r.Code != code || missing {
+			return fmt.Errorf("readiness of %s: got %d %s, want %d with %q", n.ID, r.Code, r.Body, code, substrings)
+		}
+		return nil
 	})
 }
 

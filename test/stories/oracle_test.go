@@ -198,15 +198,16 @@ func (x *exposureStory) standIn(c cell, t town) cell {
 	return x.similarCell(c, d)
 }
 
-// similarCell returns the same column of a dataset's first row that every filter treats like the cell's row.
+// similarCell finds a row of d with the same status and zone as c's row, and returns its cell in c's column.
+// Filters test only status and zone, so they treat both rows alike.
 func (x *exposureStory) similarCell(c cell, d *dataset) cell {
 	own := x.rows[c.serial]
 	alike := slices.IndexFunc(d.Rows, func(r record) bool { return r.Status == own.Status && r.Zone == own.Zone })
 	return cell{d.Rows[alike].Serial, c.column}
 }
 
-// onlyExtendsPattern reports whether a cell is in a new file that layers read only through the existing pattern, and that
-// was never private in production. Adding such a file is a data update.
+// onlyExtendsPattern reports whether c comes from a new file that counts as an ordinary data update. Such a file matches
+// the existing path pattern, no layer names it directly, and production has not served the cell as private data.
 func (x *exposureStory) onlyExtendsPattern(c cell, old, next town) bool {
 	name := x.rows[c.serial].dataset
 	for _, l := range next.inProduction() {

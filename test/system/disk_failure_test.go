@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"net/http"
 	"path/filepath"
-	"slices"
 	"strings"
 	"syscall"
 	"testing"
@@ -45,22 +44,6 @@ func startUnwritable(t *testing.T, n *harness.Node, cause string) {
 	leaves(t, n, since, cause)
 }
 
-// awaitReadiness waits until a node's readiness check has a status code, and contains all the texts.
-func awaitReadiness(t *testing.T, n *harness.Node, code int, texts ...string) {
-	t.Helper()
-	harness.Eventually(t, harness.StartWithin, func() error {
-		r, err := n.Get(t.Context(), "/health/ready")
-		if err != nil {
-			return err
-		}
-		missing := slices.ContainsFunc(texts, func(text string) bool { return !strings.Contains(string(r.Body), text) })
-		if r.Code != code || missing {
-			return fmt.Errorf("readiness of %s: got %d %s, want %d with %q", n.ID, r.Code, r.Body, code, texts)
-		}
-		return nil
-	})
-}
-
 // A node whose disk fails, is full or is read-only leaves the cluster, says why, and goes on serving. The other nodes
 // continue, and the node takes part again when its disk can be written: by itself, unless the file system has to be repaired.
 // It stays ready until the others serve a later version (I23).
@@ -91,7 +74,7 @@ func TestFailingDisk(t *testing.T) {
 		servedBy(t, c, commit, c.Others(n)...)
 		n.Stop()
 		startUnwritable(t, n, "no space left on device")
-		awaitReadiness(t, n, http.StatusServiceUnavailable, `"outdated"`, "no space left on device")
+		n.AwaitReadiness(t, harness.StartWithin, http.StatusServiceUnavailable, `"outdated"`, "no space left on device")
 		goesOn(t, c, n, func() { must(t, disks[n.ID].MakeRoom()) })
 	})
 	t.Run("read-only", func(t *testing.T) {
@@ -103,7 +86,7 @@ func TestFailingDisk(t *testing.T) {
 		servedBy(t, c, commit, c.Others(n)...)
 		n.Stop()
 		startUnwritable(t, n, "read-only file system")
-		awaitReadiness(t, n, http.StatusServiceUnavailable, `"outdated"`, "read-only file system")
+		n.AwaitReadiness(t, harness.StartWithin, http.StatusServiceUnavailable, `"outdated"`, "read-only file system")
 		goesOn(t, c, n, func() {
 			n.Stop() // a file system in use cannot be repaired
 			must(t, disks[n.ID].Restore())
@@ -114,9 +97,9 @@ func TestFailingDisk(t *testing.T) {
 		n.Stop()
 		must(t, disks[n.ID].MakeReadOnly())
 		startUnwritable(t, n, "read-only file system")
-		awaitReadiness(t, n, http.StatusOK, "read-only file system")
+		n.AwaitReadiness(t, harness.StartWithin, http.StatusOK, "read-only file system")
 		goesOn(t, c, n, func() {
-			awaitReadiness(t, n, http.StatusServiceUnavailable, `"outdated"`)
+			n.AwaitReadiness(t, harness.StartWithin, http.StatusServiceUnavailable, `"outdated"`)
 			n.Stop()
 			must(t, disks[n.ID].Restore())
 		})

@@ -61,7 +61,7 @@ func TestQueuedConnectionWaitsUntilAnotherOrTheListenerIsClosed(t *testing.T) {
 	})
 }
 
-// I14. The inner listener can return a connection while Close runs. The test has many, because select chooses at random.
+// I14. The inner listener can return a connection while Close runs. One connection could pass by chance, so the test uses many.
 func TestCloseDropsNoConnectionWithinTheLimits(t *testing.T) {
 	const connections = 64
 	inner := &arrivals{addresses: slices.Repeat([]string{"192.0.2.1:1"}, connections)}
