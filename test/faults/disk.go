@@ -79,6 +79,14 @@ func (d *Disk) Restore() error {
 	if err := d.unmount(); err != nil {
 		return err
 	}
+	// A copy of the mount in another mount namespace would keep the failed file system alive, and mount would reuse it.
+	// Removing the mount point detaches all copies; see mount_namespaces(7).
+	if err := os.Remove(d.Path); err != nil {
+		return err
+	}
+	if err := os.Mkdir(d.Path, 0o700); err != nil {
+		return err
+	}
 	return d.mount()
 }
 

@@ -64,6 +64,30 @@ func TestPowerLoss(t *testing.T) {
 	}
 }
 
+// Tests that run in parallel create mount namespaces, each with a copy of the disk's mount.
+func TestRestoreWithAnotherMountNamespace(t *testing.T) {
+	for name, fail := range map[string]func(*Disk) error{"power loss": (*Disk).CutPower, "read-only": (*Disk).MakeReadOnly} {
+		t.Run(name, func(t *testing.T) {
+			d := newDisk(t)
+			other := exec.CommandContext(t.Context(), "sleep", "infinity")
+			other.SysProcAttr = &syscall.SysProcAttr{Unshareflags: syscall.CLONE_NEWNS}
+			if err := other.Start(); err != nil {
+				t.Fatal(err)
+			}
+			t.Cleanup(func() { _ = other.Wait() }) // the test's context kills it
+			if err := fail(d); err != nil {
+				t.Fatal(err)
+			}
+			if err := d.Restore(); err != nil {
+				t.Fatal(err)
+			}
+			if err := put(filepath.Join(d.Path, "file"), "content", true); err != nil {
+				t.Errorf("the restored disk is not writable: %v", err)
+			}
+		})
+	}
+}
+
 func TestFullAndReadOnlyDisk(t *testing.T) {
 	d := newDisk(t)
 	file := filepath.Join(d.Path, "file")
