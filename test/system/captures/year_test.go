@@ -253,7 +253,10 @@ func (m *scenario) spoilNightlyTables() {
 			goodLoad(broken.table)
 			c = m.take(broken.table, "AwaitingApproval", "--approver", "loader")
 			m.Honua(0, "", "capture", "approve", c.ID, "--approver", "ann")
+			beforeApproval := time.Now()
 			m.Honua(0, "is published", "capture", "approve", c.ID, "--approver", "bob")
+			// The leader reads a table again after an approval. That read must not be the one that publishes the next load.
+			m.awaitReadAfter("gis:"+broken.table, beforeApproval)
 		}
 		goodLoad(broken.table)
 		m.take(broken.table, "Published")
