@@ -3,10 +3,13 @@
 package recovery
 
 import (
+	"fmt"
 	"testing"
 
 	"github.com/honua-io/honua-gitops/test/harness"
 )
+
+const listIdentities = "honua cluster status -o json | jq -r '.clusterId, .servers[].incarnation'"
 
 func TestMachinesAreReplacedAndReinstalledWithoutGit(t *testing.T) {
 	t.Parallel()
@@ -34,15 +37,35 @@ func TestMachinesAreReplacedAndReinstalledWithoutGit(t *testing.T) {
 func TestNodesMoveToNewIPAddresses(t *testing.T) {
 	t.Parallel()
 	s := newSite(t, harness.Binary(t))
-	const identities = "honua cluster status -o json | jq -r '.clusterId, .servers[].incarnation'"
-	before := s.run(identities)
+	before := s.run(listIdentities)
 	s.run("for n in 1 2 3; do ssh 10.0.0.$n systemctl kill honua; ln -s 10.0.0.$n hosts/10.0.0.1$n; done")
 
 	s.run("for n in 1 2 3; do honua cluster add-node --dir prod node$n=10.0.0.1$n; done")
 	s.update(11, 12, 13)
 	s.awaitThreeVoters()
 	s.deploy("Bari", 11, 12, 13)
-	s.run(identities, before)
+	s.run(listIdentities, before)
+}
+
+func TestNodesMoveToNewIPAddressesOneAtATime(t *testing.T) {
+	t.Parallel()
+	s := newSite(t, harness.Binary(t))
+	before := s.run(listIdentities)
+	machines := []int{1, 2, 3}
+	for i, city := range []string{"Bari", "Como", "Enna"} {
+		n := i + 1
+		s.run(fmt.Sprintf("honua cluster ok-to-stop node%d --wait 1m", n))
+		s.run(fmt.Sprintf("ssh 10.0.0.%d systemctl stop honua", n))
+		s.run(fmt.Sprintf("ln -s 10.0.0.%[1]d hosts/10.0.0.1%[1]d", n))
+		s.run(fmt.Sprintf("honua cluster add-node --dir prod node%[1]d=10.0.0.1%[1]d", n))
+		machines[i] += 10
+		s.update(machines[i])
+		s.awaitThreeVoters()
+		s.deploy(city, machines...)
+	}
+	s.update(machines...)
+	s.awaitThreeVoters()
+	s.run(listIdentities, before)
 }
 
 func TestRestoreAfterLostLogsFollowsTheMovedRepository(t *testing.T) {
