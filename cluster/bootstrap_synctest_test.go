@@ -2,11 +2,15 @@ package cluster
 
 import (
 	"bytes"
+	"fmt"
+	"math/rand/v2"
 	"os"
 	"testing"
 	"time"
 
+	"github.com/honua-io/honua-gitops/cluster/internal/gossip"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
+	"github.com/honua-io/honua-gitops/test/memnet"
 )
 
 func TestThreeNodesBootstrapOneCluster(t *testing.T) {
@@ -82,6 +86,28 @@ func TestBootstrapWaitsForALateVoter(t *testing.T) {
 		a.start()
 		l.settle(a, b, c)
 	})
+}
+
+// A voter that is not a seed is announced by a UDP broadcast, which can miss a peer. That peer must learn of the voter
+// from a seed, without waiting 30 s or more for memberlist's own sync.
+func TestBootstrapSurvivesLostGossipBroadcasts(t *testing.T) {
+	for _, size := range []struct{ voters, seeds int }{{3, 1}, {5, 3}} {
+		t.Run(fmt.Sprint(size.voters, " voters"), func(t *testing.T) {
+			bubble(t, func(l *lab) {
+				l.net.SetWeather(memnet.Weather{Random: rand.New(rand.NewPCG(1, 1)), Loss: 1})
+				var ms []*machine
+				for i := range size.voters {
+					m := l.machine(fmt.Sprint("v", i+1))
+					m.cfg.BootstrapExpect = size.voters
+					m.cfg.Join = m.cfg.Join[:size.seeds]
+					ms = append(ms, m.start())
+					time.Sleep(100 * time.Millisecond)
+				}
+				l.eventually(2*gossip.RejoinInterval, "a leader is elected", func() bool { return l.leader() != nil })
+				l.settle(ms...)
+			})
+		})
+	}
 }
 
 // An initial voter that is restarted before it ran raft for the first time keeps its incarnation. Its peers, which may

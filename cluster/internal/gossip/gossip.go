@@ -155,7 +155,7 @@ func (g *Members) config(ctx context.Context) (*memberlist.Config, error) {
 	return c, err
 }
 
-// Rejoin periodically contacts the seeds that are not members.
+// Rejoin periodically exchanges member lists with peers, to find the nodes that this one is missing.
 func (g *Members) Rejoin(ctx context.Context) error {
 	ticker := time.NewTicker(RejoinInterval)
 	defer ticker.Stop()
@@ -164,9 +164,9 @@ func (g *Members) Rejoin(ctx context.Context) error {
 		if err := g.correctAddress(ctx); address.begins(err) && ctx.Err() == nil {
 			g.log.Warn("this node's address for gossip is not known", "error", err)
 		}
-		missing := g.missing()
-		if err := g.contact(ctx, missing); peers.begins(err) {
-			g.log.Warn("no gossip peer is reachable yet", "seeds", missing, "error", err)
+		targets := g.rejoinTargets()
+		if err := g.contact(ctx, targets); peers.begins(err) {
+			g.log.Warn("no gossip peer is reachable yet", "seeds", targets, "error", err)
 		}
 		select {
 		case <-ctx.Done():
@@ -221,15 +221,33 @@ func (g *Members) contact(ctx context.Context, seeds []string) error {
 	return nil
 }
 
-// missing returns the addresses of seeds and known peers, except those of this node and of live members.
-func (g *Members) missing() []string {
-	seeds := slices.Clone(g.cfg.Join)
-	if g.cfg.Known != nil {
-		seeds = append(seeds, g.cfg.Known()...)
+// rejoinTargets returns the addresses that Rejoin contacts. Until a node knows who is in its cluster, it cannot tell
+// whether it missed the broadcast about a voter that it needs to bootstrap. So it also contacts the live seeds.
+func (g *Members) rejoinTargets() []string {
+	if len(g.known()) == 0 {
+		return g.seeds()
 	}
+	return g.missing()
+}
+
+func (g *Members) known() []string {
+	if g.cfg.Known == nil {
+		return nil
+	}
+	return g.cfg.Known()
+}
+
+// seeds returns the addresses in Join and those of the known nodes, except this node's own.
+func (g *Members) seeds() []string {
+	seeds := slices.Concat(g.cfg.Join, g.known())
 	slices.Sort(seeds)
+	return slices.DeleteFunc(slices.Compact(seeds), func(seed string) bool { return seed == g.cfg.Self.Gossip })
+}
+
+// missing returns the seeds that are not live members.
+func (g *Members) missing() []string {
 	living := g.alive()
-	return slices.DeleteFunc(slices.Compact(seeds), func(seed string) bool { return seed == g.cfg.Self.Gossip || slices.Contains(living, seed) })
+	return slices.DeleteFunc(g.seeds(), func(seed string) bool { return slices.Contains(living, seed) })
 }
 
 // alive returns the gossip addresses of the other members that are alive.

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"log/slog"
 	"net"
+	"slices"
 	"strings"
 	"testing"
 
@@ -82,6 +83,19 @@ func TestJoinsNobody(t *testing.T) {
 		if g.JoinsNobody() != test.want {
 			t.Errorf("%s: %t", name, !test.want)
 		}
+	}
+}
+
+func TestRejoinSkipsLiveSeedsOnlyInACluster(t *testing.T) {
+	const live, absent = "127.0.34.2:3", "127.0.34.3:3"
+	g := newMembers(t, func(c *Config) { c.Join = []string{c.Self.Gossip, live, absent} })
+	g.put(Member{ID: "b", Status: MemberAlive, Gossip: live})
+	if got := g.rejoinTargets(); !slices.Equal(got, []string{live, absent}) {
+		t.Errorf("without a cluster: %v", got)
+	}
+	g.cfg.Known = func() []string { return []string{live} }
+	if got := g.rejoinTargets(); !slices.Equal(got, []string{absent}) {
+		t.Errorf("in a cluster: %v", got)
 	}
 }
 
