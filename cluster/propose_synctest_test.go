@@ -285,7 +285,7 @@ func TestFollowerRejectsLeaderOnlyCalls(t *testing.T) {
 	bubble(t, func(l *lab) {
 		l.three()
 		leader, follower := l.awaitLeader(), l.followers()[0]
-		if !leader.node.disk.Leads() || follower.node.disk.Leads() {
+		if !leader.node.disk.Replicates() || follower.node.disk.Replicates() {
 			l.t.Error("the disk of the leader does not know it, or that of a follower believes it")
 		}
 		if heard := leader.node.group.Contacts().Get(raft.ServerID(follower.cfg.NodeID)); heard.HeartbeatAt.IsZero() || heard.At.IsZero() {

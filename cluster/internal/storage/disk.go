@@ -36,11 +36,8 @@ type Disk struct {
 	Snapshots raft.SnapshotStore
 	// HasState means that this directory took part in a cluster before.
 	HasState bool
-	// Leads reports whether the node of this disk leads. It is set before raft starts, and nil if there is no node, as
-	// in a recovery.
-	Leads func() bool
-	// Replicates reports whether it leads, and needs a follower for each commit. If so, its transport has to call
-	// AwaitStored: see backgroundLog. It is set like Leads.
+	// Replicates reports whether the node leads, and needs a follower for each commit. If so, its transport has to call
+	// AwaitStored: see backgroundLog. It is set before Raft starts, and nil if there is no node, as in a recovery.
 	Replicates func() bool
 
 	checked    *checkedLog
@@ -92,7 +89,7 @@ func OpenWith(entries raft.LogStore, votes raft.StableStore, directory string, l
 	return d, nil
 }
 
-// openSnapshots reads the snapshots, and tells the log where the newest one ends.
+// openSnapshots reads the snapshots, and finds where the newest one ends.
 func (d *Disk) openSnapshots(directory string, log *slog.Logger, stop *failStop) error {
 	first, err := d.checked.FirstIndex()
 	if err != nil {
@@ -106,9 +103,9 @@ func (d *Disk) openSnapshots(directory string, log *slog.Logger, stop *failStop)
 	if err != nil {
 		return fmt.Errorf("%w: %w", failure.ErrDataDirectory, err)
 	}
-	snapshots := &checkedSnapshots{FileSnapshotStore: files, directory: directory, failStop: stop}
+	snapshots := &checkedSnapshots{FileSnapshotStore: files, directory: directory, failStop: stop, afterStore: d.DiscardStaleEntries}
 	d.Snapshots, d.snapshots = snapshots, snapshots
-	d.Log = &boundaryLog{LogStore: cache, end: &snapshots.ended, leads: d.leads}
+	d.Log = cache
 	if err := os.Chmod(filepath.Join(directory, SnapshotFolder), 0o700); err != nil {
 		return fmt.Errorf("%w: %w", failure.ErrDataDirectory, err)
 	}
@@ -127,8 +124,6 @@ func (d *Disk) Failure() error { return d.checked.failStop.failure() }
 
 // None returns the disk of a serve-only node. It can be neither read nor written.
 func None() *Disk { return &Disk{HasState: true, checked: &checkedLog{failStop: &failStop{}}} }
-
-func (d *Disk) leads() bool { return d.Leads != nil && d.Leads() }
 
 func (d *Disk) replicates() bool { return d.Replicates != nil && d.Replicates() }
 
@@ -160,10 +155,7 @@ func (d *Disk) Grown() <-chan struct{} { return d.checked.sizes.grown }
 
 // Uncovered returns the bytes of the entries up to an index that are in no snapshot.
 func (d *Disk) Uncovered(index uint64) int64 {
-	var covered uint64
-	if end := d.snapshots.ended.Load(); end != nil {
-		covered = end.index
-	}
+	covered, _ := d.SnapshotEnd()
 	return d.checked.sizes.between(covered, index)
 }
 

@@ -159,7 +159,7 @@ func (l *checkedLog) verify() error {
 	for index := first; index != 0 && index <= last; index++ {
 		var log raft.Log
 		if err := l.read(index, &log); errors.Is(err, raft.ErrLogNotFound) {
-			continue // a snapshot that was installed over an older log leaves a gap
+			continue // an older build left a gap when it installed a snapshot
 		} else if err != nil {
 			return err
 		}

@@ -1,60 +1,60 @@
 package storage
 
 import (
-	"bytes"
 	"errors"
-	"sync/atomic"
 
 	"github.com/hashicorp/raft"
 )
 
-// boundaryLog supplies the entry at which the newest snapshot ends. A leader sends the entries after a snapshot together
-// with the index and term of the entry before them. A follower that installed the snapshot does not have that entry. It
-// would refuse the same request a second time, for example because its first response was lost, and the leader would send
-// the same snapshot again and again (https://github.com/hashicorp/raft/issues/697). The last entry of a snapshot is
-// committed, so its index and term are enough to compare (Ongaro and Ousterhout, In Search of an Understandable Consensus
-// Algorithm, figure 13).
-type boundaryLog struct {
-	raft.LogStore
-	// end is the last entry of the newest snapshot, or nil.
-	end *atomic.Pointer[boundary]
-	// leads reports whether this node leads. A leader reads entries to send them, so it only gets real ones.
-	leads func() bool
-}
+// When the Raft library installs a snapshot, it keeps the follower's log even if that conflicts with the snapshot
+// (https://github.com/hashicorp/raft/issues/697). This file supplies the missing rules from figures 2 and 13 of Ongaro and
+// Ousterhout, In Search of an Understandable Consensus Algorithm.
 
 // boundary is the last entry that a snapshot covers.
 type boundary struct{ index, term uint64 }
 
-// boundaryMark marks, in its extensions, an entry that only stands for the end of a snapshot.
-var boundaryMark = []byte("the end of a snapshot")
-
-// GetLog returns an entry that has only an index and a term, if the newest snapshot ends there and the log does not
-// have that entry.
-func (l *boundaryLog) GetLog(index uint64, log *raft.Log) error {
-	err := l.LogStore.GetLog(index, log)
-	end := l.end.Load()
-	if end == nil || end.index != index || l.leads() {
-		return err
+// SnapshotEnd returns the index and term of the last entry in the newest snapshot, or zeros without a snapshot.
+func (d *Disk) SnapshotEnd() (index, term uint64) {
+	if end := d.snapshots.ended.Load(); end != nil {
+		return end.index, end.term
 	}
-	unreadable := err != nil && !errors.Is(err, raft.ErrLogNotFound)
-	matchesSnapshot := err == nil && log.Term == end.term
-	if unreadable || matchesSnapshot {
-		return err
-	}
-	*log = raft.Log{Index: end.index, Term: end.term, Type: raft.LogNoop, Extensions: boundaryMark}
-	return nil
+	return 0, 0
 }
 
-// errBoundary keeps a marked entry from being sent. A replication that began while this node led may read one after the
-// end of the leadership.
-var errBoundary = errors.New("this node leads no more")
-
-// Sendable refuses requests with an entry that stands for the end of a snapshot.
-func Sendable(args *raft.AppendEntriesRequest) error {
-	for _, entry := range args.Entries {
-		if entry.Type == raft.LogNoop && bytes.Equal(entry.Extensions, boundaryMark) {
-			return errBoundary
-		}
+// DiscardStaleEntries deletes the entries up to the end of the newest snapshot, unless the log has the snapshot's last
+// entry. Only that entry proves that those before it were committed. Without it they may be a deposed leader's, and
+// this node would replicate them as committed when it next leads (I3, I11).
+//
+// Later entries stay, because Raft caches the index of the last one. The leader's next entry replaces them.
+//
+// It runs after each snapshot. Call it before Raft starts too, because the process may have died in between.
+func (d *Disk) DiscardStaleEntries() error {
+	index, term := d.SnapshotEnd()
+	first, err := d.Log.FirstIndex()
+	if err != nil || first == 0 || first > index {
+		return err
 	}
-	return nil
+	var entry raft.Log
+	err = d.Log.GetLog(index, &entry)
+	if err != nil && !errors.Is(err, raft.ErrLogNotFound) {
+		return err
+	}
+	if err == nil && entry.Term == term {
+		return nil
+	}
+	return d.Log.DeleteRange(first, index)
+}
+
+// PrepareAppend adjusts a leader's request before this node's Raft handles it.
+func (d *Disk) PrepareAppend(request *raft.AppendEntriesRequest) {
+	// Raft would commit up to the end of this node's log, but entries beyond the request may be stale (I11).
+	lastMatching := request.PrevLogEntry + uint64(len(request.Entries))
+	request.LeaderCommitIndex = min(request.LeaderCommitIndex, lastMatching)
+
+	// Raft looks for the previous entry in the log, where the last one of a snapshot is missing or stale. It would refuse the
+	// request, and get the same snapshot again and again (I14). So compare with the snapshot here.
+	index, term := d.SnapshotEnd()
+	if request.PrevLogEntry == index && request.PrevLogTerm == term {
+		request.PrevLogEntry = 0 // makes Raft skip its comparison
+	}
 }

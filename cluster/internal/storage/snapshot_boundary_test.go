@@ -26,8 +26,11 @@ func (discarded) Release() {}
 
 // follower is a real raft on this package's storage, and a leader that the test plays.
 type follower struct {
-	t          *testing.T
-	disk       *Disk
+	t    *testing.T
+	disk *Disk
+	raft *raft.Raft
+	// commit is the commit index that the leader sends.
+	commit     uint64
 	leader     *raft.InmemTransport
 	self       raft.ServerAddress
 	group      raft.Configuration
@@ -52,6 +55,7 @@ func newFollower(t *testing.T) *follower {
 	if err != nil {
 		t.Fatal(err)
 	}
+	f.raft = r
 	t.Cleanup(func() {
 		if err := r.Shutdown().Error(); err != nil {
 			t.Error(err)
@@ -84,6 +88,8 @@ func (f *follower) send(previous, previousTerm uint64, count int, term uint64) b
 	for i := range count {
 		request.Entries = append(request.Entries, &raft.Log{Index: previous + uint64(i) + 1, Term: term, Type: raft.LogNoop})
 	}
+	request.LeaderCommitIndex = f.commit
+	f.disk.PrepareAppend(request) // as the transport does
 	var resp raft.AppendEntriesResponse
 	if err := f.leader.AppendEntries("follower", f.self, request, &resp); err != nil {
 		f.t.Fatal(err)
@@ -138,27 +144,44 @@ func TestEntriesAfterASnapshotReplaceOthers(t *testing.T) {
 	}
 }
 
-// The log has a placeholder for the last entry of a snapshot. It is never sent to followers, and a leader cannot even
-// read it.
-func TestEndOfASnapshotIsNotSent(t *testing.T) {
+// The follower has the entries 1 to 10 of term 1.
+func TestSnapshotKeepsOnlyAMatchingLog(t *testing.T) {
+	for name, test := range map[string]struct{ index, term, wantFirst uint64 }{
+		"match inside the log":       {5, 1, 1},
+		"match at the last entry":    {10, 1, 1},
+		"conflict inside the log":    {5, 2, 6},
+		"conflict at the last entry": {10, 2, 11},
+		"gap after the log":          {15, 2, 16},
+	} {
+		t.Run(name, func(t *testing.T) {
+			f := newFollower(t)
+			if !f.send(0, 0, 10, 1) {
+				t.Fatal("the first entries were refused")
+			}
+			f.install(test.index, test.term)
+			if !f.send(test.index, test.term, 1, 2) {
+				t.Fatal("the entry after the snapshot was refused")
+			}
+			if first, err := f.disk.Log.FirstIndex(); err != nil || first != test.wantFirst {
+				t.Errorf("the log begins at %d, want %d: %v", first, test.wantFirst, err)
+			}
+		})
+	}
+}
+
+// A leader reads its last index before it backs off, and its commit index afterwards. So a request without entries can
+// carry a commit index beyond the entries that the follower is known to share.
+func TestStaleEntriesAfterASnapshotAreNotCommitted(t *testing.T) {
 	f := newFollower(t)
-	f.install(100, 2)
-	var entry raft.Log
-	if err := f.disk.Log.GetLog(100, &entry); err != nil || entry.Term != 2 {
-		t.Fatalf("%+v, %v", entry, err)
+	if !f.send(0, 0, 10, 1) {
+		t.Fatal("the first entries were refused")
 	}
-	if Sendable(&raft.AppendEntriesRequest{Entries: []*raft.Log{{Index: 99, Type: raft.LogNoop}, &entry}}) == nil {
-		t.Error("it would be sent")
+	f.install(5, 2)
+	f.commit = 7
+	if !f.send(5, 2, 0, 2) {
+		t.Fatal("the request without entries was refused")
 	}
-	if err := Sendable(&raft.AppendEntriesRequest{Entries: []*raft.Log{{Index: 99, Type: raft.LogNoop}}}); err != nil {
-		t.Errorf("an entry that does no more than it says: %v", err)
-	}
-	f.disk.Leads = func() bool { return false }
-	if err := f.disk.Log.GetLog(100, &entry); err != nil {
-		t.Errorf("a follower does not find it: %v", err)
-	}
-	f.disk.Leads = func() bool { return true }
-	if err := f.disk.Log.GetLog(100, &entry); err == nil {
-		t.Error("a leader finds an entry that is not there")
+	if got := f.raft.CommitIndex(); got != 5 {
+		t.Errorf("the follower committed up to %d, want 5", got)
 	}
 }

@@ -36,6 +36,8 @@ type checkedSnapshots struct {
 	failStop  *failStop
 	// ended is the last entry of the newest snapshot.
 	ended atomic.Pointer[boundary]
+	// afterStore is called once a new snapshot is durable.
+	afterStore func() error
 	// bad has the snapshots that verify found damaged.
 	bad map[string]bool
 }
@@ -227,6 +229,6 @@ func (s *checkedSink) Close() error {
 			return err
 		}
 		s.store.ended.Store(&s.end)
-		return nil
+		return s.store.afterStore()
 	})
 }

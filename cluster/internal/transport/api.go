@@ -66,6 +66,8 @@ type Hooks struct {
 	LeaderHeard func(term uint64)
 	// RefusesEntries reports whether to keep a leader's entries from Raft. It can be nil.
 	RefusesEntries func(term uint64) bool
+	// PrepareAppend may change a leader's request before Raft gets it. It can be nil.
+	PrepareAppend func(*raft.AppendEntriesRequest)
 }
 
 // Listen opens the raft port. No traffic passes before Enable.
