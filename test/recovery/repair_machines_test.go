@@ -4,6 +4,7 @@ package recovery
 
 import (
 	"fmt"
+	"slices"
 	"testing"
 
 	"github.com/honua-io/honua-gitops/test/harness"
@@ -56,6 +57,8 @@ func TestNodesMoveToNewIPAddressesOneAtATime(t *testing.T) {
 		n := i + 1
 		s.run(fmt.Sprintf("honua cluster ok-to-stop node%d --wait 1m", n))
 		s.run(fmt.Sprintf("ssh 10.0.0.%d systemctl stop honua", n))
+		others := slices.Concat(machines[:i], machines[n:])
+		s.deploy(fmt.Sprint("Moving", n), others...)
 		s.run(fmt.Sprintf("ln -s 10.0.0.%[1]d hosts/10.0.0.1%[1]d", n))
 		s.run(fmt.Sprintf("honua cluster add-node --dir prod node%[1]d=10.0.0.1%[1]d", n))
 		machines[i] += 10
