@@ -42,6 +42,7 @@ func (s *sizes) add(logs ...*raft.Log) {
 func (s *sizes) remove(first, last uint64) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	first = max(first, 1) // Raft passes 0 if it found the log empty
 	from, to := s.after(first-1), s.after(last)
 	if from == 0 {
 		s.before = s.sum(to)

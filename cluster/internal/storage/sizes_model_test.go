@@ -23,7 +23,8 @@ func TestSizesAgainstModel(t *testing.T) {
 				s.add(entry)
 				model = append(model, int64(len(entry.Data)+len(entry.Extensions)))
 			case dice == 0:
-				s.remove(first, first+uint64(count)-1)
+				from := first * random.Uint64N(2) // 0 if Raft found the log empty, just before it grew
+				s.remove(from, first+uint64(count)-1)
 				first, model = first+uint64(count), model[count:]
 			default:
 				s.remove(next-uint64(count), next-1)
