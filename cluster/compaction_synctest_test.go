@@ -14,6 +14,7 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/honua-io/honua-gitops/cluster/internal/compaction"
@@ -75,6 +76,7 @@ func TestLogIsLimitedByItsBytes(t *testing.T) {
 			content, hash := dataFile(version, limit)
 			l.storeData(content, hash)
 			hashes = append(hashes, hash)
+			synctest.Wait() // compaction runs in the background, and does not hold writes back
 		}
 		away.start()
 		for _, m := range ms {
