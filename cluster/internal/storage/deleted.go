@@ -35,12 +35,12 @@ func (d *Disk) KeepLogFile(intact func() bool) (rewritten bool, err error) {
 // hasNewestSnapshot reports whether the newest snapshot, which a restart needs along with the log, is still on disk. It
 // also returns true if the node has never had a snapshot.
 func (d *Disk) hasNewestSnapshot() bool {
-	end := d.snapshots.ended.Load()
-	if end == nil || end.index == 0 {
+	index, _ := d.SnapshotEnd()
+	if index == 0 {
 		return true
 	}
 	snapshots, err := d.Snapshots.List() // the newest first
-	return err == nil && len(snapshots) > 0 && snapshots[0].Index >= end.index
+	return err == nil && len(snapshots) > 0 && snapshots[0].Index >= index
 }
 
 // inPlace returns an error unless f.path still refers to the open file.
