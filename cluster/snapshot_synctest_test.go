@@ -9,6 +9,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/test/wait"
 )
 
@@ -32,7 +33,7 @@ func TestSnapshotReplacesUncommittedEntries(t *testing.T) {
 				common := old.lastIndex()
 				l.net.Isolate(old.ip, others[0].ip, others[1].ip)
 				old.appendUncommitted(20)
-				// The first successor has a pending request that would overwrite those entries, so replace it too.
+				// Change the leader again, or its pending AppendEntries request would repair the log without a snapshot.
 				l.transferAndDrain("")
 				leader := l.awaitLeader()
 				leader.compactAt(uint64(int(old.lastIndex()) + offset))
@@ -67,30 +68,43 @@ func TestRestartDiscardsStaleEntries(t *testing.T) {
 	})
 }
 
-// A snapshot that was damaged on its way has a valid checksum here, and has replaced the log. The node must not vote with
-// only the older snapshot, because it has acknowledged later entries (I3).
+// A follower computes a snapshot's checksum on receipt, so an unreadable snapshot can still replace its log. The node must
+// not start from an older snapshot then, because it has acknowledged later entries (I3).
 func TestUnreadableSnapshotWithoutALogPreventsTheStart(t *testing.T) {
-	bubble(t, func(l *lab) {
-		l.three()
-		m := l.awaitLeader()
-		m.compactAt(m.lastIndex() + 5)
-		m.mustPropose("acknowledged")
-		group := m.node.group
-		configuration := group.Raft().GetConfiguration().Configuration()
-		sink, err := m.node.disk.Snapshots.Create(raft.SnapshotVersionMax, m.lastIndex()+100, m.node.Status().Term, configuration, 1, group.Transport())
-		if err != nil {
-			l.t.Fatal(err)
-		}
-		if err := sink.Close(); err != nil {
-			l.t.Fatal(err)
-		}
-		m.kill()
-		m.start()
-		l.eventually(30*time.Second, "the node exits", func() bool { return m.ended() != nil })
-		if err := m.ended(); !errors.Is(err, ErrDamagedSnapshot) {
-			l.t.Errorf("the node exits with: %v", err)
-		}
-	})
+	for name, test := range map[string]struct {
+		content string
+		want    error
+	}{
+		"damaged":      {"", ErrDamagedSnapshot},
+		"newer format": {"HONUASNP\x00\x00\xff\xff", fsm.ErrSnapshotFormat},
+	} {
+		t.Run(name, func(t *testing.T) {
+			bubble(t, func(l *lab) {
+				l.three()
+				m := l.awaitLeader()
+				m.compactAt(m.lastIndex() + 5)
+				m.mustPropose("acknowledged")
+				group := m.node.group
+				configuration := group.Raft().GetConfiguration().Configuration()
+				sink, err := m.node.disk.Snapshots.Create(raft.SnapshotVersionMax, m.lastIndex()+100, m.node.Status().Term, configuration, 1, group.Transport())
+				if err != nil {
+					l.t.Fatal(err)
+				}
+				if _, err := sink.Write([]byte(test.content)); err != nil {
+					l.t.Fatal(err)
+				}
+				if err := sink.Close(); err != nil {
+					l.t.Fatal(err)
+				}
+				m.kill()
+				m.start()
+				l.eventually(30*time.Second, "the node exits", func() bool { return m.ended() != nil })
+				if err := m.ended(); !errors.Is(err, test.want) {
+					l.t.Errorf("the node exits with: %v", err)
+				}
+			})
+		})
+	}
 }
 
 // Operators compare these positions to choose the node to recover from.
