@@ -37,7 +37,7 @@ type Disk struct {
 	// HasState means that this directory took part in a cluster before.
 	HasState bool
 	// Replicates reports whether the node leads, and needs a follower for each commit. If so, its transport has to call
-	// AwaitStored: see backgroundLog. It is set before Raft starts, and nil if there is no node, as in a recovery.
+	// AwaitStored: see backgroundLog. Set this field before Raft starts. Offline commands leave it nil.
 	Replicates func() bool
 
 	checked    *checkedLog

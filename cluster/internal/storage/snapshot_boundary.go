@@ -6,8 +6,8 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// When the Raft library installs a snapshot, it keeps the follower's log even if that conflicts with the snapshot
-// (https://github.com/hashicorp/raft/issues/697). This file supplies the missing rules from figures 2 and 13 of Ongaro and
+// After a follower installs a snapshot, hashicorp/raft keeps log entries that conflict with the snapshot
+// (https://github.com/hashicorp/raft/issues/697). This file implements the missing rules from figures 2 and 13 of Ongaro and
 // Ousterhout, In Search of an Understandable Consensus Algorithm.
 
 // boundary is the last entry that a snapshot covers.
@@ -45,16 +45,17 @@ func (d *Disk) DiscardStaleEntries() error {
 	return d.Log.DeleteRange(first, index)
 }
 
-// PrepareAppend adjusts a leader's request before this node's Raft handles it.
+// PrepareAppend rewrites an incoming AppendEntries request, so that the follower accepts the entries after its snapshot
+// and never commits stale ones.
 func (d *Disk) PrepareAppend(request *raft.AppendEntriesRequest) {
 	// Raft would commit up to the end of this node's log, but entries beyond the request may be stale (I11).
 	lastMatching := request.PrevLogEntry + uint64(len(request.Entries))
 	request.LeaderCommitIndex = min(request.LeaderCommitIndex, lastMatching)
 
-	// Raft looks for the previous entry in the log, where the last one of a snapshot is missing or stale. It would refuse the
-	// request, and get the same snapshot again and again (I14). So compare with the snapshot here.
+	// Raft's consistency check compares the previous entry with the log, which may lack the snapshot's last entry. The
+	// follower would reject the request, and the leader would resend the snapshot in a loop (I14).
 	index, term := d.SnapshotEnd()
 	if request.PrevLogEntry == index && request.PrevLogTerm == term {
-		request.PrevLogEntry = 0 // makes Raft skip its comparison
+		request.PrevLogEntry = 0 // makes Raft skip the check
 	}
 }

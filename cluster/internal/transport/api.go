@@ -66,7 +66,7 @@ type Hooks struct {
 	LeaderHeard func(term uint64)
 	// RefusesEntries reports whether to keep a leader's entries from Raft. It can be nil.
 	RefusesEntries func(term uint64) bool
-	// PrepareAppend may change a leader's request before Raft gets it. It can be nil.
+	// PrepareAppend can modify each incoming AppendEntries request before Raft handles it. The hook is optional.
 	PrepareAppend func(*raft.AppendEntriesRequest)
 }
 
