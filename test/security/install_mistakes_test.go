@@ -20,6 +20,31 @@ func TestMistypedAddNodeCanBeUndone(t *testing.T) {
 	w.run(`test -z "$(find prod -perm /077 ! -name '*.pem')"`)
 }
 
+func TestChangeOfRoleIsReported(t *testing.T) {
+	t.Parallel()
+	w := newWorkstation(t)
+	addNode2 := "honua cluster add-node --dir prod" + w.specs(2)
+	w.run(initProd + w.specs(1) + "; " + installNode(1) + " --new-cluster")
+	w.run(addNode2 + " --replica; " + installNode(2))
+	if out := w.run(addNode2 + " --replica; " + installNode(2)); strings.Contains(out, "Warning") {
+		t.Errorf("a warning although the role is the same:\n%s", out)
+	}
+	w.start(1)
+	w.start(2)
+	w.awaitMembers(1, 1, 1)
+
+	w.run(addNode2, "changes node2 from a read replica to a voter", "add-node --dir DIR"+w.specs(2)+" --replica")
+	w.run(installNode(2), "the archive is for a voter, but this node stays a read replica", "set Cluster.Voter")
+
+	w.run(`sed -i.bak 's/"Voter": false/"Voter": true/' host2/etc/honua/appsettings.Production.json`)
+	w.nodes[2].Kill()
+	w.start(2)
+	w.awaitMembers(1, 2, 0)
+
+	w.run(addNode2+" --replica", "changes node2 from a voter to a read replica")
+	w.run(installNode(2), "the archive is for a read replica, but this node stays a voter")
+}
+
 func TestWrongBranchNamesARemedyThatWorks(t *testing.T) {
 	t.Parallel()
 	w := newWorkstation(t)

@@ -28,6 +28,17 @@ func TestHostMustLeadToThisMachine(t *testing.T) {
 	}
 }
 
+func TestAdviceForAWrongHostKeepsPortAndRole(t *testing.T) {
+	for want, node := range map[string]nodearchive.Node{
+		"honua cluster add-node --dir DIR node1=HOST:7700\n":              {Name: "node1", Port: 7700},
+		"honua cluster add-node --dir DIR replica1=HOST:8800 --replica\n": {Name: "replica1", Port: 8800, Replica: true},
+	} {
+		if err := matchHost(node, []net.IP{net.ParseIP("192.0.2.2")}, nil); !strings.Contains(fmt.Sprint(err), want) {
+			t.Errorf("got %v, want %q", err, want)
+		}
+	}
+}
+
 func TestCertificateMustBeValidNow(t *testing.T) {
 	now := time.Now()
 	for want, certificate := range map[string]*x509.Certificate{

@@ -36,7 +36,7 @@ func (in *installer) preflight(ctx context.Context, settings []byte) error {
 			return err
 		}
 	}
-	return checkPorts(ctx, parsed)
+	return checkPorts(ctx, in.archive.Node, parsed)
 }
 
 func checkHost(ctx context.Context, node nodearchive.Node) error {
@@ -46,7 +46,7 @@ func checkHost(ctx context.Context, node nodearchive.Node) error {
 	resolved, err := net.DefaultResolver.LookupIP(ctx, "ip", node.Host)
 	if err != nil {
 		return fmt.Errorf("the host of %s cannot be resolved: %w\n"+
-			"Add it to the DNS, or correct it with: honua cluster add-node --dir DIR %[1]s=HOST", node.Name, err)
+			"Add it to the DNS, or correct it with: %s", node.Name, err, correctHostCommand(node))
 	}
 	interfaces, err := net.InterfaceAddrs()
 	if err != nil {
@@ -73,11 +73,16 @@ func matchHost(node nodearchive.Node, resolved []net.IP, interfaces []net.Addr) 
 		own = append(own, network.IP.String())
 	}
 	return fmt.Errorf("this archive is for %s at %s, but this machine has the IP addresses %s\n"+
-		"Use this machine's archive, or correct the host with: honua cluster add-node --dir DIR %[1]s=HOST\n"+
-		"Behind NAT, pass --skip-host-check", node.Name, node.Host, strings.Join(own, ", "))
+		"Use this machine's archive, or correct the host with: %s\n"+
+		"Behind NAT, pass --skip-host-check", node.Name, node.Host, strings.Join(own, ", "), correctHostCommand(node))
 }
 
-func checkPorts(ctx context.Context, c *config.Config) error {
+// correctHostCommand returns the command that changes a node's host, and keeps its ports and its role.
+func correctHostCommand(node nodearchive.Node) string {
+	return node.AddCommand(fmt.Sprintf("HOST:%d", node.Port))
+}
+
+func checkPorts(ctx context.Context, node nodearchive.Node, c *config.Config) error {
 	var listen net.ListenConfig
 	var problems []error
 	addresses := []string{c.API.GRPCAddress, c.Cluster.RaftAddress, c.Cluster.GossipAddress, c.API.HTTPAddress, c.ConsoleAddress()}
@@ -93,8 +98,8 @@ func checkPorts(ctx context.Context, c *config.Config) error {
 		err = conn.Close()
 	}
 	if err := errors.Join(append(problems, err)...); err != nil {
-		return fmt.Errorf("%w\nStop the process that uses the port (sudo ss -tulpn shows it), or move the node's ports with: "+
-			"honua cluster add-node --dir DIR %s=HOST:PORT", err, c.Cluster.NodeID)
+		return fmt.Errorf("%w\nStop the process that uses the port (sudo ss -tulpn shows it), or move the node's ports with: %s",
+			err, node.AddCommand("HOST:PORT"))
 	}
 	return nil
 }

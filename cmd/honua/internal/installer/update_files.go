@@ -32,6 +32,11 @@ func (in *installer) updateFiles(ctx context.Context, settings *config.Config) e
 			return err
 		}
 	}
+	// The role may have been changed on the machine, and a renewal must not change the size of the quorum.
+	if in.archive.Node.Replica != installed.Node.Replica {
+		in.say("Warning: the archive is for a %s, but this node stays a %s. To change that, set Cluster.Voter in %s, and restart it.",
+			in.archive.Node.Role(), installed.Node.Role(), in.layout.Settings())
+	}
 	if err := in.createAccount(ctx); err != nil {
 		return err
 	}
@@ -58,6 +63,7 @@ func (in *installer) readInstalled(settings *config.Config) (installed nodearchi
 	_, port, _ := net.SplitHostPort(settings.API.GRPCAddress) // the settings are valid
 	installed.Node.Port, _ = strconv.Atoi(port)
 	installed.Node.Host = settings.Cluster.AdvertiseHost
+	installed.Node.Replica = !settings.Cluster.Voter
 	installed.Shared, err = os.ReadFile(in.layout.Etc(receivedSettings))
 	if errors.Is(err, fs.ErrNotExist) { // releases before 0.11.0 kept no copy
 		installed.Shared = []byte("{}")

@@ -85,5 +85,22 @@ func (n Node) Ports() Ports {
 // Endpoint returns the node's host:port for one of its ports.
 func (n Node) Endpoint(port int) string { return net.JoinHostPort(n.Host, strconv.Itoa(port)) }
 
+// Role returns "voter" or "read replica".
+func (n Node) Role() string {
+	if n.Replica {
+		return "read replica"
+	}
+	return "voter"
+}
+
+// AddCommand returns the command that moves the node to an endpoint, HOST or HOST:PORT, and keeps its role.
+func (n Node) AddCommand(endpoint string) string {
+	command := "honua cluster add-node --dir DIR " + n.Name + "=" + endpoint
+	if n.Replica {
+		command += " --replica"
+	}
+	return command
+}
+
 // Loopback reports whether only its own machine can reach the node.
 func (n Node) Loopback() bool { return n.Host == "localhost" || net.ParseIP(n.Host).IsLoopback() }

@@ -9,7 +9,7 @@ import (
 
 // Installed describes a node that an archive updates.
 type Installed struct {
-	// Node has its present host and port.
+	// Node has its present host, port and role.
 	Node Node
 	// Settings is its settings file.
 	Settings []byte

@@ -26,8 +26,9 @@ func newClusterAddNodeCommand(s *cli.Session) *cobra.Command {
 		Use:   "add-node --dir DIR NAME=HOST[:PORT]",
 		Short: "Write the install archive for a new or replacement node",
 		Long: `Write the install archive for a node that can only join the existing cluster, and add the node to the other archives
-and to your context. To replace a machine, pass the name of its node with the new host. In a terminal, the command
-asks before it replaces a node. The old key stays in DIR/replaced, and is used again if the node returns to its host.
+and to your context. To replace a machine, pass the name of its node with the new host, and repeat its port and
+--replica if it had them. In a terminal, the command asks before it replaces a node. The old key stays in DIR/replaced,
+and is used again if the node returns to its host.
 
 The node gets the settings in DIR/settings.json. If you have changed the settings of the other nodes, update that file
 first.`,
@@ -74,6 +75,10 @@ first.`,
 func confirmReplacement(s *cli.Session, old, next nodearchive.Node, yes bool) error {
 	fmt.Fprintf(s.Err, "%s already exists at %s. This replaces it with a machine at %s.\n",
 		old.Name, old.Endpoint(old.Port), next.Endpoint(next.Port))
+	if old.Replica != next.Replica {
+		fmt.Fprintf(s.Err, "Warning: this changes %s from a %s to a %s. To keep its role, run: %s\n",
+			old.Name, old.Role(), next.Role(), old.AddCommand(next.Endpoint(next.Port)))
+	}
 	if yes || !s.Interactive {
 		return nil
 	}
