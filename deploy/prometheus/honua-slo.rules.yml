@@ -72,7 +72,7 @@ groups:
         annotations:
           summary: "{{ $labels.job }}: requests are slow, the month's budget is gone in two days"
           description: "{{ $value | humanizePercentage }} of the requests of the last hour took more than 500 ms"
-          remedy: "the data sources, or too few nodes: see docs/operations/monitoring.md"
+          remedy: "the data sources, or too few nodes: see docs/operations/scaling.md#overload"
 
       - alert: HonuaLatencyBurnsSlowly
         expr: job:honua_ogc_slow:ratio_rate6h > 6 * 0.01 and job:honua_ogc_slow:ratio_rate30m > 6 * 0.01
@@ -82,4 +82,4 @@ groups:
         annotations:
           summary: "{{ $labels.job }}: requests are slow, the month's budget is gone in five days"
           description: "{{ $value | humanizePercentage }} of the requests of the last six hours took more than 500 ms"
-          remedy: "the data sources, or too few nodes: see docs/operations/monitoring.md"
+          remedy: "the data sources, or too few nodes: see docs/operations/scaling.md#overload"

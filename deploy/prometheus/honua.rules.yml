@@ -1,4 +1,4 @@
-# Alerts of Honua GitOps. docs/operations/monitoring.md says what each means and what to do.
+# Alerts of Honua GitOps. Each has a remedy. docs/operations/monitoring.md says how to load them.
 #
 # The counts of deployments are replicated: every node exports the same value, so rules take the maximum of the
 # nodes and never their sum. `job` tells clusters apart; each is scraped as a job of its own.
@@ -84,7 +84,7 @@ groups:
         annotations:
           summary: "Honua node {{ $labels.instance }} does not answer"
           description: "Prometheus has not been able to scrape it for two minutes"
-          remedy: "systemctl status honua on that machine; honua cluster status from another"
+          remedy: "read the node's log; see docs/operations/troubleshooting.md#a-node-is-down"
 
       - alert: HonuaNotScraped
         expr: absent(honua_build_info)
@@ -104,7 +104,7 @@ groups:
         annotations:
           summary: "The cluster {{ $labels.job }} has no quorum"
           description: "Nothing can be deployed or decided; the nodes serve what they have"
-          remedy: "start nodes until a majority of the voters reach each other; see docs/operations/troubleshooting.md, no-leader"
+          remedy: "start nodes until a majority of the voters reach each other; see docs/operations/troubleshooting.md#no-leader"
 
       - alert: HonuaNoLeader
         expr: honua_raft_has_leader == 0
@@ -137,8 +137,8 @@ groups:
           severity: critical
         annotations:
           summary: "Honua node {{ $labels.instance }} has halted"
-          description: "It cannot safely apply a log entry or read a file, and keeps serving its last version"
-          remedy: "its log messages and /health/ready name the cause; see docs/operations/troubleshooting.md, halted"
+          description: "It cannot safely apply a log entry or read a file"
+          remedy: "its log names the cause; see docs/operations/troubleshooting.md#a-node-exits-or-reports-corruption"
 
       - alert: HonuaNodeBehind
         expr: |-
@@ -253,7 +253,7 @@ groups:
         annotations:
           summary: "Certificate {{ $labels.file }} of {{ $labels.instance }} expires in less than 14 days"
           description: "In {{ $value | humanizeDuration }}"
-          remedy: "replace the file; the node reloads it automatically"
+          remedy: "renew it; see docs/operations/maintenance.md#renew-certificates"
 
       - alert: HonuaCertificateExpiry
         expr: |
@@ -266,7 +266,7 @@ groups:
         annotations:
           summary: "Certificate {{ $labels.file }} of {{ $labels.instance }} has expired, or expires in less than two days"
           description: "In {{ $value | humanizeDuration }}; after that, clients and nodes cannot connect to this node"
-          remedy: "replace the file now; the node reloads it automatically"
+          remedy: "renew it now; see docs/operations/maintenance.md#renew-certificates"
 
       - alert: HonuaDiskFilling
         expr: min by (job, instance, directory) (honua_disk_free_bytes / honua_disk_size_bytes) < 0.15
@@ -276,7 +276,7 @@ groups:
         annotations:
           summary: "The disk of {{ $labels.instance }} ({{ $labels.directory }}) has less than 15 % free"
           description: "{{ $value | humanizePercentage }} free"
-          remedy: "free disk space before the Raft log fills the disk"
+          remedy: "free disk space before the Raft log fills the disk; see docs/operations/troubleshooting.md#the-disk-is-full"
 
       - alert: HonuaDiskFull
         expr: min by (job, instance, directory) (honua_disk_free_bytes / honua_disk_size_bytes) < 0.05
@@ -286,7 +286,7 @@ groups:
         annotations:
           summary: "The disk of {{ $labels.instance }} ({{ $labels.directory }}) has less than 5 % free"
           description: "{{ $value | humanizePercentage }} free; a node that cannot write takes no part in the cluster"
-          remedy: "free disk space now"
+          remedy: "free disk space now; see docs/operations/troubleshooting.md#the-disk-is-full"
 
       - alert: HonuaNotificationsStuck
         expr: max by (job, target) (honua_notification_lag_seconds) > 15 * 60

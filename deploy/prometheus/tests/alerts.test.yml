@@ -195,7 +195,7 @@ tests:
             exp_annotations:
               summary: 'Honua node node1:5000 does not answer'
               description: 'Prometheus has not been able to scrape it for two minutes'
-              remedy: 'systemctl status honua on that machine; honua cluster status from another'
+              remedy: 'read the node's log; see docs/operations/troubleshooting.md#a-node-is-down'
 
   - name: HonuaNodeDown does not fire, one scrape that failed, and a machine of somebody else
     interval: 1m
@@ -246,7 +246,7 @@ tests:
             exp_annotations:
               summary: 'The cluster honua has no quorum'
               description: 'Nothing can be deployed or decided; the nodes serve what they have'
-              remedy: 'start nodes until a majority of the voters reach each other; see docs/operations/troubleshooting.md, no-leader'
+              remedy: 'start nodes until a majority of the voters reach each other; see docs/operations/troubleshooting.md#no-leader'
 
   - name: HonuaQuorumLost does not fire, one node that is cut off
     interval: 1m
@@ -323,8 +323,8 @@ tests:
           - exp_labels: {severity: 'critical', job: 'honua', instance: 'node1:5000'}
             exp_annotations:
               summary: 'Honua node node1:5000 has halted'
-              description: 'It cannot safely apply a log entry or read a file, and keeps serving its last version'
-              remedy: 'its log messages and /health/ready name the cause; see docs/operations/troubleshooting.md, halted'
+              description: 'It cannot safely apply a log entry or read a file'
+              remedy: 'its log names the cause; see docs/operations/troubleshooting.md#a-node-exits-or-reports-corruption'
 
   - name: HonuaNodeHalted does not fire
     interval: 1m
@@ -602,7 +602,7 @@ tests:
             exp_annotations:
               summary: 'Certificate /etc/honua/node.pem of node1:5000 expires in less than 14 days'
               description: 'In 9d 23h 40m 0s'
-              remedy: 'replace the file; the node reloads it automatically'
+              remedy: 'renew it; see docs/operations/maintenance.md#renew-certificates'
 
   - name: HonuaCertificateExpiresSoon does not fire, thirty days are left
     interval: 1m
@@ -625,7 +625,7 @@ tests:
             exp_annotations:
               summary: 'Certificate /etc/honua/node.pem of node1:5000 has expired, or expires in less than two days'
               description: 'In 23h 40m 0s; after that, clients and nodes cannot connect to this node'
-              remedy: 'replace the file now; the node reloads it automatically'
+              remedy: 'renew it now; see docs/operations/maintenance.md#renew-certificates'
 
   - name: "HonuaCertificateExpiry does not fire, ten days are left: a warning"
     interval: 1m
@@ -659,7 +659,7 @@ tests:
             exp_annotations:
               summary: 'The disk of node1:5000 (cluster) has less than 15 % free'
               description: '10% free'
-              remedy: 'free disk space before the Raft log fills the disk'
+              remedy: 'free disk space before the Raft log fills the disk; see docs/operations/troubleshooting.md#the-disk-is-full'
 
   - name: HonuaDiskFilling does not fire
     interval: 1m
@@ -684,7 +684,7 @@ tests:
             exp_annotations:
               summary: 'The disk of node1:5000 (cluster) has less than 5 % free'
               description: '2% free; a node that cannot write takes no part in the cluster'
-              remedy: 'free disk space now'
+              remedy: 'free disk space now; see docs/operations/troubleshooting.md#the-disk-is-full'
 
   - name: HonuaDiskFull does not fire, a warning is enough
     interval: 1m

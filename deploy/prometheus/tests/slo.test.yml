@@ -66,7 +66,7 @@ tests:
             exp_annotations:
               summary: 'honua: requests are slow, the month''s budget is gone in two days'
               description: '20% of the requests of the last hour took more than 500 ms'
-              remedy: 'the data sources, or too few nodes: see docs/operations/monitoring.md'
+              remedy: 'the data sources, or too few nodes: see docs/operations/scaling.md#overload'
 
   - name: HonuaLatencyBurnsFast does not fire, one request of a hundred
     interval: 1m
@@ -91,7 +91,7 @@ tests:
             exp_annotations:
               summary: 'honua: requests are slow, the month''s budget is gone in five days'
               description: '10% of the requests of the last six hours took more than 500 ms'
-              remedy: 'the data sources, or too few nodes: see docs/operations/monitoring.md'
+              remedy: 'the data sources, or too few nodes: see docs/operations/scaling.md#overload'
 
   - name: HonuaLatencyBurnsSlowly does not fire, one request of a hundred
     interval: 1m

@@ -82,8 +82,7 @@ spec:
     - alert: HonuaNodeDown
       annotations:
         description: Prometheus has not been able to scrape it for two minutes
-        remedy: systemctl status honua on that machine; honua cluster status from
-          another
+        remedy: read the node's log; see docs/operations/troubleshooting.md#a-node-is-down
         summary: Honua node {{ $labels.instance }} does not answer
       expr: up{job=~"honua.*"} == 0
       for: 2m
@@ -103,8 +102,7 @@ spec:
       annotations:
         description: Nothing can be deployed or decided; the nodes serve what they
           have
-        remedy: start nodes until a majority of the voters reach each other; see docs/operations/troubleshooting.md,
-          no-leader
+        remedy: start nodes until a majority of the voters reach each other; see docs/operations/troubleshooting.md#no-leader
         summary: The cluster {{ $labels.job }} has no quorum
       expr: max by (job) (honua_raft_has_quorum) == 0
       for: 1m
@@ -135,10 +133,8 @@ spec:
         severity: warning
     - alert: HonuaNodeHalted
       annotations:
-        description: It cannot safely apply a log entry or read a file, and keeps
-          serving its last version
-        remedy: its log messages and /health/ready name the cause; see docs/operations/troubleshooting.md,
-          halted
+        description: It cannot safely apply a log entry or read a file
+        remedy: its log names the cause; see docs/operations/troubleshooting.md#a-node-exits-or-reports-corruption
         summary: Honua node {{ $labels.instance }} has halted
       expr: honua_raft_halted == 1
       for: 0m
@@ -257,7 +253,7 @@ spec:
     - alert: HonuaCertificateExpiresSoon
       annotations:
         description: In {{ $value | humanizeDuration }}
-        remedy: replace the file; the node reloads it automatically
+        remedy: renew it; see docs/operations/maintenance.md#renew-certificates
         summary: Certificate {{ $labels.file }} of {{ $labels.instance }} expires
           in less than 14 days
       expr: |
@@ -271,7 +267,7 @@ spec:
       annotations:
         description: In {{ $value | humanizeDuration }}; after that, clients and nodes
           cannot connect to this node
-        remedy: replace the file now; the node reloads it automatically
+        remedy: renew it now; see docs/operations/maintenance.md#renew-certificates
         summary: Certificate {{ $labels.file }} of {{ $labels.instance }} has expired,
           or expires in less than two days
       expr: |
@@ -284,7 +280,7 @@ spec:
     - alert: HonuaDiskFilling
       annotations:
         description: '{{ $value | humanizePercentage }} free'
-        remedy: free disk space before the Raft log fills the disk
+        remedy: free disk space before the Raft log fills the disk; see docs/operations/troubleshooting.md#the-disk-is-full
         summary: The disk of {{ $labels.instance }} ({{ $labels.directory }}) has
           less than 15 % free
       expr: min by (job, instance, directory) (honua_disk_free_bytes / honua_disk_size_bytes)
@@ -296,7 +292,7 @@ spec:
       annotations:
         description: '{{ $value | humanizePercentage }} free; a node that cannot write
           takes no part in the cluster'
-        remedy: free disk space now
+        remedy: free disk space now; see docs/operations/troubleshooting.md#the-disk-is-full
         summary: The disk of {{ $labels.instance }} ({{ $labels.directory }}) has
           less than 5 % free
       expr: min by (job, instance, directory) (honua_disk_free_bytes / honua_disk_size_bytes)
@@ -423,7 +419,7 @@ spec:
       annotations:
         description: '{{ $value | humanizePercentage }} of the requests of the last
           hour took more than 500 ms'
-        remedy: 'the data sources, or too few nodes: see docs/operations/monitoring.md'
+        remedy: 'the data sources, or too few nodes: see docs/operations/scaling.md#overload'
         summary: '{{ $labels.job }}: requests are slow, the month''s budget is gone
           in two days'
       expr: job:honua_ogc_slow:ratio_rate1h > 14.4 * 0.01 and job:honua_ogc_slow:ratio_rate5m
@@ -435,7 +431,7 @@ spec:
       annotations:
         description: '{{ $value | humanizePercentage }} of the requests of the last
           six hours took more than 500 ms'
-        remedy: 'the data sources, or too few nodes: see docs/operations/monitoring.md'
+        remedy: 'the data sources, or too few nodes: see docs/operations/scaling.md#overload'
         summary: '{{ $labels.job }}: requests are slow, the month''s budget is gone
           in five days'
       expr: job:honua_ogc_slow:ratio_rate6h > 6 * 0.01 and job:honua_ogc_slow:ratio_rate30m
