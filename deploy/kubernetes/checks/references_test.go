@@ -1,9 +1,11 @@
 package checks
 
 import (
+	"fmt"
 	"net/netip"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -322,6 +324,33 @@ func TestPrometheusComponent(t *testing.T) {
 		t.Errorf("%d monitors, %d sets of rules", len(o.monitors), len(o.rules))
 	}
 	o.checkMonitors(t)
+}
+
+// HonuaQuorumLost takes the maximum over a job, so two clusters must not share one.
+func TestProductionAndStagingAreSeparateJobs(t *testing.T) {
+	for overlay, want := range map[string]string{"production": "honua", "staging": "honua-staging"} {
+		folder := copied(t)
+		kustomization := "resources: [../" + overlay + "]\ncomponents: [../../components/prometheus]\n"
+		if err := os.WriteFile(filepath.Join(folder, "overlays/example/kustomization.yaml"), []byte(kustomization), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		o := renderIn(t, folder, "overlays/example")
+		monitor := o.monitors["honua"]
+		service := o.services["honua"]
+		job := service.Labels[monitor.Spec.JobLabel]
+		for _, rule := range monitor.Spec.Endpoints[0].RelabelConfigs {
+			if rule.TargetLabel != "job" || fmt.Sprint(rule.SourceLabels) != "[__meta_kubernetes_namespace]" {
+				t.Fatalf("this test cannot evaluate %+v", rule)
+			}
+			// Prometheus anchors the expression, and by default writes its first group.
+			if match := regexp.MustCompile("^(?:" + rule.Regex + ")$").FindStringSubmatch(service.Namespace); match != nil {
+				job = match[1]
+			}
+		}
+		if job != want {
+			t.Errorf("%s is scraped as the job %q, want %q", overlay, job, want)
+		}
+	}
 }
 
 func hasPort(w workload, port intstr.IntOrString) bool {

@@ -13,3 +13,6 @@ spec:
     - port: http
       path: /metrics
       interval: 15s
+      # The alert rules tell clusters apart by their job. With one job for two, the quorum of one would hide its loss in the other.
+      relabelings:
+        - { sourceLabels: [__meta_kubernetes_namespace], regex: "(honua.*)", targetLabel: job }
