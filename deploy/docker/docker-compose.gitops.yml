@@ -1,6 +1,6 @@
 # Three Honua nodes, PostgreSQL with PostGIS, Prometheus and Grafana, for docker-compose 1.29 and Docker Compose 2.
 #
-#   go run ./deploy/docker/mksecrets deploy/docker/secrets      (certificates and keys; once)
+#   go run ./deploy/docker/mksecrets deploy/docker/secrets      (certificates and keys; once, as root)
 #   export HONUA_REPOSITORY=https://github.com/your-org/honua-config.git
 #   docker-compose -f deploy/docker/docker-compose.gitops.yml up -d --build
 #

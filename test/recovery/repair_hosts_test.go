@@ -57,6 +57,30 @@ func TestNodesRejoinOnceTheirFullDisksHaveSpace(t *testing.T) {
 	s.awaitFeature("cities", "Bari", 1, 2, 3)
 }
 
+func TestNodeKeepsItsIdentityOnAnotherDisk(t *testing.T) {
+	t.Parallel()
+	s := newSite(t, harness.Binary(t))
+	before := s.run(listIdentities)
+	s.moveToSmallDisk(2)
+	s.deploy("Bari", 1, 2, 3)
+	s.run(listIdentities, before)
+}
+
+func TestStoppedClusterServesFromItsFirstNodeOn(t *testing.T) {
+	t.Parallel()
+	s := newSite(t, harness.Binary(t))
+	before := s.run(listIdentities)
+	s.run("for n in 1 2 3; do ssh 10.0.0.$n systemctl stop honua; done")
+
+	// The node that was stopped first has the shortest log.
+	s.run("ssh 10.0.0.1 systemctl start honua")
+	s.awaitFeature("cities", "Aosta", 1)
+	s.run("for n in 3 2; do ssh 10.0.0.$n systemctl start honua; done")
+	s.awaitThreeVoters()
+	s.deploy("Bari", 1, 2, 3)
+	s.run(listIdentities, before)
+}
+
 // moveToSmallDisk gives /var/honua of a machine a file system of its own.
 func (s *site) moveToSmallDisk(machine int) *faults.Disk {
 	s.t.Helper()
