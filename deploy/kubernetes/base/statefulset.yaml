@@ -47,31 +47,7 @@ spec:
                 topologyKey: topology.kubernetes.io/zone
                 labelSelector:
                   matchLabels: { app.kubernetes.io/name: honua, app.kubernetes.io/component: voter }
-      initContainers:
-        # Fails, and says why, if the repository cannot be read with the credentials that the node will use.
-        - name: git-access
-          image: honua-gitops
-          args: [config, check, /etc/honua/appsettings.Production.json, --git]
-          # An overlay can change single settings with a ConfigMap of this name.
-          envFrom:
-            - configMapRef: { name: honua-environment, optional: true }
-          env:
-            - name: Cluster__NodeId
-              valueFrom: { fieldRef: { fieldPath: metadata.name } }
-          securityContext:
-            allowPrivilegeEscalation: false
-            readOnlyRootFilesystem: true
-            capabilities: { drop: [ALL] }
-          resources:
-            requests: { cpu: 50m, memory: 64Mi }
-            limits: { cpu: 500m, memory: 256Mi }
-          volumeMounts:
-            - { name: data, mountPath: /var/honua }
-            - { name: config, mountPath: /etc/honua, readOnly: true }
-            - { name: secrets, mountPath: /var/run/honua/secrets, readOnly: true }
-            - { name: tls, mountPath: /var/run/honua/tls, readOnly: true }
-            - { name: git, mountPath: /var/run/honua/git, readOnly: true }
-            - { name: tmp, mountPath: /tmp }
+      # No init container checks Git or the certificates: a voter must be able to start while either is broken.
       containers:
         - name: honua
           image: honua-gitops
