@@ -68,6 +68,44 @@ func TestReturningNodesJoinTheRecoveredCluster(t *testing.T) {
 	})
 }
 
+// Read replicas that ran during a recovery join the recovered cluster when they are restarted, also one at a time.
+func TestRestartedReplicasJoinTheRecoveredCluster(t *testing.T) {
+	bubble(t, func(l *lab) {
+		voters := l.three()
+		var replicas []*machine
+		for _, name := range []string{"d", "e"} {
+			replica := l.machine(name, joiner, func(c *Config) { c.Voter = false })
+			replica.start()
+			replicas = append(replicas, replica)
+		}
+		l.settle(replicas...)
+		for _, m := range voters {
+			m.kill()
+		}
+		survivor := voters[0]
+		if _, err := Recover("a", survivor.cfg.DataDirectory, survivor.cfg.RaftAdvertise, slog.New(slog.DiscardHandler)); err != nil {
+			l.t.Fatal(err)
+		}
+		survivor.start()
+		l.settle(survivor)
+
+		for _, replica := range replicas {
+			replica.kill()
+			replica.start()
+			l.eventually(30*time.Second, "the replica exits", func() bool { return replica.ended() != nil })
+			if err := replica.ended(); !errors.Is(err, ErrRecoveredWithout) {
+				l.t.Fatalf("%s exits with %v", replica.cfg.NodeID, err)
+			}
+			_ = replica.stop()
+			replica.start()
+			l.settle(survivor, replica)
+			if got := survivor.suffrage(replica.cfg.NodeID); got != "nonvoter" {
+				l.t.Errorf("%s rejoined as %q", replica.cfg.NodeID, got)
+			}
+		}
+	})
+}
+
 // A node that gave up its old timeline has an empty disk and cannot confirm that another node's disk is up to date. A
 // node that returns with its old disk therefore does not enable Raft, and joins the recovered cluster as soon as that
 // responds (I3, I15).
