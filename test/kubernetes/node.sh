@@ -78,7 +78,7 @@ E
     --cluster-cidr 10.98.0.0/16 --conntrack-max-per-core 0 --conntrack-tcp-timeout-established 0 --conntrack-tcp-timeout-close-wait 0
 }
 
-# volumes makes the default StorageClass, and volumes on the nodes' own disks. Each node has two, because the test installs twice.
+# volumes makes the default StorageClass, and volumes on the nodes' own disks. Each node has five, because the test installs twice and loses volumes three times.
 volumes() {
   local n volume
   {
@@ -89,7 +89,7 @@ metadata: {name: local, annotations: {storageclass.kubernetes.io/is-default-clas
 provisioner: kubernetes.io/no-provisioner
 volumeBindingMode: WaitForFirstConsumer
 E
-    for n in 1 2 3; do for volume in a b; do
+    for n in 1 2 3; do for volume in a b c d e; do
       mkdir -p "$work/n$n/volumes/$volume"
       cat <<E
 ---

@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
 # Installs Honua on a real Kubernetes with three nodes, exactly as docs/operations/install-kubernetes.md says. Then it scales the read replicas
-# during a data commit, restarts the voters under writes, upgrades them while one hangs, installs again with Secrets from elsewhere,
-# and removes everything. Kubernetes is built from the Go module proxy. Needs root, Docker, Go, git, and the Debian packages that the
-# message below names.
+# during a data commit, restarts the voters under writes, upgrades them while one hangs, loses one, two and all volumes, installs
+# again with Secrets from elsewhere, and removes everything. Kubernetes is built from the Go module proxy. Needs root, Docker, Go, git,
+# and the Debian packages that the message below names.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 exec </dev/null
@@ -123,13 +123,21 @@ scale() {
 }
 replicas() { operator 'honua cluster status -o json' | jq -e --argjson count "$1" '[.servers[] | select(.voter | not)] | length == $count and all(.healthy)'; }
 ready_pods() { kubectl -n honua get pods -o json | jq -r '.items[] | select(.metadata.deletionTimestamp == null and .status.containerStatuses[0].ready).status.podIP'; }
+# ready_pods_serve NAME: each pod that is ready serves the first city with this name.
+ready_pods_serve() {
+  local address
+  for address in $(ready_pods); do
+    operator "curl -fsS http://$address:5000/ogc/collections/cities/items/1" | jq -e --arg name "$1" '.properties.name == $name' >/dev/null ||
+      { fail "$address is ready, and does not serve $1"; return; }
+  done
+}
 scale 2
 eventually 'two replicas are members' replicas 2
 start n1 reads "${account_of_operator[@]}" "$here/terminal.sh" "$work/operator" "$here/reads.sh $work/read-enough $work/read && touch $work/read-complete"
 eventually 'somebody reads' test -s "$work/read"
 # deploy_while_scaling NAME COUNT: commits a new name for a city, and changes the number of replicas while that is deployed.
 deploy_while_scaling() {
-  local config=$work/checkout/config cities=environments/common/data/cities.geojson commit address
+  local config=$work/checkout/config cities=environments/common/data/cities.geojson commit
   jq --arg name "$1" '(.features[] | select(.id == 1).properties.name) = $name' "$config/$cities" >"$work/cities"
   cp "$work/cities" "$config/$cities"
   reader "git -C $config -c user.name=Reader -c user.email=reader@example.com commit -qam 'Rename a city' &&
@@ -138,10 +146,7 @@ deploy_while_scaling() {
   scale "$2"
   eventually "$1 is approved" operator "honua environment sync production; honua deployment approve -e production --commit $commit"
   operator "honua environment wait production --commit $commit --timeout 2m" >/dev/null
-  for address in $(ready_pods); do
-    operator "curl -fsS http://$address:5000/ogc/collections/cities/items/1" | jq -e --arg name "$1" '.properties.name == $name' >/dev/null ||
-      fail "$address is ready, and serves the old data after environment wait"
-  done
+  ready_pods_serve "$1"
   eventually "exactly $2 replicas are members" replicas "$2"
   eventually "requests get $1" grep -qx "$1" "$work/read"
 }
@@ -161,8 +166,10 @@ rolled_out statefulset/honua
 touch "$work/enough"
 eventually 'the last write is acknowledged' ended writes
 [[ -e $work/complete ]] || { cat "$work/log/writes" >&2; fail 'writes were lost'; }
-operator 'honua audit list -e production --limit 0 -o json' | jq -r '.records[] | select(.reason == "a test").requestId' | sort | diff <(sort "$work/written") - >&2 ||
-  fail 'the audit has other writes than the acknowledged ones'
+writes_are_audited() {
+  operator 'honua audit list -e production --limit 0 -o json' | jq -r '.records[] | select(.reason == "a test").requestId' | sort | diff <(sort "$work/written") -
+}
+writes_are_audited >&2 || fail 'the audit has other writes than the acknowledged ones'
 ! grep 'honua-peers\. tcp ' "$work/log/dns" >&2 || fail 'nodes ask the DNS for short names as complete ones, which leads out of the cluster'
 ok "none of $(wc -l <"$work/written") writes was lost, or executed twice"
 
@@ -180,6 +187,45 @@ run 'kubernetes upgrade'
 for n in 0 1 2; do [[ $(pod "honua-$n" .spec.containers[0].image) == *-next-* ]] || fail "honua-$n runs the old version"; done
 ok 'each voter was replaced once'
 eventually 'all is well' well
+
+say 'one, two and all volumes are lost while Git is down'
+on control ip link set git down
+account_of_reader+=(HONUA_CA=pki/ca.pem HONUA_CERT=pki/alice.pem HONUA_KEY=pki/alice.key)
+# await_repair: all pods become ready and serve the latest commit, and no decision is lost.
+await_repair() {
+  rolled_out statefulset/honua
+  rolled_out deployment/honua-readers
+  eventually 'all is well' well
+  eventually 'two replicas are members' replicas 2
+  eventually 'all pods serve the latest commit' ready_pods_serve Tokio
+  eventually 'the audit log has all acknowledged writes' writes_are_audited
+}
+volume() { kubectl -n honua get pvc "data-$1" -o 'jsonpath={.spec.volumeName}'; }
+has_new_volume() { [[ $(volume "$1") == ?* && $(volume "$1") != "$2" ]]; }
+
+start reader connection "${account_of_reader[@]}" "$here/terminal.sh" "$work/reader" 'kubectl -n honua port-forward pod/honua-0 7700'
+eventually 'the connection to the cluster is open' grep Forwarding "$work/log/connection"
+lost=$(volume honua-1)
+run 'kubernetes repair'
+stop connection
+eventually 'honua-1 has a new volume' has_new_volume honua-1 "$lost"
+eventually 'honua-1 is ready' kubectl -n honua wait --for=condition=Ready pod/honua-1 --timeout=1s
+await_repair
+
+operator "honua cluster snapshot save $work/backup.snap" >/dev/null
+kubectl -n honua delete pvc/data-honua-{1,2} pod/honua-{1,2} >/dev/null
+advises_recovery() { operator 'honua status --address honua-0.honua-peers:7700 || true' 2>&1 | grep 'honua cluster recover'; }
+eventually 'the status advises a recovery' advises_recovery
+run 'kubernetes recover'
+await_repair
+
+sed -i '/- GitOps__RepositoryUrl=/a\      - GitOps__StartPaused=true' "$overlay/kustomization.yaml"
+run 'kubernetes rebuild'
+eventually 'a new cluster accepts changes' operator 'honua environment pause --all --reason restore'
+operator "honua cluster snapshot restore $work/backup.snap --reason 'the volumes were lost' --yes; honua environment resume --all" >/dev/null
+await_repair
+sed -i '/GitOps__StartPaused/d' "$overlay/kustomization.yaml"
+on control ip link set git up
 diff <(sed -n 's/^ *```console //p' $page) "$work/ran" || fail "the test runs the commands of $page in another order than a reader meets them"
 
 say 'a new cluster, whose Secrets are not in the overlay'
