@@ -195,7 +195,7 @@ tests:
             exp_annotations:
               summary: 'Honua node node1:5000 does not answer'
               description: 'Prometheus has not been able to scrape it for two minutes'
-              remedy: 'read the node's log; see docs/operations/troubleshooting.md#a-node-is-down'
+              remedy: 'read the node''s log; see docs/operations/troubleshooting.md#a-node-is-down'
 
   - name: HonuaNodeDown does not fire, one scrape that failed, and a machine of somebody else
     interval: 1m
