@@ -312,29 +312,30 @@ func (o *objects) checkMonitors(t *testing.T) {
 	}
 }
 
-// The component for the Prometheus operator finds the Service of the nodes.
-func TestPrometheusComponent(t *testing.T) {
+// renderWithPrometheus renders a folder of the manifests together with the component for the Prometheus operator.
+func renderWithPrometheus(t *testing.T, resource string) *objects {
+	t.Helper()
 	folder := copied(t)
-	kustomization := "resources: [../../base]\ncomponents: [../../components/prometheus]\n"
+	kustomization := "resources: [../../" + resource + "]\ncomponents: [../../components/prometheus]\n"
 	if err := os.WriteFile(filepath.Join(folder, "overlays/example/kustomization.yaml"), []byte(kustomization), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	o := renderIn(t, folder, "overlays/example")
+	return renderIn(t, folder, "overlays/example")
+}
+
+// The component for the Prometheus operator finds the Service of the nodes.
+func TestPrometheusComponent(t *testing.T) {
+	o := renderWithPrometheus(t, "base")
 	if len(o.monitors) != 1 || len(o.rules) != 1 {
 		t.Errorf("%d monitors, %d sets of rules", len(o.monitors), len(o.rules))
 	}
 	o.checkMonitors(t)
 }
 
-// HonuaQuorumLost takes the maximum over a job, so two clusters must not share one.
+// HonuaQuorumLost fires only if no node of a Prometheus job has a quorum, so each cluster needs its own job.
 func TestProductionAndStagingAreSeparateJobs(t *testing.T) {
 	for overlay, want := range map[string]string{"production": "honua", "staging": "honua-staging"} {
-		folder := copied(t)
-		kustomization := "resources: [../" + overlay + "]\ncomponents: [../../components/prometheus]\n"
-		if err := os.WriteFile(filepath.Join(folder, "overlays/example/kustomization.yaml"), []byte(kustomization), 0o600); err != nil {
-			t.Fatal(err)
-		}
-		o := renderIn(t, folder, "overlays/example")
+		o := renderWithPrometheus(t, "overlays/"+overlay)
 		monitor := o.monitors["honua"]
 		service := o.services["honua"]
 		job := service.Labels[monitor.Spec.JobLabel]
