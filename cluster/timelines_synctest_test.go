@@ -68,7 +68,7 @@ func TestReturningNodesJoinTheRecoveredCluster(t *testing.T) {
 	})
 }
 
-// Read replicas that ran during a recovery join the recovered cluster when they are restarted, also one at a time.
+// Read replicas that kept running during a recovery join the recovered cluster after a rolling restart.
 func TestRestartedReplicasJoinTheRecoveredCluster(t *testing.T) {
 	bubble(t, func(l *lab) {
 		voters := l.three()

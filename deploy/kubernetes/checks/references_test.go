@@ -323,7 +323,7 @@ func renderWithPrometheus(t *testing.T, resource string) *objects {
 	return renderIn(t, folder, "overlays/example")
 }
 
-// The component for the Prometheus operator finds the Service of the nodes.
+// The Prometheus component's ServiceMonitor selects the nodes' Service.
 func TestPrometheusComponent(t *testing.T) {
 	o := renderWithPrometheus(t, "base")
 	if len(o.monitors) != 1 || len(o.rules) != 1 {
