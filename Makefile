@@ -102,7 +102,7 @@ proto: ## generate the Go beside proto/honua/gitops/v1
 
 .PHONY: dev-postgis
 dev-postgis: ## run PostgreSQL with PostGIS and sample cities on port 15432, for DEV_FLAGS=--postgis; Debian packages needed
-	@go run ./test/postgres/dev .honua-postgis
+	@go run ./test/lib/postgres/dev .honua-postgis
 
 .PHONY: clean
 clean: ## remove what was built
@@ -171,7 +171,7 @@ proto-check: ## fail when the committed generated code is not what proto would w
 tidy-check: ## fail when go.mod or go.sum of the program, of the manifests' checks or of the tests' Parquet reader is not tidy
 	go mod tidy -diff
 	cd deploy/kubernetes/checks && go mod tidy -diff
-	cd test/geoparquet && go mod tidy -diff
+	cd test/lib/geoparquet && go mod tidy -diff
 
 .PHONY: mutants
 mutants: ## remove the checks in the lines changed SINCE=origin/main, or those of PACKAGES, one at a time, and list what no test notices (CHECKS=… TESTS=… SAMPLE=…)

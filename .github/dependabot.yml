@@ -2,7 +2,7 @@ version: 2
 updates:
   - package-ecosystem: gomod
     # The second module builds on the first, so that they have to change together.
-    directories: [/, /deploy/kubernetes/checks, /test/geoparquet]
+    directories: [/, /deploy/kubernetes/checks, /test/lib/geoparquet]
     schedule: { interval: weekly }
     groups:
       modules:

@@ -10,7 +10,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/cluster/internal/gossip"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
-	"github.com/honua-io/honua-gitops/test/memnet"
+	"github.com/honua-io/honua-gitops/test/lib/memnet"
 )
 
 func TestThreeNodesBootstrapOneCluster(t *testing.T) {

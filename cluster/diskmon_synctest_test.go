@@ -13,7 +13,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/cluster/internal/storage"
 	"github.com/honua-io/honua-gitops/cluster/internal/transport"
-	"github.com/honua-io/honua-gitops/test/wait"
+	"github.com/honua-io/honua-gitops/test/lib/wait"
 )
 
 // onFrailDisks starts a cluster whose disks can be slowed down.

@@ -14,7 +14,7 @@ import (
 	"github.com/honua-io/honua-gitops/cluster/internal/transport"
 	"github.com/honua-io/honua-gitops/fsm"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
-	"github.com/honua-io/honua-gitops/test/memnet"
+	"github.com/honua-io/honua-gitops/test/lib/memnet"
 )
 
 // voters starts a cluster of some voters and waits until all of them are ready.

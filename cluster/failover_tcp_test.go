@@ -16,7 +16,7 @@ import (
 	"time"
 
 	"github.com/honua-io/honua-gitops/cluster/internal/clustertest"
-	"github.com/honua-io/honua-gitops/test/wait"
+	"github.com/honua-io/honua-gitops/test/lib/wait"
 )
 
 // wire is the TCP network of one node, with the faults of firewalls and proxies.

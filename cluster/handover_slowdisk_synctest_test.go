@@ -10,9 +10,9 @@ import (
 
 	"github.com/honua-io/honua-gitops/cluster/internal/handover"
 	"github.com/honua-io/honua-gitops/cluster/internal/transport"
-	"github.com/honua-io/honua-gitops/internal/leaderchange"
+	"github.com/honua-io/honua-gitops/internal/health/leaderchange"
 	"github.com/honua-io/honua-gitops/internal/platform/clock"
-	"github.com/honua-io/honua-gitops/test/wait"
+	"github.com/honua-io/honua-gitops/test/lib/wait"
 )
 
 // busy keeps the leader writing from a machine, until stop is called.

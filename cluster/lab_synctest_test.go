@@ -24,8 +24,8 @@ import (
 	"github.com/honua-io/honua-gitops/cluster/internal/storage"
 	"github.com/honua-io/honua-gitops/fsm"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
-	"github.com/honua-io/honua-gitops/test/memnet"
-	"github.com/honua-io/honua-gitops/test/wait"
+	"github.com/honua-io/honua-gitops/test/lib/memnet"
+	"github.com/honua-io/honua-gitops/test/lib/wait"
 )
 
 // lab is a cluster inside one synctest bubble: real nodes with real disks and a network in memory. Time only passes

@@ -10,7 +10,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/cluster/internal/linkmon"
 	"github.com/honua-io/honua-gitops/cluster/internal/peerconn"
-	"github.com/honua-io/honua-gitops/internal/peerreport"
+	"github.com/honua-io/honua-gitops/internal/health/peerreport"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 

@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/honua-io/honua-gitops/internal/leaderchange"
+	"github.com/honua-io/honua-gitops/internal/health/leaderchange"
 )
 
 // dropRule reports whether a write of some bytes is lost, on a connection from one host to a port of another.

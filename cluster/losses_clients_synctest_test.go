@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/honua-io/honua-gitops/fsm"
-	"github.com/honua-io/honua-gitops/test/wait"
+	"github.com/honua-io/honua-gitops/test/lib/wait"
 )
 
 // clients write and read while a cluster loses its leaders. Each writer repeats a request with the same id until it

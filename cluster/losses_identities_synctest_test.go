@@ -14,7 +14,7 @@ import (
 	raftboltdb "github.com/hashicorp/raft-boltdb/v2"
 
 	"github.com/honua-io/honua-gitops/cluster/internal/storage"
-	"github.com/honua-io/honua-gitops/test/memnet"
+	"github.com/honua-io/honua-gitops/test/lib/memnet"
 )
 
 // These are the faults of TestLeaderLosses in which nodes are mistaken for others: they come back with other addresses,

@@ -7,7 +7,7 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"github.com/honua-io/honua-gitops/test/seed"
+	"github.com/honua-io/honua-gitops/test/lib/seed"
 )
 
 // A disk that reports writes as safe too early loses acknowledged commands or votes, and the checks of TestLeaderLosses

@@ -9,8 +9,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/honua-io/honua-gitops/test/memnet"
-	"github.com/honua-io/honua-gitops/test/seed"
+	"github.com/honua-io/honua-gitops/test/lib/memnet"
+	"github.com/honua-io/honua-gitops/test/lib/seed"
 )
 
 var (

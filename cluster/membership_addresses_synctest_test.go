@@ -12,7 +12,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/honua-io/honua-gitops/internal/syntax/uuid"
-	"github.com/honua-io/honua-gitops/test/memnet"
+	"github.com/honua-io/honua-gitops/test/lib/memnet"
 )
 
 // decide proposes a command and returns a check that the cluster still has it: a repeated request must get the first

@@ -20,9 +20,9 @@ import (
 
 	"github.com/honua-io/honua-gitops/cluster/internal/clustertest"
 	"github.com/honua-io/honua-gitops/cluster/internal/transport"
-	"github.com/honua-io/honua-gitops/internal/testports"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
-	"github.com/honua-io/honua-gitops/test/wait"
+	"github.com/honua-io/honua-gitops/test/lib/testports"
+	"github.com/honua-io/honua-gitops/test/lib/wait"
 )
 
 // tcpCluster runs nodes over loopback until the test ends.

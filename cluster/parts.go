@@ -18,7 +18,7 @@ import (
 	"github.com/honua-io/honua-gitops/cluster/internal/storage"
 	"github.com/honua-io/honua-gitops/cluster/internal/termend"
 	"github.com/honua-io/honua-gitops/fsm"
-	"github.com/honua-io/honua-gitops/internal/leaderchange"
+	"github.com/honua-io/honua-gitops/internal/health/leaderchange"
 )
 
 // openParts returns a node with all its parts. It only reads the data directory.

@@ -19,8 +19,8 @@ import (
 	"github.com/honua-io/honua-gitops/cluster/internal/storage"
 	"github.com/honua-io/honua-gitops/fsm"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
-	"github.com/honua-io/honua-gitops/test/prototest"
-	"github.com/honua-io/honua-gitops/test/wait"
+	"github.com/honua-io/honua-gitops/test/lib/prototest"
+	"github.com/honua-io/honua-gitops/test/lib/wait"
 )
 
 func TestEveryNodeProposes(t *testing.T) {

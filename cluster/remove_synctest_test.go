@@ -13,7 +13,7 @@ import (
 	"github.com/honua-io/honua-gitops/cluster/internal/transport"
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/fsm/bundle"
-	"github.com/honua-io/honua-gitops/internal/requestid"
+	"github.com/honua-io/honua-gitops/internal/network/requestid"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 

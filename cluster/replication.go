@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"github.com/honua-io/honua-gitops/internal/stopcheck"
+	"github.com/honua-io/honua-gitops/internal/health/stopcheck"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 

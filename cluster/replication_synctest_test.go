@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/honua-io/honua-gitops/internal/stopcheck"
+	"github.com/honua-io/honua-gitops/internal/health/stopcheck"
 )
 
 func TestReplicationCountsOnlyFreshResponses(t *testing.T) {

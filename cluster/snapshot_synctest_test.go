@@ -10,7 +10,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/honua-io/honua-gitops/fsm"
-	"github.com/honua-io/honua-gitops/test/wait"
+	"github.com/honua-io/honua-gitops/test/lib/wait"
 )
 
 // A deposed leader has uncommitted entries, and catches up from a snapshot. Wherever the snapshot ends, the node must

@@ -13,7 +13,7 @@ import (
 	"github.com/honua-io/honua-gitops/cluster/internal/handover"
 	"github.com/honua-io/honua-gitops/cluster/internal/raftgroup"
 	"github.com/honua-io/honua-gitops/cluster/internal/task"
-	"github.com/honua-io/honua-gitops/internal/leaderchange"
+	"github.com/honua-io/honua-gitops/internal/health/leaderchange"
 	"github.com/honua-io/honua-gitops/internal/platform/clock"
 )
 

@@ -15,7 +15,7 @@ import (
 	"pgregory.net/rapid"
 
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
-	"github.com/honua-io/honua-gitops/test/seed"
+	"github.com/honua-io/honua-gitops/test/lib/seed"
 )
 
 // recordKind is one kind of record, with the checks for it.

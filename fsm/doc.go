@@ -57,7 +57,7 @@
 // # Records
 //
 // The state records when each layer last changed, because the retained history is too short to tell. An activation
-// lists a fingerprint of each layer, and those that were active already keep their time (fsm/layer_times.go).
+// lists a fingerprint of each layer, and those that were active already keep their time (fsm/deploy_layer_times.go).
 //
 // The state hash is a sum of the hashes of all records. A hash over the log would not notice that two builds apply one
 // entry differently, and a hash over the whole state would take too long. An attacker can forge a sum, so the chain of

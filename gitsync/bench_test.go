@@ -10,7 +10,7 @@ import (
 	"github.com/go-git/go-git/v5/plumbing"
 
 	"github.com/honua-io/honua-gitops/gitsync/internal/repository"
-	"github.com/honua-io/honua-gitops/test/gitserver"
+	"github.com/honua-io/honua-gitops/test/lib/gitserver"
 )
 
 func benchSite(b *testing.B, files int) (*gitserver.Repo, *gitserver.Server) {

@@ -12,8 +12,8 @@ import (
 
 	"github.com/honua-io/honua-gitops/gitsync/internal/failure"
 	"github.com/honua-io/honua-gitops/gitsync/internal/repository"
-	"github.com/honua-io/honua-gitops/test/gitserver"
-	"github.com/honua-io/honua-gitops/test/seed"
+	"github.com/honua-io/honua-gitops/test/lib/gitserver"
+	"github.com/honua-io/honua-gitops/test/lib/seed"
 )
 
 // graph is a history with branches, merges and several roots, and the ancestors of each commit, itself included.

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/honua-io/honua-gitops/test/gitserver"
+	"github.com/honua-io/honua-gitops/test/lib/gitserver"
 )
 
 // A reading lists every commit since the deployed one that changes the environment, because the newest message alone can

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/honua-io/honua-gitops/test/gitserver"
+	"github.com/honua-io/honua-gitops/test/lib/gitserver"
 )
 
 // contributors returns the authors whose commits change production, sorted.

@@ -14,8 +14,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/honua-io/honua-gitops/test/gitserver"
-	"github.com/honua-io/honua-gitops/test/wait"
+	"github.com/honua-io/honua-gitops/test/lib/gitserver"
+	"github.com/honua-io/honua-gitops/test/lib/wait"
 )
 
 // reports records the highest progress of a read, and its largest file.

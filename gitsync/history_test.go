@@ -3,7 +3,7 @@ package gitsync
 import (
 	"testing"
 
-	"github.com/honua-io/honua-gitops/test/gitserver"
+	"github.com/honua-io/honua-gitops/test/lib/gitserver"
 )
 
 // I13: a committer whose clock is behind does not rewrite the branch. The walk has left the deployed commit already when

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/honua-io/honua-gitops/gitsync/internal/protocol"
-	"github.com/honua-io/honua-gitops/test/gitserver"
+	"github.com/honua-io/honua-gitops/test/lib/gitserver"
 )
 
 // short limits what a hostile server can cost.

@@ -14,8 +14,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/honua-io/honua-gitops/internal/gitpause"
-	"github.com/honua-io/honua-gitops/test/gitserver"
+	"github.com/honua-io/honua-gitops/internal/git/gitpause"
+	"github.com/honua-io/honua-gitops/test/lib/gitserver"
 )
 
 // Servers have different capabilities. Some refuse clients that request one which they do not have, or that lack one

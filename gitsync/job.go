@@ -11,7 +11,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/gitsync/internal/protocol"
 	"github.com/honua-io/honua-gitops/gitsync/internal/repository"
-	"github.com/honua-io/honua-gitops/internal/gitpause"
+	"github.com/honua-io/honua-gitops/internal/git/gitpause"
 )
 
 // job has everything that a child needs to fetch and read. It is sent to the child with its secrets, and is never

@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"github.com/honua-io/honua-gitops/gitsync/internal/protocol"
-	"github.com/honua-io/honua-gitops/test/gitserver"
+	"github.com/honua-io/honua-gitops/test/lib/gitserver"
 )
 
 // Whatever happens to the mirror on disk, the next read is right (I17).

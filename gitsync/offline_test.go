@@ -11,7 +11,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/honua-io/honua-gitops/gitsync/internal/protocol"
-	"github.com/honua-io/honua-gitops/test/gitserver"
+	"github.com/honua-io/honua-gitops/test/lib/gitserver"
 )
 
 func firstCommit(files map[string]string) FirstCommit {

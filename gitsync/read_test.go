@@ -8,7 +8,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/honua-io/honua-gitops/test/gitserver"
+	"github.com/honua-io/honua-gitops/test/lib/gitserver"
 )
 
 // Each transport reads the same sequence: a first commit, a change, a rewritten branch, and an unrelated repository in

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/honua-io/honua-gitops/gitsync/internal/failure"
-	"github.com/honua-io/honua-gitops/test/gitserver"
+	"github.com/honua-io/honua-gitops/test/lib/gitserver"
 )
 
 func TestCredentials(t *testing.T) {

@@ -5,7 +5,7 @@ import (
 	"maps"
 	"testing"
 
-	"github.com/honua-io/honua-gitops/test/gitserver"
+	"github.com/honua-io/honua-gitops/test/lib/gitserver"
 )
 
 func TestTags(t *testing.T) {

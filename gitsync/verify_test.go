@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/honua-io/honua-gitops/gitsync/internal/repository"
-	"github.com/honua-io/honua-gitops/test/gitserver"
+	"github.com/honua-io/honua-gitops/test/lib/gitserver"
 )
 
 var required = Verification{Mode: VerifyRequired}

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/honua-io/honua-gitops/test/pages"
+	"github.com/honua-io/honua-gitops/test/lib/pages"
 )
 
 // typist is the test that types the commands with a mark.

@@ -13,7 +13,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/fsm"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
-	"github.com/honua-io/honua-gitops/test/filled"
+	"github.com/honua-io/honua-gitops/test/lib/filled"
 )
 
 // noted is a Proposer that keeps the proposal and executes nothing.

@@ -5,9 +5,9 @@ import (
 	"context"
 	"time"
 
-	"github.com/honua-io/honua-gitops/internal/leaderchange"
-	"github.com/honua-io/honua-gitops/internal/requestid"
-	"github.com/honua-io/honua-gitops/internal/stopcheck"
+	"github.com/honua-io/honua-gitops/internal/health/leaderchange"
+	"github.com/honua-io/honua-gitops/internal/health/stopcheck"
+	"github.com/honua-io/honua-gitops/internal/network/requestid"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 

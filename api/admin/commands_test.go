@@ -38,7 +38,7 @@ func TestEveryCommandHasARole(t *testing.T) {
 	viewer := Identity{Name: "val", Authentication: "token", Roles: map[string]Role{AllEnvironments: Viewer}}
 	for name, payload := range everyPayload() {
 		if _, known := demandOf(payload); known == nodesAlone(name, payload) {
-			t.Errorf("%s: say who may give it, in demandOf, or by its entry in fsm/commands.go", name)
+			t.Errorf("%s: say who may give it, in demandOf, or by its entry in fsm/apply_commands.go", name)
 		}
 		if err := CheckCommand(state, admin, payload); (err == nil) == nodesAlone(name, payload) {
 			t.Errorf("%s by an admin: %v", name, err)

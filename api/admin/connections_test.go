@@ -14,7 +14,7 @@ import (
 	"google.golang.org/grpc/connectivity"
 
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
-	testwait "github.com/honua-io/honua-gitops/test/wait"
+	testwait "github.com/honua-io/honua-gitops/test/lib/wait"
 )
 
 // onPort runs a server on loopback until the test ends.

@@ -2,7 +2,7 @@ package admin
 
 import (
 	"github.com/honua-io/honua-gitops/fsm"
-	"github.com/honua-io/honua-gitops/internal/attention"
+	"github.com/honua-io/honua-gitops/internal/health/attention"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 

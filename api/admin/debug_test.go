@@ -14,7 +14,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/internal/support"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
-	testwait "github.com/honua-io/honua-gitops/test/wait"
+	testwait "github.com/honua-io/honua-gitops/test/lib/wait"
 )
 
 // collected returns the messages that a client gets from CollectDebug.

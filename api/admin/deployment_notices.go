@@ -4,8 +4,8 @@ import (
 	"context"
 
 	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/internal/change/planning"
 	"github.com/honua-io/honua-gitops/internal/health"
-	"github.com/honua-io/honua-gitops/internal/planning"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 

@@ -45,7 +45,7 @@ func constants(t *testing.T, file, typeName string) []string {
 
 // The table has a row for each class of refusal and each failure, and no other.
 func TestTableOfFailuresIsTotal(t *testing.T) {
-	classes := constants(t, "../../fsm/errors.go", "Class")
+	classes := constants(t, "../../fsm/apply_errors.go", "Class")
 	own := constants(t, "failure.go", "Failure")
 	if len(classes) < 8 || len(own) < 12 {
 		t.Fatalf("found %d classes and %d failures: does the test still read the right files?", len(classes), len(own))

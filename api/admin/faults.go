@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"github.com/honua-io/honua-gitops/fsm"
-	"github.com/honua-io/honua-gitops/internal/attention"
+	"github.com/honua-io/honua-gitops/internal/health/attention"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 

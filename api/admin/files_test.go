@@ -13,12 +13,12 @@ import (
 
 	"github.com/honua-io/honua-gitops/api/admin/admintest"
 	"github.com/honua-io/honua-gitops/fsm/bundle"
-	"github.com/honua-io/honua-gitops/internal/datachange"
+	"github.com/honua-io/honua-gitops/internal/change/datachange"
 	"github.com/honua-io/honua-gitops/internal/model"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/content"
-	"github.com/honua-io/honua-gitops/test/prototest"
+	"github.com/honua-io/honua-gitops/test/lib/prototest"
 )
 
 const layersFile = `{"services":[{"id":"gis","title":"GIS","layers":[

@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
-	"github.com/honua-io/honua-gitops/test/prototest"
+	"github.com/honua-io/honua-gitops/test/lib/prototest"
 )
 
 func TestIdentityIsShownAndRecorded(t *testing.T) {

@@ -9,7 +9,7 @@ import (
 	"google.golang.org/protobuf/types/known/timestamppb"
 
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
-	"github.com/honua-io/honua-gitops/test/prototest"
+	"github.com/honua-io/honua-gitops/test/lib/prototest"
 )
 
 func TestImport(t *testing.T) {

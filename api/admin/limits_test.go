@@ -12,7 +12,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/fsm"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
-	testwait "github.com/honua-io/honua-gitops/test/wait"
+	testwait "github.com/honua-io/honua-gitops/test/lib/wait"
 )
 
 // A message may have exactly the allowed size, and not one byte more.

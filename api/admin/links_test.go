@@ -8,8 +8,8 @@ import (
 	"google.golang.org/grpc/metadata"
 
 	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/internal/health/peerreport"
 	"github.com/honua-io/honua-gitops/internal/network/connection"
-	"github.com/honua-io/honua-gitops/internal/peerreport"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 

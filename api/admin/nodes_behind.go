@@ -6,7 +6,7 @@ import (
 	"sync"
 
 	"github.com/honua-io/honua-gitops/fsm"
-	"github.com/honua-io/honua-gitops/internal/nodecondition"
+	"github.com/honua-io/honua-gitops/internal/health/nodecondition"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 

@@ -9,10 +9,10 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/honua-io/honua-gitops/fsm"
-	"github.com/honua-io/honua-gitops/internal/attention"
+	"github.com/honua-io/honua-gitops/internal/config/sharedsettings"
 	"github.com/honua-io/honua-gitops/internal/health"
-	"github.com/honua-io/honua-gitops/internal/nodecondition"
-	"github.com/honua-io/honua-gitops/internal/sharedsettings"
+	"github.com/honua-io/honua-gitops/internal/health/attention"
+	"github.com/honua-io/honua-gitops/internal/health/nodecondition"
 	"github.com/honua-io/honua-gitops/internal/syntax/quantity"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )

@@ -10,8 +10,8 @@ import (
 
 	"github.com/honua-io/honua-gitops/fsm"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
-	"github.com/honua-io/honua-gitops/test/filled"
-	"github.com/honua-io/honua-gitops/test/prototest"
+	"github.com/honua-io/honua-gitops/test/lib/filled"
+	"github.com/honua-io/honua-gitops/test/lib/prototest"
 )
 
 // tester is a Notifier that keeps the requested tests.

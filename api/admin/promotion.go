@@ -4,7 +4,7 @@ import (
 	"fmt"
 
 	"github.com/honua-io/honua-gitops/fsm"
-	"github.com/honua-io/honua-gitops/internal/planning"
+	"github.com/honua-io/honua-gitops/internal/change/planning"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 

@@ -4,7 +4,7 @@ import (
 	"math"
 
 	"github.com/honua-io/honua-gitops/fsm"
-	"github.com/honua-io/honua-gitops/internal/attention"
+	"github.com/honua-io/honua-gitops/internal/health/attention"
 )
 
 // repositoryConflict returns both URLs if a new cluster follows another repository than its backup did, and nobody has

@@ -10,7 +10,7 @@ import (
 	"github.com/honua-io/honua-gitops/internal/health"
 	"github.com/honua-io/honua-gitops/internal/syntax/uuid"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
-	"github.com/honua-io/honua-gitops/test/prototest"
+	"github.com/honua-io/honua-gitops/test/lib/prototest"
 )
 
 func TestRollbackUndoesOnlyTheExpectedDeployment(t *testing.T) {

@@ -17,7 +17,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/fsm"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
-	testwait "github.com/honua-io/honua-gitops/test/wait"
+	testwait "github.com/honua-io/honua-gitops/test/lib/wait"
 )
 
 // api is a server for the tests' cluster, with clients.

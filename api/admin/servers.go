@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"github.com/honua-io/honua-gitops/fsm"
-	"github.com/honua-io/honua-gitops/internal/nodecondition"
-	"github.com/honua-io/honua-gitops/internal/peerreport"
+	"github.com/honua-io/honua-gitops/internal/health/nodecondition"
+	"github.com/honua-io/honua-gitops/internal/health/peerreport"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 

@@ -10,8 +10,8 @@ import (
 
 	"github.com/honua-io/honua-gitops/api/admin/admintest"
 	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/internal/config/sharedsettings"
 	"github.com/honua-io/honua-gitops/internal/format"
-	"github.com/honua-io/honua-gitops/internal/sharedsettings"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 

@@ -10,7 +10,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/fsm"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
-	"github.com/honua-io/honua-gitops/test/prototest"
+	"github.com/honua-io/honua-gitops/test/lib/prototest"
 )
 
 // All that is wrong with a request is said at once.

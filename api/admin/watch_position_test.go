@@ -11,7 +11,7 @@ import (
 	"github.com/honua-io/honua-gitops/api/admin/admintest"
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/fsm/bundle"
-	"github.com/honua-io/honua-gitops/internal/sharedsettings"
+	"github.com/honua-io/honua-gitops/internal/config/sharedsettings"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 

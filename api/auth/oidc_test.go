@@ -29,7 +29,7 @@ import (
 	"github.com/honua-io/honua-gitops/api/admin"
 	"github.com/honua-io/honua-gitops/internal/network/login"
 	"github.com/honua-io/honua-gitops/internal/platform/lru"
-	"github.com/honua-io/honua-gitops/internal/testports"
+	"github.com/honua-io/honua-gitops/test/lib/testports"
 )
 
 // provider is a local OpenID Connect provider.

@@ -15,7 +15,7 @@ import (
 	"github.com/honua-io/honua-gitops/api/auth"
 	"github.com/honua-io/honua-gitops/api/auth/authtest"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
-	"github.com/honua-io/honua-gitops/test/wait"
+	"github.com/honua-io/honua-gitops/test/lib/wait"
 )
 
 const callback = "https://honua.example.org/ui/login/callback"

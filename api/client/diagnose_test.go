@@ -14,9 +14,9 @@ import (
 
 	"github.com/honua-io/honua-gitops/internal/network/connection"
 	"github.com/honua-io/honua-gitops/internal/network/tlsfiles"
-	"github.com/honua-io/honua-gitops/internal/testports"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
-	"github.com/honua-io/honua-gitops/test/wait"
+	"github.com/honua-io/honua-gitops/test/lib/testports"
+	"github.com/honua-io/honua-gitops/test/lib/wait"
 )
 
 const year = 365 * 24 * time.Hour

@@ -12,7 +12,7 @@ import (
 	"google.golang.org/grpc/connectivity"
 
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
-	"github.com/honua-io/honua-gitops/test/wait"
+	"github.com/honua-io/honua-gitops/test/lib/wait"
 )
 
 // busyNode refuses the first read as overloaded, and holds transfers and watches until finish is closed.

@@ -15,7 +15,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/api/admin"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
-	"github.com/honua-io/honua-gitops/test/seed"
+	"github.com/honua-io/honua-gitops/test/lib/seed"
 )
 
 // openingBuilder lets a test open the data sources of deployments.

@@ -11,7 +11,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/honua-io/honua-gitops/test/tiles"
+	"github.com/honua-io/honua-gitops/test/lib/tiles"
 )
 
 // tilesetOf is a tileset as clients read it.

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/honua-io/honua-gitops/internal/datasetinfo"
+	"github.com/honua-io/honua-gitops/internal/model/datasetinfo"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 )
 

@@ -20,7 +20,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/reconciler/registry/postgis"
-	"github.com/honua-io/honua-gitops/test/postgres"
+	"github.com/honua-io/honua-gitops/test/lib/postgres"
 )
 
 // python is Debian's own Python, because QGIS and OWSLib are installed for it.

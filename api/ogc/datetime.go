@@ -4,8 +4,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/honua-io/honua-gitops/internal/datasetinfo"
 	"github.com/honua-io/honua-gitops/internal/geo/cql"
+	"github.com/honua-io/honua-gitops/internal/model/datasetinfo"
 )
 
 // parseInterval reads the parameter datetime: one instant, or start/end, of which at most one is open (".." or empty).

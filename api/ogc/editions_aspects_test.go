@@ -8,10 +8,10 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/honua-io/honua-gitops/internal/changelimit"
-	"github.com/honua-io/honua-gitops/internal/datasetinfo"
-	"github.com/honua-io/honua-gitops/internal/fileformat"
+	"github.com/honua-io/honua-gitops/internal/change/changelimit"
 	"github.com/honua-io/honua-gitops/internal/model"
+	"github.com/honua-io/honua-gitops/internal/model/datasetinfo"
+	"github.com/honua-io/honua-gitops/internal/model/fileformat"
 )
 
 // effect is what the test expects to happen to a layer's edition id and to its features when one configuration field changes.

@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/honua-io/honua-gitops/internal/edition/filecache"
+	"github.com/honua-io/honua-gitops/internal/download/edition/filecache"
 	"github.com/honua-io/honua-gitops/internal/model"
 )
 

@@ -12,7 +12,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/honua-io/honua-gitops/internal/edition/filecache"
+	"github.com/honua-io/honua-gitops/internal/download/edition/filecache"
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/network/admission"
 	"github.com/honua-io/honua-gitops/reconciler/registry"

@@ -20,11 +20,11 @@ import (
 
 	"github.com/parquet-go/parquet-go"
 
-	"github.com/honua-io/honua-gitops/internal/datasetinfo"
-	"github.com/honua-io/honua-gitops/internal/edition/filecache"
+	"github.com/honua-io/honua-gitops/internal/download/edition/filecache"
 	"github.com/honua-io/honua-gitops/internal/model"
+	"github.com/honua-io/honua-gitops/internal/model/datasetinfo"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
-	"github.com/honua-io/honua-gitops/test/wait"
+	"github.com/honua-io/honua-gitops/test/lib/wait"
 )
 
 const townFiles = "/ogc/collections/towns/files/"

@@ -11,8 +11,8 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/honua-io/honua-gitops/internal/edition/filecache"
-	"github.com/honua-io/honua-gitops/internal/export"
+	"github.com/honua-io/honua-gitops/internal/download/edition/filecache"
+	"github.com/honua-io/honua-gitops/internal/download/export"
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/internal/network/admission"

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/honua-io/honua-gitops/internal/export"
+	"github.com/honua-io/honua-gitops/internal/download/export"
 )
 
 // The media types of downloads.

@@ -22,8 +22,8 @@ import (
 	"unicode/utf8"
 
 	"github.com/honua-io/honua-gitops/api/ogc/internal/spool"
-	"github.com/honua-io/honua-gitops/internal/datasetinfo"
 	"github.com/honua-io/honua-gitops/internal/model"
+	"github.com/honua-io/honua-gitops/internal/model/datasetinfo"
 	"github.com/honua-io/honua-gitops/internal/network/admission"
 )
 

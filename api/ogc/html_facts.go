@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/honua-io/honua-gitops/internal/datasetinfo"
+	"github.com/honua-io/honua-gitops/internal/model/datasetinfo"
 )
 
 // This file provides the metadata for the summary card on the HTML page of a layer or catalog, such as links, CRSs and

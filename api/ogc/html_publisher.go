@@ -8,8 +8,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/honua-io/honua-gitops/internal/datasetinfo"
 	"github.com/honua-io/honua-gitops/internal/model"
+	"github.com/honua-io/honua-gitops/internal/model/datasetinfo"
 )
 
 // pageLanguage is what an HTML page needs to mark the publisher's texts. The portal's own words are English.

@@ -21,7 +21,7 @@ import (
 	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/reconciler/registry/geopackage"
 	"github.com/honua-io/honua-gitops/reconciler/registry/postgis"
-	"github.com/honua-io/honua-gitops/test/postgres"
+	"github.com/honua-io/honua-gitops/test/lib/postgres"
 )
 
 // peoplesTables are tables with what people's data have: places beyond the antimeridian, long numbers, keys of other kinds,

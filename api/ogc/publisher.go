@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"slices"
 
-	"github.com/honua-io/honua-gitops/internal/datasetinfo"
+	"github.com/honua-io/honua-gitops/internal/model/datasetinfo"
 )
 
 // contact is a contact as OGC API - Records (OGC 20-004r1) writes it.

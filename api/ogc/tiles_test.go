@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/honua-io/honua-gitops/test/tiles"
+	"github.com/honua-io/honua-gitops/test/lib/tiles"
 )
 
 const townTileset = "/ogc/collections/towns/tiles/WebMercatorQuad"

@@ -10,7 +10,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus/testutil"
 
 	"github.com/honua-io/honua-gitops/api/admin/admintest"
-	"github.com/honua-io/honua-gitops/internal/leaderchange"
+	"github.com/honua-io/honua-gitops/internal/health/leaderchange"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 

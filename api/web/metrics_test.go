@@ -16,7 +16,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/api/admin/admintest"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
-	"github.com/honua-io/honua-gitops/test/wait"
+	"github.com/honua-io/honua-gitops/test/lib/wait"
 )
 
 // observed returns a node's server and metrics after one observation of each kind.

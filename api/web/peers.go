@@ -6,8 +6,8 @@ import (
 
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/internal/health"
-	"github.com/honua-io/honua-gitops/internal/peerreport"
-	"github.com/honua-io/honua-gitops/internal/readiness"
+	"github.com/honua-io/honua-gitops/internal/health/peerreport"
+	"github.com/honua-io/honua-gitops/internal/health/readiness"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/honua-io/honua-gitops/internal/health"
-	"github.com/honua-io/honua-gitops/internal/readiness"
+	"github.com/honua-io/honua-gitops/internal/health/readiness"
 )
 
 // readyDocument is the answer of /health/ready. It says what is wrong and what to do.

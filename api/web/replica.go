@@ -5,7 +5,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/internal/health"
-	"github.com/honua-io/honua-gitops/internal/readiness"
+	"github.com/honua-io/honua-gitops/internal/health/readiness"
 )
 
 // Replica is what readiness needs to know about a read replica.

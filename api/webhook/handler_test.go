@@ -15,7 +15,7 @@ import (
 	"time"
 
 	"github.com/honua-io/honua-gitops/api/admin/admintest"
-	"github.com/honua-io/honua-gitops/test/wait"
+	"github.com/honua-io/honua-gitops/test/lib/wait"
 )
 
 type sender struct {

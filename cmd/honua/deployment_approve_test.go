@@ -7,7 +7,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/cli"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
-	"github.com/honua-io/honua-gitops/test/wait"
+	"github.com/honua-io/honua-gitops/test/lib/wait"
 )
 
 // At a terminal, approve -e prints a plan, and approves that very plan, if the answer is yes.

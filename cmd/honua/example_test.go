@@ -8,8 +8,8 @@ import (
 	"testing"
 
 	"github.com/honua-io/honua-gitops/internal/config"
-	"github.com/honua-io/honua-gitops/internal/scaffold"
-	"github.com/honua-io/honua-gitops/test/pages"
+	"github.com/honua-io/honua-gitops/internal/git/scaffold"
+	"github.com/honua-io/honua-gitops/test/lib/pages"
 )
 
 // The files of a repository that the manual shows are valid. With the example layer, the others are those of production.

@@ -11,7 +11,7 @@ import (
 	"github.com/santhosh-tekuri/jsonschema/v6"
 	"go.yaml.in/yaml/v3"
 
-	"github.com/honua-io/honua-gitops/internal/scaffold"
+	"github.com/honua-io/honua-gitops/internal/git/scaffold"
 )
 
 // compiled returns the schema that `honua schema NAME` prints, ready to check

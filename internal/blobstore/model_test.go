@@ -12,9 +12,9 @@ import (
 	"testing"
 	"testing/iotest"
 
-	"github.com/honua-io/honua-gitops/test/interleave"
-	"github.com/honua-io/honua-gitops/test/memdisk"
-	"github.com/honua-io/honua-gitops/test/seed"
+	"github.com/honua-io/honua-gitops/test/lib/interleave"
+	"github.com/honua-io/honua-gitops/test/lib/memdisk"
+	"github.com/honua-io/honua-gitops/test/lib/seed"
 )
 
 // Random operations overlap at every system call, while the disk fails, corrupts files and loses power.

@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/internal/change/planning"
 	"github.com/honua-io/honua-gitops/internal/model"
-	"github.com/honua-io/honua-gitops/internal/planning"
 )
 
 // activeInputs is all that the captured tables of an active version depend on. The captures themselves are no part of it.

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/honua-io/honua-gitops/internal/exposure"
+	"github.com/honua-io/honua-gitops/internal/change/exposure"
 )
 
 // I29.

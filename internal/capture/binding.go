@@ -5,9 +5,9 @@ import (
 	"slices"
 
 	"github.com/honua-io/honua-gitops/fsm"
-	"github.com/honua-io/honua-gitops/internal/fileformat"
 	"github.com/honua-io/honua-gitops/internal/format"
 	"github.com/honua-io/honua-gitops/internal/model"
+	"github.com/honua-io/honua-gitops/internal/model/fileformat"
 )
 
 // File is the capture from which a table is served. The zero value means that there is none. Nodes store it as JSON.

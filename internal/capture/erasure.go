@@ -5,8 +5,8 @@ import (
 	"strings"
 
 	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/internal/change/planning"
 	"github.com/honua-io/honua-gitops/internal/format"
-	"github.com/honua-io/honua-gitops/internal/planning"
 )
 
 // Erasure describes which captures honua capture erase deletes (I30).

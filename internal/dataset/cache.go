@@ -18,7 +18,7 @@ import (
 	"github.com/honua-io/honua-gitops/internal/dataset/remainder"
 	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/internal/platform/diskspace"
-	"github.com/honua-io/honua-gitops/internal/scheduler"
+	"github.com/honua-io/honua-gitops/internal/platform/scheduler"
 )
 
 // Config holds the settings of a Cache. All of them are optional.

@@ -10,7 +10,7 @@ import (
 	"os"
 
 	"github.com/honua-io/honua-gitops/internal/platform/confined"
-	"github.com/honua-io/honua-gitops/internal/scheduler"
+	"github.com/honua-io/honua-gitops/internal/platform/scheduler"
 )
 
 // errSharedChild means that a child died which was not started for this import alone. That says nothing about the files.

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/honua-io/honua-gitops/internal/model"
-	"github.com/honua-io/honua-gitops/test/wait"
+	"github.com/honua-io/honua-gitops/test/lib/wait"
 )
 
 // startSharing returns a cache whose idle child does not time out.

@@ -20,8 +20,8 @@ import (
 	"github.com/honua-io/honua-gitops/internal/dataset/reader/jsonfile"
 	"github.com/honua-io/honua-gitops/internal/dataset/reader/shapefile"
 	"github.com/honua-io/honua-gitops/internal/dataset/remainder"
-	"github.com/honua-io/honua-gitops/internal/fileformat"
 	"github.com/honua-io/honua-gitops/internal/format"
+	"github.com/honua-io/honua-gitops/internal/model/fileformat"
 )
 
 // ErrInvalid says that a file cannot be served on any node. Other errors are troubles of this machine.

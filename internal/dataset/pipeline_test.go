@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"github.com/honua-io/honua-gitops/internal/dataset/reader"
-	"github.com/honua-io/honua-gitops/test/wait"
+	"github.com/honua-io/honua-gitops/test/lib/wait"
 )
 
 // Features keep their order across batches and around one that is larger than a batch, and no error of the index is lost.

@@ -11,8 +11,8 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/honua-io/honua-gitops/internal/fileformat"
 	"github.com/honua-io/honua-gitops/internal/model"
+	"github.com/honua-io/honua-gitops/internal/model/fileformat"
 	"github.com/honua-io/honua-gitops/internal/platform/durable"
 )
 

@@ -6,8 +6,8 @@ import (
 	"testing"
 
 	"github.com/honua-io/honua-gitops/internal/dataset/reader"
-	"github.com/honua-io/honua-gitops/internal/fileformat"
 	"github.com/honua-io/honua-gitops/internal/model"
+	"github.com/honua-io/honua-gitops/internal/model/fileformat"
 )
 
 func TestSpecHasTheOptionsOfSourceAndLayer(t *testing.T) {

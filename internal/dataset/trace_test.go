@@ -3,8 +3,8 @@ package dataset
 import (
 	"testing"
 
-	"github.com/honua-io/honua-gitops/internal/fileformat"
 	"github.com/honua-io/honua-gitops/internal/model"
+	"github.com/honua-io/honua-gitops/internal/model/fileformat"
 )
 
 // I31: the key of an index is a part of its edition and its ETags, so one key must never have two geometries.

@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/honua-io/honua-gitops/internal/datasetinfo"
 	"github.com/honua-io/honua-gitops/internal/model"
+	"github.com/honua-io/honua-gitops/internal/model/datasetinfo"
 )
 
 // TimeColumns returns the columns by which the parameter datetime selects, given the properties that a layer publishes. They

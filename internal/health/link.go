@@ -1,6 +1,6 @@
 package health
 
-import "github.com/honua-io/honua-gitops/internal/peerreport"
+import "github.com/honua-io/honua-gitops/internal/health/peerreport"
 
 // DescribeLink returns the cause and the remedy for a link that fails at a step. detail is its error, or empty.
 func DescribeLink(step, detail string) (cause, remedy string) {

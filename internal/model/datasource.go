@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/honua-io/honua-gitops/internal/fileformat"
+	"github.com/honua-io/honua-gitops/internal/model/fileformat"
 )
 
 // The types of data sources.

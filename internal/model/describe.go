@@ -5,7 +5,7 @@ import (
 	"net/url"
 	"slices"
 
-	"github.com/honua-io/honua-gitops/internal/datasetinfo"
+	"github.com/honua-io/honua-gitops/internal/model/datasetinfo"
 )
 
 // Keywords returns the words under which people look for the layer. A value of another type counts as none.

@@ -8,6 +8,6 @@
 //
 // Clusters store digests of these types. A digest depends on the names and the order of the fields, and ignores zero
 // values. A new field therefore needs the tag `json:",omitempty"`, and a zero value that keeps the behaviour of earlier
-// releases. A new field of Layer or DataSource also needs a row in the table in internal/aspect, which says what a
+// releases. A new field of Layer or DataSource also needs a row in the table in internal/change/aspect, which says what a
 // change of each field affects.
 package model

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/honua-io/honua-gitops/internal/exposure"
+	"github.com/honua-io/honua-gitops/internal/change/exposure"
 	"github.com/honua-io/honua-gitops/internal/syntax/envname"
 )
 

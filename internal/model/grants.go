@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/honua-io/honua-gitops/internal/exposure"
-	"github.com/honua-io/honua-gitops/internal/fileformat"
+	"github.com/honua-io/honua-gitops/internal/change/exposure"
+	"github.com/honua-io/honua-gitops/internal/model/fileformat"
 	"github.com/honua-io/honua-gitops/internal/syntax/connstring"
 	"github.com/honua-io/honua-gitops/internal/syntax/glob"
 )

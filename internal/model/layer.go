@@ -3,8 +3,8 @@ package model
 import (
 	"encoding/json"
 
-	"github.com/honua-io/honua-gitops/internal/changelimit"
-	"github.com/honua-io/honua-gitops/internal/datasetinfo"
+	"github.com/honua-io/honua-gitops/internal/change/changelimit"
+	"github.com/honua-io/honua-gitops/internal/model/datasetinfo"
 )
 
 // Layer is one collection of features.

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/honua-io/honua-gitops/internal/datasetinfo"
+	"github.com/honua-io/honua-gitops/internal/model/datasetinfo"
 )
 
 // Model is the parsed configuration of an environment. It may be shared, and must not be changed.

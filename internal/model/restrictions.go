@@ -11,9 +11,9 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/honua-io/honua-gitops/internal/exposure"
-	"github.com/honua-io/honua-gitops/internal/fileformat"
+	"github.com/honua-io/honua-gitops/internal/change/exposure"
 	"github.com/honua-io/honua-gitops/internal/format"
+	"github.com/honua-io/honua-gitops/internal/model/fileformat"
 )
 
 // A restriction is a line of three words, such as "layer wells staff": a kind, a name, and the service whose readers may

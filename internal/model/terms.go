@@ -1,6 +1,6 @@
 package model
 
-import "github.com/honua-io/honua-gitops/internal/datasetinfo"
+import "github.com/honua-io/honua-gitops/internal/model/datasetinfo"
 
 // Terms say under which licence data may be used, and who has to be credited. Layers inherit each of the two from their
 // service, and services from the catalog.

@@ -14,7 +14,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/internal/buildinfo"
 	"github.com/honua-io/honua-gitops/internal/config"
-	"github.com/honua-io/honua-gitops/internal/doctor"
+	"github.com/honua-io/honua-gitops/internal/support/doctor"
 )
 
 // These are the limits for files from the disk of one node.

@@ -3,7 +3,7 @@ package catalog
 import (
 	"slices"
 
-	"github.com/honua-io/honua-gitops/internal/aspect"
+	"github.com/honua-io/honua-gitops/internal/change/aspect"
 	"github.com/honua-io/honua-gitops/internal/model"
 )
 

@@ -7,8 +7,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/honua-io/honua-gitops/internal/datasetinfo"
 	"github.com/honua-io/honua-gitops/internal/model"
+	"github.com/honua-io/honua-gitops/internal/model/datasetinfo"
 )
 
 // The changes of a layer's list crs.

@@ -2,7 +2,7 @@
 // settings. Parse reports all problems at once, each with file, line and column. Diff compares two models and judges
 // the risk of the change. The package uses no clock, no files and no network.
 //
-// The model itself is declared in internal/model, and the description of changed data in internal/datachange. Other
+// The model itself is declared in internal/model, and the description of changed data in internal/change/datachange. Other
 // modules reach both through the aliases in this package.
 //
 // # Precedence

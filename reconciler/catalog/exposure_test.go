@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/honua-io/honua-gitops/internal/datachange"
+	"github.com/honua-io/honua-gitops/internal/change/datachange"
 	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/internal/model/modeltest"
 )

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/honua-io/honua-gitops/internal/datachange"
+	"github.com/honua-io/honua-gitops/internal/change/datachange"
 	"github.com/honua-io/honua-gitops/internal/model"
 )
 

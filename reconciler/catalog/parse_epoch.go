@@ -1,9 +1,9 @@
 package catalog
 
 import (
-	"github.com/honua-io/honua-gitops/internal/datasetinfo"
 	"github.com/honua-io/honua-gitops/internal/format"
 	"github.com/honua-io/honua-gitops/internal/model"
+	"github.com/honua-io/honua-gitops/internal/model/datasetinfo"
 )
 
 const epochKey = "epoch"

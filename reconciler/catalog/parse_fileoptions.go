@@ -5,9 +5,9 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/honua-io/honua-gitops/internal/fileformat"
 	"github.com/honua-io/honua-gitops/internal/format"
 	"github.com/honua-io/honua-gitops/internal/model"
+	"github.com/honua-io/honua-gitops/internal/model/fileformat"
 	"github.com/honua-io/honua-gitops/internal/syntax/charset"
 	"github.com/honua-io/honua-gitops/internal/syntax/excerpt"
 )

@@ -9,9 +9,9 @@ import (
 	"strings"
 	"unicode"
 
-	"github.com/honua-io/honua-gitops/internal/datasetinfo"
 	"github.com/honua-io/honua-gitops/internal/format"
 	"github.com/honua-io/honua-gitops/internal/model"
+	"github.com/honua-io/honua-gitops/internal/model/datasetinfo"
 	"github.com/honua-io/honua-gitops/internal/syntax/excerpt"
 	"github.com/honua-io/honua-gitops/internal/syntax/lazyregexp"
 )

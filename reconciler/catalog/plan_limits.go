@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"slices"
 
-	"github.com/honua-io/honua-gitops/internal/changelimit"
+	"github.com/honua-io/honua-gitops/internal/change/changelimit"
 	"github.com/honua-io/honua-gitops/internal/model"
 )
 

@@ -3,7 +3,7 @@ package catalog
 import (
 	"testing"
 
-	"github.com/honua-io/honua-gitops/internal/changelimit"
+	"github.com/honua-io/honua-gitops/internal/change/changelimit"
 	"github.com/honua-io/honua-gitops/internal/model"
 )
 

@@ -3,7 +3,7 @@ package catalog
 import (
 	"slices"
 
-	"github.com/honua-io/honua-gitops/internal/datachange"
+	"github.com/honua-io/honua-gitops/internal/change/datachange"
 )
 
 // reasonCheckFailed is the code of the reason for a failing check with the severity Warning.

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/honua-io/honua-gitops/internal/exposure"
+	"github.com/honua-io/honua-gitops/internal/change/exposure"
 	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/internal/syntax/cqltext"
 )

@@ -3,7 +3,7 @@ package catalog
 import (
 	"slices"
 
-	"github.com/honua-io/honua-gitops/internal/exposure"
+	"github.com/honua-io/honua-gitops/internal/change/exposure"
 	"github.com/honua-io/honua-gitops/internal/model"
 )
 

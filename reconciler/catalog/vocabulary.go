@@ -3,8 +3,8 @@ package catalog
 import (
 	"strings"
 
-	"github.com/honua-io/honua-gitops/internal/fileformat"
 	"github.com/honua-io/honua-gitops/internal/model"
+	"github.com/honua-io/honua-gitops/internal/model/fileformat"
 )
 
 // DataSourceTypes returns the types of data sources that are known.

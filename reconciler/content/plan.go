@@ -10,7 +10,7 @@ import (
 	"slices"
 
 	"github.com/honua-io/honua-gitops/fsm/bundle"
-	"github.com/honua-io/honua-gitops/internal/datachange"
+	"github.com/honua-io/honua-gitops/internal/change/datachange"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 

@@ -12,9 +12,9 @@ import (
 
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/gitsync"
-	"github.com/honua-io/honua-gitops/internal/planning"
+	"github.com/honua-io/honua-gitops/internal/change/planning"
+	"github.com/honua-io/honua-gitops/internal/platform/scheduler"
 	"github.com/honua-io/honua-gitops/internal/platform/tracing"
-	"github.com/honua-io/honua-gitops/internal/scheduler"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 	"github.com/honua-io/honua-gitops/reconciler/internal/captureloop"
 	"github.com/honua-io/honua-gitops/reconciler/internal/rows"

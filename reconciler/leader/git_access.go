@@ -10,7 +10,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/gitsync"
-	"github.com/honua-io/honua-gitops/internal/gitpause"
+	"github.com/honua-io/honua-gitops/internal/git/gitpause"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/honua-io/honua-gitops/fsm"
-	"github.com/honua-io/honua-gitops/internal/scheduler"
+	"github.com/honua-io/honua-gitops/internal/platform/scheduler"
 )
 
 // Each new head discards the work on the commit before it, and the proof that a waiting deployment is on the branch

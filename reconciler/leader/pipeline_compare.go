@@ -7,7 +7,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/gitsync"
 	"github.com/honua-io/honua-gitops/internal/model"
-	"github.com/honua-io/honua-gitops/internal/scheduler"
+	"github.com/honua-io/honua-gitops/internal/platform/scheduler"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 

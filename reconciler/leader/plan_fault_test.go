@@ -3,7 +3,7 @@ package leader
 import (
 	"testing"
 
-	"github.com/honua-io/honua-gitops/test/prototest"
+	"github.com/honua-io/honua-gitops/test/lib/prototest"
 )
 
 func TestFaultIsThatOfTheBranchIfAllItsEnvironmentsHaveIt(t *testing.T) {

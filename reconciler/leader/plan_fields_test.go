@@ -11,8 +11,8 @@ import (
 	"github.com/honua-io/honua-gitops/internal/model"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
-	"github.com/honua-io/honua-gitops/test/filled"
-	"github.com/honua-io/honua-gitops/test/prototest"
+	"github.com/honua-io/honua-gitops/test/lib/filled"
+	"github.com/honua-io/honua-gitops/test/lib/prototest"
 )
 
 // The command that records a commit has everything that the candidate says about it.

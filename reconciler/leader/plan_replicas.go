@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"github.com/honua-io/honua-gitops/fsm"
-	"github.com/honua-io/honua-gitops/internal/nodecondition"
+	"github.com/honua-io/honua-gitops/internal/health/nodecondition"
 )
 
 // replicaGraceMs is how long an activation waits for read replicas after the voters have staged.

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/honua-io/honua-gitops/fsm"
-	"github.com/honua-io/honua-gitops/internal/scheduler"
+	"github.com/honua-io/honua-gitops/internal/platform/scheduler"
 )
 
 func TestOnlyALongTransferCostsALogEntry(t *testing.T) {

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/honua-io/honua-gitops/fsm"
-	"github.com/honua-io/honua-gitops/internal/gitpause"
+	"github.com/honua-io/honua-gitops/internal/git/gitpause"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 

@@ -5,7 +5,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/honua-io/honua-gitops/internal/leaderchange"
+	"github.com/honua-io/honua-gitops/internal/health/leaderchange"
 	"github.com/honua-io/honua-gitops/internal/platform/clock"
 )
 

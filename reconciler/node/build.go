@@ -7,9 +7,9 @@ import (
 
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/internal/capture"
+	"github.com/honua-io/honua-gitops/internal/change/planning"
 	"github.com/honua-io/honua-gitops/internal/model"
-	"github.com/honua-io/honua-gitops/internal/planning"
-	"github.com/honua-io/honua-gitops/internal/scheduler"
+	"github.com/honua-io/honua-gitops/internal/platform/scheduler"
 	"github.com/honua-io/honua-gitops/reconciler/content"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 )

@@ -14,7 +14,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/fsm/bundle"
 	"github.com/honua-io/honua-gitops/internal/platform/durable"
-	"github.com/honua-io/honua-gitops/test/wait"
+	"github.com/honua-io/honua-gitops/test/lib/wait"
 )
 
 func encodedContent(t *testing.T, text string) (encoded, compressed []byte, digest string) {

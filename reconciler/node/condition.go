@@ -7,7 +7,7 @@ import (
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/internal/blobstore"
 	"github.com/honua-io/honua-gitops/internal/dataset"
-	"github.com/honua-io/honua-gitops/internal/nodecondition"
+	"github.com/honua-io/honua-gitops/internal/health/nodecondition"
 )
 
 // shortageOf classifies an error as a lack of disk space or memory. It returns "" for any other error.

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/honua-io/honua-gitops/fsm"
-	"github.com/honua-io/honua-gitops/internal/planning"
+	"github.com/honua-io/honua-gitops/internal/change/planning"
 )
 
 // layerTimesPath names the file that says when the served layers last changed, for a start without a leader.

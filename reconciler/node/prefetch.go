@@ -8,7 +8,7 @@ import (
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/internal/blobstore/replicator"
 	"github.com/honua-io/honua-gitops/internal/capture"
-	"github.com/honua-io/honua-gitops/internal/scheduler"
+	"github.com/honua-io/honua-gitops/internal/platform/scheduler"
 )
 
 // dataReady reports whether a node has the data of an environment's active version, so that it may activate it.

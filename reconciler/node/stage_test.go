@@ -21,8 +21,8 @@ import (
 	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/internal/platform/durable"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
-	"github.com/honua-io/honua-gitops/test/prototest"
-	"github.com/honua-io/honua-gitops/test/wait"
+	"github.com/honua-io/honua-gitops/test/lib/prototest"
+	"github.com/honua-io/honua-gitops/test/lib/wait"
 )
 
 // The reason for a refusal is the first error, whatever warnings come before it.

@@ -6,9 +6,9 @@ import (
 	"time"
 
 	"github.com/honua-io/honua-gitops/fsm"
-	"github.com/honua-io/honua-gitops/internal/exposure"
+	"github.com/honua-io/honua-gitops/internal/change/exposure"
+	"github.com/honua-io/honua-gitops/internal/health/nodecondition"
 	"github.com/honua-io/honua-gitops/internal/model"
-	"github.com/honua-io/honua-gitops/internal/nodecondition"
 	"github.com/honua-io/honua-gitops/reconciler/content"
 )
 

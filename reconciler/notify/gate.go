@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"github.com/honua-io/honua-gitops/fsm"
-	"github.com/honua-io/honua-gitops/internal/planning"
+	"github.com/honua-io/honua-gitops/internal/change/planning"
 )
 
 // maxEvidenceWait limits how long a request for an approval waits for the environment at its gate, which gets the same commit

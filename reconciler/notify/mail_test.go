@@ -20,7 +20,7 @@ import (
 	"github.com/emersion/go-smtp"
 
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
-	"github.com/honua-io/honua-gitops/test/wait"
+	"github.com/honua-io/honua-gitops/test/lib/wait"
 )
 
 // postOffice is an SMTP server that asks for a login, and keeps the mails that

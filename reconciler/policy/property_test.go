@@ -10,7 +10,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/honua-io/honua-gitops/internal/model"
-	"github.com/honua-io/honua-gitops/test/seed"
+	"github.com/honua-io/honua-gitops/test/lib/seed"
 )
 
 // zones change their clocks by an hour, by half an hour or not at all, in both hemispheres. Each of their days begins

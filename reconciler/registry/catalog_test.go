@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"github.com/honua-io/honua-gitops/internal/model"
-	"github.com/honua-io/honua-gitops/test/wait"
+	"github.com/honua-io/honua-gitops/test/lib/wait"
 )
 
 func TestSwapKeepsRunningRequestsOnTheirCatalog(t *testing.T) {

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/honua-io/honua-gitops/internal/aspect"
+	"github.com/honua-io/honua-gitops/internal/change/aspect"
 	"github.com/honua-io/honua-gitops/internal/model"
 )
 

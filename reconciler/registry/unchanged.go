@@ -3,7 +3,7 @@ package registry
 import (
 	"slices"
 
-	"github.com/honua-io/honua-gitops/internal/aspect"
+	"github.com/honua-io/honua-gitops/internal/change/aspect"
 )
 
 // reading has the aspects that may affect how a layer's data are read.

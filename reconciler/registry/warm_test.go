@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/honua-io/honua-gitops/internal/model"
-	"github.com/honua-io/honua-gitops/test/wait"
+	"github.com/honua-io/honua-gitops/test/lib/wait"
 )
 
 // coldDriver reports for which layers its sources are prepared, and when that ends.

@@ -14,7 +14,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/honua-io/honua-gitops/test/pages"
+	"github.com/honua-io/honua-gitops/test/lib/pages"
 )
 
 // releaseHost serves a good release 0.7.0, a tampered 0.7.1, a forbidden 0.7.2, and a 0.7.3 for other machines.

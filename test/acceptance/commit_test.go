@@ -11,7 +11,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/internal/platform/cpubudget"
 	"github.com/honua-io/honua-gitops/reconciler/node"
-	"github.com/honua-io/honua-gitops/test/harness"
+	"github.com/honua-io/honua-gitops/test/lib/harness"
 )
 
 // A commit that adds a layer is served by every node. It makes one deployment, which operators find everywhere they

@@ -9,8 +9,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/honua-io/honua-gitops/test/harness"
-	"github.com/honua-io/honua-gitops/test/logtext"
+	"github.com/honua-io/honua-gitops/test/lib/harness"
+	"github.com/honua-io/honua-gitops/test/lib/logtext"
 )
 
 // commitWork is what all nodes have done together.

@@ -8,8 +8,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/honua-io/honua-gitops/test/harness"
-	"github.com/honua-io/honua-gitops/test/logtext"
+	"github.com/honua-io/honua-gitops/test/lib/harness"
+	"github.com/honua-io/honua-gitops/test/lib/logtext"
 )
 
 // commitCost is what one node has spent. A write to the Raft log is two fsyncs.

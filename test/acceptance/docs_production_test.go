@@ -14,8 +14,8 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/honua-io/honua-gitops/test/harness"
-	"github.com/honua-io/honua-gitops/test/pages"
+	"github.com/honua-io/honua-gitops/test/lib/harness"
+	"github.com/honua-io/honua-gitops/test/lib/pages"
 )
 
 // guarded is a cluster with TLS, roles, and an environment whose deployments wait for approval. It has everything

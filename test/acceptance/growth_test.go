@@ -11,7 +11,7 @@ import (
 	"testing"
 
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
-	"github.com/honua-io/honua-gitops/test/harness"
+	"github.com/honua-io/honua-gitops/test/lib/harness"
 )
 
 var growthCommits = flag.Int("commits", 30, "how many commits TestNodeDoesNotGrowWithCommits deploys")

@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/honua-io/honua-gitops/test/harness"
+	"github.com/honua-io/honua-gitops/test/lib/harness"
 )
 
 func expectOutput(t *testing.T, r harness.Result, code int, want string) {

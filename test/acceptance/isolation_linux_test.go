@@ -10,8 +10,8 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/honua-io/honua-gitops/test/gitserver"
-	"github.com/honua-io/honua-gitops/test/harness"
+	"github.com/honua-io/honua-gitops/test/lib/gitserver"
+	"github.com/honua-io/honua-gitops/test/lib/harness"
 )
 
 // These tests check I22. They hold bulk work for as long as they need, so none of them depends on how long it takes.

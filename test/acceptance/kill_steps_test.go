@@ -8,8 +8,8 @@ import (
 	"testing"
 
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
-	"github.com/honua-io/honua-gitops/test/harness"
-	"github.com/honua-io/honua-gitops/test/wait"
+	"github.com/honua-io/honua-gitops/test/lib/harness"
+	"github.com/honua-io/honua-gitops/test/lib/wait"
 )
 
 // tries is how often a leader is killed at a step, until a kill happens exactly between that step and the next.

@@ -19,9 +19,9 @@ import (
 
 	"github.com/honua-io/honua-gitops/api/auth/authtest"
 	"github.com/honua-io/honua-gitops/internal/network/connection"
-	"github.com/honua-io/honua-gitops/internal/testports"
-	"github.com/honua-io/honua-gitops/test/harness"
-	"github.com/honua-io/honua-gitops/test/wait"
+	"github.com/honua-io/honua-gitops/test/lib/harness"
+	"github.com/honua-io/honua-gitops/test/lib/testports"
+	"github.com/honua-io/honua-gitops/test/lib/wait"
 )
 
 // workstation runs command lines with contexts of its own. Its user opens every page that a command prints.

@@ -13,7 +13,7 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/honua-io/honua-gitops/test/harness"
+	"github.com/honua-io/honua-gitops/test/lib/harness"
 )
 
 // hooks keeps, by path, the commits in the events that it received. Requests to /slow are only answered once open is

@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"github.com/honua-io/honua-gitops/test/compat/released"
-	"github.com/honua-io/honua-gitops/test/harness"
+	"github.com/honua-io/honua-gitops/test/lib/harness"
 )
 
 // The last release moved /ogc to an added environment at the next restart. Each node keeps what it served before its upgrade.

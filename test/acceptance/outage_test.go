@@ -8,8 +8,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/honua-io/honua-gitops/test/harness"
-	"github.com/honua-io/honua-gitops/test/wait"
+	"github.com/honua-io/honua-gitops/test/lib/harness"
+	"github.com/honua-io/honua-gitops/test/lib/wait"
 )
 
 // Nodes are stopped with SIGTERM, one after another, each in the middle of a deployment. The others answer every

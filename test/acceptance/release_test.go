@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/honua-io/honua-gitops/internal/platform/failpoint"
-	"github.com/honua-io/honua-gitops/test/harness"
+	"github.com/honua-io/honua-gitops/test/lib/harness"
 )
 
 // A binary that is built as releases are has no code of the chaos tests, which can end a node in a window of the code

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/honua-io/honua-gitops/test/harness"
+	"github.com/honua-io/honua-gitops/test/lib/harness"
 )
 
 // I26: a removed node serves nothing. A restart readmits it, as the help says, but it serves no withdrawn data meanwhile.

@@ -8,8 +8,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/honua-io/honua-gitops/test/gitserver"
-	"github.com/honua-io/honua-gitops/test/harness"
+	"github.com/honua-io/honua-gitops/test/lib/gitserver"
+	"github.com/honua-io/honua-gitops/test/lib/harness"
 )
 
 func trail(name string) string {

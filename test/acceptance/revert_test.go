@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/honua-io/honua-gitops/test/harness"
+	"github.com/honua-io/honua-gitops/test/lib/harness"
 )
 
 // A revert in Git is a normal commit: it deploys the same content as an earlier one. (If the removal of a layer needs

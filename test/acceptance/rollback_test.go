@@ -10,10 +10,10 @@ import (
 	"testing"
 
 	"github.com/honua-io/honua-gitops/api/client"
+	"github.com/honua-io/honua-gitops/internal/git/scaffold"
 	"github.com/honua-io/honua-gitops/internal/network/connection"
-	"github.com/honua-io/honua-gitops/internal/scaffold"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
-	"github.com/honua-io/honua-gitops/test/harness"
+	"github.com/honua-io/honua-gitops/test/lib/harness"
 )
 
 // startApart starts a cluster whose nodes have separate data files.

@@ -15,8 +15,8 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/honua-io/honua-gitops/test/gitserver"
-	"github.com/honua-io/honua-gitops/test/harness"
+	"github.com/honua-io/honua-gitops/test/lib/gitserver"
+	"github.com/honua-io/honua-gitops/test/lib/harness"
 )
 
 // A running node uses the new content of the files with its secrets. Those of webhooks from Git, of the issuer and of

@@ -10,8 +10,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/honua-io/honua-gitops/internal/scaffold"
-	"github.com/honua-io/honua-gitops/test/harness"
+	"github.com/honua-io/honua-gitops/internal/git/scaffold"
+	"github.com/honua-io/honua-gitops/test/lib/harness"
 )
 
 // From a paused start to the loss of the majority, status names each cause once, and its exit code follows.

@@ -4,7 +4,7 @@ import (
 	"errors"
 	"testing"
 
-	"github.com/honua-io/honua-gitops/test/harness"
+	"github.com/honua-io/honua-gitops/test/lib/harness"
 )
 
 // deployment is the part of `honua deployment list -o json` that scripts read.

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/honua-io/honua-gitops/internal/platform/clock"
-	"github.com/honua-io/honua-gitops/test/harness"
+	"github.com/honua-io/honua-gitops/test/lib/harness"
 )
 
 // The limits of a voter in deploy/kubernetes/base/statefulset.yaml: one CPU in a period of 100 ms, and 2 GiB.

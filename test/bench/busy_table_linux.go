@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/honua-io/honua-gitops/internal/platform/clock"
-	"github.com/honua-io/honua-gitops/test/harness"
+	"github.com/honua-io/honua-gitops/test/lib/harness"
 )
 
 // distantView takes 50 ms for each query but next to no CPU time, like a table on another machine.

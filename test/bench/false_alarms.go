@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/honua-io/honua-gitops/internal/platform/clock"
-	"github.com/honua-io/honua-gitops/test/logtext"
+	"github.com/honua-io/honua-gitops/test/lib/logtext"
 )
 
 const (

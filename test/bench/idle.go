@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/honua-io/honua-gitops/internal/platform/clock"
-	"github.com/honua-io/honua-gitops/test/gitserver"
+	"github.com/honua-io/honua-gitops/test/lib/gitserver"
 )
 
 // idleFor is the duration of one round without any requests.

@@ -13,8 +13,8 @@ import (
 	"github.com/honua-io/honua-gitops/api/client"
 	"github.com/honua-io/honua-gitops/internal/platform/clock"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
-	"github.com/honua-io/honua-gitops/test/gitserver"
-	"github.com/honua-io/honua-gitops/test/harness"
+	"github.com/honua-io/honua-gitops/test/lib/gitserver"
+	"github.com/honua-io/honua-gitops/test/lib/harness"
 )
 
 const (

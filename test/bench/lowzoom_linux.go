@@ -13,11 +13,11 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
+	"github.com/honua-io/honua-gitops/internal/git/scaffold"
 	"github.com/honua-io/honua-gitops/internal/platform/clock"
-	"github.com/honua-io/honua-gitops/internal/scaffold"
 	"github.com/honua-io/honua-gitops/test/compat/released"
-	"github.com/honua-io/honua-gitops/test/postgres"
-	towns "github.com/honua-io/honua-gitops/test/tiles"
+	"github.com/honua-io/honua-gitops/test/lib/postgres"
+	towns "github.com/honua-io/honua-gitops/test/lib/tiles"
 )
 
 // fileRepeats multiplies the rounds for files, whose tiles are so quick that one garbage collection changes a ratio.

@@ -15,7 +15,7 @@ import (
 	"time"
 
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
-	"github.com/honua-io/honua-gitops/test/gitserver"
+	"github.com/honua-io/honua-gitops/test/lib/gitserver"
 )
 
 // nightly measures the first deployment of a leader without a mirror, after one and after many versions of a data file.

@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"github.com/honua-io/honua-gitops/internal/platform/clock"
-	"github.com/honua-io/honua-gitops/test/harness"
+	"github.com/honua-io/honua-gitops/test/lib/harness"
 )
 
 // process is a child process that can be stopped and started again.

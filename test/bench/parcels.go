@@ -17,7 +17,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/internal/platform/clock"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
-	"github.com/honua-io/honua-gitops/test/gitserver"
+	"github.com/honua-io/honua-gitops/test/lib/gitserver"
 )
 
 // parcelRepository has large files, each of which is a layer. They are committed with git, and never whole in memory.

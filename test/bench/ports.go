@@ -3,7 +3,7 @@ package main
 import (
 	"sync"
 
-	"github.com/honua-io/honua-gitops/internal/testports"
+	"github.com/honua-io/honua-gitops/test/lib/testports"
 )
 
 // reserved holds the ports that any benchmark has reserved. They are not released before the process exits, so no port

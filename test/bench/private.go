@@ -10,7 +10,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/api/auth"
 	"github.com/honua-io/honua-gitops/api/client"
-	"github.com/honua-io/honua-gitops/internal/scaffold"
+	"github.com/honua-io/honua-gitops/internal/git/scaffold"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 

@@ -8,8 +8,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/honua-io/honua-gitops/internal/scaffold"
-	"github.com/honua-io/honua-gitops/test/gitserver"
+	"github.com/honua-io/honua-gitops/internal/git/scaffold"
+	"github.com/honua-io/honua-gitops/test/lib/gitserver"
 )
 
 // repository is the configuration repository of a cluster.

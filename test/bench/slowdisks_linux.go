@@ -20,7 +20,7 @@ import (
 	"github.com/honua-io/honua-gitops/internal/platform/pauses"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 	"github.com/honua-io/honua-gitops/test/compat/released"
-	"github.com/honua-io/honua-gitops/test/faults"
+	"github.com/honua-io/honua-gitops/test/lib/faults"
 )
 
 const (

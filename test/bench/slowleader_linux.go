@@ -12,7 +12,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/internal/platform/clock"
 	"github.com/honua-io/honua-gitops/test/compat/released"
-	"github.com/honua-io/honua-gitops/test/faults"
+	"github.com/honua-io/honua-gitops/test/lib/faults"
 )
 
 const (

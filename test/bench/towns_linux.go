@@ -16,10 +16,10 @@ import (
 	"github.com/jackc/pgx/v5"
 	"golang.org/x/sync/errgroup"
 
+	"github.com/honua-io/honua-gitops/internal/git/scaffold"
 	"github.com/honua-io/honua-gitops/internal/platform/clock"
-	"github.com/honua-io/honua-gitops/internal/scaffold"
-	"github.com/honua-io/honua-gitops/test/postgres"
-	towns "github.com/honua-io/honua-gitops/test/tiles"
+	"github.com/honua-io/honua-gitops/test/lib/postgres"
+	towns "github.com/honua-io/honua-gitops/test/lib/tiles"
 )
 
 // asMVT is the query of a tile server.

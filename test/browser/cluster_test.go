@@ -7,7 +7,7 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/honua-io/honua-gitops/test/harness"
+	"github.com/honua-io/honua-gitops/test/lib/harness"
 )
 
 // showsColumn waits until the cells that match a selector have these texts, separated by commas.

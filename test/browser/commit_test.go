@@ -5,7 +5,7 @@ package browser
 import (
 	"testing"
 
-	"github.com/honua-io/honua-gitops/test/harness"
+	"github.com/honua-io/honua-gitops/test/lib/harness"
 )
 
 // The page of a commit decides for the environments that are ticked, and for no others.

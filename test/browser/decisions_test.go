@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/honua-io/honua-gitops/test/harness"
+	"github.com/honua-io/honua-gitops/test/lib/harness"
 )
 
 // Somebody who approves sees all commits and only what they change, the riskiest first, and is told when others have to

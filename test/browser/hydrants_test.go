@@ -5,7 +5,7 @@ package browser
 import (
 	"fmt"
 
-	"github.com/honua-io/honua-gitops/test/harness"
+	"github.com/honua-io/honua-gitops/test/lib/harness"
 )
 
 // hydrants returns a CSV file of 150 hydrants, shifted north by some degrees. The first one has the given flow.

@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"testing"
 
-	"github.com/honua-io/honua-gitops/test/postgres"
+	"github.com/honua-io/honua-gitops/test/lib/postgres"
 )
 
 // wellTables has the wells of this year and of the next one: the first is filled up, the second dug deeper, the third moved,

@@ -12,8 +12,8 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/honua-io/honua-gitops/test/harness"
-	"github.com/honua-io/honua-gitops/test/wait"
+	"github.com/honua-io/honua-gitops/test/lib/harness"
+	"github.com/honua-io/honua-gitops/test/lib/wait"
 )
 
 // database implements the beginning of PostgreSQL's protocol, which is enough to receive a password.

@@ -11,7 +11,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/honua-io/honua-gitops/test/harness"
+	"github.com/honua-io/honua-gitops/test/lib/harness"
 )
 
 // startPrivate starts a node with the public layer cities and the private layer wells, whose 25 features need three pages.

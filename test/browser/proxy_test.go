@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"github.com/honua-io/honua-gitops/api/auth/authtest"
-	"github.com/honua-io/honua-gitops/test/harness"
-	"github.com/honua-io/honua-gitops/test/pages"
+	"github.com/honua-io/honua-gitops/test/lib/harness"
+	"github.com/honua-io/honua-gitops/test/lib/pages"
 )
 
 const citiesFile = "/ogc/collections/cities/files/cities.gpkg"

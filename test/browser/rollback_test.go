@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/honua-io/honua-gitops/test/harness"
+	"github.com/honua-io/honua-gitops/test/lib/harness"
 )
 
 // An open page follows the plan through a rollback (I18). The dialog of a second rollback proposes no faulty version, and

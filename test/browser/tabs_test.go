@@ -5,7 +5,7 @@ package browser
 import (
 	"testing"
 
-	"github.com/honua-io/honua-gitops/test/harness"
+	"github.com/honua-io/honua-gitops/test/lib/harness"
 )
 
 // Browsers allow only six connections to a server over HTTP/1.1, and a stream keeps one open permanently. Eight tabs

@@ -6,8 +6,8 @@ import (
 	"fmt"
 	"testing"
 
-	"github.com/honua-io/honua-gitops/test/harness"
-	"github.com/honua-io/honua-gitops/test/tiles"
+	"github.com/honua-io/honua-gitops/test/lib/harness"
+	"github.com/honua-io/honua-gitops/test/lib/tiles"
 )
 
 // The map reads a small layer as features, and a large one as tiles.

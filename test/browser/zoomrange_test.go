@@ -5,7 +5,7 @@ package browser
 import (
 	"testing"
 
-	"github.com/honua-io/honua-gitops/test/tiles"
+	"github.com/honua-io/honua-gitops/test/lib/tiles"
 )
 
 func TestMapsKeepToTheZoomRange(t *testing.T) {

@@ -24,13 +24,13 @@ import (
 	"testing"
 	"time"
 
-	"github.com/honua-io/honua-gitops/test/chaos/cell"
 	"github.com/honua-io/honua-gitops/test/chaos/clients"
 	"github.com/honua-io/honua-gitops/test/chaos/faults"
 	"github.com/honua-io/honua-gitops/test/chaos/history"
 	"github.com/honua-io/honua-gitops/test/chaos/plan"
-	"github.com/honua-io/honua-gitops/test/gitserver"
-	"github.com/honua-io/honua-gitops/test/harness"
+	"github.com/honua-io/honua-gitops/test/lib/cell"
+	"github.com/honua-io/honua-gitops/test/lib/gitserver"
+	"github.com/honua-io/honua-gitops/test/lib/harness"
 )
 
 // Config configures one round.

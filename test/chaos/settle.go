@@ -16,7 +16,7 @@ import (
 	"github.com/honua-io/honua-gitops/test/chaos/clients"
 	"github.com/honua-io/honua-gitops/test/chaos/history"
 	"github.com/honua-io/honua-gitops/test/chaos/plan"
-	"github.com/honua-io/honua-gitops/test/harness"
+	"github.com/honua-io/honua-gitops/test/lib/harness"
 )
 
 // settleWithin is how long a cluster may take, once everything is healed, to serve a last commit everywhere.

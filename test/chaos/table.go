@@ -7,8 +7,8 @@ import (
 	"fmt"
 
 	"github.com/honua-io/honua-gitops/test/chaos/history"
-	"github.com/honua-io/honua-gitops/test/harness"
-	"github.com/honua-io/honua-gitops/test/postgres"
+	"github.com/honua-io/honua-gitops/test/lib/harness"
+	"github.com/honua-io/honua-gitops/test/lib/postgres"
 )
 
 // databaseDir is on the cell's own file system, and disappears with it. All hosts reach the database through the socket in it.

@@ -9,7 +9,7 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/honua-io/honua-gitops/test/harness"
+	"github.com/honua-io/honua-gitops/test/lib/harness"
 )
 
 const superviseCommand = "supervise"

@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/honua-io/honua-gitops/test/harness"
+	"github.com/honua-io/honua-gitops/test/lib/harness"
 )
 
 const (

@@ -8,9 +8,9 @@ import (
 	"sync"
 	"time"
 
-	"github.com/honua-io/honua-gitops/internal/leaderchange"
+	"github.com/honua-io/honua-gitops/internal/health/leaderchange"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
-	"github.com/honua-io/honua-gitops/test/harness"
+	"github.com/honua-io/honua-gitops/test/lib/harness"
 )
 
 // causeTimeout is how long the drill waits for the cause of a change of leader, before it prints "unknown".

@@ -20,7 +20,7 @@ import (
 	"testing"
 
 	"github.com/honua-io/honua-gitops/internal/network/connection"
-	"github.com/honua-io/honua-gitops/test/harness"
+	"github.com/honua-io/honua-gitops/test/lib/harness"
 )
 
 var errInterrupted = errors.New("interrupted; all nodes are stopped")

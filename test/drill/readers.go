@@ -9,7 +9,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/honua-io/honua-gitops/test/harness"
+	"github.com/honua-io/honua-gitops/test/lib/harness"
 )
 
 // readInterval is the pause between two requests to one node.

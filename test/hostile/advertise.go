@@ -4,7 +4,7 @@ import (
 	"net/http"
 	"strings"
 
-	"github.com/honua-io/honua-gitops/test/gitserver"
+	"github.com/honua-io/honua-gitops/test/lib/gitserver"
 )
 
 // answer returns a case in which the server answers one step of the protocol with a behaviour.

@@ -3,7 +3,7 @@ package hostile
 import (
 	"strings"
 
-	"github.com/honua-io/honua-gitops/test/gitserver"
+	"github.com/honua-io/honua-gitops/test/lib/gitserver"
 )
 
 func specialCases() []Case {

@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"github.com/honua-io/honua-gitops/gitsync"
-	"github.com/honua-io/honua-gitops/test/gitserver"
+	"github.com/honua-io/honua-gitops/test/lib/gitserver"
 )
 
 // pushed returns a case of a commit with more files.

@@ -15,7 +15,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/api/admin"
 	"github.com/honua-io/honua-gitops/fsm"
-	"github.com/honua-io/honua-gitops/internal/planning"
+	"github.com/honua-io/honua-gitops/internal/change/planning"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 

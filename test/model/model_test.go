@@ -11,8 +11,8 @@ import (
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/fsm/bundle"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
+	"github.com/honua-io/honua-gitops/test/lib/seed"
 	"github.com/honua-io/honua-gitops/test/model"
-	"github.com/honua-io/honua-gitops/test/seed"
 )
 
 const env = "prod"

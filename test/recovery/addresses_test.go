@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/honua-io/honua-gitops/test/harness"
+	"github.com/honua-io/honua-gitops/test/lib/harness"
 )
 
 // Nodes come back with each other's addresses, with TLS and without. Everything that was acknowledged is still there

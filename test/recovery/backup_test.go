@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
-	"github.com/honua-io/honua-gitops/test/harness"
+	"github.com/honua-io/honua-gitops/test/lib/harness"
 )
 
 // approved starts a cluster and approves the first commit of its repository.

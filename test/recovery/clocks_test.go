@@ -11,7 +11,7 @@ import (
 	"time"
 
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
-	"github.com/honua-io/honua-gitops/test/harness"
+	"github.com/honua-io/honua-gitops/test/lib/harness"
 )
 
 // The clock of each node in turn is 30 days ahead, and then 30 days behind. Commits are deployed all the time, people can

@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/honua-io/honua-gitops/test/harness"
+	"github.com/honua-io/honua-gitops/test/lib/harness"
 )
 
 // damageIndex changes a word in the index that has it, as a disk would: in place, and without changing the file's time.

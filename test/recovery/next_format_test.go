@@ -11,8 +11,8 @@ import (
 	"testing"
 
 	"github.com/honua-io/honua-gitops/cmd/honua/view"
-	"github.com/honua-io/honua-gitops/test/harness"
-	"github.com/honua-io/honua-gitops/test/logtext"
+	"github.com/honua-io/honua-gitops/test/lib/harness"
+	"github.com/honua-io/honua-gitops/test/lib/logtext"
 )
 
 // A build that knows one more format runs beside the current one, and may lead it. The features of the new format

@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"github.com/honua-io/honua-gitops/test/compat/released"
-	"github.com/honua-io/honua-gitops/test/harness"
+	"github.com/honua-io/honua-gitops/test/lib/harness"
 )
 
 // Nodes of the release before data files are upgraded one after another. Nothing is deployed anew, although the repository has a

@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/honua-io/honua-gitops/test/harness"
-	"github.com/honua-io/honua-gitops/test/pages"
+	"github.com/honua-io/honua-gitops/test/lib/harness"
+	"github.com/honua-io/honua-gitops/test/lib/pages"
 )
 
 // A majority of the disks is lost. One node continues alone, and the others join it with empty disks. Then one disk

@@ -8,8 +8,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/honua-io/honua-gitops/test/faults"
-	"github.com/honua-io/honua-gitops/test/harness"
+	"github.com/honua-io/honua-gitops/test/lib/faults"
+	"github.com/honua-io/honua-gitops/test/lib/harness"
 )
 
 const installedSettings = "/etc/honua/appsettings.Production.json"

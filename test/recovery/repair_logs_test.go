@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/honua-io/honua-gitops/test/harness"
+	"github.com/honua-io/honua-gitops/test/lib/harness"
 )
 
 // followOn runs the manual's commands on a machine, and confirms their prompts.

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/honua-io/honua-gitops/test/harness"
+	"github.com/honua-io/honua-gitops/test/lib/harness"
 )
 
 const listIdentities = "honua cluster status -o json | jq -r '.clusterId, .servers[].incarnation'"

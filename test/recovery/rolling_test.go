@@ -18,8 +18,8 @@ import (
 
 	"github.com/honua-io/honua-gitops/api/client"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
-	"github.com/honua-io/honua-gitops/test/harness"
-	"github.com/honua-io/honua-gitops/test/wait"
+	"github.com/honua-io/honua-gitops/test/lib/harness"
+	"github.com/honua-io/honua-gitops/test/lib/wait"
 )
 
 // rounds is how often TestRollingRestartUnderLoad restarts all nodes.

@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/honua-io/honua-gitops/test/harness"
+	"github.com/honua-io/honua-gitops/test/lib/harness"
 )
 
 // keptBackups and backupInterval are the settings of the nodes in these tests.

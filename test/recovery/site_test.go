@@ -17,8 +17,8 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/honua-io/honua-gitops/test/harness"
-	"github.com/honua-io/honua-gitops/test/pages"
+	"github.com/honua-io/honua-gitops/test/lib/harness"
+	"github.com/honua-io/honua-gitops/test/lib/pages"
 )
 
 // site is the installation of the manual: a workstation with the cluster directory prod, and machines that `node install`

@@ -10,8 +10,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/honua-io/honua-gitops/test/harness"
-	"github.com/honua-io/honua-gitops/test/wait"
+	"github.com/honua-io/honua-gitops/test/lib/harness"
+	"github.com/honua-io/honua-gitops/test/lib/wait"
 )
 
 func TestStoppingLeaderHandsOverAndFinishesADownload(t *testing.T) {

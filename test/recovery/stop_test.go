@@ -16,8 +16,8 @@ import (
 
 	"github.com/honua-io/honua-gitops/cmd/honua/view"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
-	"github.com/honua-io/honua-gitops/test/harness"
-	"github.com/honua-io/honua-gitops/test/wait"
+	"github.com/honua-io/honua-gitops/test/lib/harness"
+	"github.com/honua-io/honua-gitops/test/lib/wait"
 )
 
 // stopWithin is how long a node may take to stop after SIGTERM.

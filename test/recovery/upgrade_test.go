@@ -9,7 +9,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/cmd/honua/view"
 	"github.com/honua-io/honua-gitops/test/compat/released"
-	"github.com/honua-io/honua-gitops/test/harness"
+	"github.com/honua-io/honua-gitops/test/lib/harness"
 )
 
 // A cluster of a released build is upgraded one node after another while it takes writes, and then taken back in

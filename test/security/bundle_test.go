@@ -11,7 +11,7 @@ import (
 	"testing"
 
 	"github.com/honua-io/honua-gitops/internal/support"
-	"github.com/honua-io/honua-gitops/test/harness"
+	"github.com/honua-io/honua-gitops/test/lib/harness"
 )
 
 // unpackBundle returns the files of a support bundle by name, without the name of its one folder.

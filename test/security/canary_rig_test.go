@@ -10,8 +10,8 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/honua-io/honua-gitops/test/gitserver"
-	"github.com/honua-io/honua-gitops/test/harness"
+	"github.com/honua-io/honua-gitops/test/lib/gitserver"
+	"github.com/honua-io/honua-gitops/test/lib/harness"
 )
 
 // Each secret is a unique text. Those in environment variables are set for the whole process, from which the nodes

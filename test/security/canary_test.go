@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/honua-io/honua-gitops/test/harness"
+	"github.com/honua-io/honua-gitops/test/lib/harness"
 )
 
 // Every input of a cluster has a secret, and the cluster does everything that succeeds and fails with them. Nothing

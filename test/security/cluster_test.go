@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/honua-io/honua-gitops/test/harness"
+	"github.com/honua-io/honua-gitops/test/lib/harness"
 )
 
 // A cluster whose certificates were made with three commands works. A commit is approved by a person with a

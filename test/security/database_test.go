@@ -7,7 +7,7 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/honua-io/honua-gitops/test/wait"
+	"github.com/honua-io/honua-gitops/test/lib/wait"
 )
 
 // database speaks just enough of PostgreSQL's protocol to refuse every login. Its answer repeats the password.

@@ -13,9 +13,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/honua-io/honua-gitops/internal/scaffold"
-	"github.com/honua-io/honua-gitops/test/harness"
-	"github.com/honua-io/honua-gitops/test/pages"
+	"github.com/honua-io/honua-gitops/internal/git/scaffold"
+	"github.com/honua-io/honua-gitops/test/lib/harness"
+	"github.com/honua-io/honua-gitops/test/lib/pages"
 )
 
 const securityPage = "docs/operations/security.md"

@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/honua-io/honua-gitops/test/harness"
+	"github.com/honua-io/honua-gitops/test/lib/harness"
 )
 
 // The certificates that all nodes show each other expire on one day. Every node goes on serving, also after a restart, and

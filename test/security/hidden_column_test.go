@@ -12,7 +12,7 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/honua-io/honua-gitops/test/harness"
+	"github.com/honua-io/honua-gitops/test/lib/harness"
 )
 
 // The hidden column has a value in hiddenValues of its rows, of which hiddenDistinct differ.

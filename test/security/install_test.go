@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/honua-io/honua-gitops/test/gitserver"
+	"github.com/honua-io/honua-gitops/test/lib/gitserver"
 )
 
 func TestOneNodeGrowsToThreeAfterAGossipKeyRotation(t *testing.T) {

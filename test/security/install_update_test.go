@@ -5,8 +5,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/honua-io/honua-gitops/test/gitserver"
-	"github.com/honua-io/honua-gitops/test/harness"
+	"github.com/honua-io/honua-gitops/test/lib/gitserver"
+	"github.com/honua-io/honua-gitops/test/lib/harness"
 )
 
 const settingsOfHost1 = " host1/etc/honua/appsettings.Production.json"

@@ -7,7 +7,7 @@ import (
 	"os"
 	"testing"
 
-	"github.com/honua-io/honua-gitops/test/harness"
+	"github.com/honua-io/honua-gitops/test/lib/harness"
 )
 
 func TestMain(m *testing.M) {

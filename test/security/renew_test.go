@@ -9,7 +9,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/internal/network/connection"
 	"github.com/honua-io/honua-gitops/internal/network/tlsfiles"
-	"github.com/honua-io/honua-gitops/test/harness"
+	"github.com/honua-io/honua-gitops/test/lib/harness"
 )
 
 // expire replaces a certificate in prod with one that expired a minute ago.

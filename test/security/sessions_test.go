@@ -17,8 +17,8 @@ import (
 	"time"
 
 	"github.com/honua-io/honua-gitops/api/auth/authtest"
-	"github.com/honua-io/honua-gitops/test/harness"
-	"github.com/honua-io/honua-gitops/test/wait"
+	"github.com/honua-io/honua-gitops/test/lib/harness"
+	"github.com/honua-io/honua-gitops/test/lib/wait"
 )
 
 // Somebody signs in at an issuer whose tokens are valid for five minutes, and works for eight hours in two tabs on two

@@ -9,8 +9,8 @@ import (
 	"net"
 	"sync"
 
-	"github.com/honua-io/honua-gitops/test/chaos/cell"
-	"github.com/honua-io/honua-gitops/test/postgres"
+	"github.com/honua-io/honua-gitops/test/lib/cell"
+	"github.com/honua-io/honua-gitops/test/lib/postgres"
 )
 
 const (

@@ -14,8 +14,8 @@ import (
 	"golang.org/x/net/dns/dnsmessage"
 	"golang.org/x/sys/unix"
 
-	"github.com/honua-io/honua-gitops/test/chaos/cell"
-	"github.com/honua-io/honua-gitops/test/harness"
+	"github.com/honua-io/honua-gitops/test/lib/cell"
+	"github.com/honua-io/honua-gitops/test/lib/harness"
 )
 
 const (

@@ -8,9 +8,9 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/honua-io/honua-gitops/test/chaos/cell"
-	"github.com/honua-io/honua-gitops/test/chaos/relay"
-	"github.com/honua-io/honua-gitops/test/harness"
+	"github.com/honua-io/honua-gitops/test/lib/cell"
+	"github.com/honua-io/honua-gitops/test/lib/harness"
+	"github.com/honua-io/honua-gitops/test/lib/relay"
 )
 
 // Trait says what a fault needs, or what to expect under it.

@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/honua-io/honua-gitops/test/harness"
+	"github.com/honua-io/honua-gitops/test/lib/harness"
 )
 
 // FirstAddress is a scenario that records how much longer commands take with the sick node as their first address than

@@ -10,8 +10,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/honua-io/honua-gitops/test/chaos/cell"
-	"github.com/honua-io/honua-gitops/test/harness"
+	"github.com/honua-io/honua-gitops/test/lib/cell"
+	"github.com/honua-io/honua-gitops/test/lib/harness"
 )
 
 const (

@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/internal/change/planning"
 	"github.com/honua-io/honua-gitops/internal/format"
-	"github.com/honua-io/honua-gitops/internal/planning"
 )
 
 // policyRunEvery says which runs are about policies: those whose seed is two more than a multiple of it.

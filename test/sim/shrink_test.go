@@ -5,7 +5,7 @@ package sim
 import (
 	"testing"
 
-	"github.com/honua-io/honua-gitops/test/seed"
+	"github.com/honua-io/honua-gitops/test/lib/seed"
 )
 
 // The shrinker leaves out most of the harms that are not needed to cause a

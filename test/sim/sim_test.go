@@ -13,8 +13,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/honua-io/honua-gitops/test/seed"
-	"github.com/honua-io/honua-gitops/test/wait"
+	"github.com/honua-io/honua-gitops/test/lib/seed"
+	"github.com/honua-io/honua-gitops/test/lib/wait"
 )
 
 var (

@@ -3,7 +3,7 @@ package sim
 import (
 	"testing"
 
-	"github.com/honua-io/honua-gitops/test/seed"
+	"github.com/honua-io/honua-gitops/test/lib/seed"
 )
 
 // When a process ends in a task that another of its tasks has woken, it ends completely, and both

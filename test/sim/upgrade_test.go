@@ -5,7 +5,7 @@ package sim
 import (
 	"testing"
 
-	"github.com/honua-io/honua-gitops/test/seed"
+	"github.com/honua-io/honua-gitops/test/lib/seed"
 )
 
 // The checks notice when a cluster brings a format into force that one of its

@@ -11,7 +11,7 @@ import (
 	"strings"
 
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
-	"github.com/honua-io/honua-gitops/test/harness"
+	"github.com/honua-io/honua-gitops/test/lib/harness"
 )
 
 // The oracle of exposure knows only which cells each audience can read. It shares no code with the product, and does not

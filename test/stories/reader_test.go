@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
-	"github.com/honua-io/honua-gitops/test/harness"
+	"github.com/honua-io/honua-gitops/test/lib/harness"
 )
 
 // view is all that a client reads of an environment, by layer.

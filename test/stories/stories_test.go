@@ -16,8 +16,8 @@ import (
 
 	"github.com/honua-io/honua-gitops/api/client"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
-	"github.com/honua-io/honua-gitops/test/harness"
-	"github.com/honua-io/honua-gitops/test/seed"
+	"github.com/honua-io/honua-gitops/test/lib/harness"
+	"github.com/honua-io/honua-gitops/test/lib/seed"
 )
 
 func TestMain(m *testing.M) { os.Exit(harness.Main(m)) }

@@ -14,8 +14,8 @@ import (
 	"time"
 
 	"github.com/honua-io/honua-gitops/internal/blobstore"
-	"github.com/honua-io/honua-gitops/test/faults"
-	"github.com/honua-io/honua-gitops/test/harness"
+	"github.com/honua-io/honua-gitops/test/lib/faults"
+	"github.com/honua-io/honua-gitops/test/lib/harness"
 )
 
 // Backups on the node's own disk leave room for Raft and for the next commit, and status says that fewer are kept.

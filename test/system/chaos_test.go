@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"github.com/honua-io/honua-gitops/internal/platform/failpoint"
-	"github.com/honua-io/honua-gitops/test/harness"
+	"github.com/honua-io/honua-gitops/test/lib/harness"
 )
 
 // chaosWithin is how long a short run of the chaos program may take.

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/honua-io/honua-gitops/test/postgres"
+	"github.com/honua-io/honua-gitops/test/lib/postgres"
 )
 
 func TestLayerAddWarnsOfContactDetailsInTables(t *testing.T) {

@@ -10,8 +10,8 @@ import (
 	"testing"
 
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
-	"github.com/honua-io/honua-gitops/test/faults"
-	"github.com/honua-io/honua-gitops/test/harness"
+	"github.com/honua-io/honua-gitops/test/lib/faults"
+	"github.com/honua-io/honua-gitops/test/lib/harness"
 )
 
 func flip(t *testing.T, path, text string) {

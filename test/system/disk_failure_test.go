@@ -11,9 +11,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/honua-io/honua-gitops/test/faults"
-	"github.com/honua-io/honua-gitops/test/harness"
-	"github.com/honua-io/honua-gitops/test/logtext"
+	"github.com/honua-io/honua-gitops/test/lib/faults"
+	"github.com/honua-io/honua-gitops/test/lib/harness"
+	"github.com/honua-io/honua-gitops/test/lib/logtext"
 )
 
 // leaves waits until a node has left the cluster because its disk takes no writes, and checks that it says why, and goes on

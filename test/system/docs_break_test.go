@@ -8,7 +8,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/honua-io/honua-gitops/test/pages"
+	"github.com/honua-io/honua-gitops/test/lib/pages"
 )
 
 // The guide "Break the cluster" and the API's example work as they are written, with the real grpcurl.

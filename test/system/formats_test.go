@@ -24,7 +24,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/internal/dataset"
 	"github.com/honua-io/honua-gitops/internal/model"
-	"github.com/honua-io/honua-gitops/test/seed"
+	"github.com/honua-io/honua-gitops/test/lib/seed"
 )
 
 var formatSeeds = flag.Uint64("format-seeds", 6, "how many random layers GDAL converts into each format")

@@ -10,8 +10,8 @@ import (
 
 	"github.com/honua-io/honua-gitops/api/client"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
-	"github.com/honua-io/honua-gitops/test/harness"
-	"github.com/honua-io/honua-gitops/test/pages"
+	"github.com/honua-io/honua-gitops/test/lib/harness"
+	"github.com/honua-io/honua-gitops/test/lib/pages"
 )
 
 func TestDocumentedGRPCProxyCarriesAWatchAcrossALostNode(t *testing.T) {

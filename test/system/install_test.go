@@ -16,9 +16,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/honua-io/honua-gitops/internal/scaffold"
-	"github.com/honua-io/honua-gitops/test/gitserver"
-	"github.com/honua-io/honua-gitops/test/harness"
+	"github.com/honua-io/honua-gitops/internal/git/scaffold"
+	"github.com/honua-io/honua-gitops/test/lib/gitserver"
+	"github.com/honua-io/honua-gitops/test/lib/harness"
 )
 
 const installer = "../../deploy/install.sh"

@@ -14,8 +14,8 @@ import (
 	"time"
 
 	"github.com/honua-io/honua-gitops/cmd/honua/view"
-	"github.com/honua-io/honua-gitops/test/harness"
-	"github.com/honua-io/honua-gitops/test/postgres"
+	"github.com/honua-io/honua-gitops/test/lib/harness"
+	"github.com/honua-io/honua-gitops/test/lib/postgres"
 )
 
 // eximConfig configures a mail server that accepts mail only over TLS and after a login, and writes it to one file.

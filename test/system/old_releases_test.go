@@ -8,8 +8,8 @@ import (
 	"testing"
 
 	"github.com/honua-io/honua-gitops/test/compat/released"
-	"github.com/honua-io/honua-gitops/test/harness"
-	"github.com/honua-io/honua-gitops/test/postgres"
+	"github.com/honua-io/honua-gitops/test/lib/harness"
+	"github.com/honua-io/honua-gitops/test/lib/postgres"
 )
 
 // Findings that 0.6.0 has raised stay open, and are not announced again, under leaders of both builds, in the new format,

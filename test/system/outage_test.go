@@ -12,9 +12,9 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
-	"github.com/honua-io/honua-gitops/test/harness"
-	"github.com/honua-io/honua-gitops/test/postgres"
-	"github.com/honua-io/honua-gitops/test/wait"
+	"github.com/honua-io/honua-gitops/test/lib/harness"
+	"github.com/honua-io/honua-gitops/test/lib/postgres"
+	"github.com/honua-io/honua-gitops/test/lib/wait"
 )
 
 // gateSchema has a view that can be read only while nobody holds the advisory lock 42: reading it waits for a share

@@ -20,8 +20,8 @@ import (
 	"github.com/honua-io/honua-gitops/api/client"
 	"github.com/honua-io/honua-gitops/internal/platform/failpoint"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
-	"github.com/honua-io/honua-gitops/test/faults"
-	"github.com/honua-io/honua-gitops/test/harness"
+	"github.com/honua-io/honua-gitops/test/lib/faults"
+	"github.com/honua-io/honua-gitops/test/lib/harness"
 )
 
 // claim is what a client was told about the outcome of a request.

@@ -9,9 +9,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/honua-io/honua-gitops/test/harness"
-	"github.com/honua-io/honua-gitops/test/pages"
-	"github.com/honua-io/honua-gitops/test/postgres"
+	"github.com/honua-io/honua-gitops/test/lib/harness"
+	"github.com/honua-io/honua-gitops/test/lib/pages"
+	"github.com/honua-io/honua-gitops/test/lib/postgres"
 )
 
 // typeIn returns a function that runs a command in a folder, expects a part of its output, and returns all of it.

@@ -16,8 +16,8 @@ import (
 	"time"
 
 	"github.com/honua-io/honua-gitops/gitsync"
-	"github.com/honua-io/honua-gitops/test/gitserver"
-	"github.com/honua-io/honua-gitops/test/harness"
+	"github.com/honua-io/honua-gitops/test/lib/gitserver"
+	"github.com/honua-io/honua-gitops/test/lib/harness"
 )
 
 // sshd is a real OpenSSH server on loopback, with its own keys. It accepts the user who runs the test.

@@ -14,8 +14,8 @@ import (
 	"time"
 
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
-	"github.com/honua-io/honua-gitops/test/harness"
-	"github.com/honua-io/honua-gitops/test/wait"
+	"github.com/honua-io/honua-gitops/test/lib/harness"
+	"github.com/honua-io/honua-gitops/test/lib/wait"
 )
 
 // swapMetadata is the metadata of the cities. The title has the number of the deployment, and every other deployment

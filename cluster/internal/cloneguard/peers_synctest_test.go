@@ -15,7 +15,7 @@ import (
 	"github.com/honua-io/honua-gitops/cluster/internal/raftgroup"
 	"github.com/honua-io/honua-gitops/fsm"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
-	"github.com/honua-io/honua-gitops/test/memnet"
+	"github.com/honua-io/honua-gitops/test/lib/memnet"
 )
 
 // fakePeer responds with its identity. Without one it never responds, like a frozen process.

@@ -10,7 +10,7 @@ import (
 
 	"github.com/hashicorp/memberlist"
 
-	"github.com/honua-io/honua-gitops/internal/testports"
+	"github.com/honua-io/honua-gitops/test/lib/testports"
 )
 
 // Of the addresses of a name, the one that this machine has is told to others, then one of IPv4.

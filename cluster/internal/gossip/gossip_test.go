@@ -15,7 +15,7 @@ import (
 	"github.com/hashicorp/memberlist"
 
 	"github.com/honua-io/honua-gitops/cluster/internal/failure"
-	"github.com/honua-io/honua-gitops/internal/testports"
+	"github.com/honua-io/honua-gitops/test/lib/testports"
 )
 
 // In each case of these tests, one check alone decides.

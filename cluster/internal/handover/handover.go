@@ -19,7 +19,7 @@ import (
 	"github.com/honua-io/honua-gitops/cluster/internal/raftgroup"
 	"github.com/honua-io/honua-gitops/cluster/internal/storage"
 	"github.com/honua-io/honua-gitops/cluster/internal/task"
-	"github.com/honua-io/honua-gitops/internal/leaderchange"
+	"github.com/honua-io/honua-gitops/internal/health/leaderchange"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 

@@ -9,7 +9,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/cluster/internal/failure"
 	"github.com/honua-io/honua-gitops/cluster/internal/raftgroup"
-	"github.com/honua-io/honua-gitops/internal/leaderchange"
+	"github.com/honua-io/honua-gitops/internal/health/leaderchange"
 	"github.com/honua-io/honua-gitops/internal/platform/clock"
 )
 

@@ -8,7 +8,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"github.com/honua-io/honua-gitops/internal/peerreport"
+	"github.com/honua-io/honua-gitops/internal/health/peerreport"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 

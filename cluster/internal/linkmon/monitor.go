@@ -15,7 +15,7 @@ import (
 	"time"
 
 	"github.com/honua-io/honua-gitops/cluster/internal/peerconn"
-	"github.com/honua-io/honua-gitops/internal/peerreport"
+	"github.com/honua-io/honua-gitops/internal/health/peerreport"
 	"github.com/honua-io/honua-gitops/internal/platform/clock"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )

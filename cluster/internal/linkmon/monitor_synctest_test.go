@@ -10,7 +10,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/honua-io/honua-gitops/internal/peerreport"
+	"github.com/honua-io/honua-gitops/internal/health/peerreport"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 

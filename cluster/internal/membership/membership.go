@@ -21,7 +21,7 @@ import (
 	"github.com/honua-io/honua-gitops/cluster/internal/gossip"
 	"github.com/honua-io/honua-gitops/cluster/internal/raftgroup"
 	"github.com/honua-io/honua-gitops/fsm"
-	"github.com/honua-io/honua-gitops/internal/requestid"
+	"github.com/honua-io/honua-gitops/internal/network/requestid"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 

@@ -8,7 +8,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/honua-io/honua-gitops/internal/peerreport"
+	"github.com/honua-io/honua-gitops/internal/health/peerreport"
 )
 
 // alertWait is how long Diagnose waits for the peer to reject this node's certificate. In TLS 1.3, that happens after

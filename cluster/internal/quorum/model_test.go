@@ -6,7 +6,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/honua-io/honua-gitops/test/seed"
+	"github.com/honua-io/honua-gitops/test/lib/seed"
 )
 
 // request is a heartbeat. The model orders it and the reads by the step at which they began.

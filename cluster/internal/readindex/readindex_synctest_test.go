@@ -14,7 +14,7 @@ import (
 	"github.com/honua-io/honua-gitops/cluster/internal/failure"
 	"github.com/honua-io/honua-gitops/cluster/internal/raftgroup"
 	"github.com/honua-io/honua-gitops/cluster/internal/task"
-	"github.com/honua-io/honua-gitops/test/wait"
+	"github.com/honua-io/honua-gitops/test/lib/wait"
 )
 
 // I8.

@@ -14,7 +14,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/honua-io/honua-gitops/cluster/internal/failure"
-	"github.com/honua-io/honua-gitops/test/faults"
+	"github.com/honua-io/honua-gitops/test/lib/faults"
 )
 
 // brittleLog is a disk whose writes fail once it is broken.

@@ -19,7 +19,7 @@ import (
 	"github.com/honua-io/honua-gitops/cluster/internal/failover"
 	"github.com/honua-io/honua-gitops/cluster/internal/raftgroup"
 	"github.com/honua-io/honua-gitops/cluster/internal/storage"
-	"github.com/honua-io/honua-gitops/internal/leaderchange"
+	"github.com/honua-io/honua-gitops/internal/health/leaderchange"
 	"github.com/honua-io/honua-gitops/internal/platform/clock"
 	"github.com/honua-io/honua-gitops/internal/platform/pauses"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"

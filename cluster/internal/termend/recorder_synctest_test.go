@@ -8,7 +8,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/cluster/internal/failover"
 	"github.com/honua-io/honua-gitops/cluster/internal/raftgroup"
-	"github.com/honua-io/honua-gitops/internal/leaderchange"
+	"github.com/honua-io/honua-gitops/internal/health/leaderchange"
 )
 
 // A follower that heard nothing may have been cut off itself. Only the winner knows that a majority heard nothing.

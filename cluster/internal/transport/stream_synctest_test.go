@@ -14,8 +14,8 @@ import (
 
 	"github.com/honua-io/honua-gitops/cluster/internal/clustertest"
 	"github.com/honua-io/honua-gitops/cluster/internal/peerconn"
-	"github.com/honua-io/honua-gitops/test/memnet"
-	"github.com/honua-io/honua-gitops/test/wait"
+	"github.com/honua-io/honua-gitops/test/lib/memnet"
+	"github.com/honua-io/honua-gitops/test/lib/wait"
 )
 
 // listenAlone opens the raft port of a node at 10.0.0.1 without starting the node itself.

@@ -1,7 +1,7 @@
 package view
 
 import (
-	"github.com/honua-io/honua-gitops/internal/changelimit"
+	"github.com/honua-io/honua-gitops/internal/change/changelimit"
 )
 
 import pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/honua-io/honua-gitops/internal/attention"
+	"github.com/honua-io/honua-gitops/internal/health/attention"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 

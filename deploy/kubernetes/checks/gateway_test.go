@@ -8,7 +8,7 @@ import (
 	gateway "sigs.k8s.io/gateway-api/apis/v1"
 	"sigs.k8s.io/yaml"
 
-	"github.com/honua-io/honua-gitops/test/pages"
+	"github.com/honua-io/honua-gitops/test/lib/pages"
 )
 
 func TestDocumentedRouteMatchesTheIngressAndTheService(t *testing.T) {

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/honua-io/honua-gitops/test/pages"
+	"github.com/honua-io/honua-gitops/test/lib/pages"
 )
 
 func TestExampleRunsTheImageThatTheGuidePushes(t *testing.T) {

@@ -16,7 +16,7 @@ import (
 	"time"
 
 	"github.com/honua-io/honua-gitops/gitsync/internal/failure"
-	"github.com/honua-io/honua-gitops/internal/gitpause"
+	"github.com/honua-io/honua-gitops/internal/git/gitpause"
 	"github.com/honua-io/honua-gitops/internal/network/httpclient"
 )
 

@@ -16,7 +16,7 @@ import (
 	"github.com/go-git/go-git/v5/plumbing"
 
 	"github.com/honua-io/honua-gitops/gitsync/internal/failure"
-	"github.com/honua-io/honua-gitops/test/gitserver"
+	"github.com/honua-io/honua-gitops/test/lib/gitserver"
 )
 
 // packsOfGit returns packs that git made, with their indexes. They have chains of deltas that name their bases by

@@ -17,9 +17,9 @@ import (
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/fsm/bundle"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
-	"github.com/honua-io/honua-gitops/test/interleave"
-	"github.com/honua-io/honua-gitops/test/memdisk"
-	"github.com/honua-io/honua-gitops/test/seed"
+	"github.com/honua-io/honua-gitops/test/lib/interleave"
+	"github.com/honua-io/honua-gitops/test/lib/memdisk"
+	"github.com/honua-io/honua-gitops/test/lib/seed"
 )
 
 // Two to four replicators take their steps in any order, overlapping at every read, write, sync and message, while commits

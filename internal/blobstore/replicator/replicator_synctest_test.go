@@ -25,8 +25,8 @@ import (
 	"github.com/honua-io/honua-gitops/internal/blobstore"
 	"github.com/honua-io/honua-gitops/internal/platform/clock"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
-	"github.com/honua-io/honua-gitops/test/prototest"
-	"github.com/honua-io/honua-gitops/test/wait"
+	"github.com/honua-io/honua-gitops/test/lib/prototest"
+	"github.com/honua-io/honua-gitops/test/lib/wait"
 )
 
 // lab has the replicators a and b, which run on one state. A byte takes a second from one to the other.

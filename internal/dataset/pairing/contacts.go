@@ -5,7 +5,7 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/honua-io/honua-gitops/internal/changelimit"
+	"github.com/honua-io/honua-gitops/internal/change/changelimit"
 	"github.com/honua-io/honua-gitops/internal/dataset/profile"
 	"github.com/honua-io/honua-gitops/internal/geo/rawjson"
 	"github.com/honua-io/honua-gitops/internal/model"

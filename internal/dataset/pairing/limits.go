@@ -6,8 +6,8 @@ import (
 	"math"
 	"time"
 
-	"github.com/honua-io/honua-gitops/internal/changelimit"
-	"github.com/honua-io/honua-gitops/internal/datachange"
+	"github.com/honua-io/honua-gitops/internal/change/changelimit"
+	"github.com/honua-io/honua-gitops/internal/change/datachange"
 	"github.com/honua-io/honua-gitops/internal/geo/rawjson"
 )
 

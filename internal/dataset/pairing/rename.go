@@ -6,7 +6,7 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/honua-io/honua-gitops/internal/datachange"
+	"github.com/honua-io/honua-gitops/internal/change/datachange"
 	"github.com/honua-io/honua-gitops/internal/geo/rawjson"
 )
 

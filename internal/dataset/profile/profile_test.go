@@ -12,7 +12,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/honua-io/honua-gitops/internal/model"
-	"github.com/honua-io/honua-gitops/test/seed"
+	"github.com/honua-io/honua-gitops/test/lib/seed"
 )
 
 // add passes a value on as a database does if it is a string, and otherwise as a file does.

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/honua-io/honua-gitops/internal/fileformat"
+	"github.com/honua-io/honua-gitops/internal/model/fileformat"
 )
 
 // Identify returns the type of data source that reads a file, by its content and its name. For a file that none reads, it

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/honua-io/honua-gitops/internal/fileformat"
+	"github.com/honua-io/honua-gitops/internal/model/fileformat"
 )
 
 func isJSON(sourceType string) bool {

@@ -10,7 +10,7 @@ import (
 	"github.com/paulmach/orb/planar"
 
 	"github.com/honua-io/honua-gitops/internal/geo"
-	"github.com/honua-io/honua-gitops/test/tiles"
+	"github.com/honua-io/honua-gitops/test/lib/tiles"
 )
 
 const edge = math.Pi * 6378137

@@ -7,7 +7,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/honua-io/honua-gitops/internal/geo"
-	"github.com/honua-io/honua-gitops/test/seed"
+	"github.com/honua-io/honua-gitops/test/lib/seed"
 )
 
 // The expected numbers come from PostGIS's ST_Transform(…, 3857).

@@ -16,7 +16,7 @@ import (
 	"github.com/paulmach/orb"
 	"pgregory.net/rapid"
 
-	"github.com/honua-io/honua-gitops/test/seed"
+	"github.com/honua-io/honua-gitops/test/lib/seed"
 )
 
 // samples are geometries in the EWKB of PostGIS 3.3 (ST_AsEWKB) or the ISO form of GeoPackage, with the

@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/honua-io/honua-gitops/test/wait"
+	"github.com/honua-io/honua-gitops/test/lib/wait"
 )
 
 func TestHungFileLeavesTheCertificateInUse(t *testing.T) {

@@ -16,7 +16,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/honua-io/honua-gitops/test/wait"
+	"github.com/honua-io/honua-gitops/test/lib/wait"
 )
 
 const year = 365 * 24 * time.Hour

@@ -13,7 +13,7 @@ import (
 	"testing/slogtest"
 	"time"
 
-	"github.com/honua-io/honua-gitops/test/wait"
+	"github.com/honua-io/honua-gitops/test/lib/wait"
 )
 
 func newLogger(t testing.TB, c Config, fallback string, overrides map[string]string) (*slog.Logger, *bytes.Buffer) {

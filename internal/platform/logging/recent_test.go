@@ -6,7 +6,7 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/honua-io/honua-gitops/test/wait"
+	"github.com/honua-io/honua-gitops/test/lib/wait"
 )
 
 func TestRecent(t *testing.T) {

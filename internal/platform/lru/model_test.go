@@ -5,7 +5,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/honua-io/honua-gitops/test/seed"
+	"github.com/honua-io/honua-gitops/test/lib/seed"
 )
 
 type modelEntry struct{ key, value, size int }

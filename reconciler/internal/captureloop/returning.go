@@ -8,10 +8,10 @@ import (
 
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/internal/capture"
-	"github.com/honua-io/honua-gitops/internal/changelimit"
-	"github.com/honua-io/honua-gitops/internal/datachange"
+	"github.com/honua-io/honua-gitops/internal/change/changelimit"
+	"github.com/honua-io/honua-gitops/internal/change/datachange"
+	"github.com/honua-io/honua-gitops/internal/change/exposure"
 	"github.com/honua-io/honua-gitops/internal/dataset/reader/capturefile"
-	"github.com/honua-io/honua-gitops/internal/exposure"
 	"github.com/honua-io/honua-gitops/internal/geo/cql"
 	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"

@@ -8,7 +8,7 @@ import (
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/internal/capture"
 	"github.com/honua-io/honua-gitops/internal/dataset"
-	"github.com/honua-io/honua-gitops/test/seed"
+	"github.com/honua-io/honua-gitops/test/lib/seed"
 )
 
 // verifiedRow is a row of which an erasure has said that no capture of a table has it.

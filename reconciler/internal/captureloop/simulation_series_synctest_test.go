@@ -1,7 +1,7 @@
 package captureloop_test
 
 import (
-	"github.com/honua-io/honua-gitops/test/seed"
+	"github.com/honua-io/honua-gitops/test/lib/seed"
 )
 
 // The actions in this file are fixed sequences of simpler actions on layer "a". They test that rejected or rolled-back

@@ -12,9 +12,9 @@ import (
 
 	"golang.org/x/text/encoding/charmap"
 
+	"github.com/honua-io/honua-gitops/internal/change/planning"
 	"github.com/honua-io/honua-gitops/internal/dataset"
 	"github.com/honua-io/honua-gitops/internal/model"
-	"github.com/honua-io/honua-gitops/internal/planning"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 

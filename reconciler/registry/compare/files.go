@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"github.com/honua-io/honua-gitops/internal/dataset"
-	"github.com/honua-io/honua-gitops/internal/fileformat"
 	"github.com/honua-io/honua-gitops/internal/model"
+	"github.com/honua-io/honua-gitops/internal/model/fileformat"
 )
 
 // File is the content of a data file on disk, by its path. A Comparer reads it in place, and so any other content that has a

@@ -13,7 +13,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/honua-io/honua-gitops/internal/export"
+	"github.com/honua-io/honua-gitops/internal/download/export"
 	"github.com/honua-io/honua-gitops/internal/model"
 )
 

@@ -12,8 +12,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/honua-io/honua-gitops/internal/change/planning"
 	"github.com/honua-io/honua-gitops/internal/model"
-	"github.com/honua-io/honua-gitops/internal/planning"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/policy"
 )

@@ -1,4 +1,4 @@
-// Package export keeps the public API of earlier releases for writing downloads. It forwards to internal/export.
+// Package export keeps the public API of earlier releases for writing downloads. It forwards to internal/download/export.
 //
 // Deprecated: kept for programs written against 0.8.0 or earlier. New programs should use only api/client and proto.
 package export
@@ -7,7 +7,7 @@ import (
 	"context"
 	"io"
 
-	"github.com/honua-io/honua-gitops/internal/export"
+	"github.com/honua-io/honua-gitops/internal/download/export"
 )
 
 // CSV is [export.CSV].
@@ -35,7 +35,7 @@ type Misfit = export.Misfit
 // Deprecated: kept for programs written against 0.8.0 or earlier.
 type Writer = export.Writer
 
-// The errors of internal/export.
+// The errors of internal/download/export.
 //
 // Deprecated: kept for programs written against 0.8.0 or earlier.
 var (

@@ -10,7 +10,7 @@ import (
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/geo/cql"
 	"github.com/honua-io/honua-gitops/internal/model"
-	"github.com/honua-io/honua-gitops/test/condition"
+	"github.com/honua-io/honua-gitops/test/lib/condition"
 )
 
 func collection(features ...string) string {

@@ -19,7 +19,7 @@ import (
 	"github.com/honua-io/honua-gitops/internal/geo/planar"
 	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
-	"github.com/honua-io/honua-gitops/test/condition"
+	"github.com/honua-io/honua-gitops/test/lib/condition"
 )
 
 func collect(t testing.TB, s registry.Source, layer *model.Layer, q geo.Query) []string {

@@ -14,7 +14,7 @@ import (
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
-	"github.com/honua-io/honua-gitops/test/condition"
+	"github.com/honua-io/honua-gitops/test/lib/condition"
 )
 
 // Tables that people make show what is stored in them, and a warning names what cannot be shown.

@@ -22,8 +22,8 @@ import (
 	"github.com/honua-io/honua-gitops/internal/geo/stored"
 	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
-	"github.com/honua-io/honua-gitops/test/condition"
-	"github.com/honua-io/honua-gitops/test/seed"
+	"github.com/honua-io/honua-gitops/test/lib/condition"
+	"github.com/honua-io/honua-gitops/test/lib/seed"
 )
 
 func TestFeatures(t *testing.T) {

@@ -18,7 +18,7 @@ import (
 	"github.com/honua-io/honua-gitops/internal/geo/wkb"
 	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
-	"github.com/honua-io/honua-gitops/test/condition"
+	"github.com/honua-io/honua-gitops/test/lib/condition"
 )
 
 func finish(t *testing.T, g *gpkg) {

@@ -10,7 +10,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/internal/syntax/connstring"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
-	"github.com/honua-io/honua-gitops/test/seed"
+	"github.com/honua-io/honua-gitops/test/lib/seed"
 )
 
 // Passwords are written into each form, quoted as it demands or not at all, and with a wrong separator before them. Plans show

@@ -9,7 +9,7 @@ import (
 
 	"pgregory.net/rapid"
 
-	"github.com/honua-io/honua-gitops/test/seed"
+	"github.com/honua-io/honua-gitops/test/lib/seed"
 )
 
 func raw8(v int64) []byte { return binary.BigEndian.AppendUint64(nil, uint64(v)) }

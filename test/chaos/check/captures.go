@@ -2,7 +2,7 @@ package check
 
 import (
 	"github.com/honua-io/honua-gitops/test/chaos/history"
-	"github.com/honua-io/honua-gitops/test/logtext"
+	"github.com/honua-io/honua-gitops/test/lib/logtext"
 )
 
 // heldLoads checks I27: no reader gets a load that was held back.

@@ -8,7 +8,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/test/chaos/history"
-	"github.com/honua-io/honua-gitops/test/logtext"
+	"github.com/honua-io/honua-gitops/test/lib/logtext"
 )
 
 // logs checks that the nodes have the same committed entries in raft's log (I11), that each term had one leader

@@ -16,7 +16,7 @@ import (
 	"github.com/honua-io/honua-gitops/api/client"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 	"github.com/honua-io/honua-gitops/test/chaos/history"
-	"github.com/honua-io/honua-gitops/test/harness"
+	"github.com/honua-io/honua-gitops/test/lib/harness"
 )
 
 // callWithin limits one call. If the outcome is unknown then, the call may be repeated with the same request id, up

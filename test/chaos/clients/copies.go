@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"github.com/honua-io/honua-gitops/test/chaos/history"
-	"github.com/honua-io/honua-gitops/test/harness"
+	"github.com/honua-io/honua-gitops/test/lib/harness"
 )
 
 const (

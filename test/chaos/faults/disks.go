@@ -14,8 +14,8 @@ import (
 
 	"github.com/honua-io/honua-gitops/test/chaos/history"
 	"github.com/honua-io/honua-gitops/test/chaos/plan"
-	"github.com/honua-io/honua-gitops/test/faults"
-	"github.com/honua-io/honua-gitops/test/harness"
+	"github.com/honua-io/honua-gitops/test/lib/faults"
+	"github.com/honua-io/honua-gitops/test/lib/harness"
 )
 
 const (

@@ -12,11 +12,11 @@ import (
 	"sync"
 	"time"
 
-	"github.com/honua-io/honua-gitops/test/chaos/cell"
 	"github.com/honua-io/honua-gitops/test/chaos/history"
 	"github.com/honua-io/honua-gitops/test/chaos/plan"
-	"github.com/honua-io/honua-gitops/test/gitserver"
-	"github.com/honua-io/honua-gitops/test/harness"
+	"github.com/honua-io/honua-gitops/test/lib/cell"
+	"github.com/honua-io/honua-gitops/test/lib/gitserver"
+	"github.com/honua-io/honua-gitops/test/lib/harness"
 )
 
 // ErrNobody says that there was no node to hit: each was down or held by another fault.

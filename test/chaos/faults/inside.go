@@ -13,7 +13,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/internal/platform/failpoint"
 	"github.com/honua-io/honua-gitops/test/chaos/history"
-	"github.com/honua-io/honua-gitops/test/harness"
+	"github.com/honua-io/honua-gitops/test/lib/harness"
 )
 
 // Environment returns the environment variables that a node needs to take part in faults. Its build needs the tag

@@ -15,8 +15,8 @@ import (
 	"time"
 
 	"github.com/honua-io/honua-gitops/test/chaos/history"
-	"github.com/honua-io/honua-gitops/test/gitserver"
-	"github.com/honua-io/honua-gitops/test/harness"
+	"github.com/honua-io/honua-gitops/test/lib/gitserver"
+	"github.com/honua-io/honua-gitops/test/lib/harness"
 )
 
 // mislead makes the Git server fail in some way, or rewrites the branch.

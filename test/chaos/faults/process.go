@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"github.com/honua-io/honua-gitops/test/chaos/history"
-	"github.com/honua-io/honua-gitops/test/harness"
+	"github.com/honua-io/honua-gitops/test/lib/harness"
 )
 
 // kill ends nodes with SIGKILL, and starts them again when the fault is over.

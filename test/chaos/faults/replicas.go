@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/honua-io/honua-gitops/test/chaos/history"
-	"github.com/honua-io/honua-gitops/test/harness"
+	"github.com/honua-io/honua-gitops/test/lib/harness"
 )
 
 // ReplicaHosts is the number of hosts for read replicas. Each new replica takes the address of an earlier one, as pods do.

@@ -16,9 +16,9 @@ import (
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 	"github.com/honua-io/honua-gitops/test/chaos/history"
 	"github.com/honua-io/honua-gitops/test/chaos/plan"
-	"github.com/honua-io/honua-gitops/test/faults"
-	"github.com/honua-io/honua-gitops/test/gitserver"
-	"github.com/honua-io/honua-gitops/test/harness"
+	"github.com/honua-io/honua-gitops/test/lib/faults"
+	"github.com/honua-io/honua-gitops/test/lib/gitserver"
+	"github.com/honua-io/honua-gitops/test/lib/harness"
 )
 
 const (

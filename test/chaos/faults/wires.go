@@ -12,11 +12,11 @@ import (
 	"sync"
 	"time"
 
-	"github.com/honua-io/honua-gitops/test/chaos/cell"
 	"github.com/honua-io/honua-gitops/test/chaos/history"
 	"github.com/honua-io/honua-gitops/test/chaos/plan"
-	"github.com/honua-io/honua-gitops/test/chaos/relay"
-	"github.com/honua-io/honua-gitops/test/harness"
+	"github.com/honua-io/honua-gitops/test/lib/cell"
+	"github.com/honua-io/honua-gitops/test/lib/harness"
+	"github.com/honua-io/honua-gitops/test/lib/relay"
 )
 
 // wires combines what several faults do to the network at the same time.

@@ -9,7 +9,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/cmd/honua/view"
 	"github.com/honua-io/honua-gitops/test/compat/data"
-	"github.com/honua-io/honua-gitops/test/harness"
+	"github.com/honua-io/honua-gitops/test/lib/harness"
 )
 
 // The captures of 0.7.0 keep their effect without the database (I27). The numbers follow from test/compat/record/captured.go.

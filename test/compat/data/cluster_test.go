@@ -12,7 +12,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/test/compat/data"
 	"github.com/honua-io/honua-gitops/test/compat/surface"
-	"github.com/honua-io/honua-gitops/test/harness"
+	"github.com/honua-io/honua-gitops/test/lib/harness"
 )
 
 // Clusters of the released build continue with the current one. They serve the same content, show all records as

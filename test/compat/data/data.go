@@ -15,7 +15,7 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/honua-io/honua-gitops/test/harness"
+	"github.com/honua-io/honua-gitops/test/lib/harness"
 )
 
 // Clusters returns the names of all recorded clusters.

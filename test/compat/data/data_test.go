@@ -16,7 +16,7 @@ import (
 	"github.com/honua-io/honua-gitops/reconciler/node"
 	"github.com/honua-io/honua-gitops/test/compat/data"
 	"github.com/honua-io/honua-gitops/test/compat/surface"
-	"github.com/honua-io/honua-gitops/test/harness"
+	"github.com/honua-io/honua-gitops/test/lib/harness"
 )
 
 func TestMain(m *testing.M) { os.Exit(harness.Main(m)) }

@@ -11,7 +11,7 @@ import (
 	"testing"
 
 	"github.com/honua-io/honua-gitops/test/compat/released"
-	"github.com/honua-io/honua-gitops/test/harness"
+	"github.com/honua-io/honua-gitops/test/lib/harness"
 )
 
 func TestMain(m *testing.M) { os.Exit(harness.Main(m)) }

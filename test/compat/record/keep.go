@@ -12,7 +12,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/test/compat/data"
 	"github.com/honua-io/honua-gitops/test/compat/released"
-	"github.com/honua-io/honua-gitops/test/harness"
+	"github.com/honua-io/honua-gitops/test/lib/harness"
 )
 
 func write(path, content string) error { return os.WriteFile(path, []byte(content), 0o644) }

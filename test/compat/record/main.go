@@ -19,7 +19,7 @@ import (
 	"github.com/honua-io/honua-gitops/test/compat/data"
 	"github.com/honua-io/honua-gitops/test/compat/released"
 	"github.com/honua-io/honua-gitops/test/compat/surface"
-	"github.com/honua-io/honua-gitops/test/harness"
+	"github.com/honua-io/honua-gitops/test/lib/harness"
 )
 
 const (

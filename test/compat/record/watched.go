@@ -13,7 +13,7 @@ import (
 	_ "modernc.org/sqlite" // the driver "sqlite"
 
 	"github.com/honua-io/honua-gitops/test/compat/data"
-	"github.com/honua-io/honua-gitops/test/harness"
+	"github.com/honua-io/honua-gitops/test/lib/harness"
 )
 
 // watched starts a cluster of one node that uses the features of format 6: findings about database rows, a policy that a

@@ -12,7 +12,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/api/client"
 	"github.com/honua-io/honua-gitops/test/compat/released"
-	"github.com/honua-io/honua-gitops/test/harness"
+	"github.com/honua-io/honua-gitops/test/lib/harness"
 )
 
 // A cluster of 0.6.0 has applied settings, and a rollback has left it a weaker policy than its version's.

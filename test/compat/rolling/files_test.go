@@ -13,7 +13,7 @@ import (
 	"testing"
 
 	"github.com/honua-io/honua-gitops/test/compat/released"
-	"github.com/honua-io/honua-gitops/test/harness"
+	"github.com/honua-io/honua-gitops/test/lib/harness"
 )
 
 // 0.4.0 activates files that the fifth dialect refuses or reads differently. After the upgrade they are served with the

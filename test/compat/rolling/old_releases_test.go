@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/honua-io/honua-gitops/test/compat/released"
-	"github.com/honua-io/honua-gitops/test/harness"
+	"github.com/honua-io/honua-gitops/test/lib/harness"
 )
 
 // A cluster of 0.4.0 and this build replaces a killed leader of either build (I14). It waits for the timeouts,

@@ -10,7 +10,7 @@ import (
 
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 	"github.com/honua-io/honua-gitops/test/compat/released"
-	"github.com/honua-io/honua-gitops/test/harness"
+	"github.com/honua-io/honua-gitops/test/lib/harness"
 )
 
 // awaiting returns the deployment of a commit once it awaits approval with a current plan.

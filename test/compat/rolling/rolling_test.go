@@ -11,8 +11,8 @@ import (
 	"testing"
 
 	"github.com/honua-io/honua-gitops/test/compat/released"
-	"github.com/honua-io/honua-gitops/test/harness"
-	"github.com/honua-io/honua-gitops/test/wait"
+	"github.com/honua-io/honua-gitops/test/lib/harness"
+	"github.com/honua-io/honua-gitops/test/lib/wait"
 )
 
 func TestMain(m *testing.M) { os.Exit(harness.Main(m)) }

@@ -13,7 +13,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/honua-io/honua-gitops/test/harness"
+	"github.com/honua-io/honua-gitops/test/lib/harness"
 )
 
 // Surface has everything that a build shows. Its maps have names as keys, so that Missing can distinguish additions

@@ -15,9 +15,9 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"github.com/honua-io/honua-gitops/test/postgres"
-	"github.com/honua-io/honua-gitops/test/seed"
-	"github.com/honua-io/honua-gitops/test/tiles"
+	"github.com/honua-io/honua-gitops/test/lib/postgres"
+	"github.com/honua-io/honua-gitops/test/lib/seed"
+	"github.com/honua-io/honua-gitops/test/lib/tiles"
 )
 
 // crossingShapes lie around a centre, in units of 100 km. That is a pole, or a place on the antimeridian.

@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"testing"
 
-	"github.com/honua-io/honua-gitops/test/harness"
+	"github.com/honua-io/honua-gitops/test/lib/harness"
 )
 
 func TestTargetThatListsCapturedHearsOfAutomaticPublications(t *testing.T) {

@@ -14,8 +14,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/honua-io/honua-gitops/test/faults"
-	"github.com/honua-io/honua-gitops/test/harness"
+	"github.com/honua-io/honua-gitops/test/lib/faults"
+	"github.com/honua-io/honua-gitops/test/lib/harness"
 )
 
 // withoutCluster are the commands, or groups of commands, that need no cluster. login only asks a node for its issuer.

@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"github.com/honua-io/honua-gitops/cmd/honua/view"
-	"github.com/honua-io/honua-gitops/test/harness"
+	"github.com/honua-io/honua-gitops/test/lib/harness"
 )
 
 // spoil deletes 40 % of a table, and moves half of the rest to 0,0.

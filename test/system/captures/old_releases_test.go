@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"github.com/honua-io/honua-gitops/test/compat/released"
-	"github.com/honua-io/honua-gitops/test/harness"
+	"github.com/honua-io/honua-gitops/test/lib/harness"
 )
 
 func TestCaptureOf070GainsItsOwnCoordinates(t *testing.T) {

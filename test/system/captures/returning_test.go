@@ -5,7 +5,7 @@ package captures
 import (
 	"testing"
 
-	"github.com/honua-io/honua-gitops/test/harness"
+	"github.com/honua-io/honua-gitops/test/lib/harness"
 )
 
 // I29: a filter also hides the rows in which its column is null.

@@ -13,7 +13,7 @@ import (
 	"testing"
 
 	"github.com/honua-io/honua-gitops/cmd/honua/view"
-	"github.com/honua-io/honua-gitops/test/harness"
+	"github.com/honua-io/honua-gitops/test/lib/harness"
 	"github.com/honua-io/honua-gitops/test/system/internal/team"
 )
 

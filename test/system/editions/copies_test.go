@@ -18,9 +18,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/honua-io/honua-gitops/test/harness"
-	"github.com/honua-io/honua-gitops/test/seed"
-	"github.com/honua-io/honua-gitops/test/wait"
+	"github.com/honua-io/honua-gitops/test/lib/harness"
+	"github.com/honua-io/honua-gitops/test/lib/seed"
+	"github.com/honua-io/honua-gitops/test/lib/wait"
 )
 
 // event is something that happens to the cluster while clients are in the middle of downloading a layer.

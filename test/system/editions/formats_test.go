@@ -19,9 +19,9 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"github.com/google/go-cmp/cmp/cmpopts"
 
-	"github.com/honua-io/honua-gitops/test/harness"
-	"github.com/honua-io/honua-gitops/test/pages"
-	"github.com/honua-io/honua-gitops/test/postgres"
+	"github.com/honua-io/honua-gitops/test/lib/harness"
+	"github.com/honua-io/honua-gitops/test/lib/pages"
+	"github.com/honua-io/honua-gitops/test/lib/postgres"
 )
 
 // table is the content of a file, as an independent reader (Apache Arrow or GDAL) prints it.
@@ -97,7 +97,7 @@ func ownFiles() map[string]string {
 // may be followed by flags for `honua layer add`.
 func TestArrowAndGDALReadTheSameFeatures(t *testing.T) {
 	arrow := filepath.Join(t.TempDir(), "geoparquet")
-	if out, err := exec.CommandContext(t.Context(), "go", "build", "-C", "../../geoparquet", "-o", arrow).CombinedOutput(); err != nil {
+	if out, err := exec.CommandContext(t.Context(), "go", "build", "-C", "../../lib/geoparquet", "-o", arrow).CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}
 	c := harness.Start(t, harness.Options{Nodes: 1, Idle: true})

@@ -11,7 +11,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/honua-io/honua-gitops/test/harness"
+	"github.com/honua-io/honua-gitops/test/lib/harness"
 	"github.com/honua-io/honua-gitops/test/system/internal/team"
 )
 

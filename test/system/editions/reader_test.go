@@ -24,7 +24,7 @@ import (
 	"github.com/parquet-go/parquet-go"
 	_ "modernc.org/sqlite" // the driver "sqlite"
 
-	"github.com/honua-io/honua-gitops/test/harness"
+	"github.com/honua-io/honua-gitops/test/lib/harness"
 )
 
 // requestTimeout is how long a reader waits for a node, which may be frozen, before it asks the next one.

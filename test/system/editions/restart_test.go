@@ -8,7 +8,7 @@ import (
 	"net/http"
 	"testing"
 
-	"github.com/honua-io/honua-gitops/test/harness"
+	"github.com/honua-io/honua-gitops/test/lib/harness"
 )
 
 // A node that restarts without a leader cannot learn the cluster's format from its state, which is still empty.

@@ -7,8 +7,8 @@ import (
 
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
-	"github.com/honua-io/honua-gitops/test/filters"
-	"github.com/honua-io/honua-gitops/test/postgres"
+	"github.com/honua-io/honua-gitops/test/lib/filters"
+	"github.com/honua-io/honua-gitops/test/lib/postgres"
 )
 
 // Features beyond the antimeridian are where they are on the earth, with and without an index, as geometry and as geography.

@@ -9,7 +9,7 @@ import (
 	"net/http"
 	"testing"
 
-	"github.com/honua-io/honua-gitops/test/postgres"
+	"github.com/honua-io/honua-gitops/test/lib/postgres"
 )
 
 // BenchmarkItems requests random boxes at random offsets from 200,000 points, over eight connections. Database,

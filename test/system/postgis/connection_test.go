@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"github.com/honua-io/honua-gitops/internal/geo"
-	"github.com/honua-io/honua-gitops/test/postgres"
+	"github.com/honua-io/honua-gitops/test/lib/postgres"
 )
 
 func TestSecuritySettingsAreObeyedOrWarnedOf(t *testing.T) {

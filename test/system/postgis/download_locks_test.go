@@ -12,8 +12,8 @@ import (
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/platform/clock"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
-	"github.com/honua-io/honua-gitops/test/postgres"
-	"github.com/honua-io/honua-gitops/test/wait"
+	"github.com/honua-io/honua-gitops/test/lib/postgres"
+	"github.com/honua-io/honua-gitops/test/lib/wait"
 )
 
 // awaitTrue waits until a condition in SQL holds.

@@ -19,10 +19,10 @@ import (
 	"github.com/honua-io/honua-gitops/internal/geo/cql"
 	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
-	"github.com/honua-io/honua-gitops/test/filters"
-	"github.com/honua-io/honua-gitops/test/postgres"
-	"github.com/honua-io/honua-gitops/test/seed"
-	"github.com/honua-io/honua-gitops/test/wait"
+	"github.com/honua-io/honua-gitops/test/lib/filters"
+	"github.com/honua-io/honua-gitops/test/lib/postgres"
+	"github.com/honua-io/honua-gitops/test/lib/seed"
+	"github.com/honua-io/honua-gitops/test/lib/wait"
 )
 
 // With a filter in CQL2, PostGIS selects the same features as the other sources, whatever collation the text column

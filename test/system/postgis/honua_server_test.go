@@ -12,7 +12,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
-	"github.com/honua-io/honua-gitops/test/postgres"
+	"github.com/honua-io/honua-gitops/test/lib/postgres"
 )
 
 // oldServer is the metadata.json of a Honua.Server: data sources, services and layers are lists beside each other.

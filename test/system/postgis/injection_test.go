@@ -12,7 +12,7 @@ import (
 	"github.com/honua-io/honua-gitops/internal/geo/cql"
 	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
-	"github.com/honua-io/honua-gitops/test/condition"
+	"github.com/honua-io/honua-gitops/test/lib/condition"
 )
 
 // attacks returns texts that try to change the meaning of SQL, one for each kind.

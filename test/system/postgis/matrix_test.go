@@ -11,8 +11,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/honua-io/honua-gitops/test/postgres"
-	"github.com/honua-io/honua-gitops/test/tiles"
+	"github.com/honua-io/honua-gitops/test/lib/postgres"
+	"github.com/honua-io/honua-gitops/test/lib/tiles"
 )
 
 // placesSchema has the same 12 rows in four kinds of relation. Each child of the inherited table repeats the ids of the other.

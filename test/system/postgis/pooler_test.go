@@ -19,9 +19,9 @@ import (
 	"time"
 
 	"github.com/honua-io/honua-gitops/internal/geo"
-	"github.com/honua-io/honua-gitops/internal/testports"
-	"github.com/honua-io/honua-gitops/test/postgres"
-	"github.com/honua-io/honua-gitops/test/wait"
+	"github.com/honua-io/honua-gitops/test/lib/postgres"
+	"github.com/honua-io/honua-gitops/test/lib/testports"
+	"github.com/honua-io/honua-gitops/test/lib/wait"
 )
 
 // startPooler starts Debian's PgBouncer in front of a server, and returns a connection string that leads through it.

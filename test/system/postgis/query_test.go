@@ -15,8 +15,8 @@ import (
 	"github.com/honua-io/honua-gitops/internal/geo/cql"
 	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
-	"github.com/honua-io/honua-gitops/test/condition"
-	"github.com/honua-io/honua-gitops/test/postgres"
+	"github.com/honua-io/honua-gitops/test/lib/condition"
+	"github.com/honua-io/honua-gitops/test/lib/postgres"
 )
 
 func TestPostGISQueries(t *testing.T) {

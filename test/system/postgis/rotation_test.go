@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/honua-io/honua-gitops/test/postgres"
+	"github.com/honua-io/honua-gitops/test/lib/postgres"
 )
 
 const oneCity = `CREATE TABLE public.cities (id int PRIMARY KEY, name text, geom geometry(Point, 4326));

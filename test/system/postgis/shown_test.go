@@ -7,8 +7,8 @@ import (
 
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/model"
-	"github.com/honua-io/honua-gitops/test/filters"
-	"github.com/honua-io/honua-gitops/test/postgres"
+	"github.com/honua-io/honua-gitops/test/lib/filters"
+	"github.com/honua-io/honua-gitops/test/lib/postgres"
 )
 
 // odd has types that the database and this program easily compare in different ways.

@@ -15,8 +15,8 @@ import (
 	"github.com/honua-io/honua-gitops/internal/geo/mvt"
 	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
-	"github.com/honua-io/honua-gitops/test/postgres"
-	"github.com/honua-io/honua-gitops/test/tiles"
+	"github.com/honua-io/honua-gitops/test/lib/postgres"
+	"github.com/honua-io/honua-gitops/test/lib/tiles"
 )
 
 // Every place that has features shows one, whatever their shapes and their reference system are, and zoomed in, all are there.

@@ -15,8 +15,8 @@ import (
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
-	"github.com/honua-io/honua-gitops/test/postgres"
-	"github.com/honua-io/honua-gitops/test/tiles"
+	"github.com/honua-io/honua-gitops/test/lib/postgres"
+	"github.com/honua-io/honua-gitops/test/lib/tiles"
 )
 
 func tileAt(at orb.Point, zoom int) geo.Tile {

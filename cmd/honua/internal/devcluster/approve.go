@@ -9,10 +9,10 @@ import (
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/reasons"
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/terminal"
 	"github.com/honua-io/honua-gitops/cmd/honua/view"
-	"github.com/honua-io/honua-gitops/internal/attention"
+	"github.com/honua-io/honua-gitops/internal/git/scaffold"
+	"github.com/honua-io/honua-gitops/internal/health/attention"
 	"github.com/honua-io/honua-gitops/internal/network/connection"
 	"github.com/honua-io/honua-gitops/internal/platform/clock"
-	"github.com/honua-io/honua-gitops/internal/scaffold"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 

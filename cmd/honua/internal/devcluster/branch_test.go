@@ -8,8 +8,8 @@ import (
 	"testing"
 
 	"github.com/honua-io/honua-gitops/internal/config"
-	"github.com/honua-io/honua-gitops/internal/scaffold"
-	"github.com/honua-io/honua-gitops/test/wait"
+	"github.com/honua-io/honua-gitops/internal/git/scaffold"
+	"github.com/honua-io/honua-gitops/test/lib/wait"
 )
 
 func TestDevFollowsTheBranchOfALinkedWorkingTree(t *testing.T) {

@@ -10,8 +10,8 @@ import (
 	"github.com/honua-io/honua-gitops/api/client"
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/terminal"
 	"github.com/honua-io/honua-gitops/gitsync"
+	"github.com/honua-io/honua-gitops/internal/git/scaffold"
 	"github.com/honua-io/honua-gitops/internal/platform/clock"
-	"github.com/honua-io/honua-gitops/internal/scaffold"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 

@@ -11,7 +11,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/gitsync"
 	"github.com/honua-io/honua-gitops/internal/config"
-	"github.com/honua-io/honua-gitops/internal/scaffold"
+	"github.com/honua-io/honua-gitops/internal/git/scaffold"
 )
 
 func planWith(t *testing.T, dir string, change func(*Options)) (Layout, error) {

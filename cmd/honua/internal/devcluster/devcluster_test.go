@@ -21,8 +21,8 @@ import (
 
 	"github.com/honua-io/honua-gitops/internal/config"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
-	"github.com/honua-io/honua-gitops/test/harness"
-	"github.com/honua-io/honua-gitops/test/wait"
+	"github.com/honua-io/honua-gitops/test/lib/harness"
+	"github.com/honua-io/honua-gitops/test/lib/wait"
 )
 
 // fakeNodeMain runs a node that is ready at once, until it is stopped.

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/honua-io/honua-gitops/api/client"
-	"github.com/honua-io/honua-gitops/internal/leaderchange"
+	"github.com/honua-io/honua-gitops/internal/health/leaderchange"
 	"github.com/honua-io/honua-gitops/internal/platform/clock"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )

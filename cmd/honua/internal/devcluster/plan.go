@@ -7,7 +7,7 @@ import (
 	"slices"
 
 	"github.com/honua-io/honua-gitops/gitsync"
-	"github.com/honua-io/honua-gitops/internal/scaffold"
+	"github.com/honua-io/honua-gitops/internal/git/scaffold"
 )
 
 // Options say which cluster to run.

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
-	"github.com/honua-io/honua-gitops/test/wait"
+	"github.com/honua-io/honua-gitops/test/lib/wait"
 )
 
 func TestDevReportsEachRiskyDeploymentWithoutApprovalOnce(t *testing.T) {

@@ -12,9 +12,9 @@ import (
 	"time"
 
 	"github.com/honua-io/honua-gitops/gitsync"
+	"github.com/honua-io/honua-gitops/internal/git/scaffold"
 	"github.com/honua-io/honua-gitops/internal/network/connection"
 	"github.com/honua-io/honua-gitops/internal/platform/filelock"
-	"github.com/honua-io/honua-gitops/internal/scaffold"
 	"github.com/honua-io/honua-gitops/internal/syntax/quantity"
 )
 

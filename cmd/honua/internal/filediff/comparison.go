@@ -10,8 +10,8 @@ import (
 
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/layeredit"
 	"github.com/honua-io/honua-gitops/internal/dataset/reader"
-	"github.com/honua-io/honua-gitops/internal/fileformat"
 	"github.com/honua-io/honua-gitops/internal/geo"
+	"github.com/honua-io/honua-gitops/internal/model/fileformat"
 	"github.com/honua-io/honua-gitops/reconciler/registry/compare"
 )
 

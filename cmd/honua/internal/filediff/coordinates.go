@@ -5,8 +5,8 @@ import (
 	"strings"
 
 	"github.com/honua-io/honua-gitops/internal/dataset/reader"
-	"github.com/honua-io/honua-gitops/internal/fileformat"
 	"github.com/honua-io/honua-gitops/internal/geo/rawjson"
+	"github.com/honua-io/honua-gitops/internal/model/fileformat"
 )
 
 // coordinateMembers returns the members of JSON records that have nothing but the coordinates, in both versions. They are

@@ -5,7 +5,7 @@ import (
 	"io"
 
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/reviewpage"
-	"github.com/honua-io/honua-gitops/internal/datachange"
+	"github.com/honua-io/honua-gitops/internal/change/datachange"
 	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/registry/compare"

@@ -11,8 +11,8 @@ import (
 	"path"
 	"strings"
 
-	"github.com/honua-io/honua-gitops/internal/fileformat"
 	"github.com/honua-io/honua-gitops/internal/format"
+	"github.com/honua-io/honua-gitops/internal/model/fileformat"
 )
 
 // Selection is the files to compare.

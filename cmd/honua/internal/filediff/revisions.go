@@ -11,8 +11,8 @@ import (
 
 	"github.com/honua-io/honua-gitops/gitsync"
 	"github.com/honua-io/honua-gitops/internal/dataset/reader"
-	"github.com/honua-io/honua-gitops/internal/fileformat"
 	"github.com/honua-io/honua-gitops/internal/format"
+	"github.com/honua-io/honua-gitops/internal/model/fileformat"
 )
 
 // Revisions selects the files that differ between two revisions of the repository around the current directory. Without

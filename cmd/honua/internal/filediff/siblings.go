@@ -5,7 +5,7 @@ import (
 	"iter"
 	"path"
 
-	"github.com/honua-io/honua-gitops/internal/fileformat"
+	"github.com/honua-io/honua-gitops/internal/model/fileformat"
 )
 
 // maxSampleBytes limits the total size of the files that are read only because they share a folder with a changed file.

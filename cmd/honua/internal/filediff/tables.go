@@ -11,8 +11,8 @@ import (
 	"github.com/honua-io/honua-gitops/internal/dataset/reader"
 	"github.com/honua-io/honua-gitops/internal/dataset/reader/cell"
 	"github.com/honua-io/honua-gitops/internal/dataset/reader/shapefile"
-	"github.com/honua-io/honua-gitops/internal/fileformat"
 	"github.com/honua-io/honua-gitops/internal/geo/rawjson"
+	"github.com/honua-io/honua-gitops/internal/model/fileformat"
 )
 
 // tables returns the datasets in a GeoPackage or an archive. It returns nil for other formats, and for a damaged file, whose

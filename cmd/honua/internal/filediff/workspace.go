@@ -18,8 +18,8 @@ import (
 	"github.com/honua-io/honua-gitops/internal/dataset/reader/jsonfile"
 	"github.com/honua-io/honua-gitops/internal/dataset/reader/shapefile"
 	"github.com/honua-io/honua-gitops/internal/dataset/remainder"
-	"github.com/honua-io/honua-gitops/internal/fileformat"
 	"github.com/honua-io/honua-gitops/internal/model"
+	"github.com/honua-io/honua-gitops/internal/model/fileformat"
 	"github.com/honua-io/honua-gitops/reconciler/registry/compare"
 )
 

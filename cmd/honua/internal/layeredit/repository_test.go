@@ -7,8 +7,8 @@ import (
 	"testing"
 
 	"github.com/honua-io/honua-gitops/gitsync"
-	"github.com/honua-io/honua-gitops/internal/checkout"
 	"github.com/honua-io/honua-gitops/internal/dataset"
+	"github.com/honua-io/honua-gitops/internal/git/checkout"
 )
 
 // repository is a configuration with one environment.

@@ -7,9 +7,9 @@ import (
 
 	"github.com/honua-io/honua-gitops/internal/dataset/columnname"
 	"github.com/honua-io/honua-gitops/internal/dataset/index"
-	"github.com/honua-io/honua-gitops/internal/fileformat"
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/model"
+	"github.com/honua-io/honua-gitops/internal/model/fileformat"
 )
 
 // This file shares the detection of `layer add` with commands that read files outside any configuration.

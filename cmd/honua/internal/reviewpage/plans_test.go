@@ -4,8 +4,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/honua-io/honua-gitops/internal/fileformat"
 	"github.com/honua-io/honua-gitops/internal/model"
+	"github.com/honua-io/honua-gitops/internal/model/fileformat"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 

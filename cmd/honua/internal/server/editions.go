@@ -7,8 +7,8 @@ import (
 
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/internal/capture"
-	"github.com/honua-io/honua-gitops/internal/edition"
-	"github.com/honua-io/honua-gitops/internal/edition/filecache"
+	"github.com/honua-io/honua-gitops/internal/download/edition"
+	"github.com/honua-io/honua-gitops/internal/download/edition/filecache"
 	"github.com/honua-io/honua-gitops/internal/format"
 	"github.com/honua-io/honua-gitops/internal/model"
 )

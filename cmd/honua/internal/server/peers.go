@@ -4,9 +4,9 @@ import (
 	"context"
 
 	"github.com/honua-io/honua-gitops/cluster"
-	"github.com/honua-io/honua-gitops/internal/leaderchange"
-	"github.com/honua-io/honua-gitops/internal/nodecondition"
-	"github.com/honua-io/honua-gitops/internal/peerreport"
+	"github.com/honua-io/honua-gitops/internal/health/leaderchange"
+	"github.com/honua-io/honua-gitops/internal/health/nodecondition"
+	"github.com/honua-io/honua-gitops/internal/health/peerreport"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 	"github.com/honua-io/honua-gitops/reconciler/node"
 )

@@ -6,7 +6,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"github.com/honua-io/honua-gitops/internal/stopcheck"
+	"github.com/honua-io/honua-gitops/internal/health/stopcheck"
 )
 
 // ObserveReplication receives the cluster's report on its members.

@@ -16,7 +16,7 @@ import (
 	"github.com/honua-io/honua-gitops/api/admin"
 	"github.com/honua-io/honua-gitops/cluster"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
-	"github.com/honua-io/honua-gitops/test/wait"
+	"github.com/honua-io/honua-gitops/test/lib/wait"
 )
 
 // A node whose disk takes no writes serves all the time, decides nothing, writes nothing, and says why. When the disk can

@@ -10,7 +10,7 @@ import (
 	"strings"
 
 	"github.com/honua-io/honua-gitops/internal/dataset/reader"
-	"github.com/honua-io/honua-gitops/internal/fileformat"
+	"github.com/honua-io/honua-gitops/internal/model/fileformat"
 )
 
 // An archive may unpack to maxRatio times its size, within these bounds. Tables with wide, blank columns reach 1 to 200.

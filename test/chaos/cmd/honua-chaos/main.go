@@ -20,7 +20,7 @@ import (
 	"os/signal"
 	"syscall"
 
-	"github.com/honua-io/honua-gitops/test/chaos/cell"
+	"github.com/honua-io/honua-gitops/test/lib/cell"
 )
 
 func main() {

@@ -15,12 +15,12 @@ import (
 	"time"
 
 	"github.com/honua-io/honua-gitops/test/chaos"
-	"github.com/honua-io/honua-gitops/test/chaos/cell"
 	"github.com/honua-io/honua-gitops/test/chaos/check"
 	"github.com/honua-io/honua-gitops/test/chaos/defects"
 	"github.com/honua-io/honua-gitops/test/chaos/faults"
 	"github.com/honua-io/honua-gitops/test/chaos/plan"
 	"github.com/honua-io/honua-gitops/test/chaos/report"
+	"github.com/honua-io/honua-gitops/test/lib/cell"
 )
 
 // roundCommand runs one round in a cell. Only this program itself uses it.

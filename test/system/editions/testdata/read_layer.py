@@ -1,4 +1,4 @@
-"""read_layer.py DATASET prints the first layer of a dataset as GDAL reads it, in the form of test/geoparquet."""
+"""read_layer.py DATASET prints the first layer of a dataset as GDAL reads it, in the form of test/lib/geoparquet."""
 
 import json
 import sys

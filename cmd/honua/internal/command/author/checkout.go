@@ -4,8 +4,8 @@ import (
 	"os"
 
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/validation"
-	"github.com/honua-io/honua-gitops/internal/checkout"
 	"github.com/honua-io/honua-gitops/internal/config"
+	"github.com/honua-io/honua-gitops/internal/git/checkout"
 )
 
 // openCheckout opens the configuration in a folder, with the limits that a node would take from the environment

@@ -16,7 +16,7 @@ import (
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/cli"
 	"github.com/honua-io/honua-gitops/cmd/honua/view"
 	"github.com/honua-io/honua-gitops/gitsync"
-	"github.com/honua-io/honua-gitops/internal/scaffold"
+	"github.com/honua-io/honua-gitops/internal/git/scaffold"
 )
 
 // initView is the answer of `init`.

@@ -11,7 +11,7 @@ import (
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/cli"
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/reviewpage"
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/terminal"
-	"github.com/honua-io/honua-gitops/internal/checkout"
+	"github.com/honua-io/honua-gitops/internal/git/checkout"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 

@@ -8,7 +8,7 @@ import (
 	"slices"
 
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/reviewpage"
-	"github.com/honua-io/honua-gitops/internal/checkout"
+	"github.com/honua-io/honua-gitops/internal/git/checkout"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 

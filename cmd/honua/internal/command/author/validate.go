@@ -14,7 +14,7 @@ import (
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/terminal"
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/validation"
 	"github.com/honua-io/honua-gitops/gitsync"
-	"github.com/honua-io/honua-gitops/internal/checkout"
+	"github.com/honua-io/honua-gitops/internal/git/checkout"
 	"github.com/honua-io/honua-gitops/internal/model"
 )
 

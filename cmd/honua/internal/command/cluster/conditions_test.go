@@ -17,10 +17,10 @@ import (
 	"github.com/honua-io/honua-gitops/api/web"
 	"github.com/honua-io/honua-gitops/cmd/honua/view"
 	"github.com/honua-io/honua-gitops/fsm"
-	"github.com/honua-io/honua-gitops/internal/stopcheck"
+	"github.com/honua-io/honua-gitops/internal/health/stopcheck"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 	"github.com/honua-io/honua-gitops/reconciler/leader"
-	"github.com/honua-io/honua-gitops/test/wait"
+	"github.com/honua-io/honua-gitops/test/lib/wait"
 )
 
 // consequences are what each consumer makes of the condition of the node n3.

@@ -9,9 +9,9 @@ import (
 	"github.com/honua-io/honua-gitops/api/client"
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/cli"
 	"github.com/honua-io/honua-gitops/cmd/honua/view"
-	"github.com/honua-io/honua-gitops/internal/nodecondition"
+	"github.com/honua-io/honua-gitops/internal/health/nodecondition"
+	"github.com/honua-io/honua-gitops/internal/health/stopcheck"
 	"github.com/honua-io/honua-gitops/internal/platform/clock"
-	"github.com/honua-io/honua-gitops/internal/stopcheck"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 

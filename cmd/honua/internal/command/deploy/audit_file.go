@@ -8,9 +8,9 @@ import (
 	"io"
 	"os"
 
+	"github.com/honua-io/honua-gitops/cmd/honua/internal/auditlog"
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/cli"
 	"github.com/honua-io/honua-gitops/cmd/honua/view"
-	"github.com/honua-io/honua-gitops/internal/auditlog"
 	"github.com/honua-io/honua-gitops/internal/platform/filelock"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )

@@ -17,7 +17,7 @@ import (
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/terminal"
 	"github.com/honua-io/honua-gitops/cmd/honua/view"
 	"github.com/honua-io/honua-gitops/internal/health"
-	"github.com/honua-io/honua-gitops/internal/nodecondition"
+	"github.com/honua-io/honua-gitops/internal/health/nodecondition"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 

@@ -11,7 +11,7 @@ import (
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/cli"
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/terminal"
 	"github.com/honua-io/honua-gitops/internal/config"
-	"github.com/honua-io/honua-gitops/internal/doctor"
+	"github.com/honua-io/honua-gitops/internal/support/doctor"
 )
 
 // NewConfigCommand returns `honua config`.

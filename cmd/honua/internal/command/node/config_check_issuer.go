@@ -8,7 +8,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/api/auth"
 	"github.com/honua-io/honua-gitops/internal/config"
-	"github.com/honua-io/honua-gitops/internal/doctor"
+	"github.com/honua-io/honua-gitops/internal/support/doctor"
 )
 
 // checkWorkloads adds to a report which issuers of jobs do not show their keys.

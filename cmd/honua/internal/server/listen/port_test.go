@@ -6,7 +6,7 @@ import (
 	"net"
 	"testing"
 
-	"github.com/honua-io/honua-gitops/internal/testports"
+	"github.com/honua-io/honua-gitops/test/lib/testports"
 )
 
 // While one server takes over from another, every connection is accepted by one of them. A server that has closed its

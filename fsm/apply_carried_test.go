@@ -1,0 +1,79 @@
+package fsm_test
+
+import (
+	"testing"
+
+	"github.com/honua-io/honua-gitops/fsm"
+	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
+	"github.com/honua-io/honua-gitops/test/lib/filled"
+)
+
+func nothingIsLost(t *testing.T, differences []string) {
+	t.Helper()
+	for _, difference := range differences {
+		t.Error(difference)
+	}
+}
+
+// The record of a deployment has every field of the command that created it.
+func TestRecordHasAllOfACommit(t *testing.T) {
+	l := newLab(t)
+	l.raise(fsm.FourthFormat)
+	l.deploy("production", "c1")
+	m := &pb.CreateDeployment{}
+	filled.Message(m)
+	known := l.creation("production", "c2", "c2")
+	m.Environment, m.ExpectedSequence, m.IdStem = known.GetEnvironment(), known.GetExpectedSequence(), known.GetIdStem()
+	m.Digest, m.PreviousCommit = l.upload("c2"), l.env("production").DeployedCommit()
+	m.Problems, m.ReasonCode = nil, "" // a commit without problems
+	id := l.ok(l.lead(m)).DeploymentID
+	nothingIsLost(t, filled.Differences(m, l.deployment(id), filled.Names{
+		"expected_sequence": filled.Other, "id_stem": filled.Other, "earlier_begins_ms": filled.Other, "feeds": filled.Other, "voters": filled.Other,
+		"corrections": filled.Other,
+	}))
+}
+
+// The settings in force have every field of the message, including those of the
+// policies.
+func TestSettingsAreWhole(t *testing.T) {
+	value := &pb.SettingsValue{}
+	filled.Message(value)
+	nothingIsLost(t, filled.Differences(value, fsm.SettingsOf(value), filled.Names{"feeds": filled.Other}))
+}
+
+// The record of a node has everything that the node says about itself when it
+// joins and when it reports.
+func TestNodesAreWhole(t *testing.T) {
+	l := newLab(t)
+	names := filled.Names{"node_id": "ID", "activation_index": "Index", "faults": filled.Other}
+	joined := &pb.RegisterNode{}
+	filled.Message(joined)
+	l.ok(l.lead(joined))
+	nothingIsLost(t, filled.Differences(joined, l.state.Node(joined.GetNodeId()), names))
+	reported := &pb.ObserveNode{}
+	filled.Message(reported)
+	reported.NodeId, reported.Incarnation, reported.RaftAddress = joined.GetNodeId(), joined.GetIncarnation(), "moved:1"
+	l.ok(l.lead(reported))
+	nothingIsLost(t, filled.Differences(reported, l.state.Node(joined.GetNodeId()), names))
+	if !l.state.Node(joined.GetNodeId()).Voter {
+		t.Error("a report took its vote away")
+	}
+}
+
+func TestTokensAreWhole(t *testing.T) {
+	l := knowingAll(t)
+	m := &pb.CreateTokenCommand{}
+	filled.Message(m)
+	m.Hash, m.ExpiresAtMs = tokenHash("secret"), l.now+hour
+	id := l.ok(l.ask("ann", m)).Message
+	nothingIsLost(t, filled.Differences(m, l.state.Token(id), filled.Names{"expires_at_ms": "Expires"}))
+}
+
+func TestImportedRecordsAreWhole(t *testing.T) {
+	l := newLab(t)
+	m := &pb.ImportedDeployment{}
+	filled.Message(m)
+	m.Id, m.Commit, m.State = "production-20231114-010000", oldCommit, uint32(fsm.Failed)
+	l.ok(l.ask("ann", importOf(m)))
+	nothingIsLost(t, filled.Differences(m, l.deployment(m.GetId()), filled.Names{"completed_ms": "CompletedAt", "initiated_by": filled.Other}))
+}

@@ -1,0 +1,52 @@
+package planning
+
+import (
+	"slices"
+
+	"github.com/honua-io/honua-gitops/internal/format"
+	"github.com/honua-io/honua-gitops/internal/geo"
+	"github.com/honua-io/honua-gitops/internal/model"
+	"github.com/honua-io/honua-gitops/internal/model/fileformat"
+	"github.com/honua-io/honua-gitops/reconciler/catalog"
+)
+
+// announceCorrections explains the rules that start with an environment's first deployment in dialect 11. They can
+// change features that nobody has edited.
+func (r Request) announceCorrections(plan *catalog.Plan, changes []catalog.LayerData) {
+	before, after := dataDialect(r.Before.Model), dataDialect(r.After.Model)
+	if before == 0 || before >= format.DialectBarePhones || after < format.DialectBarePhones {
+		return
+	}
+	plan.Warnings = append(plan.Warnings, "from this deployment on, ten or eleven digits with a leading zero count as a phone number, "+
+		"except in a column of ids or codes. The first one in a column raises the sign contact-details")
+	isJSON := map[string]bool{}
+	for _, source := range r.After.Model.DataSources {
+		isJSON[source.ID] = source.Type == fileformat.GeoJSON || source.Type == fileformat.JSON
+	}
+	for _, c := range changes {
+		isChangedTime := func(p model.Property) bool { return p.Type == "datetime" && c.Change.Columns.Changed[p.Name] > 0 }
+		if isJSON[c.Layer.DataSource] && c.Change.Columns != nil && slices.ContainsFunc(c.Layer.Properties, isChangedTime) {
+			plan.Warnings = append(plan.Warnings, c.Layer.ID+": from this deployment on, times without a zone are served without one, not as UTC")
+		}
+		if c.Change.Moved > 0 && c.Layer.SRID != geo.WGS84 && c.Layer.GeometryType != "Point" {
+			plan.Warnings = append(plan.Warnings, c.Layer.ID+": from this deployment on, projected shapes that cross 180° are cut there, and count as moved")
+		}
+	}
+}
+
+// dataDialect returns the dialect whose rules apply to a model's files and captures, or 0 if it has none. For captures, it
+// only tells whether format.DialectBarePhones applies.
+func dataDialect(m *model.Model) (dialect model.Dialect) {
+	for _, l := range layersWithSources(model.OrEmpty(m)) {
+		switch {
+		case l.layer.BarePhones:
+			return format.DialectBarePhones
+		case l.source == nil:
+		case l.source.Capture != nil:
+			dialect = max(dialect, format.DialectCaptures)
+		default:
+			dialect = max(dialect, l.source.Dialect)
+		}
+	}
+	return dialect
+}

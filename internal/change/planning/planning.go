@@ -1,0 +1,253 @@
+// Package planning computes the plan that leads from one version of an environment to another. The leader, the API and
+// `honua plan` all use it, so that they say the same (I19).
+//
+// # Caching
+//
+// Unchanged inputs are not processed again. The leader reads only the files whose Git ids changed
+// (gitsync/readcache.go), and neither parses nor plans an environment without such files. A node parses each content
+// once, and shares one immutable model per environment and digest (internal/change/planning/versions.go). The drift check
+// builds its own from the disk. Building a new version's model, logging it and planning it still take time for every
+// layer.
+package planning
+
+import (
+	"bytes"
+	"encoding/json"
+	"maps"
+	"time"
+
+	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/internal/format"
+	"github.com/honua-io/honua-gitops/internal/geo/cql"
+	"github.com/honua-io/honua-gitops/internal/model"
+	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/reconciler/policy"
+)
+
+// Version is one side of a plan. The zero value is an environment that serves nothing.
+type Version struct {
+	Commit string
+	// Time is the time of the commit. Zero means the current time.
+	Time  time.Time
+	Model *model.Model
+	// Policy is the normalised policy; nil if the repository has none for the environment.
+	Policy []byte
+	// PolicyFile is the policy file of the commit, with the entries of all environments. It is nil if it is not known.
+	PolicyFile *policy.Document
+	// Warnings are those about the configuration files.
+	Warnings []model.Problem
+	// Exposures are warnings that the configuration may reveal data by mistake. They come from Model.Exposures. A plan
+	// reports only those that the earlier version did not have.
+	Exposures []model.Problem
+	// Dialect is that of its bundle, if it has one.
+	Dialect model.Dialect
+	// Ignored is the first key about access that this dialect is too old to obey, or zero.
+	Ignored model.Problem
+}
+
+// Request says what to plan.
+type Request struct {
+	Environment   string
+	Before, After Version
+	// Fallback is the normalised policy of a version that has none. If it is empty, that is the environment's default.
+	Fallback []byte
+	// ClusterDialect is the newest dialect that every node can read. Zero stands for the newest of this build.
+	ClusterDialect model.Dialect
+	// Signs say how the cluster judges the signs of a broken export.
+	Signs SignRules
+	// Compare checks and compares the data, which can take long. If it is nil, only the configurations are compared.
+	Compare Compare
+
+	// capturing means that the plan is for a capture, and not for a commit.
+	capturing bool
+}
+
+// Compare validates the layers' data in the model `after`, and compares them with the data in the model `before`.
+type Compare = func(before, after *model.Model) []catalog.LayerData
+
+// FallbackPolicy returns the normalised policy that the settings of a cluster give to an environment, or nil.
+func FallbackPolicy(state *fsm.State, environment string) []byte {
+	if settings := state.Settings().Environment(environment); settings != nil && settings.Policy != nil {
+		return settings.Policy.Canonical
+	}
+	return nil
+}
+
+// Make returns the plan, and the errors that keep the new version from being deployed. The caller sets the list of commits
+// and the duration.
+func Make(r Request) (catalog.Plan, []model.Problem) {
+	r.After.Policy = r.withoutNewDefaultLossRule()
+	changes := r.compare()
+	plan := r.diff(changes)
+	plan.Environment = r.Environment
+	switch {
+	case bytes.Equal(r.Before.Policy, r.After.Policy):
+	case r.replacesRules():
+		plan.AddPolicyValues(r.Environment, policy.File, r.policyChanges())
+	case r.adoptsPolicy():
+		r.addAdoptedPolicy(&plan)
+	default:
+		plan.AddPolicy(r.Environment, policy.File, r.policyChanges())
+	}
+	r.announceDefaultLimits(&plan)
+	r.announceNewestRules(&plan)
+	r.announceReassignedIDs(&plan, changes)
+	r.announceCorrections(&plan, changes)
+	plan, errs := r.complete(plan, changes)
+	return plan, append(errs, catalog.IntroducedErrors(r.Before.Model, r.After.Model)...)
+}
+
+// diff compares the configurations of r.Before and r.After. In a first deployment, the settings and the top-level key
+// `catalog` (the environment's title, description and so on) are listed in the plan, but do not raise the risk. No client
+// depends on earlier values yet, and most settings are just what `honua init` wrote.
+func (r Request) diff(changes []catalog.LayerData) catalog.Plan {
+	// Exempt the settings from the risk only once every node supports the exemption. Otherwise a node of an older release
+	// could become the leader and plan the deployment again. That leader would count the settings as a risk that the
+	// approvers have not seen, and discard the approvals given so far.
+	if r.Before.Model != nil || r.After.Model == nil || !r.enables(format.DialectFirstSettings) {
+		return catalog.DiffWithData(r.earlierModel(), r.laterModel(), changes)
+	}
+	rated, unrated := splitSettings(r.After.Model)
+	plan := catalog.DiffWithData(nil, rated, changes)
+	listed := catalog.Diff(nil, unrated)
+	plan.Added = append(plan.Added, listed.Added...)
+	plan.Modified = append(plan.Modified, listed.Modified...)
+	return plan
+}
+
+// enables reports whether every node knows the rules of a dialect.
+func (r Request) enables(dialect model.Dialect) bool {
+	return r.ClusterDialect == 0 || r.ClusterDialect >= dialect
+}
+
+// laterModel returns r.After.Model with the fields that only a plan needs. It may be nil.
+func (r Request) laterModel() *model.Model {
+	if r.After.Model == nil {
+		return nil
+	}
+	later := *r.After.Model // it is shared
+	later.AsOf = r.After.Time
+	later.RiskDialect = r.ClusterDialect
+	return &later
+}
+
+// splitSettings splits m into two models. `settings` has the settings and the top-level key `catalog`, which describes
+// the environment. `rest` has everything else.
+func splitSettings(m *model.Model) (rest, settings *model.Model) {
+	rest = new(*m)
+	rest.Settings.Sources = nil
+	rest.Extra = maps.Clone(m.Extra)
+	settings = &model.Model{Environment: m.Environment, Settings: m.Settings, Extra: map[string]map[string]json.RawMessage{}}
+	for path, properties := range m.Extra {
+		if len(properties) == 1 && properties["catalog"] != nil { // keep rating files with other keys, which may be typos
+			settings.Extra[path] = properties
+			delete(rest.Extra, path)
+		}
+	}
+	return rest, settings
+}
+
+// replacesRules reports whether the values of a policy change that somebody chose: that of the active version, or one in
+// the settings. A first deployment may replace the built-in default, because it has to satisfy both policies.
+func (r Request) replacesRules() bool {
+	before := r.policyOf(r.Before)
+	isDefault := r.Before.Model == nil && bytes.Equal(before, Request{Environment: r.Environment}.policyOf(Version{}))
+	return !isDefault && len(catalog.DiffJSON(before, r.policyOf(r.After))) > 0
+}
+
+// adoptsPolicy reports whether the repository only takes over the policy in effect. The opposite move stays a risk,
+// because later changes of the policy would bypass the review.
+func (r Request) adoptsPolicy() bool {
+	// A leader of an earlier build would find a new risk when it plans again, and drop the approvals.
+	if !r.enables(format.DialectAdoptedPolicy) {
+		return false
+	}
+	return len(r.Before.Policy) == 0 && len(catalog.DiffJSON(r.policyOf(r.Before), r.After.Policy)) == 0
+}
+
+// addAdoptedPolicy lists the policy's move to the repository, without a risk.
+func (r Request) addAdoptedPolicy(plan *catalog.Plan) {
+	values := r.policyChanges()
+	plan.Modified = append(plan.Modified, catalog.Change{
+		Item:   catalog.Item{Kind: catalog.KindPolicy, ID: r.Environment, File: policy.File},
+		Fields: []string{values[0].Field}, Values: values,
+	})
+	settingsUnknown := len(r.Fallback) == 0 // as in an offline plan
+	if settingsUnknown && r.Before.Model != nil {
+		plan.Warnings = append(plan.Warnings, "the new policy is compared with the built-in defaults; "+
+			"if the cluster's settings have another policy, the risk there is Critical")
+	}
+}
+
+// compare checks and compares the data, if the request asks for it.
+func (r Request) compare() []catalog.LayerData {
+	if r.Compare == nil {
+		return nil
+	}
+	return r.Compare(r.Before.Model, r.laterModel())
+}
+
+// Promotion is Make for two environments: After is the one whose configuration Before gets. Policies are not compared.
+func Promotion(r Request) (catalog.Plan, []model.Problem) {
+	changes := r.compare()
+	return r.complete(catalog.PromotionWithData(r.After.Model, r.Before.Model, changes), changes)
+}
+
+// complete adds the commits, the warnings, the columns of filters and the data to the difference of the configurations.
+func (r Request) complete(plan catalog.Plan, changes []catalog.LayerData) (catalog.Plan, []model.Problem) {
+	plan.FromCommit, plan.ToCommit = r.Before.Commit, r.After.Commit
+	addWarnings(&plan, model.NewProblems(r.After.Exposures, r.Before.Exposures), nil) // first, because lists are truncated
+	addWarnings(&plan, r.After.Warnings, r.Before.Warnings)
+	plan.Migrations = catalog.MigrationsWithData(r.Before.Model, r.After.Model, cql.PropertyNames, changes)
+	if r.Compare != nil {
+		r.addData(&plan, changes)
+	}
+	var errs []model.Problem
+	for _, change := range changes {
+		errs = append(errs, addDataWarnings(&plan, change)...)
+	}
+	plan.Warnings = append(plan.NewWarnings(), plan.ExistingWarnings...) // truncation should not drop the new ones
+	return plan, errs
+}
+
+// addData rates the risk of the changes to the layers' data, and adds them to the plan, together with any suggested limits.
+func (r Request) addData(plan *catalog.Plan, changes []catalog.LayerData) {
+	for i := range changes {
+		changes[i].Unlimited = r.Signs.IgnoreLimits
+	}
+	r.judgeLosses(changes)
+	r.applySignRules(changes)
+	plan.AddData(changes)
+	if r.Signs.Undone == nil { // a rollback is no reason to change what a layer expects
+		r.addAdvice(plan, changes)
+	}
+}
+
+// policyChanges returns the fields that differ. If there are none, a file has come or gone that repeats the fallback. That
+// still matters, because it decides whether a commit or an operator can change the policy.
+func (r Request) policyChanges() []catalog.FieldChange {
+	changes := catalog.DiffJSON(r.policyOf(r.Before), r.policyOf(r.After))
+	if before, after := r.Before.policySource(), r.After.policySource(); len(changes) == 0 && before != after {
+		return []catalog.FieldChange{{Field: "source", Before: before, After: after + ", with the same values"}}
+	}
+	return changes
+}
+
+func (v Version) policySource() string {
+	if len(v.Policy) > 0 {
+		return "the repository"
+	}
+	return "the settings of the cluster"
+}
+
+// policyOf returns the normalised policy that is in force while a version is active.
+func (r Request) policyOf(v Version) []byte {
+	switch {
+	case len(v.Policy) > 0:
+		return v.Policy
+	case len(r.Fallback) > 0:
+		return r.Fallback
+	}
+	normalised, _ := policy.Default(policy.LongName(r.Environment)).Normalise() // never fails for a default
+	return normalised
+}

@@ -1,0 +1,89 @@
+package planning
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/internal/change/changelimit"
+	"github.com/honua-io/honua-gitops/internal/change/datachange"
+	"github.com/honua-io/honua-gitops/internal/format"
+	"github.com/honua-io/honua-gitops/internal/model"
+	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/reconciler/policy"
+)
+
+// SignRules are what a cluster adds to the judgement of the signs of a broken export. The zero value suits a plan that is
+// made offline.
+type SignRules struct {
+	// Feeds are the layers in after.feeds of the gates at which the environment waits, or is waited for.
+	Feeds []string
+	// WarnOnly means that format 5 is not enabled yet.
+	WarnOnly bool
+	// TablesWarnOnly means that format 6, which brings the signs of database layers, is not enabled yet.
+	TablesWarnOnly bool
+	// IgnoreLimits means that change limits do not judge the data, as in a rollback.
+	IgnoreLimits bool
+	// Undone is set for a rollback. It reports whether a sign of a layer only reflects the change that is undone.
+	Undone func(layerID, code string) bool
+	// LastCaptures returns what the last capture of each layer changed, by the layer's id in lower case. It may be nil.
+	LastCaptures func(Compare) map[string]LastCapture
+	// ServedCapture returns a model with only one layer, which reads its published capture, or nil. It may be nil itself.
+	ServedCapture func(layerID string) *model.Model
+}
+
+// LastCapture describes the changes that a layer's newest capture made.
+type LastCapture struct {
+	Counts changelimit.Counts
+	// ContactDetails means that the capture put contact details into a column that had none.
+	ContactDetails bool
+}
+
+// SignRulesOf returns the rules of an environment.
+func SignRulesOf(state *fsm.State, environment string) SignRules {
+	rules := SignRules{WarnOnly: !state.FormatEnabled(format.ExportSigns), TablesWarnOnly: !state.FormatEnabled(format.DatabaseRows)}
+	for env, gate := range state.Gates() {
+		if env.Name == environment || gate.Environment == environment {
+			rules.Feeds = append(rules.Feeds, strings.Fields(gate.Feeds)...)
+		}
+	}
+	return rules
+}
+
+// IsFeed reports whether a layer is among the Feeds.
+func (s SignRules) IsFeed(layer string) bool {
+	return slices.ContainsFunc(s.Feeds, func(feed string) bool { return strings.EqualFold(feed, layer) })
+}
+
+// applySignRules tells each change which of its signs count. The earlier version's policy decides.
+func (r Request) applySignRules(changes []catalog.LayerData) {
+	rules := r.Signs
+	rules.Feeds = slices.Concat(rules.Feeds, r.Before.PolicyFile.Feeds(r.Environment))
+	ownLossRule := r.replacesCountDropped()
+	for i := range changes {
+		c := &changes[i]
+		c.Feed, c.WarnOnly = rules.IsFeed(c.Layer.ID), rules.WarnOnly
+		if c.Table != nil {
+			c.WarnOnly = rules.TablesWarnOnly
+			if c.Table.Replaced && !c.WarnOnly {
+				c.Change.Risk = max(c.Change.Risk, policy.LossIn(r.policyOf(r.Before)).Judge(c.Change))
+			}
+		}
+		if rules.Undone != nil {
+			rules.markUndone(c)
+		}
+		if ownLossRule {
+			c.Change.Signs = slices.DeleteFunc(slices.Clone(c.Change.Signs), func(s datachange.Sign) bool { return s.Code == model.SignCountDropped })
+		}
+	}
+}
+
+// markUndone keeps the signs that a rollback undoes from raising its risk.
+func (s SignRules) markUndone(c *catalog.LayerData) {
+	c.Change.Signs = datachange.AllSigns(c.Change)
+	for i, sign := range c.Change.Signs {
+		if s.Undone(c.Layer.ID, sign.Code) {
+			c.Change.Signs[i].Status = datachange.SignUndone
+		}
+	}
+}
