@@ -1,5 +1,16 @@
 // Package health declares the conditions that `honua status` and /health/ready report, each with its codes and its
 // text. The table is in conditions.go. Packages attention and web decide when a condition applies.
+//
+// The packages below this one stay separate, because each serves one decision:
+//
+//	role      package        subject
+//	observes  peerreport     what each peer serves, and which links fail
+//	observes  leaderchange   why the leader changed
+//	decides   nodecondition  whether this node keeps up
+//	decides   readiness      whether it should get readers (I23)
+//	decides   participation  whether a deployment waits for it (I34)
+//	decides   stopcheck      whether it may be stopped
+//	reports   attention      the entries of `honua status`
 package health
 
 import (
