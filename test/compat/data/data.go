@@ -20,7 +20,7 @@ import (
 
 // Clusters returns the names of all recorded clusters.
 func Clusters() []string {
-	return []string{Single, Three, Informed, Gated, Tagged, Checked, Watched, Captured, Limited, Guarded, Incident}
+	return []string{Single, Three, Informed, Gated, Tagged, Checked, Watched, Captured, Limited, Guarded, Incident, Team}
 }
 
 // These are the recorded clusters.
@@ -52,9 +52,13 @@ const (
 	// was rolled back to the version with "lakes". That version is on hold, because a revert to it was then rejected.
 	// In staging, a rollback of "trails" awaits approval. Development is paused until PauseEnd.
 	Incident = "incident"
+	// Team is a one-node cluster of 0.11.0. Development is paused by "admin" without an end, and by "pipeline" until
+	// PauseEnd. In staging, a rollback of "trails" awaits approval. In production, a capture of "kiosks" was rolled back,
+	// and the layer "zones", in EPSG:3832, has a polygon across 180°.
+	Team = "team"
 )
 
-// PauseEnd is the time at which the pause in Incident expires.
+// PauseEnd is the time at which the timed pauses in Incident and Team expire.
 const PauseEnd = "2100-01-01T00:00:00Z"
 
 // AuditArchive is the file in the folder of Guarded that `honua audit export --append` wrote.
@@ -71,6 +75,7 @@ func CapturedLayers(cluster string) []string {
 		Captured: {"benches", "homes", "kiosks", "trees", "wells"},
 		Limited:  {"owners", "parcels"},
 		Guarded:  {"kiosks", "outages"},
+		Team:     {"kiosks"},
 	}[cluster]
 }
 
@@ -95,7 +100,7 @@ func File(t testing.TB, cluster, name string) []byte {
 func Host(cluster string) func(i int) string {
 	third := map[string]int{
 		Single: 1, Informed: 2, Three: 3, Gated: 4, Tagged: 5, Checked: 6, Watched: 7, Captured: 8, Limited: 9,
-		Guarded: 10, Incident: 11,
+		Guarded: 10, Incident: 11, Team: 12,
 	}[cluster]
 	return func(i int) string { return fmt.Sprintf("127.77.%d.%d", third, i+1) }
 }
@@ -107,7 +112,7 @@ func Options(cluster string) harness.Options {
 	case Three:
 		options.Nodes = 3
 		options.Environments = []string{"development", "staging"}
-	case Incident:
+	case Incident, Team:
 		options.Environments = []string{"development", "staging", "production"}
 	}
 	return options

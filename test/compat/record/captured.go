@@ -123,25 +123,25 @@ type capturingCluster struct {
 
 // publishTables creates the tables, and starts a cluster whose production environment serves their first captures.
 func publishTables(t testing.TB, name string, tables ...table) *capturingCluster {
+	c := startWithDatabase(t, recordingOptions(name), tables...)
+	c.deploy("Publish the town's tables", tables...)
+	return c
+}
+
+// startWithDatabase creates the tables, and starts a cluster that can connect to their database.
+func startWithDatabase(t testing.TB, options harness.Options, tables ...table) *capturingCluster {
 	c := &capturingCluster{t: t, database: postgres.ForTest(t)}
 	c.sql("CREATE EXTENSION postgis")
 	for _, table := range tables {
 		c.sql(fmt.Sprintf(capturedTable, table.name, table.rows))
 	}
-	c.Cluster = harness.Start(t, harness.Options{
-		Nodes: 1, Host: data.Host(name), Environments: []string{development, production},
-		PollSeconds: hourly, Unready: true,
-		Policies: map[string]harness.Section{
-			production: {"RequiresApproval": true, "ApprovalTimeout": late, "MinimumApprovers": 1},
-		},
-		Launch: func(_ *harness.Node, command *exec.Cmd) *exec.Cmd {
-			connection := c.database.Net(postgres.Admin, postgres.AdminPassword, "postgres")
-			command.Env = append(command.Environ(), data.DatabaseVariable+"="+connection)
-			return command
-		},
-	})
+	options.Launch = func(_ *harness.Node, command *exec.Cmd) *exec.Cmd {
+		connection := c.database.Net(postgres.Admin, postgres.AdminPassword, "postgres")
+		command.Env = append(command.Environ(), data.DatabaseVariable+"="+connection)
+		return command
+	}
+	c.Cluster = harness.Start(t, options)
 	c.AwaitServed(development, c.Repo.Commits()[0])
-	c.deploy("Publish the town's tables", tables...)
 	return c
 }
 

@@ -6,6 +6,7 @@ import (
 	"crypto/sha256"
 	"fmt"
 	"path/filepath"
+	"slices"
 	"testing"
 
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
@@ -43,7 +44,26 @@ func clusters() map[string]recorded {
 		data.Limited:  {released.Eighth, limited},
 		data.Guarded:  {released.Ninth, guarded},
 		data.Incident: {released.Tenth, incident},
+		data.Team:     {released.Eleventh, team},
 	}
+}
+
+// recordingOptions returns the options of a cluster in which production's deployments need an approval. If it has
+// staging, the rollbacks there need one too.
+func recordingOptions(name string) harness.Options {
+	options := data.Options(name)
+	options.Idle = false
+	options.Unready = true
+	options.PollSeconds = hourly
+	options.Policies = map[string]harness.Section{
+		production: {"RequiresApproval": true, "ApprovalTimeout": late, "MinimumApprovers": 1},
+	}
+	if slices.Contains(options.Environments, staging) {
+		options.Policies[staging] = harness.Section{
+			"RequiresApproval": false, "RollbackRequiresApproval": true, "ApprovalTimeout": late,
+		}
+	}
+	return options
 }
 
 // single starts a cluster of one node with a deployment in every state that lasts. Its data directory has a snapshot,

@@ -11,14 +11,7 @@ import (
 
 // incident starts a one-node cluster in the state that data.Incident describes.
 func incident(t testing.TB) *harness.Cluster {
-	c := harness.Start(t, harness.Options{
-		Nodes: 1, Host: data.Host(data.Incident), Environments: data.Options(data.Incident).Environments,
-		PollSeconds: hourly, Unready: true,
-		Policies: map[string]harness.Section{
-			staging:    {"RequiresApproval": false, "RollbackRequiresApproval": true, "ApprovalTimeout": late},
-			production: {"RequiresApproval": true, "ApprovalTimeout": late, "MinimumApprovers": 1},
-		},
-	})
+	c := harness.Start(t, recordingOptions(data.Incident))
 	first := c.Repo.Commits()[0]
 	c.AwaitServed(development, first)
 	c.AwaitServed(staging, first)
@@ -35,10 +28,14 @@ func incident(t testing.TB) *harness.Cluster {
 	waiting := awaiting(t, c, revert)
 	c.CLI("deployment", "reject", waiting.GetId(), "--approver", "operator", "--reason", "already rolled back").Expect(t, 0)
 
+	requestRollback(t, c)
+	c.CLI("environment", "pause", development, "--until", data.PauseEnd, "--reason", "a change of the network").Expect(t, 0)
+	return c
+}
+
+// requestRollback deploys the layer "trails" to staging, and leaves its rollback awaiting approval.
+func requestRollback(t testing.TB, c *harness.Cluster) {
 	c.AwaitServed(staging, commit(t, c, staging, "trails"))
 	c.AwaitSettled(staging)
 	c.CLI("deployment", "rollback", "-e", staging, "--async", "--approver", "operator", "--reason", "the trails are wrong").Expect(t, 0)
-
-	c.CLI("environment", "pause", development, "--until", data.PauseEnd, "--reason", "a change of the network").Expect(t, 0)
-	return c
 }

@@ -36,16 +36,18 @@ const (
 	Ninth = "00f7786cc50de35361010e98237673d1b7246584"
 	// Tenth is 0.10.0, which introduced format 10.
 	Tenth = "e8c674ad3b53bf4f8fd035bd4f8c0d9d6a3c26dc"
+	// Eleventh is 0.11.0, which introduced format 11.
+	Eleventh = "7544740e93f8969559a0645007c972f39029cd7c"
 	// Newest is the newest release.
-	Newest = Tenth
+	Newest = Eleventh
 	// NewestVersion is the version of Newest.
-	NewestVersion = "0.10.0"
+	NewestVersion = "0.11.0"
 )
 
 // Old returns the releases before Newest, the oldest first. Building them is slow, so tests that use any of them have
 // the build tag "oldreleases", and run only in `make test-compat`.
 func Old() []string {
-	return []string{First, Second, Third, Fourth, Fifth, Sixth, Seventh, Eighth, Ninth}
+	return []string{First, Second, Third, Fourth, Fifth, Sixth, Seventh, Eighth, Ninth, Tenth}
 }
 
 const buildInfo = "github.com/honua-io/honua-gitops/internal/buildinfo"
