@@ -2,13 +2,27 @@ package doctor
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"io/fs"
 	"os"
 	"path/filepath"
+	"time"
 
 	"github.com/honua-io/honua-gitops/internal/platform/diskspace"
+	"github.com/honua-io/honua-gitops/internal/platform/durable"
 )
+
+// disk measures the file system that holds a directory.
+type disk interface {
+	space(directory string) (diskspace.Space, error)
+	measureFsync(ctx context.Context, directory string) (time.Duration, error)
+}
+
+// hostDisk measures the disks of this machine.
+type hostDisk struct{ files durable.FS }
+
+func (hostDisk) space(directory string) (diskspace.Space, error) { return diskspace.Of(directory) }
 
 // defaultLimit is what a new cluster has for MaxDataBytes and for MaxMirrorBytes.
 const defaultLimit = 4 << 30
@@ -16,14 +30,14 @@ const defaultLimit = 4 << 30
 // checkDisk compares the limits with the disks on which the data directory and the backups are, or will be.
 func (d *doctor) checkDisk() {
 	data := nearestExisting(d.config.Cluster.DataDirectory)
-	if disk, err := diskspace.Of(data); err == nil {
+	if disk, err := d.disk.space(data); err == nil {
 		d.compareWithDisk(disk)
 	}
 	if d.config.Backup.Directory == "" {
 		return
 	}
 	backups := nearestExisting(d.config.Backup.Directory)
-	if disk, err := diskspace.Of(backups); err == nil && disk.Size > 0 {
+	if disk, err := d.disk.space(backups); err == nil && disk.Size > 0 {
 		d.compareBackupsWithDisk(disk, diskspace.Same(data, backups))
 	}
 }

@@ -53,6 +53,7 @@ func TestBackupsAreCounted(t *testing.T) {
 
 func TestBackupsAreCountedBeforeTheirDirectoryExists(t *testing.T) {
 	d := doctor{config: &config.Config{Backup: config.Backup{Directory: filepath.Join(t.TempDir(), "new", "backups"), Keep: 100_000}}}
+	d.disk = hostDisk{}
 	d.config.Cluster.DataDirectory = t.TempDir()
 	d.config.GitOps.Limits.MaxDataBytes = 1 << 40
 	d.checkDisk()

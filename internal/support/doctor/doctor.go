@@ -51,7 +51,7 @@ func Findings(problems []config.Problem) []Finding {
 // are, or "" if there is none. The context limits the time of questions to other
 // nodes.
 func Examine(ctx context.Context, file, home string, c *config.Config) Report {
-	d := doctor{file: file, config: c, now: time.Now(), home: home}
+	d := doctor{file: file, config: c, now: time.Now(), home: home, disk: hostDisk{durable.Disk{}}}
 	d.examine(ctx)
 	return Report{
 		File: file, Valid: len(d.problems) == 0, Fsync: d.fsync,
@@ -65,6 +65,7 @@ type doctor struct {
 	config *config.Config
 	now    time.Time
 	home   string
+	disk   disk
 
 	problems, warnings []Finding
 	fsync              *Fsync
@@ -77,7 +78,7 @@ func (d *doctor) examine(ctx context.Context) {
 	d.checkAccess(ctx)
 	d.checkDirectories()
 	d.checkDisk()
-	d.checkFsync(ctx, durable.Disk{})
+	d.checkFsync(ctx)
 	d.checkExposure()
 	d.checkVoters()
 	d.checkPolicies()

@@ -1,6 +1,7 @@
 package doctor
 
 import (
+	"context"
 	"net/http"
 	"net/http/httptest"
 	"os"
@@ -11,6 +12,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/internal/config"
 	"github.com/honua-io/honua-gitops/internal/network/tlsfiles"
+	"github.com/honua-io/honua-gitops/internal/platform/diskspace"
 )
 
 // patient is a correct configuration, and a folder in which tests break
@@ -23,6 +25,17 @@ type patient struct {
 	text string
 	// environ has the environment variables that override the file.
 	environ []string
+}
+
+// goodDisk is large and fast, so that no finding depends on the machine that runs the tests.
+type goodDisk struct{}
+
+func (goodDisk) space(string) (diskspace.Space, error) {
+	return diskspace.Space{Free: 1 << 40, Size: 1 << 40}, nil
+}
+
+func (goodDisk) measureFsync(context.Context, string) (time.Duration, error) {
+	return time.Millisecond, nil
 }
 
 func newPatient(t *testing.T) *patient {
@@ -91,7 +104,7 @@ func (p *patient) examine() (problems, warnings []string) {
 	if err != nil {
 		p.t.Fatal(err)
 	}
-	d := doctor{file: file, config: loaded, now: p.now, home: p.dir}
+	d := doctor{file: file, config: loaded, now: p.now, home: p.dir, disk: goodDisk{}}
 	d.examine(p.t.Context())
 	for _, f := range d.problems {
 		problems = append(problems, f.Key+": "+f.Message)

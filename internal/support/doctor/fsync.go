@@ -18,10 +18,10 @@ const (
 
 // checkFsync measures the disk on which the data directory is, or will be. It measures nothing if this user cannot write
 // there, as when the settings are checked on another machine.
-func (d *doctor) checkFsync(ctx context.Context, files durable.FS) {
+func (d *doctor) checkFsync(ctx context.Context) {
 	const key = "Cluster.DataDirectory"
 	directory := nearestExisting(d.config.Cluster.DataDirectory)
-	latency, err := measureFsync(ctx, files, directory)
+	latency, err := d.disk.measureFsync(ctx, directory)
 	switch {
 	case errors.Is(err, os.ErrDeadlineExceeded):
 		d.weak(key, "the disk of %s hangs: an fsync takes more than %s; check and repair it", directory, health.HungWrite)
@@ -44,12 +44,12 @@ type Fsync struct {
 
 // measureFsync returns os.ErrDeadlineExceeded if the disk hangs. A system call cannot be cancelled, so the goroutine then
 // stays until the disk answers.
-func measureFsync(ctx context.Context, files durable.FS, directory string) (time.Duration, error) {
+func (h hostDisk) measureFsync(ctx context.Context, directory string) (time.Duration, error) {
 	samples := make(chan time.Duration, fsyncSamples)
 	var err error
 	go func() {
 		defer close(samples)
-		err = syncPages(files, directory, samples)
+		err = syncPages(h.files, directory, samples)
 	}()
 	var took []time.Duration
 	for {

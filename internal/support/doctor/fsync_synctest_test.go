@@ -48,9 +48,9 @@ func TestCheckMeasuresFsync(t *testing.T) {
 		"no permission": {scriptedDisk{delays: []int{1}, err: os.ErrPermission}, 0, ""},
 	} {
 		synctest.Test(t, func(t *testing.T) {
-			d := doctor{config: &config.Config{}}
+			d := doctor{config: &config.Config{}, disk: hostDisk{&test.disk}}
 			d.config.Cluster.DataDirectory = t.TempDir()
-			d.checkFsync(t.Context(), &test.disk)
+			d.checkFsync(t.Context())
 			if (d.fsync == nil) != (test.median == 0) || (d.fsync != nil && d.fsync.Milliseconds != test.median) {
 				t.Errorf("%s: measured %+v", name, d.fsync)
 			}
