@@ -15,8 +15,10 @@ import (
 
 	"github.com/honua-io/honua-gitops/cluster/internal/failure"
 	"github.com/honua-io/honua-gitops/cluster/internal/gossip"
+	"github.com/honua-io/honua-gitops/cluster/internal/peerconn"
 	"github.com/honua-io/honua-gitops/cluster/internal/raftgroup"
 	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/internal/health/peerreport"
 	"github.com/honua-io/honua-gitops/internal/platform/failpoint"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
@@ -69,6 +71,8 @@ type Config struct {
 	Version string
 	// TLS is nil for plaintext.
 	TLS TLS
+	// TrustWatcher closes a peer's TLS connection once its CA is withdrawn. The default is TLS, if it has that method.
+	TrustWatcher peerconn.TrustWatcher
 	// Refused says why other nodes refuse the connections of this one, such as an expired certificate; "" if they do not.
 	// It can be nil.
 	Refused func() string
@@ -89,6 +93,8 @@ type Config struct {
 	Logger     *slog.Logger
 	// LeaderTask runs while this node leads; nil runs nothing.
 	LeaderTask LeaderTask
+	// PeerReports is filled with what this node learns about its peers. It can be nil.
+	PeerReports *peerreport.Table
 	// Exit ends the process at once, without any of its cleanup: the disk hangs,
 	// or a write to it failed, or it returned something damaged. It should not return.
 	Exit func(error)
@@ -210,6 +216,9 @@ func (c Config) withDefaults() Config {
 	c.SnapshotBytes = cmp.Or(c.SnapshotBytes, 64<<20)
 	c.PromotionDelay = cmp.Or(c.PromotionDelay, 10*time.Second)
 	c.NonvoterExpiry = cmp.Or(c.NonvoterExpiry, 10*time.Minute)
+	if c.TrustWatcher == nil { // programs that predate the field rely on this
+		c.TrustWatcher, _ = c.TLS.(peerconn.TrustWatcher)
+	}
 	if c.Network == nil {
 		c.Network = newTCPNetwork()
 	}

@@ -14,19 +14,6 @@ import (
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
-// peerObserver is an optional interface of a LeaderTask that reads the peers' reports. It keeps them out of this package's
-// released API.
-type peerObserver interface {
-	PeerReports() *peerreport.Table
-}
-
-func (c *Config) peerReports() *peerreport.Table {
-	if observer, ok := c.LeaderTask.(peerObserver); ok {
-		return observer.PeerReports()
-	}
-	return &peerreport.Table{}
-}
-
 // linkPeers gives package linkmon access to the other nodes.
 type linkPeers struct{ n *Node }
 

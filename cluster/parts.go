@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"cmp"
 	"context"
 
 	"github.com/honua-io/honua-gitops/cluster/internal/applier"
@@ -19,6 +20,7 @@ import (
 	"github.com/honua-io/honua-gitops/cluster/internal/termend"
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/internal/health/leaderchange"
+	"github.com/honua-io/honua-gitops/internal/health/peerreport"
 )
 
 // openParts returns a node with all its parts. It only reads the data directory.
@@ -40,9 +42,6 @@ func openParts(cfg Config, stored *identity.Identity, disk *storage.Disk, state 
 		return nil, err
 	}
 	n.assemble()
-	if observer, ok := cfg.LeaderTask.(replicationObserver); ok {
-		observer.ObserveReplication(n.replication)
-	}
 	return n, nil
 }
 
@@ -70,7 +69,8 @@ func (n *Node) assemble() {
 	n.diskMonitor = diskmon.New(diskmon.Config{
 		Group: n.group, Disk: n.disk, Tasks: &n.tasks, DataDirectory: n.cfg.DataDirectory, Logger: n.log,
 	})
-	n.reports = n.cfg.peerReports()
+	n.reports = cmp.Or(n.cfg.PeerReports, &peerreport.Table{})
+	n.reports.Replication = n.replication
 	n.links = linkmon.New(linkmon.Config{
 		Self: n.cfg.NodeID, Peers: linkPeers{n}, Reports: n.reports, Timeout: n.cfg.timeouts().Contact(), Logger: n.log,
 		Timeline: func() string { return n.self().RecoveryID },

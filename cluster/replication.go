@@ -8,12 +8,6 @@ import (
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
-// replicationObserver is an optional interface of a LeaderTask, which is called once, by Open. It keeps the report out of
-// this package's released API.
-type replicationObserver interface {
-	ObserveReplication(stopcheck.Source)
-}
-
 // replication implements stopcheck.Source, on any node.
 func (n *Node) replication(ctx context.Context) (members []stopcheck.Member, err error) {
 	leader, self := n.group.Leader()

@@ -49,7 +49,7 @@ func (s *clusters) GetStatus(ctx context.Context, r *pb.GetStatusRequest) (*pb.G
 		histories = append(histories, member.answer.GetLeaderChanges())
 	}
 	answer.LeaderChanges = leaderchange.Merge(histories...)
-	answer.FailingLinks = failingLinks(s.peerReports().Fresh(), members)
+	answer.FailingLinks = failingLinks(s.PeerReports.Fresh(), members)
 	answer.Attention = s.attention(ctx, state, answer, members)
 	return answer, nil
 }
@@ -121,8 +121,8 @@ func (s *clusters) RemoveServer(ctx context.Context, r *pb.RemoveServerRequest) 
 		if err := s.checkLastHolder(ctx, r.GetId()); err != nil {
 			return nil, err
 		}
-		if guard, ok := s.Membership.(holderGuard); ok {
-			remove = guard.RemoveUnlessLastHolder
+		if s.HolderGuard != nil {
+			remove = s.HolderGuard.RemoveUnlessLastHolder
 		}
 	}
 	index, err := remove(ctx, s.callerOf(ctx), r.GetId())

@@ -12,6 +12,7 @@ import (
 	"google.golang.org/grpc/credentials"
 
 	"github.com/honua-io/honua-gitops/internal/change/planning"
+	"github.com/honua-io/honua-gitops/internal/health/peerreport"
 	"github.com/honua-io/honua-gitops/internal/model"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
@@ -35,6 +36,14 @@ type Config struct {
 	Classify func(error) Failure
 	// Logger gets the details that clients do not see. Required.
 	Logger *slog.Logger
+
+	// HolderGuard removes a node unless data files would be lost with it. The default is Membership, if it has that
+	// method. Without a guard, two concurrent removals can remove the last two holders of a file.
+	HolderGuard holderGuard
+	// DiskGuard reports whether this node's disk hangs. The default is Membership, if it has those methods.
+	DiskGuard diskGuard
+	// PeerReports is the table that the cluster fills. If it is nil, no failing links and no replication are reported.
+	PeerReports *peerreport.Table
 
 	// Nodes asks other nodes for their status. If it is nil, only the replicated status is shown.
 	Nodes Inspector
@@ -126,6 +135,16 @@ func (c Config) Validate() error {
 func (c Config) withDefaults() Config {
 	if c.Authenticator == nil {
 		c.Authenticator = NoAuthentication{}
+	}
+	// A Membership that embeds a *cluster.Node has both guards, and programs that predate the fields rely on that.
+	if c.HolderGuard == nil {
+		c.HolderGuard, _ = c.Membership.(holderGuard)
+	}
+	if c.DiskGuard == nil {
+		c.DiskGuard, _ = c.Membership.(diskGuard)
+	}
+	if c.PeerReports == nil {
+		c.PeerReports = &peerreport.Table{}
 	}
 	if c.Denied == nil {
 		c.Denied = func(bool) {}

@@ -20,10 +20,14 @@ func (refusingGuard) RemoveUnlessLastHolder(context.Context, *pb.Caller, string)
 }
 
 func TestOnlyForceSkipsTheLeadersCheckOfHolders(t *testing.T) {
-	a := serve(t, func(c *Config) { c.Membership = refusingGuard{c.Membership} })
-	for _, force := range []bool{false, true} {
-		if _, err := a.clusters.RemoveServer(t.Context(), &pb.RemoveServerRequest{Id: "n2", Force: force}); (err == nil) != force {
-			t.Errorf("force %t: %v", force, err)
+	for field, a := range map[string]*api{
+		"HolderGuard": serve(t, func(c *Config) { c.HolderGuard = refusingGuard{} }),
+		"Membership":  serve(t, func(c *Config) { c.Membership = refusingGuard{c.Membership} }),
+	} {
+		for _, force := range []bool{false, true} {
+			if _, err := a.clusters.RemoveServer(t.Context(), &pb.RemoveServerRequest{Id: "n2", Force: force}); (err == nil) != force {
+				t.Errorf("guard in %s, force %t: %v", field, force, err)
+			}
 		}
 	}
 }

@@ -15,8 +15,8 @@ import (
 // diskCheckInterval is how often a waiting read checks whether this node's disk has begun to hang.
 const diskCheckInterval = 250 * time.Millisecond
 
-// diskGuard is a Membership that knows when this node's disk hangs. Such a node applies no log entries, so it refuses the
-// calls that need them, and the client moves on.
+// diskGuard knows when this node's disk hangs. Such a node applies no log entries, so it refuses the calls that need
+// them, and the client moves on.
 type diskGuard interface {
 	DiskError() error
 	ProbeDisk(ctx context.Context) error
@@ -25,8 +25,8 @@ type diskGuard interface {
 
 // checkDisk returns a refusal if this node's disk is known to hang.
 func (c *core) checkDisk() error {
-	if guard, ok := c.Membership.(diskGuard); ok {
-		return c.diskRefusal(guard.DiskError())
+	if c.DiskGuard != nil {
+		return c.diskRefusal(c.DiskGuard.DiskError())
 	}
 	return nil
 }
@@ -34,8 +34,8 @@ func (c *core) checkDisk() error {
 // probeDisk is like checkDisk, but tries a write, because an idle node does not know yet that its disk hangs. It precedes
 // the calls that a client cannot repeat at another node once they have begun.
 func (c *core) probeDisk(ctx context.Context) error {
-	if guard, ok := c.Membership.(diskGuard); ok {
-		return c.diskRefusal(guard.ProbeDisk(ctx))
+	if c.DiskGuard != nil {
+		return c.diskRefusal(c.DiskGuard.ProbeDisk(ctx))
 	}
 	return nil
 }
@@ -43,7 +43,7 @@ func (c *core) probeDisk(ctx context.Context) error {
 // recommendLeader tells the client of a follower with a slow disk where to send its next calls. The follower answers a
 // change only once it has stored it, although the cluster does not wait for that.
 func (c *core) recommendLeader(ctx context.Context) {
-	if guard, ok := c.Membership.(diskGuard); !ok || !guard.DiskSlow() {
+	if c.DiskGuard == nil || !c.DiskGuard.DiskSlow() {
 		return
 	}
 	if leader := c.Membership.Status().LeaderAddress; leader != "" {

@@ -46,8 +46,7 @@ func serveHung(t *testing.T) *api {
 	t.Helper()
 	node := &hungNode{}
 	return serve(t, func(c *Config) {
-		node.Membership = c.Membership
-		c.Membership = node
+		c.DiskGuard = node
 		c.Reader = node
 	})
 }

@@ -15,24 +15,12 @@ import (
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
-// linkObserver is a Membership that knows which links between the nodes fail.
-type linkObserver interface {
-	PeerReports() *peerreport.Table
-}
-
-func (c *core) peerReports() *peerreport.Table {
-	if observer, ok := c.Membership.(linkObserver); ok {
-		return observer.PeerReports()
-	}
-	return &peerreport.Table{}
-}
-
 // checkUsable returns a refusal if a call that needs the leader would hang on this node.
 func (c *core) checkUsable(ctx context.Context) error {
 	if err := c.checkDisk(); err != nil {
 		return err
 	}
-	if c.peerReports().Contact().CutOff && failsFast(ctx) {
+	if c.PeerReports.Contact().CutOff && failsFast(ctx) {
 		return c.cutOffRefusal()
 	}
 	return nil
@@ -47,7 +35,7 @@ func (c *core) untilCutOff(ctx context.Context) (context.Context, context.Cancel
 	ctx, cancel := context.WithCancel(ctx)
 	watcher := time.AfterFunc(diskCheckInterval, func() { // most changes end before they need a goroutine
 		defer cancel()
-		for !c.peerReports().Contact().CutOff {
+		for !c.PeerReports.Contact().CutOff {
 			if !clock.Sleep(ctx, diskCheckInterval) {
 				return
 			}

@@ -19,8 +19,6 @@ type cutOffNode struct {
 	reports peerreport.Table
 }
 
-func (n *cutOffNode) PeerReports() *peerreport.Table { return &n.reports }
-
 func (n *cutOffNode) Status() Status {
 	status := n.Membership.Status()
 	status.LeaderID = "n2"
@@ -37,6 +35,7 @@ func TestCutOffNodeRefusesClientsThatHaveOtherNodes(t *testing.T) {
 	a := serve(t, func(c *Config) {
 		node.Membership = c.Membership
 		c.Membership = node
+		c.PeerReports = &node.reports
 		c.Reader = node
 	})
 	wantRefusal := func(call string, err error) {
@@ -75,6 +74,7 @@ func TestChangeInFlightEndsWithAnUnknownOutcomeWhenItsNodeIsCutOff(t *testing.T)
 	a := serve(t, func(c *Config) {
 		node := &cutOffNode{Membership: c.Membership}
 		c.Membership = node
+		c.PeerReports = &node.reports
 		c.Proposer = node
 	})
 	failFast := metadata.AppendToOutgoingContext(t.Context(), connection.FailFastHeader, "true")

@@ -11,15 +11,9 @@ import (
 // replicationTimeout is how long a linearizable GetStatus waits for the leader's report.
 const replicationTimeout = 2 * time.Second
 
-// replicationReporter is a Membership that implements stopcheck.Source.
-type replicationReporter interface {
-	Replication(context.Context) ([]stopcheck.Member, error)
-}
-
 // replication returns the leader's report on the members, or nil if there is none.
 func (s *clusters) replication(ctx context.Context, consistency pb.Consistency) []stopcheck.Member {
-	reporter, ok := s.Membership.(replicationReporter)
-	if !ok {
+	if s.PeerReports.Replication == nil {
 		return nil
 	}
 	timeout := inspectionTime // a frozen leader must not delay a stale status more than any other node does
@@ -28,7 +22,7 @@ func (s *clusters) replication(ctx context.Context, consistency pb.Consistency) 
 	}
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	members, err := reporter.Replication(ctx)
+	members, err := s.PeerReports.Replication(ctx)
 	if err != nil {
 		s.Logger.Debug("the leader did not report on its followers", "error", err)
 		return nil

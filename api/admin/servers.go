@@ -23,7 +23,7 @@ const inspectionTime = 500 * time.Millisecond
 func (s *clusters) servers(ctx context.Context, state *fsm.State, status Status) ([]*pb.Server, []serverView) {
 	answers, aside := s.inspect(ctx, status)
 	compared := s.comparison(answers, status)
-	reports := s.peerReports().Fresh()
+	reports := s.PeerReports.Fresh()
 	hidden := map[string]bool{}
 	for e := range state.Environments() {
 		hidden[e.Name] = identityOf(ctx).RoleIn(e.Name) < Viewer

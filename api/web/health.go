@@ -25,8 +25,10 @@ func (s status) MarshalText() ([]byte, error) { return []byte(s.String()), nil }
 // Health answers the health endpoints of one node.
 type Health struct {
 	node Node
-	now  func() time.Time
-	last atomic.Pointer[staleCache]
+	// member is Config.Member, which New sets. It may be nil.
+	member clusterMember
+	now    func() time.Time
+	last   atomic.Pointer[staleCache]
 	// started is when the process began.
 	started time.Time
 	// created is when the node had loaded its state, and began to probe its peers.

@@ -11,7 +11,7 @@ import (
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
-// clusterMember is a Node that gets reports from its peers. Any other Node is judged by its own state alone.
+// clusterMember describes a node that gets reports from its peers.
 type clusterMember interface {
 	PeerReports() *peerreport.Table
 	DefaultEnvironment() string
@@ -33,8 +33,8 @@ var readinessConditions = map[readiness.Reason]health.Condition{
 func (h *Health) readinessFacts(v view, now time.Time) readiness.Facts {
 	uptime := now.Sub(h.started)
 	facts := readiness.Facts{Uptime: uptime, Probed: true, HasLeader: v.connected(), Leaderless: uptime, CaughtUp: v.contact.CaughtUp}
-	member, ok := h.node.(clusterMember)
-	if !ok {
+	member := h.member
+	if member == nil {
 		return facts
 	}
 	contact := member.PeerReports().Contact()

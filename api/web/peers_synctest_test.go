@@ -1,6 +1,7 @@
 package web
 
 import (
+	"log/slog"
 	"net/http"
 	"net/http/httptest"
 	"testing"
@@ -22,11 +23,20 @@ func (n *memberNode) DefaultEnvironment() string     { return n.Serving()[0].Env
 func (n *memberNode) ErasureIndex() uint64           { return 0 }
 func (n *memberNode) AwaitsVote() bool               { return n.awaitsVote }
 
+func memberHealth(t *testing.T, node *memberNode) *Health {
+	t.Helper()
+	health := NewHealth(node, time.Now)
+	if _, err := New(Config{Health: health, Member: node, Metrics: &Metrics{}, Logger: slog.New(slog.DiscardHandler)}); err != nil {
+		t.Fatal(err)
+	}
+	return health
+}
+
 func TestCutOffVoterIsUnreadyOnlyWhileItHasEvidence(t *testing.T) {
 	base, _ := serving(t)
 	synctest.Test(t, func(t *testing.T) {
 		node := &memberNode{Node: base, awaitsVote: true}
-		h := NewHealth(node, time.Now)
+		h := memberHealth(t, node)
 		expect := func(when, query string, want int) {
 			t.Helper()
 			response := httptest.NewRecorder()
@@ -62,13 +72,13 @@ func TestNodeAsksItsPeersOnlyBeforeItHasReaders(t *testing.T) {
 	base, _ := serving(t)
 	synctest.Test(t, func(t *testing.T) {
 		node := &memberNode{Node: base}
-		first := NewHealth(node, time.Now)
+		first := memberHealth(t, node)
 		first.Since(time.Now().Add(-time.Minute))
 		if first.Ready() {
 			t.Error("after a slow start, the node is ready before its first probes")
 		}
 		node.reports.SetContact(peerreport.Contact{Probed: true})
-		replacement := NewHealth(&memberNode{Node: base}, time.Now)
+		replacement := memberHealth(t, &memberNode{Node: base})
 		replacement.Inherit(first)
 		if !replacement.Ready() {
 			t.Error("the node loses its readers when its server is replaced")

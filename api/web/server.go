@@ -28,6 +28,8 @@ type Config struct {
 	// Logger receives failures that an answer cannot show. Required.
 	Logger *slog.Logger
 
+	// Member gives Health the reports of the node's peers. If it is nil, readiness depends on the node's own state alone.
+	Member clusterMember
 	// Features answers /ogc, /ogc/… and /environments/…. If it is nil, they are not found.
 	Features http.Handler
 	// Webhook answers /webhooks/git. If it is nil, the path is not found, and the response says how to turn webhooks
@@ -97,6 +99,9 @@ func New(cfg Config) (*Server, error) {
 	}
 	if cfg.WriteTimeout == 0 {
 		cfg.WriteTimeout = 5 * time.Minute
+	}
+	if cfg.Member != nil {
+		cfg.Health.member = cfg.Member
 	}
 	budget := cpubudget.Get()
 	gate := admission.NewGate(budget.Readers, min(budget.CPUs, budget.Readers), &cfg.Metrics.queues)

@@ -30,7 +30,8 @@ type Config struct {
 	// DialTimeout limits the TCP connect. Raft's own timeout would keep waiting for lost packets after a partition has healed.
 	DialTimeout time.Duration
 	// TLS is nil for plaintext.
-	TLS peerconn.TLS
+	TLS          peerconn.TLS
+	TrustWatcher peerconn.TrustWatcher
 	// Role is the name that every node's certificate must contain.
 	Role       string
 	Logger     *slog.Logger

@@ -10,6 +10,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"github.com/honua-io/honua-gitops/internal/health/stopcheck"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -28,6 +29,8 @@ type Local interface {
 type Table struct {
 	// Local is nil for a node that serves nothing.
 	Local Local
+	// Replication requests the leader's report on the members. The cluster sets it when it opens; until then it is nil.
+	Replication stopcheck.Source
 
 	mu      sync.Mutex
 	reports map[string]entry

@@ -12,8 +12,6 @@ import (
 	"github.com/honua-io/honua-gitops/api/admin"
 	"github.com/honua-io/honua-gitops/cluster"
 	"github.com/honua-io/honua-gitops/fsm"
-	"github.com/honua-io/honua-gitops/internal/health/peerreport"
-	"github.com/honua-io/honua-gitops/internal/health/stopcheck"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 	"github.com/honua-io/honua-gitops/reconciler/leader"
 	"github.com/honua-io/honua-gitops/reconciler/node"
@@ -173,14 +171,7 @@ func (l localNode) InspectDrift(ctx context.Context, in *pb.InspectDriftRequest,
 }
 
 // membership lets the admin API change the members of the cluster.
-type membership struct {
-	*cluster.Node
-	reports     *peerreport.Table
-	replication stopcheck.Source
-}
-
-// PeerReports returns what this node knows about the links between the members.
-func (m *membership) PeerReports() *peerreport.Table { return m.reports }
+type membership struct{ *cluster.Node }
 
 // Status returns the cluster as this node sees it, in the types of the admin API.
 func (m *membership) Status() admin.Status {

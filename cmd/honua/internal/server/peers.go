@@ -6,13 +6,9 @@ import (
 	"github.com/honua-io/honua-gitops/cluster"
 	"github.com/honua-io/honua-gitops/internal/health/leaderchange"
 	"github.com/honua-io/honua-gitops/internal/health/nodecondition"
-	"github.com/honua-io/honua-gitops/internal/health/peerreport"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 	"github.com/honua-io/honua-gitops/reconciler/node"
 )
-
-// PeerReports returns the table that the cluster fills.
-func (t *leaderTask) PeerReports() *peerreport.Table { return &t.server.peerReports }
 
 // localReport describes this node to its peers.
 type localReport struct{ server *Server }

@@ -9,14 +9,6 @@ import (
 	"github.com/honua-io/honua-gitops/internal/health/stopcheck"
 )
 
-// ObserveReplication receives the cluster's report on its members.
-func (t *leaderTask) ObserveReplication(source stopcheck.Source) { t.server.replication = source }
-
-// Replication passes that report to the admin API.
-func (m *membership) Replication(ctx context.Context) ([]stopcheck.Member, error) {
-	return m.replication(ctx)
-}
-
 // failureToleranceMetric returns a gauge that only the leader has, so that no scrape waits for a frozen one.
 func (srv *Server) failureToleranceMetric() prometheus.Collector {
 	desc := prometheus.NewDesc("honua_raft_failure_tolerance",
@@ -27,7 +19,7 @@ func (srv *Server) failureToleranceMetric() prometheus.Collector {
 		}
 		ctx, cancel := context.WithTimeout(context.Background(), time.Second) // collectors get no context
 		defer cancel()
-		if members, err := srv.replication(ctx); err == nil {
+		if members, err := srv.peerReports.Replication(ctx); err == nil {
 			facts := stopcheck.Cluster{HasLeader: true, Members: members}
 			out <- prometheus.MustNewConstMetric(desc, prometheus.GaugeValue, float64(facts.FailureTolerance()))
 		}

@@ -5,7 +5,6 @@ import (
 	"context"
 	"crypto/tls"
 	"errors"
-	"net"
 	"slices"
 	"time"
 
@@ -20,7 +19,7 @@ import (
 
 // openSecurity opens the certificates: those that nodes show each other, and
 // those that clients see.
-func (srv *Server) openSecurity() (err error) {
+func (srv *Server) openSecurity(context.Context) (err error) {
 	if srv.config.Cluster.TLS.Enabled() {
 		srv.nodeFiles, err = srv.openTLS(srv.config.Cluster.TLS, srv.role())
 		if err != nil {
@@ -129,19 +128,13 @@ func (srv *Server) nodeTLS() (cluster.TLS, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &clusterTLS{files: srv.nodeFiles, server: server, client: client}, nil
+	return &clusterTLS{server: server, client: client}, nil
 }
 
 // clusterTLS hands the configurations to package cluster. Peers are verified by
 // their role, whatever address they have.
 type clusterTLS struct {
-	files          *tlsfiles.Source
 	server, client *tls.Config
-}
-
-// WhileTrusted closes a peer's connection once its CA is withdrawn.
-func (t *clusterTLS) WhileTrusted(conn net.Conn, state tls.ConnectionState) net.Conn {
-	return t.files.WhileTrusted(conn, state)
 }
 
 func (t *clusterTLS) ServerConfig() *tls.Config       { return t.server.Clone() }
