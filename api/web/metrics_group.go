@@ -34,59 +34,54 @@ type Group struct {
 	MembersAlive, MembersFailed int
 }
 
-// groupCollector has the metrics of replication and gossip.
-type groupCollector struct {
-	group func() Group
-
-	commit, logWrites, inFlight, proposals, leaderContact, peerContact, fastFailovers, leaderChanges, members *prometheus.Desc
-}
-
 // NewGroupCollector makes the metrics of what group returns at each scrape.
 func NewGroupCollector(group func() Group) prometheus.Collector {
-	d := func(name, help string, labels ...string) *prometheus.Desc {
-		return prometheus.NewDesc("honua_"+name, help, labels, nil)
-	}
-	return &groupCollector{
-		group:         group,
-		commit:        d("raft_commit_duration_seconds", "Time for a proposal on this node, as the leader, to be committed and applied, or to fail."),
-		logWrites:     d("raft_log_write_duration_seconds", "Duration of writes to this node's Raft log, including the fsync."),
-		inFlight:      d("raft_proposals_in_flight", "Proposals in progress on this leader."),
-		proposals:     d("raft_proposal_failures_total", "Proposals on this node that were not executed (refused) or whose outcome is uncertain (unknown).", "outcome"),
-		leaderContact: d("raft_leader_last_contact_seconds", "Time since this node last heard from the leader; 0 on the leader."),
-		peerContact:   d("raft_peer_last_contact_seconds", "Time since a follower last responded to this leader.", "peer"),
-		fastFailovers: d("raft_fast_failovers_total", "Elections that this node started without a timeout, because the leader's process had exited."),
-		leaderChanges: d("raft_leader_changes_total", "Changes of leader that this node has seen, by the cause that it knew a second later.", "cause"),
-		members:       d("gossip_members", "Gossip members that this node knows, by status.", "status"),
-	}
-}
-
-// Describe sends the descriptions.
-func (c *groupCollector) Describe(out chan<- *prometheus.Desc) {
-	for _, d := range []*prometheus.Desc{c.commit, c.logWrites, c.inFlight, c.proposals, c.leaderContact, c.peerContact, c.fastFailovers, c.leaderChanges, c.members} {
-		out <- d
-	}
-}
-
-// Collect sends the numbers of one moment.
-func (c *groupCollector) Collect(out chan<- prometheus.Metric) {
-	g := c.group()
-	buckets := make(map[float64]uint64, len(g.CommitBuckets))
-	for bound, n := range g.CommitBuckets {
-		buckets[bound.Seconds()] = n
-	}
-	out <- prometheus.MustNewConstHistogram(c.commit, g.Commits, g.CommitTime.Seconds(), buckets)
-	out <- prometheus.MustNewConstSummary(c.logWrites, g.LogWrites, g.LogWriteTime.Seconds(), nil)
-	gauge(out, c.inFlight, float64(g.InFlight))
-	out <- prometheus.MustNewConstMetric(c.proposals, prometheus.CounterValue, float64(g.Refused), "refused")
-	out <- prometheus.MustNewConstMetric(c.proposals, prometheus.CounterValue, float64(g.Unknown), "unknown")
-	gauge(out, c.leaderContact, g.LastContact.Seconds())
-	for peer, since := range g.PeerContact {
-		gauge(out, c.peerContact, since.Seconds(), peer)
-	}
-	out <- prometheus.MustNewConstMetric(c.fastFailovers, prometheus.CounterValue, float64(g.FastFailovers))
-	for cause, count := range g.LeaderChanges {
-		out <- prometheus.MustNewConstMetric(c.leaderChanges, prometheus.CounterValue, float64(count), string(cause))
-	}
-	gauge(out, c.members, float64(g.MembersAlive), "alive")
-	gauge(out, c.members, float64(g.MembersFailed), "failed")
+	return newCollector(single(group), nil,
+		family("honua_raft_commit_duration_seconds",
+			"Time for a proposal on this node, as the leader, to be committed and applied, or to fail.",
+			func(g Group, s series) {
+				buckets := make(map[float64]uint64, len(g.CommitBuckets))
+				for bound, n := range g.CommitBuckets {
+					buckets[bound.Seconds()] = n
+				}
+				s.histogram(g.Commits, g.CommitTime.Seconds(), buckets)
+			}),
+		family("honua_raft_log_write_duration_seconds",
+			"Duration of writes to this node's Raft log, including the fsync.",
+			func(g Group, s series) {
+				s.out <- prometheus.MustNewConstSummary(s.desc, g.LogWrites, g.LogWriteTime.Seconds(), nil)
+			}),
+		gauge("honua_raft_proposals_in_flight", "Proposals in progress on this leader.",
+			func(g Group) int { return g.InFlight }),
+		family("honua_raft_proposal_failures_total",
+			"Proposals on this node that were not executed (refused) or whose outcome is uncertain (unknown).",
+			func(g Group, s series) {
+				s.counter(float64(g.Refused), "refused")
+				s.counter(float64(g.Unknown), "unknown")
+			}, "outcome"),
+		gauge("honua_raft_leader_last_contact_seconds",
+			"Time since this node last heard from the leader; 0 on the leader.",
+			func(g Group) float64 { return g.LastContact.Seconds() }),
+		family("honua_raft_peer_last_contact_seconds", "Time since a follower last responded to this leader.",
+			func(g Group, s series) {
+				for peer, since := range g.PeerContact {
+					s.gauge(since.Seconds(), peer)
+				}
+			}, "peer"),
+		counter("honua_raft_fast_failovers_total",
+			"Elections that this node started without a timeout, because the leader's process had exited.",
+			func(g Group) uint64 { return g.FastFailovers }),
+		family("honua_raft_leader_changes_total",
+			"Changes of leader that this node has seen, by the cause that it knew a second later.",
+			func(g Group, s series) {
+				for cause, count := range g.LeaderChanges {
+					s.counter(float64(count), string(cause))
+				}
+			}, "cause"),
+		family("honua_gossip_members", "Gossip members that this node knows, by status.",
+			func(g Group, s series) {
+				s.gauge(float64(g.MembersAlive), "alive")
+				s.gauge(float64(g.MembersFailed), "failed")
+			}, "status"),
+	)
 }

@@ -21,44 +21,39 @@ type Machine struct {
 	Certificates func() map[string]time.Time
 }
 
-// machineCollector has the metrics of disks and certificates.
-type machineCollector struct {
-	machine            Machine
-	free, size, expiry *prometheus.Desc
-}
-
 // NewMachineCollector makes the metrics of a machine.
 func NewMachineCollector(machine Machine) prometheus.Collector {
-	return &machineCollector{
-		machine: machine,
-		free:    prometheus.NewDesc("honua_disk_free_bytes", "Free space on the file system of each of this node's data directories.", []string{"directory"}, nil),
-		size:    prometheus.NewDesc("honua_disk_size_bytes", "Size of the file system of each of this node's data directories.", []string{"directory"}, nil),
-		expiry: prometheus.NewDesc("honua_tls_certificate_expiry_timestamp_seconds",
-			"Unix time at which a certificate in use expires.", []string{"file"}, nil),
-	}
+	return newCollector(single(machine.disks), nil,
+		family("honua_disk_free_bytes", "Free space on the file system of each of this node's data directories.",
+			func(disks map[string]Disk, s series) {
+				for name, disk := range disks {
+					s.gauge(float64(disk.Free), name)
+				}
+			}, "directory"),
+		family("honua_disk_size_bytes", "Size of the file system of each of this node's data directories.",
+			func(disks map[string]Disk, s series) {
+				for name, disk := range disks {
+					s.gauge(float64(disk.Size), name)
+				}
+			}, "directory"),
+		family("honua_tls_certificate_expiry_timestamp_seconds", "Unix time at which a certificate in use expires.",
+			func(_ map[string]Disk, s series) {
+				for file, at := range machine.Certificates() {
+					s.gauge(float64(at.Unix()), file)
+				}
+			}, "file"),
+	)
 }
 
-// Describe sends the descriptions.
-func (c *machineCollector) Describe(out chan<- *prometheus.Desc) {
-	out <- c.free
-	out <- c.size
-	out <- c.expiry
-}
-
-// Collect measures the disks. A directory that cannot be measured has no
-// series, because a zero would look like a full disk.
-func (c *machineCollector) Collect(out chan<- prometheus.Metric) {
-	for name, directory := range c.machine.Directories {
-		disk, err := c.machine.Disk(directory)
-		if err != nil {
-			continue
+// disks omits a directory that cannot be measured, because a zero would look like a full disk.
+func (m Machine) disks() map[string]Disk {
+	disks := map[string]Disk{}
+	for name, directory := range m.Directories {
+		if disk, err := m.Disk(directory); err == nil {
+			disks[name] = disk
 		}
-		gauge(out, c.free, float64(disk.Free), name)
-		gauge(out, c.size, float64(disk.Size), name)
 	}
-	for file, at := range c.machine.Certificates() {
-		gauge(out, c.expiry, float64(at.Unix()), file)
-	}
+	return disks
 }
 
 // NewLogCollector returns the counter of log messages that a node dropped because it could not write them.

@@ -4,45 +4,40 @@ import (
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/honua-io/honua-gitops/fsm"
 )
 
-// notificationCollector has the metrics of notifications. It reads the replicated state, so that every node exports the
-// same values.
-type notificationCollector struct {
-	node       Node
-	now        func() time.Time
-	total, lag *prometheus.Desc
+// deliveryState is a target's deliveries in the state of one scrape.
+type deliveryState struct {
+	*fsm.Delivery
+	state *fsm.State
 }
 
-func newNotificationCollector(node Node, now func() time.Time) *notificationCollector {
-	return &notificationCollector{
-		node: node, now: now,
-		total: prometheus.NewDesc("honua_notifications_total",
+// newNotificationCollector reads the replicated state, so that every node exports the same values.
+func newNotificationCollector(node Node, now func() time.Time) prometheus.Collector {
+	targets := func(visit func(deliveryState, ...string)) {
+		state := node.State()
+		for d := range state.Deliveries() {
+			visit(deliveryState{d, state}, d.Target)
+		}
+	}
+	return newCollector(targets, []string{"target"},
+		family("honua_notifications_total",
 			"Notifications by target and result: delivered, refused, skipped, or dropped because the queue was full.",
-			[]string{"target", "result"}, nil),
-		lag: prometheus.NewDesc("honua_notification_lag_seconds", "Age of the oldest event not yet delivered to a target; 0 if there is none.",
-			[]string{"target"}, nil),
-	}
-}
-
-// Describe sends the descriptions.
-func (c *notificationCollector) Describe(out chan<- *prometheus.Desc) {
-	out <- c.total
-	out <- c.lag
-}
-
-// Collect sends the values of one state.
-func (c *notificationCollector) Collect(out chan<- prometheus.Metric) {
-	state := c.node.State()
-	for d := range state.Deliveries() {
-		for result, count := range map[string]uint64{"delivered": d.Delivered, "refused": d.Refused, "skipped": d.Skipped, "dropped": d.Dropped} {
-			out <- prometheus.MustNewConstMetric(c.total, prometheus.CounterValue, float64(count), d.Target, result)
-		}
-		lag := 0.0
-		for e := range state.Undelivered(d.Target) {
-			lag = max(0, c.now().Sub(moment(e.At)).Seconds())
-			break
-		}
-		gauge(out, c.lag, lag, d.Target)
-	}
+			func(d deliveryState, s series) {
+				s.counter(float64(d.Delivered), "delivered")
+				s.counter(float64(d.Refused), "refused")
+				s.counter(float64(d.Skipped), "skipped")
+				s.counter(float64(d.Dropped), "dropped")
+			}, "result"),
+		gauge("honua_notification_lag_seconds",
+			"Age of the oldest event not yet delivered to a target; 0 if there is none.",
+			func(d deliveryState) float64 {
+				for oldest := range d.state.Undelivered(d.Target) {
+					return secondsSince(oldest.At, now())
+				}
+				return 0
+			}),
+	)
 }

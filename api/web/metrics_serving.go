@@ -6,68 +6,76 @@ import (
 	"github.com/honua-io/honua-gitops/fsm"
 )
 
-// servingCollector has the activation indexes that each node serves and should serve. For its own node it reads the
-// index from the registry, which has the new one first.
-type servingCollector struct {
-	node                                     Node
-	served, digest, active, available, drift *prometheus.Desc
+// servingState has the versions that the nodes serve, at one scrape.
+type servingState struct {
+	state *fsm.State
+	self  string
+	// own comes from the registry, which has a new version before the state does.
+	own []Served
 }
 
-func newServingCollector(node Node) *servingCollector {
-	d := func(name, help string, labels ...string) *prometheus.Desc {
-		return prometheus.NewDesc("honua_gitops_"+name, help, labels, nil)
+// newServingCollector reports the activations that each node serves and should serve.
+func newServingCollector(node Node) prometheus.Collector {
+	read := func() servingState { return servingState{node.State(), node.Contact().NodeID, node.Serving()} }
+	return newCollector(single(read), nil,
+		family("honua_gitops_served_activation_index", "Activation index that a node is known to serve.",
+			func(v servingState, s series) {
+				for id, served := range v.versions {
+					s.gauge(float64(served.Index), served.Environment, id)
+				}
+			}, "environment", "node"),
+		family("honua_gitops_served_digest_info",
+			"Always 1; the labels identify the version that a node is known to serve.",
+			func(v servingState, s series) {
+				for id, served := range v.versions {
+					s.gauge(1, served.Environment, id, served.Digest)
+				}
+			}, "environment", "node", "digest"),
+		family("honua_gitops_active_activation_index",
+			"Activation index that every node should serve; 0 before the first activation.",
+			activeIndexes, "environment"),
+		family("honua_gitops_node_available", "1 while the node takes part in deployments.",
+			func(v servingState, s series) {
+				for n := range v.state.Nodes() {
+					s.gauge(truth(n.Available), n.ID)
+				}
+			}, "node"),
+		family("honua_gitops_drift", "1 while something that this node serves is broken, such as a missing data file.",
+			func(v servingState, s series) {
+				for _, own := range v.own {
+					if own.Digest != "" {
+						s.gauge(truth(own.Drift != "" || own.Problem != ""), own.Environment, v.self)
+					}
+				}
+			}, "environment", "node"),
+	)
+}
+
+// versions yields each version that a node is known to serve, with the node's id.
+func (v servingState) versions(yield func(string, fsm.Served) bool) {
+	for n := range v.state.Nodes() {
+		for _, served := range n.Serves {
+			if n.ID != v.self && served.Digest != "" && !yield(n.ID, served) {
+				return
+			}
+		}
 	}
-	return &servingCollector{
-		node:      node,
-		served:    d("served_activation_index", "Activation index that a node is known to serve.", "environment", "node"),
-		digest:    d("served_digest_info", "Always 1; the labels identify the version that a node is known to serve.", "environment", "node", "digest"),
-		active:    d("active_activation_index", "Activation index that every node should serve; 0 before the first activation.", "environment"),
-		available: d("node_available", "1 while the node takes part in deployments.", "node"),
-		drift:     d("drift", "1 while something that this node serves is broken, such as a missing data file.", "environment", "node"),
+	for _, own := range v.own {
+		served := fsm.Served{Environment: own.Environment, Index: own.Index, Digest: own.Digest}
+		if own.Digest != "" && !yield(v.self, served) {
+			return
+		}
 	}
 }
 
-// Describe sends the descriptions.
-func (c *servingCollector) Describe(out chan<- *prometheus.Desc) {
-	for _, d := range []*prometheus.Desc{c.served, c.digest, c.active, c.available, c.drift} {
-		out <- d
-	}
-}
-
-// Collect sends the values of one state.
-func (c *servingCollector) Collect(out chan<- prometheus.Metric) {
-	state, self := c.node.State(), c.node.Contact().NodeID
-	for e := range state.Environments() {
-		if e.Retired {
-			continue
-		}
-		index := uint64(0)
-		if e.Active != nil {
-			index = e.Active.Index
-		}
-		gauge(out, c.active, float64(index), e.Name)
-	}
-	for n := range state.Nodes() {
-		gauge(out, c.available, truth(n.Available), n.ID)
-		if n.ID == self {
-			continue
-		}
-		for _, s := range n.Serves {
-			c.serve(out, n.ID, s)
+func activeIndexes(v servingState, s series) {
+	for e := range v.state.Environments() {
+		switch {
+		case e.Retired:
+		case e.Active == nil:
+			s.gauge(0, e.Name)
+		default:
+			s.gauge(float64(e.Active.Index), e.Name)
 		}
 	}
-	for _, s := range c.node.Serving() {
-		c.serve(out, self, fsm.Served{Environment: s.Environment, Index: s.Index, Digest: s.Digest})
-		if s.Digest != "" {
-			gauge(out, c.drift, truth(s.Drift != "" || s.Problem != ""), s.Environment, self)
-		}
-	}
-}
-
-func (c *servingCollector) serve(out chan<- prometheus.Metric, node string, s fsm.Served) {
-	if s.Digest == "" {
-		return
-	}
-	gauge(out, c.served, float64(s.Index), s.Environment, node)
-	gauge(out, c.digest, 1, s.Environment, node, s.Digest)
 }
