@@ -37,3 +37,20 @@ jobs:
             /tmp/honua-chaos-*
           if-no-files-found: ignore
           retention-days: 7
+  mutants:
+    runs-on: ubuntu-latest
+    timeout-minutes: 360
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          fetch-depth: 0
+          persist-credentials: false
+      - uses: actions/setup-go@v6
+        with: { go-version-file: go.mod }
+      - name: Remove the checks in the last day's changes, and fail if no test notices one
+        run: |
+          # The extra hour covers a late start. After a day without commits this is HEAD, and nothing is tried.
+          since=$(git rev-list -1 --first-parent --before='25 hours ago' HEAD)
+          # If the whole history is newer, compare with the empty tree.
+          since=${since:-$(git hash-object -t tree /dev/null)}
+          make mutants SINCE="$since" SAMPLE=300 FROM="$GITHUB_RUN_NUMBER"

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"os/exec"
+	"slices"
 	"strings"
 )
 
@@ -69,4 +70,17 @@ func (l lines) packages() []string {
 		}
 	}
 	return found
+}
+
+// modulePackages is like packages, without the folders that go list would refuse: those of nested modules, and those
+// whose files all have build tags.
+func (l lines) modulePackages(ctx context.Context) (found []string, err error) {
+	all, err := listPackages(ctx, []string{"./..."})
+	changed := l.packages()
+	for _, p := range all {
+		if folder := strings.TrimSuffix("./"+p.relative(""), "/."); slices.Contains(changed, folder) {
+			found = append(found, folder)
+		}
+	}
+	return found, err
 }

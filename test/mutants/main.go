@@ -55,7 +55,10 @@ func run(ctx context.Context, out io.Writer, args []string) (left int, err error
 			return 0, err
 		}
 		if len(patterns) == 0 {
-			patterns = touched.packages()
+			patterns, err = touched.modulePackages(ctx)
+			if err != nil {
+				return 0, err
+			}
 		}
 	}
 	if len(patterns) == 0 {

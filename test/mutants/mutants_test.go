@@ -29,3 +29,11 @@ func TestChangedLines(t *testing.T) {
 		t.Errorf("the changed packages are %v", packages)
 	}
 }
+
+func TestChangesInNestedModulesAreLeftOut(t *testing.T) {
+	t.Chdir("../..")
+	packages, err := lines{"fsm/a.go": nil, "internal/tools/density/a.go": nil}.modulePackages(t.Context())
+	if err != nil || len(packages) != 1 || packages[0] != "./fsm" {
+		t.Errorf("the changed packages are %v: %v", packages, err)
+	}
+}
