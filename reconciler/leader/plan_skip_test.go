@@ -8,6 +8,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/internal/format"
+	"github.com/honua-io/honua-gitops/internal/health/participation"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -118,6 +119,17 @@ func TestRollbackNeedsOnlyAMajority(t *testing.T) {
 		if got := s.finishOperation(test.staging, test.verification); got != test.want {
 			t.Errorf("%s: %q, want %q", name, got, test.want)
 		}
+	}
+}
+
+// A hung voter causes no event, so nothing else would make the leader skip it in time (I34).
+func TestLeaderWakesWhenTheGracePeriodOfARollbackEnds(t *testing.T) {
+	s := newStepper(t, format.SkipSickVoters)
+	s.rollBack()
+	s.carryOut()
+	s.answer(false, true, "a", "b")
+	if wake := time.Duration(s.plan().Wake-s.in.Now) * time.Millisecond; wake != participation.RollbackGrace {
+		t.Errorf("the leader wakes after %s", wake)
 	}
 }
 

@@ -206,7 +206,9 @@ func (l *lab) open() *Node {
 func (l *lab) tryOpen() (*Node, error) {
 	l.t.Helper()
 	logger := slog.New(slog.DiscardHandler)
-	files, err := geojson.New(geojson.Config{DataDirectory: filepath.Join(l.dir, "data"), Logger: logger})
+	files, err := geojson.New(geojson.Config{
+		DataDirectory: filepath.Join(l.dir, "data"), RepositoryDirectory: filepath.Join(l.dir, "node", DataFolder), Logger: logger,
+	})
 	if err != nil {
 		l.t.Fatal(err)
 	}

@@ -19,10 +19,16 @@ import (
 // beginWithFile takes a version to staging whose data file only the node n2 has.
 func (l *lab) beginWithFile(text string) string {
 	l.t.Helper()
+	return l.beginWithServices(text, "", nil)
+}
+
+// beginWithServices is like beginWithFile, with the elements of the list of services and an encoded plan.
+func (l *lab) beginWithServices(text, services string, plan []byte) string {
+	l.t.Helper()
 	file := model.DataFile{Path: "environments/" + l.focus + "/data/a.geojson", SHA256: bundle.Digest([]byte(text)), Size: int64(len(text))}
 	encoded, digest, err := content.Encode(content.Bundle{Dialect: model.DialectV3, Data: []model.DataFile{file}, Files: []catalog.File{
 		{Path: catalog.DataSourcesPath(l.focus), Content: []byte(`{"datasources":[{"id":"a","type":"GeoJSON","path":"data/a.geojson"}]}`)},
-		{Path: catalog.MetadataPath(l.focus), Content: []byte(`{"services":[]}`)},
+		{Path: catalog.MetadataPath(l.focus), Content: []byte(`{"services":[` + services + `]}`)},
 	}})
 	if err != nil {
 		l.t.Fatal(err)
@@ -32,7 +38,7 @@ func (l *lab) beginWithFile(text string) string {
 	l.lead(&pb.Payload{Command: &pb.Payload_UploadChunk{UploadChunk: &pb.UploadChunk{UploadId: text, Digest: digest, Total: 1, RawSize: int64(len(encoded)), Data: bundle.Compress(encoded)}}})
 	l.beginRecorded(l.lead(&pb.Payload{Command: &pb.Payload_CreateDeployment{CreateDeployment: &pb.CreateDeployment{
 		Environment: l.focus, ExpectedSequence: l.environment().Sequence, IdStem: l.focus + "-20260102-030405", Commit: text, Digest: digest, Branch: "main",
-		PreviousCommit: l.environment().DeployedCommit(), Voters: []string{"n2"},
+		PreviousCommit: l.environment().DeployedCommit(), Voters: []string{"n2"}, Plan: plan,
 	}}}).DeploymentID)
 	return digest
 }
@@ -40,10 +46,7 @@ func (l *lab) beginWithFile(text string) string {
 // A node that lacks a file continues serving its old version (I6), and keeps that on its disk although the state has
 // dropped it.
 func TestNodeThatLacksAFileServesWhatItHas(t *testing.T) {
-	l := newLab(t)
-	l.lead(&pb.Payload{Command: &pb.Payload_ObserveNode{ObserveNode: &pb.ObserveNode{NodeId: "n1", Incarnation: "i1", Available: true, Format: fsm.FourthFormat}}})
-	l.lead(&pb.Payload{Command: &pb.Payload_RaiseFormat{RaiseFormat: &pb.RaiseFormat{Format: fsm.FourthFormat}}})
-	l.lead(&pb.Payload{Command: &pb.Payload_RegisterNode{RegisterNode: &pb.RegisterNode{NodeId: "n2", Incarnation: "i2"}}})
+	l := newDataLab(t)
 	n := l.open()
 	defer func() { _ = n.Close() }()
 	blobs := n.Data().Blobs()

@@ -7,7 +7,11 @@ import (
 	"testing"
 	"time"
 
+	"github.com/honua-io/honua-gitops/internal/change/datachange"
 	"github.com/honua-io/honua-gitops/internal/model"
+	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
+	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/reconciler/content"
 )
 
 func TestLaggingNodeWithholdsTheLayersThatTheActiveVersionNarrows(t *testing.T) {
@@ -45,4 +49,78 @@ func TestLaggingNodeWithholdsTheLayersThatTheActiveVersionNarrows(t *testing.T) 
 	expect("while the node lags", old, model.Withheld("narrowed"), model.Withheld("removed"))
 	l.catchUp(n)
 	expect("after it has caught up", active)
+}
+
+// I34. The node lacks the new files, so it knows only what the plans say about them.
+func TestLaggingNodeWithholdsADataFileUnlessNothingWasRemovedFromIt(t *testing.T) {
+	const servedFile = `{"type":"FeatureCollection","features":[]}`
+	type commit struct {
+		file string
+		plan []byte
+	}
+	encode := func(plan catalog.Plan) []byte {
+		plan.Risk = model.RiskLow
+		encoded, err := content.EncodePlan(plan)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return encoded
+	}
+	change := func(file string, summary *datachange.Summary) commit {
+		return commit{file, encode(catalog.Plan{Modified: []catalog.Change{{Item: catalog.Item{ID: "roads", Data: summary}}}})}
+	}
+	grown := change("grown", &datachange.Summary{Added: 1})
+	shrunk := change("shrunk", &datachange.Summary{Removed: 1})
+	retitled := change(servedFile, nil)
+	narrowed := change("narrowed", &datachange.Summary{Columns: &datachange.ColumnChanges{Removed: []string{"owner"}}})
+	dropped := commit{"dropped", encode(catalog.Plan{Removed: []catalog.Item{{ID: "roads"}}})}
+	for name, test := range map[string]struct {
+		missed             []commit
+		rollBack, withheld bool
+	}{
+		"unchanged file":           {missed: []commit{retitled}},
+		"added rows":               {missed: []commit{grown}},
+		"added rows, then a title": {missed: []commit{grown, change("grown", nil)}},
+		"removed rows":             {missed: []commit{shrunk}, withheld: true},
+		"removed columns":          {missed: []commit{narrowed}, withheld: true},
+		"removed, then added rows": {missed: []commit{shrunk, grown}, withheld: true},
+		"added, then removed rows": {missed: []commit{grown, shrunk}, withheld: true},
+		"removed, then restored":   {missed: []commit{shrunk, retitled}},
+		"layer removed in between": {missed: []commit{dropped, grown}, withheld: true},
+		"not compared":             {missed: []commit{change("other", nil)}, withheld: true},
+		"unreadable plan":          {missed: []commit{{"other", []byte("{")}, grown}, withheld: true},
+		"rollback":                 {missed: []commit{grown, change("more", &datachange.Summary{Added: 1})}, rollBack: true, withheld: true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			l := newDataLab(t)
+			now := time.UnixMilli(l.store.State().Now())
+			l.alter = func(c *Config) { c.Now = func() time.Time { return now } }
+			n := l.open()
+			defer func() { _ = n.Close() }()
+			deploy := func(c commit) string {
+				const service = `{"id":"s","title":"Version %d","layers":[{"id":"roads","title":"T","datasource":"a","geometryType":"Point","srid":4326}]}`
+				digest := l.beginWithServices(c.file, fmt.Sprintf(service, l.index), c.plan)
+				l.activate()
+				l.finish()
+				return digest
+			}
+			if _, err := n.Data().Blobs().Put(int64(len(servedFile)), strings.NewReader(servedFile)); err != nil {
+				t.Fatal(err)
+			}
+			served := deploy(retitled)
+			l.catchUp(n)
+			for _, c := range test.missed {
+				deploy(c)
+			}
+			if test.rollBack {
+				l.decide("ann", &pb.Payload{Command: &pb.Payload_Rollback{Rollback: &pb.RollbackCommand{Environment: l.focus, Reason: "wrong"}}})
+				l.beginRecorded("")
+				l.activate()
+			}
+			now = now.Add(time.Hour)
+			if got, _ := n.Restrictions(l.focus, served); slices.Contains(got, model.Withheld("roads")) != test.withheld {
+				t.Errorf("the restrictions are %q", got)
+			}
+		})
+	}
 }

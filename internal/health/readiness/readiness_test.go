@@ -54,6 +54,17 @@ func TestMajorityAheadCountsOnlyReadyVotersWithALaterVersion(t *testing.T) {
 	}
 }
 
+func TestHalfOfTheVotersAreNoMajority(t *testing.T) {
+	voters := []string{"a", "b", "c", "d"}
+	var ahead peerreport.Reports
+	for i, want := range []bool{false, false, true} {
+		ahead = append(ahead, &pb.PeerReport{NodeId: voters[i], Ready: true, ActivationIndex: 1})
+		if got := MajorityAhead(&pb.PeerReport{}, voters, ahead); got != want {
+			t.Errorf("%d of 4 voters are ahead: %t", len(ahead), got)
+		}
+	}
+}
+
 // Each of five voters is dead, or serves one of three activations, and has done so for long.
 func TestSomeRunningNodeIsAlwaysReady(t *testing.T) {
 	voters := []string{"a", "b", "c", "d", "e"}
