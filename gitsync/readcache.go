@@ -10,6 +10,7 @@ import (
 	"sync/atomic"
 
 	"github.com/honua-io/honua-gitops/gitsync/internal/untrusted"
+	"github.com/honua-io/honua-gitops/internal/blobstore"
 )
 
 // ReadCache holds the files of an environment's latest read, so that the next one reads only those that Git names
@@ -151,6 +152,8 @@ func (c *cachedRead) describe(t *task) {
 
 // retainer is a DataStore with a cheaper form of Has, which does not read the disk.
 type retainer interface{ Retain(sha256 string) bool }
+
+var _ retainer = (*blobstore.Lease)(nil)
 
 // stillHas is the store's Has for a file of the previous read. Damage since then is for the store's scrub to find.
 func (c *cachedRead) stillHas(hash string) bool {

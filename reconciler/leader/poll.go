@@ -145,6 +145,8 @@ func (p *poller) notify(ctx context.Context, event func()) {
 // preparer is a Repository that reads sooner if it is told before a poll that a new commit is expected.
 type preparer interface{ Prepare() }
 
+var _ preparer = (*gitsync.Mirror)(nil)
+
 // await returns when the next poll is due or requested, and says whether it was requested. Meanwhile it takes the results of
 // background work, and starts the reads of reviews.
 func (p *poller) await(ctx context.Context, next time.Time) (requested bool) {

@@ -62,6 +62,8 @@ type scopedProber interface {
 	TakeProbeWork() time.Duration
 }
 
+var _ scopedProber = (*registry.Registry)(nil)
+
 func (n *Node) probe(ctx context.Context, environment string, scope registry.ProbeScope) ([]registry.ProbeResult, bool) {
 	if prober, ok := n.config.Registry.(scopedProber); ok {
 		return prober.ProbeLayers(ctx, environment, scope)

@@ -5,12 +5,15 @@ import (
 	"fmt"
 
 	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/reconciler/registry"
 )
 
 // captureEvictor is a Registry that keeps indexes of captures for a while after their last use.
 type captureEvictor interface {
 	EvictCaptures(retained func(sha256 string) bool)
 }
+
+var _ captureEvictor = (*registry.Registry)(nil)
 
 var errBehind = errors.New("this node has not caught up with the leader")
 

@@ -54,9 +54,13 @@ func (n *Node) followLayerKeys(ctx context.Context, state *fsm.State) {
 	n.savedKeys = keys
 }
 
-// setFixedKeys needs an assertion, because the released interface Registry cannot grow.
+// keySetter is optional, because the released interface Registry cannot grow.
+type keySetter interface{ SetFixedKeys(keys layerKeys) }
+
+var _ keySetter = (*registry.Registry)(nil)
+
 func (n *Node) setFixedKeys(keys layerKeys) {
-	if r, ok := n.config.Registry.(interface{ SetFixedKeys(keys layerKeys) }); ok {
+	if r, ok := n.config.Registry.(keySetter); ok {
 		r.SetFixedKeys(keys)
 	}
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/internal/change/aspect"
 	"github.com/honua-io/honua-gitops/internal/model"
+	"github.com/honua-io/honua-gitops/reconciler/registry/internal/optional"
 )
 
 // Dataset is a data source with files of the repository, as one layer reads it. The layer takes part because it chooses
@@ -160,7 +161,7 @@ func (r *Registry) Prune(keep []*model.Model, removed func(sha256 string) bool) 
 
 // EvictCaptures gives up the indexes of the captures that are not retained, even if they are in use. Prune deletes them.
 func (r *Registry) EvictCaptures(retained func(sha256 string) bool) {
-	if importer, ok := r.config.Importer.(interface{ EvictCaptures(func(string) bool) }); ok {
+	if importer, ok := r.config.Importer.(optional.CaptureEvictor); ok {
 		importer.EvictCaptures(retained)
 	}
 }

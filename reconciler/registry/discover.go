@@ -7,6 +7,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/model"
+	"github.com/honua-io/honua-gitops/reconciler/registry/internal/optional"
 )
 
 // Discoverer is a Source that can write the definition of a layer for one of its tables.
@@ -83,11 +84,6 @@ func (l *Layer) ListTables(ctx context.Context) ([]ListedTable, error) {
 	return tables, nil
 }
 
-// surveyor is a Source that can tell which columns of a table are keys.
-type surveyor interface {
-	SurveyColumns(ctx context.Context, table string, columns []string) (map[string]geo.ColumnSurvey, error)
-}
-
 // SurveyColumns looks at the values of some columns of the layer's table. The error wraps errors.ErrUnsupported if its source
 // cannot.
 func (l *Layer) SurveyColumns(ctx context.Context, columns []string) (map[string]geo.ColumnSurvey, error) {
@@ -95,7 +91,7 @@ func (l *Layer) SurveyColumns(ctx context.Context, columns []string) (map[string
 	if err != nil {
 		return nil, err
 	}
-	source, ok := open.entry.source.(surveyor)
+	source, ok := open.entry.source.(optional.Surveyor)
 	if !ok {
 		return nil, fmt.Errorf("survey the table of layer %q: %w", l.definition.ID, errors.ErrUnsupported)
 	}
@@ -106,11 +102,6 @@ func (l *Layer) SurveyColumns(ctx context.Context, columns []string) (map[string
 	return found, nil
 }
 
-// textScanner is a Source that can read columns of a table without its geometries.
-type textScanner interface {
-	ScanText(ctx context.Context, table string, columns []string, visit func(values []string)) error
-}
-
 // ScanText passes some columns of each row of the layer's table to visit, as text, and ignores the layer's filter.
 // An error, such as a timeout, can come after some rows. It wraps errors.ErrUnsupported if the source cannot scan.
 func (l *Layer) ScanText(ctx context.Context, columns []string, visit func(values []string)) error {
@@ -118,7 +109,7 @@ func (l *Layer) ScanText(ctx context.Context, columns []string, visit func(value
 	if err != nil {
 		return err
 	}
-	source, ok := open.entry.source.(textScanner)
+	source, ok := open.entry.source.(optional.TextScanner)
 	if !ok {
 		return fmt.Errorf("scan the table of layer %q: %w", l.definition.ID, errors.ErrUnsupported)
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/honua-io/honua-gitops/internal/geo/cql"
 	"github.com/honua-io/honua-gitops/internal/geo/projection"
 	"github.com/honua-io/honua-gitops/internal/model"
+	"github.com/honua-io/honua-gitops/reconciler/registry/internal/optional"
 )
 
 // Layer is one layer of a catalog with its data source. It is valid as long as the caller holds the catalog.
@@ -92,17 +93,11 @@ func (l *Layer) Query(ctx context.Context, q geo.Query, emit func(feature []byte
 	return page, err
 }
 
-// snapshotReader is an optional interface of a Source. The source's Query may read a large result in several steps, each
-// of which sees a different state of the data. ReadSnapshot reads the whole result from one snapshot.
-type snapshotReader interface {
-	ReadSnapshot(ctx context.Context, layer *model.Layer, q geo.Query, emit func(feature []byte) error) error
-}
-
 // ReadSnapshot is like Query, but guarantees that all features come from one state of the data, as a download requires (I31).
 // If the error wraps geo.ErrRestart, discard the features emitted so far, and call ReadSnapshot again.
 func (l *Layer) ReadSnapshot(ctx context.Context, q geo.Query, emit func(feature []byte) error) error {
 	return l.read(ctx, q, emit, func(source Source, q geo.Query, emit func([]byte) error) error {
-		if reader, ok := source.(snapshotReader); ok {
+		if reader, ok := source.(optional.SnapshotReader); ok {
 			return reader.ReadSnapshot(ctx, l.keyed(), q, emit)
 		}
 		_, err := source.Query(ctx, l.keyed(), q, emit)

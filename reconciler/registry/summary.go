@@ -5,6 +5,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/geo/rawjson"
+	"github.com/honua-io/honua-gitops/reconciler/registry/internal/optional"
 )
 
 // Summary describes the features that a layer shows. Hidden rows do not affect it.
@@ -15,11 +16,6 @@ type Summary struct {
 	GeometryType string
 }
 
-// geometryTyper is a Source that knows the type of all its geometries, hidden ones included.
-type geometryTyper interface {
-	GeometryType(ctx context.Context) (string, error)
-}
-
 // Summarize counts the features of the layer. A layer that declares no geometry type gets that of its file or, if it has a
 // filter, that of its first feature. It fails like Query.
 func (l *Layer) Summarize(ctx context.Context) (Summary, error) {
@@ -28,7 +24,7 @@ func (l *Layer) Summarize(ctx context.Context) (Summary, error) {
 	if err != nil {
 		return Summary{}, err
 	}
-	typer, isFile := source.(geometryTyper)
+	typer, isFile := source.(optional.GeometryTyper)
 	if isFile && summary.GeometryType == "Geometry" { // the parser's default for files
 		summary.GeometryType = ""
 	}

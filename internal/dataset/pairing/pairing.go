@@ -43,6 +43,12 @@ type Table interface {
 	Properties(row int) []byte
 }
 
+// BoundedTable is a Table that stores the box of each row.
+type BoundedTable interface{ Bound(row int) orb.Bound }
+
+// DialectTable is a Table that was built in a certain dialect.
+type DialectTable interface{ Dialect() model.Dialect }
+
 // Side is what a layer publishes of a table. Other rows and columns take no part in pairing. The zero value is empty.
 type Side struct {
 	Table   Table
@@ -59,7 +65,7 @@ type Side struct {
 
 // storedBound returns the box of a row if the table stores it, as an index does. That saves parsing the geometry.
 func (s Side) storedBound(row int32) (box orb.Bound, ok bool) {
-	table, ok := s.Table.(interface{ Bound(row int) orb.Bound })
+	table, ok := s.Table.(BoundedTable)
 	if ok {
 		box = table.Bound(int(row))
 	}
@@ -68,7 +74,7 @@ func (s Side) storedBound(row int32) (box orb.Bound, ok bool) {
 
 // dialect returns that in which an index was built. It fixes the rules of the comparison, so that a version keeps its signs.
 func (s Side) dialect() model.Dialect {
-	if table, ok := s.Table.(interface{ Dialect() model.Dialect }); ok {
+	if table, ok := s.Table.(DialectTable); ok {
 		return table.Dialect()
 	}
 	return model.NewestDialect

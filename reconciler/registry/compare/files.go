@@ -9,6 +9,7 @@ import (
 	"path"
 	"time"
 
+	"github.com/honua-io/honua-gitops/internal/blobstore"
 	"github.com/honua-io/honua-gitops/internal/dataset"
 	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/internal/model/fileformat"
@@ -17,6 +18,14 @@ import (
 // File is the content of a data file on disk, by its path. A Comparer reads it in place, and so any other content that has a
 // method Path.
 type File string
+
+// storedFile is content that can be read in place.
+type storedFile interface{ Path() string }
+
+var (
+	_ storedFile = File("")
+	_ storedFile = blobstore.File{}
+)
 
 // Path returns the path.
 func (f File) Path() string { return string(f) }
@@ -78,7 +87,7 @@ func (f *files) locate(file model.DataFile) (string, error) {
 	switch content := f.open(file.SHA256).(type) {
 	case nil:
 		return "", fmt.Errorf("%s is not kept any more", file.Path)
-	case interface{ Path() string }:
+	case storedFile:
 		return content.Path(), nil
 	default:
 		copied, err := os.CreateTemp("", "honua-data-")

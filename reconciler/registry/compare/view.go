@@ -49,6 +49,11 @@ type indexTable struct {
 	ids *index.IDs
 }
 
+var (
+	_ pairing.BoundedTable = indexTable{}
+	_ pairing.DialectTable = indexTable{}
+)
+
 func (t indexTable) ID(row int, scratch []byte) []byte { return t.ids.At(row, scratch) }
 
 // newView takes over an index, and closes it if it fails.

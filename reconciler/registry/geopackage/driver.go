@@ -46,6 +46,16 @@ func (c Config) Validate() error {
 	return nil
 }
 
+// The registry finds these optional interfaces by type assertion.
+var (
+	_ registry.Warmer    = (*Driver)(nil)
+	_ registry.Bounded   = (*source)(nil)
+	_ registry.Describer = (*source)(nil)
+	_ registry.Profiler  = (*source)(nil)
+	_ registry.Selector  = (*source)(nil)
+	_ registry.Tiler     = (*source)(nil)
+)
+
 // Driver opens GeoPackage files, or other SQLite databases, as data sources.
 type Driver struct{ config Config }
 

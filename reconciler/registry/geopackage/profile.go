@@ -16,8 +16,6 @@ import (
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 )
 
-var _ registry.Profiler = (*source)(nil)
-
 // Table implements registry.Profiler.
 func (s *source) Table(ctx context.Context, layer *model.Layer) (registry.Table, error) {
 	described := registry.Table{Bytes: -1}

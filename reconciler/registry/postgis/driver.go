@@ -11,6 +11,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
+	"github.com/honua-io/honua-gitops/reconciler/registry/internal/optional"
 )
 
 // ErrConfig says that a Config cannot be used.
@@ -37,6 +38,28 @@ func (c Config) Validate() error {
 	}
 	return nil
 }
+
+// The registry finds these optional interfaces by type assertion.
+var (
+	_ registry.FailoverDriver  = (*Driver)(nil)
+	_ registry.Locator         = (*Driver)(nil)
+	_ registry.Warmer          = (*Driver)(nil)
+	_ registry.Bounded         = (*source)(nil)
+	_ registry.Dated           = (*source)(nil)
+	_ registry.Describer       = (*source)(nil)
+	_ registry.Discoverer      = (*source)(nil)
+	_ registry.Loader          = (*source)(nil)
+	_ registry.Prober          = (*source)(nil)
+	_ registry.Profiler        = (*source)(nil)
+	_ registry.Selector        = (*source)(nil)
+	_ registry.TableLister     = (*source)(nil)
+	_ registry.Tiler           = (*source)(nil)
+	_ optional.Capturer        = (*source)(nil)
+	_ optional.CaptureSurveyor = (*source)(nil)
+	_ optional.SnapshotReader  = (*source)(nil)
+	_ optional.Surveyor        = (*source)(nil)
+	_ optional.TextScanner     = (*source)(nil)
+)
 
 // Driver opens PostgreSQL databases as data sources.
 type Driver struct {

@@ -18,8 +18,6 @@ import (
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 )
 
-var _ registry.Profiler = (*source)(nil)
-
 // isStored reports whether the server stores the rows itself, unlike those of a view or a foreign table.
 func (t *table) isStored() bool { return t.kind != "v" && t.kind != "f" }
 
