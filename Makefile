@@ -223,7 +223,7 @@ corruptions: ## damage CORRUPTIONS files of the nodes of a running cluster, one 
 	go test -count=1 -tags system,slow -run '^TestCorruptions$$' -timeout 0 ./test/system -v -corruptions $(CORRUPTIONS) | grep -v '^ *\(=== \|--- the end\)'
 
 .PHONY: bench
-bench: ## measure real clusters on this machine; results in dist/bench (BENCH_FLAGS='-run failover -n 20')
+bench: ## measure real clusters on this machine; results in dist/bench (BENCH_FLAGS='-run gooddisks -n 20')
 	go run ./test/bench $(BENCH_FLAGS)
 
 .PHONY: bench-go

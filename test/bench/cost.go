@@ -6,7 +6,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"syscall"
 	"time"
 
 	"github.com/honua-io/honua-gitops/internal/platform/clock"
@@ -18,7 +17,6 @@ import (
 const (
 	thisBuild      = "this"
 	lastRelease    = released.NewestVersion
-	sixthRelease   = "0.6.0"
 	seventhRelease = "0.7.0"
 )
 
@@ -121,35 +119,21 @@ func costOfFormats(ctx context.Context, b *bench) error {
 	})
 }
 
-// compareWithRelease records a duration at two sites with one layer, of which the second runs the last release.
-func (b *bench) compareWithRelease(ctx context.Context, name string, limit goal, measure func(*site) (float64, error)) error {
+func costOfWebhook(ctx context.Context, b *bench) error {
+	limit := atMost(0.75).missedBecause("the Git server and the start of the fetch process take more than half of the time")
 	specs, err := b.besideRelease(1)
 	if err != nil {
 		return err
 	}
 	return b.withSites(ctx, specs, func(sites []*site) error {
-		values, err := b.alternate(func(side int) (float64, error) { return measure(sites[side]) })
+		values, err := b.alternate(func(side int) (float64, error) {
+			cost, err := sites[side].push(ctx, addRow, true)
+			return cost.latency, err
+		})
 		if err == nil {
-			b.addRatio(name, "ms", [2]string{thisBuild, lastRelease}, values, limit)
+			b.addRatio("cost/webhook-to-served", "ms", [2]string{thisBuild, lastRelease}, values, limit)
 		}
 		return err
-	})
-}
-
-func costOfWebhook(ctx context.Context, b *bench) error {
-	limit := atMost(0.75).missedBecause("the Git server and the start of the fetch process take more than half of the time")
-	return b.compareWithRelease(ctx, "cost/webhook-to-served", limit, func(s *site) (float64, error) {
-		cost, err := s.push(ctx, addRow, true)
-		return cost.latency, err
-	})
-}
-
-func costOfFailover(ctx context.Context, b *bench) error {
-	rounds := map[*site]int{}
-	return b.compareWithRelease(ctx, "cost/failover", atMost(noWorse), func(s *site) (float64, error) {
-		rounds[s]++
-		took, err := loseLeader(ctx, s.cluster, rounds[s]-1, syscall.SIGKILL)
-		return milliseconds(took), err
 	})
 }
 

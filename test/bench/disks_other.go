@@ -15,10 +15,6 @@ func slowLeader(ctx context.Context, b *bench) error { return slowDisks(ctx, b) 
 
 func slowStable(ctx context.Context, b *bench) error { return slowDisks(ctx, b) }
 
-func quiet(context.Context, *bench) error {
-	return errors.New("disk writes are counted on Linux only")
-}
-
 func mixedReleases(context.Context, *bench) error {
 	return errors.New("mixed releases are measured on Linux only")
 }

@@ -1,8 +1,8 @@
 // Command bench measures what users notice, on real clusters. Every node is a separate process, and all of them use
 // loopback.
 //
-//	go run ./test/bench                      # everything
-//	go run ./test/bench -run failover -n 20  # one measurement
+//	go run ./test/bench                       # everything
+//	go run ./test/bench -run gooddisks -n 20  # one measurement
 //	go run ./test/bench -list
 //
 // It prints a table, and writes two files to the folder -out. results.jsonl has an object for each figure, with all

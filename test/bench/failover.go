@@ -14,6 +14,7 @@ import (
 	"github.com/honua-io/honua-gitops/internal/git/scaffold"
 	"github.com/honua-io/honua-gitops/internal/platform/clock"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
+	"github.com/honua-io/honua-gitops/test/lib/harness"
 )
 
 const (
@@ -21,46 +22,9 @@ const (
 	// time is random, so that the kill can happen at any point between two heartbeats.
 	settleLeast, settleMost = 300 * time.Millisecond, 600 * time.Millisecond
 	writeWithin             = 20 * time.Second
+	// silentLeaderRatio is the goal for replacing a frozen or partitioned leader, as a multiple of etcd's time.
+	silentLeaderRatio = 1.15
 )
-
-// failover kills leaders: in each round one of a cluster, and one of processes that run only raft.
-func failover(ctx context.Context, b *bench) error {
-	cluster, bare, end, err := startBoth(ctx, b)
-	if err != nil {
-		return err
-	}
-	defer end()
-	var honua, alone []float64
-	for round := range b.rounds {
-		took, err := loseLeader(ctx, cluster, round, syscall.SIGKILL)
-		if err != nil {
-			return err
-		}
-		honua = append(honua, milliseconds(took))
-		took, err = killBareLeader(ctx, bare)
-		if err != nil {
-			return err
-		}
-		alone = append(alone, milliseconds(took))
-	}
-	b.add("failover/honua", "ms", goal{}, honua...)
-	b.add("failover/bare", "ms", goal{}, alone...)
-	b.add("failover/ratio-of-medians", "times", atMost(0.1), median(honua)/median(alone))
-	return nil
-}
-
-func startBoth(ctx context.Context, b *bench) (*running, *bareCluster, func(), error) {
-	cluster, end, err := b.small(ctx, neverSeconds)
-	if err != nil {
-		return nil, nil, nil, err
-	}
-	bare, err := startBare(ctx, b.scratch)
-	if err != nil {
-		end()
-		return nil, nil, nil, err
-	}
-	return cluster, bare, func() { bare.stop(); end() }, nil
-}
 
 // small starts a cluster with the example configuration of one environment.
 func (b *bench) small(ctx context.Context, pollSeconds int) (*running, func(), error) {
@@ -165,19 +129,6 @@ func write(ctx context.Context, to *client.Client, environment string, n int) er
 	return err
 }
 
-func killBareLeader(ctx context.Context, bare *bareCluster) (time.Duration, error) {
-	ctx, cancel := context.WithTimeout(ctx, writeWithin)
-	defer cancel()
-	if err := bare.write(ctx); err != nil {
-		return 0, err
-	}
-	leader, err := bare.leader()
-	if err != nil {
-		return 0, err
-	}
-	return replaceLeader(ctx, leader, syscall.SIGKILL, bare.write)
-}
-
 // killable is a running process.
 type killable interface {
 	signal(s syscall.Signal) error
@@ -210,76 +161,48 @@ func replaceLeader(ctx context.Context, leader replaceable, signal syscall.Signa
 	return took, nil
 }
 
-// graceful stops leaders with SIGTERM while one client writes without a pause.
-func graceful(ctx context.Context, b *bench) error {
-	cluster, end, err := b.small(ctx, neverSeconds)
-	if err != nil {
-		return err
-	}
-	defer end()
-	var gaps, usual []float64
-	for round := range b.rounds {
-		longest, typical, err := stopLeader(ctx, cluster, round)
-		if err != nil {
-			return err
-		}
-		gaps = append(gaps, milliseconds(longest))
-		usual = append(usual, milliseconds(typical))
-	}
-	b.add("graceful/longest-gap", "ms", timeOfRelease(), gaps...)
-	b.add("graceful/gap-before", "ms", goal{}, usual...)
-	return nil
-}
-
-// stopLeader returns the longest time between two accepted writes: during the stop, and in the second before it.
-func stopLeader(ctx context.Context, cluster *running, round int) (during, before time.Duration, err error) {
-	ctx, cancel := context.WithTimeout(ctx, writeWithin+readyWithin)
-	defer cancel()
+// killAndAttribute kills the leader, and reports whether a single election by the fast path replaced it.
+func killAndAttribute(ctx context.Context, cluster *running, round int) (ms float64, byFastPath bool, err error) {
 	leader, err := cluster.leader(ctx)
 	if err != nil {
-		return 0, 0, err
+		return 0, false, err
 	}
-	all, err := cluster.client(round)
+	survivors := slices.DeleteFunc(slices.Clone(cluster.nodes), func(n *node) bool { return n == leader })
+	fastBefore, termBefore, err := elections(ctx, survivors)
 	if err != nil {
-		return 0, 0, err
+		return 0, false, err
 	}
-	defer all.Close()
-	writing, stop := context.WithCancel(ctx)
-	times, failed := make(chan []time.Time, 1), make(chan error, 1)
-	go func() {
-		var accepted []time.Time
-		for n := 0; writing.Err() == nil; n++ {
-			if err := write(ctx, all, "development", n); err != nil {
-				failed <- err
-				break
-			}
-			accepted = append(accepted, time.Now())
-		}
-		times <- accepted
-	}()
-	clock.Sleep(ctx, time.Second)
-	begun := time.Now()
-	err = leader.signal(syscall.SIGTERM)
-	<-leader.Ended()
-	clock.Sleep(ctx, 500*time.Millisecond)
-	stop()
-	accepted := <-times
-	select {
-	case problem := <-failed:
-		return 0, 0, problem
-	default:
+	took, err := loseLeader(ctx, cluster, round, syscall.SIGKILL)
+	if err != nil {
+		return 0, false, err
 	}
-	before, during = longestGap(accepted, func(at time.Time) bool { return at.Before(begun) }), longestGap(accepted, begun.Before)
-	return during, before, errors.Join(err, leader.start(), leader.awaitReady(ctx), cluster.awaitHealthy(ctx))
+	fast, term, err := elections(ctx, survivors)
+	return milliseconds(took), fast == fastBefore+1 && term == termBefore+1, err
 }
 
-// longestGap returns the longest time between two consecutive writes. It only looks at pairs whose second write of selects.
-func longestGap(times []time.Time, of func(time.Time) bool) time.Duration {
-	longest := time.Duration(0)
-	for i := 1; i < len(times); i++ {
-		if of(times[i]) {
-			longest = max(longest, times[i].Sub(times[i-1]))
+// elections returns the number of elections that some nodes started by the fast path, and their highest term.
+func elections(ctx context.Context, nodes []*node) (fast, term float64, err error) {
+	for _, n := range nodes {
+		page, err := harness.Get(ctx, "http://"+n.http+"/metrics")
+		if err != nil {
+			return 0, 0, err
 		}
+		ownFast, fastErr := harness.ParseMetric(page.Body, "honua_raft_fast_failovers_total")
+		ownTerm, termErr := harness.ParseMetric(page.Body, "honua_raft_term")
+		if err := errors.Join(fastErr, termErr); err != nil {
+			return 0, 0, err
+		}
+		fast, term = fast+ownFast, max(term, ownTerm)
 	}
-	return longest
+	return fast, term, nil
+}
+
+// loseLeader returns the milliseconds from a signal to etcd's leader until the next accepted write.
+func (c *etcdCluster) loseLeader(ctx context.Context, signal syscall.Signal) (float64, error) {
+	leader, err := c.leader(ctx)
+	if err != nil {
+		return 0, err
+	}
+	took, err := replaceLeader(ctx, leader, signal, c.write)
+	return milliseconds(took), err
 }

@@ -14,9 +14,8 @@ import (
 // idleSample is the length of one measurement of idle CPU time.
 const idleSample = 20 * time.Second
 
-// goodDisks checks that the detection of a stuck leader or a hung disk does not slow down a cluster whose disks are
-// healthy. It compares write latency, failover time and idle CPU use with those of the last release, and also measures etcd
-// for reference.
+// goodDisks compares a cluster whose disks are healthy with the last release and with etcd: the latency of writes, the
+// failover after a kill and after a freeze, and the cost of idling.
 func goodDisks(ctx context.Context, b *bench) error {
 	if err := b.writesBesideRelease(ctx); err != nil {
 		return err
@@ -40,15 +39,77 @@ func goodDisks(ctx context.Context, b *bench) error {
 		return err
 	}
 	defer peer.stop()
-	if err := b.lossesOnGoodDisks(ctx, "gooddisks/kill", syscall.SIGKILL, [2]*running{cluster, old}, peer); err != nil {
+	clusters := [2]*running{cluster, old}
+	if err := b.killLeaders(ctx, clusters, peer); err != nil {
 		return err
 	}
-	if err := b.lossesOnGoodDisks(ctx, "gooddisks/freeze", syscall.SIGSTOP, [2]*running{cluster, old}, peer); err != nil {
+	if err := b.freezeLeaders(ctx, clusters, peer); err != nil {
 		return err
 	}
+	return b.compareIdling(ctx, clusters, peer)
+}
+
+// killLeaders kills the leaders of this build, the last release and etcd in turns.
+func (b *bench) killLeaders(ctx context.Context, clusters [2]*running, peer *etcdCluster) error {
+	var times [2][]float64
+	var others []float64
+	fast := 0
+	for round := range b.rounds {
+		for side, cluster := range clusters {
+			took, byFastPath, err := killAndAttribute(ctx, cluster, round)
+			if err != nil {
+				return err
+			}
+			times[side] = append(times[side], took)
+			if side == 0 && byFastPath {
+				fast++
+			}
+		}
+		other, err := peer.loseLeader(ctx, syscall.SIGKILL)
+		if err != nil {
+			return err
+		}
+		others = append(others, other)
+	}
+	const name = "gooddisks/kill"
+	// This build may be slower than the last release by the factor noWorse or by 20 ms, whichever allows more.
+	limit := max(noWorse, 1+20/median(times[1]))
+	b.addRatio(name, "ms", [2]string{thisBuild, lastRelease}, times, atMost(limit))
+	b.add(name+"/etcd", "ms", goal{}, others...)
+	b.add(name+"/percent-of-etcd", "%", atMost(5), 100*median(times[0])/median(others))
+	b.add(name+"/by-the-fast-path", "%", atLeast(96), 100*float64(fast)/float64(b.rounds))
+	return nil
+}
+
+// freezeLeaders freezes the leaders of this build, the last release and etcd in turns.
+func (b *bench) freezeLeaders(ctx context.Context, clusters [2]*running, peer *etcdCluster) error {
+	var times [2][]float64
+	var others []float64
+	for round := range b.rounds {
+		for side, cluster := range clusters {
+			took, err := loseLeader(ctx, cluster, round, syscall.SIGSTOP)
+			if err != nil {
+				return err
+			}
+			times[side] = append(times[side], milliseconds(took))
+		}
+		other, err := peer.loseLeader(ctx, syscall.SIGSTOP)
+		if err != nil {
+			return err
+		}
+		others = append(others, other)
+	}
+	const name = "gooddisks/freeze"
+	b.addRatio(name, "ms", [2]string{thisBuild, etcdProgram}, [2][]float64{times[0], others}, atMost(silentLeaderRatio))
+	b.add(name+"/"+lastRelease, "ms", goal{}, times[1]...)
+	return nil
+}
+
+// compareIdling measures the CPU time of this build, the last release and etcd at the same time, without any requests.
+func (b *bench) compareIdling(ctx context.Context, clusters [2]*running, peer *etcdCluster) error {
 	var cpu [3][]float64
 	for range min(b.rounds, 5) {
-		spent, err := cpuDuring(ctx, idleSample, cluster.pids(), old.pids(), peer.pids())
+		spent, err := cpuDuring(ctx, idleSample, clusters[0].pids(), clusters[1].pids(), peer.pids())
 		if err != nil {
 			return err
 		}
@@ -56,37 +117,15 @@ func goodDisks(ctx context.Context, b *bench) error {
 			cpu[i] = append(cpu[i], 100*sum(spent[i]).Seconds()/idleSample.Seconds())
 		}
 	}
-	b.addRatio("gooddisks/idle-cpu", "%", [2]string{thisBuild, lastRelease}, [2][]float64{cpu[0], cpu[1]}, atMost(1.05))
-	b.add("gooddisks/idle-cpu/etcd", "%", goal{}, cpu[2]...)
-	return nil
-}
-
-// lossesOnGoodDisks measures failover in three clusters: one of this build, one of the last release, and one of etcd. In each
-// round, it sends the given signal to the leader of each cluster.
-func (b *bench) lossesOnGoodDisks(ctx context.Context, name string, signal syscall.Signal, clusters [2]*running, peer *etcdCluster) error {
-	var times [2][]float64
-	var others []float64
-	for round := range b.rounds {
-		for side, cluster := range clusters {
-			took, err := loseLeader(ctx, cluster, round, signal)
-			if err != nil {
-				return err
-			}
-			times[side] = append(times[side], milliseconds(took))
-		}
-		other, err := peer.loseLeader(ctx, signal)
-		if err != nil {
-			return err
-		}
-		others = append(others, other)
+	var memory []float64
+	for _, pid := range clusters[0].pids() {
+		memory = append(memory, rssOf(pid))
 	}
-	if signal == syscall.SIGSTOP {
-		b.addRatio(name, "ms", [2]string{thisBuild, etcdProgram}, [2][]float64{times[0], others}, atMost(silentLeaderRatio))
-		b.add(name+"/"+lastRelease, "ms", goal{}, times[1]...)
-		return nil
-	}
-	b.addBesideRelease(name, times)
-	b.add(name+"/etcd", "ms", goal{}, others...)
+	const name = "gooddisks/idle-cpu"
+	b.addRatio(name, "%", [2]string{thisBuild, lastRelease}, [2][]float64{cpu[0], cpu[1]}, atMost(1.05))
+	b.add(name+"/etcd", "%", goal{}, cpu[2]...)
+	b.add(name+"/beside-etcd", "times", atMost(1.3), median(cpu[0])/median(cpu[2]))
+	b.add("gooddisks/idle-rss-of-each-node", "MB", always(80), memory...)
 	return nil
 }
 
@@ -121,11 +160,4 @@ func (b *bench) writesBesideRelease(ctx context.Context) error {
 		b.addRatio(fmt.Sprintf("gooddisks/write/%d-clients", clients), "ms", [2]string{thisBuild, lastRelease}, times, atMost(noWorse))
 	}
 	return nil
-}
-
-// addBesideRelease records the times of this build (times[0]) and of the last release (times[1]), in milliseconds. This build may
-// be slower than the last release by the factor `noWorse` or by 20 ms, whichever allows more.
-func (b *bench) addBesideRelease(name string, times [2][]float64) {
-	limit := max(noWorse, 1+20/median(times[1]))
-	b.addRatio(name, "ms", [2]string{thisBuild, lastRelease}, times, atMost(limit))
 }

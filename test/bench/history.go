@@ -156,3 +156,22 @@ func writeSnapshot(path string, state *fsm.State) (float64, error) {
 	}
 	return float64(info.Size()) / 1e6, nil
 }
+
+// restarts measures from the signal that stops all nodes until all are ready again, and from their start until the
+// cluster has a leader and is healthy.
+func restarts(ctx context.Context, cluster *running, rounds int) (stopToReady, startToHealthy []float64, err error) {
+	for range rounds {
+		begun := time.Now()
+		cluster.stop()
+		started := time.Now()
+		if err := errors.Join(cluster.start(), cluster.awaitReady(ctx)); err != nil {
+			return nil, nil, err
+		}
+		stopToReady = append(stopToReady, milliseconds(time.Since(begun)))
+		if err := cluster.awaitHealthy(ctx); err != nil {
+			return nil, nil, err
+		}
+		startToHealthy = append(startToHealthy, milliseconds(time.Since(started)))
+	}
+	return stopToReady, startToHealthy, nil
+}

@@ -16,6 +16,9 @@ import (
 	"github.com/honua-io/honua-gitops/test/compat/released"
 )
 
+// partitionCommand is the first argument of the child process of partition.
+const partitionCommand = "partition-child"
+
 // measurement is one measurement that can be selected with -run.
 type measurement struct {
 	name, about string
@@ -26,9 +29,7 @@ type measurement struct {
 
 func measurements() []measurement {
 	return []measurement{
-		{"failover", "kill -9 of the leader to the next accepted write, against bare raft", 20, failover},
-		{"leaderloss", "killed leaders, in turns with 0.6.0 and etcd, if that is on the PATH", 50, leaderLoss},
-		{"gooddisks", "writes, killed and frozen leaders, and idle CPU, in turns with the last release and etcd; etcd needed", 30, goodDisks},
+		{"gooddisks", "writes, killed and frozen leaders, and idle CPU and memory, in turns with the last release and etcd; etcd needed", 30, goodDisks},
 		{"partition", "a leader whose packets are all dropped, in turns with etcd; etcd, nft and root needed", 30, partition},
 		{"sick", "a rollback and a commit under each fault of one node, beside a write to etcd; etcd, root and Debian packages needed", 1, sickNodes},
 		{"pauses", "elections after pauses of 0.7 s of the leader, both followers and all nodes, beside the last release", 20, shortPauses},
@@ -47,11 +48,8 @@ func measurements() []measurement {
 		{"cost-webhook", "webhook to served for one row of a small CSV file, in turns with the last release", 15, costOfWebhook},
 		{"cost-plan", "honua plan for one row among 1,000 layers, in turns with the last release", 5, costOfPlan},
 		{"cost-idle", "idle CPU and memory with 1 and 100 layers, beside the last release", 3, costOfIdling},
-		{"cost-failover", "kill -9 of the leader to the next accepted write, in turns with the last release", 15, costOfFailover},
 		{"environments", "one commit that touches 1, 10, 100 environments", 5, environments(1, 10, 100)},
 		{"environments1000", "one commit that touches 1,000 environments", 3, environments(1000)},
-		{"idle", "CPU of a poll over HTTP, RSS of a node", 3, idle},
-		{"quiet", "CPU time and disk writes of an idle cluster, beside 0.6.0 and etcd; etcd and root needed", 5, quiet},
 		{"churn", "idle CPU of a leader after 100 read replicas came and went, beside one that saw none", 3, replicaChurn},
 		{"replicas", "a file of 50 MB on three voters and two read replicas: when they switch, also with one throttled", 3, replicaSwitch},
 		{"console", "the first view of 500 environments, 1,000 deployments and 10,000 layers, and what an open console costs its node; Chromium needed", 3, console},
@@ -67,10 +65,8 @@ func measurements() []measurement {
 		{"diff-scaling", "honua diff for JSON records, beside 0.8.0, and for ten times the columns, vertices, tables and files; GDAL needed", 5, diffScaling},
 		{"nightly", "a new leader's first deployment after 1,000 versions of 15 MB, beside one version, from a server with filters", 3, nightly},
 		{"history", "snapshot, restore and restart with 1,000 and 100,000 deployments", 5, history},
-		{"restart", "stop of everything, and of one node, to ready", 10, restart},
 		{"features", "OGC API Features from a GeoJSON file with 8 connections", 5, features},
 		{"private", "a private layer beside the same one in public", 5, privateLayers},
-		{"indexed", "pages, boxes, filters and first tiles of 200,000 points, in turns with 0.4.0", 3, indexed},
 		{"import", "100 MB of each format into an index, in turns with ogr2ogr; GDAL needed", 3, imports},
 		{"crowd", "200 visitors, a quarter of them slow, on every public route of a leader with large geometries", 1, crowd},
 		{"busy-leader", "elections, rollbacks and a small layer while 64 and 1,000 connections read from the leader; root, wrk and Debian packages needed", 5, busyLeader},
@@ -88,7 +84,6 @@ func measurements() []measurement {
 		{"capture-first", "the first deployment of 20 and of 200 captured tables on three nodes; Debian packages needed", 3, firstCaptures},
 		{"capture-projected", "captures of 1,000,000 rows in UTM on three nodes, in turns with ogr2ogr; Debian packages needed", 5, projectedCapture},
 		{"editions", "the files of 1,000,000 parcels, in turns with ogr2ogr and nginx, and pinned pages beside ordinary ones; Debian packages needed", 3, editions},
-		{"tiles", "the first tiles of a web map of 200,000 points, from that PostGIS and from a GeoJSON file; Debian packages needed", 5, tiles},
 		{"towns", "dense tiles of 50,000 and 500,000 parcels, buildings and streets, and of large polygons, beside ST_AsMVT; Debian packages needed", 5, denseTiles},
 		{"lowzoom", "low-zoom tiles of parcels, districts and countries, beside 0.6.0 and ST_AsMVT; Debian packages needed", 5, lowZoom},
 	}
@@ -145,8 +140,6 @@ func run() int {
 func dispatch(ctx context.Context, args []string) error {
 	if len(args) > 0 {
 		switch args[0] {
-		case bareCommand:
-			return runBare(ctx, args[1:])
 		case partitionCommand:
 			return runPartition(ctx, args[1:])
 		case snapshotCommand:

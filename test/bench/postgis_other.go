@@ -13,9 +13,6 @@ func postgis(context.Context, *bench) error {
 	return errors.New("PostgreSQL is started on Linux only")
 }
 
-// tiles fails for the same reason.
-func tiles(ctx context.Context, b *bench) error { return postgis(ctx, b) }
-
 // attributes fails for the same reason.
 func attributes(ctx context.Context, b *bench) error { return postgis(ctx, b) }
 

@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
+	"net/http"
 	"os"
 	"path/filepath"
 	"slices"
@@ -26,6 +28,10 @@ import (
 const asMVT = `SELECT ST_AsMVT(q, 'town', 4096, 'geom', 'id') FROM (
 	SELECT id, name, use, value, ST_AsMVTGeom(ST_Transform(geom, 3857), ST_TileEnvelope(%[2]d, %[4]d, %[3]d), 4096, 64) AS geom
 	FROM %[1]s WHERE geom && ST_Transform(ST_TileEnvelope(%[2]d, %[4]d, %[3]d, margin => 64.0 / 4096), 4326)) q`
+
+// settled is the time between a deployment and the first look at the map. All three nodes read the points meanwhile, from a
+// database on the same machine.
+const settled = 3 * time.Second
 
 // townRun has each town as a table, and as a file with one layer for each round, so that no round finds a cached tile.
 type townRun struct {
@@ -231,4 +237,22 @@ func (r *townRun) delayBeside(ctx context.Context, suffix string, heavy ...strin
 	}
 	done.Store(true)
 	return total / samples, errors.Join(err, browsers.Wait())
+}
+
+// transferred returns the size of a compressed answer.
+func transferred(ctx context.Context, url string) (int64, error) {
+	request, err := http.NewRequestWithContext(ctx, http.MethodGet, url, nil)
+	if err != nil {
+		return 0, err
+	}
+	request.Header.Set("Accept-Encoding", "gzip") // the client does not unpack what was asked for in this way
+	response, err := http.DefaultClient.Do(request)
+	if err != nil {
+		return 0, err
+	}
+	defer response.Body.Close()
+	if response.StatusCode != http.StatusOK {
+		return 0, fmt.Errorf("%w: %s: %s", errAnswer, url, response.Status)
+	}
+	return io.Copy(io.Discard, response.Body)
 }
