@@ -22,6 +22,7 @@ import (
 	"github.com/honua-io/honua-gitops/internal/platform/clock"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 	"github.com/honua-io/honua-gitops/test/compat/released"
+	"github.com/honua-io/honua-gitops/test/lib/harness"
 )
 
 // attributeQuery is a kind of request. It has about as many matches among any number of rows, unless it is dense.
@@ -70,11 +71,10 @@ func (q attributeQuery) path(r *rand.Rand, layer string, rows, limit int) string
 // attributes compares filters and sorts on a file of the repository with those on a PostGIS table that has the same rows and
 // an index on each column. One node answers both.
 func attributes(ctx context.Context, b *bench) (err error) {
-	repo, err := newParcelRepository(ctx, b, "addresses")
+	repo, err := newParcelRepository(ctx, b)
 	if err != nil {
 		return err
 	}
-	defer repo.stage.end()
 	database, end, err := publishAddresses(ctx, repo, b.rows)
 	if err != nil {
 		return err
@@ -83,7 +83,7 @@ func attributes(ctx context.Context, b *bench) (err error) {
 	if err := os.Setenv(scaffold.ConnectionVariable, database.Net(readerName, readerPassword, "postgres")); err != nil {
 		return err
 	}
-	cluster, err := startAddresses(ctx, b.program, repo.plan("cluster", nodeCount))
+	cluster, err := b.startAddresses(ctx, repo.plan(nodeCount))
 	if err != nil {
 		return err
 	}
@@ -97,43 +97,42 @@ func attributes(ctx context.Context, b *bench) (err error) {
 	return errors.Join(err, b.attributePages(ctx, leader), b.filteredDownloads(ctx, repo, leader))
 }
 
-func startAddresses(ctx context.Context, program string, p plan) (*running, error) {
-	cluster, err := startCluster(ctx, program, p)
+func (b *bench) startAddresses(ctx context.Context, p plan) (*running, error) {
+	cluster, err := b.startCluster(ctx, p)
 	if err != nil {
 		return nil, err
 	}
 	ctx, cancel := context.WithTimeout(ctx, 2*readyWithin)
 	defer cancel()
-	for _, n := range cluster.nodes {
+	for _, n := range cluster.Nodes {
 		if err := awaitAddresses(ctx, n); err != nil {
-			cluster.stop()
-			return nil, fmt.Errorf("%w\n%s", err, n.logTail())
+			return nil, fmt.Errorf("%w\n%s", err, logTail(n))
 		}
 	}
 	return cluster, nil
 }
 
-func awaitAddresses(ctx context.Context, n *node) error {
+func awaitAddresses(ctx context.Context, n *harness.Node) error {
 	for {
-		status, err := get(ctx, "http://"+n.http+collectionsPath+"/file/items?limit=1")
+		status, err := get(ctx, "http://"+n.HTTP+collectionsPath+"/file/items?limit=1")
 		if status == http.StatusOK {
 			return nil
 		}
 		if !clock.Sleep(ctx, 100*time.Millisecond) {
-			return fmt.Errorf("%s serves no addresses: status %d, %w", n.id, status, errors.Join(err, ctx.Err()))
+			return fmt.Errorf("%s serves no addresses: status %d, %w", n.ID, status, errors.Join(err, ctx.Err()))
 		}
 	}
 }
 
 // fetch returns the body of a successful answer, and the milliseconds that it took.
-func fetch(ctx context.Context, client *http.Client, n *node, path string) (body []byte, took float64, err error) {
+func fetch(ctx context.Context, client *http.Client, n *harness.Node, path string) (body []byte, took float64, err error) {
 	return fetchInto(ctx, new(bytes.Buffer), client, n, path)
 }
 
 // fetchInto is fetch with a buffer that the caller reuses, so that its allocation is not timed.
-func fetchInto(ctx context.Context, content *bytes.Buffer, client *http.Client, n *node, path string) ([]byte, float64, error) {
+func fetchInto(ctx context.Context, content *bytes.Buffer, client *http.Client, n *harness.Node, path string) ([]byte, float64, error) {
 	content.Reset()
-	request, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+n.http+path, nil)
+	request, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+n.HTTP+path, nil)
 	if err != nil {
 		return nil, 0, err
 	}
@@ -153,7 +152,7 @@ func fetchInto(ctx context.Context, content *bytes.Buffer, client *http.Client, 
 }
 
 // awaitColumns waits until a node builds no column index.
-func awaitColumns(ctx context.Context, n *node) error {
+func awaitColumns(ctx context.Context, n *harness.Node) error {
 	ctx, cancel := context.WithTimeout(ctx, readyWithin)
 	defer cancel()
 	for {
@@ -166,11 +165,11 @@ func awaitColumns(ctx context.Context, n *node) error {
 }
 
 // deleteColumns makes a node forget its column indexes.
-func deleteColumns(ctx context.Context, n *node) error {
+func deleteColumns(ctx context.Context, n *harness.Node) error {
 	if err := awaitColumns(ctx, n); err != nil {
 		return err
 	}
-	files, err := filepath.Glob(filepath.Join(n.clusterDirectory(), "index", "*.column"))
+	files, err := filepath.Glob(filepath.Join(clusterDirectory(n), "index", "*.column"))
 	for _, path := range files {
 		err = errors.Join(err, os.Remove(path))
 	}
@@ -179,12 +178,12 @@ func deleteColumns(ctx context.Context, n *node) error {
 
 // firstAttributeQueries compares requests without column indexes with those of 0.4.0. That release keeps sorted orders in
 // memory, so it is restarted before a sort.
-func (b *bench) firstAttributeQueries(ctx context.Context, repo *parcelRepository, n *node) error {
-	folder, err := prepareRelease(released.Fourth)
+func (b *bench) firstAttributeQueries(ctx context.Context, repo *parcelRepository, n *harness.Node) error {
+	fourth, err := b.withRelease(released.Fourth)
 	if err != nil {
 		return err
 	}
-	old, err := startAddresses(ctx, filepath.Join(folder, "honua"), repo.plan("old", 1))
+	old, err := fourth.startAddresses(ctx, repo.plan(1))
 	if err != nil {
 		return err
 	}
@@ -195,14 +194,15 @@ func (b *bench) firstAttributeQueries(ctx context.Context, repo *parcelRepositor
 			path := q.path(rand.New(rand.NewPCG(1, uint64(round))), "file", b.rows, 100)
 			if strings.Contains(path, "sortby") {
 				old.stop()
-				if err := errors.Join(old.start(), old.awaitReady(ctx), awaitAddresses(ctx, old.nodes[0])); err != nil {
+				old.start()
+				if err := errors.Join(old.awaitReady(ctx), awaitAddresses(ctx, old.Nodes[0])); err != nil {
 					return err
 				}
 			}
 			if err := deleteColumns(ctx, n); err != nil {
 				return err
 			}
-			_, before, oldErr := fetch(ctx, http.DefaultClient, old.nodes[0], path)
+			_, before, oldErr := fetch(ctx, http.DefaultClient, old.Nodes[0], path)
 			_, now, err := fetch(ctx, http.DefaultClient, n, path)
 			begun := time.Now()
 			if err := errors.Join(oldErr, err, awaitColumns(ctx, n)); err != nil {
@@ -220,7 +220,7 @@ func (b *bench) firstAttributeQueries(ctx context.Context, repo *parcelRepositor
 }
 
 // attributePages compares the file with the table, and with a file of a tenth of the rows. The requests alternate.
-func (b *bench) attributePages(ctx context.Context, n *node) error {
+func (b *bench) attributePages(ctx context.Context, n *harness.Node) error {
 	for _, q := range attributeQueries() {
 		if err := errors.Join(b.samePages(ctx, n, q), awaitColumns(ctx, n)); err != nil {
 			return err
@@ -254,7 +254,7 @@ func (b *bench) rowsOf(layer string) int {
 }
 
 // samePages checks that the file and the table give the same features, and makes the node index the columns.
-func (b *bench) samePages(ctx context.Context, n *node, q attributeQuery) error {
+func (b *bench) samePages(ctx context.Context, n *harness.Node, q attributeQuery) error {
 	for seed := range uint64(10) {
 		ids := map[string][]struct{ ID int }{}
 		for _, layer := range []string{"file", "table", "tenth"} {
@@ -274,8 +274,8 @@ func (b *bench) samePages(ctx context.Context, n *node, q attributeQuery) error 
 
 // medianTimes returns the milliseconds of a request for each layer, and as "plain" those of the file's first page without
 // any condition.
-func (b *bench) medianTimes(ctx context.Context, n *node, q attributeQuery, limit int, seed uint64) (map[string]float64, error) {
-	connection, err := dialWire(ctx, n.http)
+func (b *bench) medianTimes(ctx context.Context, n *harness.Node, q attributeQuery, limit int, seed uint64) (map[string]float64, error) {
+	connection, err := dialWire(ctx, n.HTTP)
 	if err != nil {
 		return nil, err
 	}
@@ -305,7 +305,7 @@ func (b *bench) medianTimes(ctx context.Context, n *node, q attributeQuery, limi
 }
 
 // attributeCrowd sends 50 clients with random filters and sorts to a leader that has no column index yet.
-func (b *bench) attributeCrowd(ctx context.Context, cluster *running, leader *node) error {
+func (b *bench) attributeCrowd(ctx context.Context, cluster *running, leader *harness.Node) error {
 	all, err := cluster.client(0)
 	if err != nil {
 		return err
@@ -318,11 +318,11 @@ func (b *bench) attributeCrowd(ctx context.Context, cluster *running, leader *no
 	var clients sync.WaitGroup
 	until, visitors := time.Now().Add(crowdFor), make([]visitor, 50)
 	for i := range visitors {
-		clients.Go(func() { visitors[i].search(ctx, until, "http://"+leader.http, b.rows, i) })
+		clients.Go(func() { visitors[i].search(ctx, until, "http://"+leader.HTTP, b.rows, i) })
 	}
 	peak := 0.0
 	for time.Now().Before(until) && clock.Sleep(ctx, 20*time.Millisecond) {
-		peak = max(peak, anonymousOf(leader.PID))
+		peak = max(peak, anonymousOf(leader.PID()))
 	}
 	clients.Wait()
 	after, err := all.Cluster().GetStatus(ctx, &pb.GetStatusRequest{})
@@ -370,7 +370,7 @@ func (v *visitor) search(ctx context.Context, until time.Time, base string, rows
 
 // filteredDownloads compares CSV downloads with ogr2ogr, which reads a GeoPackage of the same rows, and each format with a
 // download from a tenth of the rows.
-func (b *bench) filteredDownloads(ctx context.Context, repo *parcelRepository, n *node) error {
+func (b *bench) filteredDownloads(ctx context.Context, repo *parcelRepository, n *harness.Node) error {
 	source, target := filepath.Join(b.scratch, "addresses.gpkg"), filepath.Join(b.scratch, "selected.csv")
 	err := convertWithGDAL(ctx, source, repo.path("data/file.csv"), "-oo", "X_POSSIBLE_NAMES=lon", "-oo", "Y_POSSIBLE_NAMES=lat", "-oo", "KEEP_GEOM_COLUMNS=NO",
 		"-oo", "AUTODETECT_TYPE=YES", "-lco", "SPATIAL_INDEX=NO")

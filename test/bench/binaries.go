@@ -32,3 +32,19 @@ func prepareRelease(commit string) (string, error) {
 	}
 	return folder, dropFromPageCache(filepath.Join(folder, "honua"))
 }
+
+// withProgram returns a copy of b that runs another honua binary.
+func (b *bench) withProgram(program string) *bench {
+	other := *b
+	other.program = program
+	return &other
+}
+
+// withRelease returns a copy of b that runs the honua binary of the release at commit.
+func (b *bench) withRelease(commit string) (*bench, error) {
+	folder, err := prepareRelease(commit)
+	if err != nil {
+		return nil, err
+	}
+	return b.withProgram(filepath.Join(folder, "honua")), nil
+}

@@ -2,11 +2,9 @@ package main
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"os"
 	"regexp"
-	"strings"
 	"sync"
 	"testing"
 	"time"
@@ -14,7 +12,6 @@ import (
 	"github.com/honua-io/honua-gitops/internal/platform/clock"
 	"github.com/honua-io/honua-gitops/test/compat/released"
 	"github.com/honua-io/honua-gitops/test/lib/harness"
-	"github.com/honua-io/honua-gitops/test/lib/logtext"
 )
 
 const (
@@ -25,15 +22,15 @@ const (
 // busyConnections returns the numbers of connections with which each load is measured.
 func busyConnections() []int { return []int{64, 1000} }
 
-// withLiveTable runs a measurement that uses the test harness. It passes the connection string of a table of points.
+// withLiveTable runs a measurement with the connection string of a table of points. Its clusters are stopped when it returns.
 //
 // The database gets a cgroup of its own, with the default weight and no limit, as a service or a container does. With
 // -ungrouped-database, the kernel gives each of its processes as much CPU time as a thread of a node or of the CLI.
 func (b *bench) withLiveTable(ctx context.Context, measure func(t testing.TB, database string)) error {
-	if err := errors.Join(os.MkdirAll(b.scratch, 0o700), harness.SetBinary(b.program)); err != nil {
+	if err := harness.SetBinary(b.program); err != nil {
 		return err
 	}
-	return harness.Outside(ctx, b.scratch, func(t testing.TB) {
+	return harness.Outside(ctx, b.t.TempDir(), func(t testing.TB) {
 		group := newCgroup(t, "database", "cpu", "cpu.idle", "cpu.idle", "0")
 		server, end, err := pointServer(ctx)
 		if err != nil {
@@ -134,7 +131,6 @@ func busyLeader(ctx context.Context, b *bench) error {
 		return nil
 	}
 	dedicated := *b
-	dedicated.scratch = b.scratch + "-own-core"
 	dedicated.dedicatedDatabase = true
 	dedicated.loads = regexp.MustCompile(liveFilteredTiles)
 	return dedicated.loadLeader(ctx, "busy-leader/own-core")
@@ -184,7 +180,7 @@ type controlResult struct {
 // operate deploys and rolls back for a time. Meanwhile it probes the readiness and the small layer of some nodes.
 func (s *busySite) operate(ctx context.Context, length time.Duration, nodes ...*harness.Node) (got controlResult) {
 	term := s.Term()
-	skipped := s.skippedVoters()
+	skipped := skippedVoters(s.Nodes)
 	probing, cancel := context.WithTimeout(ctx, length)
 	var probes sync.WaitGroup
 	defer probes.Wait()
@@ -206,13 +202,6 @@ func (s *busySite) operate(ctx context.Context, length time.Duration, nodes ...*
 	}
 	probes.Wait()
 	got.elections = float64(s.Term() - term)
-	got.skippedVoters = float64(s.skippedVoters() - skipped)
+	got.skippedVoters = float64(skippedVoters(s.Nodes) - skipped)
 	return got
-}
-
-func (s *busySite) skippedVoters() (count int) {
-	for _, n := range s.Nodes {
-		count += strings.Count(n.Log(), logtext.NodeSkipped)
-	}
-	return count
 }

@@ -67,10 +67,8 @@ func (r *tableRun) compareFirstDeployments(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	clusters := 0
 	values, err := r.alternate(func(side int) (float64, error) {
-		clusters++
-		took, err := r.deployFirst(ctx, fmt.Sprint("capture-first", clusters), layers[:counts[side]])
+		took, err := r.deployFirst(ctx, layers[:counts[side]])
 		return milliseconds(took), err
 	})
 	if err == nil {
@@ -81,9 +79,9 @@ func (r *tableRun) compareFirstDeployments(ctx context.Context) error {
 
 // deployFirst starts a cluster without layers, commits the given layer definitions, and asks the cluster to sync with
 // Git. It returns the time from that request until the layers are served.
-func (r *tableRun) deployFirst(ctx context.Context, name string, layers []string) (time.Duration, error) {
+func (r *tableRun) deployFirst(ctx context.Context, layers []string) (time.Duration, error) {
 	r.layers = map[string][]string{bulkEnvironment: nil, urgentEnvironment: nil}
-	stop, err := r.start(ctx, name, nil)
+	stop, err := r.start(ctx, nil)
 	if err != nil {
 		return 0, err
 	}
@@ -117,7 +115,7 @@ func (r *tableRun) captureTables(ctx context.Context, count int) (cpu []float64,
 		return nil, err
 	}
 	r.layers = map[string][]string{bulkEnvironment: layers, urgentEnvironment: nil}
-	stop, err := r.start(ctx, fmt.Sprint("capture-tables", count), nil)
+	stop, err := r.start(ctx, nil)
 	if err != nil {
 		return nil, err
 	}
@@ -148,7 +146,7 @@ ALTER TABLE parcels ADD PRIMARY KEY (id)`
 	syscall.Sync() // or writing the table to disk would stall the nodes' logs later
 	layer := strings.Replace(tableLayer("parcels", "parcels", ""), "4326", "25832", 1)
 	r.layers = map[string][]string{bulkEnvironment: {layer}, urgentEnvironment: nil}
-	stop, err := r.start(ctx, "capture-projected", nil)
+	stop, err := r.start(ctx, nil)
 	if err != nil {
 		return err
 	}

@@ -66,11 +66,11 @@ func (r *tableRun) compareWithRelease(ctx context.Context) error {
 	}
 	var sides [2]*captureRun
 	for i, program := range []string{r.program, filepath.Join(folder, "honua")} {
-		own := *r.bench
-		own.program = program
 		layers := map[string][]string{bulkEnvironment: {tableLayer("parcels", "parcels", "")}, urgentEnvironment: nil}
-		sides[i] = &captureRun{tableRun: &tableRun{bench: &own, server: r.server, admin: r.admin, captured: bulkEnvironment, layers: layers}}
-		stop, err := sides[i].start(ctx, fmt.Sprint("captures-side", i), nil)
+		sides[i] = &captureRun{tableRun: &tableRun{
+			bench: r.withProgram(program), server: r.server, admin: r.admin, captured: bulkEnvironment, layers: layers,
+		}}
+		stop, err := sides[i].start(ctx, nil)
 		if err != nil {
 			return err
 		}
@@ -106,7 +106,7 @@ func (r *captureRun) measure(ctx context.Context, rows int) error {
 	syscall.Sync() // or writing the table to disk would stall the nodes' logs later
 	layer := []string{tableLayer("parcels", "parcels", "")}
 	r.layers = map[string][]string{bulkEnvironment: layer, urgentEnvironment: layer}
-	stop, err := r.start(ctx, fmt.Sprint("captures", rows), nil)
+	stop, err := r.start(ctx, nil)
 	if err != nil {
 		return err
 	}
@@ -207,7 +207,7 @@ func (r *captureRun) take(ctx context.Context, outcome string) (effort, error) {
 	}
 	begun := time.Now()
 	command := exec.CommandContext(ctx, r.program, "capture", "take", "-e", bulkEnvironment,
-		"--address", r.nodes[0].grpc, "--timeout", "30m", "-o", "json")
+		"--address", r.nodes[0].GRPC, "--timeout", "30m", "-o", "json")
 	out, err := command.CombinedOutput()
 	took := time.Since(begun)
 	tablesWithOutcome := bytes.Count(out, []byte(`"outcome": "`+outcome+`"`))
@@ -227,7 +227,7 @@ func (r *captureRun) take(ctx context.Context, outcome string) (effort, error) {
 
 func (r *captureRun) nodesCPU() (total time.Duration, err error) {
 	for _, n := range r.nodes {
-		own, err := cpuOf(n.PID)
+		own, err := cpuOf(n.PID())
 		if err != nil {
 			return 0, err
 		}
@@ -271,7 +271,7 @@ func (r *captureRun) watchMemory(ctx context.Context) (peak func() float64) {
 	watching.Go(func() {
 		for harness.Pause(ctx, 100*time.Millisecond) {
 			for _, n := range r.nodes {
-				seen = append(seen, anonymousOf(n.PID))
+				seen = append(seen, anonymousOf(n.PID()))
 			}
 		}
 	})

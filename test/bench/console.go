@@ -39,14 +39,11 @@ func (b *bench) consoleOfEnvironments(ctx context.Context) error {
 	for i := range consoleEnvironments {
 		names = append(names, environmentName(i))
 	}
-	repo, err := newRepositoryOf(filepath.Join(b.scratch, "repository"), names[0], inEach(names))
+	repo, err := newRepositoryOf(b.t, names[0], inEach(names))
 	if err != nil {
 		return err
 	}
-	defer repo.close()
-	cluster, err := startCluster(ctx, b.program, plan{
-		dir: filepath.Join(b.scratch, "cluster"), repository: repo.httpURL(), environments: names, pollSeconds: consolePoll,
-	})
+	cluster, err := b.startCluster(ctx, plan{repository: repo.httpURL(), environments: names, pollSeconds: consolePoll})
 	if err != nil {
 		return err
 	}
@@ -60,7 +57,7 @@ func (b *bench) consoleOfEnvironments(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		took, close, err := firstView(ctx, cluster.nodes[0], "/ui/", ".card")
+		took, close, err := firstView(ctx, cluster.Nodes[0], "/ui/", ".card")
 		if err != nil {
 			return err
 		}
@@ -80,17 +77,17 @@ func (b *bench) consoleOfEnvironments(ctx context.Context) error {
 func (b *bench) consoleOfDeployments(ctx context.Context) error {
 	s := &seed{
 		environments: 5, deployments: deploymentsOfEach, contents: 4, contentBytes: 20_000,
-		cluster: filepath.Join(b.scratch, "deployments"), missing: filepath.Join(b.scratch, "no-such-repository"),
+		missing: filepath.Join(b.scratch, "no-such-repository"),
 	}
-	cluster, err := s.plant(b.program)
+	cluster, err := s.plant(b)
 	if err != nil {
 		return err
 	}
 	defer cluster.stop()
-	if err := errors.Join(cluster.start(), cluster.awaitReady(ctx), cluster.awaitHealthy(ctx)); err != nil {
+	if err := cluster.startHealthy(ctx); err != nil {
 		return err
 	}
-	return b.firstViews(ctx, cluster.nodes[0], map[string]page{
+	return b.firstViews(ctx, cluster.Nodes[0], map[string]page{
 		"1000-deployments": {"/ui/deployments", "tbody tr"}, "one-of-5-environments-with-1000-deployments": {"/ui/environments/" + environmentName(0), ".timeline li"},
 	})
 }
@@ -112,19 +109,19 @@ func portal(ctx context.Context, b *bench) error {
 
 // viewsOfManyLayers deploys 10,000 layers, and measures the first view of some pages.
 func (b *bench) viewsOfManyLayers(ctx context.Context, pages map[string]page) error {
-	d, end, err := newDeploying(ctx, b, size{transport: "http", nodes: nodeCount, layers: 10_000})
+	d, err := newDeploying(ctx, b, size{transport: "http", nodes: nodeCount, layers: 10_000})
 	if err != nil {
 		return err
 	}
-	defer end()
+	defer d.cluster.stop()
 	if _, err := d.round(ctx, 9999, "added"); err != nil {
 		return err
 	}
-	return b.firstViews(ctx, d.cluster.nodes[0], pages)
+	return b.firstViews(ctx, d.cluster.Nodes[0], pages)
 }
 
 // firstViews measures the first view of some pages.
-func (b *bench) firstViews(ctx context.Context, n *node, pages map[string]page) error {
+func (b *bench) firstViews(ctx context.Context, n *harness.Node, pages map[string]page) error {
 	for _, name := range slices.Sorted(maps.Keys(pages)) {
 		var times []float64
 		for range b.rounds {
@@ -145,14 +142,14 @@ type page struct{ path, shown string }
 
 // firstView starts a browser with an empty cache, waits until it is ready, and opens a page. It returns the time from the request
 // until an element matches the selector shown, in milliseconds. The page stays open until close is called.
-func firstView(ctx context.Context, n *node, path, shown string) (took float64, close func(), err error) {
+func firstView(ctx context.Context, n *harness.Node, path, shown string) (took float64, close func(), err error) {
 	browser, end := chromedp.NewExecAllocator(ctx, append(chromedp.DefaultExecAllocatorOptions[:], chromedp.NoSandbox, chromedp.DisableGPU,
 		chromedp.Flag("host-resolver-rules", "MAP * ~NOTFOUND, EXCLUDE 127.*, EXCLUDE localhost"), chromedp.Flag("no-proxy-server", true))...)
 	tab, closeTab := chromedp.NewContext(browser)
 	close = func() { closeTab(); end() }
 	if err = chromedp.Do(tab, chromedp.Navigate("about:blank")); err == nil {
 		harness.Pause(ctx, browserStart)
-		err = chromedp.Do(tab, chromedp.Navigate("http://"+n.http+path))
+		err = chromedp.Do(tab, chromedp.Navigate("http://"+n.HTTP+path))
 	}
 	if err == nil {
 		took, err = chromedp.Run(tab, chromedp.Poll[float64](fmt.Sprintf("document.querySelector(%q) && performance.now()", "main "+shown), chromedp.WithPollingTimeout(viewWithin)))

@@ -139,9 +139,7 @@ func costOfWebhook(ctx context.Context, b *bench) error {
 
 func costOfIdling(ctx context.Context, b *bench) error {
 	for _, layers := range []int{1, 100} {
-		own := *b
-		own.scratch = filepath.Join(b.scratch, fmt.Sprint(layers))
-		if err := own.idleBesideRelease(ctx, layers); err != nil {
+		if err := b.idleBesideRelease(ctx, layers); err != nil {
 			return err
 		}
 	}
@@ -190,13 +188,12 @@ func costOfPlan(ctx context.Context, b *bench) error {
 	if err != nil {
 		return err
 	}
-	repo, err := newLayerRepository(filepath.Join(b.scratch, "repository"), []string{"development"}, specs[0].layers)
+	repo, err := newLayerRepository(b.t, []string{"development"}, specs[0].layers)
 	if err != nil {
 		return err
 	}
-	defer repo.close()
 	clone := filepath.Join(b.scratch, "clone")
-	gitserver.Git(repo.stage, b.scratch, "clone", "--quiet", repo.fileURL(), clone)
+	gitserver.Git(b.t, b.scratch, "clone", "--quiet", repo.fileURL(), clone)
 	const changed = "environments/development/data/layer0.csv"
 	repo.putLayer("development", "layer0", "CSV", smallRows+1)
 	if err := os.WriteFile(filepath.Join(clone, changed), []byte(repo.files[changed]), 0o600); err != nil {

@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"testing"
 	"time"
 
 	"github.com/honua-io/honua-gitops/internal/git/scaffold"
@@ -60,8 +61,8 @@ func (r *repository) putLayer(environment, id, format string, rows int) {
 }
 
 // newLayerRepository creates a repository in which each environment has the CSV layers layer0, layer1 and so on.
-func newLayerRepository(dir string, environments []string, layers int) (*repository, error) {
-	r, err := newRepositoryOf(dir, environments[0], func() ([]scaffold.File, error) { return nil, nil })
+func newLayerRepository(t testing.TB, environments []string, layers int) (*repository, error) {
+	r, err := newRepositoryOf(t, environments[0], func() ([]scaffold.File, error) { return nil, nil })
 	if err != nil {
 		return nil, err
 	}
@@ -96,20 +97,18 @@ func (b *bench) withSites(ctx context.Context, specs []siteSpec, use func([]*sit
 		for i := 1; i < spec.environments; i++ {
 			names = append(names, environmentName(i))
 		}
-		dir := filepath.Join(b.scratch, spec.name)
-		repo, err := newLayerRepository(filepath.Join(dir, "repository"), names, spec.layers)
+		repo, err := newLayerRepository(b.t, names, spec.layers)
 		if err != nil {
 			return err
 		}
-		defer repo.close() //nolint:revive // all sites run until the measurement ends
-		cluster, err := startCluster(ctx, spec.program, plan{
-			dir: filepath.Join(dir, "cluster"), repository: repo.httpURL(), environments: names,
+		cluster, err := b.withProgram(spec.program).startCluster(ctx, plan{
+			repository: repo.httpURL(), environments: names,
 			pollSeconds: neverSeconds, webhookSecret: hookSecret, policy: section{"AfterRollback": "auto"},
 		})
 		if err != nil {
 			return err
 		}
-		defer cluster.stop() //nolint:revive // as above
+		defer cluster.stop() //nolint:revive // all sites run until use returns
 		if _, err := cluster.awaitAll(ctx, 0); err != nil {
 			return err
 		}
@@ -192,7 +191,7 @@ func (s *site) pushAtOnce(ctx context.Context, change edit, timed bool) (result 
 	}
 	begun := time.Now()
 	if timed {
-		if err := deliver(ctx, s.cluster.nodes[s.commits%nodeCount], fmt.Sprint(s.commits)); err != nil {
+		if err := deliver(ctx, s.cluster.Nodes[s.commits%nodeCount], fmt.Sprint(s.commits)); err != nil {
 			return result, err
 		}
 	} else if err := s.sync(ctx); err != nil {
@@ -223,7 +222,7 @@ func (s *site) sync(ctx context.Context) error {
 		return err
 	}
 	head := s.repo.repo.Head("main")
-	stateFile := filepath.Join(s.cluster.nodes[0].dir, "state", "development.json") // reading it costs the nodes nothing
+	stateFile := filepath.Join(s.cluster.Nodes[0].Dir, "state", "development.json") // reading it costs the nodes nothing
 	for clock.Sleep(ctx, 10*time.Millisecond) {
 		var env struct {
 			LatestCommit      string
@@ -242,8 +241,8 @@ func (c *running) awaitServed(ctx context.Context, path string) error {
 	if path == "" {
 		return nil
 	}
-	for _, n := range c.nodes { // one at a time, because the requests compete with the deployment
-		if err := n.awaitServed(ctx, path); err != nil {
+	for _, n := range c.Nodes { // one at a time, because the requests compete with the deployment
+		if err := awaitServed(ctx, n, path); err != nil {
 			return err
 		}
 	}

@@ -9,7 +9,6 @@ import (
 	"math/rand/v2"
 	"net"
 	"net/http"
-	"path/filepath"
 	"strings"
 	"sync"
 	"time"
@@ -62,15 +61,14 @@ func (r *repository) writeBorders() {
 
 // crowd sends many visitors to every public route of the leader.
 func crowd(ctx context.Context, b *bench) error {
-	repo, err := newRepository(filepath.Join(b.scratch, "repository"), "development")
+	repo, err := newRepository(b.t, "development")
 	if err != nil {
 		return err
 	}
-	defer repo.close()
 	repo.writeBorders()
 	repo.commit("Publish the borders")
-	cluster, err := startCluster(ctx, b.program, plan{
-		dir: filepath.Join(b.scratch, "cluster"), repository: repo.httpURL(), environments: []string{"development"}, pollSeconds: neverSeconds,
+	cluster, err := b.startCluster(ctx, plan{
+		repository: repo.httpURL(), environments: []string{"development"}, pollSeconds: neverSeconds,
 	})
 	if err != nil {
 		return err
@@ -97,7 +95,7 @@ func crowd(ctx context.Context, b *bench) error {
 	visitors := make([]visitor, crowdClients)
 	var group sync.WaitGroup
 	for i := range visitors {
-		group.Go(func() { visitors[i].browse(ctx, busy, "http://"+leader.http, i) })
+		group.Go(func() { visitors[i].browse(ctx, busy, "http://"+leader.HTTP, i) })
 	}
 	group.Wait()
 	after, err := all.Cluster().GetStatus(ctx, &pb.GetStatusRequest{})
@@ -108,7 +106,7 @@ func crowd(ctx context.Context, b *bench) error {
 	for _, v := range visitors {
 		whole, refused, err = whole+v.whole, refused+v.refused, errors.Join(err, v.err)
 	}
-	b.add("crowd/peak-memory", "MB", atMost(500), peakRSS(leader.PID))
+	b.add("crowd/peak-memory", "MB", atMost(500), peakRSS(leader.PID()))
 	b.add("crowd/terms", "terms", atMost(1), float64(after.GetTerm()-before.GetTerm()+1))
 	b.add("crowd/whole-answers", "answers", goal{}, whole)
 	b.add("crowd/answers-503", "answers", goal{}, refused)

@@ -34,13 +34,12 @@ const (
 // data measures what data files in the repository cost: how long a decision takes while one is stored, and how much 100
 // commits that leave them alone add to the log.
 func data(ctx context.Context, b *bench) error {
-	repo, err := newRepository(filepath.Join(b.scratch, "repository"), "development")
+	repo, err := newRepository(b.t, "development")
 	if err != nil {
 		return err
 	}
-	defer repo.close()
-	cluster, err := startCluster(ctx, b.program, plan{
-		dir: filepath.Join(b.scratch, "cluster"), repository: repo.httpURL(), environments: []string{"development", decided}, pollSeconds: neverSeconds,
+	cluster, err := b.startCluster(ctx, plan{
+		repository: repo.httpURL(), environments: []string{"development", decided}, pollSeconds: neverSeconds,
 	})
 	if err != nil {
 		return err
@@ -74,7 +73,7 @@ func data(ctx context.Context, b *bench) error {
 		}
 	}
 	d.cluster.stop()
-	grown, err := logBytes(filepath.Join(d.cluster.nodes[0].clusterDirectory(), "raft.db"), status.GetAppliedIndex())
+	grown, err := logBytes(filepath.Join(clusterDirectory(d.cluster.Nodes[0]), "raft.db"), status.GetAppliedIndex())
 	if err != nil {
 		return err
 	}

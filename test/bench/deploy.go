@@ -3,7 +3,6 @@ package main
 import (
 	"context"
 	"fmt"
-	"path/filepath"
 	"time"
 
 	"github.com/honua-io/honua-gitops/api/client"
@@ -57,11 +56,11 @@ func deploy(ctx context.Context, b *bench) error {
 
 // deployed measures rounds on a cluster of this size. The first round does not count, because it adds all the layers.
 func (b *bench) deployed(ctx context.Context, what string, s size, once func(context.Context, *deploying, int) (time.Duration, error)) error {
-	d, end, err := newDeploying(ctx, b, s)
+	d, err := newDeploying(ctx, b, s)
 	if err != nil {
 		return err
 	}
-	defer end()
+	defer d.cluster.stop()
 	var times []float64
 	for round := range b.rounds + 1 {
 		took, err := once(ctx, d, round)
@@ -85,14 +84,11 @@ func deployLarge(ctx context.Context, b *bench) error {
 	}
 	var sides [2]*deploying
 	for i, spec := range specs {
-		own := *b
-		own.program = spec.program
-		own.scratch = filepath.Join(b.scratch, spec.name)
-		d, end, err := newDeploying(ctx, &own, size{transport: "http", nodes: nodeCount, layers: layers})
+		d, err := newDeploying(ctx, b.withProgram(spec.program), size{transport: "http", nodes: nodeCount, layers: layers})
 		if err != nil {
 			return err
 		}
-		defer end() //nolint:revive // both clusters run until the measurement ends
+		defer d.cluster.stop() //nolint:revive // both clusters run until the measurement ends
 		sides[i] = d
 	}
 	watching, stop := context.WithCancel(ctx)
@@ -124,25 +120,23 @@ type deploying struct {
 	repo    *repository
 }
 
-func newDeploying(ctx context.Context, b *bench, s size) (*deploying, func(), error) {
-	dir := filepath.Join(b.scratch, s.String())
-	repo, err := newRepository(filepath.Join(dir, "repository"), "development")
+func newDeploying(ctx context.Context, b *bench, s size) (*deploying, error) {
+	repo, err := newRepository(b.t, "development")
 	if err != nil {
-		return nil, nil, err
+		return nil, err
 	}
 	url := repo.fileURL()
 	if s.transport == "http" {
 		url = repo.httpURL()
 	}
-	cluster, err := startCluster(ctx, b.program, plan{
-		dir: filepath.Join(dir, "cluster"), repository: url, environments: []string{"development"}, pollSeconds: neverSeconds,
+	cluster, err := b.startCluster(ctx, plan{
+		repository: url, environments: []string{"development"}, pollSeconds: neverSeconds,
 		webhookSecret: hookSecret, nodes: s.nodes,
 	})
 	if err != nil {
-		repo.close()
-		return nil, nil, err
+		return nil, err
 	}
-	return &deploying{cluster, repo}, func() { cluster.stop(); repo.close() }, nil
+	return &deploying{cluster, repo}, nil
 }
 
 // round commits a new layer and requests a sync. It measures from the request until every node serves the layer.
@@ -181,10 +175,10 @@ func (d *deploying) triggered(ctx context.Context, layers int, added string, tri
 
 // peaks returns the largest memory of every node and its children until the context ends.
 func (c *running) peaks(ctx context.Context) []float64 {
-	peak := make([]float64, len(c.nodes))
+	peak := make([]float64, len(c.Nodes))
 	for {
-		for i, n := range c.nodes {
-			peak[i] = max(peak[i], rssOf(n.PID))
+		for i, n := range c.Nodes {
+			peak[i] = max(peak[i], rssOf(n.PID()))
 		}
 		if !clock.Sleep(ctx, sampleEvery) {
 			return peak

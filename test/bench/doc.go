@@ -1,5 +1,5 @@
-// Command bench measures what users notice, on real clusters. Every node is a separate process, and all of them use
-// loopback.
+// Command bench measures what users notice, on real clusters of test/lib/harness. Every node is a separate process,
+// and all of them use loopback.
 //
 //	go run ./test/bench                       # everything
 //	go run ./test/bench -run gooddisks -n 20  # one measurement

@@ -11,10 +11,12 @@ import (
 	"os"
 	"path/filepath"
 	"sync"
+	"testing"
 	"time"
 
 	"github.com/honua-io/honua-gitops/internal/platform/clock"
 	"github.com/honua-io/honua-gitops/test/lib/harness"
+	"github.com/honua-io/honua-gitops/test/lib/testports"
 )
 
 const (
@@ -28,13 +30,12 @@ const (
 // requested with the query parameter page-version, so that they all come from one edition (one state of the layer's
 // features).
 func editions(ctx context.Context, b *bench) error {
-	r, err := newParcelRepository(ctx, b, "editions")
+	r, err := newParcelRepository(ctx, b)
 	if err != nil {
 		return err
 	}
-	defer r.stage.end()
 	r.bytes = b.rows * parcelBytes
-	c, err := startCluster(ctx, b.program, r.plan("cluster", 1))
+	c, err := b.startCluster(ctx, r.plan(1))
 	if err != nil {
 		return err
 	}
@@ -42,24 +43,24 @@ func editions(ctx context.Context, b *bench) error {
 	if _, _, err := r.deploy(ctx, c, 0); err != nil {
 		return err
 	}
-	if err := r.served(ctx, c.nodes...); err != nil {
+	if err := r.served(ctx, c.Nodes...); err != nil {
 		return err
 	}
 	if err := b.firstFiles(ctx, c, r.path("data/0.geojson")); err != nil {
 		return err
 	}
-	return errors.Join(b.repeatedDownloads(ctx, c.nodes[0]), b.pinnedPages(ctx, c.nodes[0]))
+	return errors.Join(b.repeatedDownloads(ctx, c.Nodes[0]), b.pinnedPages(ctx, c.Nodes[0]))
 }
 
 // firstFiles measures the first download in each file format, for which the node has to build the file. For comparison,
 // each round also converts the GeoJSON file `source` to a GeoPackage with ogr2ogr.
 func (b *bench) firstFiles(ctx context.Context, c *running, source string) error {
-	n := c.nodes[0]
+	n := c.Nodes[0]
 	times, ratios, peaks := map[string][]float64{}, map[string][]float64{}, map[string][]float64{}
 	formats := []string{"gpkg", "parquet"}
 	for range b.rounds {
 		converted := filepath.Join(b.scratch, "converted.gpkg")
-		if err := errors.Join(os.RemoveAll(converted), os.RemoveAll(filepath.Join(n.clusterDirectory(), "editions"))); err != nil {
+		if err := errors.Join(os.RemoveAll(converted), os.RemoveAll(filepath.Join(clusterDirectory(n), "editions"))); err != nil {
 			return err
 		}
 		begun := time.Now()
@@ -69,7 +70,7 @@ func (b *bench) firstFiles(ctx context.Context, c *running, source string) error
 		peer := time.Since(begun)
 		for _, format := range formats {
 			begun := time.Now()
-			peak, err := c.peakMemory(ctx, func() error { return download(ctx, "http://"+n.http+parcelFile+"."+format, io.Discard) })
+			peak, err := c.peakMemory(ctx, func() error { return download(ctx, "http://"+n.HTTP+parcelFile+"."+format, io.Discard) })
 			if err != nil {
 				return err
 			}
@@ -107,8 +108,8 @@ func (c *running) peakMemory(ctx context.Context, work func() error) (peak float
 }
 
 // repeatedDownloads compares how fast a node and nginx send the same file, the GeoPackage of the parcel layer.
-func (b *bench) repeatedDownloads(ctx context.Context, n *node) error {
-	own := "http://" + n.http + parcelFile + ".gpkg"
+func (b *bench) repeatedDownloads(ctx context.Context, n *harness.Node) error {
+	own := "http://" + n.HTTP + parcelFile + ".gpkg"
 	root := filepath.Join(b.scratch, "nginx")
 	if err := os.MkdirAll(root, 0o755); err != nil {
 		return err
@@ -120,11 +121,7 @@ func (b *bench) repeatedDownloads(ctx context.Context, n *node) error {
 	if err := errors.Join(download(ctx, own, file), file.Close()); err != nil {
 		return err
 	}
-	nginx, host, err := startNginx(ctx, root)
-	if err != nil {
-		return err
-	}
-	defer nginx.stop()
+	host := startNginx(b.t, root)
 	var ratios []float64
 	for range b.rounds {
 		ours, ourErr := downloadRate(ctx, own)
@@ -138,31 +135,17 @@ func (b *bench) repeatedDownloads(ctx context.Context, n *node) error {
 	return nil
 }
 
-// startNginx serves a folder with sendfile, and returns the host and port.
-func startNginx(ctx context.Context, root string) (nginx *process, host string, err error) {
-	host, err = reserveAddress()
-	if err != nil {
-		return nil, "", err
-	}
+// startNginx serves a folder with sendfile until the measurement ends, and returns its host:port.
+func startNginx(t testing.TB, root string) string {
+	host := testports.Address(t)
 	settings := fmt.Sprintf(`pid nginx.pid; error_log stderr; daemon off; master_process off; events {}
 http {
   access_log off; sendfile on; tcp_nopush on;
   client_body_temp_path body; proxy_temp_path proxy; fastcgi_temp_path fastcgi; uwsgi_temp_path uwsgi; scgi_temp_path scgi;
   server { listen %s; root %q; }
 }`, host, root)
-	file := filepath.Join(root, "nginx.conf")
-	if err := os.WriteFile(file, []byte(settings), 0o600); err != nil {
-		return nil, "", err
-	}
-	nginx = &process{name: "nginx", program: "nginx", logFile: filepath.Join(root, "nginx.log"), args: []string{"-p", root, "-c", file}}
-	if err := nginx.start(); err != nil {
-		return nil, "", err
-	}
-	err = harness.Await(ctx, readyWithin, func() error { return download(ctx, "http://"+host+"/nginx.conf", io.Discard) })
-	if err != nil {
-		nginx.stop()
-	}
-	return nginx, host, err
+	harness.StartProxy(t, host, settings, "nginx", "-p", root, "-c")
+	return host
 }
 
 // downloadRate returns how many times per second one client can download the target URL.
@@ -196,17 +179,17 @@ func download(ctx context.Context, target string, to io.Writer) error {
 }
 
 // pinnedPages compares the request rate for the second page of a layer with and without page-version.
-func (b *bench) pinnedPages(ctx context.Context, n *node) error {
+func (b *bench) pinnedPages(ctx context.Context, n *harness.Node) error {
 	const first = parcelLayer + "/items?limit=100"
-	ordinary, ordinaryErr := nextPage(ctx, "http://"+n.http+first)
-	pinned, err := nextPage(ctx, "http://"+n.http+first+"&page-version=latest")
+	ordinary, ordinaryErr := nextPage(ctx, "http://"+n.HTTP+first)
+	pinned, err := nextPage(ctx, "http://"+n.HTTP+first+"&page-version=latest")
 	if err := errors.Join(ordinaryErr, err); err != nil {
 		return err
 	}
 	var ratios []float64
 	for range b.rounds {
-		before, beforeErr := requests(ctx, 1, nil, n.http, func() string { return ordinary })
-		after, err := requests(ctx, 1, nil, n.http, func() string { return pinned })
+		before, beforeErr := requests(ctx, 1, nil, n.HTTP, func() string { return ordinary })
+		after, err := requests(ctx, 1, nil, n.HTTP, func() string { return pinned })
 		if err := errors.Join(beforeErr, err); err != nil {
 			return err
 		}

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
-	"path/filepath"
 	"strings"
 	"sync"
 	"time"
@@ -14,6 +13,7 @@ import (
 	"github.com/honua-io/honua-gitops/internal/git/scaffold"
 	"github.com/honua-io/honua-gitops/internal/platform/clock"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
+	"github.com/honua-io/honua-gitops/test/lib/harness"
 )
 
 // lookEvery returns the pause between two requests for what a node serves. Each answer costs the node about ten
@@ -35,19 +35,15 @@ func environments(counts ...int) func(context.Context, *bench) error {
 }
 
 func (b *bench) touchAll(ctx context.Context, count int) error {
-	dir := filepath.Join(b.scratch, fmt.Sprint(count))
 	var names []string
 	for i := range count {
 		names = append(names, environmentName(i))
 	}
-	repo, err := newRepositoryOf(filepath.Join(dir, "repository"), names[0], inEach(names))
+	repo, err := newRepositoryOf(b.t, names[0], inEach(names))
 	if err != nil {
 		return err
 	}
-	defer repo.close()
-	cluster, err := startCluster(ctx, b.program, plan{
-		dir: filepath.Join(dir, "cluster"), repository: repo.httpURL(), environments: names, pollSeconds: neverSeconds,
-	})
+	cluster, err := b.startCluster(ctx, plan{repository: repo.httpURL(), environments: names, pollSeconds: neverSeconds})
 	if err != nil {
 		return err
 	}
@@ -63,8 +59,8 @@ func (b *bench) touchAll(ctx context.Context, count int) error {
 		}
 		times = append(times, milliseconds(took))
 	}
-	for _, n := range cluster.nodes {
-		memory = append(memory, rssOf(n.PID))
+	for _, n := range cluster.Nodes {
+		memory = append(memory, rssOf(n.PID()))
 	}
 	name := fmt.Sprintf("environments/%d", count)
 	b.add(name+"/touched-by-one-commit", "ms", timeOfRelease(), times...)
@@ -114,7 +110,7 @@ func (c *running) touch(ctx context.Context, repo *repository, title string) (ti
 	repo.commit(title)
 	clock.Sleep(ctx, 500*time.Millisecond)
 	begun := time.Now()
-	if _, err := all.Environments().SyncEnvironment(ctx, &pb.SyncEnvironmentRequest{Environment: c.environments[0]}); err != nil {
+	if _, err := all.Environments().SyncEnvironment(ctx, &pb.SyncEnvironmentRequest{Environment: c.Environments[0]}); err != nil {
 		return 0, err
 	}
 	if _, err := c.awaitAll(ctx, before); err != nil {
@@ -138,9 +134,9 @@ func (c *running) awaitAll(ctx context.Context, after uint64) (newest uint64, er
 	ctx, cancel := context.WithTimeout(ctx, readyWithin)
 	defer cancel()
 	var waiting sync.WaitGroup
-	found, errs := make([]uint64, len(c.nodes)), make([]error, len(c.nodes))
-	for i, n := range c.nodes {
-		waiting.Go(func() { found[i], errs[i] = n.awaitNewer(ctx, len(c.environments), after) })
+	found, errs := make([]uint64, len(c.Nodes)), make([]error, len(c.Nodes))
+	for i, n := range c.Nodes {
+		waiting.Go(func() { found[i], errs[i] = awaitNewer(ctx, n, len(c.Environments), after) })
 	}
 	waiting.Wait()
 	for _, index := range found {
@@ -149,21 +145,21 @@ func (c *running) awaitAll(ctx context.Context, after uint64) (newest uint64, er
 	return newest, errors.Join(errs...)
 }
 
-func (n *node) awaitNewer(ctx context.Context, count int, after uint64) (uint64, error) {
+func awaitNewer(ctx context.Context, n *harness.Node, count int, after uint64) (uint64, error) {
 	for {
-		newer, newest, err := n.newer(ctx, after)
+		newer, newest, err := countNewer(ctx, n, after)
 		if err == nil && newer == count {
 			return newest, nil
 		}
 		if !clock.Sleep(ctx, lookEvery(count)) {
-			return 0, fmt.Errorf("%s serves %d of %d environments: %w", n.id, newer, count, errors.Join(err, ctx.Err()))
+			return 0, fmt.Errorf("%s serves %d of %d environments: %w", n.ID, newer, count, errors.Join(err, ctx.Err()))
 		}
 	}
 }
 
-// newer returns for how many environments a node serves an activation index above after.
-func (n *node) newer(ctx context.Context, after uint64) (count int, newest uint64, err error) {
-	request, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+n.http+"/health/ready", nil)
+// countNewer returns for how many environments a node serves an activation index above after.
+func countNewer(ctx context.Context, n *harness.Node, after uint64) (count int, newest uint64, err error) {
+	request, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+n.HTTP+"/health/ready", nil)
 	if err != nil {
 		return 0, 0, err
 	}
@@ -205,7 +201,7 @@ func (c *running) awaitCompleted(ctx context.Context) error {
 		if under == 0 {
 			return nil
 		}
-		if !clock.Sleep(ctx, lookEvery(len(c.environments))) {
+		if !clock.Sleep(ctx, lookEvery(len(c.Environments))) {
 			return fmt.Errorf("%d deployments are under way: %w", under, ctx.Err())
 		}
 	}

@@ -17,6 +17,7 @@ import (
 	"google.golang.org/protobuf/types/known/emptypb"
 
 	"github.com/honua-io/honua-gitops/internal/platform/clock"
+	"github.com/honua-io/honua-gitops/test/lib/harness"
 )
 
 const etcdProgram = "etcd"
@@ -29,24 +30,22 @@ type etcdCluster struct {
 }
 
 type etcdNode struct {
-	process
-	clients string
-	conn    *grpc.ClientConn
+	*harness.Node
+	conn *grpc.ClientConn
 }
 
 // besideEtcd measures a cluster and etcd in turns, if etcd is installed: idle, and with many and few writers.
 func besideEtcd(ctx context.Context, b *bench) error {
-	program, err := exec.LookPath(etcdProgram)
-	if err != nil {
+	if _, err := exec.LookPath(etcdProgram); err != nil {
 		fmt.Fprintln(os.Stderr, "  there is no etcd on the PATH, so nothing is compared with it")
 		return nil
 	}
-	cluster, end, err := manyEnvironmentsCluster(ctx, b)
+	cluster, err := manyEnvironmentsCluster(ctx, b)
 	if err != nil {
 		return err
 	}
-	defer end()
-	peer, err := startEtcd(ctx, program, b.scratch)
+	defer cluster.stop()
+	peer, err := b.startEtcd(ctx)
 	if err != nil {
 		return err
 	}
@@ -80,7 +79,7 @@ func (b *bench) writesBeside(ctx context.Context, cluster *running, peer *etcdCl
 	if err != nil {
 		return err
 	}
-	at := slices.Index(cluster.nodes, leader)
+	at := slices.Index(cluster.Nodes, leader)
 	first, err := peer.leader(ctx)
 	if err != nil {
 		return err
@@ -115,42 +114,33 @@ func (b *bench) writesBeside(ctx context.Context, cluster *running, peer *etcdCl
 	return nil
 }
 
-func startEtcd(ctx context.Context, program, dir string) (*etcdCluster, error) {
-	c := &etcdCluster{patience: attempt}
-	var members, peers []string
-	for i := range nodeCount {
-		address, err := reserveAddress()
-		if err != nil {
-			return nil, err
-		}
-		peers = append(peers, "http://"+address)
-		members = append(members, fmt.Sprintf("etcd%d=%s", i+1, peers[i]))
-	}
-	for i, peer := range peers {
-		n := &etcdNode{}
-		var err error
-		n.clients, err = reserveAddress()
-		if err != nil {
-			return nil, err
-		}
-		name := fmt.Sprintf("etcd%d", i+1)
-		n.process = process{name: name, program: program, logFile: filepath.Join(dir, name+".log"), args: []string{
-			"--name", name, "--data-dir", filepath.Join(dir, name), "--log-level", "error",
-			"--listen-client-urls", "http://" + n.clients, "--advertise-client-urls", "http://" + n.clients,
-			"--listen-peer-urls", peer, "--initial-advertise-peer-urls", peer,
+// startEtcd runs etcd in place of Honua on the nodes of a cluster, and waits until it accepts a write.
+func (b *bench) startEtcd(ctx context.Context) (*etcdCluster, error) {
+	var members []string
+	launch := func(n *harness.Node, _ *exec.Cmd) *exec.Cmd {
+		command := exec.Command(etcdProgram,
+			"--name", n.ID, "--data-dir", filepath.Join(n.Dir, "etcd"), "--log-level", "error",
+			"--listen-client-urls", "http://"+n.GRPC, "--advertise-client-urls", "http://"+n.GRPC,
+			"--listen-peer-urls", "http://"+n.Raft, "--initial-advertise-peer-urls", "http://"+n.Raft,
 			"--initial-cluster", strings.Join(members, ","),
-		}}
-		n.conn, err = grpc.NewClient("passthrough:///"+n.clients, grpc.WithTransportCredentials(insecure.NewCredentials()))
+		)
+		if b.launch != nil {
+			return b.launch(n, command)
+		}
+		return command
+	}
+	nodes := harness.Start(b.t, harness.Options{Idle: true, Nodes: nodeCount, Program: etcdProgram, Launch: launch}).Nodes
+	for _, n := range nodes {
+		members = append(members, n.ID+"=http://"+n.Raft)
+	}
+	c := &etcdCluster{patience: attempt}
+	for _, n := range nodes {
+		conn, err := dialEtcd(n)
 		if err != nil {
 			return nil, err
 		}
-		c.nodes = append(c.nodes, n)
-	}
-	for _, n := range c.nodes {
-		if err := n.start(); err != nil {
-			c.stop()
-			return nil, err
-		}
+		c.nodes = append(c.nodes, &etcdNode{n, conn})
+		n.Start()
 	}
 	if err := c.write(ctx); err != nil {
 		c.stop()
@@ -159,16 +149,21 @@ func startEtcd(ctx context.Context, program, dir string) (*etcdCluster, error) {
 	return c, nil
 }
 
+// dialEtcd returns a new connection with gRPC's default settings.
+func dialEtcd(n *harness.Node) (*grpc.ClientConn, error) {
+	return grpc.NewClient("passthrough:///"+n.GRPC, grpc.WithTransportCredentials(insecure.NewCredentials()))
+}
+
 func (c *etcdCluster) stop() {
 	for _, n := range c.nodes {
 		_ = n.conn.Close()
-		n.stop()
+		stopNodes(n.Node)
 	}
 }
 
 func (c *etcdCluster) pids() (pids []int) {
 	for _, n := range c.nodes {
-		pids = append(pids, n.PID)
+		pids = append(pids, n.PID())
 	}
 	return pids
 }
@@ -219,7 +214,7 @@ func (n *etcdNode) responds(ctx context.Context) bool {
 func (n *etcdNode) hammer(ctx context.Context, clients int) (perSecond float64, err error) {
 	conns := make([]*grpc.ClientConn, clients)
 	for i := range conns {
-		conns[i], err = grpc.NewClient("passthrough:///"+n.clients, grpc.WithTransportCredentials(insecure.NewCredentials()))
+		conns[i], err = dialEtcd(n.Node)
 		if err != nil {
 			return 0, err
 		}

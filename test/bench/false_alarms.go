@@ -2,14 +2,13 @@ package main
 
 import (
 	"context"
-	"errors"
 	"net/http"
-	"os"
 	"strings"
 	"sync"
 	"time"
 
 	"github.com/honua-io/honua-gitops/internal/platform/clock"
+	"github.com/honua-io/honua-gitops/test/lib/harness"
 	"github.com/honua-io/honua-gitops/test/lib/logtext"
 )
 
@@ -30,45 +29,36 @@ func (b *bench) addFalseAlarms(name string, alarms falseAlarms) {
 
 // countDuring adds the false alarms that a cluster raises while run is running.
 func (a *falseAlarms) countDuring(ctx context.Context, c *running, run func() error) error {
-	before, err := c.skippedVoters()
-	if err != nil {
-		return err
-	}
+	before := skippedVoters(c.Nodes)
 	probing, stop := context.WithCancel(ctx)
 	var probes sync.WaitGroup
 	probes.Go(func() {
 		for clock.Sleep(probing, probeInterval) {
-			for _, n := range c.nodes {
-				if !n.passesProbe(ctx) {
+			for _, n := range c.Nodes {
+				if !passesProbe(ctx, n) {
 					a.failedProbes++
 				}
 			}
 		}
 	})
-	runErr := run()
+	err := run()
 	stop()
 	probes.Wait()
-	after, err := c.skippedVoters()
-	a.skippedVoters += float64(after - before)
-	return errors.Join(runErr, err)
+	a.skippedVoters += float64(skippedVoters(c.Nodes) - before)
+	return err
 }
 
-func (n *node) passesProbe(ctx context.Context) bool {
+func passesProbe(ctx context.Context, n *harness.Node) bool {
 	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
 	defer cancel()
-	status, err := get(ctx, "http://"+n.http+"/health/ready")
+	status, err := get(ctx, "http://"+n.HTTP+"/health/ready")
 	return err == nil && status == http.StatusOK
 }
 
-// skippedVoters returns how often the cluster's leaders have skipped a node so far.
-func (c *running) skippedVoters() (int, error) {
-	count := 0
-	for _, n := range c.nodes {
-		log, err := os.ReadFile(n.logFile)
-		if err != nil {
-			return 0, err
-		}
-		count += strings.Count(string(log), logtext.NodeSkipped)
+// skippedVoters returns how often these nodes have skipped a voter so far, as leaders.
+func skippedVoters(nodes []*harness.Node) (count int) {
+	for _, n := range nodes {
+		count += strings.Count(n.Log(), logtext.NodeSkipped)
 	}
-	return count, nil
+	return count
 }

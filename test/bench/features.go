@@ -31,15 +31,15 @@ type asking struct {
 
 // features requests features from one node over several connections, as fast as the node answers.
 func features(ctx context.Context, b *bench) error {
-	cluster, end, err := b.small(ctx, neverSeconds)
+	cluster, err := b.small(ctx, neverSeconds)
 	if err != nil {
 		return err
 	}
-	defer end()
+	defer cluster.stop()
 	if err := grow(ctx, cluster, featureCount); err != nil {
 		return err
 	}
-	return b.ask(ctx, map[string]int{"node": cluster.nodes[0].PID}, cluster.nodes[0].http, []asking{
+	return b.ask(ctx, map[string]int{"node": cluster.Nodes[0].PID()}, cluster.Nodes[0].HTTP, []asking{
 		{"features/collections", func() string { return collectionsPath }},
 		{"features/items-10", randomPage(itemsPath, area{120, 60, 500}, 10)},
 		{"features/items-1000", randomPage(itemsPath, area{120, 60, 500}, 1000)},
@@ -98,10 +98,10 @@ func grow(ctx context.Context, cluster *running, count int) error {
 			i, rand.Float64()*360-180, rand.Float64()*180-90, i, rand.IntN(10_000_000), i%200)
 	}
 	text.WriteString("]}")
-	if err := os.WriteFile(filepath.Join(cluster.dataDirectory(), scaffold.CitiesFile), []byte(text.String()), 0o600); err != nil {
+	if err := os.WriteFile(filepath.Join(cluster.DataDirectory(), scaffold.CitiesFile), []byte(text.String()), 0o600); err != nil {
 		return err
 	}
-	return errors.Join(cluster.start(), cluster.awaitReady(ctx), cluster.awaitHealthy(ctx))
+	return cluster.startHealthy(ctx)
 }
 
 // answered has the results for one kind of request.

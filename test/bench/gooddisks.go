@@ -4,8 +4,6 @@ import (
 	"context"
 	"fmt"
 	"os/exec"
-	"path/filepath"
-	"syscall"
 	"time"
 
 	"github.com/honua-io/honua-gitops/test/compat/released"
@@ -20,21 +18,20 @@ func goodDisks(ctx context.Context, b *bench) error {
 	if err := b.writesBesideRelease(ctx); err != nil {
 		return err
 	}
-	etcd, err := exec.LookPath(etcdProgram)
+	if _, err := exec.LookPath(etcdProgram); err != nil {
+		return err
+	}
+	cluster, err := b.small(ctx, defaultPollSeconds)
 	if err != nil {
 		return err
 	}
-	cluster, end, err := b.small(ctx, defaultPollSeconds)
+	defer cluster.stop()
+	old, err := b.smallRelease(ctx, defaultPollSeconds)
 	if err != nil {
 		return err
 	}
-	defer end()
-	old, endOld, err := b.smallRelease(ctx, released.Newest, defaultPollSeconds)
-	if err != nil {
-		return err
-	}
-	defer endOld()
-	peer, err := startEtcd(ctx, etcd, b.scratch)
+	defer old.stop()
+	peer, err := b.startEtcd(ctx)
 	if err != nil {
 		return err
 	}
@@ -65,7 +62,7 @@ func (b *bench) killLeaders(ctx context.Context, clusters [2]*running, peer *etc
 				fast++
 			}
 		}
-		other, err := peer.loseLeader(ctx, syscall.SIGKILL)
+		other, err := peer.loseLeader(ctx, killed())
 		if err != nil {
 			return err
 		}
@@ -87,13 +84,13 @@ func (b *bench) freezeLeaders(ctx context.Context, clusters [2]*running, peer *e
 	var others []float64
 	for round := range b.rounds {
 		for side, cluster := range clusters {
-			took, err := loseLeader(ctx, cluster, round, syscall.SIGSTOP)
+			took, err := loseLeader(ctx, cluster, round, frozen())
 			if err != nil {
 				return err
 			}
 			times[side] = append(times[side], milliseconds(took))
 		}
-		other, err := peer.loseLeader(ctx, syscall.SIGSTOP)
+		other, err := peer.loseLeader(ctx, frozen())
 		if err != nil {
 			return err
 		}
@@ -137,13 +134,11 @@ func (b *bench) writesBesideRelease(ctx context.Context) error {
 	}
 	var clusters [2]*running
 	for side, build := range []*bench{b, earlier} {
-		own := *build
-		own.scratch = filepath.Join(build.scratch, "writes")
-		cluster, end, err := manyEnvironmentsCluster(ctx, &own)
+		cluster, err := manyEnvironmentsCluster(ctx, build)
 		if err != nil {
 			return err
 		}
-		defer end() //nolint:revive // both are used until the function ends
+		defer cluster.stop() //nolint:revive // both are used until the function ends
 		clusters[side] = cluster
 	}
 	for _, clients := range []int{1, manyClients} {

@@ -11,11 +11,11 @@ import (
 
 // graceful stops leaders with SIGTERM while one client writes without a pause.
 func graceful(ctx context.Context, b *bench) error {
-	cluster, end, err := b.small(ctx, neverSeconds)
+	cluster, err := b.small(ctx, neverSeconds)
 	if err != nil {
 		return err
 	}
-	defer end()
+	defer cluster.stop()
 	var gaps, usual []float64
 	for round := range b.rounds {
 		longest, typical, err := stopLeader(ctx, cluster, round)
@@ -58,8 +58,7 @@ func stopLeader(ctx context.Context, cluster *running, round int) (during, befor
 	}()
 	clock.Sleep(ctx, time.Second)
 	begun := time.Now()
-	err = leader.signal(syscall.SIGTERM)
-	<-leader.Ended()
+	err = leader.End(syscall.SIGTERM)
 	clock.Sleep(ctx, 500*time.Millisecond)
 	stop()
 	accepted := <-times
@@ -69,7 +68,8 @@ func stopLeader(ctx context.Context, cluster *running, round int) (during, befor
 	default:
 	}
 	before, during = longestGap(accepted, func(at time.Time) bool { return at.Before(begun) }), longestGap(accepted, begun.Before)
-	return during, before, errors.Join(err, leader.start(), leader.awaitReady(ctx), cluster.awaitHealthy(ctx))
+	leader.Start()
+	return during, before, errors.Join(err, awaitReady(ctx, leader), cluster.awaitHealthy(ctx))
 }
 
 // longestGap returns the longest time between two consecutive writes. It only looks at pairs whose second write of selects.

@@ -35,10 +35,10 @@ func (b *bench) lived(ctx context.Context, environments int) error {
 	name := fmt.Sprintf("history/%d-deployments", environments*deploymentsOfEach)
 	s := &seed{
 		environments: environments, deployments: deploymentsOfEach, contents: 4, contentBytes: 20_000,
-		cluster: filepath.Join(b.scratch, name, "cluster"), missing: filepath.Join(b.scratch, "no-such-repository"),
+		missing: filepath.Join(b.scratch, "no-such-repository"),
 	}
 	begun := time.Now()
-	cluster, err := s.plant(b.program)
+	cluster, err := s.plant(b)
 	if err != nil {
 		return err
 	}
@@ -47,7 +47,7 @@ func (b *bench) lived(ctx context.Context, environments int) error {
 		return err
 	}
 	defer cluster.stop()
-	if err := errors.Join(cluster.start(), cluster.awaitReady(ctx), cluster.awaitHealthy(ctx)); err != nil {
+	if err := cluster.startHealthy(ctx); err != nil {
 		return err
 	}
 	whole, healthy, err := restarts(ctx, cluster, b.rounds)
@@ -55,8 +55,8 @@ func (b *bench) lived(ctx context.Context, environments int) error {
 		return err
 	}
 	var memory, peak []float64
-	for _, n := range cluster.nodes {
-		memory, peak = append(memory, rssOf(n.PID)), append(peak, peakRSS(n.PID))
+	for _, n := range cluster.Nodes {
+		memory, peak = append(memory, rssOf(n.PID())), append(peak, peakRSS(n.PID()))
 	}
 	b.add(name+"/restart/stop-to-ready", "ms", timeOfRelease(), whole...)
 	b.add(name+"/restart/start-to-healthy", "ms", goal{}, healthy...)
@@ -164,7 +164,8 @@ func restarts(ctx context.Context, cluster *running, rounds int) (stopToReady, s
 		begun := time.Now()
 		cluster.stop()
 		started := time.Now()
-		if err := errors.Join(cluster.start(), cluster.awaitReady(ctx)); err != nil {
+		cluster.start()
+		if err := cluster.awaitReady(ctx); err != nil {
 			return nil, nil, err
 		}
 		stopToReady = append(stopToReady, milliseconds(time.Since(begun)))

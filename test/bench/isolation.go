@@ -34,11 +34,9 @@ const (
 // while another environment deploys a large file. Each round deploys one version of that file; all but the first are also
 // compared.
 func isolation(ctx context.Context, b *bench) error {
-	var host stage
-	defer host.end()
-	repo := gitserver.NewRepo(&host, filepath.Join(b.scratch, "repository", "config.git"))
-	gitserver.Git(&host, repo.Dir, "config", "uploadpack.allowFilter", "true")
-	gitserver.Git(&host, repo.Dir, "config", "uploadpack.allowAnySHA1InWant", "true")
+	repo := gitserver.NewRepo(b.t, filepath.Join(b.scratch, "repository", "config.git"))
+	gitserver.Git(b.t, repo.Dir, "config", "uploadpack.allowFilter", "true")
+	gitserver.Git(b.t, repo.Dir, "config", "uploadpack.allowAnySHA1InWant", "true")
 	var blobs []string
 	for version := range b.rounds {
 		path := filepath.Join(b.scratch, "parcels.geojson")
@@ -46,13 +44,13 @@ func isolation(ctx context.Context, b *bench) error {
 			return err
 		}
 		// The threshold puts the file into a pack, as a Git host has done before anybody asks.
-		blob := gitserver.Git(&host, repo.Dir, "-c", "core.bigFileThreshold=1", "-c", "pack.compression=1", "hash-object", "-w", path)
+		blob := gitserver.Git(b.t, repo.Dir, "-c", "core.bigFileThreshold=1", "-c", "pack.compression=1", "hash-object", "-w", path)
 		blobs = append(blobs, strings.TrimSpace(blob))
 		if err := os.Remove(path); err != nil {
 			return err
 		}
 	}
-	overHTTP := gitserver.New(&host, filepath.Dir(repo.Dir)).URL + "/config.git"
+	overHTTP := gitserver.New(b.t, filepath.Dir(repo.Dir)).URL + "/config.git"
 	if err := isolationOver(ctx, b, "http", overHTTP, repo, blobs); err != nil {
 		return err
 	}
@@ -63,10 +61,9 @@ func isolation(ctx context.Context, b *bench) error {
 func isolationOver(ctx context.Context, b *bench, transport, url string, repo *gitserver.Repo, blobs []string) error {
 	r := &isolationRun{repo: repo}
 	r.commit()
-	dir := filepath.Join(b.scratch, transport)
 	var err error
-	r.cluster, err = startCluster(ctx, b.program, plan{
-		dir: dir, repository: url, environments: []string{bulkEnvironment, urgentEnvironment}, pollSeconds: neverSeconds,
+	r.cluster, err = b.startCluster(ctx, plan{
+		repository: url, environments: []string{bulkEnvironment, urgentEnvironment}, pollSeconds: neverSeconds,
 		policy: section{"AfterRollback": "auto", "MinimumRiskLevelForApproval": "Critical"},
 	})
 	if err != nil {
@@ -214,8 +211,8 @@ func (r *isolationRun) sampleDuring(ctx context.Context, blob string) (all []tim
 
 // awaitCaughtUp waits until every node serves the large file, so that the next idle samples are idle.
 func (r *isolationRun) awaitCaughtUp(ctx context.Context, digest string) error {
-	for _, n := range r.cluster.nodes {
-		if err := n.awaitResponse(ctx, "/ogc/collections", func(r harness.Response) bool { return r.Digest() == digest }); err != nil {
+	for _, n := range r.cluster.Nodes {
+		if err := awaitResponse(ctx, n, "/ogc/collections", func(r harness.Response) bool { return r.Digest() == digest }); err != nil {
 			return err
 		}
 	}
@@ -270,9 +267,9 @@ func (r *isolationRun) timeSwitch(ctx context.Context, action string, version in
 	if err := request(); err != nil {
 		return timing{}, "", err
 	}
-	for _, n := range r.cluster.nodes {
+	for _, n := range r.cluster.Nodes {
 		path := fmt.Sprintf("/environments/%s/ogc/collections/closures/items/%d", urgentEnvironment, markerID(version))
-		if err := n.awaitServed(ctx, path); err != nil {
+		if err := awaitServed(ctx, n, path); err != nil {
 			return timing{}, "", err
 		}
 	}

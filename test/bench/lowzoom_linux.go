@@ -16,6 +16,7 @@ import (
 	"github.com/honua-io/honua-gitops/internal/git/scaffold"
 	"github.com/honua-io/honua-gitops/internal/platform/clock"
 	"github.com/honua-io/honua-gitops/test/compat/released"
+	"github.com/honua-io/honua-gitops/test/lib/harness"
 	"github.com/honua-io/honua-gitops/test/lib/postgres"
 	towns "github.com/honua-io/honua-gitops/test/lib/tiles"
 )
@@ -52,7 +53,7 @@ type lowZoomRun struct {
 
 	server *postgres.Server
 	admin  *pgx.Conn
-	nodes  [2]*node
+	nodes  [2]*harness.Node
 }
 
 // tileCost is what one uncached tile takes. Times are in milliseconds.
@@ -78,24 +79,24 @@ func lowZoom(ctx context.Context, b *bench) (err error) {
 	if err := r.createTables(ctx); err != nil {
 		return err
 	}
-	repo, err := newRepositoryOf(filepath.Join(b.scratch, "repository"), "development", r.configuration)
+	repo, err := newRepositoryOf(b.t, "development", r.configuration)
 	if err != nil {
 		return err
 	}
-	defer repo.close()
 	for i, program := range []string{filepath.Join(folder, "honua"), b.program} {
-		dir := filepath.Join(b.scratch, strconv.Itoa(i))
-		if err := writeLowZoomFiles(ctx, filepath.Join(dir, "data")); err != nil {
+		data := b.t.TempDir()
+		if err := writeLowZoomFiles(ctx, data); err != nil {
 			return err
 		}
-		cluster, err := startCluster(ctx, program, plan{
-			dir: dir, repository: repo.fileURL(), nodes: 1, environments: []string{"development"}, pollSeconds: neverSeconds,
+		cluster, err := b.withProgram(program).startCluster(ctx, plan{
+			repository: repo.fileURL(), nodes: 1, environments: []string{"development"}, pollSeconds: neverSeconds,
+			registry: section{"DataDirectory": data},
 		})
 		if err != nil {
 			return err
 		}
 		defer cluster.stop() //nolint:revive // both run until the end
-		r.nodes[i] = cluster.nodes[0]
+		r.nodes[i] = cluster.Nodes[0]
 	}
 	clock.Sleep(ctx, settled)
 	for _, zoom := range []int{10, 14} { // merged, and each on its own
@@ -128,9 +129,6 @@ func (r *lowZoomRun) createTables(ctx context.Context) error {
 }
 
 func writeLowZoomFiles(ctx context.Context, dir string) error {
-	if err := os.MkdirAll(dir, 0o700); err != nil {
-		return err
-	}
 	export := exec.CommandContext(ctx, "ogr2ogr", filepath.Join(dir, "countries.geojson"), towns.WorldMap,
 		"-lco", "COORDINATE_PRECISION=7", "-sql", "SELECT geom, name AS name FROM countries")
 	if output, err := export.CombinedOutput(); err != nil {
@@ -155,9 +153,9 @@ func (r *lowZoomRun) configuration() ([]scaffold.File, error) {
 }
 
 // costOf measures an action of a node, or of the database alone.
-func (r *lowZoomRun) costOf(n *node, action func() error) (tileCost, error) {
-	processes := map[string]int{"node": n.PID, "database": r.server.PID()}
-	readBefore, err := bytesRead(n.PID)
+func (r *lowZoomRun) costOf(n *harness.Node, action func() error) (tileCost, error) {
+	processes := map[string]int{"node": n.PID(), "database": r.server.PID()}
+	readBefore, err := bytesRead(n.PID())
 	if err != nil {
 		return tileCost{}, err
 	}
@@ -168,7 +166,7 @@ func (r *lowZoomRun) costOf(n *node, action func() error) (tileCost, error) {
 	}
 	took := time.Since(begun)
 	after := spent(processes)
-	read, err := bytesRead(n.PID)
+	read, err := bytesRead(n.PID())
 	return tileCost{
 		time: milliseconds(took), bytes: read - readBefore,
 		nodeCPU: milliseconds(after["node"] - before["node"]), databaseCPU: milliseconds(after["database"] - before["database"]),
@@ -179,7 +177,7 @@ func (r *lowZoomRun) costOf(n *node, action func() error) (tileCost, error) {
 func (r *lowZoomRun) fetch(ctx context.Context, layer string, zoom, row, column int, query string) (old, now tileCost, err error) {
 	var costs [2]tileCost
 	for i, n := range r.nodes {
-		url := fmt.Sprintf("http://%s%s/%s/tiles/WebMercatorQuad/%d/%d/%d%s", n.http, collectionsPath, layer, zoom, row, column, query)
+		url := fmt.Sprintf("http://%s%s/%s/tiles/WebMercatorQuad/%d/%d/%d%s", n.HTTP, collectionsPath, layer, zoom, row, column, query)
 		costs[i], err = r.costOf(n, func() error {
 			_, err := transferred(ctx, url)
 			return err

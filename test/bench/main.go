@@ -7,13 +7,16 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"os/exec"
 	"os/signal"
 	"path/filepath"
 	"regexp"
 	"syscall"
+	"testing"
 	"text/tabwriter"
 
 	"github.com/honua-io/honua-gitops/test/compat/released"
+	"github.com/honua-io/honua-gitops/test/lib/harness"
 )
 
 // partitionCommand is the first argument of the child process of partition.
@@ -116,8 +119,27 @@ type bench struct {
 	dedicatedDatabase bool
 	// program is the honua binary.
 	program string
+	// launch, if set, changes the command that starts a node of Honua or etcd.
+	launch func(*harness.Node, *exec.Cmd) *exec.Cmd
 	// scratch is a temporary folder for this measurement.
 	scratch string
+	// t is the harness's stand-in for a test. It stops the measurement's clusters and servers when that ends.
+	t testing.TB
+}
+
+// runIn runs work with a copy of b whose files are in dir. Afterwards it stops the clusters and servers that work started.
+func (b *bench) runIn(ctx context.Context, dir string, work func(context.Context, *bench) error) error {
+	if err := os.MkdirAll(dir, 0o700); err != nil {
+		return err
+	}
+	return harness.Outside(ctx, dir, func(t testing.TB) {
+		own := *b
+		own.scratch = dir
+		own.t = t
+		if err := work(ctx, &own); err != nil {
+			t.Fatal(err)
+		}
+	})
 }
 
 func main() {
@@ -204,7 +226,7 @@ func measure(ctx context.Context, args []string) error {
 		if !matching.MatchString(m.name) || ctx.Err() != nil {
 			continue
 		}
-		b := &bench{results: &results{}, rounds: m.rounds, environments: *environments, program: *program, scratch: filepath.Join(scratch, m.name)}
+		b := &bench{results: &results{}, rounds: m.rounds, environments: *environments, program: *program}
 		b.importMegabytes = *importMegabytes
 		b.parcelMegabytes = *parcelMegabytes
 		b.bulkMegabytes = *bulkMegabytes
@@ -217,7 +239,7 @@ func measure(ctx context.Context, args []string) error {
 			b.rounds = *rounds
 		}
 		fmt.Fprintf(os.Stderr, "%s: %s\n", m.name, m.about)
-		if problem := m.runAndRecord(ctx, b, report); problem != nil {
+		if problem := m.runAndRecord(ctx, b, filepath.Join(scratch, m.name), report); problem != nil {
 			err = errors.Join(err, fmt.Errorf("%s: %w", m.name, problem))
 			fmt.Fprintln(os.Stderr, "bench:", m.name, problem)
 		}
@@ -226,10 +248,10 @@ func measure(ctx context.Context, args []string) error {
 }
 
 // runAndRecord measures this build, and then the last release if a verdict depends on it.
-func (m measurement) runAndRecord(ctx context.Context, b *bench, to *report) error {
+func (m measurement) runAndRecord(ctx context.Context, b *bench, dir string, to *report) error {
 	var release results
 	defer func() { to.record(*b.results, release) }()
-	if err := m.run(ctx, b); err != nil || !b.needRelease() {
+	if err := b.runIn(ctx, dir, m.run); err != nil || !b.needRelease() {
 		return err
 	}
 	earlier, err := b.withRelease(released.Newest)
@@ -237,9 +259,8 @@ func (m measurement) runAndRecord(ctx context.Context, b *bench, to *report) err
 		return err
 	}
 	earlier.results = &release
-	earlier.scratch = b.scratch + "-" + lastRelease
 	fmt.Fprintf(os.Stderr, "%s: the same with %s\n", m.name, lastRelease)
-	return m.run(ctx, earlier)
+	return earlier.runIn(ctx, dir+"-"+lastRelease, m.run)
 }
 
 func listMeasurements(w io.Writer) error {

@@ -5,17 +5,17 @@ import (
 	"errors"
 
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
-	"github.com/honua-io/honua-gitops/test/compat/released"
+	"github.com/honua-io/honua-gitops/test/lib/harness"
 )
 
 // mixedReleases counts elections during an upgrade: under a leader of this build whose followers both run the last
 // release, and the other way round.
 func mixedReleases(ctx context.Context, b *bench) error {
-	cluster, end, err := b.smallRelease(ctx, released.Newest, defaultPollSeconds)
+	cluster, err := b.smallRelease(ctx, defaultPollSeconds)
 	if err != nil {
 		return err
 	}
-	defer end()
+	defer cluster.stop()
 	all, err := cluster.client(0)
 	if err != nil {
 		return err
@@ -23,17 +23,18 @@ func mixedReleases(ctx context.Context, b *bench) error {
 	defer all.Close()
 	for _, step := range []struct {
 		name             string
-		upgraded, leader *node
+		upgraded, leader *harness.Node
 	}{
-		{thisBuild, cluster.nodes[0], cluster.nodes[0]},
-		{lastRelease, cluster.nodes[1], cluster.nodes[2]},
+		{thisBuild, cluster.Nodes[0], cluster.Nodes[0]},
+		{lastRelease, cluster.Nodes[1], cluster.Nodes[2]},
 	} {
-		step.upgraded.stop()
-		step.upgraded.program = b.program
-		if err := errors.Join(step.upgraded.start(), cluster.awaitReady(ctx), cluster.awaitHealthy(ctx)); err != nil {
+		stopNodes(step.upgraded)
+		step.upgraded.Use(b.program)
+		step.upgraded.Start()
+		if err := errors.Join(cluster.awaitReady(ctx), cluster.awaitHealthy(ctx)); err != nil {
 			return err
 		}
-		if _, err := all.Cluster().TransferLeadership(ctx, &pb.TransferLeadershipRequest{Id: step.leader.id}); err != nil {
+		if _, err := all.Cluster().TransferLeadership(ctx, &pb.TransferLeadershipRequest{Id: step.leader.ID}); err != nil {
 			return err
 		}
 		var changes []float64

@@ -11,7 +11,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strconv"
+	"testing"
 	"time"
 
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
@@ -34,18 +34,16 @@ func nightly(ctx context.Context, b *bench) error {
 }
 
 func firstDeployments(ctx context.Context, b *bench, versions int) (took []float64, err error) {
-	dir := filepath.Join(b.scratch, strconv.Itoa(versions))
-	repo, err := newRepository(filepath.Join(dir, "repository"), "development")
+	repo, err := newRepository(b.t, "development")
 	if err != nil {
 		return nil, err
 	}
-	defer repo.close()
 	export := newNightlyExport(repo)
-	if err := export.writeHistory(versions); err != nil {
+	if err := export.writeHistory(b.t, versions); err != nil {
 		return nil, err
 	}
-	cluster, err := startCluster(ctx, b.program, plan{
-		dir: filepath.Join(dir, "cluster"), repository: repo.httpURL(), environments: []string{"development"}, pollSeconds: neverSeconds,
+	cluster, err := b.startCluster(ctx, plan{
+		repository: repo.httpURL(), environments: []string{"development"}, pollSeconds: neverSeconds,
 	})
 	if err != nil {
 		return nil, err
@@ -57,8 +55,8 @@ func firstDeployments(ctx context.Context, b *bench, versions int) (took []float
 	}
 	defer all.Close()
 	for night := versions; night < versions+b.rounds; night++ {
-		for _, n := range cluster.nodes {
-			if err := os.RemoveAll(filepath.Join(n.clusterDirectory(), "mirror")); err != nil {
+		for _, n := range cluster.Nodes {
+			if err := os.RemoveAll(filepath.Join(clusterDirectory(n), "mirror")); err != nil {
 				return nil, err
 			}
 		}
@@ -70,8 +68,8 @@ func firstDeployments(ctx context.Context, b *bench, versions int) (took []float
 		if _, err := all.Environments().SyncEnvironment(ctx, &pb.SyncEnvironmentRequest{Environment: "development"}); err != nil {
 			return nil, err
 		}
-		for _, n := range cluster.nodes {
-			if err := n.awaitServed(ctx, fmt.Sprintf("/ogc/collections/places/items/%d", firstNightID+night)); err != nil {
+		for _, n := range cluster.Nodes {
+			if err := awaitServed(ctx, n, fmt.Sprintf("/ogc/collections/places/items/%d", firstNightID+night)); err != nil {
 				return nil, err
 			}
 		}
@@ -118,7 +116,7 @@ func (e nightlyExport) commit(blob string) {
 }
 
 // writeHistory stores the versions as Git's garbage collection leaves them: one whole, and the others as deltas.
-func (e nightlyExport) writeHistory(versions int) error {
+func (e nightlyExport) writeHistory(t testing.TB, versions int) error {
 	pack, first, same := gitserver.NewPack(), e.version(0), len(e.unchanged)
 	base := pack.Next()
 	pack.Whole("blob", first)
@@ -148,8 +146,8 @@ func (e nightlyExport) writeHistory(versions int) error {
 	if err := os.WriteFile(file, pack.Bytes(), 0o600); err != nil {
 		return err
 	}
-	gitserver.Git(e.stage, e.repo.Dir, "index-pack", file)
-	gitserver.Git(e.stage, e.repo.Dir, "repack", "-dq")
-	gitserver.Git(e.stage, e.repo.Dir, "config", "uploadpack.allowFilter", "true")
+	gitserver.Git(t, e.repo.Dir, "index-pack", file)
+	gitserver.Git(t, e.repo.Dir, "repack", "-dq")
+	gitserver.Git(t, e.repo.Dir, "config", "uploadpack.allowFilter", "true")
 	return nil
 }

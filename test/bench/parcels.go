@@ -7,35 +7,39 @@ import (
 	"fmt"
 	"math"
 	"math/rand/v2"
+	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
-	"sync"
 	"time"
 
 	"github.com/honua-io/honua-gitops/internal/platform/clock"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 	"github.com/honua-io/honua-gitops/test/lib/gitserver"
+	"github.com/honua-io/honua-gitops/test/lib/harness"
+	"github.com/honua-io/honua-gitops/test/lib/testports"
 )
 
 // parcelRepository has large files, each of which is a layer. They are committed with git, and never whole in memory.
 type parcelRepository struct {
 	dir, url string
 	bytes    int
-	stage    stage
+	// listener is that of the Git server.
+	listener net.Listener
 	// edits counts the versions of each file.
 	edits []int
 }
 
-func newParcelRepository(ctx context.Context, b *bench, name string) (*parcelRepository, error) {
-	root := filepath.Join(b.scratch, name)
+func newParcelRepository(ctx context.Context, b *bench) (*parcelRepository, error) {
+	root := b.t.TempDir()
 	r := &parcelRepository{dir: filepath.Join(root, "parcels"), bytes: b.parcelMegabytes * 1e6}
 	if err := os.MkdirAll(r.path("data"), 0o700); err != nil {
 		return nil, err
 	}
-	r.url = gitserver.New(&r.stage, root).URL + "/parcels.git"
+	r.listener = testports.Listen(b.t)
+	r.url = gitserver.NewOn(b.t, root, r.listener).URL + "/parcels.git"
 	if err := r.git(ctx, "init", "-b", "main", "--separate-git-dir", r.dir+".git"); err != nil {
 		return nil, err
 	}
@@ -115,8 +119,8 @@ func writeParcels(path string, bytes int, seed uint64, version int) error {
 	return errors.Join(w.Flush(), out.Close())
 }
 
-func (r *parcelRepository) plan(name string, nodes int) plan {
-	return plan{dir: filepath.Join(filepath.Dir(r.dir), name), repository: r.url, nodes: nodes, environments: []string{"development"}, pollSeconds: neverSeconds}
+func (r *parcelRepository) plan(nodes int) plan {
+	return plan{repository: r.url, nodes: nodes, environments: []string{"development"}, pollSeconds: neverSeconds}
 }
 
 // deploy commits files, and returns the time from the sync until all nodes serve them, and the status afterwards.
@@ -139,15 +143,15 @@ func (r *parcelRepository) deploy(ctx context.Context, c *running, files ...int)
 }
 
 // served waits until some nodes serve a page of every layer.
-func (r *parcelRepository) served(ctx context.Context, nodes ...*node) (err error) {
+func (r *parcelRepository) served(ctx context.Context, nodes ...*harness.Node) (err error) {
 	ctx, cancel := context.WithTimeout(ctx, readyWithin)
 	defer cancel()
 	for _, n := range nodes {
 		for file := range r.edits {
 			path := fmt.Sprintf("/ogc/collections/parcels%d/items?limit=1", file)
-			for status := 0; status != 200; status, err = get(ctx, "http://"+n.http+path) {
+			for status := 0; status != 200; status, err = get(ctx, "http://"+n.HTTP+path) {
 				if !clock.Sleep(ctx, 10*time.Millisecond) {
-					return fmt.Errorf("%s does not serve %s: status %d, %w\n%s", n.id, path, status, err, n.logTail())
+					return fmt.Errorf("%s does not serve %s: status %d, %w\n%s", n.ID, path, status, err, logTail(n))
 				}
 			}
 		}
@@ -162,12 +166,11 @@ func parcels(ctx context.Context, b *bench) error {
 
 func parcelsOn(ctx context.Context, b *bench, nodes, rounds int, speed goal) error {
 	name := fmt.Sprintf("parcels/%d-nodes/", nodes)
-	r, err := newParcelRepository(ctx, b, name)
+	r, err := newParcelRepository(ctx, b)
 	if err != nil {
 		return err
 	}
-	defer r.stage.end()
-	c, err := startCluster(ctx, b.program, r.plan("cluster", nodes))
+	c, err := b.startCluster(ctx, r.plan(nodes))
 	if err != nil {
 		return err
 	}
@@ -192,7 +195,7 @@ func parcelsOn(ctx context.Context, b *bench, nodes, rounds int, speed goal) err
 		times, ratios = append(times, milliseconds(took)), append(ratios, took.Seconds()/time.Since(begun).Seconds())
 	}
 	c.stop()
-	grown, err := logBytes(filepath.Join(c.nodes[0].clusterDirectory(), "raft.db"), first.GetAppliedIndex())
+	grown, err := logBytes(filepath.Join(clusterDirectory(c.Nodes[0]), "raft.db"), first.GetAppliedIndex())
 	b.add(name+"sync-to-served", "ms", goal{}, times...)
 	b.add(name+"beside-ogr2ogr", "times", speed, ratios...)
 	b.add(name+"memory-afterwards", "MB", always(200), memory...)
@@ -203,13 +206,11 @@ func parcelsOn(ctx context.Context, b *bench, nodes, rounds int, speed goal) err
 
 // manyParcels measures ten large files in one commit, a restart with them, and a backup with 22 versions of files.
 func manyParcels(ctx context.Context, b *bench) error {
-	r, err := newParcelRepository(ctx, b, "many")
+	r, err := newParcelRepository(ctx, b)
 	if err != nil {
 		return err
 	}
-	endGit := sync.OnceFunc(r.stage.end)
-	defer endGit()
-	c, err := startCluster(ctx, b.program, r.plan("cluster", nodeCount))
+	c, err := b.startCluster(ctx, r.plan(nodeCount))
 	if err != nil {
 		return err
 	}
@@ -225,42 +226,42 @@ func manyParcels(ctx context.Context, b *bench) error {
 	}); err != nil {
 		return err
 	}
-	endGit()
+	if err := r.listener.Close(); err != nil { // the restarts and the restore have to do without Git
+		return err
+	}
 	var restarts []float64
-	for _, n := range c.nodes {
-		n.stop()
+	for _, n := range c.Nodes {
+		stopNodes(n)
 		begun := time.Now()
-		if err := errors.Join(n.start(), r.served(ctx, n)); err != nil {
+		n.Start()
+		if err := r.served(ctx, n); err != nil {
 			return err
 		}
 		restarts = append(restarts, milliseconds(time.Since(begun)))
 	}
 	b.add("parcels10/restart-to-served", "ms", timeOfRelease(), restarts...)
-	if err := errors.Join(c.awaitReady(ctx), b.withMemory(ctx, "parcels10/backup", c, func() error { return c.snapshot(ctx, "save", backup) })); err != nil {
+	if err := errors.Join(c.awaitReady(ctx), b.withMemory(ctx, "parcels10/backup", c, func() error { return b.snapshot(ctx, c, "save", backup) })); err != nil {
 		return err
 	}
 	c.stop()
-	empty, err := newCluster(b.program, r.plan("empty", nodeCount))
-	if err != nil {
+	if err := os.RemoveAll(c.Dir); err != nil {
 		return err
 	}
-	defer empty.stop()
-	if err := errors.Join(os.RemoveAll(c.dir), empty.start()); err != nil {
-		return err
-	}
+	empty := b.newCluster(r.plan(nodeCount))
+	empty.start()
 	if _, err := empty.leader(ctx); err != nil {
 		return err
 	}
 	return b.withMemory(ctx, "parcels10/restore", empty, func() error {
-		if err := empty.snapshot(ctx, "restore", backup, "--reason", "a measurement", "--yes"); err != nil {
+		if err := b.snapshot(ctx, empty, "restore", backup, "--reason", "a measurement", "--yes"); err != nil {
 			return err
 		}
-		return r.served(ctx, empty.nodes...)
+		return r.served(ctx, empty.Nodes...)
 	})
 }
 
-func (c *running) snapshot(ctx context.Context, args ...string) error {
-	if out, err := exec.CommandContext(ctx, c.program, slices.Concat([]string{"cluster", "snapshot"}, args, []string{"--address", c.nodes[0].grpc})...).CombinedOutput(); err != nil {
+func (b *bench) snapshot(ctx context.Context, c *running, args ...string) error {
+	if out, err := exec.CommandContext(ctx, b.program, slices.Concat([]string{"cluster", "snapshot"}, args, []string{"--address", c.Nodes[0].GRPC})...).CombinedOutput(); err != nil {
 		return fmt.Errorf("snapshot %s: %w: %s", args[0], err, out)
 	}
 	return nil

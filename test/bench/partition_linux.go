@@ -5,11 +5,13 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"net/netip"
 	"os"
 	"os/exec"
-	"slices"
 	"strconv"
 	"syscall"
+
+	"github.com/honua-io/honua-gitops/test/lib/harness"
 )
 
 // partition cuts leaders off, in turns with etcd. That needs a packet filter, so a child process does it in a network
@@ -41,32 +43,28 @@ func runPartition(ctx context.Context, args []string) error {
 	if err := errors.Join(err, exec.CommandContext(ctx, "ip", "link", "set", "lo", "up").Run()); err != nil {
 		return err
 	}
-	b := &bench{program: args[0], scratch: args[1]}
-	cluster, end, err := b.small(ctx, neverSeconds)
+	b := &bench{program: args[0], rounds: rounds, launch: inOwnGroup}
+	return b.runIn(ctx, args[1], cutLeadersOff)
+}
+
+// cutLeadersOff runs in the network namespace of the child process.
+func cutLeadersOff(ctx context.Context, b *bench) error {
+	cluster, err := b.small(ctx, neverSeconds)
 	if err != nil {
 		return err
 	}
-	defer end()
-	peer, err := startEtcd(ctx, etcdProgram, b.scratch)
+	peer, err := b.startEtcd(ctx)
 	if err != nil {
 		return err
 	}
 	defer peer.stop()
-	for i := range nodeCount {
-		if err := errors.Join(makeCuttable(&cluster.nodes[i].process, 1+i), makeCuttable(&peer.nodes[i].process, 11+i)); err != nil {
-			return err
-		}
-	}
-	if err := errors.Join(cluster.awaitReady(ctx), cluster.awaitHealthy(ctx), peer.write(ctx)); err != nil {
-		return err
-	}
 	var times [2][]float64
-	for round := range rounds {
-		took, err := loseLeader(ctx, cluster, round, syscall.SIGSTOP)
+	for round := range b.rounds {
+		took, err := loseLeader(ctx, cluster, round, cutOff())
 		if err != nil {
 			return err
 		}
-		other, err := peer.loseLeader(ctx, syscall.SIGSTOP)
+		other, err := peer.loseLeader(ctx, cutOff())
 		if err != nil {
 			return err
 		}
@@ -76,18 +74,24 @@ func runPartition(ctx context.Context, args []string) error {
 	return json.NewEncoder(os.Stdout).Encode(times)
 }
 
-// makeCuttable restarts a process with a group id of its own, by which the packet filter recognises it. From then on,
-// SIGSTOP stands for dropping all its packets, until it is killed.
-func makeCuttable(p *process, group int) error {
-	p.stop()
-	p.args = slices.Concat([]string{"--regid", strconv.Itoa(group), "--clear-groups", "--pdeathsig", "keep", p.program}, p.args)
-	p.program = "setpriv"
-	p.deliver = func(signal syscall.Signal) error {
-		if signal == syscall.SIGSTOP {
-			const rules = "table inet cut { chain out { type filter hook output priority 0; meta skgid %d drop; }; }"
-			return exec.Command("nft", fmt.Sprintf(rules, group)).Run()
-		}
-		return errors.Join(syscall.Kill(p.PID, signal), exec.Command("nft", "delete table inet cut").Run())
+// groupOf returns the group id by which the packet filter recognises a node. It is the number of the node's Raft port,
+// which no node of another cluster has.
+func groupOf(n *harness.Node) string {
+	return strconv.Itoa(int(netip.MustParseAddrPort(n.Raft).Port()))
+}
+
+// inOwnGroup runs a node's command with the node's group id.
+func inOwnGroup(n *harness.Node, command *exec.Cmd) *exec.Cmd {
+	options := []string{"--regid", groupOf(n), "--clear-groups", "--pdeathsig", "keep"}
+	return exec.Command("setpriv", append(options, command.Args...)...)
+}
+
+// cutOff drops all packets that the leader sends.
+func cutOff() leaderFault {
+	const rules = "table inet cut { chain out { type filter hook output priority 0; meta skgid %s drop; }; }"
+	return leaderFault{
+		inject: func(n *harness.Node) error { return exec.Command("nft", fmt.Sprintf(rules, groupOf(n))).Run() },
+		remove: func() error { return exec.Command("nft", "delete table inet cut").Run() },
+		silent: true,
 	}
-	return p.start()
 }

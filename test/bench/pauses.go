@@ -3,9 +3,7 @@ package main
 import (
 	"context"
 	"errors"
-	"fmt"
 	"math/rand/v2"
-	"path/filepath"
 	"slices"
 	"syscall"
 	"time"
@@ -14,6 +12,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/internal/platform/clock"
 	"github.com/honua-io/honua-gitops/test/compat/released"
+	"github.com/honua-io/honua-gitops/test/lib/harness"
 )
 
 // shortPause is the longest pause that must cause no election (I33).
@@ -42,12 +41,11 @@ func shortPauses(ctx context.Context, b *bench) error {
 	}
 	var group errgroup.Group
 	for _, t := range trials {
-		t.build.scratch = filepath.Join(b.scratch, t.name)
-		cluster, end, err := t.build.small(ctx, defaultPollSeconds)
+		cluster, err := t.build.small(ctx, defaultPollSeconds)
 		if err != nil {
 			return errors.Join(err, group.Wait())
 		}
-		defer end() //nolint:revive // all clusters run until the measurement ends
+		defer cluster.stop() //nolint:revive // all clusters run until the measurement ends
 		pause := func() (err error) {
 			t.elections, err = cluster.pauseRepeatedly(ctx, b.rounds, t.leader, t.followers)
 			return err
@@ -68,7 +66,7 @@ func shortPauses(ctx context.Context, b *bench) error {
 
 // pauseRepeatedly returns by how much the term has grown.
 func (c *running) pauseRepeatedly(ctx context.Context, rounds int, pauseLeader, pauseFollowers bool) (float64, error) {
-	_, before, err := elections(ctx, c.nodes)
+	_, before, err := elections(ctx, c.Nodes)
 	if err != nil {
 		return 0, err
 	}
@@ -77,7 +75,7 @@ func (c *running) pauseRepeatedly(ctx context.Context, rounds int, pauseLeader, 
 		if err != nil {
 			return 0, err
 		}
-		paused := slices.DeleteFunc(slices.Clone(c.nodes), func(n *node) bool {
+		paused := slices.DeleteFunc(slices.Clone(c.Nodes), func(n *harness.Node) bool {
 			if n == leader {
 				return !pauseLeader
 			}
@@ -94,15 +92,13 @@ func (c *running) pauseRepeatedly(ctx context.Context, rounds int, pauseLeader, 
 			return 0, err
 		}
 	}
-	_, after, err := elections(ctx, c.nodes)
+	_, after, err := elections(ctx, c.Nodes)
 	return after - before, err
 }
 
-func signalAll(nodes []*node, signal syscall.Signal) (err error) {
+func signalAll(nodes []*harness.Node, signal syscall.Signal) (err error) {
 	for _, n := range nodes {
-		if failure := n.signal(signal); failure != nil {
-			err = errors.Join(err, fmt.Errorf("%s: %w", n.id, failure))
-		}
+		err = errors.Join(err, n.Signal(signal))
 	}
 	return err
 }

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"path/filepath"
 
 	"github.com/honua-io/honua-gitops/internal/git/scaffold"
 	"github.com/honua-io/honua-gitops/test/lib/postgres"
@@ -80,15 +79,13 @@ func askDatabase(ctx context.Context, b *bench, name, connection string, serverP
 	if err := os.Setenv(scaffold.ConnectionVariable, connection); err != nil {
 		return err
 	}
-	here := *b
-	here.scratch = filepath.Join(b.scratch, name)
-	cluster, end, err := here.smallOf(ctx, neverSeconds, scaffold.PostGISFiles)
+	cluster, err := b.smallOf(ctx, neverSeconds, scaffold.PostGISFiles)
 	if err != nil {
 		return err
 	}
-	defer end()
-	node := cluster.nodes[0]
-	return b.ask(ctx, map[string]int{"node": node.PID, "postgres": serverPID}, node.http, []asking{
+	defer cluster.stop()
+	node := cluster.Nodes[0]
+	return b.ask(ctx, map[string]int{"node": node.PID(), "postgres": serverPID}, node.HTTP, []asking{
 		{name + "/collections", func() string { return collectionsPath }},
 		// On average, a box of three degrees has 28 points, and one of thirty degrees has 2,800.
 		{name + "/items-10", randomPage(itemsPath, area{3, 3, 10}, 10)},

@@ -3,7 +3,6 @@ package main
 import (
 	"context"
 	"math/rand/v2"
-	"path/filepath"
 	"time"
 
 	"google.golang.org/protobuf/types/known/timestamppb"
@@ -16,7 +15,7 @@ import (
 
 // privateLayers asks one node for the same layer in a public and in a private environment, in turns.
 func privateLayers(ctx context.Context, b *bench) error {
-	repo, err := newRepositoryOf(filepath.Join(b.scratch, "repository"), "public", func() ([]scaffold.File, error) {
+	repo, err := newRepositoryOf(b.t, "public", func() ([]scaffold.File, error) {
 		var files []scaffold.File
 		for _, access := range []string{"public", "private"} {
 			files = append(files, scaffold.File{Path: "environments/" + access + "/metadata.json", Content: []byte(`{
@@ -29,9 +28,8 @@ func privateLayers(ctx context.Context, b *bench) error {
 	if err != nil {
 		return err
 	}
-	defer repo.close()
-	cluster, err := startCluster(ctx, b.program, plan{
-		dir: filepath.Join(b.scratch, "cluster"), repository: repo.fileURL(), nodes: 1, environments: []string{"public", "private"}, pollSeconds: 1, readers: true,
+	cluster, err := b.startCluster(ctx, plan{
+		repository: repo.fileURL(), nodes: 1, environments: []string{"public", "private"}, pollSeconds: 1, readers: true,
 	})
 	if err != nil {
 		return err
@@ -44,10 +42,10 @@ func privateLayers(ctx context.Context, b *bench) error {
 	if err := grow(ctx, cluster, featureCount); err != nil {
 		return err
 	}
-	n := cluster.nodes[0]
-	processes := map[string]int{"node": n.PID}
-	for _, name := range cluster.environments {
-		if err := n.awaitServed(ctx, "/environments/"+name+collectionsPath); err != nil {
+	n := cluster.Nodes[0]
+	processes := map[string]int{"node": n.PID()}
+	for _, name := range cluster.Environments {
+		if err := awaitServed(ctx, n, "/environments/"+name+collectionsPath); err != nil {
 			return err
 		}
 	}
@@ -59,11 +57,11 @@ func privateLayers(ctx context.Context, b *bench) error {
 	} {
 		var shares, publicCPU, privateCPU []float64
 		for range b.rounds {
-			public, err := requests(ctx, 1, processes, n.http, func() string { return "/environments/public" + load.path() })
+			public, err := requests(ctx, 1, processes, n.HTTP, func() string { return "/environments/public" + load.path() })
 			if err != nil {
 				return err
 			}
-			private, err := requests(ctx, 1, processes, token+"@"+n.http, func() string { return "/environments/private" + load.path() })
+			private, err := requests(ctx, 1, processes, token+"@"+n.HTTP, func() string { return "/environments/private" + load.path() })
 			if err != nil {
 				return err
 			}

@@ -4,9 +4,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"net/http"
 	"os"
-	"path/filepath"
 	"slices"
 	"sync"
 	"syscall"
@@ -16,6 +16,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/internal/platform/clock"
 	"github.com/honua-io/honua-gitops/test/lib/harness"
+	"github.com/honua-io/honua-gitops/test/lib/testports"
 )
 
 const (
@@ -27,28 +28,24 @@ const (
 	switchedBytes = 50e6
 )
 
-// startReplicas adds ephemeral read replicas whose names begin with a prefix, and waits until they are ready.
-func (c *running) startReplicas(ctx context.Context, prefix string, count int) (replicas []*node, err error) {
+// startReplicas adds ephemeral read replicas, and waits until they are ready.
+func (b *bench) startReplicas(ctx context.Context, c *running, count int) (replicas []*harness.Node, err error) {
 	ctx, cancel := context.WithTimeout(ctx, readyWithin)
 	defer cancel()
-	for i := range count {
-		n, err := c.newNode(fmt.Sprint(prefix, i+1))
-		if err == nil {
-			n.replica = true
-			err = c.writeSettings(n)
-		}
-		if err == nil {
-			err = n.start()
-		}
-		if err != nil {
-			stopAll(replicas)
-			return nil, err
-		}
+	// The harness would reuse the ports of earlier replicas, which would hide any cost that the leader has for each host:port.
+	ports := testports.ForTest(b.t)
+	for slot := range count {
+		grpc, raft, gossip := ports.Address(3*slot), ports.Address(3*slot+1), ports.Address(3*slot+2)
+		n := c.NewReplica(slot, c.plan.adjust, func(settings section) {
+			settings["Api"].(section)["GrpcAddress"] = grpc
+			maps.Copy(settings["Cluster"].(section), section{"RaftAddress": raft, "GossipAddress": gossip})
+		})
+		n.GRPC, n.Raft, n.Gossip = grpc, raft, gossip
+		n.Start()
 		replicas = append(replicas, n)
 	}
 	for _, n := range replicas {
-		if err := n.awaitReady(ctx); err != nil {
-			stopAll(replicas)
+		if err := awaitReady(ctx, n); err != nil {
 			return nil, err
 		}
 	}
@@ -58,15 +55,14 @@ func (c *running) startReplicas(ctx context.Context, prefix string, count int) (
 // replicaChurn compares the idle CPU time of two leaders at the same time: one has seen many replicas come and go, the other
 // none.
 func replicaChurn(ctx context.Context, b *bench) error {
-	repo, err := newRepository(filepath.Join(b.scratch, "repository"), "development")
+	repo, err := newRepository(b.t, "development")
 	if err != nil {
 		return err
 	}
-	defer repo.close()
 	var clusters []*running
-	for _, name := range []string{"churned", "untouched"} {
-		c, err := startCluster(ctx, b.program, plan{
-			dir: filepath.Join(b.scratch, name), repository: repo.fileURL(), environments: []string{"development"}, pollSeconds: neverSeconds,
+	for range 2 {
+		c, err := b.startCluster(ctx, plan{
+			repository: repo.fileURL(), environments: []string{"development"}, pollSeconds: neverSeconds,
 		})
 		if err != nil {
 			return err
@@ -74,7 +70,7 @@ func replicaChurn(ctx context.Context, b *bench) error {
 		defer c.stop() //nolint:revive // two clusters, which run until the measurement ends
 		clusters = append(clusters, c)
 	}
-	if err := clusters[0].churn(ctx); err != nil {
+	if err := b.churn(ctx, clusters[0]); err != nil {
 		return err
 	}
 	clock.Sleep(ctx, gossipSettles)
@@ -93,15 +89,15 @@ func replicaChurn(ctx context.Context, b *bench) error {
 	return nil
 }
 
-func (c *running) churn(ctx context.Context) error {
-	for group := range churnedReplicas / replicasAtOnce {
-		replicas, err := c.startReplicas(ctx, fmt.Sprintf("replica%d-", group+1), replicasAtOnce)
+func (b *bench) churn(ctx context.Context, c *running) error {
+	for range churnedReplicas / replicasAtOnce {
+		replicas, err := b.startReplicas(ctx, c, replicasAtOnce)
 		if err != nil {
 			return err
 		}
-		stopAll(replicas)
+		stopNodes(replicas...)
 		for _, n := range replicas {
-			if err := os.RemoveAll(n.dir); err != nil {
+			if err := os.RemoveAll(n.Dir); err != nil {
 				return err
 			}
 		}
@@ -111,22 +107,21 @@ func (c *running) churn(ctx context.Context) error {
 
 // replicaSwitch deploys a large file to three voters and two replicas, and then once more while one replica is throttled.
 func replicaSwitch(ctx context.Context, b *bench) error {
-	repo, err := newParcelRepository(ctx, b, "repository")
+	repo, err := newParcelRepository(ctx, b)
 	if err != nil {
 		return err
 	}
-	defer repo.stage.end()
 	repo.bytes = switchedBytes
-	cluster, err := startCluster(ctx, b.program, repo.plan("cluster", nodeCount))
+	cluster, err := b.startCluster(ctx, repo.plan(nodeCount))
 	if err != nil {
 		return err
 	}
 	defer cluster.stop()
-	replicas, err := cluster.startReplicas(ctx, "replica", 2)
+	replicas, err := b.startReplicas(ctx, cluster, 2)
 	if err != nil {
 		return err
 	}
-	defer stopAll(replicas)
+	defer stopNodes(replicas...)
 
 	var gaps []float64
 	for range b.rounds {
@@ -135,7 +130,7 @@ func replicaSwitch(ctx context.Context, b *bench) error {
 			return err
 		}
 		for _, n := range replicas {
-			gaps = append(gaps, milliseconds(switched[n].Sub(switched[cluster.nodes[0]]).Abs()))
+			gaps = append(gaps, milliseconds(switched[n].Sub(switched[cluster.Nodes[0]]).Abs()))
 		}
 	}
 	b.add("replicas/switch-apart-from-a-voter", "ms", always(1000).asPromised(), gaps...)
@@ -144,7 +139,7 @@ func replicaSwitch(ctx context.Context, b *bench) error {
 	if err != nil {
 		return err
 	}
-	voters := switched[cluster.nodes[0]]
+	voters := switched[cluster.Nodes[0]]
 	b.add("replicas/throttled/the-other-switches-apart", "ms", always(1000).asPromised(), milliseconds(switched[replicas[0]].Sub(voters).Abs()))
 	b.add("replicas/throttled/not-ready-after", "ms", always(6000).asPromised(), milliseconds(switched[replicas[1]].Sub(voters)))
 	return nil
@@ -152,33 +147,33 @@ func replicaSwitch(ctx context.Context, b *bench) error {
 
 // timeSwitch deploys a new version of the file. It returns when the first voter and each replica began to serve it, and when
 // the throttled replica, which may be nil, stopped being ready.
-func (c *running) timeSwitch(ctx context.Context, repo *parcelRepository, replicas []*node, throttled *node) (map[*node]time.Time, error) {
+func (c *running) timeSwitch(ctx context.Context, repo *parcelRepository, replicas []*harness.Node, throttled *harness.Node) (map[*harness.Node]time.Time, error) {
 	ctx, cancel := context.WithTimeout(ctx, readyWithin)
 	defer cancel()
 	const layers = "/ogc/collections"
-	before, err := harness.Get(ctx, "http://"+c.nodes[0].http+layers)
+	before, err := harness.Get(ctx, "http://"+c.Nodes[0].HTTP+layers)
 	if err != nil {
 		return nil, err
 	}
 	var (
 		mu    sync.Mutex
-		times = map[*node]time.Time{}
+		times = map[*harness.Node]time.Time{}
 	)
 	group, ctx := errgroup.WithContext(ctx)
-	watch := func(n *node, path string, done func(harness.Response) bool) {
+	watch := func(n *harness.Node, path string, done func(harness.Response) bool) {
 		group.Go(func() error {
-			err := n.awaitResponse(ctx, path, done)
+			err := awaitResponse(ctx, n, path, done)
 			mu.Lock()
 			defer mu.Unlock()
 			times[n] = time.Now()
 			return err
 		})
 	}
-	for _, n := range append([]*node{c.nodes[0]}, replicas...) {
+	for _, n := range append([]*harness.Node{c.Nodes[0]}, replicas...) {
 		watch(n, layers, func(r harness.Response) bool { return r.Code == http.StatusOK && r.Digest() != before.Digest() })
 	}
 	if throttled != nil {
-		defer throttle(ctx, throttled.PID)()
+		defer throttle(ctx, throttled.PID())()
 		watch(throttled, "/health/ready", func(r harness.Response) bool { return r.Code == http.StatusServiceUnavailable })
 	}
 	group.Go(func() error {
@@ -189,14 +184,14 @@ func (c *running) timeSwitch(ctx context.Context, repo *parcelRepository, replic
 }
 
 // awaitResponse polls a path, gently enough not to slow down the imports that it waits for.
-func (n *node) awaitResponse(ctx context.Context, path string, done func(harness.Response) bool) error {
+func awaitResponse(ctx context.Context, n *harness.Node, path string, done func(harness.Response) bool) error {
 	for {
-		r, err := harness.Get(ctx, "http://"+n.http+path)
+		r, err := harness.Get(ctx, "http://"+n.HTTP+path)
 		if err == nil && done(r) {
 			return nil
 		}
 		if !clock.Sleep(ctx, 20*time.Millisecond) {
-			return fmt.Errorf("%s still answers %s with %d: %w", n.id, path, r.Code, errors.Join(err, ctx.Err()))
+			return fmt.Errorf("%s still answers %s with %d: %w", n.ID, path, r.Code, errors.Join(err, ctx.Err()))
 		}
 	}
 }

@@ -16,39 +16,14 @@ import (
 type repository struct {
 	repo    *gitserver.Repo
 	server  *gitserver.Server
-	stage   *stage
 	files   map[string]string
 	serving string // environment
 	added   []string
 }
 
-// stage implements testing.TB for the Git server, which is made for tests.
-type stage struct {
-	testing.TB
-	cleanups []func()
-}
-
-// Helper does nothing.
-func (*stage) Helper() {}
-
-// Cleanup registers a function for end.
-func (s *stage) Cleanup(f func()) { s.cleanups = append(s.cleanups, f) }
-
-// Fatal ends the program, because nothing can be measured without a repository.
-func (*stage) Fatal(args ...any) { panic(fmt.Sprint(args...)) }
-
-// Fatalf does the same as Fatal, with a format.
-func (*stage) Fatalf(format string, args ...any) { panic(fmt.Sprintf(format, args...)) }
-
-func (s *stage) end() {
-	for i := len(s.cleanups) - 1; i >= 0; i-- {
-		s.cleanups[i]()
-	}
-}
-
 // newRepository creates a repository with the example configuration of one environment, and serves it over HTTP.
-func newRepository(dir, environment string) (*repository, error) {
-	return newRepositoryOf(dir, environment, func() ([]scaffold.File, error) {
+func newRepository(t testing.TB, environment string) (*repository, error) {
+	return newRepositoryOf(t, environment, func() ([]scaffold.File, error) {
 		files, err := fileExample()
 		return slices.DeleteFunc(files, func(f scaffold.File) bool {
 			return !strings.HasPrefix(f.Path, "environments/"+environment+"/") && !strings.HasPrefix(f.Path, "environments/common/")
@@ -67,13 +42,13 @@ func fileExample() ([]scaffold.File, error) {
 }
 
 // newRepositoryOf does the same as newRepository, with another example.
-func newRepositoryOf(dir, environment string, example func() ([]scaffold.File, error)) (*repository, error) {
-	s := &stage{}
+func newRepositoryOf(t testing.TB, environment string, example func() ([]scaffold.File, error)) (*repository, error) {
+	dir := t.TempDir()
 	r := &repository{
-		stage: s, serving: environment, files: map[string]string{},
-		repo: gitserver.NewRepo(s, filepath.Join(dir, "config.git")),
+		serving: environment, files: map[string]string{},
+		repo: gitserver.NewRepo(t, filepath.Join(dir, "config.git")),
 	}
-	r.server = gitserver.New(s, dir)
+	r.server = gitserver.New(t, dir)
 	files, err := example()
 	if err != nil {
 		return nil, err
@@ -88,8 +63,6 @@ func newRepositoryOf(dir, environment string, example func() ([]scaffold.File, e
 func (r *repository) httpURL() string { return r.server.URL + "/config.git" }
 
 func (r *repository) fileURL() string { return "file://" + r.repo.Dir }
-
-func (r *repository) close() { r.stage.end() }
 
 func (r *repository) commit(message string) {
 	r.repo.Commit(gitserver.Change{Files: gitserver.Texts(r.files), Message: message})

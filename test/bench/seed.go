@@ -18,6 +18,7 @@ import (
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/content"
+	"github.com/honua-io/honua-gitops/test/lib/harness"
 )
 
 // seed creates the state of a cluster with a long history. It applies the commands that would have led to the state,
@@ -27,31 +28,28 @@ type seed struct {
 	// contents is the number of contents that each environment alternates between. contentBytes is the compressed size of
 	// each.
 	contents, contentBytes int
-	// cluster is the folder of the cluster. missing is a folder that does not exist, as the repository.
-	cluster, missing string
+	// missing is a folder that does not exist, as the repository.
+	missing string
 	// snapshot is a file with the state.
 	snapshot string
 
 	state *fsm.State
 	now   int64
-	nodes []*node
+	nodes []*harness.Node
 }
 
 // seedTerm is the term of all entries.
 const seedTerm = 1
 
-func (s *seed) plant(program string) (*running, error) {
+func (s *seed) plant(b *bench) (*running, error) {
 	var names []string
 	for i := range s.environments {
 		names = append(names, environmentName(i))
 	}
-	cluster, err := newCluster(program, plan{
-		dir: s.cluster, repository: "file://" + s.missing, environments: names, pollSeconds: neverSeconds, historyLimit: s.deployments,
+	cluster := b.newCluster(plan{
+		repository: "file://" + s.missing, environments: names, pollSeconds: neverSeconds, historyLimit: s.deployments,
 	})
-	if err != nil {
-		return nil, err
-	}
-	s.nodes, s.state = cluster.nodes, fsm.New()
+	s.nodes, s.state = cluster.Nodes, fsm.New()
 	s.now = time.Now().Add(-24 * time.Hour).UnixMilli()
 	if err := s.found(names); err != nil {
 		return nil, err
@@ -61,7 +59,7 @@ func (s *seed) plant(program string) (*running, error) {
 			return nil, err
 		}
 	}
-	s.snapshot = filepath.Join(s.cluster, "state")
+	s.snapshot = filepath.Join(cluster.Dir, "state")
 	if _, err := writeSnapshot(s.snapshot, s.state); err != nil {
 		return nil, err
 	}
@@ -76,7 +74,7 @@ func (s *seed) plant(program string) (*running, error) {
 // do applies a command as the leader would.
 func (s *seed) do(payload *pb.Payload) (fsm.Result, error) {
 	s.now++
-	data, err := fsm.Encode(fsm.Header{Proposer: s.nodes[0].id, Term: seedTerm, ProposedAt: s.now}, payload)
+	data, err := fsm.Encode(fsm.Header{Proposer: s.nodes[0].ID, Term: seedTerm, ProposedAt: s.now}, payload)
 	if err != nil {
 		return fsm.Result{}, err
 	}
@@ -102,14 +100,14 @@ func (s *seed) found(names []string) error {
 		settings.Environments = append(settings.Environments, &pb.EnvironmentValue{Name: name, Branch: "main", Policy: policy})
 	}
 	_, err := s.do(&pb.Payload{Command: &pb.Payload_InitCluster{InitCluster: &pb.InitCluster{
-		ClusterId: "benchmark", ClusterName: "bench", Settings: settings, SettingsDigest: "seed",
+		ClusterId: "benchmark", ClusterName: harness.ClusterName, Settings: settings, SettingsDigest: "seed",
 	}}})
 	for _, n := range s.nodes {
 		if err != nil {
 			return err
 		}
 		_, err = s.do(&pb.Payload{Command: &pb.Payload_RegisterNode{RegisterNode: &pb.RegisterNode{
-			NodeId: n.id, Incarnation: n.id, RaftAddress: n.raft, GrpcAddress: n.grpc, HttpAddress: n.http, GossipAddress: n.gossip, Voter: true,
+			NodeId: n.ID, Incarnation: n.ID, RaftAddress: n.Raft, GrpcAddress: n.GRPC, HttpAddress: n.HTTP, GossipAddress: n.Gossip, Voter: true,
 		}}})
 	}
 	return err
@@ -202,20 +200,20 @@ func (s *seed) deploy(name string, n int, digest string) error {
 
 func (s *seed) members() (voters []string, answers []*pb.AnswerValue, participants []*pb.ParticipantValue) {
 	for _, n := range s.nodes {
-		voters = append(voters, n.id)
-		answers = append(answers, &pb.AnswerValue{NodeId: n.id, Incarnation: n.id, Accepted: true})
-		participants = append(participants, &pb.ParticipantValue{NodeId: n.id, Incarnation: n.id})
+		voters = append(voters, n.ID)
+		answers = append(answers, &pb.AnswerValue{NodeId: n.ID, Incarnation: n.ID, Accepted: true})
+		participants = append(participants, &pb.ParticipantValue{NodeId: n.ID, Incarnation: n.ID})
 	}
 	return voters, answers, participants
 }
 
 // install writes the files of a node that has taken part in the history.
-func (s *seed) install(n *node) error {
-	dir := n.clusterDirectory()
+func (s *seed) install(n *harness.Node) error {
+	dir := clusterDirectory(n)
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return err
 	}
-	identity, err := json.Marshal(map[string]any{"incarnation": n.id, "clusterId": "benchmark", "started": true})
+	identity, err := json.Marshal(map[string]any{"incarnation": n.ID, "clusterId": "benchmark", "started": true})
 	if err != nil {
 		return err
 	}
@@ -238,10 +236,10 @@ func (s *seed) install(n *node) error {
 	}
 	var group raft.Configuration
 	for _, other := range s.nodes {
-		group.Servers = append(group.Servers, raft.Server{ID: raft.ServerID(other.id), Address: raft.ServerAddress(other.raft)})
+		group.Servers = append(group.Servers, raft.Server{ID: raft.ServerID(other.ID), Address: raft.ServerAddress(other.Raft)})
 	}
 	// The transport only encodes addresses, for versions of raft that no longer exist.
-	_, transport := raft.NewInmemTransport(raft.ServerAddress(n.raft))
+	_, transport := raft.NewInmemTransport(raft.ServerAddress(n.Raft))
 	sink, err := store.Create(raft.SnapshotVersionMax, s.state.Index(), seedTerm, group, 1, transport)
 	if err != nil {
 		return err

@@ -44,11 +44,11 @@ func sickNodes(ctx context.Context, b *bench) error {
 	if _, err := exec.LookPath(etcdProgram); err != nil {
 		return err
 	}
-	frozen := slices.DeleteFunc(sick.Cases(), func(c sick.Case) bool { return c.Fault != "frozen" })
+	freezes := slices.DeleteFunc(sick.Cases(), func(c sick.Case) bool { return c.Fault != "frozen" })
 	forEtcd := slices.DeleteFunc(sick.Cases(), func(c sick.Case) bool { return !c.Has(sick.Etcd) })
 	err := errors.Join(
 		b.playCases(ctx, emergencyScenario, append(sick.Variants(), sick.Cases()...)),
-		b.playCases(ctx, firstAddressScenario, frozen),
+		b.playCases(ctx, firstAddressScenario, freezes),
 		b.playCases(ctx, etcdScenario, forEtcd),
 	)
 	// This puts etcd's figure beside those of the same case.
@@ -132,7 +132,7 @@ func etcdClient(t testing.TB, nodes []*harness.Node) *etcdCluster {
 		if err != nil {
 			t.Fatal(err)
 		}
-		c.nodes = append(c.nodes, &etcdNode{conn: conn})
+		c.nodes = append(c.nodes, &etcdNode{n, conn})
 	}
 	return c
 }

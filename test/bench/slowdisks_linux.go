@@ -10,7 +10,6 @@ import (
 	"path/filepath"
 	"slices"
 	"strconv"
-	"syscall"
 	"time"
 
 	"golang.org/x/sync/errgroup"
@@ -38,8 +37,7 @@ func slowStable(ctx context.Context, b *bench) error { return b.atEachLatency(ct
 
 // atEachLatency starts this build, the last release and etcd, and calls measure for each latency of an fsync.
 func (b *bench) atEachLatency(ctx context.Context, measure func(context.Context, []*site, *etcdCluster, time.Duration) error) error {
-	etcd, err := exec.LookPath(etcdProgram)
-	if err != nil {
+	if _, err := exec.LookPath(etcdProgram); err != nil {
 		return err
 	}
 	release, err := prepareRelease(released.Newest)
@@ -48,7 +46,7 @@ func (b *bench) atEachLatency(ctx context.Context, measure func(context.Context,
 	}
 	specs := []siteSpec{{thisBuild, b.program, 1, 1}, {lastRelease, filepath.Join(release, "honua"), 1, 1}}
 	return b.withSites(ctx, specs, func(sites []*site) error {
-		peer, err := startEtcd(ctx, etcd, b.scratch)
+		peer, err := b.startEtcd(ctx)
 		if err != nil {
 			return err
 		}
@@ -209,7 +207,7 @@ func (c *etcdCluster) leaderPID(ctx context.Context) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	return strconv.Itoa(leader.PID), nil
+	return strconv.Itoa(leader.PID()), nil
 }
 
 func (b *bench) whileSlow(ctx context.Context, pids []int, fsync time.Duration, run func(context.Context) error) error {
@@ -231,7 +229,7 @@ func (t *slowTimes) ofSite(ctx context.Context, s *site) error {
 	if err != nil {
 		return err
 	}
-	all, err := s.cluster.client(slices.Index(s.cluster.nodes, leader))
+	all, err := s.cluster.client(slices.Index(s.cluster.Nodes, leader))
 	if err != nil {
 		return err
 	}
@@ -247,7 +245,7 @@ func (t *slowTimes) ofSite(ctx context.Context, s *site) error {
 	if err := t.deployAndRollBack(ctx, s, all); err != nil {
 		return err
 	}
-	took, err := loseLeader(ctx, s.cluster, 0, syscall.SIGKILL)
+	took, err := loseLeader(ctx, s.cluster, 0, killed())
 	t.failover = append(t.failover, milliseconds(took))
 	return err
 }
@@ -272,8 +270,8 @@ func (t *slowTimes) deployAndRollBack(ctx context.Context, s *site, all *client.
 	if err != nil {
 		return err
 	}
-	for _, n := range s.cluster.nodes {
-		if err := n.awaitStatus(ctx, added, http.StatusNotFound); err != nil {
+	for _, n := range s.cluster.Nodes {
+		if err := awaitStatus(ctx, n, added, http.StatusNotFound); err != nil {
 			return err
 		}
 	}
@@ -305,7 +303,7 @@ func (t *slowTimes) ofEtcd(ctx context.Context, c *etcdCluster) error {
 		return err
 	}
 	t.write = append(t.write, milliseconds(time.Since(begun)))
-	took, err := c.loseLeader(ctx, syscall.SIGKILL)
+	took, err := c.loseLeader(ctx, killed())
 	t.failover = append(t.failover, took)
 	return err
 }

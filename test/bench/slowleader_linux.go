@@ -4,8 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"time"
@@ -45,11 +43,9 @@ func slowLeader(ctx context.Context, b *bench) error {
 	}
 	for _, fsync := range []time.Duration{300 * time.Millisecond, time.Second, 2500 * time.Millisecond} {
 		good, slow := map[string][]float64{}, map[string][]float64{}
-		for round := range b.rounds {
+		for range b.rounds {
 			for _, side := range sides {
-				fresh := *b
-				fresh.scratch = filepath.Join(b.scratch, fmt.Sprint(side.name, "-", fsync, "-", round))
-				err := side.run(ctx, &fresh, func(pid int, write func(context.Context) error) error {
+				measure := func(pid int, write func(context.Context) error) error {
 					good[side.name] = append(good[side.name], steadyWrites(ctx, steadySample, write))
 					injection, err := faults.Inject(pid, faults.HangSync("", fsync), b.scratch)
 					if err != nil {
@@ -60,7 +56,8 @@ func slowLeader(ctx context.Context, b *bench) error {
 					steadyWrites(onset, recoveryTime, write)
 					slow[side.name] = append(slow[side.name], steadyWrites(ctx, steadySample, write))
 					return errors.Join(injection.Stop(), ctx.Err())
-				})
+				}
+				err := b.runIn(ctx, b.t.TempDir(), func(ctx context.Context, b *bench) error { return side.run(ctx, b, measure) })
 				if err != nil {
 					return fmt.Errorf("%s at %s per fsync: %w", side.name, fsync, err)
 				}
@@ -95,23 +92,22 @@ func steadyWrites(ctx context.Context, period time.Duration, write func(context.
 // withHonuaLeader writes with a client that knows all nodes, and begins at the leader.
 func withHonuaLeader(program string) slowLeaderSide {
 	return func(ctx context.Context, b *bench, measure func(int, func(context.Context) error) error) error {
-		b.program = program
-		cluster, end, err := b.small(ctx, defaultPollSeconds)
+		cluster, err := b.withProgram(program).small(ctx, defaultPollSeconds)
 		if err != nil {
 			return err
 		}
-		defer end()
+		defer cluster.stop()
 		leader, err := cluster.leader(ctx)
 		if err != nil {
 			return err
 		}
-		all, err := cluster.client(slices.Index(cluster.nodes, leader))
+		all, err := cluster.client(slices.Index(cluster.Nodes, leader))
 		if err != nil {
 			return err
 		}
 		defer all.Close()
 		writes := 0
-		return measure(leader.PID, func(ctx context.Context) error {
+		return measure(leader.PID(), func(ctx context.Context) error {
 			writes++
 			return write(ctx, all, "development", writes-1)
 		})
@@ -120,14 +116,7 @@ func withHonuaLeader(program string) slowLeaderSide {
 
 // withEtcdLeader writes at a follower, because this client cannot move on from a slow node.
 func withEtcdLeader(ctx context.Context, b *bench, measure func(int, func(context.Context) error) error) error {
-	etcd, err := exec.LookPath(etcdProgram)
-	if err != nil {
-		return err
-	}
-	if err := os.MkdirAll(b.scratch, 0o700); err != nil {
-		return err
-	}
-	peer, err := startEtcd(ctx, etcd, b.scratch)
+	peer, err := b.startEtcd(ctx)
 	if err != nil {
 		return err
 	}
@@ -137,5 +126,5 @@ func withEtcdLeader(ctx context.Context, b *bench, measure func(int, func(contex
 		return err
 	}
 	follower := peer.nodes[(slices.Index(peer.nodes, leader)+1)%len(peer.nodes)]
-	return measure(leader.PID, func(ctx context.Context) error { return put(ctx, follower.conn, 0) })
+	return measure(leader.PID(), func(ctx context.Context) error { return put(ctx, follower.conn, 0) })
 }

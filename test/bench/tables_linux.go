@@ -30,7 +30,7 @@ type tableRun struct {
 	layers map[string][]string
 	// captured names the environment that captures its tables, if any.
 	captured string
-	nodes    []*node
+	nodes    []*harness.Node
 }
 
 // tables measures what plans and scheduled checks cost a database.
@@ -61,7 +61,7 @@ func tables(ctx context.Context, b *bench) (err error) {
 	}
 	syscall.Sync() // or writing the new tables to disk would stall the nodes' logs later
 	r.layers = map[string][]string{bulkEnvironment: {tableLayer("big", "million0", "")}, urgentEnvironment: {tableLayer("small", "t0", "")}}
-	stop, err := r.start(ctx, "plans", nil)
+	stop, err := r.start(ctx, nil)
 	if err != nil {
 		return err
 	}
@@ -105,27 +105,31 @@ func (r *tableRun) commit() {
 }
 
 // start starts a cluster that serves the layers.
-func (r *tableRun) start(ctx context.Context, name string, registry section) (stop func(), err error) {
-	var host stage
-	r.repo = gitserver.NewRepo(&host, filepath.Join(r.scratch, name+".git"))
+func (r *tableRun) start(ctx context.Context, registry section) (stop func(), err error) {
+	r.repo = gitserver.NewRepo(r.t, filepath.Join(r.t.TempDir(), "config.git"))
 	r.commit()
-	cluster, err := startCluster(ctx, r.program, plan{
-		dir: filepath.Join(r.scratch, name), repository: "file://" + r.repo.Dir, pollSeconds: neverSeconds, registry: registry,
+	cluster, err := r.startCluster(ctx, plan{
+		repository: "file://" + r.repo.Dir, pollSeconds: neverSeconds, registry: registry,
 		environments: []string{bulkEnvironment, urgentEnvironment}, policy: section{"MinimumRiskLevelForApproval": "Critical"},
 	})
-	if err == nil {
-		host.Cleanup(cluster.stop)
-		r.nodes = cluster.nodes
-		r.client, err = cluster.client(0)
-	}
-	if err == nil {
-		host.Cleanup(r.client.Close)
-		err = errors.Join(r.await(ctx, bulkEnvironment, 1), r.await(ctx, urgentEnvironment, 1))
-	}
 	if err != nil {
-		host.end()
+		return nil, err
 	}
-	return host.end, err
+	all, err := cluster.client(0)
+	if err != nil {
+		return nil, err
+	}
+	r.nodes = cluster.Nodes
+	r.client = all
+	stop = func() {
+		all.Close()
+		cluster.stop()
+	}
+	if err := errors.Join(r.await(ctx, bulkEnvironment, 1), r.await(ctx, urgentEnvironment, 1)); err != nil {
+		stop()
+		return nil, err
+	}
+	return stop, nil
 }
 
 // activations returns the number of an environment's finished activations.
@@ -228,7 +232,7 @@ func (r *tableRun) watch(ctx context.Context, count int) error {
 		environment := []string{bulkEnvironment, urgentEnvironment}[i%2]
 		r.layers[environment] = append(r.layers[environment], tableLayer(name, name, `, "checks": [{"every": "name IS NOT NULL"}]`))
 	}
-	stop, err := r.start(ctx, fmt.Sprint("watch", count), section{"DataCheckInterval": "1s", "ProbeInterval": "1h"})
+	stop, err := r.start(ctx, section{"DataCheckInterval": "1s", "ProbeInterval": "1h"})
 	if err != nil {
 		return err
 	}

@@ -9,7 +9,6 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strconv"
 	"strings"
 	"sync/atomic"
 	"syscall"
@@ -47,9 +46,7 @@ type townRun struct {
 // denseTiles measures the tiles of towns beside ST_AsMVT.
 func denseTiles(ctx context.Context, b *bench) error {
 	for _, count := range []int{50_000, 500_000} {
-		here := *b
-		here.scratch = filepath.Join(b.scratch, strconv.Itoa(count))
-		if err := (&townRun{bench: &here}).run(ctx, count); err != nil {
+		if err := (&townRun{bench: b}).run(ctx, count); err != nil {
 			return err
 		}
 	}
@@ -69,15 +66,23 @@ func (r *townRun) run(ctx context.Context, count int) (err error) {
 	}
 	defer func() { err = errors.Join(err, r.admin.Close(ctx)) }()
 	all := slices.DeleteFunc(towns.Towns(count), func(t *towns.Town) bool { return t.Name == "uneven" })
-	if err := r.load(ctx, append(all, towns.Zones("coarse", 20_000), towns.Zones("light", 20))); err != nil {
+	data := r.t.TempDir()
+	if err := r.load(ctx, data, append(all, towns.Zones("coarse", 20_000), towns.Zones("light", 20))); err != nil {
 		return err
 	}
-	cluster, stop, err := r.smallOf(ctx, neverSeconds, r.configuration)
+	repo, err := newRepositoryOf(r.t, "development", r.configuration)
 	if err != nil {
 		return err
 	}
-	defer stop()
-	r.host = cluster.nodes[0].http
+	cluster, err := r.startCluster(ctx, plan{
+		repository: repo.fileURL(), environments: []string{"development"}, pollSeconds: neverSeconds,
+		registry: section{"DataDirectory": data},
+	})
+	if err != nil {
+		return err
+	}
+	defer cluster.stop()
+	r.host = cluster.Nodes[0].HTTP
 	syscall.Sync()
 	clock.Sleep(ctx, settled)
 	name := fmt.Sprintf("towns/%d/", count)
@@ -93,11 +98,7 @@ func (r *townRun) run(ctx context.Context, count int) (err error) {
 	)
 }
 
-func (r *townRun) load(ctx context.Context, all []*towns.Town) error {
-	dir := filepath.Join(r.scratch, "cluster", "data")
-	if err := os.MkdirAll(dir, 0o700); err != nil {
-		return err
-	}
+func (r *townRun) load(ctx context.Context, dir string, all []*towns.Town) error {
 	for _, town := range all {
 		for _, statement := range append([]string{"CREATE EXTENSION IF NOT EXISTS postgis"}, town.SQL()...) {
 			if _, err := r.admin.Exec(ctx, statement); err != nil {

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/honua-io/honua-gitops/api/client"
+	"github.com/honua-io/honua-gitops/test/lib/harness"
 )
 
 const hookSecret = "a secret for measurements"
@@ -20,7 +21,7 @@ const hookSecret = "a secret for measurements"
 func webhook(ctx context.Context, b *bench) error {
 	for _, s := range []size{{"http", 3, 1}, {"http", 3, 100}, {"http", 5, 1}} {
 		err := b.deployed(ctx, "webhook", s, func(ctx context.Context, d *deploying, round int) (time.Duration, error) {
-			to := d.cluster.nodes[round%len(d.cluster.nodes)]
+			to := d.cluster.Nodes[round%len(d.cluster.Nodes)]
 			return d.triggered(ctx, s.layers-1, fmt.Sprintf("hooked-%d", round), func(*client.Client) error {
 				return deliver(ctx, to, fmt.Sprint(round))
 			})
@@ -33,11 +34,11 @@ func webhook(ctx context.Context, b *bench) error {
 }
 
 // deliver sends the same request as GitHub after a push.
-func deliver(ctx context.Context, to *node, id string) error {
+func deliver(ctx context.Context, to *harness.Node, id string) error {
 	const body = `{"ref":"refs/heads/main"}`
 	mac := hmac.New(sha256.New, []byte(hookSecret))
 	mac.Write([]byte(body))
-	request, err := http.NewRequestWithContext(ctx, http.MethodPost, "http://"+to.http+"/webhooks/git", strings.NewReader(body))
+	request, err := http.NewRequestWithContext(ctx, http.MethodPost, "http://"+to.HTTP+"/webhooks/git", strings.NewReader(body))
 	if err != nil {
 		return err
 	}
@@ -52,7 +53,7 @@ func deliver(ctx context.Context, to *node, id string) error {
 		return err
 	}
 	if answer.StatusCode != http.StatusAccepted {
-		return fmt.Errorf("%s answers a webhook with %s", to.id, answer.Status)
+		return fmt.Errorf("%s answers a webhook with %s", to.ID, answer.Status)
 	}
 	return nil
 }

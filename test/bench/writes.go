@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"path/filepath"
 	"sync"
 	"time"
 
@@ -26,17 +25,17 @@ type operation func(ctx context.Context, to *client.Client, worker, n int) error
 
 // writes measures throughput and latency through the public API.
 func writes(ctx context.Context, b *bench) error {
-	cluster, end, err := manyEnvironmentsCluster(ctx, b)
+	cluster, err := manyEnvironmentsCluster(ctx, b)
 	if err != nil {
 		return err
 	}
-	defer end()
+	defer cluster.stop()
 	leader, err := cluster.leader(ctx)
 	if err != nil {
 		return err
 	}
 	at := 0
-	for i, n := range cluster.nodes {
+	for i, n := range cluster.Nodes {
 		if n == leader {
 			at = i
 		}
@@ -77,8 +76,8 @@ func writes(ctx context.Context, b *bench) error {
 		b.add(load.name+"/p99", "ms", goal{}, all.P99)
 		if load.clients == manyClients {
 			var memory []float64
-			for _, n := range cluster.nodes {
-				memory = append(memory, rssOf(n.PID))
+			for _, n := range cluster.Nodes {
+				memory = append(memory, rssOf(n.PID()))
 			}
 			b.add(load.name+"/rss-of-each-node", "MB", atMost(100).missedBecause("a node retains request ids and audit records, and maps its Raft log"), memory...)
 		}
@@ -86,23 +85,16 @@ func writes(ctx context.Context, b *bench) error {
 	return nil
 }
 
-func manyEnvironmentsCluster(ctx context.Context, b *bench) (*running, func(), error) {
-	repo, err := newRepository(filepath.Join(b.scratch, "repository"), "development")
+func manyEnvironmentsCluster(ctx context.Context, b *bench) (*running, error) {
+	repo, err := newRepository(b.t, "development")
 	if err != nil {
-		return nil, nil, err
+		return nil, err
 	}
 	names := []string{"development"}
 	for i := range manyEnvironments {
 		names = append(names, environmentName(i))
 	}
-	cluster, err := startCluster(ctx, b.program, plan{
-		dir: filepath.Join(b.scratch, "cluster"), repository: repo.fileURL(), environments: names, pollSeconds: neverSeconds,
-	})
-	if err != nil {
-		repo.close()
-		return nil, nil, err
-	}
-	return cluster, func() { cluster.stop(); repo.close() }, nil
+	return b.startCluster(ctx, plan{repository: repo.fileURL(), environments: names, pollSeconds: neverSeconds})
 }
 
 func environmentName(i int) string { return fmt.Sprintf("environment-%03d", i) }
