@@ -67,7 +67,7 @@ $(TEST_BIN):
 run: ## build honua and run a three-node cluster on this machine; the first run holds back a broken export (DEV_FLAGS=…)
 	@echo "building $(BIN); the first build takes two to three minutes on two cores"
 	@$(MAKE) --no-print-directory --silent build
-	@exec $(BIN) dev $(or $(DEV_FLAGS),$(if $(wildcard .honua-dev),,--demo))
+	@exec $(BIN) dev --demo-by-default $(DEV_FLAGS)
 
 .PHONY: build
 build: ## build the static binary bin/honua

@@ -46,6 +46,18 @@ jobs:
           restore-keys: ${{ matrix.name }}-${{ hashFiles('**/go.sum') }}-
       - run: .ci/run ${{ matrix.stages }}
 
+  # The README says "or later", and a new Go can change the errors of the standard library.
+  newest-go:
+    name: Tests with the newest Go
+    runs-on: ubuntu-latest
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@v5
+        with: { persist-credentials: false }
+      - uses: actions/setup-go@v6
+        with: { go-version: stable, check-latest: true }
+      - run: make build test
+
   cross:
     name: Build and vet ${{ matrix.os }}/${{ matrix.arch }}
     runs-on: ubuntu-latest

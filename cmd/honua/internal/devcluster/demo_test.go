@@ -41,6 +41,43 @@ func TestDemoNeedsItsOwnExample(t *testing.T) {
 	}
 }
 
+func TestDemoIsTheDefaultOnlyForANewClusterWithoutChosenContent(t *testing.T) {
+	leaveFile := func(name string) func(*Options) {
+		return func(o *Options) {
+			earlier := record{Nodes: 1, BaseHTTP: DefaultBaseHTTP, BasePort: DefaultBasePort}
+			if err := writeFileAtomically(filepath.Join(o.Dir, name), earlier); err != nil {
+				t.Fatal(err)
+			}
+		}
+	}
+	repo := t.TempDir()
+	if _, err := scaffold.CreateRepository(repo, devAuthor(), scaffold.Files); err != nil {
+		t.Fatal(err)
+	}
+	for name, test := range map[string]struct {
+		change func(*Options)
+		want   bool
+	}{
+		"no flags":             {func(*Options) {}, true},
+		"other ports":          {func(o *Options) { o.BaseHTTP = 6000 }, true},
+		"after a failed start": {leaveFile(lockFile), true},
+		"an existing cluster":  {leaveFile("dev.json"), false},
+		"--environment":        {func(o *Options) { o.Environments = []string{"production"} }, false},
+		"--postgis":            {func(o *Options) { o.PostGIS = true }, false},
+		"--repo":               {func(o *Options) { o.Repo = repo }, false},
+		"plain honua dev":      {func(o *Options) { o.DemoByDefault = false }, false},
+	} {
+		layout, err := planWith(t, t.TempDir(), func(o *Options) {
+			o.Environments = nil
+			o.DemoByDefault = true
+			test.change(o)
+		})
+		if err != nil || layout.record.Demo != test.want {
+			t.Errorf("%s: demo is %t, want %t (%v)", name, layout.record.Demo, test.want, err)
+		}
+	}
+}
+
 func TestDemoDoesNotOverwriteEdits(t *testing.T) {
 	dir := t.TempDir()
 	first, err := scaffold.CreateRepository(dir, devAuthor(), scaffold.DemoFiles)

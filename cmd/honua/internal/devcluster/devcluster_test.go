@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 	"net"
 	"net/http"
 	"os"
@@ -213,7 +214,7 @@ func TestDevShowsWhyANodeDoesNotStart(t *testing.T) {
 }
 
 func TestDevPortInUse(t *testing.T) {
-	o := freePorts(t, Options{Nodes: 3, Dir: t.TempDir(), Environments: []string{"development"}})
+	o := freePorts(t, Options{Nodes: 3, Dir: filepath.Join(t.TempDir(), "new"), Environments: []string{"development"}})
 	layout, err := Plan(o, func(string) bool { return true })
 	if err != nil {
 		t.Fatal(err)
@@ -239,7 +240,10 @@ func TestDevPortInUse(t *testing.T) {
 			}
 			close = listener.Close
 		}
-		err := layout.tryPorts(t.Context())
+		err := New(layout, Config{Out: io.Discard}).Run(t.Context())
+		if _, err := os.Stat(o.Dir); !errors.Is(err, os.ErrNotExist) {
+			t.Errorf("%s: the failed run left its directory behind: %v", test.address, err)
+		}
 		if err == nil || !strings.Contains(err.Error(), test.address) || !strings.Contains(err.Error(), test.flag) {
 			t.Errorf("%s: %v", test.address, err)
 		}

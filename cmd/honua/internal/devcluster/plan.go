@@ -26,6 +26,8 @@ type Options struct {
 	PostGIS bool
 	// Demo serves an environment that holds back a broken export. Later runs in the same directory keep that environment.
 	Demo bool
+	// DemoByDefault sets Demo for a new cluster, unless another option chooses what it serves.
+	DemoByDefault bool
 	// BaseMap is the URL template of raster tiles for the background of maps, "osm" for OpenStreetMap's, or empty.
 	BaseMap string
 }
@@ -58,6 +60,10 @@ func Plan(o Options, changed func(flag string) bool) (Layout, error) {
 			return Layout{}, err
 		}
 		layout.scaffolded = earlier.Scaffolded
+	}
+	contentChosen := o.Repo != "" || o.PostGIS || len(o.Environments) > 0 || changed("demo")
+	if o.DemoByDefault && !found && !contentChosen {
+		o.Demo = true
 	}
 	if err := o.checkDemo(found && !earlier.Demo); err != nil {
 		return Layout{}, err

@@ -55,6 +55,12 @@ func (c *Cluster) Run(ctx context.Context) error {
 			return err
 		}
 	}
+	// A first run that fails on a busy port leaves no directory behind.
+	if _, err := os.Stat(c.layout.dir); errors.Is(err, os.ErrNotExist) {
+		if err := c.layout.checkPorts(ctx); err != nil {
+			return err
+		}
+	}
 	if err := os.MkdirAll(c.layout.dir, 0o755); err != nil {
 		return fmt.Errorf("make the directory: %w", err)
 	}

@@ -75,6 +75,8 @@ sample data, a folder for each node, and nodes.json, which lists the running pro
 	flags.IntVar(&o.BasePort, "base-port", devcluster.DefaultBasePort, "gRPC port of the first node; its Raft and gossip ports come next, and each further node is ten higher")
 	flags.BoolVar(&o.PostGIS, "postgis", false, "create an example whose cities are in PostGIS, in $DB_CONNECTION_STRING or the database of 'make dev-postgis'")
 	flags.BoolVar(&o.Demo, "demo", false, "serve production, which holds back a broken export for your decision")
+	flags.BoolVar(&o.DemoByDefault, "demo-by-default", false, "for 'make run': --demo for a new cluster, unless a flag chooses its content")
+	flags.Lookup("demo-by-default").Hidden = true
 	flags.StringVar(&o.BaseMap, "base-map", "", "raster tiles for the background of maps: a URL with {z}, {x} and {y}, or osm for OpenStreetMap")
 	flags.BoolVar(&noRestart, "no-restart", false, "do not restart nodes that exit")
 	return command
