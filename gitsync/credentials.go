@@ -36,6 +36,8 @@ func (c Credentials) String() string {
 // GoString hides the secrets from %#v as well.
 func (c Credentials) GoString() string { return "gitsync.Credentials" + c.String() }
 
+var _ slog.LogValuer = Credentials{}
+
 // LogValue hides the secrets from structured logs.
 func (c Credentials) LogValue() slog.Value { return slog.StringValue(c.String()) }
 

@@ -48,6 +48,8 @@ func (t *transfer) Write(part []byte) (int, error) {
 	return t.ResponseWriter.Write(part)
 }
 
+var _ io.ReaderFrom = (*transfer)(nil)
+
 // ReadFrom sends a file in pieces, and extends the write deadline before each piece. It expects the *io.LimitedReader
 // that io.CopyN passes, and copies any other source in one go.
 func (t *transfer) ReadFrom(source io.Reader) (sent int64, err error) {

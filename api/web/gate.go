@@ -100,6 +100,8 @@ func (w *pacedWriter) Write(part []byte) (int, error) {
 	return w.ResponseWriter.Write(part)
 }
 
+var _ io.ReaderFrom = (*pacedWriter)(nil)
+
 // ReadFrom passes a file on unwrapped, so that it can be sent with sendfile. That is not possible with TLS.
 func (w *pacedWriter) ReadFrom(source io.Reader) (int64, error) {
 	if w.request.TLS != nil {

@@ -43,6 +43,8 @@ func (s Secret) Format(f fmt.State, verb rune) {
 // MarshalText hides the text from encoders, such as those for JSON and YAML.
 func (s Secret) MarshalText() ([]byte, error) { return []byte(s.String()), nil }
 
+var _ slog.LogValuer = Secret("")
+
 // LogValue hides the text from structured logs.
 func (s Secret) LogValue() slog.Value { return slog.StringValue(s.String()) }
 

@@ -50,6 +50,8 @@ func (a *Applier) State() *fsm.State { return a.store.State() }
 // Apply executes one committed entry.
 func (a *Applier) Apply(log *raft.Log) any { return a.ApplyBatch([]*raft.Log{log})[0] }
 
+var _ raft.BatchingFSM = (*Applier)(nil)
+
 // ApplyBatch executes committed entries one after the other, and publishes only
 // the last state, so that watchers wake up once. It ignores changes of raft's
 // configuration.

@@ -185,6 +185,8 @@ type conn struct {
 	idleSince atomic.Int64
 }
 
+var _ io.ReaderFrom = (*conn)(nil)
+
 // ReadFrom lets net/http send files with sendfile. Embedding net.Conn hides the TCP connection's own ReadFrom.
 func (c *conn) ReadFrom(source io.Reader) (int64, error) { return io.Copy(c.Conn, source) }
 

@@ -143,6 +143,8 @@ func (w *redirecting) WriteHeader(status int) {
 // Unwrap lets http.ResponseController reach the connection.
 func (w *redirecting) Unwrap() http.ResponseWriter { return w.ResponseWriter }
 
+var _ io.ReaderFrom = (*redirecting)(nil)
+
 // ReadFrom keeps the fast way of net/http to send a file.
 func (w *redirecting) ReadFrom(source io.Reader) (int64, error) {
 	return io.Copy(w.ResponseWriter, source)
